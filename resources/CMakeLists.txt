@@ -44,7 +44,7 @@ qd_install_link(agent QD_BINDIR vulcand quarterdeck-balancer)
 qd_install_link(etcd-alias QD_UNITDIR etcd.service etcd2.service)
 
 qd_install_link(cli QD_BINDIR fleetctl qdctl)
-install(FILES units/hello.service units/web@.service manifests/web.yaml
+install(FILES units/hello.service units/web@.service manifests/web.yaml manifests/notes.yaml
         DESTINATION ${CMAKE_INSTALL_DATADIR}/quarterdeck/examples COMPONENT cli)
 install(DIRECTORY cloud-configs DESTINATION ${CMAKE_INSTALL_DATADIR}/quarterdeck/examples COMPONENT cli)
 install(DIRECTORY examples scripts/examples DESTINATION ${CMAKE_INSTALL_DATADIR}/quarterdeck COMPONENT cli)

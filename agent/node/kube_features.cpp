@@ -4,6 +4,7 @@
 #include "agent/cluster/access/service.h"
 #include "agent/cluster/control/event_sink.h"
 #include "agent/cluster/control/interfaces.h"
+#include "agent/kube/controllers/autoscaler.h"
 #include "agent/kube/controllers/controllers.h"
 #include "agent/kube/dns/cluster_dns.h"
 #include "agent/kube/kubelet/kubelet.h"
@@ -58,6 +59,7 @@ struct Kubernetes : QObject {
     control::Feature policy;
     std::unique_ptr<kube::LocalPods> kubelet;
     std::unique_ptr<kube::PodAccess> streams;
+    control::Feature autoscaler;
     control::Feature proxy;
     control::Feature dns;
     std::unique_ptr<kube::server::Server> server;
@@ -135,6 +137,9 @@ control::Feature startKubernetes(
         startPodTokens(context, agent, core.access));
     if (all->kubelet)
         all->streams = kube::streams::start(context, agent, *all->kubelet);
+    if (all->streams && !agent.isWorker)
+        all->autoscaler =
+            kube::controllers::startAutoscaler(context, *all->leadership, *all->streams);
     all->proxy = kube::proxy::start(context, agent);
     all->dns = kube::dns::start(context, agent);
     metrics.followPods(context);

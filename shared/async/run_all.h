@@ -28,4 +28,14 @@ Task<QList<Result<T>>> runAll(std::vector<Task<T>> tasks)
     co_return results;
 }
 
+/// Runs the tasks concurrently, and fails if any of them does. Cancelling it cancels them.
+inline Task<> runAllOrFail(std::vector<Task<>> tasks)
+{
+    auto all = runAll(std::move(tasks));
+    const auto results = co_await all;
+    for (const Result<void> &result : *results)
+        QD_CO_TRY(result);
+    co_return {};
+}
+
 } // namespace qd

@@ -66,6 +66,7 @@ Target storeCommandTarget();
 Target keyspaceTarget();
 Target kvKeyspaceTarget();
 Target kubeRequestTarget();
+Target kubeCustomTarget();
 Target kubeValuesTarget();
 Target rpcFrameTarget();
 Target unitFileTarget();

@@ -130,6 +130,23 @@ class Cluster(HostCase):
         self.cluster.run_step(self.first, step)
         eventually(lambda: self.assertIn("hello from node-", self.first.output(step.commands[-1])), 15, "the unit logs")
 
+    def test_04_a_volume_keeps_its_data_through_a_restart_and_a_reboot(self) -> None:
+        use, delete = Section("docs/guide/storage.md", "Keep data across restarts").steps
+
+        def await_starts(count: int) -> None:
+            eventually(lambda: self.assertEqual(self.first.output(use.commands[-1]).count("Started"), count), 60,
+                       "the log has each start")
+        self.cluster.run_step(self.first, use)
+        await_starts(2)
+        name = self.first.run("kubectl get pod notes-0 -o jsonpath={.spec.nodeName}")
+        host = next(host for host in self.cluster.nodes if host.name == name)
+        self.cluster.reboot(host)
+        self.cluster.await_working()
+        await_starts(3)
+        self.cluster.run_step(self.first, delete)
+        eventually(lambda: self.assertEqual(host.output("ls /var/lib/quarterdeck/kube/volumes"), ""), 30,
+                   "the data is deleted")
+
     def test_10_reboot_of_each_host(self) -> None:
         self.first.run("qdctl store set /before-reboot kept")
         for host in self.cluster.voters:

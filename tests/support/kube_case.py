@@ -21,11 +21,19 @@ HTTPD = "mkdir -p /tmp/www; hostname >/tmp/www/index.html; trap 'exit 0' TERM; h
 
 API_VERSIONS = {
     **dict.fromkeys(["Namespace", "Node", "Pod", "ReplicationController", "Service", "Endpoints", "ConfigMap", "Secret",
-                     "ServiceAccount", "Event"], "v1"),
-    **dict.fromkeys(["ReplicaSet", "Deployment", "DaemonSet"], "apps/v1"),
+                     "ServiceAccount", "Event", "PersistentVolume", "PersistentVolumeClaim", "ResourceQuota"], "v1"),
+    **dict.fromkeys(["ReplicaSet", "Deployment", "DaemonSet", "StatefulSet"], "apps/v1"),
+    **dict.fromkeys(["MutatingWebhookConfiguration", "ValidatingWebhookConfiguration"],
+                    "admissionregistration.k8s.io/v1"),
+    "CustomResourceDefinition": "apiextensions.k8s.io/v1", "Widget": "example.com/v1",
+    "PodDisruptionBudget": "policy/v1", "HorizontalPodAutoscaler": "autoscaling/v2",
+    "StorageClass": "storage.k8s.io/v1",
     **dict.fromkeys(["Role", "RoleBinding", "ClusterRole", "ClusterRoleBinding"], "rbac.authorization.k8s.io/v1"),
     "Lease": "coordination.k8s.io/v1",
     "Job": "batch/v1", "EndpointSlice": "discovery.k8s.io/v1", "NetworkPolicy": "networking.k8s.io/v1"}
+CLUSTER_KINDS = ("Namespace", "Node", "ClusterRole", "ClusterRoleBinding", "PersistentVolume", "StorageClass",
+                 "CustomResourceDefinition", "MutatingWebhookConfiguration", "ValidatingWebhookConfiguration")
+PLURALS = {"Endpoints": "endpoints", "NetworkPolicy": "networkpolicies", "StorageClass": "storageclasses"}
 PATCH_TYPES = {"merge": "application/merge-patch+json", "strategic": "application/strategic-merge-patch+json",
                "json": "application/json-patch+json", "apply": "application/apply-patch+yaml"}
 
@@ -33,9 +41,9 @@ PATCH_TYPES = {"merge": "application/merge-patch+json", "strategic": "applicatio
 def path_of(kind, name="", namespace="default", subresource=""):
     """The URL path of an object or a collection. With namespace=None, of all namespaces."""
     version = API_VERSIONS[kind]
-    is_namespaced = kind not in ("Namespace", "Node", "ClusterRole", "ClusterRoleBinding")
+    is_namespaced = kind not in CLUSTER_KINDS
     scope = f"namespaces/{namespace}" if namespace and is_namespaced else ""
-    plural = {"Endpoints": "endpoints", "NetworkPolicy": "networkpolicies"}.get(kind, kind.lower() + "s")
+    plural = PLURALS.get(kind, kind.lower() + "s")
     root = "/apis" if "/" in version else "/api"
     return "/".join(filter(None, [root, version, scope, plural, name, subresource]))
 

@@ -3,6 +3,7 @@
 
 #include "shared/base/json_text.h"
 #include "shared/formats/kube/labels.h"
+#include "shared/formats/kube/quantity.h"
 
 #include <QHostAddress>
 
@@ -206,6 +207,22 @@ void Field::expectLabels() const
         if (!isLabelValue(label.value().toString()))
             Field(*m_findings, label.value(), m_path)
                 .invalid("a valid label must be an empty string or consist of " + syntax);
+    }
+}
+
+void Field::expectAbsolutePath() const
+{
+    if (isPresent() && require() && (!text().startsWith('/') || text().split('/').contains("..")))
+        invalid("must be an absolute path and must not contain '..'");
+}
+
+void Field::expectAmounts() const
+{
+    for (const auto &[name, amount] : entries()) {
+        if (!isQualifiedName(name))
+            amount.invalid("must be a standard resource type or fully qualified");
+        if (milliOf(amount.value()) < 0)
+            amount.invalid("must be greater than or equal to 0");
     }
 }
 

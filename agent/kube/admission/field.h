@@ -49,6 +49,9 @@ public:
     void expectPathSegment() const;
     void expectIp() const;
     void expectLabels() const;
+    void expectAbsolutePath() const;
+    /// A map of quantities, none of them negative.
+    void expectAmounts() const;
     void expectRelativePath() const;
     void expectUnique(QSet<QString> &seen) const;
     void expectUnchanged(const QJsonValue &previous) const;
@@ -68,7 +71,12 @@ bool isConfigKey(const QString &text);
 void checkMetadata(Kind kind, const Field &metadata);
 void checkLabelsAndAnnotations(const Field &metadata);
 void checkPodAnnotations(const Field &annotations);
-void checkPodSpec(const Field &spec);
+void checkLabelSelector(const Field &field);
+/// Returns whether the amount, a number or a percentage, is zero.
+bool checkRolloutAmount(const Field &amount);
+/// Containers may also mount the claims that a StatefulSet makes from `claimTemplates`.
+void checkPodSpec(const Field &spec, const QList<QJsonObject> &claimTemplates = {});
+void checkJobTemplate(const Field &spec);
 void checkPodUpdate(const Field &spec, const QJsonObject &previous);
 /// `previous` is the previous spec, or empty for a new object.
 void checkWorkload(Kind kind, const Field &spec, const QJsonObject &previous);

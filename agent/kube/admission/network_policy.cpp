@@ -7,16 +7,6 @@
 namespace qd::kube::admission {
 namespace {
 
-void checkPolicySelector(const Field &field)
-{
-    field["matchLabels"].expectLabels();
-    const auto selector = Selector::fromLabelSelector(field.value().toObject());
-    if (!selector)
-        return field.invalid(selector.error().message);
-    for (const Field &expression : field["matchExpressions"].elements())
-        expression["operator"].expectOneOf({"DoesNotExist", "Exists", "In", "NotIn"});
-}
-
 /// The length is negative if the field is invalid.
 QPair<QHostAddress, int> checkPolicyCidr(const Field &field)
 {
@@ -36,8 +26,8 @@ void checkPolicyPeer(const Field &peer)
 {
     const bool hasSelector =
         peer["podSelector"].isPresent() || peer["namespaceSelector"].isPresent();
-    checkPolicySelector(peer["podSelector"]);
-    checkPolicySelector(peer["namespaceSelector"]);
+    checkLabelSelector(peer["podSelector"]);
+    checkLabelSelector(peer["namespaceSelector"]);
     if (!peer["ipBlock"].isPresent()) {
         if (!hasSelector)
             peer.missing("must specify a peer");
@@ -78,7 +68,7 @@ void checkPolicyPort(const Field &entry)
 
 void checkNetworkPolicy(const Field &spec)
 {
-    checkPolicySelector(spec["podSelector"]);
+    checkLabelSelector(spec["podSelector"]);
     for (const auto &[direction, peers] :
          {std::pair("ingress", "from"), std::pair("egress", "to")}) {
         for (const Field &rule : spec[direction].elements()) {

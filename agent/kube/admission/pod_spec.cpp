@@ -83,16 +83,15 @@ void checkVolume(const Field &volume, PodNames &names)
     if (volume.value().toObject().size() > 2)
         volume.forbidden("may not specify more than 1 volume type");
     if (const Field hostPath = volume["hostPath"]; hostPath.isPresent()) {
-        const Field path = hostPath["path"];
-        if (path.require() &&
-            (!path.text().startsWith('/') || path.text().split('/').contains("..")))
-            path.invalid("must be an absolute path and must not contain '..'");
+        hostPath["path"].expectAbsolutePath();
         hostPath["type"].expectOneOf(
             {"", "BlockDevice", "CharDevice", "Directory", "DirectoryOrCreate", "File",
              "FileOrCreate", "Socket"});
     }
     if (volume["configMap"].isPresent())
         volume["configMap.name"].require();
+    if (volume["persistentVolumeClaim"].isPresent())
+        volume["persistentVolumeClaim.claimName"].require();
     if (volume["secret"].isPresent())
         volume["secret.secretName"].require();
     for (const char *type : {"configMap", "secret", "downwardAPI"}) {
@@ -357,7 +356,7 @@ void checkPodAnnotations(const Field &annotations)
     }
 }
 
-void checkPodSpec(const Field &spec)
+void checkPodSpec(const Field &spec, const QList<QJsonObject> &claimTemplates)
 {
     constexpr qsizetype kMaxTokenSources = 32;
     qsizetype tokens = 0;
@@ -372,6 +371,8 @@ void checkPodSpec(const Field &spec)
     names.hostNetwork = spec["hostNetwork"].value().toBool();
     for (const Field &volume : spec["volumes"].elements())
         checkVolume(volume, names);
+    for (const QJsonObject &claim : claimTemplates)
+        names.volumes.insert(stringAt(claim, "metadata.name"));
     spec["containers"].require();
     for (const Field &container : spec["containers"].elements())
         checkContainer(container, false, names);

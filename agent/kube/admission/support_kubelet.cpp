@@ -21,7 +21,6 @@ constexpr const char *kUnsupportedVolumes[] = {
     "volumes[].image",
     "volumes[].iscsi",
     "volumes[].nfs",
-    "volumes[].persistentVolumeClaim",
     "volumes[].photonPersistentDisk",
     "volumes[].portworxVolume",
     "volumes[].quobyte",
@@ -62,7 +61,8 @@ UnsupportedFields refusedByKubelet()
     };
     for (const char *path : kUnsupportedVolumes)
         rules.push_back(
-            {path, refuse, "use emptyDir, hostPath, configMap, secret, downwardAPI or projected"});
+            {path, refuse,
+             "use a claim, emptyDir, hostPath, configMap, secret, downwardAPI or projected"});
     return rules;
 }
 

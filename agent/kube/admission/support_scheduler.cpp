@@ -6,11 +6,8 @@ namespace qd::kube::admission {
 UnsupportedFields unsupportedByScheduler()
 {
     constexpr auto warn = UnsupportedField::Verdict::Warn;
-    const char *const noPriority = "pods have no priority and are never preempted";
     const char *const allNamespaces = "the term applies to all namespaces";
     return {
-        {"priorityClassName", warn, noPriority},
-        {"priority", warn, noPriority, {0}},
         {"overhead", warn, "only the containers' requests are reserved"},
         {"affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[].namespaceSelector",
          warn, allNamespaces},

@@ -140,6 +140,16 @@ void checkContent(Kind kind, const Field &object, const QJsonObject &previous)
 
 } // namespace
 
+void checkLabelSelector(const Field &field)
+{
+    field["matchLabels"].expectLabels();
+    const auto selector = Selector::fromLabelSelector(field.value().toObject());
+    if (!selector)
+        return field.invalid(selector.error().message);
+    for (const Field &expression : field["matchExpressions"].elements())
+        expression["operator"].expectOneOf({"DoesNotExist", "Exists", "In", "NotIn"});
+}
+
 void checkLabelsAndAnnotations(const Field &metadata)
 {
     metadata["labels"].expectLabels();

@@ -30,19 +30,6 @@ void checkWorkloadSelector(Kind kind, const Field &spec)
         spec["template.metadata.labels"].invalid("`selector` does not match template `labels`");
 }
 
-/// Returns whether the amount, a number or a percentage, is zero.
-bool checkRolloutAmount(const Field &amount)
-{
-    if (!amount.value().isString()) {
-        amount.expectAtLeast(0);
-        return amount.number() == 0;
-    }
-    if (matchesWhole(amount.text(), R"([0-9]{1,6}%)"))
-        return amount.text().chopped(1).toInt() == 0;
-    amount.invalid("a valid percent string must be a numeric string followed by an ending '%'");
-    return false;
-}
-
 void checkStrategy(const Field &strategy, const QString &otherType)
 {
     strategy["type"].expectOneOf({otherType, "RollingUpdate"});
@@ -75,7 +62,34 @@ void checkJob(const Field &spec, const QJsonObject &previous)
         spec[name].expectUnchanged(valueAt(previous, name));
 }
 
+void checkPodTemplate(const Field &spec)
+{
+    checkLabelsAndAnnotations(spec["template.metadata"]);
+    checkPodAnnotations(spec["template.metadata.annotations"]);
+    checkPodSpec(spec["template.spec"], objectsAt(spec.value().toObject(), "volumeClaimTemplates"));
+    static const UnsupportedFields unsupported = unsupportedInWorkloads();
+    spec.expectSupported(unsupported);
+}
+
 } // namespace
+
+bool checkRolloutAmount(const Field &amount)
+{
+    if (!amount.value().isString()) {
+        amount.expectAtLeast(0);
+        return amount.number() == 0;
+    }
+    if (matchesWhole(amount.text(), R"([0-9]{1,6}%)"))
+        return amount.text().chopped(1).toInt() == 0;
+    amount.invalid("a valid percent string must be a numeric string followed by an ending '%'");
+    return false;
+}
+
+void checkJobTemplate(const Field &spec)
+{
+    checkPodTemplate(spec);
+    checkJob(spec, {});
+}
 
 void checkWorkload(Kind kind, const Field &spec, const QJsonObject &previous)
 {
@@ -84,11 +98,7 @@ void checkWorkload(Kind kind, const Field &spec, const QJsonObject &previous)
     checkWorkloadSelector(kind, spec);
     if (!previous.isEmpty() && kind != Kind::ReplicationController)
         spec["selector"].expectUnchanged(valueAt(previous, "selector"));
-    checkLabelsAndAnnotations(spec["template.metadata"]);
-    checkPodAnnotations(spec["template.metadata.annotations"]);
-    checkPodSpec(spec["template.spec"]);
-    static const UnsupportedFields unsupported = unsupportedInWorkloads();
-    spec.expectSupported(unsupported);
+    checkPodTemplate(spec);
     if (kind == Kind::Job)
         return checkJob(spec, previous);
 

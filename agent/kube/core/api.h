@@ -23,6 +23,8 @@ struct WriteOptions {
     FieldValidation fieldValidation = FieldValidation::Warn;
     QString uid = {};                        ///< of a new mirror pod; empty: generated
     std::optional<Requester> requester = {}; ///< empty: may do everything
+    Requester user = {};                     ///< for webhooks; empty: a built-in component
+    QString version = {};                    ///< of a custom kind; empty: the storage version
 };
 
 struct Written {
@@ -38,6 +40,8 @@ struct DeleteOptions {
     QString uid;                 ///< a precondition, if not empty
     quint64 resourceVersion = 0; ///< a precondition, if not 0
     bool dryRun = false;
+    bool isEviction = false; ///< fails with 429 if a disruption budget forbids it
+    Requester user = {};
 };
 
 struct Removed {
@@ -74,8 +78,8 @@ public:
     /// update(), it increments the generation and removes a deleted object that has no finalizers.
     virtual Task<ObjectPtr> mutate(Key key, QString uid, Mutation mutation) = 0;
 
-    /// Creates those of the system namespaces, default roles and `kubernetes` Service that are
-    /// missing.
+    /// Creates those of the system namespaces, default roles and classes, and `kubernetes` Service
+    /// that are missing.
     virtual Task<> activate() = 0;
 };
 

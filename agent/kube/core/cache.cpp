@@ -24,7 +24,7 @@ void collectObjects(const store::Node &node, const State &known, State &listed)
 {
     for (const store::Node &child : node.children)
         collectObjects(child, known, listed);
-    const auto key = node.dir ? std::nullopt : storage::keyAt(node.key);
+    const auto key = node.dir ? std::nullopt : storage::storedKeyAt(node.key);
     if (!key)
         return readServiceRange(node, listed);
     ObjectPtr object = known.find(*key);
@@ -108,7 +108,7 @@ void Cache::apply(const store::Event &event)
 {
     const store::Node &node = event.node;
     m_revision = node.modifiedIndex;
-    if (const auto key = node.dir ? std::nullopt : storage::keyAt(node.key)) {
+    if (const auto key = node.dir ? std::nullopt : storage::storedKeyAt(node.key)) {
         const ObjectPtr after =
             store::isRemoval(event) ? nullptr : storage::decode(*key, node.value, m_revision);
         const qsizetype bytes =

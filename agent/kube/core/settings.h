@@ -4,6 +4,8 @@
 #include "agent/network/overlay/engine/subnet.h"
 
 #include <QHostAddress>
+#include <algorithm>
+#include <array>
 
 /// The fixed addresses and names of a cluster.
 namespace qd::kube {
@@ -25,8 +27,20 @@ inline QString dnsAddress(const network::Subnet &services)
 inline const QString kClusterDomain = QStringLiteral("cluster.local");
 /// Has the CA's certificate in every namespace.
 inline const QString kRootCaConfigMap = QStringLiteral("kube-root-ca.crt");
+/// With the value "nodes", a LoadBalancer Service gets the nodes' addresses. A Service of version
+/// 0.1 lacks it, so that an upgrade takes no port from a node's own programs.
+inline const QString kBalancerAnnotation = QStringLiteral("quarterdeck/load-balancer");
+/// Says whether such a Service has got them.
+inline const QString kBalancerCondition = QStringLiteral("NodeAddressesAssigned");
 inline constexpr int kMinNodePort = 30000;
 inline constexpr int kMaxNodePort = 32767;
+
+/// SSH, the cluster's own ports and the node ports, which no LoadBalancer Service gets.
+inline bool isReservedOnNodes(qint64 port)
+{
+    constexpr std::array reserved{22, 753, 2379, 2380, 4001, 6443, 7001, 7443, 8285, 8472};
+    return std::ranges::count(reserved, port) > 0 || (port >= kMinNodePort && port <= kMaxNodePort);
+}
 
 /// Of the stored JSON.
 inline constexpr qsizetype kMaxObjectBytes = 1536 << 10;

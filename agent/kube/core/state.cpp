@@ -26,6 +26,12 @@ void unindex(Index &index, const QString &name, const Key &key)
 
 } // namespace
 
+const State::Objects &State::all(Kind kind) const
+{
+    static const Objects none;
+    return size_t(kind) < m_objects.size() ? m_objects[size_t(kind)] : none;
+}
+
 ObjectPtr State::find(const Key &key) const
 {
     const auto found = all(key.kind).find(key);
@@ -66,6 +72,8 @@ ObjectPtr State::put(const ObjectPtr &object)
 
 ObjectPtr State::remove(const Key &key)
 {
+    if (size_t(key.kind) >= m_objects.size())
+        m_objects.resize(size_t(key.kind) + 1);
     const auto entry = m_objects[size_t(key.kind)].extract(key);
     if (!entry)
         return nullptr;

@@ -18,7 +18,7 @@ public:
 
     /// Null if there is no such object.
     ObjectPtr find(const Key &key) const;
-    const Objects &all(Kind kind) const { return m_objects[size_t(kind)]; }
+    const Objects &all(Kind kind) const;
     std::vector<ObjectPtr> inNamespace(Kind kind, const QString &ns) const;
     /// An empty name gives the pods that have no node yet.
     std::vector<ObjectPtr> podsOnNode(const QString &nodeName) const;
@@ -35,7 +35,7 @@ public:
 
 private:
     network::Subnet m_serviceRange = network::kDefaultServiceRange;
-    std::vector<Objects> m_objects{resources().size()}; ///< by kind
+    std::deque<Objects> m_objects{resources().size()}; ///< by kind
     QHash<QString, Objects> m_podsByNode;
     QHash<QString, Objects> m_byOwner;
 };

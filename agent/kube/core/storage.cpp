@@ -7,8 +7,12 @@
 namespace qd::kube::storage {
 namespace {
 
-const QString &directoryOf(Kind kind)
+const QString kCustomRoot = kRoot + "/custom/";
+
+QString directoryOf(Kind kind)
 {
+    if (const Resource &resource = resourceOf(kind); resource.has(Resource::Custom))
+        return kCustomRoot + resource.qualifiedName() + '/' + resource.kindName + '/';
     static const QStringList directories = [] {
         const QMap<Kind, QString> historic{
             {Kind::Node, "minions"},
@@ -39,7 +43,9 @@ QString pathOf(const Key &key)
 std::optional<Key> keyAt(const QString &path)
 {
     for (const Resource &resource : resources()) {
-        const QString &directory = directoryOf(resource.kind);
+        if (resource.has(Resource::Custom))
+            break;
+        const QString directory = directoryOf(resource.kind);
         if (!path.startsWith(directory))
             continue;
         const QStringList parts = path.mid(directory.size()).split('/');
@@ -48,6 +54,19 @@ std::optional<Key> keyAt(const QString &path)
         return Key{resource.kind, parts.size() == 2 ? parts.first() : QString(), parts.last()};
     }
     return std::nullopt;
+}
+
+std::optional<Key> storedKeyAt(const QString &path)
+{
+    if (!path.startsWith(kCustomRoot))
+        return keyAt(path);
+    const QStringList parts = path.mid(kCustomRoot.size()).split('/');
+    const bool isNamespaced = parts.size() == 4;
+    if ((parts.size() != 3 && !isNamespaced) || !parts[0].contains('.'))
+        return std::nullopt;
+    return Key{
+        customKind(parts[0], parts[1], isNamespaced), isNamespaced ? parts[2] : QString(),
+        parts.last()};
 }
 
 QByteArray encode(QJsonObject json)

@@ -11,7 +11,11 @@ inline constexpr int kVersion = 1;
 
 /// The paths are those of Kubernetes 1.0, such as /registry/minions/NAME.
 QString pathOf(const Key &key);
+/// Only for the built-in kinds.
 std::optional<Key> keyAt(const QString &path);
+/// Also for /registry/custom/PLURAL.GROUP/KIND/[NAMESPACE/]NAME. It registers that kind, so pass
+/// only a path that is in the store.
+std::optional<Key> storedKeyAt(const QString &path);
 
 /// The object's JSON without its resourceVersion, and with the field "storageVersion".
 QByteArray encode(QJsonObject json);

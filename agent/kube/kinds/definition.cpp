@@ -26,4 +26,18 @@ const Definition *definitionOf(Kind kind)
     return found == definitions().end() ? nullptr : &found->second;
 }
 
+QString defaultClassOf(const State &state, Kind kind, const QString &annotation)
+{
+    QString name;
+    QString newest;
+    for (const auto &[key, object] : state.all(kind)) {
+        const QString created = stringAt(object->json, "metadata.creationTimestamp");
+        if (annotationOf(object->json, annotation) == u"true" && created > newest) {
+            name = key.name;
+            newest = created;
+        }
+    }
+    return name;
+}
+
 } // namespace qd::kube::kinds

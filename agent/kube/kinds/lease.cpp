@@ -31,7 +31,7 @@ void validateLease(const admission::Field &lease, const QJsonObject &)
     .validate = validateLease,
     .columns = "Name,Holder,Age",
     .cells =
-        [](const Object &lease, const QString &age) {
+        [](const Object &lease, const QString &age, qint64) {
             return QJsonArray{lease.key.name, stringAt(lease.json, "spec.holderIdentity"), age};
         },
 });

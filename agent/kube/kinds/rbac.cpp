@@ -93,12 +93,12 @@ void validateBinding(const Field &binding, const QJsonObject &previous)
         role.invalid("cannot change roleRef");
 }
 
-QJsonArray roleCells(const Object &role, const QString &)
+QJsonArray roleCells(const Object &role, const QString &, qint64)
 {
     return {role.key.name, stringAt(role.json, "metadata.creationTimestamp")};
 }
 
-QJsonArray bindingCells(const Object &binding, const QString &age)
+QJsonArray bindingCells(const Object &binding, const QString &age, qint64)
 {
     QMap<QString, QStringList> byKind;
     for (const QJsonObject &subject : objectsAt(binding.json, "subjects")) {

@@ -6,6 +6,7 @@
 #include "agent/kube/core/static_pod.h"
 #include "agent/kube/kubelet/pod_worker.h"
 #include "agent/kube/kubelet/static_pods.h"
+#include "agent/kube/kubelet/volume_reclaimer.h"
 #include "shared/base/log.h"
 #include "shared/formats/kube/status.h"
 
@@ -57,6 +58,7 @@ private:
     std::multimap<Key, QString> m_readers; ///< the UIDs of the pods that refer to an object
     std::set<QString> m_unreadable;        ///< UIDs that have remains but no stored pod
     StaticPods m_static;
+    std::optional<VolumeReclaimer> m_reclaimer;
     bool m_isHeld = !m_node.hold().isEmpty();
     bool m_needsSync = false;
     TaskHandle m_syncing;
@@ -76,8 +78,10 @@ Kubelet::Kubelet(
             if (const auto worker = m_workers.find(uid); worker != m_workers.end())
                 worker->second->schedule();
         });
-    if (m_node.runtime.services())
+    if (m_node.runtime.services()) {
+        m_reclaimer.emplace(m_node.context, *m_node.runtime.services());
         recover();
+    }
     if (!m_workers.empty() || !m_unreadable.empty() ||
         !m_node.context.state().podsOnNode(m_node.context.nodeName).empty())
         requestSync();

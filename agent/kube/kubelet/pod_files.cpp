@@ -40,8 +40,10 @@ QString volumePath(const PodPaths &paths, const QJsonObject &volume)
 {
     if (volume.contains(u"hostPath"))
         return stringAt(volume, "hostPath.path");
-    return (isProjected(volume) || isInMemory(volume) ? paths.run : paths.state) + "/volumes/" +
-           stringAt(volume, "name");
+    return (isProjected(volume) || isInMemory(volume) || volume.contains(u"persistentVolumeClaim")
+                ? paths.run
+                : paths.state) +
+           "/volumes/" + stringAt(volume, "name");
 }
 
 /// `bytes` is 0 for the kernel's default size.
@@ -131,6 +133,8 @@ createPodVolume(const PodPaths &paths, const QJsonObject &pod, const QJsonObject
         return fail(code::badInput, "invalid name");
     if (volume.contains(u"hostPath"))
         return prepareHostPath(path, stringAt(volume, "hostPath.type"));
+    if (volume.contains(u"persistentVolumeClaim"))
+        return makeDirectory(path);
     if (!isProjected(volume) && !volume.contains(u"emptyDir") && volume.size() > 1)
         return fail(code::unsupported, "this type of volume is not supported");
     if (QFileInfo::exists(path))
@@ -302,6 +306,25 @@ createVolumes(const PodPaths &paths, const QJsonObject &pod, const Projections &
             return fail(volumeError(created.error(), stringAt(volume, "name")));
     }
     return done.and_then([&] { return writeProjections(paths, pod, projections); });
+}
+
+Result<void>
+mountClaims(const PodPaths &paths, const QJsonObject &pod, const ClaimedVolumes &claims)
+{
+    const auto mountOne = [&](const QString &name, const ClaimedVolume &claim) -> Result<void> {
+        if (claim.isNew && !QFileInfo::exists(claim.path)) {
+            QD_TRY(makeDirectory(QFileInfo(claim.path).path(), 0700));
+            QD_TRY(makeDirectory(claim.path));
+            QD_TRY(setAccess(claim.path, 0777, S_ISGID, pod));
+        }
+        QD_TRY(prepareHostPath(claim.path, claim.type));
+        return bindMount(nativePath(claim.path), paths.run + "/volumes/" + name);
+    };
+    for (auto claim = claims.begin(); claim != claims.end(); ++claim) {
+        if (const auto mounted = mountOne(claim.key(), *claim); !mounted)
+            return fail(volumeError(mounted.error(), claim.key()));
+    }
+    return {};
 }
 
 Result<void>

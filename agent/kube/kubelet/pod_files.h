@@ -2,6 +2,7 @@
 #pragma once
 
 #include "agent/containers/native/layout.h"
+#include "agent/kube/kubelet/engine/claimed_volume.h"
 #include "agent/kube/kubelet/engine/launch_plan.h"
 
 /// A pod's directories and mounts. These functions block.
@@ -44,6 +45,9 @@ Result<QJsonObject> loadPod(const PodPaths &paths);
 /// Creates the volumes, the IPC namespace and /dev/shm. An emptyDir on disk keeps its files.
 Result<void>
 createVolumes(const PodPaths &paths, const QJsonObject &pod, const Projections &projections);
+/// Call it after createVolumes(). The mounts let a container restart without the cache.
+Result<void>
+mountClaims(const PodPaths &paths, const QJsonObject &pod, const ClaimedVolumes &claims);
 /// Replaces the files of each volume atomically, if they have changed.
 Result<void>
 writeProjections(const PodPaths &paths, const QJsonObject &pod, const Projections &projections);

@@ -255,8 +255,25 @@ Task<> PodWorker::perform(Action action)
     co_return co_await runHandler(&m_node.runtime, action, podIp);
 }
 
+/// A new claim is bound just after its pod has been placed, which is not worth a warning.
+Task<ClaimedVolumes> PodWorker::awaitClaims()
+{
+    constexpr std::chrono::milliseconds pause{50};
+    constexpr int maxAttempts = 40;
+    for (int attempt = 1;; ++attempt) {
+        const auto claims = resolveClaims(
+            m_node.context.state(), m_machine.pod(), m_services.layout.stateDirectory);
+        if (claims || claims.error().code != code::notFound || attempt == maxAttempts)
+            co_return claims;
+        co_await sleepFor(pause);
+    }
+}
+
 Task<> PodWorker::createSandbox()
 {
+    const auto claims = co_await awaitClaims();
+    if (!claims)
+        co_return failWithReason("FailedMount", claims.error());
     if (const auto fetched = co_await fetchTokens(true); !fetched)
         co_return failWithReason("FailedMount", fetched.error());
     m_areVolumesStale = false;
@@ -272,6 +289,8 @@ Task<> PodWorker::createSandbox()
     auto done = co_await releaseSandbox(true);
     if (done)
         done = co_await inWorker(m_services.workers, createVolumes, m_paths, pod, projections);
+    if (done && !claims->isEmpty())
+        done = co_await inWorker(m_services.workers, mountClaims, m_paths, pod, *claims);
     if (!done)
         co_return failWithReason("FailedMount", done.error());
     m_sandbox = makeSandbox();

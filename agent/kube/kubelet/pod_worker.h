@@ -59,6 +59,7 @@ private:
     void maintainVolumes();
     void startOnce(TaskHandle &handle, Task<> task);
     Task<> perform(Action action);
+    Task<ClaimedVolumes> awaitClaims();
     Task<> createSandbox();
     Task<> releaseSandbox(bool keepsData);
     Task<> pull(QJsonObject container);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/nodes/node_controller.h"
 
+#include "agent/kube/kinds/disruption_budget.h"
 #include "agent/kube/nodes/engine/node_object.h"
 #include "agent/kube/scheduling/engine/fit.h"
 #include "shared/async/run_all.h"
@@ -25,16 +26,6 @@ template <class T>
 Result<void> unlessGone(const Result<T> &result)
 {
     return result || hasReason(result.error(), "NotFound") ? Result<void>() : fail(result.error());
-}
-
-/// Runs the tasks concurrently, and fails if any of them does. Cancelling it cancels them.
-Task<> runAllOrFail(std::vector<Task<>> tasks)
-{
-    auto all = runAll(std::move(tasks));
-    const auto results = co_await all;
-    for (const Result<void> &result : *results)
-        QD_CO_TRY(result);
-    co_return {};
 }
 
 } // namespace
@@ -146,7 +137,7 @@ void NodeController::followCache(const Change &change)
         return;
     if (change.kind() == Kind::Node) {
         markDirty(object.key.name);
-    } else if (change.kind() == Kind::Pod) {
+    } else if (change.kind() == Kind::Pod || change.kind() == kinds::kDisruptionBudget) {
         const QString &name = object.nodeName;
         if (!name.isEmpty() &&
             (m_watched.contains(name) || !m_context.state().find({Kind::Node, {}, name})))
@@ -341,7 +332,7 @@ Task<> NodeController::markNotReady(ObjectPtr pod)
 
 Task<> NodeController::evict(Eviction eviction)
 {
-    DeleteOptions options{.uid = eviction.pod->uid};
+    DeleteOptions options{.uid = eviction.pod->uid, .isEviction = eviction.obeysBudgets};
     if (eviction.force)
         options.gracePeriodSeconds = 0;
     const auto removed = co_await m_context.api.remove(eviction.pod->key, options);

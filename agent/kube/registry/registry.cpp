@@ -4,7 +4,7 @@
 #include "agent/kube/core/settings.h"
 #include "agent/kube/core/storage.h"
 #include "agent/kube/kinds/rbac.h"
-#include "agent/kube/registry/engine/decision.h"
+#include "agent/kube/registry/webhooks.h"
 #include "agent/store/client/operations.h"
 #include "shared/formats/kube/status.h"
 
@@ -12,13 +12,15 @@ namespace qd::kube::registry {
 namespace {
 
 using Action = Decision::Action;
-using DecideWrite = std::function<Result<Decision>(const Inputs &)>;
 
 constexpr int kMaxWriteAttempts = 32;
 constexpr qint64 kEventTtlSeconds = 3600;
 /// Well above the time for which a write can be in flight.
 constexpr qint64 kAllocationLockSeconds = 20;
 const QString kAllocationLock = storage::kRoot + "/ranges/lock";
+
+/// Only the first two are sent to webhooks.
+enum class Intent { Write, Delete, Evict, Mutate, Activate };
 
 struct Committed {
     Written written;
@@ -53,7 +55,7 @@ public:
             if (isGenerated)
                 setAt(object, "metadata.name", generateName(prefix, m_random));
             const Key key = keyOf(kind, object);
-            const auto done = co_await commit(key, decide, options.dryRun, true);
+            const auto done = co_await commit(key, decide, options, Intent::Write);
             if (done || !isGenerated || !hasReason(done.error(), "AlreadyExists") ||
                 attempt == kMaxWriteAttempts)
                 co_return done.map(&Committed::written);
@@ -66,7 +68,7 @@ public:
             return decideUpdate(in, object, options);
         };
         const Key key = keyOf(kind, object);
-        const auto done = co_await commit(key, decide, options.dryRun, true);
+        const auto done = co_await commit(key, decide, options, Intent::Write);
         co_return done.map(&Committed::written);
     }
 
@@ -75,14 +77,16 @@ public:
         const DecideWrite decide = [&](const Inputs &in) {
             return decidePatch(in, type, patch, options);
         };
-        const auto done = co_await commit(key, decide, options.dryRun, true);
+        const auto done = co_await commit(key, decide, options, Intent::Write);
         co_return done.map(&Committed::written);
     }
 
     Task<Removed> remove(Key key, DeleteOptions options) override
     {
         const DecideWrite decide = [&](const Inputs &in) { return decideDelete(in, options); };
-        const auto done = co_await commit(key, decide, options.dryRun, true);
+        const WriteOptions common{.dryRun = options.dryRun, .user = options.user};
+        const Intent intent = options.isEviction ? Intent::Evict : Intent::Delete;
+        const auto done = co_await commit(key, decide, common, intent);
         co_return done.map([](const Committed &c) { return Removed{c.written.object, c.gone}; });
     }
 
@@ -91,7 +95,8 @@ public:
         const DecideWrite decide = [&](const Inputs &in) {
             return decideMutation(in, uid, mutation);
         };
-        const auto done = co_await commit(key, decide, false, false);
+        const WriteOptions options;
+        const auto done = co_await commit(key, decide, options, Intent::Mutate);
         co_return done.map([](const Committed &c) { return c.written.object; });
     }
 
@@ -106,14 +111,25 @@ public:
                 Kind::Namespace, QJsonObject{{"metadata", QJsonObject{{"name", name}}}});
         objects.emplace_back(Kind::Service, apiService());
         std::ranges::move(rbac::defaultPolicy(), std::back_inserter(objects));
+        for (const Resource &resource : resources()) {
+            const kinds::Definition *definition = kinds::definitionOf(resource.kind);
+            if (!definition || !definition->initialObjects)
+                continue;
+            for (const QJsonObject &object : definition->initialObjects(m_cache.state()))
+                objects.emplace_back(resource.kind, object);
+        }
         const WriteOptions options;
         for (auto &entry : objects) {
             // By now the cache has the namespaces, and so the range, which was stored before them.
             if (entry.first == Kind::Service)
                 setAt(entry.second, "spec.clusterIP", apiAddress(m_cache.state().serviceRange()));
-            if (m_cache.state().find(keyOf(entry.first, entry.second)))
+            const Key key = keyOf(entry.first, entry.second);
+            if (m_cache.state().find(key))
                 continue;
-            const auto created = co_await create(entry.first, entry.second, options);
+            const DecideWrite decide = [&](const Inputs &in) {
+                return decideCreate(in, entry.second, options);
+            };
+            const auto created = co_await commit(key, decide, options, Intent::Activate);
             if (!created && !hasReason(created.error(), "AlreadyExists"))
                 co_return fail(created.error());
         }
@@ -121,16 +137,19 @@ public:
     }
 
 private:
-    /// Held while a Service takes addresses, so that two nodes cannot assign the same one.
+    /// Held during a write with Decision::allocates, so that two nodes cannot take the same thing.
     struct AllocationLock {
         store::StoreClient &store;
         quint64 index = 0;
 
-        ~AllocationLock()
+        ~AllocationLock() { release(); }
+        void release()
         {
             if (index != 0)
                 store.write(
-                    store::ifUnchanged(store::deleteRequest(kAllocationLock), index), ignore);
+                    store::ifUnchanged(
+                        store::deleteRequest(kAllocationLock), std::exchange(index, 0)),
+                    ignore);
         }
     };
 
@@ -161,7 +180,9 @@ private:
             if (index || !isLostRace(index.error()))
                 co_return index;
             if (m_clock.monotonicMs() > deadlineMs)
-                co_return fail(code::deadline, "Timed out waiting to allocate a Service address");
+                co_return fail(
+                    code::deadline,
+                    "Timed out waiting to allocate an address, a quota or a disruption");
             co_await sleepFor(std::chrono::milliseconds(1 + m_random.below(pauseMs)));
         }
     }
@@ -190,23 +211,55 @@ private:
         return {{object, !in.current, decision.warnings}, decision.action == Action::Delete};
     }
 
+    /// Empty if no webhook has a rule for the write.
+    std::optional<Review>
+    reviewFor(const Inputs &in, const WriteOptions &options, Intent intent) const
+    {
+        if (intent != Intent::Write && intent != Intent::Delete)
+            return std::nullopt;
+        const Review review{
+            in.key,
+            intent == Intent::Delete ? "DELETE"
+            : in.current             ? "UPDATE"
+                                     : "CREATE",
+            options};
+        return hasWebhooks(m_cache.state(), review) ? std::optional(review) : std::nullopt;
+    }
+
     /// Decides from the cache and writes conditionally, so the usual write needs no read. An
     /// outcome that no write confirms is decided again from a synchronized cache; for "no change",
-    /// only with `confirmUnchanged`.
-    Task<Committed> commit(Key key, DecideWrite decide, bool dryRun, bool confirmUnchanged)
+    /// not that of a mutation. Webhooks are called once for each version of the object.
+    Task<Committed> commit(Key key, DecideWrite decide, WriteOptions options, Intent intent)
     {
         AllocationLock lock{m_store};
         bool isSynced = false;
+        std::optional<Review> reviewed;
         for (int attempt = 0; attempt < kMaxWriteAttempts; ++attempt) {
-            const Inputs in{m_cache.state(),         key,      m_cache.state().find(key),
-                            m_clock.wallUs() / 1000, m_random, m_taken};
-            const auto decision = decide(in);
+            Inputs in{m_cache.state(),         key,      m_cache.state().find(key),
+                      m_clock.wallUs() / 1000, m_random, m_taken};
+            if (reviewed && reviewed->previous != (in.current ? in.current->json : QJsonObject()))
+                reviewed.reset();
+            if (const auto review = reviewed ? std::nullopt : reviewFor(in, options, intent)) {
+                lock.release(); // a slow webhook must not delay other writes
+                if (std::exchange(isSynced, true)) {
+                    QD_CO_TRY_ASSIGN(outcome, co_await runWebhooks(in, decide, *review));
+                    reviewed = *outcome;
+                } else {
+                    QD_CO_TRY(co_await m_cache.sync());
+                }
+                continue;
+            }
+            if (reviewed)
+                in.mutated = reviewed->object;
+            auto decision = decide(in);
+            if (decision && reviewed)
+                decision->warnings += reviewed->warnings;
             const auto request =
                 decision.and_then([&](const Decision &d) -> Result<store::WriteRequest> {
                     return d.action == Action::None ? store::WriteRequest() : requestFor(in, d);
                 });
-            const bool writes = request && decision->action != Action::None && !dryRun;
-            if (!writes && (isSynced || (request && !confirmUnchanged)))
+            const bool writes = request && decision->action != Action::None && !options.dryRun;
+            if (!writes && (isSynced || (request && intent == Intent::Mutate)))
                 co_return request.map([&](const auto &) { return resultOf(in, *decision, 0); });
             if (writes && decision->allocates && lock.index == 0) {
                 QD_CO_TRY_ASSIGN(index, co_await lockAllocations());

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/scheduling/scheduler.h"
 
+#include "agent/kube/kinds/storage.h"
 #include "agent/kube/scheduling/engine/pod_queue.h"
 #include "shared/async/retry.h"
 #include "shared/base/log.h"
@@ -38,7 +39,13 @@ public:
 private:
     void apply(const Change &change)
     {
-        if (change.kind() != Kind::Pod && change.kind() != Kind::Node)
+        const Kind kind = change.kind();
+        if (m_queue &&
+            (kind == kinds::kClaim || kind == kinds::kVolume || kind == kinds::kStorageClass)) {
+            m_queue->wake({.mayFit = true});
+            m_soon.schedule();
+        }
+        if (kind != Kind::Pod && kind != Kind::Node)
             return;
         m_ledger.apply(change);
         if (m_queue)
@@ -53,7 +60,7 @@ private:
         if (!m_leadership.isLeader())
             return;
         m_takeover = catchUp().spawn(this, [this](const Result<void> &) {
-            m_queue.emplace(m_ledger);
+            m_queue.emplace(m_ledger, m_context.state());
             for (const ObjectPtr &pod : m_context.state().podsOnNode({}))
                 m_queue->add(pod);
             m_soon.schedule();

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/schema/schema.h"
+#include "agent/kube/schema/structural.h"
 #include "agent/kube/schema/table.h"
 #include "shared/formats/kube/json.h"
 #include "shared/formats/kube/quantity.h"
@@ -34,14 +35,16 @@ public:
     {
     }
 
-    Result<Conformed> run(Kind kind, const QJsonObject &object)
+    Result<Conformed> run(const TypeInfo &type, const QJsonObject &object)
     {
-        const QJsonObject result = message(messageOf(kind), object);
+        const Message &root = messageOf(type.kind);
+        const QJsonObject result =
+            type.custom ? custom(root, *type.custom, object) : message(root, object);
         if (m_error.isEmpty())
             return Conformed{result, m_unknown};
-        return fail(
-            badRequestError(QStringLiteral("%1 in version \"v1\" cannot be handled as a %1: %2")
-                                .arg(resourceOf(kind).kindName, m_error)));
+        return fail(badRequestError(
+            QStringLiteral("%1 in version \"%3\" cannot be handled as a %1: %2")
+                .arg(resourceOf(type.kind).kindName, m_error, type.apiVersion.section(u'/', -1))));
     }
 
 private:
@@ -88,6 +91,58 @@ private:
                 if (!value.isUndefined() && (m_keepEmpty || !field->omits(value)))
                     result.insert(field->name, value);
             }
+            m_path.removeLast();
+        }
+        return result;
+    }
+
+    /// The types of a custom object's own fields are left to validation, which reports them as 422.
+    QJsonObject custom(const Message &root, const QJsonObject &schema, QJsonObject object)
+    {
+        QJsonObject head;
+        for (const Field &field : root.wireFields)
+            head.insert(field.name, object.take(field.name));
+        head = message(root, head);
+        object = pruned(schema, object).toObject();
+        for (const Field &field : root.wireFields)
+            object.insert(field.name, head.value(field.name));
+        return object;
+    }
+
+    QJsonValue pruned(const QJsonObject &schema, const QJsonValue &value)
+    {
+        m_steps += 1 + schema.value(u"properties").toObject().size();
+        if (m_steps > kMaxSchemaSteps)
+            return reject("the object is too complex for its schema");
+        if (value.isObject())
+            return prunedFields(schema, value.toObject());
+        if (!value.isArray() || !schema.contains(u"items"))
+            return value;
+        QJsonArray items;
+        for (const QJsonValue item : value.toArray()) {
+            m_path.last().index = items.size();
+            items.append(pruned(schema.value(u"items").toObject(), item));
+        }
+        return items;
+    }
+
+    QJsonObject prunedFields(const QJsonObject &schema, const QJsonObject &object)
+    {
+        const bool preserves = boolAt(schema, "x-kubernetes-preserve-unknown-fields") ||
+                               boolAt(schema, "additionalProperties");
+        const bool isResource = boolAt(schema, "x-kubernetes-embedded-resource");
+        QJsonObject result;
+        for (auto it = object.begin(); it != object.end() && m_error.isEmpty(); ++it) {
+            const QString name = it.key();
+            const QJsonObject property = propertySchema(schema, name);
+            m_path.append({name});
+            if ((isResource && (name == u"apiVersion" || name == u"kind" || name == u"metadata")) ||
+                (preserves && property.isEmpty()))
+                result.insert(name, *it);
+            else if (!property.isEmpty() && (!it->isNull() || boolAt(property, "nullable")))
+                result.insert(name, pruned(property, *it));
+            else if (property.isEmpty() && m_unknown.size() < kMaxUnknownFields)
+                m_unknown.append(path());
             m_path.removeLast();
         }
         return result;
@@ -185,6 +240,7 @@ private:
     }
 
     bool m_keepEmpty;
+    qsizetype m_steps = 0;
     QVarLengthArray<Step, 16> m_path;
     QStringList m_unknown;
     QString m_error;
@@ -192,14 +248,14 @@ private:
 
 } // namespace
 
-Result<Conformed> conform(Kind kind, const QJsonObject &object)
+Result<Conformed> conform(const TypeInfo &type, const QJsonObject &object)
 {
-    return Conformer(false).run(kind, object);
+    return Conformer(false).run(type, object);
 }
 
-Result<QJsonObject> conformConfiguration(Kind kind, const QJsonObject &object)
+Result<QJsonObject> conformConfiguration(const TypeInfo &type, const QJsonObject &object)
 {
-    return Conformer(true).run(kind, object).map([](const Conformed &c) { return c.object; });
+    return Conformer(true).run(type, object).map([](const Conformed &c) { return c.object; });
 }
 
 } // namespace qd::kube::schema

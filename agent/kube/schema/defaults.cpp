@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/schema/schema.h"
+#include "agent/kube/schema/structural.h"
 #include "agent/kube/schema/table.h"
 #include "shared/formats/kube/json.h"
 
@@ -7,12 +8,6 @@
 
 namespace qd::kube::schema {
 namespace {
-
-void setIfAbsent(QJsonObject &object, std::string_view path, const QJsonValue &value)
-{
-    if (!value.isUndefined() && valueAt(object, path).isUndefined())
-        setAt(object, path, value);
-}
 
 /// Leaves unchanged values alone, so that they stay shared with other versions of the object.
 template <class Edit>
@@ -150,6 +145,7 @@ void defaultStrategy(QJsonObject &strategy)
         setIfAbsent(strategy, "rollingUpdate", QJsonObject());
 }
 
+/// These apply to Jobs, but not to the template of a CronJob.
 void defaultJob(QJsonObject &job)
 {
     const QJsonObject spec = objectAt(job, "spec");
@@ -159,6 +155,12 @@ void defaultJob(QJsonObject &job)
         setIfAbsent(job, "spec.backoffLimit", std::numeric_limits<qint32>::max());
     if (spec.contains(u"podFailurePolicy"))
         setIfAbsent(job, "spec.podReplacementPolicy", "Failed");
+    setIfAbsent(job, "spec.parallelism", 1);
+    setIfAbsent(job, "spec.backoffLimit", 6);
+    setIfAbsent(job, "spec.manualSelector", false);
+    setIfAbsent(job, "spec.completionMode", "NonIndexed");
+    setIfAbsent(job, "spec.suspend", false);
+    setIfAbsent(job, "spec.podReplacementPolicy", "TerminatingOrFailed");
     setIfAbsent(job, "metadata.labels", valueAt(spec, "template.metadata.labels"));
 }
 
@@ -207,9 +209,11 @@ void defaultMessage(const Message &message, QJsonObject &object)
 
 } // namespace
 
-void applyDefaults(Kind kind, QJsonObject &object)
+void applyDefaults(const TypeInfo &type, QJsonObject &object)
 {
-    defaultMessage(messageOf(kind), object);
+    defaultMessage(messageOf(type.kind), object);
+    if (type.custom)
+        object = withCustomDefaults(*type.custom, object);
 }
 
 } // namespace qd::kube::schema

@@ -2,6 +2,7 @@
 #include "agent/kube/schema/field_set.h"
 
 #include "agent/kube/schema/patch.h"
+#include "agent/kube/schema/structural.h"
 #include "shared/formats/kube/json.h"
 #include "shared/formats/kube/status.h"
 
@@ -65,10 +66,15 @@ FieldSet combine(const FieldSet &a, const FieldSet &b, bool (*includes)(bool, bo
 struct Place {
     const Message *message = nullptr;  ///< set for a message whose fields have separate owners
     const Field *collection = nullptr; ///< set for such a list or map
+    /// Set for such an object or list of a custom kind. It is empty for unknown content.
+    std::optional<QJsonObject> custom = {};
 
-    bool isAtomic() const { return !message && !collection; }
-    bool isList() const { return collection && collection->shape == Shape::List; }
-    const Field *list() const { return isList() ? collection : nullptr; }
+    bool isAtomic() const { return !message && !collection && !custom; }
+    bool isList() const
+    {
+        return custom ? stringAt(*custom, "type") == u"array"
+                      : collection && collection->shape == Shape::List;
+    }
     const Field *field(const QString &name) const
     {
         return message ? message->find(name) : nullptr;
@@ -91,9 +97,46 @@ Place fieldPlace(const Field *field)
     return {nullptr, isGranular ? field : nullptr};
 }
 
-/// A key that the item lacks takes its default, as the protocol of a port does.
-QString stepOf(const Field &list, const QJsonValue &item)
+Place rootPlace(const TypeInfo &type)
 {
+    return {&messageOf(type.kind), nullptr, type.custom};
+}
+
+/// Of a field or, in a list, of an item. A custom value whose versions `a` and `b` do not both have
+/// the expected type is atomic.
+Place childPlace(
+    const Place &parent, const QString &name, const QJsonValue &a,
+    const QJsonValue &b = QJsonValue::Undefined)
+{
+    const Field *field = parent.field(name);
+    if (field || !parent.custom)
+        return parent.isList() ? elementPlace(parent.collection) : fieldPlace(field);
+    const QJsonObject schema =
+        parent.isList() ? objectAt(*parent.custom, "items") : propertySchema(*parent.custom, name);
+    const Place place{.custom = schema};
+    const QString listType = stringAt(schema, "x-kubernetes-list-type");
+    const auto fits = [&](const QJsonValue &value) {
+        return value.isUndefined() || (place.isList() ? value.isArray() : value.isObject());
+    };
+    const bool isGranular = place.isList() ? listType == u"set" || listType == u"map"
+                                           : stringAt(schema, "x-kubernetes-map-type") != u"atomic";
+    return isGranular && fits(a) && fits(b) ? place : Place();
+}
+
+QStringList listKeysOf(const Place &list)
+{
+    return list.collection
+               ? list.collection->keys
+               : stringsAt(list.custom.value_or(QJsonObject()), "x-kubernetes-list-map-keys");
+}
+
+/// A key that the item lacks takes its default, as the protocol of a port does.
+QString stepOf(const Place &place, const QJsonValue &item)
+{
+    if (!place.collection)
+        return (listKeysOf(place).isEmpty() ? "v:" : "k:") +
+               jsonText(itemIdentity(place.custom.value_or(QJsonObject()), item));
+    const Field &list = *place.collection;
     if (list.set)
         return "v:" + jsonText(item);
     QJsonObject key;
@@ -104,7 +147,7 @@ QString stepOf(const Field &list, const QJsonValue &item)
 }
 
 /// The items of a list by their steps. Of items with equal keys, the last one counts.
-QJsonObject itemsByStep(const Field &list, const QJsonValue &items)
+QJsonObject itemsByStep(const Place &list, const QJsonValue &items)
 {
     Entries entries;
     for (const QJsonValue item : items.toArray())
@@ -129,7 +172,7 @@ Difference compareChildren(const Place &place, const QJsonValue &before, const Q
         const QJsonValue to = after.isUndefined() || !y.isUndefined() ? y : valueOrUnset(field, y);
         if (from == to || (from.isUndefined() && field && field->omits(to)))
             return;
-        const Place child = place.isList() ? elementPlace(place.collection) : fieldPlace(field);
+        const Place child = childPlace(place, name, from, to);
         Difference below = child.isAtomic() ? Difference() : compareChildren(child, from, to);
         const QString step = place.isList() ? name : "f:" + name;
         const bool changed = !to.isUndefined() && (from.isUndefined() || child.isAtomic());
@@ -137,34 +180,31 @@ Difference compareChildren(const Place &place, const QJsonValue &before, const Q
         addNode(result.removed, step, to.isUndefined(), std::move(below.removed));
     };
     if (place.isList()) {
-        const Field &list = *place.collection;
-        zipObjects(itemsByStep(list, before), itemsByStep(list, after), visit);
+        zipObjects(itemsByStep(place, before), itemsByStep(place, after), visit);
     } else {
         zipObjects(before.toObject(), after.toObject(), visit);
     }
     return result;
 }
 
-FieldSet claimChildren(const Place &place, const QJsonValue &value, QString &error)
+FieldSet
+claimChildren(const Place &place, const QString &name, const QJsonValue &value, QString &error)
 {
     FieldSet result;
     if (place.isAtomic())
         return result;
-    const Field *list = place.list();
-    const QJsonObject children = list ? itemsByStep(*list, value) : value.toObject();
-    if (list && children.size() != value.toArray().size())
-        error = list->name + ": duplicate entries for key [" + list->keys.join(u',') + u']';
+    const bool isList = place.isList();
+    const QJsonObject children = isList ? itemsByStep(place, value) : value.toObject();
+    if (isList && children.size() != value.toArray().size())
+        error = name + ": duplicate entries for key [" + listKeysOf(place).join(u',') + u']';
     for (auto it = children.begin(); it != children.end(); ++it) {
         const QJsonValue child = *it;
-        if (list) {
-            if (it.key() == u"k:{}")
-                error = list->name + ": an element omits key field " + list->keys.first();
-            addNode(result, it.key(), true, claimChildren(elementPlace(list), child, error));
-        } else {
-            const Place below = fieldPlace(place.field(it.key()));
-            const bool member = below.isAtomic() || child == QJsonValue(QJsonObject());
-            addNode(result, "f:" + it.key(), member, claimChildren(below, child, error));
-        }
+        const QString key = it.key();
+        if (isList && key == u"k:{}")
+            error = name + ": an element omits key field " + listKeysOf(place).value(0);
+        const Place below = childPlace(place, key, child);
+        const bool member = isList || below.isAtomic() || child == QJsonValue(QJsonObject());
+        addNode(result, isList ? key : "f:" + key, member, claimChildren(below, key, child, error));
     }
     return result;
 }
@@ -173,7 +213,7 @@ QJsonValue mergeValue(const Place &place, const QJsonValue &live, const QJsonVal
 
 /// The applied items keep their order. Each other item stays before the applied item that followed
 /// it.
-QJsonArray mergeItems(const Field &list, const QJsonArray &live, const QJsonArray &applied)
+QJsonArray mergeItems(const Place &list, const QJsonArray &live, const QJsonArray &applied)
 {
     QStringList appliedSteps;
     for (const QJsonValue item : applied)
@@ -198,7 +238,7 @@ QJsonArray mergeItems(const Field &list, const QJsonArray &live, const QJsonArra
             result.append(live[others.takeFirst()]);
         if (i < applied.size()) {
             const QJsonValue old = live.at(positions.value(appliedSteps[i], -1));
-            result.append(mergeValue(elementPlace(&list), old, applied[i]));
+            result.append(mergeValue(childPlace(list, {}, old, applied[i]), old, applied[i]));
         }
     }
     return result;
@@ -210,13 +250,13 @@ QJsonValue mergeValue(const Place &place, const QJsonValue &live, const QJsonVal
         return live;
     if (live.isUndefined() || place.isAtomic())
         return applied;
-    if (const Field *list = place.list())
-        return mergeItems(*list, live.toArray(), applied.toArray());
+    if (place.isList())
+        return mergeItems(place, live.toArray(), applied.toArray());
     QJsonObject result;
     zipObjects(
         live.toObject(), applied.toObject(),
         [&](const QString &name, const QJsonValue &x, const QJsonValue &y) {
-            result.insert(name, mergeValue(fieldPlace(place.field(name)), x, y));
+            result.insert(name, mergeValue(childPlace(place, name, x, y), x, y));
         });
     return result;
 }
@@ -227,13 +267,13 @@ QJsonValue pruneValue(
 {
     if (previous.isEmpty() || place.isAtomic())
         return value;
-    if (const Field *list = place.list()) {
+    if (place.isList()) {
         QJsonArray items;
         for (const QJsonValue item : value.toArray()) {
-            const QString step = stepOf(*list, item);
+            const QString step = stepOf(place, item);
             if (!isMember(previous[step]) || isMember(owned[step])) {
                 items.append(pruneValue(
-                    elementPlace(place.collection), item, previous[step].toObject(),
+                    childPlace(place, {}, item), item, previous[step].toObject(),
                     owned[step].toObject()));
             }
         }
@@ -246,7 +286,7 @@ QJsonValue pruneValue(
         if (!previous.contains(step) || owned.contains(step)) {
             result.insert(
                 it.key(), pruneValue(
-                              fieldPlace(place.field(it.key())), *it, previous[step].toObject(),
+                              childPlace(place, it.key(), *it), *it, previous[step].toObject(),
                               owned[step].toObject()));
         }
     }
@@ -310,31 +350,31 @@ QStringList pathsOf(const FieldSet &set)
     return paths;
 }
 
-Difference compare(const Message &message, const QJsonObject &before, const QJsonObject &after)
+Difference compare(const TypeInfo &type, const QJsonObject &before, const QJsonObject &after)
 {
-    return compareChildren({&message}, before, after);
+    return compareChildren(rootPlace(type), before, after);
 }
 
-Result<FieldSet> claimedBy(const Message &message, const QJsonObject &configuration)
+Result<FieldSet> claimedBy(const TypeInfo &type, const QJsonObject &configuration)
 {
     QString error;
-    const FieldSet set = claimChildren({&message}, configuration, error);
+    const FieldSet set = claimChildren(rootPlace(type), {}, configuration, error);
     if (!error.isEmpty())
         return fail(badRequestError("failed to create typed patch object: " + error));
     return set;
 }
 
-QJsonObject mergeConfiguration(
-    const Message &message, const QJsonObject &live, const QJsonObject &configuration)
+QJsonObject
+mergeConfiguration(const TypeInfo &type, const QJsonObject &live, const QJsonObject &configuration)
 {
-    return mergeValue({&message}, live, configuration).toObject();
+    return mergeValue(rootPlace(type), live, configuration).toObject();
 }
 
 QJsonObject prune(
-    const Message &message, const QJsonObject &object, const FieldSet &previous,
+    const TypeInfo &type, const QJsonObject &object, const FieldSet &previous,
     const FieldSet &owned)
 {
-    return pruneValue({&message}, object, previous, owned).toObject();
+    return pruneValue(rootPlace(type), object, previous, owned).toObject();
 }
 
 } // namespace qd::kube::schema

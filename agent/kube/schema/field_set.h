@@ -23,15 +23,15 @@ struct Difference {
     FieldSet changed; ///< added or modified
     FieldSet removed;
 };
-Difference compare(const Message &message, const QJsonObject &before, const QJsonObject &after);
+Difference compare(const TypeInfo &type, const QJsonObject &before, const QJsonObject &after);
 
 /// The fields that a configuration claims. Fails if list items have missing or equal keys.
-Result<FieldSet> claimedBy(const Message &message, const QJsonObject &configuration);
-QJsonObject mergeConfiguration(
-    const Message &message, const QJsonObject &live, const QJsonObject &configuration);
+Result<FieldSet> claimedBy(const TypeInfo &type, const QJsonObject &configuration);
+QJsonObject
+mergeConfiguration(const TypeInfo &type, const QJsonObject &live, const QJsonObject &configuration);
 /// Removes the fields in `previous` that are not in `owned`.
 QJsonObject prune(
-    const Message &message, const QJsonObject &object, const FieldSet &previous,
+    const TypeInfo &type, const QJsonObject &object, const FieldSet &previous,
     const FieldSet &owned);
 
 } // namespace qd::kube::schema

@@ -39,6 +39,7 @@ ObjectMeta: 1 name string; 2 generateName string; 3 namespace string; 4 selfLink
   14 finalizers []string set merge; 17 managedFields []ManagedFieldsEntry;
 OwnerReference atomic: 5 apiVersion string !; 1 kind string !; 3 name string !; 4 uid string !;
   6 controller *bool; 7 blockOwnerDeletion *bool;
+PartialObjectMetadata kind: 1 metadata ObjectMeta;
 Preconditions: 1 uid *string; 2 resourceVersion *string;
 @core
 AWSElasticBlockStoreVolumeSource: 1 volumeID string !; 2 fsType string; 3 partition int32;
@@ -398,12 +399,12 @@ RollingUpdateDeployment: 1 maxUnavailable *intstr =25%; 2 maxSurge *intstr =25%;
 Job kind: 1 metadata ObjectMeta; 2 spec JobSpec; 3 status JobStatus;
 JobCondition: 1 type string !; 2 status string !; 3 lastProbeTime time; 4 lastTransitionTime time;
   5 reason string; 6 message string;
-JobSpec: 1 parallelism *int32 =1; 2 completions *int32; 3 activeDeadlineSeconds *int64;
-  11 podFailurePolicy *PodFailurePolicy; 16 successPolicy *SuccessPolicy; 7 backoffLimit *int32 =6;
+JobSpec: 1 parallelism *int32; 2 completions *int32; 3 activeDeadlineSeconds *int64;
+  11 podFailurePolicy *PodFailurePolicy; 16 successPolicy *SuccessPolicy; 7 backoffLimit *int32;
   12 backoffLimitPerIndex *int32; 13 maxFailedIndexes *int32; 4 selector *LabelSelector;
-  5 manualSelector *bool =false; 6 template PodTemplateSpec !; 8 ttlSecondsAfterFinished *int32;
-  9 completionMode *string =NonIndexed; 10 suspend *bool =false;
-  14 podReplacementPolicy *string =TerminatingOrFailed; 15 managedBy *string;
+  5 manualSelector *bool; 6 template PodTemplateSpec !; 8 ttlSecondsAfterFinished *int32;
+  9 completionMode *string; 10 suspend *bool;
+  14 podReplacementPolicy *string; 15 managedBy *string;
 JobStatus: 1 conditions []JobCondition merge=type; 2 startTime *time; 3 completionTime *time;
   4 active int32; 5 succeeded int32; 6 failed int32; 11 terminating *int32;
   7 completedIndexes string; 10 failedIndexes *string;

@@ -79,7 +79,7 @@ void mergeOldestUpdates(Owners &owners)
     sortOwners(owners);
 }
 
-void writeOwners(Kind kind, QJsonObject &object, Owners owners)
+void writeOwners(const TypeInfo &type, QJsonObject &object, Owners owners)
 {
     sortOwners(owners);
     mergeOldestUpdates(owners);
@@ -90,7 +90,7 @@ void writeOwners(Kind kind, QJsonObject &object, Owners owners)
             if (!value.isEmpty())
                 entry.insert(name, value);
         };
-        add(u"apiVersion", resourceOf(kind).apiVersion());
+        add(u"apiVersion", type.apiVersion);
         add(u"fieldsType", QStringLiteral("FieldsV1"));
         entry.insert(u"fieldsV1", owner.fields);
         add(u"manager", owner.manager);
@@ -103,17 +103,17 @@ void writeOwners(Kind kind, QJsonObject &object, Owners owners)
 }
 
 /// Removes the part that a write to this endpoint cannot change.
-QJsonObject writablePart(Kind kind, QJsonObject object, bool status)
+QJsonObject writablePart(const TypeInfo &type, QJsonObject object, bool status)
 {
-    if (resourceOf(kind).has(Resource::Status))
+    if (type.hasStatus)
         object.remove(status ? u"spec" : u"status");
     return object;
 }
 
 /// Also removes the fields that identify the object or that the server sets; they have no owner.
-QJsonObject ownablePart(Kind kind, const QJsonObject &object, bool status)
+QJsonObject ownablePart(const TypeInfo &type, const QJsonObject &object, bool status)
 {
-    QJsonObject result = writablePart(kind, object, status);
+    QJsonObject result = writablePart(type, object, status);
     result.remove(u"apiVersion");
     result.remove(u"kind");
     const QJsonObject given = result.take(u"metadata").toObject();
@@ -128,12 +128,13 @@ QJsonObject ownablePart(Kind kind, const QJsonObject &object, bool status)
     return result;
 }
 
-Difference ownableDifference(Kind kind, const QJsonObject &a, const QJsonObject &b, bool status)
+Difference
+ownableDifference(const TypeInfo &type, const QJsonObject &a, const QJsonObject &b, bool status)
 {
-    return compare(messageOf(kind), ownablePart(kind, a, status), ownablePart(kind, b, status));
+    return compare(type, ownablePart(type, a, status), ownablePart(type, b, status));
 }
 
-Error applyConflictError(Kind kind, const Owners &conflicts)
+Error applyConflictError(const TypeInfo &type, const Owners &conflicts)
 {
     QJsonArray causes;
     QStringList lines;
@@ -143,7 +144,7 @@ Error applyConflictError(Kind kind, const Owners &conflicts)
         if (!owner.subresource.isEmpty())
             manager += " with subresource \"" + owner.subresource + u'"';
         if (!owner.applies)
-            manager += " using " + resourceOf(kind).apiVersion();
+            manager += " using " + type.apiVersion;
         lines.append("conflicts with " + manager + u':');
         for (const QString &path : pathsOf(owner.fields)) {
             if (++count > kMaxReportedConflicts)
@@ -169,16 +170,16 @@ QJsonValue lastAppliedOf(const QJsonObject &object)
 
 /// The fields that still have the value of the last client-side `kubectl apply`. A server-side
 /// apply by kubectl takes them over without a conflict.
-FieldSet clientSideFields(Kind kind, const QJsonObject &current)
+FieldSet clientSideFields(const TypeInfo &type, const QJsonObject &current)
 {
     const auto last = parseJsonObject(lastAppliedOf(current).toString().toUtf8())
-                          .and_then([kind](const QJsonObject &object) {
-                              return conformConfiguration(kind, object);
+                          .and_then([&type](const QJsonObject &object) {
+                              return conformConfiguration(type, object);
                           });
     if (!last)
         return {};
-    const Difference drift = compare(messageOf(kind), *last, current);
-    const FieldSet claimed = claimedBy(messageOf(kind), *last).value_or(FieldSet());
+    const Difference drift = compare(type, *last, current);
+    const FieldSet claimed = claimedBy(type, *last).value_or(FieldSet());
     return subtract(claimed, unite(drift.changed, drift.removed));
 }
 
@@ -218,20 +219,19 @@ Owners takeOver(
 } // namespace
 
 Result<QJsonObject> serverSideApply(
-    Kind kind, const QJsonObject &current, const QJsonObject &configuration,
+    const TypeInfo &type, const QJsonObject &current, const QJsonObject &configuration,
     const FieldManager &manager, bool force)
 {
     if (!arrayAt(configuration, kManagedFields).isEmpty())
         return fail(badRequestError("metadata.managedFields must be nil"));
-    const Message &message = messageOf(kind);
     QD_TRY_ASSIGN(
-        applied, conformConfiguration(kind, writablePart(kind, configuration, manager.status)));
-    QD_TRY_ASSIGN(claimed, claimedBy(message, ownablePart(kind, *applied, manager.status)));
+        applied, conformConfiguration(type, writablePart(type, configuration, manager.status)));
+    QD_TRY_ASSIGN(claimed, claimedBy(type, ownablePart(type, *applied, manager.status)));
 
     Owners owners = readOwners(arrayAt(current, kManagedFields));
     if (owners.empty() && !current.isEmpty()) {
         ownerOf(owners, "before-first-apply", false, false).fields =
-            ownableDifference(kind, {}, current, false).changed;
+            ownableDifference(type, {}, current, false).changed;
     }
     Owner &applier = ownerOf(owners, manager.name, true, manager.status);
     const FieldSet previous = std::exchange(applier.fields, *claimed);
@@ -239,29 +239,30 @@ Result<QJsonObject> serverSideApply(
     for (const Owner &owner : owners)
         owned = unite(owned, owner.fields);
     const QJsonObject merged =
-        prune(message, mergeConfiguration(message, current, *applied), previous, owned);
+        prune(type, mergeConfiguration(type, current, *applied), previous, owned);
 
     const bool migrates = manager.name == u"kubectl" && lastAppliedOf(current).isString();
     const Owners conflicts = takeOver(
-        owners, applier, ownableDifference(kind, current, merged, manager.status),
-        migrates ? clientSideFields(kind, current) : FieldSet());
+        owners, applier, ownableDifference(type, current, merged, manager.status),
+        migrates ? clientSideFields(type, current) : FieldSet());
     if (!conflicts.empty() && !force)
-        return fail(applyConflictError(kind, conflicts));
+        return fail(applyConflictError(type, conflicts));
 
-    QD_TRY_ASSIGN(conformed, conform(kind, merged));
+    QD_TRY_ASSIGN(conformed, conform(type, merged));
     QJsonObject result = conformed->object;
-    applyDefaults(kind, result);
+    applyDefaults(type, result);
     if (migrates && !manager.status && lastAppliedOf(result).isString())
         updateLastApplied(result, configuration);
     if (result == current && previous == *claimed)
         return current;
     applier.time = manager.time;
-    writeOwners(kind, result, std::move(owners));
+    writeOwners(type, result, std::move(owners));
     return result;
 }
 
 void recordUpdate(
-    Kind kind, const QJsonObject &before, QJsonObject &after, const FieldManager &manager)
+    const TypeInfo &type, const QJsonObject &before, QJsonObject &after,
+    const FieldManager &manager)
 {
     // A client may rewrite the entries, or clear them by sending one empty entry.
     QJsonArray entries = arrayAt(before, kManagedFields);
@@ -276,7 +277,7 @@ void recordUpdate(
     Owners owners = readOwners(entries);
     // An existing object without entries is not tracked until its first apply.
     if (before.isEmpty() || !owners.empty()) {
-        const Difference difference = ownableDifference(kind, before, after, manager.status);
+        const Difference difference = ownableDifference(type, before, after, manager.status);
         const FieldSet touched = unite(difference.changed, difference.removed);
         rewrite |= !touched.isEmpty();
         for (Owner &owner : owners)
@@ -288,7 +289,7 @@ void recordUpdate(
         }
     }
     if (rewrite)
-        writeOwners(kind, after, std::move(owners));
+        writeOwners(type, after, std::move(owners));
 }
 
 } // namespace qd::kube::schema

@@ -7,9 +7,18 @@
 namespace qd::kube::schema {
 namespace {
 
-QString documentPathOf(const Resource &resource)
+QString documentPathOf(const TypeInfo &type)
 {
-    return (resource.group.isEmpty() ? "api/" : "apis/") + resource.apiVersion();
+    return (type.apiVersion.contains(u'/') ? "apis/" : "api/") + type.apiVersion;
+}
+
+QList<TypeInfo> withBuiltInTypes(QList<TypeInfo> types)
+{
+    for (const Resource &resource : resources()) {
+        if (!resource.has(Resource::Custom))
+            types.append(resource.kind);
+    }
+    return types;
 }
 
 QString schemaNameOf(const Message &message)
@@ -57,6 +66,20 @@ public:
             schema.insert(u"x-kubernetes-map-type", "atomic");
         schemas.insert(name, schema);
         return name;
+    }
+
+    QString add(const TypeInfo &type)
+    {
+        if (!type.custom)
+            return add(messageOf(type.kind));
+        QJsonObject schema = *type.custom;
+        for (const Field *field : messageOf(type.kind).fields)
+            setEntry(schema, "properties", field->name, property(*field));
+        QStringList parts = resourceOf(type.kind).group.split(u'.');
+        std::ranges::reverse(parts);
+        parts << type.apiVersion.section(u'/', -1) << resourceOf(type.kind).kindName;
+        schemas.insert(parts.join(u'.'), schema);
+        return parts.join(u'.');
     }
 
 private:
@@ -147,6 +170,8 @@ QJsonObject pathItemOf(const Resource &resource, const QString &schema, const QJ
     for (const auto type :
          {PatchType::Json, PatchType::Merge, PatchType::Strategic, PatchType::Apply})
         patchTypes.insert(QString::fromLatin1(contentTypeOf(type)), QJsonObject());
+    if (resource.has(Resource::Custom))
+        patchTypes.remove(QString::fromLatin1(contentTypeOf(PatchType::Strategic)));
     QJsonObject patch = get;
     patch.insert(u"requestBody", QJsonObject{{"content", patchTypes}});
     QJsonArray query;
@@ -161,28 +186,33 @@ QJsonObject pathItemOf(const Resource &resource, const QString &schema, const QJ
 
 } // namespace
 
-QByteArray openApiIndex()
+QByteArray openApiIndex(const QList<TypeInfo> &custom, const QByteArray &customTag)
 {
-    static const QString hash = sha256Hex(fieldTableText() + QD_VERSION);
+    static const QString builtInHash = sha256Hex(fieldTableText() + QD_VERSION);
+    const QString customHash = sha256Hex(customTag);
     QJsonObject paths;
-    for (const Resource &resource : resources()) {
-        const QString path = documentPathOf(resource);
+    for (const TypeInfo &type : withBuiltInTypes(custom)) {
+        const QString path = documentPathOf(type);
+        const QString &hash = type.custom ? customHash : builtInHash;
         paths.insert(
             path, QJsonObject{{"serverRelativeURL", "/openapi/v3/" + path + "?hash=" + hash}});
     }
     return toCompactJson({{"paths", paths}});
 }
 
-QByteArray openApiDocument(const QString &path)
+QByteArray openApiDocument(const QString &path, const QList<TypeInfo> &custom)
 {
     SchemaCollector collector;
     QJsonObject paths;
-    for (const Resource &resource : resources()) {
-        if (documentPathOf(resource) != path)
+    for (const TypeInfo &type : withBuiltInTypes(custom)) {
+        if (documentPathOf(type) != path)
             continue;
+        const Resource &resource = resourceOf(type.kind);
         const QJsonObject gvk{
-            {"group", resource.group}, {"version", "v1"}, {"kind", resource.kindName}};
-        const QString name = collector.add(messageOf(resource.kind));
+            {"group", resource.group},
+            {"version", type.apiVersion.section(u'/', -1)},
+            {"kind", resource.kindName}};
+        const QString name = collector.add(type);
         QJsonObject schema = collector.schemas.value(name).toObject();
         schema.insert(u"x-kubernetes-group-version-kind", QJsonArray{gvk});
         collector.schemas.insert(name, schema);

@@ -250,6 +250,11 @@ applyPatch(Kind kind, PatchType type, const QJsonObject &current, const QJsonVal
         return fail(badRequestError("a merge patch must be an object"));
     if (type == PatchType::Merge)
         return mergePatch(current, patch).toObject();
+    if (resourceOf(kind).has(Resource::Custom))
+        return fail(statusError(
+            415, "UnsupportedMediaType",
+            "a custom resource accepts a JSON patch, a merge patch or an apply, but no strategic "
+            "merge patch"));
     StrategicMerger merger;
     const QJsonObject result = merger.object(&messageOf(kind), current, patch.toObject());
     if (!merger.error().isEmpty())

@@ -209,6 +209,9 @@ Result<QJsonObject> decodeProtobuf(QByteArrayView body)
     QJsonObject object{
         {"apiVersion", QString::fromUtf8(decoder.find(typeMeta, 1).bytes)}, {"kind", kind}};
     const Message *message = findMessage(kind);
+    if (message && message->isKind && message->wireFields.front().number == 0)
+        return fail(
+            statusError(415, "UnsupportedMediaType", "send a " + kind + " as JSON or YAML"));
     if (message && message->isKind)
         decoder.message(*message, decoder.find(envelope, 2).bytes, object);
     else if (decoder.error().isEmpty())

@@ -6,6 +6,7 @@
 #include "shared/formats/kube/resources.h"
 
 #include <QJsonObject>
+#include <optional>
 
 /// Everything that follows from the table of API fields. Pure. Errors are those of
 /// shared/formats/kube/status.h.
@@ -24,6 +25,21 @@ using DefaultRules = QMap<QString, void (*)(QJsonObject &)>;
 /// Extends the field table. Call it before main(); the table is parsed once.
 void addMessages(const char *fields, const DefaultRules &defaults);
 
+/// One version of a kind. A built-in kind has only one, and converts to it.
+struct TypeInfo {
+    TypeInfo(Kind of)
+        : kind(of)
+        , apiVersion(resourceOf(of).apiVersion())
+        , hasStatus(resourceOf(of).has(Resource::Status))
+    {
+    }
+
+    Kind kind;
+    QString apiVersion;
+    bool hasStatus;
+    std::optional<QJsonObject> custom; ///< the structural schema of a custom kind
+};
+
 struct Conformed {
     QJsonObject object;
     QStringList unknownFields; ///< paths such as "spec.containers[0].imagee"
@@ -31,11 +47,11 @@ struct Conformed {
 
 /// Checks types, removes unknown fields, nulls and the empty values that the API omits, and makes
 /// quantities canonical. A wrong type is BadRequest.
-Result<Conformed> conform(Kind kind, const QJsonObject &object);
+Result<Conformed> conform(const TypeInfo &type, const QJsonObject &object);
 
 /// Fills in the API's defaults for a conformed object, including empty structs such as `resources`.
 /// Idempotent. Does not set what a server generates: UIDs, times, addresses, a Job's selector.
-void applyDefaults(Kind kind, QJsonObject &object);
+void applyDefaults(const TypeInfo &type, QJsonObject &object);
 
 /// A request body of the type application/vnd.kubernetes.protobuf, as JSON with apiVersion and
 /// kind. Covers the stored kinds, DeleteOptions, Scale, Eviction, Binding and the reviews.
@@ -56,17 +72,18 @@ struct FieldManager {
 /// new object. The result is conformed and defaulted, has its metadata.managedFields updated, and
 /// equals `current` if nothing changes.
 Result<QJsonObject> serverSideApply(
-    Kind kind, const QJsonObject &current, const QJsonObject &configuration,
+    const TypeInfo &type, const QJsonObject &current, const QJsonObject &configuration,
     const FieldManager &manager, bool force);
 
 /// Updates metadata.managedFields of `after` for a write other than an apply. `before` is empty for
 /// a new object. If `after` has no managedFields, it inherits those of `before`.
 void recordUpdate(
-    Kind kind, const QJsonObject &before, QJsonObject &after, const FieldManager &manager);
+    const TypeInfo &type, const QJsonObject &before, QJsonObject &after,
+    const FieldManager &manager);
 
-/// The body of /openapi/v3.
-QByteArray openApiIndex();
+/// The body of /openapi/v3. `customTag` must change whenever one of the custom types does.
+QByteArray openApiIndex(const QList<TypeInfo> &custom = {}, const QByteArray &customTag = {});
 /// The body of /openapi/v3/PATH, for "api/v1", "apis/apps/v1", ...; empty if there is none.
-QByteArray openApiDocument(const QString &path);
+QByteArray openApiDocument(const QString &path, const QList<TypeInfo> &custom = {});
 
 } // namespace qd::kube::schema

@@ -165,7 +165,9 @@ const Message *findMessage(const QString &name)
 
 const Message &messageOf(Kind kind)
 {
-    return *findMessage(resourceOf(kind).kindName);
+    const Resource &resource = resourceOf(kind);
+    return *findMessage(
+        resource.has(Resource::Custom) ? "PartialObjectMetadata" : resource.kindName);
 }
 
 QString nameOf(Type type)

@@ -77,6 +77,7 @@ struct Message {
 
 /// Null if there is none. The first call parses the table; the messages form no cycle.
 const Message *findMessage(const QString &name);
+/// Of a custom kind: only apiVersion, kind and metadata.
 const Message &messageOf(Kind kind);
 
 QString nameOf(Type type);
@@ -84,6 +85,6 @@ QString nameOf(Type type);
 QJsonValue zeroOf(Type type);
 
 /// As conform(), but keeps the empty values, because an applied zero claims its field.
-Result<QJsonObject> conformConfiguration(Kind kind, const QJsonObject &object);
+Result<QJsonObject> conformConfiguration(const TypeInfo &type, const QJsonObject &object);
 
 } // namespace qd::kube::schema

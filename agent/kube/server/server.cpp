@@ -4,11 +4,11 @@
 #include "agent/cluster/control/event_sink.h"
 #include "agent/cluster/control/interfaces.h"
 #include "agent/kube/core/settings.h"
-#include "agent/kube/schema/schema.h"
 #include "agent/kube/server/engine/discovery.h"
 #include "agent/kube/server/engine/impersonation.h"
 #include "agent/kube/server/engine/options.h"
 #include "agent/kube/server/handlers.h"
+#include "shared/async/timeout.h"
 #include "shared/base/log.h"
 #include "shared/formats/kube/status.h"
 #include "shared/net/http/client.h"
@@ -27,6 +27,7 @@ constexpr qsizetype kMaxConnections = 2'048;
 /// CA's ConfigMap, without which pods get no token.
 constexpr qint64 kAwaitNodesMs = 3'000;
 constexpr std::chrono::milliseconds kAwaitNodesStep(10);
+constexpr std::chrono::milliseconds kDiscoverySyncTimeout(1000);
 
 http::Limits httpLimits()
 {
@@ -180,8 +181,14 @@ Task<> Server::serve(CallPtr call, Credentials credentials)
         const auto response = co_await serveNonResource(call, *path);
         co_return response.map(send);
     }
-    QD_CO_TRY_ASSIGN(
-        route, parseRoute(call->method, *path, queryFlag(call->query, "watch").value_or(false)));
+    const bool watches = queryFlag(call->query, "watch").value_or(false);
+    auto route = parseRoute(call->method, *path, watches, &m_context.state());
+    // Another node may just have stored the definition. An outdated one would prune new fields.
+    if (route ? route->resource->custom && route->isChange() : path->value(1).contains(u'.')) {
+        QD_CO_TRY(co_await syncCache(m_context.cache));
+        route = parseRoute(call->method, *path, watches, &m_context.state());
+    }
+    QD_CO_TRY(route);
     call->route = *route;
     auditResponse(call);
     const rbac::Action action = actionOf(*route, queryText(call->query, "fieldSelector"));
@@ -264,14 +271,16 @@ Task<http::Response> Server::serveNonResource(CallPtr call, QStringList path)
     // Clients parse this as protobuf, in which no bytes are an empty document.
     if (joined == u"openapi/v2")
         co_return http::Response{200, "Content-Type: application/octet-stream\r\n", {}};
-    if (joined == u"openapi/v3")
-        co_return jsonResponse(200, schema::openApiIndex());
-    if (joined.startsWith(u"openapi/v3/")) {
-        if (const QByteArray document = schema::openApiDocument(path.mid(2).join(u'/'));
+    // Another node may just have stored a definition. Without a quorum, the known ones are listed.
+    if (m_context.cache.isActive() && (path.value(0) == u"apis" || path.value(0) == u"openapi"))
+        ignore(co_await withTimeout(m_context.cache.sync(), kDiscoverySyncTimeout));
+    if (path.mid(0, 2).join(u'/') == u"openapi/v3") {
+        if (const QByteArray document = openApiBody(m_context.state(), path.mid(2).join(u'/'));
             !document.isEmpty())
             co_return jsonResponse(200, document);
     }
-    if (const QJsonObject document = discoveryDocument(path); !document.isEmpty())
+    if (const QJsonObject document = discoveryDocument(m_context.state(), path);
+        !document.isEmpty())
         co_return jsonResponse(200, document);
     co_return fail(unknownPathError());
 }

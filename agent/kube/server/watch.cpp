@@ -74,6 +74,12 @@ private:
 
     void onChange(const Change &change)
     {
+        // The client watches again, and gets the new schema or 404.
+        if (const auto &custom = m_view.resource().custom;
+            custom && change.object().key == custom->definition->key &&
+            change.revision > custom->definition->resourceVersion &&
+            !(change.after && change.after->deleting))
+            QTimer::singleShot(0, this, [this] { end(std::nullopt); });
         // Changes that share a revision stay together, because a watch resumes by revision.
         if (m_isBehind && change.revision != m_revision)
             return;

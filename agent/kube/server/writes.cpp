@@ -17,6 +17,8 @@ Result<WriteOptions> writeOptionsOf(Call &call)
     auto options = parseWriteOptions(call.query, call.header("User-Agent"));
     if (options) {
         options->status = call.route.resource->endpoint == Endpoint::Status;
+        options->user = requesterOf(call.user);
+        options->version = call.route.resource->version();
         if (call.user.privilege != Privilege::Operator)
             options->requester = requesterOf(call.user);
         call.isDryRun = options->dryRun;
@@ -70,6 +72,10 @@ Result<DeleteOptions> deleteOptionsOf(Call &call)
                           ? decodeObject(call).map(ofEviction)
                           : decodeBody(call);
     auto options = body ? parseDeleteOptions(call.query, *body) : fail(body.error());
+    if (options) {
+        options->user = requesterOf(call.user);
+        options->isEviction = call.route.resource->endpoint == Endpoint::Eviction;
+    }
     call.isDryRun = options && options->dryRun;
     return options;
 }
@@ -104,7 +110,7 @@ Result<QJsonObject> requestedScale(const Call &call, const Object &workload)
     QD_TRY_ASSIGN(patch, decodePatch(call));
     // Only a JSON patch can depend on the current values.
     const bool isJson = patch->type == PatchType::Json;
-    QJsonObject scale = scaleOf(workload);
+    QJsonObject scale = scaleOf(*call.route.resource, workload);
     if (!isJson)
         removeAt(scale, "metadata.resourceVersion");
     return schema::applyPatch(
@@ -159,7 +165,9 @@ Task<http::Response> serveWrite(const Context &context, CallPtr call)
     QD_CO_TRY_ASSIGN(written, co_await write(context.api, call, *options));
     call->route.name = written->object->key.name;
     const bool isNew = written->created || call->route.verb == Verb::Create;
-    co_return jsonResponse(isNew ? 201 : 200, written->object->encoded() + '\n', written->warnings);
+    co_return jsonResponse(
+        isNew ? 201 : 200, View(*call->route.resource).object(*written->object, 0) + '\n',
+        written->warnings);
 }
 
 Task<http::Response> serveDelete(const Context &context, CallPtr call)
@@ -169,7 +177,7 @@ Task<http::Response> serveDelete(const Context &context, CallPtr call)
     QD_CO_TRY_ASSIGN(removed, co_await context.api.remove(key, *options));
     if (!removed->gone || key.kind == Kind::Pod || key.kind == Kind::Service ||
         key.kind == Kind::ServiceAccount)
-        co_return jsonResponse(200, removed->object->encoded() + '\n');
+        co_return jsonResponse(200, View(*call->route.resource).object(*removed->object, 0) + '\n');
     const ApiResource &resource = *call->route.resource;
     QJsonObject details{
         {"name", key.name}, {"kind", resource.plural}, {"uid", removed->object->uid}};
@@ -215,7 +223,7 @@ Task<http::Response> serveScale(const Context &context, CallPtr call)
     const Key key = call->route.key();
     QD_CO_TRY_ASSIGN(workload, co_await findCurrent(context.cache, key));
     if (call->route.verb == Verb::Get)
-        co_return jsonResponse(200, scaleOf(**workload));
+        co_return jsonResponse(200, scaleOf(*call->route.resource, **workload));
     const auto options = writeOptionsOf(*call);
     const auto scale = requestedScale(*call, **workload);
     if (!options || !scale)
@@ -223,13 +231,16 @@ Task<http::Response> serveScale(const Context &context, CallPtr call)
     QD_CO_TRY(checkPreconditions(key, *scale, (*workload)->json));
     const QJsonValue replicas = valueAt(*scale, "spec.replicas");
     QJsonObject patch;
-    setAt(patch, "spec.replicas", replicas.isUndefined() || replicas.isNull() ? 0 : replicas);
+    setAt(
+        patch, replicasPathOf(*call->route.resource),
+        replicas.isUndefined() || replicas.isNull() ? 0 : replicas);
     if (const QString version = stringAt(*scale, "metadata.resourceVersion"); !version.isEmpty())
         setAt(patch, "metadata.resourceVersion", version);
     const QJsonValue content = patch;
     const auto written = co_await context.api.patch(key, PatchType::Merge, content, *options);
-    co_return written.map(
-        [](const Written &result) { return jsonResponse(200, scaleOf(*result.object)); });
+    co_return written.map([&](const Written &result) {
+        return jsonResponse(200, scaleOf(*call->route.resource, *result.object));
+    });
 }
 
 Task<http::Response> serveBinding(const Context &context, CallPtr call)

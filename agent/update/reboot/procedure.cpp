@@ -4,6 +4,7 @@
 #include "agent/cluster/control/interfaces.h"
 #include "agent/fleet/service.h"
 #include "agent/update/lock/rebooter.h"
+#include "shared/protocol/model/pod_move.h"
 
 namespace qd::update {
 
@@ -343,6 +344,11 @@ Task<> RebootProcedure::drain()
         const FleetTask task = m_fleet.state().tasks().value(m_self);
         const auto awaited = awaitedMoves(task);
         if ((awaited && awaited->isEmpty()) || m_clock.monotonicMs() >= until) {
+            for (const UnitMove &move : task.moves) {
+                if (move.state == UnitMove::State::Waiting && move.reason.startsWith(kBudgetReason))
+                    co_return fail(
+                        code::conflict, "Cannot evict " + move.unit + ": " + move.reason);
+            }
             const QString shortfall = drainShortfall(task);
             if (!shortfall.isEmpty())
                 record("reboot.drainIncomplete", QStringLiteral("Drain: ") + shortfall, true);

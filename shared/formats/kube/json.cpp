@@ -92,6 +92,14 @@ QString annotationOf(const QJsonObject &object, const QString &key)
     return objectAt(object, "metadata.annotations").value(key).toString();
 }
 
+qint64 scaledValue(const QJsonValue &value, qint64 total, bool roundUp)
+{
+    if (!value.isString())
+        return value.toInteger();
+    const qint64 percent = value.toString().remove(u'%').toInt();
+    return (percent * total + (roundUp ? 99 : 0)) / 100;
+}
+
 qint64 durationAt(const QJsonObject &object, std::string_view path, qint64 fallbackSeconds)
 {
     return std::clamp<qint64>(integerAt(object, path, fallbackSeconds), 0, INT_MAX) * 1000;
@@ -113,6 +121,12 @@ void setAt(QJsonObject &object, std::string_view path, const QJsonValue &value)
     QJsonObject child = object.value(name).toObject();
     setAt(child, path.substr(dot + 1), value);
     object.insert(name, child);
+}
+
+void setIfAbsent(QJsonObject &object, std::string_view path, const QJsonValue &value)
+{
+    if (!value.isUndefined() && valueAt(object, path).isUndefined())
+        setAt(object, path, value);
 }
 
 void removeAt(QJsonObject &object, std::string_view path)
@@ -194,6 +208,12 @@ QString formatAge(qint64 ms)
     if (days < 365 * 2)
         return QString::number(days) + 'd';
     return days < 365 * 8 ? inTwoUnits(days, 365, 'y', 'd') : QString::number(days / 365) + 'y';
+}
+
+QJsonObject makeCondition(
+    const QString &type, const QString &status, const QString &reason, const QString &message)
+{
+    return {{"type", type}, {"status", status}, {"reason", reason}, {"message", message}};
 }
 
 QJsonObject findCondition(const QJsonObject &object, const QString &type)

@@ -28,9 +28,12 @@ StringMap stringMapAt(const QJsonObject &object, std::string_view path);
 QString annotationOf(const QJsonObject &object, const QString &key);
 /// A field in seconds, as milliseconds. Saturates at 68 years.
 qint64 durationAt(const QJsonObject &object, std::string_view path, qint64 fallbackSeconds = 0);
+/// A number, or a percentage of `total`.
+qint64 scaledValue(const QJsonValue &value, qint64 total, bool roundUp);
 
 /// Creates the missing parents. An undefined value removes the field.
 void setAt(QJsonObject &object, std::string_view path, const QJsonValue &value);
+void setIfAbsent(QJsonObject &object, std::string_view path, const QJsonValue &value);
 void removeAt(QJsonObject &object, std::string_view path);
 /// Sets one entry of the map at `path`, such as a label. An undefined value removes the entry.
 void setEntry(
@@ -47,6 +50,8 @@ std::optional<qint64> parseTime(const QString &text);
 /// As kubectl's AGE column: "45s", "3m20s", "5h", "2d4h".
 QString formatAge(qint64 ms);
 
+QJsonObject makeCondition(
+    const QString &type, const QString &status, const QString &reason, const QString &message);
 /// The entry of status.conditions with this type; empty if there is none.
 QJsonObject findCondition(const QJsonObject &object, const QString &type);
 bool isConditionTrue(const QJsonObject &object, const QString &type);

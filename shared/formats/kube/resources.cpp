@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/formats/kube/resources.h"
 
+#include <map>
+
 namespace qd::kube {
 
 QString Resource::apiVersion() const
 {
-    return group.isEmpty() ? QStringLiteral("v1") : group + "/v1";
+    return group.isEmpty() ? version : group + u'/' + version;
 }
 
 QString Resource::qualifiedName() const
@@ -66,6 +68,20 @@ Kind addResource(Resource resource)
     return registeredResources().emplace_back(std::move(resource)).kind;
 }
 
+Kind customKind(const QString &qualifiedName, const QString &kindName, bool isNamespaced)
+{
+    static std::map<std::tuple<QString, QString, bool>, Kind> known;
+    const auto [entry, isNew] = known.try_emplace({qualifiedName, kindName, isNamespaced});
+    if (isNew)
+        entry->second = addResource(
+            {.kindName = kindName,
+             .group = qualifiedName.section(u'.', 1),
+             .plural = qualifiedName.section(u'.', 0, 0),
+             .traits = Resource::Custom | Resource::Generation |
+                       (isNamespaced ? Resource::Namespaced : 0)});
+    return entry->second;
+}
+
 const Resource &resourceOf(Kind kind)
 {
     return resources()[size_t(kind)];
@@ -78,7 +94,8 @@ const Resource *findResource(const QString &name)
     if (word.isEmpty())
         return nullptr;
     for (const Resource &resource : resources()) {
-        const bool isNamed = word == resource.plural || word == resource.shortName ||
+        const bool isNamed = word == resource.plural ||
+                             resource.shortName.split(u' ').contains(word) ||
                              word.compare(resource.kindName, Qt::CaseInsensitive) == 0;
         if (isNamed && (group.isEmpty() || group == resource.group))
             return &resource;

@@ -35,14 +35,16 @@ struct Resource {
         InCategoryAll = 8,
         Generation = 16,
         PathSegmentName = 32, ///< a name need not be a DNS name
+        Custom = 64,          ///< its definition has the versions and subresources
     };
 
     Kind kind = Kind::Namespace;
     QString kindName;       ///< "Deployment"
-    QString group;          ///< "apps"; empty for the core group. The version is always v1.
+    QString group;          ///< "apps"; empty for the core group
     QString plural;         ///< "deployments"
-    QString shortName = {}; ///< "deploy"; may be empty
+    QString shortName = {}; ///< "deploy"; none or several, separated by spaces
     int traits = 0;
+    QString version = QStringLiteral("v1");
 
     bool has(Trait trait) const { return (traits & trait) != 0; }
     /// "apps/v1" or "v1".
@@ -53,10 +55,12 @@ struct Resource {
     QString path(const QString &ns = {}, const QString &name = {}) const;
 };
 
-/// In the order of Kind.
+/// In the order of Kind: the built-in kinds, then the custom ones.
 const std::deque<Resource> &resources();
 /// Assigns the kind. Call it before main(), because tables are derived from resources() once.
 Kind addResource(Resource resource);
+/// The same arguments give the same kind. Adding one invalidates the iterators of resources().
+Kind customKind(const QString &qualifiedName, const QString &kindName, bool isNamespaced);
 const Resource &resourceOf(Kind kind);
 /// Accepts a kind, a plural or a short name in any case, with an optional ".group". May be null.
 const Resource *findResource(const QString &name);

@@ -153,7 +153,7 @@ Exchange::Exchange(const Place &place, const QByteArray &request, const Times &t
         connect(&m_socket, &QSslSocket::encrypted, this, &Exchange::send);
         connect(&m_socket, &QSslSocket::encryptedBytesWritten, this, &Exchange::sent);
         m_socket.setSslConfiguration(*place.tls);
-        m_socket.connectToHostEncrypted(place.host, place.port);
+        m_socket.connectToHostEncrypted(place.host, place.port, place.serverName);
     } else {
         connect(&m_socket, &QSslSocket::connected, this, &Exchange::send);
         connect(&m_socket, &QSslSocket::bytesWritten, this, &Exchange::sent);

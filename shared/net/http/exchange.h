@@ -67,6 +67,7 @@ public:
         quint16 port = 0;
         /// Set: over TLS, and the server's certificate must be for that host.
         std::optional<QSslConfiguration> tls = {};
+        QString serverName = {}; ///< if not empty, the certificate must be for it instead
     };
     /// `request` is complete, its method's name first. The exchange ends with the object.
     Exchange(const Place &place, const QByteArray &request, const Times &times, Ears ears);

@@ -105,6 +105,8 @@ inline constexpr Rule kRules[] = {
      QT_TRANSLATE_NOOP("Health", "Read its log and its events.")},
     {"pod.unschedulable", "kube", QT_TRANSLATE_NOOP("Health", "Pod %1 cannot be scheduled"),
      QT_TRANSLATE_NOOP("Health", "Add a node that meets its requirements, or relax them.")},
+    {"object.failing", "kube", QT_TRANSLATE_NOOP("Health", "%1 is not working"),
+ QT_TRANSLATE_NOOP("Health", "Read its status and events.")},
     {"workload.stalled", "kube", QT_TRANSLATE_NOOP("Health", "%1 has stalled"),
      QT_TRANSLATE_NOOP("Health", "Fix its pod template, or roll it back.")},
     {"workload.unavailable", "kube", QT_TRANSLATE_NOOP("Health", "%1 has unavailable pods"),

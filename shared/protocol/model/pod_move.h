@@ -20,6 +20,9 @@ inline bool isPodMove(const UnitMove &move)
 /// schedulers preserve it, so do not change it.
 inline const QString kForcedDrainReason = QStringLiteral("forced");
 
+/// Starts the reason of a waiting pod that a reboot must not take down.
+inline const QString kBudgetReason = QStringLiteral("it has a disruption budget");
+
 /// A pod is Blocked only if it has no controller and the drain is not forced.
 inline bool needsForce(const UnitMove &move)
 {

@@ -71,7 +71,7 @@ class KubeApi(KubeCase):
         request = self.api.request
         one = manifest("ConfigMap", "errors")
         self.assert_status(request("GET", path_of("Pod", "none")), 404, "NotFound", 'pods "none" not found')
-        self.assert_status(request("GET", "/apis/apps/v1/statefulsets"), 404, "NotFound")
+        self.assert_status(request("GET", "/apis/apps/v1/widgets"), 404, "NotFound")
         self.assertEqual(request("GET", path_of("Pod", "none", subresource="ephemeralcontainers")).body["details"], {})
         self.assert_status(request("GET", MAPS + "/..%2F..%2Fsecrets"), 400, "BadRequest")
         self.assert_status(request("POST", "/api/v1/configmaps", one), 405, "MethodNotAllowed")

@@ -276,7 +276,9 @@ class Services(KubeCase):
             for space in (self.pods["a"], self.pods["b"], self.pods["c"], self.nodes[1]):
                 self.reaches(space, node_ip, "a", port)
             self.reaches(Namespace(os.getpid()), loopback, "a", port)
-        self.assertFalse(self.api.get("Service", "outside").get("status", {}).get("loadBalancer"))
+        self.reaches(outsider, self.cluster.node_ips[1], "a")
+        ingress = self.api.get("Service", "outside")["status"]["loadBalancer"]["ingress"]
+        self.assertEqual([each["ip"] for each in ingress], list(self.cluster.node_ips))
 
     @proves()
     def test_local_traffic_policies(self):
@@ -321,7 +323,8 @@ class Services(KubeCase):
         def create(**spec):
             return self.api.request("POST", path_of("Service"), service("unsupported", **spec), dryRun="All")
         self.assertEqual(create(type="NodePort").warnings, [])
-        self.assertIn("no load balancer", create(type="LoadBalancer").warnings[0])
+        self.assertEqual(create(type="LoadBalancer").warnings, [])
+        self.assertIn("ignored", create(type="LoadBalancer", loadBalancerIP="192.0.2.1").warnings[0])
         self.assertEqual(create(type="LoadBalancer", loadBalancerSourceRanges=["192.0.2.0/24"]).code, 422)
 
     @proves()

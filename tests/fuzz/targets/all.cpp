@@ -24,7 +24,7 @@ std::vector<Target> targets()
         keyspaceTarget(),
         kubePatchTarget(),
         kubeProtobufTarget(),
-        kubeRequestTarget(),
+        kubeRequestTarget(), kubeCustomTarget(),
         kubeValuesTarget(),
         kubeYamlTarget(),
         kubeconfigTarget(),

@@ -6,7 +6,6 @@
 namespace qd::kube::controllers {
 namespace {
 
-const QString kRevisionHashLabel = QStringLiteral("controller-revision-hash");
 constexpr std::string_view kRequiredNodeTerms =
     "spec.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms";
 /// A failed pod is replaced once it is this old, which prevents a tight loop.
@@ -219,8 +218,10 @@ void DaemonSetReconcile::updateStatus()
 
 void reconcileDaemonSet(const Input &input, Plan &plan)
 {
-    if (!claimDependents(input, plan))
-        DaemonSetReconcile(input, plan).run();
+    if (claimDependents(input, plan))
+        return;
+    recordRevision(input, plan);
+    DaemonSetReconcile(input, plan).run();
 }
 
 } // namespace qd::kube::controllers

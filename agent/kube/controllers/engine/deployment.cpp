@@ -98,7 +98,7 @@ Rollout::Rollout(const Input &input, Plan &plan)
         m_maxUnavailable = std::clamp<qint64>(
             scaledValue(limits["maxUnavailable"], m_replicas, false), m_maxSurge == 0, m_replicas);
     }
-    for (const ObjectPtr &set : replicaSetsOf(input.state, m_deployment)) {
+    for (const ObjectPtr &set : controlledBy(input.state, m_deployment, Kind::ReplicaSet)) {
         const PodCounts pods = countPods(input, *set, plan);
         m_revisions.push_back({set, set->json, integerAt(set->json, "spec.replicas"), pods});
         m_total.active += pods.active;

@@ -2,6 +2,8 @@
 #include "agent/kube/controllers/engine/objects.h"
 #include "agent/kube/controllers/engine/workload.h"
 #include "agent/kube/core/settings.h"
+#include "agent/kube/kinds/custom_resources.h"
+#include "agent/kube/kinds/rbac.h"
 
 // The state is a prefix of one log, so an owner that it lacks is gone; it cannot arrive later.
 namespace qd::kube::controllers {
@@ -18,15 +20,27 @@ struct Owners {
     QStringList leaving;     ///< the UIDs of those that are gone or wait
 };
 
+/// Version 0.1 served only the kinds of the enumeration, and kept objects with other owners. The
+/// default roles date from the upgrade.
+bool predatesKind(const State &state, const Object &object, Kind kind)
+{
+    if (kind <= Kind::Event)
+        return false;
+    constexpr std::string_view created = "metadata.creationTimestamp";
+    const ObjectPtr role = state.find({rbac::kClusterRole, {}, "cluster-admin"});
+    return !role || timeAt(object.json, created) < timeAt(role->json, created);
+}
+
 Owners classifyOwners(const State &state, const Object &object)
 {
     Owners owners;
     for (const QJsonObject &reference : objectsAt(object.json, "metadata.ownerReferences")) {
         const QString uid = reference["uid"].toString();
-        const auto key = ownerKey(object, reference);
+        const auto key = ownerKey(state, object, reference);
         const ObjectPtr owner = key ? state.find(*key) : nullptr;
         const bool exists = owner && owner->uid == uid;
-        if (!key || (exists && !waitsForDependents(*owner))) {
+        if (!key ||
+            (exists ? !waitsForDependents(*owner) : predatesKind(state, object, key->kind))) {
             owners.anyRemains = true;
         } else {
             owners.anyWaits |= exists;
@@ -36,12 +50,12 @@ Owners classifyOwners(const State &state, const Object &object)
     return owners;
 }
 
-bool blocksDeletionOf(const Object &dependent, const Object &owner)
+bool blocksDeletionOf(const State &state, const Object &dependent, const Object &owner)
 {
     return std::ranges::any_of(
         objectsAt(dependent.json, "metadata.ownerReferences"), [&](const QJsonObject &reference) {
             return reference["uid"] == owner.uid && reference["blockOwnerDeletion"].toBool() &&
-                   ownerKey(dependent, reference) == owner.key;
+                   ownerKey(state, dependent, reference) == owner.key;
         });
 }
 
@@ -54,9 +68,9 @@ bool waitsFor(const State &state, const Object &object, const Object &root)
         const Object &next = *pending.back();
         pending.pop_back();
         for (const QJsonObject &reference : objectsAt(next.json, "metadata.ownerReferences")) {
-            const auto key = ownerKey(next, reference);
+            const auto key = ownerKey(state, next, reference);
             const ObjectPtr owner = key ? state.find(*key) : nullptr;
-            if (!owner || !waitsForDependents(*owner) || !blocksDeletionOf(next, *owner))
+            if (!owner || !waitsForDependents(*owner) || !blocksDeletionOf(state, next, *owner))
                 continue;
             if (owner->uid == object.uid)
                 return true;
@@ -81,7 +95,7 @@ void finalizeOwner(const State &state, Plan &plan)
     }
     // In a cycle of owners, each would wait for the next forever.
     const auto blocks = [&](const ObjectPtr &dependent) {
-        return blocksDeletionOf(*dependent, owner) && !waitsFor(state, *dependent, owner);
+        return blocksDeletionOf(state, *dependent, owner) && !waitsFor(state, *dependent, owner);
     };
     if (std::ranges::none_of(dependents, blocks))
         plan.update(plan.subject, withoutFinalizer(owner.json, kForegroundFinalizer));
@@ -137,6 +151,21 @@ void collectGarbage(const Input &input, Plan &plan)
         plan.remove(plan.subject, Propagation::Foreground);
     else
         plan.remove(plan.subject);
+}
+
+void reconcileDefinition(const Input &input, Plan &plan)
+{
+    if (!plan.subject->deleting)
+        return;
+    const State::Objects &objects = input.state.all(kinds::kindDefinedBy(*plan.subject));
+    for (const auto &[key, object] : objects) {
+        if (!object->deleting)
+            plan.remove(object);
+    }
+    plan.cooldownMs = std::ssize(objects) / kPodsPerCooldownMs;
+    if (objects.empty())
+        plan.update(
+            plan.subject, withoutFinalizer(plan.subject->json, kinds::kDefinitionFinalizer));
 }
 
 void reconcileNamespace(const Input &input, Plan &plan)

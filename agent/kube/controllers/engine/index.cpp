@@ -4,17 +4,17 @@
 #include "agent/kube/controllers/engine/endpoints.h"
 #include "agent/kube/controllers/engine/objects.h"
 #include "agent/kube/core/static_pod.h"
+#include "agent/kube/kinds/workloads.h"
 
 namespace qd::kube::controllers {
 namespace {
 
-constexpr std::array kSelectingKinds{
-    Kind::ReplicationController,
-    Kind::ReplicaSet,
-    Kind::Deployment,
-    Kind::DaemonSet,
-    Kind::Job,
-    Kind::Service};
+auto selectingKinds()
+{
+    return std::array{
+        Kind::ReplicationController, Kind::ReplicaSet, Kind::Deployment, Kind::DaemonSet,
+        kinds::kStatefulSet,         Kind::Job,        Kind::Service};
+}
 
 Kind kindSelectedBy(Kind kind)
 {
@@ -91,7 +91,7 @@ bool Index::Selection::apply(const Change &change)
 std::vector<Key> Index::apply(const State &state, const Change &change)
 {
     const Key &key = change.object().key;
-    if (std::ranges::count(kSelectingKinds, key.kind) > 0)
+    if (std::ranges::count(selectingKinds(), key.kind) > 0)
         applyToSelection(state, change);
     else if (key.kind == Kind::Pod)
         applyToPods(change);
@@ -100,7 +100,7 @@ std::vector<Key> Index::apply(const State &state, const Change &change)
 
     std::vector<Key> changed;
     const bool adoptable = isAdoptable(change.before) || isAdoptable(change.after);
-    for (const Kind kind : kSelectingKinds) {
+    for (const Kind kind : selectingKinds()) {
         if (kindSelectedBy(kind) != key.kind || (kind != Kind::Service && !adoptable))
             continue;
         for (auto it = m_selections.lower_bound({kind, key.ns, {}});

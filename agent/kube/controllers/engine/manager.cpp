@@ -153,7 +153,7 @@ void Manager::recordFailure(Run &run, const Action &action, const Error &error)
                          : action.type == Action::Type::Remove ? "deleting"
                                                                : "updating";
     addEvent(run, {reason, "Error " + verb + ": " + error.text(), EventType::Warning});
-    if (action.podEvents)
+    if (action.podEvents || isCreate)
         run.podFailure = Notice{reason, error.text()};
 }
 

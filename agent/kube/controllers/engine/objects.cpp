@@ -15,14 +15,6 @@ qint64 timeAt(const QJsonObject &object, std::string_view path)
     return parseTime(stringAt(object, path)).value_or(0);
 }
 
-qint64 scaledValue(const QJsonValue &value, qint64 total, bool roundUp)
-{
-    if (!value.isString())
-        return value.toInteger();
-    const qint64 percent = value.toString().remove(u'%').toInt();
-    return (percent * total + (roundUp ? 99 : 0)) / 100;
-}
-
 void setOrOmit(QJsonObject &object, std::string_view path, const QJsonValue &value)
 {
     if (value == 0 || value == QString() || value == QJsonValue(QJsonArray()) ||
@@ -30,12 +22,6 @@ void setOrOmit(QJsonObject &object, std::string_view path, const QJsonValue &val
         removeAt(object, path);
     else
         setAt(object, path, value);
-}
-
-QJsonObject makeCondition(
-    const QString &type, const QString &status, const QString &reason, const QString &message)
-{
-    return {{"type", type}, {"status", status}, {"reason", reason}, {"message", message}};
 }
 
 void removeCondition(QJsonObject &object, const QString &type)
@@ -84,34 +70,6 @@ QJsonObject withoutOwners(QJsonObject object, const QStringList &uids)
     return object;
 }
 
-std::optional<Key> ownerKey(const Object &dependent, const QJsonObject &reference)
-{
-    const QString kindName = reference["kind"].toString();
-    for (const Resource &resource : resources()) {
-        if (resource.kindName != kindName || reference["apiVersion"] != resource.apiVersion())
-            continue;
-        const bool namespaced = resource.has(Resource::Namespaced);
-        if (namespaced && dependent.key.ns.isEmpty())
-            break;
-        return Key{
-            resource.kind, namespaced ? dependent.key.ns : QString(), reference["name"].toString()};
-    }
-    return std::nullopt;
-}
-
-ObjectPtr controllerOf(const State &state, const Object &object)
-{
-    if (object.controllerUid.isEmpty())
-        return nullptr;
-    for (const QJsonObject &reference : objectsAt(object.json, "metadata.ownerReferences")) {
-        const auto key = ownerKey(object, reference);
-        ObjectPtr owner = key ? state.find(*key) : nullptr;
-        if (owner && owner->uid == object.controllerUid)
-            return owner;
-    }
-    return nullptr;
-}
-
 QJsonObject newDependent(Kind kind, const Object &owner)
 {
     const Resource &resource = resourceOf(kind);
@@ -123,13 +81,28 @@ QJsonObject newDependent(Kind kind, const Object &owner)
 
 QJsonObject podFromTemplate(const Object &owner)
 {
-    const QJsonObject podTemplate = objectAt(owner.json, "spec.template");
+    return podFromTemplate(owner, objectAt(owner.json, "spec.template"));
+}
+
+QJsonObject podFromTemplate(const Object &owner, const QJsonObject &podTemplate)
+{
     QJsonObject pod = newDependent(Kind::Pod, owner);
     setAt(pod, "metadata.generateName", QString(owner.key.name + u'-'));
     for (const char *path :
          {"metadata.labels", "metadata.annotations", "metadata.finalizers", "spec"})
         setAt(pod, path, valueAt(podTemplate, path));
     return pod;
+}
+
+QJsonObject objectReferenceTo(const Object &object)
+{
+    const Resource &resource = resourceOf(object.key.kind);
+    return {
+        {"apiVersion", resource.apiVersion()},
+        {"kind", resource.kindName},
+        {"namespace", object.key.ns},
+        {"name", object.key.name},
+        {"uid", object.uid}};
 }
 
 QString templateHash(const QJsonObject &podTemplate, qint64 collisions)

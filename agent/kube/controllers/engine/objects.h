@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/kube/core/state.h"
+#include "agent/kube/core/owners.h"
 
 /// Small operations on objects that several controllers share.
 namespace qd::kube::controllers {
@@ -13,13 +13,9 @@ inline const QString kOrphanFinalizer = QStringLiteral("orphan");
 qint64 generationOf(const Object &object);
 /// 0 if the field is missing.
 qint64 timeAt(const QJsonObject &object, std::string_view path);
-/// A number, or a percentage of `total`.
-qint64 scaledValue(const QJsonValue &value, qint64 total, bool roundUp);
 
 /// Removes the field if the value is 0 or empty, as the API omits such values.
 void setOrOmit(QJsonObject &object, std::string_view path, const QJsonValue &value);
-QJsonObject makeCondition(
-    const QString &type, const QString &status, const QString &reason, const QString &message);
 void removeCondition(QJsonObject &object, const QString &type);
 
 bool hasFinalizer(const Object &object, const QString &finalizer);
@@ -29,14 +25,13 @@ QJsonObject withoutFinalizer(
 /// A controller reference to `owner`.
 QJsonObject referenceTo(const Object &owner);
 QJsonObject withoutOwners(QJsonObject object, const QStringList &uids);
-/// Empty if the kind is not served here, or if `dependent` cannot have an owner of that kind.
-std::optional<Key> ownerKey(const Object &dependent, const QJsonObject &reference);
-/// Null if the object has no controller, or if the controller no longer exists.
-ObjectPtr controllerOf(const State &state, const Object &object);
 
 /// An object with only its type, namespace and owner.
 QJsonObject newDependent(Kind kind, const Object &owner);
 QJsonObject podFromTemplate(const Object &owner);
+QJsonObject podFromTemplate(const Object &owner, const QJsonObject &podTemplate);
+/// An ObjectReference.
+QJsonObject objectReferenceTo(const Object &object);
 /// Ten characters that are valid in a name and in a label.
 QString templateHash(const QJsonObject &podTemplate, qint64 collisions);
 

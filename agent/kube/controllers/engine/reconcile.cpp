@@ -4,11 +4,44 @@
 #include "agent/kube/controllers/engine/endpoints.h"
 #include "agent/kube/controllers/engine/objects.h"
 #include "agent/kube/core/settings.h"
+#include "agent/kube/kinds/custom_resources.h"
+#include "agent/kube/kinds/disruption_budget.h"
 #include "agent/kube/kinds/rbac.h"
+#include "agent/kube/kinds/resource_limits.h"
+#include "agent/kube/kinds/storage.h"
+#include "agent/kube/kinds/workloads.h"
 #include "agent/kube/scheduling/engine/fit.h"
 
 namespace qd::kube::controllers {
 namespace {
+
+/// A controller that runs for each object of one kind, and when one of its dependents changes.
+struct KindController {
+    Kind kind;
+    Controller id;
+    void (*reconcile)(const Input &, Plan &);
+};
+
+const std::vector<KindController> &kindControllers()
+{
+    static const std::vector<KindController> all{
+        {Kind::ReplicationController, Controller::ReplicaSet, reconcileReplicaSet},
+        {Kind::ReplicaSet, Controller::ReplicaSet, reconcileReplicaSet},
+        {Kind::Deployment, Controller::Deployment, reconcileDeployment},
+        {Kind::DaemonSet, Controller::DaemonSet, reconcileDaemonSet},
+        {Kind::Job, Controller::Job, reconcileJob},
+        {Kind::Namespace, Controller::Namespace, reconcileNamespace},
+        {kinds::kStatefulSet, Controller::StatefulSet, reconcileStatefulSet},
+        {kinds::kCronJob, Controller::CronJob, reconcileCronJob},
+        {kinds::kClaim, Controller::Claim, reconcileClaim},
+        {kinds::kVolume, Controller::Volume, reconcileVolume},
+        {kinds::kDisruptionBudget, Controller::DisruptionBudget, reconcileDisruptionBudget},
+        {kinds::kResourceQuota, Controller::ResourceQuota, reconcileResourceQuota},
+        {kinds::kDefinition, Controller::Definition, reconcileDefinition},
+        {Kind::Service, Controller::LoadBalancer, reconcileLoadBalancer},
+    };
+    return all;
+}
 
 /// Collects the work that one change causes.
 struct Triggers {
@@ -28,24 +61,13 @@ struct Triggers {
 /// The controllers whose subject is this key.
 void Triggers::addPrimary(const Key &key)
 {
-    switch (key.kind) {
-    case Kind::ReplicationController:
-    case Kind::ReplicaSet:
-        return work.push_back({Controller::ReplicaSet, key});
-    case Kind::Deployment:
-        return work.push_back({Controller::Deployment, key});
-    case Kind::DaemonSet:
-        return work.push_back({Controller::DaemonSet, key});
-    case Kind::Job:
-        return work.push_back({Controller::Job, key});
-    case Kind::Namespace:
-        return work.push_back({Controller::Namespace, key});
-    case Kind::Service:
-    case Kind::Endpoints:
+    for (const KindController &controller : kindControllers()) {
+        if (controller.kind == key.kind)
+            work.push_back({controller.id, key});
+    }
+    if (key.kind == Kind::Service || key.kind == Kind::Endpoints) {
         work.push_back({Controller::EndpointSlice, {Kind::Service, key.ns, key.name}});
-        return work.push_back({Controller::Endpoints, {Kind::Service, key.ns, key.name}});
-    default:
-        return;
+        work.push_back({Controller::Endpoints, {Kind::Service, key.ns, key.name}});
     }
 }
 
@@ -75,7 +97,7 @@ void Triggers::addCollection()
     if (!change.before || change.before->ownerUids.isEmpty())
         return;
     for (const auto &reference : objectsAt(change.before->json, "metadata.ownerReferences")) {
-        const auto key = ownerKey(*change.before, reference);
+        const auto key = ownerKey(state, *change.before, reference);
         if (const ObjectPtr owner = key ? state.find(*key) : nullptr; owner && owner->deleting)
             work.push_back({Controller::GarbageCollector, *key});
     }
@@ -147,6 +169,11 @@ workFor(const State &state, const Change &change, const std::vector<Key> &select
         triggers.addDaemonSets();
     if (change.kind() == rbac::kClusterRole)
         triggers.addAggregatedRoles();
+    if (const Resource &resource = resourceOf(change.kind());
+        resource.has(Resource::Custom) && !(change.before && change.after))
+        triggers.addPrimary({kinds::kDefinition, {}, resource.qualifiedName()});
+    for (const auto addWork : {addStorageWork, addAccountingWork, addLoadBalancerWork})
+        addWork(state, change, triggers.work);
     triggers.addJobPods();
     triggers.addCollection();
     triggers.addNamespace();
@@ -160,7 +187,7 @@ Plan reconcile(const Input &input, const Work &work)
     // A terminating namespace accepts no new objects, and the existing ones are being deleted.
     const ObjectPtr ns = input.state.find({Kind::Namespace, {}, work.key.ns});
     if (ns && ns->deleting && work.controller != Controller::JobPod &&
-        work.controller != Controller::GarbageCollector)
+        work.controller != Controller::Claim && work.controller != Controller::GarbageCollector)
         return plan;
 
     const auto withSubject = [&](void (*controller)(const Input &, Plan &)) {
@@ -174,23 +201,8 @@ Plan reconcile(const Input &input, const Work &work)
     case Controller::Endpoints:
         reconcileEndpoints(input, work.key, plan);
         break;
-    case Controller::ReplicaSet:
-        withSubject(reconcileReplicaSet);
-        break;
-    case Controller::Deployment:
-        withSubject(reconcileDeployment);
-        break;
-    case Controller::DaemonSet:
-        withSubject(reconcileDaemonSet);
-        break;
-    case Controller::Job:
-        withSubject(reconcileJob);
-        break;
     case Controller::JobPod:
         withSubject(reconcileJobPod);
-        break;
-    case Controller::Namespace:
-        withSubject(reconcileNamespace);
         break;
     case Controller::ClusterRole:
         withSubject(aggregateRole);
@@ -198,6 +210,9 @@ Plan reconcile(const Input &input, const Work &work)
     case Controller::GarbageCollector:
         withSubject(collectGarbage);
         break;
+    default:
+        withSubject(
+            std::ranges::find(kindControllers(), work.controller, &KindController::id)->reconcile);
     }
     return plan;
 }

@@ -29,15 +29,7 @@ void updateReplicaSetStatus(const Input &input, const PodCounts &counts, bool is
     setOrOmit(json, "status.readyReplicas", counts.ready);
     setOrOmit(json, "status.availableReplicas", counts.available);
     setOrOmit(json, "status.observedGeneration", generationOf(set));
-    // The first message is kept: later ones differ in the generated pod name.
-    if (!input.podFailure || isScaled) {
-        removeCondition(json, "ReplicaFailure");
-    } else if (!isConditionTrue(json, "ReplicaFailure")) {
-        const Notice &failure = *input.podFailure;
-        setCondition(
-            json, makeCondition("ReplicaFailure", "True", failure.reason, failure.message),
-            input.nowMs);
-    }
+    reportReplicaFailure(input, isScaled, json);
     plan.update(plan.subject, json);
 }
 

@@ -21,6 +21,14 @@ enum class Controller {
     JobPod, ///< removes the Job finalizer from pods that no Job will count
     Namespace,
     ClusterRole, ///< aggregation
+    StatefulSet,
+    CronJob,
+    Claim,
+    Volume,
+    DisruptionBudget,
+    ResourceQuota,
+    Definition,
+    LoadBalancer,
     GarbageCollector,
 };
 inline constexpr size_t kControllerCount = size_t(Controller::GarbageCollector) + 1;

@@ -2,6 +2,7 @@
 #include "agent/kube/controllers/engine/workload.h"
 
 #include "agent/kube/controllers/engine/objects.h"
+#include "agent/kube/kinds/workloads.h"
 #include "shared/formats/kube/pod.h"
 
 namespace qd::kube::controllers {
@@ -32,7 +33,10 @@ bool claimDependents(const Input &input, Plan &plan)
         return false;
     for (const Key &key : input.index.orphansFor(owner.key)) {
         const ObjectPtr orphan = input.state.find(key);
-        if (!plan.isFull() && (owner.key.kind == Kind::Job || !isPodTerminal(orphan->json)))
+        const bool isWanted = owner.key.kind == kinds::kStatefulSet
+                                  ? ordinalOf(owner, key.name) >= 0
+                                  : owner.key.kind == Kind::Job || !isPodTerminal(orphan->json);
+        if (!plan.isFull() && isWanted)
             adopt(orphan, plan);
     }
     const auto releaseIfUnmatched = [&](const ObjectPtr &dependent) {
@@ -41,7 +45,8 @@ bool claimDependents(const Input &input, Plan &plan)
     };
     const auto matches = [&](const auto &entry) { return selector->matches(entry.second.labels); };
     if (owner.key.kind == Kind::Deployment) {
-        std::ranges::for_each(replicaSetsOf(input.state, owner), releaseIfUnmatched);
+        std::ranges::for_each(
+            controlledBy(input.state, owner, Kind::ReplicaSet), releaseIfUnmatched);
     } else if (!std::ranges::all_of(input.index.labelSetsOf(owner), matches)) {
         for (const auto &entry : input.index.podsOf(owner))
             releaseIfUnmatched(entry.second.object);
@@ -49,17 +54,36 @@ bool claimDependents(const Input &input, Plan &plan)
     return !plan.actions.empty();
 }
 
-std::vector<ObjectPtr> replicaSetsOf(const State &state, const Object &deployment)
+std::vector<ObjectPtr> controlledBy(const State &state, const Object &owner, Kind kind)
 {
-    std::vector<ObjectPtr> sets = state.dependentsOf(deployment.uid);
-    std::erase_if(sets, [&](const ObjectPtr &set) {
-        return set->key.kind != Kind::ReplicaSet || set->key.ns != deployment.key.ns ||
-               set->controllerUid != deployment.uid;
+    std::vector<ObjectPtr> objects = state.dependentsOf(owner.uid);
+    std::erase_if(objects, [&](const ObjectPtr &each) {
+        return each->key.kind != kind || each->key.ns != owner.key.ns ||
+               each->controllerUid != owner.uid;
     });
-    std::ranges::stable_sort(sets, {}, [](const ObjectPtr &set) {
-        return stringAt(set->json, "metadata.creationTimestamp");
+    std::ranges::stable_sort(objects, {}, [](const ObjectPtr &each) {
+        return stringAt(each->json, "metadata.creationTimestamp");
     });
-    return sets;
+    return objects;
+}
+
+void reportReplicaFailure(const Input &input, bool isScaled, QJsonObject &json)
+{
+    // The first message is kept: later ones differ in the generated pod name.
+    if (!input.podFailure || isScaled) {
+        removeCondition(json, "ReplicaFailure");
+    } else if (!isConditionTrue(json, "ReplicaFailure")) {
+        const Notice &failure = *input.podFailure;
+        setCondition(
+            json, makeCondition("ReplicaFailure", "True", failure.reason, failure.message),
+            input.nowMs);
+    }
+}
+
+qint64 ordinalOf(const Object &set, const QString &podName)
+{
+    const qint64 ordinal = podName.section(u'-', -1).toUInt();
+    return podName == set.key.name + u'-' + QString::number(ordinal) ? ordinal : -1;
 }
 
 bool isAvailable(const Input &input, const PodInfo &pod, qint64 minReadyMs, Plan &plan)

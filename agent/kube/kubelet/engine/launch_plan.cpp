@@ -139,7 +139,9 @@ plannedMounts(const QJsonObject &pod, const QJsonObject &container, const Variab
                     "the subPath of volumeMount \"%1\" must be a relative path without '..'")
                     .arg(stringAt(mount, "name")));
         mounts.append(
-            {*volume, subPath, *target, boolAt(mount, "readOnly") || isProjected(*volume)});
+            {*volume, subPath, *target,
+             boolAt(mount, "readOnly") || isProjected(*volume) ||
+                 boolAt(*volume, "persistentVolumeClaim.readOnly")});
     }
     return mounts;
 }

@@ -3,6 +3,7 @@
 
 #include "agent/kube/core/settings.h"
 #include "agent/kube/core/static_pod.h"
+#include "agent/kube/kinds/storage.h"
 #include "agent/kube/kubelet/engine/pod_machine.h"
 #include "shared/formats/kube/quantity.h"
 
@@ -397,7 +398,7 @@ QList<Key> referencedByVariables(const QJsonObject &pod, const QJsonObject &cont
 
 QList<Key> referencedObjects(const QJsonObject &pod)
 {
-    QList<Key> keys;
+    QList<Key> keys = kinds::claimsOf(pod);
     for (const QJsonObject &container : allContainers(pod))
         keys += referencedByVariables(pod, container);
     for (const QJsonObject &volume : objectsAt(pod, "spec.volumes")) {

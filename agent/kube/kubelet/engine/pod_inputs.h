@@ -51,7 +51,7 @@ QList<std::pair<QString, QString>> pullCredentials(const PodInputs &inputs);
 
 /// The ConfigMaps and Secrets that containerVariables() may read.
 QList<Key> referencedByVariables(const QJsonObject &pod, const QJsonObject &container);
-/// The ConfigMaps and Secrets that the functions above may read.
+/// The ConfigMaps and Secrets that the functions above may read, and the pod's claims.
 QList<Key> referencedObjects(const QJsonObject &pod);
 
 } // namespace qd::kube::kubelet

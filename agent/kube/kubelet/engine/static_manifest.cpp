@@ -68,7 +68,8 @@ parseStaticManifest(const QString &fileName, const QByteArray &bytes, const QStr
     if (!findings.errors.isEmpty())
         return fail(invalidError(keyOf(Kind::Pod, pod), findings.errors));
     if (!referencedObjects(pod).isEmpty())
-        return fail(code::badInput, "a static pod cannot refer to a ConfigMap or Secret");
+        return fail(
+            code::badInput, "a static pod cannot refer to a ConfigMap or Secret, or to a claim");
     QStringList warnings = findings.warnings;
     for (const QJsonObject &volume : objectsAt(pod, "spec.volumes")) {
         if (!tokenSpecsOfVolume(volume).isEmpty())

@@ -2,8 +2,11 @@
 #include "agent/kube/nodes/engine/node_plan.h"
 
 #include "agent/kube/core/static_pod.h"
+#include "agent/kube/kinds/disruption_budget.h"
+#include "agent/kube/kinds/storage.h"
 #include "agent/kube/nodes/engine/node_object.h"
 #include "agent/kube/scheduling/engine/fit.h"
+#include "agent/kube/scheduling/engine/volume_needs.h"
 #include "shared/formats/kube/pod.h"
 #include "shared/protocol/model/pod_move.h"
 
@@ -46,8 +49,8 @@ std::optional<qint64> toleranceMs(const Object &pod, const Taint &taint)
         return shortest;
     if (taint.key == scheduling::kUnreachableTaint) {
         const QString kind = controllerKind(pod);
-        return kind.isEmpty() || kind == u"Job" ? kUnreplicatedToleranceMs
-                                                : kUnreachableToleranceMs;
+        return kind.isEmpty() || kind == u"Job" || kind == u"StatefulSet" ? kUnreplicatedToleranceMs
+                                                                          : kUnreachableToleranceMs;
     }
     return taint.key == scheduling::kNotReadyTaint ? kNotReadyToleranceMs : 0;
 }
@@ -66,14 +69,25 @@ bool hasEmptyDir(const Object &pod)
     return false;
 }
 
+bool hasVolumeOn(const State &state, const Object &pod, const Object &node)
+{
+    return std::ranges::any_of(kinds::claimsOf(pod.json), [&](const Key &key) {
+        const ObjectPtr claim = state.find(key);
+        const ObjectPtr volume = claim ? kinds::boundVolumeOf(state, *claim) : nullptr;
+        const auto reach = volume ? scheduling::reachOf(*volume) : scheduling::NodeConstraints();
+        return reach.requiredTerms && reach.selects(scheduling::NodeTraits::of(node.json));
+    });
+}
+
 /// A terminating pod and its unready replacement count as one. Pods on unreachable nodes stay
-/// terminating, so they do not count.
-int unavailablePods(const State &state, const QString &controllerUid)
+/// terminating, so they do not count; nor do those that wait for a volume on the drained node.
+int unavailablePods(const State &state, const QString &controllerUid, const Object &drained)
 {
     int terminating = 0;
     int unready = 0;
     for (const ObjectPtr &pod : state.dependentsOf(controllerUid)) {
-        if (pod->key.kind != Kind::Pod || isPodTerminal(pod->json))
+        if (pod->key.kind != Kind::Pod || isPodTerminal(pod->json) ||
+            (pod->nodeName.isEmpty() && hasVolumeOn(state, *pod, drained)))
             continue;
         if (!pod->deleting)
             unready += int(!isPodReady(pod->json));
@@ -169,7 +183,7 @@ private:
                 if (step.evictsNow)
                     m_plan.evictions.push_back(
                         {step.pod, false, QStringLiteral("Evicted"),
-                         QStringLiteral("Node %1 is being drained").arg(m_input.name)});
+                         QStringLiteral("Node %1 is being drained").arg(m_input.name), true});
             }
         }
     }
@@ -242,6 +256,8 @@ std::vector<DrainStep> planDrain(const State &state, const Object &node, int atO
             step.move.reason = QStringLiteral("it has no controller and will not be replaced");
         else if (hasEmptyDir(*pod))
             step.move.reason = QStringLiteral("the data in its emptyDir volumes is deleted");
+        else if (hasVolumeOn(state, *pod, node))
+            step.move.reason = QStringLiteral("its volume stays, so it waits for this node");
         if (pod->deleting) {
             step.move.state = UnitMove::State::Moving;
         } else if (controller.isEmpty() && !isForced) {
@@ -249,14 +265,21 @@ std::vector<DrainStep> planDrain(const State &state, const Object &node, int atO
             step.move.reason =
                 QStringLiteral("it has no controller; only a forced drain deletes it");
             step.evictsNow = false;
+        } else if (const QString obstacle = kinds::evictionObstacle(state, *pod);
+                   !obstacle.isEmpty()) {
+            step.move.reason = obstacle;
+            step.evictsNow = false;
         } else if (!controller.isEmpty() && isPodReady(pod->json)) {
             if (!unavailable.contains(controller))
-                unavailable.insert(controller, unavailablePods(state, controller));
+                unavailable.insert(controller, unavailablePods(state, controller, node));
             step.evictsNow = unavailable[controller]++ < atOnce;
             if (!step.evictsNow)
                 step.move.reason =
                     QStringLiteral("waits until its workload's other pods are ready");
         }
+        if (step.move.state == UnitMove::State::Waiting && !kinds::budgetsOf(state, *pod).empty())
+            step.move.reason =
+                kBudgetReason + (step.move.reason.isEmpty() ? "" : ": ") + step.move.reason;
         steps.push_back(step);
     }
     return steps;

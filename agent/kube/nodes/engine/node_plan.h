@@ -10,7 +10,8 @@ namespace qd::kube::nodes {
 
 /// How long a pod without a toleration of its own stays on a node in each state.
 inline constexpr qint64 kUnreachableToleranceMs = 5'000;
-/// Replaces the above for a Job's pod or one without a controller, whose eviction loses work.
+/// Replaces the above for a Job's pod or one without a controller, whose eviction loses work, and
+/// for a StatefulSet's, which is not replaced until the node returns.
 inline constexpr qint64 kUnreplicatedToleranceMs = 300'000;
 inline constexpr qint64 kNotReadyToleranceMs = 300'000;
 inline constexpr qint64 kMissingNodeToleranceMs = 40'000;
@@ -45,6 +46,7 @@ struct Eviction {
     bool force = false; ///< no kubelet will confirm the deletion
     QString reason;     ///< of the event
     QString message;
+    bool obeysBudgets = false;
 };
 
 struct NodePlan {

@@ -70,6 +70,21 @@ void readServiceSpec(Service &service, const QJsonObject &spec, const network::S
     }
 }
 
+/// The status lags behind the spec. Diverting the cluster's own ports even briefly would keep the
+/// controller from correcting it.
+void readBalancerAddresses(Service &service, const QJsonObject &json, const network::Subnet &range)
+{
+    if (stringAt(json, "spec.type") != u"LoadBalancer" ||
+        (!findCondition(json, kBalancerCondition).isEmpty() &&
+         std::ranges::any_of(service.ports, isReservedOnNodes, &ServicePort::port)))
+        return;
+    for (const QJsonObject &ingress : objectsAt(json, "status.loadBalancer.ingress")) {
+        const auto address = routableAddress(stringAt(ingress, "ip"));
+        if (address && !range.contains(*address) && stringAt(ingress, "ipMode") != u"Proxy")
+            service.externalIps.insert(*address);
+    }
+}
+
 void readSlice(Service &service, const QJsonObject &slice)
 {
     std::vector<Endpoint> endpoints;
@@ -155,6 +170,7 @@ std::vector<Service> ServiceTracker::takeChanges(const State &state)
         if (!object)
             continue;
         readServiceSpec(service, objectAt(object->json, "spec"), state.serviceRange());
+        readBalancerAddresses(service, object->json, state.serviceRange());
         const auto slices = m_slices.find(key);
         if (slices == m_slices.end())
             continue;

@@ -3,10 +3,14 @@
 
 #include "agent/kube/admission/validation.h"
 #include "agent/kube/core/settings.h"
+#include "agent/kube/kinds/custom_resources.h"
+#include "agent/kube/kinds/priority_class.h"
 #include "agent/kube/kinds/rbac.h"
+#include "agent/kube/kinds/resource_limits.h"
 #include "agent/kube/registry/engine/generated_fields.h"
 #include "agent/kube/registry/engine/pod_admission.h"
 #include "agent/kube/schema/schema.h"
+#include "agent/kube/schema/structural.h"
 
 namespace qd::kube::registry {
 namespace {
@@ -17,11 +21,35 @@ struct Body {
     QStringList warnings;
 };
 
-Result<Body> readBody(const Key &key, const QJsonObject &json, FieldValidation validation)
+/// The version of the kind that a request uses.
+struct Versioned {
+    schema::TypeInfo type;
+    QJsonObject previous; ///< the current object in that version; empty if there is none
+    QString storedAs;     ///< the apiVersion of the storage version
+};
+
+Result<Versioned> versionedOf(const Inputs &in, const WriteOptions &options)
+{
+    if (const Resource &resource = resourceOf(in.key.kind); !resource.has(Resource::Custom))
+        return Versioned{
+            in.key.kind, in.current ? in.current->json : QJsonObject(), resource.apiVersion()};
+    QD_TRY_ASSIGN(version, kinds::findVersion(in.state, in.key.kind, options.version));
+    QD_TRY_ASSIGN(stored, kinds::findVersion(in.state, in.key.kind, {}));
+    if (!in.current && version->definition->deleting)
+        return fail(forbiddenError(
+            in.key, "create not allowed while custom resource definition is terminating"));
+    return Versioned{
+        version->type(), in.current ? version->show(*in.current) : QJsonObject(),
+        stored->type().apiVersion};
+}
+
+Result<Body> readBody(
+    const Key &key, const schema::TypeInfo &type, const QJsonObject &json,
+    FieldValidation validation)
 {
     constexpr qsizetype kMaxUnknownFields = 100;
     const Resource &resource = resourceOf(key.kind);
-    auto conformed = schema::conform(key.kind, json);
+    auto conformed = schema::conform(type, json);
     QD_TRY(conformed);
     Body body{std::move(conformed->object), {}};
     for (const QString &path : conformed->unknownFields.mid(0, kMaxUnknownFields)) {
@@ -31,10 +59,12 @@ Result<Body> readBody(const Key &key, const QJsonObject &json, FieldValidation v
     if (validation == FieldValidation::Strict && !body.warnings.isEmpty())
         return fail(badRequestError(
             QStringLiteral(
-                "%1 in version \"v1\" cannot be handled as a %1: strict decoding error: %2")
-                .arg(resource.kindName, body.warnings.join(", "))));
+                "%1 in version \"%3\" cannot be handled as a %1: strict decoding error: %2")
+                .arg(
+                    resource.kindName, body.warnings.join(", "),
+                    type.apiVersion.section(u'/', -1))));
     const std::initializer_list<std::pair<const char *, QString>> identity{
-        {"apiVersion", resource.apiVersion()},
+        {"apiVersion", type.apiVersion},
         {"kind", resource.kindName},
         {"metadata.name", key.name},
         {"metadata.namespace", key.ns}};
@@ -88,12 +118,11 @@ Result<void> checkPreconditions(const Inputs &in, const QJsonObject &object)
 }
 
 /// The status and the rest of an object are written separately. Only a new Node brings its status.
-QJsonObject withinScope(const Inputs &in, QJsonObject object, bool isStatus)
+QJsonObject withinScope(const Inputs &in, const Versioned &as, QJsonObject object, bool isStatus)
 {
-    if (!resourceOf(in.key.kind).has(Resource::Status) ||
-        (!in.current && in.key.kind == Kind::Node))
+    if (!as.type.hasStatus || (!in.current && in.key.kind == Kind::Node))
         return object;
-    const QJsonObject current = in.current ? in.current->json : QJsonObject();
+    const QJsonObject &current = as.previous;
     if (!isStatus) {
         setAt(object, "status", valueAt(current, "status"));
         return object;
@@ -109,81 +138,139 @@ schema::FieldManager managerOf(const Inputs &in, const WriteOptions &options)
     return {options.manager, formatTime(in.nowMs), options.status};
 }
 
-/// An external IP, or the address of the DNS server, captures traffic from all namespaces.
+/// An external IP, or the address of the DNS server, captures traffic from all namespaces. A load
+/// balancer takes the nodes' ports, which a Pod Security level forbids for pods.
 Result<void>
 checkCapturedTraffic(const Inputs &in, const QJsonObject &service, const Requester &user)
 {
     const QJsonObject spec = objectAt(service, "spec");
-    const bool captures = !arrayAt(spec, "externalIPs").isEmpty() ||
-                          stringAt(spec, "clusterIP") == dnsAddress(in.state.serviceRange());
+    const ObjectPtr ns = in.state.find({Kind::Namespace, {}, in.key.ns});
+    const bool isConfined =
+        ns && ns->labels.value("pod-security.kubernetes.io/enforce", "privileged") != u"privileged";
+    const QString balancer = annotationOf(service, kBalancerAnnotation);
+    const bool captures =
+        (isConfined && balancer == u"nodes" && stringAt(spec, "type") == u"LoadBalancer") ||
+        !arrayAt(spec, "externalIPs").isEmpty() ||
+        stringAt(spec, "clusterIP") == dnsAddress(in.state.serviceRange());
     const rbac::Action action{"create", {}, "services/externalips"};
-    if (!captures || (in.current && spec == objectAt(in.current->json, "spec")) ||
+    if (!captures ||
+        (in.current && spec == objectAt(in.current->json, "spec") &&
+         balancer == annotationOf(in.current->json, kBalancerAnnotation)) ||
         rbac::allows(in.state, user, action))
         return {};
     return fail(rbac::refusalOf(user.name, action));
 }
 
+kinds::Write writeOf(
+    const Inputs &in, const Versioned &as, const QJsonObject &object, const WriteOptions &options)
+{
+    return {
+        in.state, in.key, object, as.previous, options.requester ? &*options.requester : nullptr,
+        in.nowMs};
+}
+
 /// Validation, and then the checks that depend on other objects. Returns the warnings.
-Result<QStringList> check(const Inputs &in, const QJsonObject &object, const WriteOptions &options)
+Result<QStringList>
+check(const Inputs &in, const Versioned &as, const QJsonObject &object, const WriteOptions &options)
 {
     const Kind kind = in.key.kind;
-    const QJsonObject previous = in.current ? in.current->json : QJsonObject();
     const kinds::Definition *definition = options.status ? nullptr : kinds::definitionOf(kind);
     admission::Findings findings = options.status ? admission::validateMetadata(kind, object)
-                                                  : admission::validate(kind, object, previous);
+                                                  : admission::validate(kind, object, as.previous);
     if (definition)
-        definition->validate(admission::Field(findings, object), previous);
+        definition->validate(admission::Field(findings, object), as.previous);
+    if (as.type.custom)
+        findings.errors += schema::validateValue(*as.type.custom, object, as.previous);
     if (!findings.errors.isEmpty())
         return fail(invalidError(in.key, findings.errors));
-    if (definition && definition->admit) {
-        const Requester *requester = options.requester ? &*options.requester : nullptr;
-        QD_TRY(definition->admit({in.state, in.key, object, previous, requester}));
-    }
-    if (options.status)
+    if (options.status || as.type.custom)
         return findings.warnings;
+    const kinds::Write write = writeOf(in, as, object, options);
+    if (definition && definition->admit) {
+        QD_TRY(definition->admit(write));
+    }
     if (kind == Kind::Service && options.requester) {
         QD_TRY(checkCapturedTraffic(in, object, *options.requester));
     }
+    QD_TRY(kinds::checkLimitRanges(write));
     QD_TRY_ASSIGN(warnings, admitByPodSecurity(in, object));
     return findings.warnings + *warnings;
 }
 
-/// Defaults, generated fields and validation, for creations and updates alike.
-Result<Decision> admit(const Inputs &in, Body body, const WriteOptions &options, bool isApply)
+/// Applies the defaults, and restores what the request cannot change.
+void normalize(const Inputs &in, const Versioned &as, QJsonObject &object, bool isStatus)
 {
-    const Kind kind = in.key.kind;
-    const QJsonObject previous = in.current ? in.current->json : QJsonObject();
-    QD_TRY(checkPreconditions(in, body.object));
-    schema::applyDefaults(kind, body.object);
-    QJsonObject object = withinScope(in, std::move(body.object), options.status);
-    if (in.current && !valueAt(object, "metadata.managedFields").isArray())
-        setAt(object, "metadata.managedFields", valueAt(previous, "metadata.managedFields"));
-    if (in.current)
-        keepGeneratedFields(*in.current, object);
-    const auto recordFields = [&] {
-        if (!isApply && !options.manager.isEmpty())
-            schema::recordUpdate(kind, previous, object, managerOf(in, options));
-    };
+    schema::applyDefaults(as.type, object);
+    object = withinScope(in, as, std::move(object), isStatus);
+    if (!in.current)
+        return;
+    setIfAbsent(object, "metadata.managedFields", valueAt(as.previous, "metadata.managedFields"));
+    keepGeneratedFields(*in.current, object);
+}
+
+/// Adds what the server generates. It can run again on its own result.
+Result<void>
+generate(const Inputs &in, const Versioned &as, Body &body, const WriteOptions &options)
+{
+    QJsonObject &object = body.object;
+    const kinds::Definition *definition = kinds::definitionOf(in.key.kind);
+    if (!in.current && in.key.kind == Kind::Pod && options.uid.isEmpty()) {
+        kinds::applyLimitDefaults(in.state, object);
+        setIfAbsent(object, "spec.serviceAccountName", "default");
+        QD_TRY_ASSIGN(notes, applyServiceAccount(in, object));
+        body.warnings += *notes + kinds::applyPriority(in.state, object);
+    }
     if (!in.current) {
-        recordFields(); // the client does not own what the server generates
         initializeObject(in, object);
         if (!options.uid.isEmpty())
             setAt(object, "metadata.uid", options.uid);
+        if (definition || as.type.custom)
+            schema::applyDefaults(as.type, object); // those of the status
     }
-    if (!in.current && kind == Kind::Pod && options.uid.isEmpty()) {
-        QD_TRY_ASSIGN(notes, applyServiceAccount(in, object));
-        body.warnings += *notes;
+    if (definition && definition->complete && !options.status)
+        definition->complete(writeOf(in, as, object, options), object);
+    return {};
+}
+
+/// Defaults, generated fields and validation, for creations and updates alike.
+Result<Decision>
+admit(const Inputs &in, const Versioned &as, Body body, const WriteOptions &options, bool isApply)
+{
+    QJsonObject &object = body.object;
+    QD_TRY(checkPreconditions(in, object));
+    normalize(in, as, object, options.status);
+    const auto recordFields = [&] {
+        if (!isApply && !options.manager.isEmpty())
+            schema::recordUpdate(as.type, as.previous, object, managerOf(in, options));
+    };
+    if (in.mutated) {
+        QD_TRY_ASSIGN(mutated, readBody(in.key, as.type, *in.mutated, FieldValidation::Ignore));
+        object = mutated->object;
+        normalize(in, as, object, options.status);
+    } else if (!in.current) {
+        recordFields(); // the client does not own what the server generates
     }
-    const Result<bool> allocates = kind == Kind::Service ? allocateAddresses(in, object) : false;
+    QD_TRY(generate(in, as, body, options));
+    if (in.proposesOnly && !in.current) { // webhooks recognize a new object by their absence
+        removeAt(object, "metadata.creationTimestamp");
+        removeAt(object, "metadata.generation");
+    }
+    if (in.proposesOnly)
+        return Decision{Decision::Action::Put, object};
+    const Result<bool> allocates =
+        in.key.kind == Kind::Service ? allocateAddresses(in, object) : false;
     QD_TRY(allocates);
     if (in.current)
         recordFields();
 
-    QD_TRY_ASSIGN(warnings, check(in, object, options));
-    Decision decision =
-        in.current ? settleChange(*in.current, object) : Decision{Decision::Action::Put, object};
+    QD_TRY_ASSIGN(warnings, check(in, as, object, options));
+    QD_TRY_ASSIGN(isCharged, kinds::checkQuotas(writeOf(in, as, object, options)));
+    if (as.storedAs != as.type.apiVersion)
+        object.insert(u"apiVersion", as.storedAs);
+    Decision decision = in.current ? settleChange(*in.current, object, as.type.hasStatus)
+                                   : Decision{Decision::Action::Put, object};
     decision.warnings = body.warnings + *warnings;
-    decision.allocates = *allocates;
+    decision.allocates = *allocates || *isCharged;
     return decision;
 }
 
@@ -200,25 +287,29 @@ Result<Decision> decideApply(const Inputs &in, const QJsonValue &patch, const Wr
         return fail(open.error());
     if (!patch.isObject())
         return fail(badRequestError("the body of an apply must be an object"));
-    auto body = readBody(in.key, patch.toObject(), options.fieldValidation);
+    QD_TRY_ASSIGN(as, versionedOf(in, options));
+    auto body = readBody(in.key, as->type, patch.toObject(), options.fieldValidation);
     QD_TRY(body);
     QD_TRY(checkPreconditions(in, body->object));
     // Not the conformed body: an explicit `false` or "" must take the field over, too.
     QJsonObject configuration = patch.toObject();
     for (const char *path : {"apiVersion", "kind", "metadata.name", "metadata.namespace"})
         setAt(configuration, path, valueAt(body->object, path));
-    removeAt(configuration, options.status ? "spec" : "status");
+    if (as->type.hasStatus)
+        removeAt(configuration, options.status ? "spec" : "status");
     const auto applied = schema::serverSideApply(
-        in.key.kind, in.current ? in.current->json : QJsonObject(), configuration,
-        managerOf(in, options), options.force);
+        as->type, as->previous, configuration, managerOf(in, options), options.force);
     QD_TRY(applied);
-    return admit(in, {*applied, body->warnings}, options, true);
+    return admit(in, *as, {*applied, body->warnings}, options, true);
 }
 
-QJsonObject withoutMetadataAndStatus(QJsonObject object)
+/// The part of an object whose changes its generation counts.
+QJsonObject generationPart(QJsonObject object, bool hasStatus)
 {
+    removeAt(object, "apiVersion");
     removeAt(object, "metadata");
-    removeAt(object, "status");
+    if (hasStatus)
+        removeAt(object, "status");
     return object;
 }
 
@@ -236,24 +327,26 @@ QString generateName(const QString &prefix, Random &random)
 Result<Decision>
 decideCreate(const Inputs &in, const QJsonObject &object, const WriteOptions &options)
 {
-    auto body = readBody(in.key, object, options.fieldValidation);
+    QD_TRY_ASSIGN(as, versionedOf(in, options));
+    auto body = readBody(in.key, as->type, object, options.fieldValidation);
     QD_TRY(body);
     QD_TRY(checkNamespaceOpen(in));
     if (in.current)
         return fail(alreadyExistsError(in.key));
     // The output of `kubectl get` can be created again.
     removeAt(body->object, "metadata.resourceVersion");
-    return admit(in, std::move(*body), options, false);
+    return admit(in, *as, std::move(*body), options, false);
 }
 
 Result<Decision>
 decideUpdate(const Inputs &in, const QJsonObject &object, const WriteOptions &options)
 {
-    auto body = readBody(in.key, object, options.fieldValidation);
+    QD_TRY_ASSIGN(as, versionedOf(in, options));
+    auto body = readBody(in.key, as->type, object, options.fieldValidation);
     QD_TRY(body);
     if (!in.current)
         return fail(notFoundError(in.key));
-    return admit(in, std::move(*body), options, false);
+    return admit(in, *as, std::move(*body), options, false);
 }
 
 Result<Decision>
@@ -263,7 +356,8 @@ decidePatch(const Inputs &in, PatchType type, const QJsonValue &patch, const Wri
         return decideApply(in, patch, options);
     if (!in.current)
         return fail(notFoundError(in.key));
-    QD_TRY_ASSIGN(patched, schema::applyPatch(in.key.kind, type, in.current->json, patch));
+    QD_TRY_ASSIGN(as, versionedOf(in, options));
+    QD_TRY_ASSIGN(patched, schema::applyPatch(in.key.kind, type, as->previous, patch));
     return decideUpdate(in, *patched, options);
 }
 
@@ -280,19 +374,19 @@ Result<Decision> decideMutation(const Inputs &in, const QString &uid, const Muta
     return settleChange(*in.current, next);
 }
 
-Decision settleChange(const Object &current, QJsonObject next)
+Decision settleChange(const Object &current, QJsonObject next, bool hasStatus)
 {
     const QJsonObject metadata = objectAt(next, "metadata");
     const bool isDeleting = valueAt(metadata, "deletionTimestamp").isString();
     if (isDeleting && arrayAt(metadata, "finalizers").isEmpty() &&
         integerAt(metadata, "deletionGracePeriodSeconds") == 0 &&
-        arrayAt(next, "spec.finalizers").isEmpty())
+        (current.key.kind != Kind::Namespace || arrayAt(next, "spec.finalizers").isEmpty()))
         return {Decision::Action::Delete, next};
     if (next == current.json)
         return {Decision::Action::None, next};
     if (resourceOf(current.key.kind).has(Resource::Generation) &&
         (isDeleting != current.deleting ||
-         withoutMetadataAndStatus(next) != withoutMetadataAndStatus(current.json)))
+         generationPart(next, hasStatus) != generationPart(current.json, hasStatus)))
         setAt(next, "metadata.generation", integerAt(metadata, "generation") + 1);
     return {Decision::Action::Put, next};
 }

@@ -25,6 +25,10 @@ struct Inputs {
     qint64 nowMs;
     Random &random;
     const Taken &taken; ///< by the Services of `state`
+    /// Stop before validation, with the object that the mutating webhooks receive.
+    bool proposesOnly = false;
+    /// What those webhooks made of that object.
+    std::optional<QJsonObject> mutated = {};
 };
 
 struct Decision {
@@ -32,7 +36,7 @@ struct Decision {
     Action action = Action::None;
     QJsonObject object;
     QStringList warnings = {};
-    /// The object takes a cluster IP or node port that it did not have.
+    /// The write takes a cluster IP, a node port, or a part of a quota or a disruption budget.
     bool allocates = false;
 };
 
@@ -50,6 +54,6 @@ Result<Decision> decideMutation(const Inputs &in, const QString &uid, const Muta
 
 /// The last step of every change to an existing object: increments the generation, and chooses
 /// between no write, a put, and the deletion of an object that nothing holds back any longer.
-Decision settleChange(const Object &current, QJsonObject next);
+Decision settleChange(const Object &current, QJsonObject next, bool hasStatus = true);
 
 } // namespace qd::kube::registry

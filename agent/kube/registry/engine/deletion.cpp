@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/kube/kinds/custom_resources.h"
+#include "agent/kube/kinds/disruption_budget.h"
 #include "agent/kube/registry/engine/decision.h"
 #include "shared/formats/kube/pod.h"
 #include "shared/formats/kube/status.h"
@@ -68,7 +70,19 @@ Result<Decision> decideDelete(const Inputs &in, const DeleteOptions &options)
     QD_TRY(checkDeletable(in, options));
     const Object &current = *in.current;
     QJsonObject next = current.json;
-    const QStringList finalizers = finalizersForDeletion(current, options.propagation);
+    if (const QString obstacle =
+            options.isEviction ? kinds::evictionObstacle(in.state, current) : QString();
+        !obstacle.isEmpty()) {
+        const QJsonObject cause{{"reason", "DisruptionBudget"}, {"message", obstacle}};
+        return fail(statusError(
+            429, "TooManyRequests",
+            "Cannot evict pod as it would violate the pod's disruption budget.",
+            {{"causes", QJsonArray{cause}}}));
+    }
+    QStringList finalizers = finalizersForDeletion(current, options.propagation);
+    if (in.key.kind == kinds::kDefinition && !current.deleting &&
+        !finalizers.contains(kinds::kDefinitionFinalizer))
+        finalizers.append(kinds::kDefinitionFinalizer);
     if (finalizers.isEmpty())
         removeAt(next, "metadata.finalizers");
     else
@@ -85,7 +99,9 @@ Result<Decision> decideDelete(const Inputs &in, const DeleteOptions &options)
     }
     if (in.key.kind == Kind::Namespace)
         setAt(next, "status.phase", "Terminating");
-    return settleChange(current, next);
+    Decision decision = settleChange(current, next);
+    decision.allocates = options.isEviction && !kinds::budgetsOf(in.state, current).empty();
+    return decision;
 }
 
 } // namespace qd::kube::registry

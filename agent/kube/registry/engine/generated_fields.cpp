@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/registry/engine/generated_fields.h"
 
+#include "agent/kube/core/service_ports.h"
+#include "agent/kube/core/settings.h"
 #include "shared/formats/kube/quantity.h"
 
 #include <QUuid>
@@ -34,16 +36,10 @@ QString qosClassOf(const QJsonObject &pod)
     return !any ? "BestEffort" : isGuaranteed ? "Guaranteed" : "Burstable";
 }
 
-void setIfMissing(QJsonObject &object, std::string_view path, const QJsonValue &value)
-{
-    if (valueAt(object, path).isUndefined())
-        setAt(object, path, value);
-}
-
 void completePodSpec(QJsonObject &pod)
 {
-    setIfMissing(pod, "spec.serviceAccountName", "default");
-    setIfMissing(pod, "spec.serviceAccount", valueAt(pod, "spec.serviceAccountName"));
+    setIfAbsent(pod, "spec.serviceAccountName", "default");
+    setIfAbsent(pod, "spec.serviceAccount", valueAt(pod, "spec.serviceAccountName"));
 }
 
 /// A Job selects its pods by its own UID, unless it says otherwise.
@@ -58,7 +54,7 @@ void generateJobSelector(QJsonObject &job)
         setEntry(job, labels, prefix + "job-name", valueAt(job, "metadata.name"));
     }
     setEntry(job, "spec.selector.matchLabels", "batch.kubernetes.io/controller-uid", uid);
-    setIfMissing(job, "metadata.labels", valueAt(job, labels));
+    setIfAbsent(job, "metadata.labels", valueAt(job, labels));
 }
 
 QJsonObject initialStatus(Kind kind, const QJsonObject &object)
@@ -86,9 +82,28 @@ QJsonObject initialStatus(Kind kind, const QJsonObject &object)
     }
 }
 
-void completeByKind(const Key &key, QJsonObject &object)
+void chooseBalancer(QJsonObject &service, const QJsonObject &previous)
 {
-    if (key.kind == Kind::Pod)
+    const auto isBalancer = [](const QJsonObject &each) {
+        return stringAt(each, "spec.type") == u"LoadBalancer";
+    };
+    const QString choice =
+        isBalancer(previous) ? annotationOf(previous, kBalancerAnnotation) : "nodes";
+    if (isBalancer(service) && !choice.isEmpty() &&
+        annotationOf(service, kBalancerAnnotation).isEmpty() &&
+        stringAt(service, "spec.loadBalancerClass").isEmpty())
+        setEntry(service, "metadata.annotations", kBalancerAnnotation, choice);
+    // With other ports, it must not outrank the Services that have them.
+    if (isConditionTrue(service, kBalancerCondition) &&
+        !servicePortsOf(previous).contains(servicePortsOf(service)))
+        setAt(service, "status", initialStatus(Kind::Service, service));
+}
+
+void completeByKind(const Key &key, QJsonObject &object, const QJsonObject &previous)
+{
+    if (key.kind == Kind::Service)
+        chooseBalancer(object, previous);
+    else if (key.kind == Kind::Pod)
         completePodSpec(object);
     else if (key.kind == Kind::Job)
         generateJobSelector(object);
@@ -105,7 +120,9 @@ void initializeObject(const Inputs &in, QJsonObject &object)
     for (const char *name :
          {"deletionTimestamp", "deletionGracePeriodSeconds", "generation", "selfLink"})
         removeAt(metadata, name);
-    setAt(metadata, "uid", randomUid(in.random));
+    // A Job's labels already have the UID that the webhooks saw.
+    if (!in.mutated)
+        setAt(metadata, "uid", randomUid(in.random));
     setAt(metadata, "creationTimestamp", formatTime(in.nowMs));
     if (resource.has(Resource::Generation))
         setAt(metadata, "generation", 1);
@@ -117,7 +134,7 @@ void initializeObject(const Inputs &in, QJsonObject &object)
         finalizers.append("kubernetes");
         setAt(object, "spec.finalizers", finalizers);
     }
-    completeByKind(in.key, object);
+    completeByKind(in.key, object, {});
 }
 
 void keepGeneratedFields(const Object &current, QJsonObject &next)
@@ -131,7 +148,7 @@ void keepGeneratedFields(const Object &current, QJsonObject &next)
     setAt(next, "metadata", metadata);
     if (current.key.kind == Kind::Namespace)
         setAt(next, "spec", valueAt(current.json, "spec"));
-    completeByKind(current.key, next);
+    completeByKind(current.key, next, current.json);
 }
 
 } // namespace qd::kube::registry

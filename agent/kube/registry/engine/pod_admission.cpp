@@ -120,7 +120,8 @@ Result<QStringList> admitByPodSecurity(const Inputs &in, const QJsonObject &obje
         return admission::warnAboutExistingPods(object, previous, pods);
     }
     const ObjectPtr ns = in.state.find({Kind::Namespace, {}, in.key.ns});
-    if (!ns || (in.key.kind != Kind::Pod && !valueAt(object, "spec.template").isObject()))
+    if (!ns || (in.key.kind != Kind::Pod && !valueAt(object, "spec.template").isObject() &&
+                !valueAt(object, "spec.jobTemplate").isObject()))
         return QStringList();
     const auto verdict = admission::checkPodSecurity(ns->labels, object, previous);
     if (!verdict.denial.isEmpty())

@@ -1,1 +1,1 @@
-qd_library(qd_kube_scheduling_engine LINKS qd_kube_core qd_scheduler)
+qd_library(qd_kube_scheduling_engine LINKS qd_kube_core qd_kube_kinds qd_scheduler)

@@ -54,6 +54,8 @@ public:
 
     NodeChoice run() const
     {
+        if (!m_needs.volumes.obstacle.isEmpty())
+            return {{}, m_needs.volumes.obstacle};
         QMap<QString, int> refusals;
         std::vector<std::pair<Scores, QString>> feasible;
         int total = 0;
@@ -120,6 +122,8 @@ private:
         }
         if (QStringList missing = shortages(node); !missing.isEmpty())
             return missing;
+        if (!m_needs.volumes.allows(node.traits))
+            return {QStringLiteral("node(s) didn't match PersistentVolume's node affinity")};
         for (const Domains &domains : m_domains) {
             if (const char *reason = violation(domains, domains.at(node)))
                 return {QString::fromLatin1(reason)};

@@ -10,6 +10,7 @@ struct PodNeeds {
     NodeConstraints constraints;
     Footprint footprint;
     QList<CountedRule> rules;
+    VolumeNeeds volumes = {}; ///< depends on other objects, so it is set before each choice
 
     static PodNeeds of(const Object &pod, Ledger &ledger);
 };

@@ -144,6 +144,11 @@ void Ledger::count(const Placed &pod, int sign)
         else
             node.hostPorts.removeOne(port);
     }
+    for (const Key &claim : footprint.claims) {
+        addTo(m_claimUsers[claim], pod.nodeName, sign);
+        if (m_claimUsers[claim].isEmpty())
+            m_claimUsers.erase(claim);
+    }
     if (!pod.controllerUid.isEmpty() && !pod.deleting)
         addTo(node.replicas, pod.controllerUid, sign);
     if (!node.machine.id.isEmpty())

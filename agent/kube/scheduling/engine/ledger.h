@@ -3,6 +3,7 @@
 
 #include "agent/fleet/scheduler/scheduler.h"
 #include "agent/kube/scheduling/engine/pod_needs.h"
+#include "agent/kube/scheduling/engine/volume_needs.h"
 
 #include <QHash>
 #include <QSet>
@@ -62,6 +63,7 @@ public:
     void setUnits(const QString &machineId, const fleet::Tenants &units, bool cordoned);
 
     const std::map<QString, NodeAccount> &nodes() const { return m_nodes; }
+    const ClaimUsers &claimUsers() const { return m_claimUsers; }
     QStringList machineIds() const { return m_members.keys(); }
     fleet::Resources podRequestsOn(const QString &machineId) const;
     News takeNews() { return std::exchange(m_news, {}); }
@@ -94,6 +96,7 @@ private:
     QHash<QString, QString> m_members;                       ///< node names by machine ID
     QHash<QString, Placed> m_placed;                         ///< by UID
     std::map<QString, std::weak_ptr<PodCounter>> m_counters; ///< by PodFilter::id()
+    ClaimUsers m_claimUsers;
     News m_news;
 };
 

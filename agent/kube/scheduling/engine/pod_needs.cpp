@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/scheduling/engine/pod_needs.h"
 
+#include "agent/kube/kinds/storage.h"
 #include "shared/formats/kube/pod.h"
 #include "shared/formats/kube/quantity.h"
 
@@ -79,6 +80,7 @@ Footprint Footprint::of(const QJsonObject &pod)
         addContainer(footprint, container, false);
     for (const QJsonObject &container : objectsAt(pod, "spec.initContainers"))
         addContainer(footprint, container, stringAt(container, "restartPolicy") != u"Always");
+    footprint.claims = kinds::claimsOf(pod);
     return footprint;
 }
 

@@ -25,6 +25,7 @@ struct Footprint {
     fleet::Resources requests;
     QMap<QString, qint64> otherRequests; ///< ephemeral storage and extended resources
     QList<HostPort> hostPorts;
+    QList<Key> claims;
 
     static Footprint of(const QJsonObject &pod);
 };

@@ -17,12 +17,23 @@ bool awaitsScheduling(const Object &pod)
     return scheduler.isEmpty() || scheduler == kSchedulerName;
 }
 
+/// Without the volumes' names, because that of the token's volume is random.
 QByteArray classIdOf(const Object &pod)
 {
+    QJsonObject spec = objectAt(pod.json, "spec");
+    for (const char *list : {"containers", "initContainers", "volumes"}) {
+        QJsonArray items;
+        for (QJsonObject item : objectsAt(spec, list)) {
+            item.remove(u"name");
+            item.remove(u"volumeMounts");
+            items.append(item);
+        }
+        setAt(spec, list, items);
+    }
     return toCompactJson(QJsonObject{
         {QStringLiteral("namespace"), pod.key.ns},
         {QStringLiteral("labels"), valueAt(pod.json, "metadata.labels")},
-        {QStringLiteral("spec"), valueAt(pod.json, "spec")}});
+        {QStringLiteral("spec"), spec}});
 }
 
 } // namespace
@@ -69,6 +80,7 @@ void PodQueue::add(const ObjectPtr &pod)
         podClass = std::make_shared<PodClass>();
         podClass->id = id;
         podClass->needs = PodNeeds::of(*pod, m_ledger);
+        podClass->priority = integerAt(pod->json, "spec.priority");
         podClass->isGated = !arrayAt(pod->json, "spec.schedulingGates").isEmpty();
         m_classes.insert(id, podClass);
         if (!podClass->needs.rules.isEmpty())
@@ -112,7 +124,7 @@ void PodQueue::wake(const Ledger::News &news)
 void PodQueue::activate(const ClassPtr &podClass)
 {
     if (!std::exchange(podClass->isActive, true))
-        m_active.push_back(podClass);
+        m_active.emplace(podClass->priority, podClass);
 }
 
 void PodQueue::park(const ClassPtr &podClass, const QString &failure)
@@ -128,8 +140,7 @@ void PodQueue::park(const ClassPtr &podClass, const QString &failure)
 std::optional<Decision> PodQueue::next(fleet::Policy policy)
 {
     while (!m_active.empty()) {
-        const ClassPtr podClass = m_active.front();
-        m_active.pop_front();
+        const ClassPtr podClass = m_active.extract(m_active.begin()).mapped();
         podClass->isActive = false;
         if (podClass->pods.empty())
             continue;
@@ -141,6 +152,8 @@ std::optional<Decision> PodQueue::next(fleet::Policy policy)
         }
         const ObjectPtr pod = podClass->pods.begin()->second;
         ++m_attempts;
+        podClass->needs.volumes =
+            VolumeNeeds::of(m_state, podClass->needs.footprint.claims, m_ledger.claimUsers());
         const NodeChoice choice = chooseNode(*pod, podClass->needs, m_ledger, policy);
         if (choice.nodeName.isEmpty()) {
             park(podClass, choice.explanation);

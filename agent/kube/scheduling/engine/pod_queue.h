@@ -25,8 +25,9 @@ struct Decision {
 /// once for all of them. A class that fits nowhere is parked until the ledger has news.
 class PodQueue {
 public:
-    explicit PodQueue(Ledger &ledger)
+    PodQueue(Ledger &ledger, const State &state)
         : m_ledger(ledger)
+        , m_state(state)
     {
     }
 
@@ -45,6 +46,7 @@ private:
     struct PodClass {
         QByteArray id;
         PodNeeds needs;
+        qint64 priority = 0;
         bool isGated = false;
         bool isActive = false;
         bool isReporting = false;
@@ -60,9 +62,10 @@ private:
     std::optional<Decision> nextReport();
 
     Ledger &m_ledger;
+    const State &m_state;
     QHash<QByteArray, ClassPtr> m_classes;
-    QHash<QString, std::pair<ClassPtr, quint64>> m_pods; ///< by UID
-    std::deque<ClassPtr> m_active;
+    QHash<QString, std::pair<ClassPtr, quint64>> m_pods;      ///< by UID
+    std::multimap<qint64, ClassPtr, std::greater<>> m_active; ///< by priority, then by arrival
     std::deque<ClassPtr> m_reporting;
     QHash<QByteArray, ClassPtr> m_withRules; ///< a subset of m_classes
     quint64 m_arrivals = 0;

@@ -4,6 +4,7 @@
 #include "agent/kube/server/engine/route.h"
 
 #include <QJsonArray>
+#include <QRegularExpression>
 #include <QSysInfo>
 
 namespace qd::kube::server {
@@ -44,18 +45,25 @@ QJsonObject resourceEntry(const ApiResource &resource)
     }
     if (resource.endpoint != Endpoint::Object && resource.endpoint != Endpoint::EventsApi)
         return entry;
+    if (resource.custom) {
+        const QJsonObject names = objectAt(resource.custom->definition->json, "spec.names");
+        entry.insert("singularName", names.value("singular"));
+        entry.insert("shortNames", names.value("shortNames"));
+        entry.insert("categories", names.value("categories"));
+        return entry;
+    }
     const Resource &stored = resourceOf(resource.kind);
     if (!stored.shortName.isEmpty())
-        entry.insert("shortNames", QJsonArray{stored.shortName});
+        entry.insert("shortNames", QJsonArray::fromStringList(stored.shortName.split(u' ')));
     if (stored.has(Resource::InCategoryAll))
         entry.insert("categories", QJsonArray{"all"});
     return entry;
 }
 
-QJsonObject resourceList(const QString &apiVersion)
+QJsonObject resourceList(const QList<ApiResource> &served, const QString &apiVersion)
 {
     QJsonArray entries;
-    for (const ApiResource &resource : apiResources()) {
+    for (const ApiResource &resource : served) {
         if (resource.apiVersion() == apiVersion)
             entries.append(resourceEntry(resource));
     }
@@ -68,27 +76,44 @@ QJsonObject resourceList(const QString &apiVersion)
         {"resources", entries}};
 }
 
-QJsonArray groupEntries()
+/// Stable versions come first, then beta and alpha ones, each from the newest; then other names.
+auto versionRank(const QString &version)
 {
+    static const QRegularExpression form(R"(^v(\d+)(?:(beta|alpha)(\d+))?$)");
+    static const QStringList stages{"", "beta", "alpha"};
+    const auto match = form.match(version);
+    return std::tuple(
+        !match.hasMatch(), stages.indexOf(match.captured(2)), -match.captured(1).toInt(),
+        -match.captured(3).toInt(), version);
+}
+
+QJsonArray groupEntries(const QList<ApiResource> &served)
+{
+    QStringList names;
+    QHash<QString, QStringList> versions;
+    for (const ApiResource &resource : served) {
+        if (!resource.group.isEmpty() && !versions.contains(resource.group))
+            names.append(resource.group);
+        versions[resource.group].append(resource.version());
+    }
     QJsonArray groups;
-    QStringList listed{QString()};
-    for (const ApiResource &resource : apiResources()) {
-        if (listed.contains(resource.group))
-            continue;
-        listed.append(resource.group);
-        const QJsonObject version{
-            {"groupVersion", resource.apiVersion()}, {"version", resource.version()}};
+    for (const QString &name : std::as_const(names)) {
+        QStringList sorted = versions.take(name);
+        sorted.removeDuplicates();
+        std::ranges::sort(sorted, {}, versionRank);
+        QJsonArray entries;
+        for (const QString &version : std::as_const(sorted))
+            entries.append(
+                QJsonObject{{"groupVersion", name + u'/' + version}, {"version", version}});
         groups.append(QJsonObject{
-            {"name", resource.group},
-            {"versions", QJsonArray{version}},
-            {"preferredVersion", version}});
+            {"name", name}, {"versions", entries}, {"preferredVersion", entries.first()}});
     }
     return groups;
 }
 
-QJsonObject groupDocument(const QString &name)
+QJsonObject groupDocument(const QList<ApiResource> &served, const QString &name)
 {
-    const QJsonArray groups = groupEntries();
+    const QJsonArray groups = groupEntries(served);
     for (const auto &entry : groups) {
         QJsonObject group = entry.toObject();
         if (group.value("name") != name)
@@ -102,7 +127,7 @@ QJsonObject groupDocument(const QString &name)
 
 } // namespace
 
-QJsonObject discoveryDocument(const QStringList &path)
+QJsonObject discoveryDocument(const State &state, const QStringList &path)
 {
     const QString joined = path.join(u'/');
     if (joined == u"version")
@@ -110,12 +135,30 @@ QJsonObject discoveryDocument(const QStringList &path)
     if (joined == u"api")
         return {{"kind", "APIVersions"}, {"versions", QJsonArray{"v1"}}};
     if (joined == u"api/v1")
-        return resourceList("v1");
-    if (joined == u"apis")
-        return {{"kind", "APIGroupList"}, {"apiVersion", "v1"}, {"groups", groupEntries()}};
+        return resourceList(apiResources(), "v1");
     if (path.value(0) != u"apis")
         return {};
-    return path.size() == 2 ? groupDocument(path[1]) : resourceList(path.mid(1).join(u'/'));
+    QList<ApiResource> served = apiResources();
+    for (const auto &[key, definition] : state.all(kinds::kDefinition)) {
+        if (key.name.endsWith(path.value(1)))
+            served += customResources(definition);
+    }
+    if (path.size() == 1)
+        return {{"kind", "APIGroupList"}, {"apiVersion", "v1"}, {"groups", groupEntries(served)}};
+    return path.size() == 2 ? groupDocument(served, path[1])
+                            : resourceList(served, path.mid(1).join(u'/'));
+}
+
+QByteArray openApiBody(const State &state, const QString &path)
+{
+    QList<schema::TypeInfo> types;
+    QByteArray tag;
+    for (const auto &[key, definition] : state.all(kinds::kDefinition)) {
+        tag += QByteArray::number(definition->resourceVersion) + ' ';
+        for (const kinds::CustomVersion &version : kinds::servedVersions(definition))
+            types.append(version.type());
+    }
+    return path.isEmpty() ? schema::openApiIndex(types, tag) : schema::openApiDocument(path, types);
 }
 
 } // namespace qd::kube::server

@@ -48,6 +48,9 @@ QByteArray storedPathOf(const ApiResource &resource, QString field)
 {
     if (resource.endpoint == Endpoint::EventsApi)
         field.replace("regarding.", "involvedObject.").replace("Controller", "Component");
+    if (resource.custom && arrayAt(resource.custom->json, "selectableFields")
+                               .contains(QJsonObject{{"jsonPath", u'.' + field}}))
+        return field.toLatin1();
     if (field != u"metadata.name" && field != u"metadata.namespace" &&
         !selectableFields(resource.kind).contains(field))
         return {};
@@ -99,7 +102,7 @@ QString fieldValue(const Object &object, QJsonObject &json, const QByteArray &pa
         return value.toBool() ? "true" : "false";
     if (path == "status.replicas" || path == "status.succeeded")
         return QString::number(value.toInteger());
-    return value.toString();
+    return value.toVariant().toString();
 }
 
 } // namespace

@@ -39,6 +39,8 @@ QList<ApiResource> buildApiResources()
     const QString authentication = "authentication.k8s.io";
     QList<ApiResource> all;
     for (const Resource &each : resources()) {
+        if (each.has(Resource::Custom))
+            break;
         QList<Verb> verbs{Create, Delete, DeleteCollection, Get, List, Patch, Update, Watch};
         if (each.kind == Kind::Namespace)
             verbs.removeOne(DeleteCollection);
@@ -105,7 +107,9 @@ QString verbName(Verb verb)
 
 QString ApiResource::version() const
 {
-    return endpoint == Endpoint::Metrics ? QStringLiteral("v1beta1") : QStringLiteral("v1");
+    if (custom)
+        return custom->name();
+    return endpoint == Endpoint::Metrics ? QStringLiteral("v1beta1") : resourceOf(kind).version;
 }
 
 QString ApiResource::apiVersion() const
@@ -121,6 +125,27 @@ QString ApiResource::name() const
 const QList<ApiResource> &apiResources()
 {
     static const QList<ApiResource> all = buildApiResources();
+    return all;
+}
+
+QList<ApiResource> customResources(const ObjectPtr &definition)
+{
+    using enum Verb;
+    const Kind kind = kinds::kindDefinedBy(*definition);
+    const QList<Verb> edit{Get, Patch, Update};
+    QList<ApiResource> all;
+    for (const kinds::CustomVersion &version : kinds::servedVersions(definition)) {
+        const auto add = [&](const ApiResource &resource) {
+            all.emplace_back(resource).custom = version;
+        };
+        add(subresourceOf(
+            kind, {}, Endpoint::Object,
+            {Create, Delete, DeleteCollection, Get, List, Patch, Update, Watch}));
+        if (valueAt(version.json, "subresources.scale").isObject())
+            add(subresourceOf(kind, "scale", Endpoint::Scale, edit, "Scale", "autoscaling"));
+        if (valueAt(version.json, "subresources.status").isObject())
+            add(subresourceOf(kind, "status", Endpoint::Status, edit));
+    }
     return all;
 }
 
@@ -155,7 +180,8 @@ bool isResourcePath(const QStringList &path)
     return (path.size() > 2 && path[0] == u"api") || (path.size() > 3 && path[0] == u"apis");
 }
 
-Result<Route> parseRoute(http::Method method, const QStringList &path, bool watch)
+Result<Route>
+parseRoute(http::Method method, const QStringList &path, bool watch, const State *state)
 {
     if (!isResourcePath(path))
         return fail(unknownPathError());
@@ -175,13 +201,20 @@ Result<Route> parseRoute(http::Method method, const QStringList &path, bool watc
     route.name = rest.value(1);
     const QString plural = rest.value(0);
     const QString subresource = rest.value(2);
-    const auto found = std::ranges::find_if(apiResources(), [&](const ApiResource &each) {
+    const ObjectPtr definition =
+        state ? state->find({kinds::kDefinition, {}, plural + u'.' + group}) : nullptr;
+    const QList<ApiResource> custom =
+        definition ? customResources(definition) : QList<ApiResource>();
+    const QList<ApiResource> &served = definition ? custom : apiResources();
+    const auto found = std::ranges::find_if(served, [&](const ApiResource &each) {
         return each.plural == plural && each.subresource == subresource && each.group == group &&
                each.version() == version;
     });
-    if (found == apiResources().end() || rest.size() > 3)
+    if (found == served.end() || rest.size() > 3)
         return fail(unknownPathError());
-    route.resource = &*found;
+    if (definition)
+        route.owned = std::make_shared<ApiResource>(*found);
+    route.resource = definition ? route.owned.get() : &*found;
     const bool isNamed = !route.name.isEmpty();
     const bool lacksNamespace = found->namespaced && route.ns.isEmpty();
     if ((!found->namespaced && !route.ns.isEmpty()) || (lacksNamespace && isNamed))

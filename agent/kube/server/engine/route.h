@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "agent/kube/kinds/custom_resources.h"
 #include "shared/base/result.h"
 #include "shared/formats/kube/resources.h"
 #include "shared/net/http/message.h"
@@ -39,19 +40,24 @@ struct ApiResource {
     Kind kind = Kind::Namespace; ///< the stored kind that it acts on; unused for the reviews
     bool namespaced = false;
     QString kindGroup = {}; ///< set if `kindName` belongs to another group
+    std::optional<kinds::CustomVersion> custom = {};
 
     QString version() const;
     QString apiVersion() const;
     /// "pods" or "pods/log".
     QString name() const;
 };
+/// The built-in ones.
 const QList<ApiResource> &apiResources();
+/// Those of the served versions of a CustomResourceDefinition.
+QList<ApiResource> customResources(const ObjectPtr &definition);
 
 struct Route {
     const ApiResource *resource = nullptr;
     Verb verb = Verb::Get;
     QString ns; ///< empty: all namespaces, or a cluster-scoped resource
     QString name;
+    std::shared_ptr<const ApiResource> owned = {}; ///< keeps a custom `resource` alive
 
     Key key() const { return {resource->kind, ns, name}; }
     /// Whether the audit log records it.
@@ -64,8 +70,9 @@ inline constexpr qsizetype kMaxPathLength = 2048;
 Result<QStringList> splitPath(QByteArrayView path);
 /// Whether the path lies below a group version, as in /api/v1/pods.
 bool isResourcePath(const QStringList &path);
-/// `watch` is the query parameter. Fails with 404 or 405.
-Result<Route> parseRoute(http::Method method, const QStringList &path, bool watch);
+/// `watch` is the query parameter. `state` has the custom kinds. Fails with 404 or 405.
+Result<Route>
+parseRoute(http::Method method, const QStringList &path, bool watch, const State *state = nullptr);
 
 Error unknownPathError();
 Error methodNotAllowedError();

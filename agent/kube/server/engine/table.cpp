@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/server/engine/table.h"
 
+#include "agent/kube/kinds/cells.h"
 #include "agent/kube/kinds/definition.h"
 #include "shared/formats/kube/labels.h"
 #include "shared/formats/kube/pod.h"
@@ -11,31 +12,6 @@ namespace qd::kube::server {
 namespace {
 
 constexpr qsizetype kShownEndpoints = 3;
-
-QString orNone(const QString &text, const char *placeholder = "<none>")
-{
-    return text.isEmpty() ? QString::fromLatin1(placeholder) : text;
-}
-
-QString ratio(qint64 part, qint64 whole)
-{
-    return QString::number(part) + u'/' + QString::number(whole);
-}
-
-QString ageAt(const QJsonObject &json, std::string_view path, qint64 nowMs)
-{
-    const auto time = parseTime(stringAt(json, path));
-    return time ? formatAge(nowMs - *time) : QStringLiteral("<unknown>");
-}
-
-/// One field of each element of an array.
-QStringList pluck(const QJsonObject &json, std::string_view path, std::string_view field)
-{
-    QStringList values;
-    for (const QJsonObject &element : objectsAt(json, path))
-        values.append(stringAt(element, field));
-    return values;
-}
 
 QString labelsAt(const QJsonObject &json, std::string_view path)
 {
@@ -317,7 +293,7 @@ QJsonArray tableCells(const Object &object, qint64 nowMs)
     const QString &name = object.key.name;
     const QString age = ageAt(json, "metadata.creationTimestamp", nowMs);
     if (const kinds::Definition *definition = kinds::definitionOf(object.key.kind))
-        return definition->cells(object, age);
+        return definition->cells(object, age, nowMs);
     switch (object.key.kind) {
     case Kind::Namespace:
         return {name, stringAt(json, "status.phase"), age};

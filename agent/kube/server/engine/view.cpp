@@ -24,6 +24,14 @@ QJsonObject toEventsApi(QJsonObject event)
     return event;
 }
 
+std::string scalePath(const ApiResource &resource, const char *field, const char *builtIn)
+{
+    return resource.custom ? stringAt(objectAt(resource.custom->json, "subresources.scale"), field)
+                                 .mid(1)
+                                 .toStdString()
+                           : builtIn;
+}
+
 } // namespace
 
 Result<View>
@@ -63,27 +71,36 @@ QByteArray View::item(const Object &object, Form form) const
     if (form == Form::Metadata)
         return R"({"kind":"PartialObjectMetadata","apiVersion":")" + m_metaVersion +
                R"(","metadata":)" + toCompactJson(objectAt(object.json, "metadata")) + '}';
-    return m_resource->endpoint == Endpoint::EventsApi ? toCompactJson(toEventsApi(object.json))
-                                                       : object.encoded();
+    if (m_resource.custom)
+        return toCompactJson(m_resource.custom->show(object));
+    return m_resource.endpoint == Endpoint::EventsApi ? toCompactJson(toEventsApi(object.json))
+                                                      : object.encoded();
 }
 
 QByteArray View::row(const Object &object, qint64 nowMs) const
 {
-    return R"({"cells":)" + compactJson(tableCells(object, nowMs)) + R"(,"object":)" +
+    const QJsonArray cells = m_resource.custom ? customCells(*m_resource.custom, object, nowMs)
+                                               : tableCells(object, nowMs);
+    return R"({"cells":)" + compactJson(cells) + R"(,"object":)" +
            (m_rowObject ? item(object, *m_rowObject) : QByteArray("null")) + '}';
 }
 
 QByteArray View::head(const QJsonObject &metadata, bool isList, bool withColumns) const
 {
-    QByteArray kind = m_form == Form::Object ? m_resource->kindName.toLatin1()
+    QByteArray kind = m_form == Form::Object ? m_resource.kindName.toLatin1()
                                              : QByteArray("PartialObjectMetadata");
     kind = m_form == Form::Table ? QByteArray("Table") : kind + (isList ? "List" : "");
+    if (m_form == Form::Object && isList && m_resource.custom)
+        kind = stringAt(m_resource.custom->definition->json, "spec.names.listKind").toLatin1();
     QByteArray text =
         R"({"kind":")" + kind + R"(","apiVersion":")" +
-        (m_form == Form::Object ? m_resource->apiVersion().toLatin1() : m_metaVersion) +
+        (m_form == Form::Object ? m_resource.apiVersion().toLatin1() : m_metaVersion) +
         R"(","metadata":)" + toCompactJson(metadata);
     if (m_form == Form::Table && withColumns)
-        text += R"(,"columnDefinitions":)" + compactJson(tableColumns(m_resource->kind));
+        text +=
+            R"(,"columnDefinitions":)" + compactJson(
+                                             m_resource.custom ? customColumns(*m_resource.custom)
+                                                               : tableColumns(m_resource.kind));
     return text;
 }
 
@@ -118,7 +135,12 @@ QByteArray View::bookmark(quint64 revision, bool endsInitialEvents) const
     return head(metadata, false, false) + '}';
 }
 
-QJsonObject scaleOf(const Object &workload)
+std::string replicasPathOf(const ApiResource &resource)
+{
+    return scalePath(resource, "specReplicasPath", "spec.replicas");
+}
+
+QJsonObject scaleOf(const ApiResource &resource, const Object &workload)
 {
     const QJsonObject all = objectAt(workload.json, "metadata");
     QJsonObject metadata;
@@ -126,13 +148,16 @@ QJsonObject scaleOf(const Object &workload)
          {"name", "namespace", "uid", "resourceVersion", "creationTimestamp"})
         metadata.insert(QLatin1String(field), all.value(QLatin1String(field)));
     const QJsonObject status{
-        {"replicas", integerAt(workload.json, "status.replicas")},
-        {"selector", podSelectorOf(workload.json).value_or(Selector()).toString()}};
+        {"replicas",
+         integerAt(workload.json, scalePath(resource, "statusReplicasPath", "status.replicas"))},
+        {"selector", resource.custom
+                         ? stringAt(workload.json, scalePath(resource, "labelSelectorPath", ""))
+                         : podSelectorOf(workload.json).value_or(Selector()).toString()}};
     return {
         {"kind", "Scale"},
         {"apiVersion", "autoscaling/v1"},
         {"metadata", metadata},
-        {"spec", QJsonObject{{"replicas", integerAt(workload.json, "spec.replicas")}}},
+        {"spec", QJsonObject{{"replicas", integerAt(workload.json, replicasPathOf(resource))}}},
         {"status", status}};
 }
 

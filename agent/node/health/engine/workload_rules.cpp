@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/node/health/engine/workload_rules.h"
 
+#include "agent/kube/core/settings.h"
+#include "agent/kube/kinds/storage.h"
+#include "agent/kube/kinds/workloads.h"
 #include "shared/formats/kube/labels.h"
 #include "shared/formats/kube/pod.h"
 
@@ -11,8 +14,6 @@ namespace {
 
 using namespace kube;
 
-constexpr Kind kWorkloadKinds[] = {
-    Kind::Deployment, Kind::DaemonSet, Kind::ReplicaSet, Kind::ReplicationController};
 /// These bound the work for one workload, and for all of them.
 constexpr int kMaxExaminedPods = 10;
 constexpr int kMaxExaminedWorkloads = 500;
@@ -81,9 +82,12 @@ public:
 
     Problems run()
     {
-        for (const Kind kind : kWorkloadKinds) {
+        for (const Kind kind :
+             {Kind::Deployment, Kind::DaemonSet, kinds::kStatefulSet, Kind::ReplicaSet,
+              Kind::ReplicationController}) {
             for (const auto &entry : m_state.all(kind)) {
-                if (!entry.second->deleting && entry.second->controllerUid.isEmpty())
+                if (!entry.second->deleting &&
+                    (kind != Kind::ReplicaSet || entry.second->controllerUid.isEmpty()))
                     checkWorkload(entry.second);
             }
         }
@@ -93,7 +97,18 @@ public:
         for (const auto &[key, service] : m_state.all(Kind::Service)) {
             if (!served.contains(pathOf(key)))
                 checkUnservedService(*service);
+            checkCondition(*service, kBalancerCondition, 0);
         }
+        for (const auto &entry : m_state.all(kinds::kAutoscaler)) {
+            if (!checkCondition(*entry.second, "AbleToScale", kStartGraceMs))
+                checkCondition(*entry.second, "ScalingActive", kStartGraceMs);
+        }
+        for (const auto &entry : m_state.all(kinds::kClaim)) {
+            if (stringAt(entry.second->json, "status.phase") == u"Lost")
+                addFailing(entry.first, Severity::Error, "It has lost its PersistentVolume");
+        }
+        for (const auto &entry : m_state.all(kinds::kCronJob))
+            checkLatestJob(*entry.second);
         return m_problems;
     }
 
@@ -108,6 +123,38 @@ private:
     qint64 ageMs(const QJsonObject &object, std::string_view path) const
     {
         return m_nowMs - parseTime(stringAt(object, path)).value_or(0);
+    }
+
+    void addFailing(const Key &key, Severity severity, const QString &why)
+    {
+        m_problems.append(problemOf(
+            "object.failing", severity,
+            {linkTo(key), resourceOf(key.kind).kindName + u' ' + pathOf(key)}, why));
+    }
+
+    /// Returns whether it has reported the condition.
+    bool checkCondition(const Object &object, const QString &type, qint64 graceMs)
+    {
+        const QJsonObject condition = findCondition(object.json, type);
+        const bool fails = stringAt(condition, "status") == u"False" &&
+                           stringAt(condition, "reason") != u"ScalingDisabled" &&
+                           ageMs(condition, "lastTransitionTime") >= graceMs;
+        if (fails)
+            addFailing(object.key, Severity::Warning, stringAt(condition, "message"));
+        return fails;
+    }
+
+    void checkLatestJob(const Object &cronJob)
+    {
+        for (const ObjectPtr &job : m_state.dependentsOf(cronJob.uid)) {
+            const QJsonObject failure = findCondition(job->json, "Failed");
+            if (stringAt(failure, "status") == u"True" &&
+                stringAt(failure, "lastTransitionTime") >
+                    stringAt(cronJob.json, "status.lastSuccessfulTime"))
+                return addFailing(
+                    cronJob.key, Severity::Warning,
+                    job->key.name + ": " + stringAt(failure, "message"));
+        }
     }
 
     bool isOverdue(const Object &pod) const
@@ -136,6 +183,13 @@ private:
             if (child->key.kind == Kind::ReplicaSet && owner.key.kind == Kind::Deployment) {
                 if (ObjectPtr pod = findOverduePod(*child, budget))
                     return pod;
+            } else if (
+                child->key.kind == Kind::Pod && child->deleting &&
+                owner.key.kind == kinds::kStatefulSet) {
+                // Nothing replaces it until it is gone.
+                if (ageMs(child->json, "metadata.deletionTimestamp") >= kUnreadyGraceMs ||
+                    stringAt(findCondition(child->json, "Ready"), "reason") == u"NodeNotReady")
+                    return child;
             } else if (
                 child->key.kind == Kind::Pod && !child->deleting && budget > 0 &&
                 !isPodReady(child->json) && !isPodTerminal(child->json)) {
@@ -246,7 +300,10 @@ private:
         const EmptyWorkload *workload = findEmptyWorkload(service.key.ns, labels);
         if (workload && workload->replicas.desired == 0) // scaled down on purpose
             return;
-        const bool isStarting = workload && workload->replicas.isRollingOut && !workload->isOverdue;
+        const bool isStarting = workload &&
+                                (workload->replicas.isRollingOut ||
+                                 workload->object->key.kind == kinds::kStatefulSet) &&
+                                !workload->isOverdue;
         m_problems.append(problemOf(
             "service.endpoints", isStarting ? Severity::Warning : Severity::Error,
             {linkTo(service.key), pathOf(service.key)},

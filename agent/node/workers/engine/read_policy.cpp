@@ -4,6 +4,7 @@
 #include "agent/fleet/engine/documents.h"
 #include "agent/fleet/restore_hold.h"
 #include "agent/kube/core/storage.h"
+#include "agent/kube/kinds/storage.h"
 #include "agent/kube/kubelet/engine/pod_inputs.h"
 #include "agent/kube/scheduling/engine/fit.h"
 #include "agent/update/lock/semaphore.h"
@@ -136,6 +137,16 @@ Audience podAudience(const kube::Object &pod)
     return audience;
 }
 
+/// A pod grants its claims, and a claim its volume. A node also holds the volumes that it manages.
+Audience storageAudience(const QString &path, const kube::Object &object)
+{
+    if (const QString node = kube::kinds::managingNodeOf(object); !node.isEmpty())
+        return {path, {{topic::node(node), path}}};
+    if (const QString volume = kube::stringAt(object.json, "spec.volumeName"); !volume.isEmpty())
+        return {path, {{path, kube::storage::pathOf({kube::kinds::kVolume, {}, volume})}}};
+    return {path};
+}
+
 Audience objectAudience(const QString &path, const QByteArray &value)
 {
     using kube::Kind;
@@ -149,10 +160,14 @@ Audience objectAudience(const QString &path, const QByteArray &value)
         return {topic::kAll};
     if (kind == Kind::Secret || kind == Kind::ConfigMap)
         return {path};
-    const bool belongsToNode = kind == Kind::Pod || kind == Kind::Node || kind == Kind::Event;
+    const bool isStorage = kind == kube::kinds::kClaim || kind == kube::kinds::kVolume;
+    const bool belongsToNode =
+        isStorage || kind == Kind::Pod || kind == Kind::Node || kind == Kind::Event;
     const kube::ObjectPtr object = belongsToNode ? kube::storage::decode(*key, value, 0) : nullptr;
     if (!object)
         return {};
+    if (isStorage)
+        return storageAudience(path, *object);
     if (kind == Kind::Pod)
         return podAudience(*object);
     if (kind == Kind::Event) {

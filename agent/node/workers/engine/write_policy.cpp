@@ -5,6 +5,7 @@
 #include "agent/kube/core/settings.h"
 #include "agent/kube/core/static_pod.h"
 #include "agent/kube/core/storage.h"
+#include "agent/kube/kinds/storage.h"
 #include "agent/kube/kubelet/engine/pod_inputs.h"
 #include "agent/kube/scheduling/engine/fit.h"
 #include "agent/network/overlay/engine/lease.h"
@@ -423,7 +424,8 @@ bool WriteCheck::allowsCalicoKey(const QStringList &path)
 bool WriteCheck::allowsObject(const kube::Key &key)
 {
     using kube::Kind;
-    if (key.kind != Kind::Node && key.kind != Kind::Pod && key.kind != Kind::Event)
+    if (key.kind != Kind::Node && key.kind != Kind::Pod && key.kind != Kind::Event &&
+        key.kind != kube::kinds::kVolume)
         return false;
     if (key.kind == Kind::Event ? !fits(kMaxDocumentBytes) || !hasTtl(kMaxEventTtlSeconds)
                                 : !fits(kube::kMaxObjectBytes))
@@ -436,6 +438,9 @@ bool WriteCheck::allowsObject(const kube::Key &key)
     if ((m_current && !before) || (!m_isDelete && !after) ||
         m_request.ttl.has_value() != (key.kind == Kind::Event))
         return false;
+    if (key.kind == kube::kinds::kVolume)
+        return before && !after && kube::kinds::isReclaimable(*before) &&
+               hasNode(kube::kinds::managingNodeOf(*before));
     if (key.kind == Kind::Pod)
         return allowsPod(before, after);
     if (key.kind == Kind::Node) // deleting it would also delete its taints

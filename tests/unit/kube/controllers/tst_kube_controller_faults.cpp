@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // Seeded simulations of the controllers under faults. QD_KUBE_SEEDS=N runs N seeds of each.
+#include "agent/kube/kinds/storage.h"
+#include "agent/kube/kinds/workloads.h"
 #include "shared/formats/kube/pod.h"
 #include "tests/support/proof.h"
 #include "tests/unit/kube/controllers/model_cluster.h"
@@ -177,6 +179,70 @@ private Q_SLOTS:
         QCOMPARE(cluster.problems.join("; "), "");
         QCOMPARE(cluster.countPods("agent", servesFinalImage), 5);
         QCOMPARE(integerAt(cluster.get(key), "status.updatedNumberScheduled"), 5);
+    }
+
+    void statefulSetUpdatesOnePodAtATimeAndKeepsItsVolumes_data() { addSeeds(6); }
+    void statefulSetUpdatesOnePodAtATimeAndKeepsItsVolumes()
+    {
+        QFETCH(int, seed);
+        Cluster cluster(seed);
+        cluster.faults = kFaults;
+        cluster.create(json(
+            "{'kind':'StorageClass','metadata':{'name':'local'},'provisioner':'local.quarterdeck',"
+            "'volumeBindingMode':'WaitForFirstConsumer'}"));
+        const QByteArray spec =
+            "{'replicas':3,'revisionHistoryLimit':1,'persistentVolumeClaimRetentionPolicy':"
+            "{'whenScaled':'Delete'},'volumeClaimTemplates':[{'metadata':{'name':'data'},'spec':{"
+            "'storageClassName':'local','accessModes':['ReadWriteOnce'],"
+            "'resources':{'requests':{'storage':'1Gi'}}}}]}";
+        const Key key = cluster.create(workload(kinds::kStatefulSet, "db", spec))->key;
+        cluster.changeLeader(3000);
+        cluster.run(30'000);
+        const auto volumes = cluster.list(kinds::kVolume);
+        QCOMPARE(std::ssize(volumes), 3);
+        watchBounds(cluster, "db", 2, 3);
+        for (const char *image : {"v2", "v3", "v1", "final"}) {
+            cluster.setImage(key, image);
+            cluster.run(qint64(cluster.random.below(3000)));
+            cluster.changeLeader();
+        }
+        settle(cluster);
+        QCOMPARE(cluster.countPods("db", servesFinalImage), 3);
+        QVERIFY(cluster.list(kinds::kVolume) == volumes);
+        QCOMPARE(std::ssize(cluster.list(kinds::kControllerRevision)), 2);
+
+        cluster.faults = kFaults;
+        cluster.patch(key, "{'spec':{'replicas':2}}");
+        cluster.run(2000);
+        settle(cluster);
+        for (const ObjectPtr &volume : cluster.list(kinds::kVolume))
+            QCOMPARE(kinds::isReclaimable(*volume), kinds::claimKeyOf(*volume).name == "data-db-2");
+        QCOMPARE(cluster.problems.join("; "), "");
+    }
+
+    void cronJobStartsEachRunOnce_data() { addSeeds(6); }
+    void cronJobStartsEachRunOnce()
+    {
+        QFETCH(int, seed);
+        const QString policy = QStringList{"Allow", "Forbid", "Replace"}[seed % 3];
+        Cluster cluster(seed);
+        cluster.faults = kFaults;
+        QJsonObject cron =
+            json("{'kind':'CronJob','metadata':{'name':'tick'},'spec':{'schedule':'* * * * *'}}");
+        setAt(cron, "spec.concurrencyPolicy", policy);
+        setAt(cron, "spec.jobTemplate.spec", valueAt(workload(Kind::Job, "tick"), "spec"));
+        int started = 0;
+        cluster.onChange = [&](const Change &change, bool) {
+            started += change.kind() == Kind::Job && !change.before;
+        };
+        cluster.create(cron);
+        for (int i = 0; i < 5; ++i) {
+            cluster.changeLeader(20'000);
+            cluster.run(55'000);
+        }
+        QCOMPARE(cluster.problems.join("; "), "");
+        QCOMPARE(started, policy == "Forbid" ? 1 : 4);
+        QCOMPARE(std::ssize(cluster.list(Kind::Job)), policy == "Allow" ? 4 : 1);
     }
 
     void jobCountsEachPodOnce_data() { addSeeds(10); }

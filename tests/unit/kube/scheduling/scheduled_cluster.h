@@ -27,7 +27,7 @@ inline QString requesting(const QString &requests)
 struct ScheduledCluster {
     kube::State state;
     kube::scheduling::Ledger ledger;
-    std::optional<kube::scheduling::PodQueue> queue{ledger};
+    std::optional<kube::scheduling::PodQueue> queue{std::in_place, ledger, state};
     fleet::Policy policy = fleet::Policy::Spread;
     quint64 revision = 0;
     QString lastMessage;

@@ -170,7 +170,7 @@ private:
         while (!m_inFlight.empty())
             finishWrite(m_random.below(2));
         m_firstSeen.clear();
-        queue.emplace(ledger);
+        queue.emplace(ledger, state);
         for (const ObjectPtr &each : state.podsOnNode({}))
             queue->add(each);
     }

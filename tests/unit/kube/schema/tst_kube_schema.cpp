@@ -108,6 +108,8 @@ QJsonValue randomElement(const Field &field, QRandomGenerator &random)
     switch (field.type) {
     case Type::Message:
         return randomMessage(*field.message, random);
+    case Type::Raw:
+        return QJsonObject{{"value", n}};
     case Type::Bool:
         return n != 0;
     case Type::String:
@@ -355,8 +357,8 @@ private Q_SLOTS:
             QVERIFY2(again, qPrintable(again.error().text()));
             QCOMPARE(toYaml(*again).split(u'\n'), toYaml(*forced).split(u'\n'));
 
-            const FieldSet a = claimedBy(messageOf(kind), first).value();
-            const FieldSet b = claimedBy(messageOf(kind), second).value();
+            const FieldSet a = claimedBy(kind, first).value();
+            const FieldSet b = claimedBy(kind, second).value();
             QCOMPARE(unite(subtract(a, b), intersect(a, b)), a);
             QCOMPARE(
                 pathsOf(unite(a, b)).size() + pathsOf(intersect(a, b)).size(),

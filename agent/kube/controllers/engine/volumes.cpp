@@ -1,0 +1,183 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/kube/controllers/engine/objects.h"
+#include "agent/kube/controllers/engine/reconcile.h"
+#include "agent/kube/kinds/storage.h"
+#include "agent/kube/scheduling/engine/volume_needs.h"
+#include "shared/formats/kube/pod.h"
+#include "shared/formats/kube/quantity.h"
+
+namespace qd::kube::controllers {
+namespace {
+
+const QString kSelectedNodeAnnotation = QStringLiteral("volume.kubernetes.io/selected-node");
+
+/// A pod on a node that uses the claim; null if there is none.
+ObjectPtr consumerOf(const State &state, const Object &claim)
+{
+    for (const ObjectPtr &pod : state.inNamespace(Kind::Pod, claim.key.ns)) {
+        if (!pod->nodeName.isEmpty() && !isPodTerminal(pod->json) &&
+            kinds::claimsOf(pod->json).contains(claim.key))
+            return pod;
+    }
+    return nullptr;
+}
+
+/// Its name follows from the claim, so two leaders cannot create two volumes.
+QJsonObject localVolumeFor(const Object &claim, const Object &storageClass, const Object &node)
+{
+    const QString name = "pvc-" + claim.uid;
+    const QJsonObject place{
+        {"node", node.key.name}, {"machineID", scheduling::machineIdOf(node.json)}};
+    const QJsonObject term{
+        {"key", "metadata.name"}, {"operator", "In"}, {"values", QJsonArray{node.key.name}}};
+    QJsonObject spec{
+        {"accessModes", valueAt(claim.json, "spec.accessModes")},
+        {"claimRef", objectReferenceTo(claim)},
+        {"csi",
+         QJsonObject{
+             {"driver", kinds::kLocalDriver}, {"volumeHandle", name}, {"volumeAttributes", place}}},
+        {"persistentVolumeReclaimPolicy", valueAt(storageClass.json, "reclaimPolicy")},
+        {"storageClassName", storageClass.key.name}};
+    setAt(spec, "capacity.storage", valueAt(claim.json, "spec.resources.requests.storage"));
+    setAt(
+        spec, "nodeAffinity.required.nodeSelectorTerms",
+        QJsonArray{QJsonObject{{"matchFields", QJsonArray{term}}}});
+    return {{"metadata", QJsonObject{{"name", name}}}, {"spec", spec}};
+}
+
+/// The volume is written first, which decides a race between claims.
+void bindClaim(const State &state, const ObjectPtr &volume, Plan &plan)
+{
+    QJsonObject claim = plan.subject->json;
+    QJsonObject json = volume->json;
+    if (stringAt(json, "spec.claimRef.uid").isEmpty())
+        setAt(json, "spec.claimRef", objectReferenceTo(*plan.subject));
+    const QJsonValue requested = valueAt(claim, "spec.resources.requests.storage");
+    if (!kinds::managingNodeOf(*volume).isEmpty() &&
+        unitsOf(requested) > unitsOf(valueAt(json, "spec.capacity.storage")))
+        setAt(json, "spec.capacity.storage", requested);
+    if (!kinds::managingNodeOf(*volume).isEmpty() &&
+        annotationOf(json, kinds::kUsedAnnotation).isEmpty()) {
+        const ObjectPtr pod = consumerOf(state, *plan.subject);
+        if (pod && stringAt(pod->json, "status.phase") == u"Running")
+            setEntry(json, "metadata.annotations", kinds::kUsedAnnotation, "true");
+    }
+    setAt(json, "status.phase", "Bound");
+    plan.update(volume, json);
+    setAt(claim, "spec.volumeName", volume->key.name);
+    setEntry(claim, "metadata.annotations", "pv.kubernetes.io/bind-completed", "yes");
+    setAt(claim, "status.phase", "Bound");
+    setAt(claim, "status.accessModes", valueAt(json, "spec.accessModes"));
+    setAt(claim, "status.capacity", valueAt(json, "spec.capacity"));
+    plan.update(plan.subject, claim);
+}
+
+void findOrProvisionVolume(const State &state, Plan &plan)
+{
+    const Object &claim = *plan.subject;
+    const bool waits = kinds::waitsForPod(state, claim);
+    const ObjectPtr pod = waits ? consumerOf(state, claim) : nullptr;
+    const ObjectPtr node = pod ? state.find({Kind::Node, {}, pod->nodeName}) : nullptr;
+    for (const ObjectPtr &volume : kinds::volumesFor(state, claim)) {
+        if (!waits || kinds::claimKeyOf(*volume) == claim.key ||
+            (node && scheduling::reachOf(*volume).selects(scheduling::NodeTraits::of(node->json))))
+            return bindClaim(state, volume, plan);
+    }
+    const QString provisioner = kinds::provisionerOf(state, claim);
+    if (provisioner == kinds::kLocalDriver && node)
+        return plan.create(
+            kinds::kVolume, localVolumeFor(claim, *kinds::classOf(state, claim), *node),
+            {{"ProvisioningSucceeded", "Successfully provisioned a volume on " + node->key.name}});
+    QJsonObject json = claim.json;
+    if (const QString name = kinds::defaultStorageClass(state);
+        !name.isEmpty() && stringAt(json, "spec.volumeName").isEmpty())
+        setIfAbsent(json, "spec.storageClassName", name);
+    if (!provisioner.isEmpty() && (node || !waits)) { // a provisioner in a pod waits for these
+        for (const char *key :
+             {"volume.kubernetes.io/storage-provisioner",
+              "volume.beta.kubernetes.io/storage-provisioner"})
+            setEntry(json, "metadata.annotations", key, provisioner);
+        if (node)
+            setEntry(json, "metadata.annotations", kSelectedNodeAnnotation, node->key.name);
+    }
+    plan.update(plan.subject, json);
+}
+
+void addPendingClaims(const State &state, std::vector<Work> &work)
+{
+    for (const auto &[key, claim] : state.all(kinds::kClaim)) {
+        if (stringAt(claim->json, "status.phase") != u"Bound")
+            work.push_back({Controller::Claim, key});
+    }
+}
+
+} // namespace
+
+void reconcileClaim(const Input &input, Plan &plan)
+{
+    const Object &claim = *plan.subject;
+    if (claim.deleting) {
+        if (!consumerOf(input.state, claim))
+            plan.update(plan.subject, withoutFinalizer(claim.json, kinds::kClaimFinalizer));
+    } else if (const ObjectPtr volume = kinds::boundVolumeOf(input.state, claim)) {
+        bindClaim(input.state, volume, plan);
+    } else if (stringAt(claim.json, "status.phase") == u"Bound") {
+        QJsonObject json = claim.json;
+        setAt(json, "status.phase", "Lost");
+        plan.update(
+            plan.subject, json,
+            {{"ClaimLost", "Bound claim has lost its PersistentVolume", EventType::Warning}});
+    } else {
+        findOrProvisionVolume(input.state, plan);
+    }
+}
+
+void reconcileVolume(const Input &input, Plan &plan)
+{
+    const Object &volume = *plan.subject;
+    const QString uid = stringAt(volume.json, "spec.claimRef.uid");
+    const ObjectPtr claim = input.state.find(kinds::claimKeyOf(volume));
+    if (claim && claim->uid == uid &&
+        valueAt(claim->json, "spec.volumeName").toString(volume.key.name) == volume.key.name)
+        return;
+    // An object that is created from an export names a claim that it has never had here. Releasing
+    // it would delete the data that it is meant to recover.
+    const bool isImported = stringAt(volume.json, "status.phase") == u"Pending" &&
+                            valueAt(volume.json, "metadata.managedFields").isArray() &&
+                            !kinds::managingNodeOf(volume).isEmpty();
+    QJsonObject json = volume.json;
+    if (isImported)
+        removeAt(json, "spec.claimRef.uid");
+    setAt(json, "status.phase", uid.isEmpty() || isImported ? "Available" : "Released");
+    const bool awaitsNode = kinds::isReclaimable(volume) &&
+                            input.state.find({Kind::Node, {}, kinds::managingNodeOf(volume)});
+    if (volume.deleting && json == volume.json && !awaitsNode)
+        json = withoutFinalizer(json, kinds::kVolumeFinalizer);
+    plan.update(plan.subject, json);
+}
+
+void addStorageWork(const State &state, const Change &change, std::vector<Work> &work)
+{
+    const Object &object = change.object();
+    if (change.kind() == Kind::Pod && !state.all(kinds::kClaim).empty()) {
+        for (const Key &claim : kinds::claimsOf(object.json))
+            work.push_back({Controller::Claim, claim});
+    } else if (change.kind() == kinds::kClaim) {
+        for (const QString &name :
+             {stringAt(object.json, "spec.volumeName"), QString("pvc-" + object.uid)})
+            work.push_back({Controller::Volume, {kinds::kVolume, {}, name}});
+    } else if (change.kind() == kinds::kVolume) {
+        work.push_back({Controller::Claim, kinds::claimKeyOf(object)});
+        if (change.before)
+            work.push_back({Controller::Claim, kinds::claimKeyOf(*change.before)});
+        if (stringAt(object.json, "spec.claimRef.uid").isEmpty())
+            addPendingClaims(state, work);
+    } else if (change.kind() == kinds::kStorageClass) {
+        addPendingClaims(state, work);
+    } else if (change.kind() == Kind::Node && !change.after) {
+        for (const auto &entry : state.all(kinds::kVolume))
+            work.push_back({Controller::Volume, entry.first});
+    }
+}
+
+} // namespace qd::kube::controllers

@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/kube/kubelet/volume_reclaimer.h"
+
+#include "agent/containers/native/blocking.h"
+#include "agent/kube/kinds/storage.h"
+#include "agent/kube/kubelet/engine/claimed_volume.h"
+#include "shared/async/async.h"
+#include "shared/async/retry.h"
+#include "shared/formats/kube/pod.h"
+
+namespace qd::kube::kubelet {
+
+VolumeReclaimer::VolumeReclaimer(const Context &context, nativeruntime::Services &services)
+    : m_context(context)
+    , m_services(services)
+{
+    connect(&context.cache, &Cache::changed, this, [this](const Change &change) {
+        note(change.after);
+    });
+    for (const auto &entry : context.state().all(kinds::kVolume))
+        note(entry.second);
+}
+
+bool VolumeReclaimer::isDue(const ObjectPtr &volume) const
+{
+    return volume && volume->key.kind == kinds::kVolume &&
+           kinds::managingNodeOf(*volume) == m_context.nodeName && kinds::isReclaimable(*volume);
+}
+
+void VolumeReclaimer::note(const ObjectPtr &volume)
+{
+    if (isDue(volume) && !m_running.contains(volume->key.name))
+        run(volume->key).spawn(this, ignore);
+}
+
+Task<> VolumeReclaimer::run(Key key)
+{
+    constexpr std::chrono::seconds retryDelay{5};
+    m_running.insert(key.name);
+    co_await yield(); // leaves the cache's signal
+    ignore(co_await retry(retryDelay, &VolumeReclaimer::reclaim, this, key));
+    m_running.remove(key.name);
+    co_return {};
+}
+
+Task<> VolumeReclaimer::reclaim(Key key)
+{
+    QD_CO_TRY(co_await m_context.cache.sync());
+    const ObjectPtr volume = m_context.state().find(key);
+    if (!isDue(volume))
+        co_return {};
+    const Key claim = kinds::claimKeyOf(*volume);
+    for (const ObjectPtr &pod : m_context.state().podsOnNode(m_context.nodeName)) {
+        if (!m_context.state().find(claim) && !isPodTerminal(pod->json) &&
+            kinds::claimsOf(pod->json).contains(claim))
+            co_return fail(code::conflict, "A pod still uses the volume");
+    }
+    const QString path = managedVolumePath(m_services.layout.stateDirectory, key.name);
+    const auto removed = co_await inWorker(m_services.workers, nativeruntime::removeTree, path);
+    if (!removed) {
+        m_context.events.record(
+            *volume, "kubelet", EventType::Warning, "VolumeFailedDelete", removed.error().text());
+        co_return removed;
+    }
+    // One write, because a worker may delete its volume but not change it.
+    const Mutation finish = [nowMs = m_context.nowMs()](QJsonObject &json) {
+        removeAt(json, "metadata.finalizers");
+        setIfAbsent(json, "metadata.deletionTimestamp", formatTime(nowMs));
+        return Result<void>();
+    };
+    QD_CO_TRY(co_await m_context.api.mutate(key, volume->uid, finish));
+    co_return {};
+}
+
+} // namespace qd::kube::kubelet

@@ -1,0 +1,223 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/kube/registry/engine/admission_review.h"
+
+#include "agent/kube/kinds/custom_resources.h"
+#include "agent/kube/kinds/webhooks.h"
+#include "shared/formats/kube/labels.h"
+#include "shared/formats/kube/status.h"
+
+namespace qd::kube::registry {
+namespace {
+
+/// The version of the request, followed by the equivalent ones.
+QStringList equivalentVersions(const State &state, const Review &review)
+{
+    const Resource &resource = resourceOf(review.key.kind);
+    if (!resource.has(Resource::Custom))
+        return {resource.version};
+    const auto requested = kinds::findVersion(state, review.key.kind, review.options.version);
+    if (!requested)
+        return {};
+    QStringList names{requested->name()};
+    for (const kinds::CustomVersion &version : kinds::servedVersions(requested->definition))
+        names.append(version.name());
+    return names;
+}
+
+bool matchesWebhookRule(const QJsonObject &rule, const Review &review, const QString &version)
+{
+    const Resource &resource = resourceOf(review.key.kind);
+    const auto fits = [](const QString &pattern, const QString &value) {
+        return pattern == u"*" || pattern == value;
+    };
+    const auto lists = [&](const char *name, const QString &value) {
+        return arrayAt(rule, name).contains(value) || arrayAt(rule, name).contains("*");
+    };
+    return lists("apiGroups", resource.group) && lists("operations", review.operation) &&
+           lists("apiVersions", version) &&
+           fits(
+               stringAt(rule, "scope"),
+               resource.has(Resource::Namespaced) ? "Namespaced" : "Cluster") &&
+           std::ranges::any_of(stringsAt(rule, "resources"), [&](const QString &name) {
+               return fits(name.section(u'/', 0, 0), resource.plural) &&
+                      fits(name.section(u'/', 1), review.options.status ? "status" : "");
+           });
+}
+
+QList<std::pair<QString, int>>
+readyEndpoints(const State &state, const Object &service, qint64 port)
+{
+    const auto findPort = [](const QList<QJsonObject> &ports, const char *field,
+                             const QJsonValue &value) {
+        const auto found =
+            std::ranges::find(ports, value.toVariant().toString(), [&](const QJsonObject &each) {
+                return valueAt(each, field).toVariant().toString();
+            });
+        return found == ports.end() ? QJsonObject() : *found;
+    };
+    const QJsonObject offered = findPort(objectsAt(service.json, "spec.ports"), "port", port);
+    QList<std::pair<QString, int>> endpoints;
+    for (const ObjectPtr &slice : state.inNamespace(Kind::EndpointSlice, service.key.ns)) {
+        if (offered.isEmpty() ||
+            slice->labels.value("kubernetes.io/service-name") != service.key.name)
+            continue;
+        const qint64 target = integerAt(
+            findPort(objectsAt(slice->json, "ports"), "name", valueAt(offered, "name")), "port");
+        for (const QJsonObject &endpoint : objectsAt(slice->json, "endpoints")) {
+            if (target > 0 && boolAt(endpoint, "conditions.ready", true))
+                endpoints.emplace_back(stringsAt(endpoint, "addresses").value(0), int(target));
+        }
+    }
+    return endpoints;
+}
+
+} // namespace
+
+QList<Webhook> webhooksFor(const State &state, Kind configurations, const Review &review)
+{
+    // A broken webhook must not prevent its own removal.
+    if (state.all(configurations).empty() || review.key.kind == kinds::kMutatingWebhooks ||
+        review.key.kind == kinds::kValidatingWebhooks)
+        return {};
+    const QStringList versions = equivalentVersions(state, review);
+    QList<Webhook> hooks;
+    for (const auto &entry : state.all(configurations)) {
+        for (const QJsonObject &hook : objectsAt(entry.second->json, "webhooks")) {
+            for (const QString &version :
+                 versions.mid(0, stringAt(hook, "matchPolicy") == u"Exact" ? 1 : -1)) {
+                if (std::ranges::any_of(objectsAt(hook, "rules"), [&](const QJsonObject &rule) {
+                        return matchesWebhookRule(rule, review, version);
+                    })) {
+                    hooks.append({hook, version});
+                    break;
+                }
+            }
+        }
+    }
+    return hooks;
+}
+
+bool selectsObject(const State &state, const Webhook &hook, const Review &review)
+{
+    const auto selects = [&](const char *field, const QJsonObject &object) {
+        return !object.isEmpty() && Selector::fromLabelSelector(objectAt(hook.json, field))
+                                        .value_or(Selector())
+                                        .matches(stringMapAt(object, "metadata.labels"));
+    };
+    if (!selects("objectSelector", review.object) && !selects("objectSelector", review.previous))
+        return false;
+    if (review.key.kind == Kind::Namespace)
+        return selects(
+            "namespaceSelector", review.object.isEmpty() ? review.previous : review.object);
+    const ObjectPtr ns = state.find({Kind::Namespace, {}, review.key.ns});
+    return !ns || selects("namespaceSelector", ns->json);
+}
+
+Result<WebhookAddress> addressOf(const State &state, const Webhook &hook, Random &random)
+{
+    QUrl url(stringAt(hook.json, "clientConfig.url"));
+    if (!url.isEmpty())
+        return WebhookAddress{url, url.host(QUrl::FullyEncoded)};
+    const QJsonObject reference = objectAt(hook.json, "clientConfig.service");
+    const Key key{Kind::Service, stringAt(reference, "namespace"), stringAt(reference, "name")};
+    const ObjectPtr service = state.find(key);
+    if (!service)
+        return fail(notFoundError(key));
+    const auto endpoints = readyEndpoints(state, *service, integerAt(reference, "port"));
+    if (endpoints.isEmpty())
+        return fail(code::unreachable, "no endpoints available for service \"" + key.name + u'"');
+    const auto &[host, port] = endpoints[qsizetype(random.below(endpoints.size()))];
+    url.setHost(host);
+    url.setPort(port);
+    url.setPath(stringAt(reference, "path"));
+    return WebhookAddress{url, key.name + u'.' + key.ns + ".svc"};
+}
+
+QJsonObject reviewRequest(const Webhook &hook, const Review &review, const QString &uid)
+{
+    Resource resource = resourceOf(review.key.kind);
+    resource.version = hook.version;
+    const auto named = [&](const QString &field, const QString &value, const QString &version) {
+        return QJsonObject{{"group", resource.group}, {"version", version}, {field, value}};
+    };
+    const auto shown = [&](QJsonObject object) -> QJsonValue {
+        if (object.isEmpty())
+            return QJsonValue::Null;
+        object.insert(u"apiVersion", resource.apiVersion());
+        return object;
+    };
+    const WriteOptions &options = review.options;
+    const QString requested = options.version.isEmpty() ? hook.version : options.version;
+    const Requester user =
+        options.user.name.isEmpty()
+            ? Requester{"system:kube-controller-manager", {"system:authenticated"}}
+            : options.user;
+    const QString subresource = options.status ? "status" : "";
+    const QString verb = review.operation.left(1) + review.operation.mid(1).toLower();
+    const QJsonObject request{
+        {"uid", uid},
+        {"kind", named("kind", resource.kindName, hook.version)},
+        {"resource", named("resource", resource.plural, hook.version)},
+        {"subResource", subresource},
+        {"requestKind", named("kind", resource.kindName, requested)},
+        {"requestResource", named("resource", resource.plural, requested)},
+        {"requestSubResource", subresource},
+        {"name", review.key.name},
+        {"namespace", review.key.kind == Kind::Namespace ? review.key.name : review.key.ns},
+        {"operation", review.operation},
+        {"userInfo",
+         QJsonObject{{"username", user.name}, {"groups", QJsonArray::fromStringList(user.groups)}}},
+        {"object", shown(review.object)},
+        {"oldObject", shown(review.previous)},
+        {"dryRun", options.dryRun},
+        {"options", QJsonObject{{"apiVersion", "meta.k8s.io/v1"}, {"kind", verb + "Options"}}}};
+    const bool speaksV1 = arrayAt(hook.json, "admissionReviewVersions").contains("v1");
+    return {
+        {"apiVersion", speaksV1 ? "admission.k8s.io/v1" : "admission.k8s.io/v1beta1"},
+        {"kind", "AdmissionReview"},
+        {"request", request}};
+}
+
+Result<QJsonObject> parseReviewResponse(const QByteArray &body, const QString &uid)
+{
+    QD_TRY_ASSIGN(review, parseJsonObject(body));
+    if (stringAt(*review, "response.uid") != uid)
+        return fail(code::badInput, "expected response.uid=\"" + uid + u'"');
+    return objectAt(*review, "response");
+}
+
+Result<void> applyReviewResponse(
+    const Webhook &hook, const QJsonObject &response, bool mayMutate, Review &review)
+{
+    const QString subject = "admission webhook \"" + hook.name() + "\" ";
+    review.warnings += stringsAt(response, "warnings");
+    if (!boolAt(response, "allowed")) {
+        const QJsonObject status = objectAt(response, "status");
+        const QString why = valueAt(status, "message").toString(stringAt(status, "reason"));
+        return fail(statusError(
+            int(std::clamp<qint64>(integerAt(status, "code"), 400, 599)),
+            stringAt(status, "reason"),
+            subject + "denied the request" + (why.isEmpty() ? " without explanation" : ": " + why),
+            objectAt(status, "details")));
+    }
+    const QByteArray text = QByteArray::fromBase64(stringAt(response, "patch").toLatin1());
+    if (text.isEmpty() || text == "null" || text == "[]")
+        return {};
+    if (!mayMutate || review.object.isEmpty())
+        return fail(statusError(500, "InternalError", subject + "may not return a patch"));
+    // The reader with the nesting limits takes only objects.
+    auto patched =
+        parseJsonObject(R"({"":)" + text + '}').and_then([&](const QJsonObject &wrapper) {
+            return schema::applyPatch(
+                review.key.kind, PatchType::Json, review.object, wrapper.value(u""));
+        });
+    if (!patched)
+        return fail(statusError(
+            500, "InternalError",
+            subject + "returned an invalid patch: " + patched.error().text()));
+    setAt(*patched, "metadata.uid", valueAt(review.object, "metadata.uid"));
+    review.object = *patched;
+    return {};
+}
+
+} // namespace qd::kube::registry

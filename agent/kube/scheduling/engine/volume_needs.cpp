@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/kube/scheduling/engine/volume_needs.h"
+
+#include "agent/kube/kinds/storage.h"
+
+namespace qd::kube::scheduling {
+namespace {
+
+/// Whether a placed pod is about to take one of the class's free volumes.
+bool isClassBinding(const State &state, const ObjectPtr &storageClass, const ClaimUsers &users)
+{
+    return std::ranges::any_of(users, [&](const auto &entry) {
+        const ObjectPtr claim = state.find(entry.first);
+        return claim && kinds::waitsForPod(state, *claim) &&
+               kinds::classOf(state, *claim) == storageClass;
+    });
+}
+
+Result<QList<NodeConstraints>>
+nodesForClaim(const State &state, const Key &key, const ClaimUsers &users)
+{
+    const auto refuse = [&](const QString &why) {
+        return fail(code::conflict, "persistentvolumeclaim \"" + key.name + "\" " + why);
+    };
+    const ObjectPtr claim = state.find(key);
+    if (!claim || claim->deleting)
+        return refuse(claim ? "is being deleted" : "not found");
+    const auto used = users.find(key);
+    if (used != users.end() &&
+        arrayAt(claim->json, "spec.accessModes").contains("ReadWriteOncePod"))
+        return refuse("is ReadWriteOncePod, and another pod uses it");
+    if (const ObjectPtr volume = kinds::boundVolumeOf(state, *claim))
+        return QList{reachOf(*volume)};
+    const ObjectPtr storageClass = kinds::classOf(state, *claim);
+    const QString className = stringAt(claim->json, "spec.storageClassName");
+    if (!kinds::waitsForPod(state, *claim))
+        return refuse(
+            storageClass || className.isEmpty()
+                ? "is not bound"
+                : "is not bound, and there is no StorageClass \"" + className + u'"');
+    if (used != users.end())
+        return QList{NodeConstraints{.nodeName = used->second.cbegin().key()}};
+    const std::vector<ObjectPtr> volumes = kinds::volumesFor(state, *claim);
+    const bool isReserved = !volumes.empty() && kinds::claimKeyOf(*volumes.front()) == key;
+    if (!isReserved && !kinds::provisionerOf(state, *claim).isEmpty())
+        return QList{NodeConstraints()};
+    if (volumes.empty() || (!isReserved && isClassBinding(state, storageClass, users)))
+        return refuse("has no available volume to bind");
+    QList<NodeConstraints> reaches;
+    for (const ObjectPtr &volume : volumes)
+        reaches.append(reachOf(*volume));
+    return reaches;
+}
+
+} // namespace
+
+VolumeNeeds VolumeNeeds::of(const State &state, const QList<Key> &claims, const ClaimUsers &users)
+{
+    VolumeNeeds needs;
+    for (const Key &claim : claims) {
+        const auto nodes = nodesForClaim(state, claim, users);
+        if (!nodes)
+            return {nodes.error().message};
+        needs.choices.append(*nodes);
+    }
+    return needs;
+}
+
+bool VolumeNeeds::allows(const NodeTraits &node) const
+{
+    return std::ranges::all_of(choices, [&](const QList<NodeConstraints> &choice) {
+        return std::ranges::any_of(
+            choice, [&](const NodeConstraints &each) { return each.selects(node); });
+    });
+}
+
+NodeConstraints reachOf(const Object &volume)
+{
+    QJsonObject spec{{"nodeName", kinds::managingNodeOf(volume)}};
+    setAt(
+        spec, "affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution",
+        valueAt(volume.json, "spec.nodeAffinity.required"));
+    return NodeConstraints::of(spec);
+}
+
+} // namespace qd::kube::scheduling
