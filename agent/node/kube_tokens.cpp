@@ -36,7 +36,8 @@ Task<QByteArray> signPodToken(
             context.state(), nodeName, request, context.nowMs() / 1000);
     });
     QD_CO_TRY_ASSIGN(claims, co_await deciding);
-    QD_CO_TRY_ASSIGN(authority, access->installedCa());
+    const Result<security::Authority> &authority = access->installedCa();
+    QD_CO_TRY(authority);
     co_return kube::server::mintToken(*claims, kube::server::tokenKeyOf(authority->keyPem()));
 }
 

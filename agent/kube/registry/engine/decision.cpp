@@ -24,8 +24,9 @@ struct Body {
 /// The version of the kind that a request uses.
 struct Versioned {
     schema::TypeInfo type;
-    QJsonObject previous; ///< the current object in that version; empty if there is none
-    QString storedAs;     ///< the apiVersion of the storage version
+    QJsonObject previous;      ///< the current object in that version; empty if there is none
+    QString storedAs;          ///< the apiVersion of the storage version
+    QString replicasPath = {}; ///< of a custom kind's scale subresource
 };
 
 Result<Versioned> versionedOf(const Inputs &in, const WriteOptions &options)
@@ -40,7 +41,7 @@ Result<Versioned> versionedOf(const Inputs &in, const WriteOptions &options)
             in.key, "create not allowed while custom resource definition is terminating"));
     return Versioned{
         version->type(), in.current ? version->show(*in.current) : QJsonObject(),
-        stored->type().apiVersion};
+        stored->type().apiVersion, stringAt(version->json, "subresources.scale.specReplicasPath")};
 }
 
 Result<Body> readBody(
@@ -181,6 +182,12 @@ check(const Inputs &in, const Versioned &as, const QJsonObject &object, const Wr
         definition->validate(admission::Field(findings, object), as.previous);
     if (as.type.custom)
         findings.errors += schema::validateValue(*as.type.custom, object, as.previous);
+    if (!as.replicasPath.isEmpty()) {
+        const admission::Field replicas(
+            findings, valueAt(object, as.replicasPath.mid(1).toStdString()), as.replicasPath);
+        if (replicas.isPresent() && replicas.value().toInt(-1) < 0)
+            replicas.invalid("should be a non-negative integer");
+    }
     if (!findings.errors.isEmpty())
         return fail(invalidError(in.key, findings.errors));
     if (options.status || as.type.custom)
