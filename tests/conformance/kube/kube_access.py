@@ -129,7 +129,7 @@ class KubeAccess(KubeCase):
         self.assertIn("/configmaps/default/after", line)
 
         with ControlClient(self.address, self.credentials("viewer")[1:]) as client:
-            self.assertNotIn("secrets",
+            self.assertNotIn("/registry/secrets",  # the default roles name the resource "secrets"
                              str(client.call("store.get", {"key": "/registry", "recursive": True})["result"]))
             self.assertIn("error", client.call("subscribe", {"collection": "store", "params": {"key": SECRET_KEY}}))
             client.call("subscribe", {"collection": "store", "params": {"key": "/registry"}})

@@ -60,7 +60,7 @@ class KubeApi(KubeCase):
                     for row in table["rows"]:
                         self.assertEqual(len(row["cells"]), len(table["columnDefinitions"]))
                     listed.append(resource["name"])
-        self.assertEqual(len(listed), 22, listed)
+        self.assertEqual(len(listed), 38, listed)
         for entry in self.api.call("GET", "/openapi/v3")["paths"].values():
             self.assertIn("paths", self.api.call("GET", entry["serverRelativeURL"]))
         self.assertEqual(self.api.request("GET", "/openapi/v2").data, b"")

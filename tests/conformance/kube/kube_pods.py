@@ -150,7 +150,8 @@ class Pods(PodCase):
         self.api.patch("ConfigMap", "settings", {"data": {"key": "new", "gone": None}})
         self.api.patch("Pod", "inputs", {"metadata": {"labels": {"x": "b"}}})
         self.assertEqual(self.output("inputs"), [f"inputs-old inputs {address} 10.100.0.1 t0p", "400", "tmpfs", "tmpfs",
-                                                 'x="a"', "old", "read-only", "key", "nested", "newold"])
+                                                 'x="a"', "old", "read-only", "kubernetes.io", "key", "nested",
+                                                 "newold"])
         self.assertTrue((self.shared / "in/inputs/made").exists())
 
     @proves()
