@@ -103,9 +103,11 @@ void PrivateBus::welcome(const QDBusConnection &connection)
     dropGone();
     QDBusConnection peer = connection;
     if (qobject_cast<Dispatcher *>(m_object) != nullptr) {
-        m_held.insert(peer.name(), {});
-        QTimer::singleShot(
-            kFirstCallMs, this, [this, name = peer.name()] { releaseSignals(name); });
+        m_held.insert(peer.name(), {++m_lastSerial});
+        QTimer::singleShot(kFirstCallMs, this, [this, name = peer.name(), serial = m_lastSerial] {
+            if (m_held.value(name).serial == serial)
+                releaseSignals(name);
+        });
     }
     peer.registerVirtualObject(QStringLiteral("/"), m_object, QDBusConnection::SubPath);
     m_peers.push_back(peer);
@@ -113,7 +115,7 @@ void PrivateBus::welcome(const QDBusConnection &connection)
 
 void PrivateBus::releaseSignals(const QString &connection)
 {
-    for (const QDBusMessage &message : m_held.take(connection)) {
+    for (const QDBusMessage &message : m_held.take(connection).messages) {
         for (const QDBusConnection &peer : m_peers) {
             if (peer.name() == connection)
                 peer.send(message);
@@ -140,7 +142,7 @@ void PrivateBus::broadcast(const QDBusMessage &message)
     dropGone();
     for (const QDBusConnection &peer : m_peers) {
         if (const auto held = m_held.find(peer.name()); held != m_held.end())
-            held->append(message);
+            held->messages.append(message);
         else
             peer.send(message);
     }

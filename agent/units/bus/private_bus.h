@@ -51,7 +51,12 @@ private:
     std::vector<Listener> m_listeners;
     std::vector<QDBusConnection> m_peers;
     /// Signals for new peers. sd-bus fails with EIO if one arrives before the reply to its Hello.
-    QHash<QString, QList<QDBusMessage>> m_held;
+    struct Held {
+        quint64 serial = 0; ///< Qt reuses the name of a peer that has gone
+        QList<QDBusMessage> messages = {};
+    };
+    QHash<QString, Held> m_held;
+    quint64 m_lastSerial = 0;
     QTimer m_look;
 };
 
