@@ -12,6 +12,9 @@ namespace {
 
 using Visitor = std::function<void(const Field &)>;
 
+constexpr const char *kLabelSyntax = "at most 63 alphanumeric characters, '-', '_' or '.', and "
+                                     "must start and end with an alphanumeric character";
+
 void visitPath(const Field &field, std::string_view path, const Visitor &visit)
 {
     const size_t list = path.find("[]");
@@ -37,12 +40,31 @@ Field::Field(Findings &findings, QJsonValue value, QString path)
 {
 }
 
+Field Field::derived(QJsonValue value, QString path) const
+{
+    Field field(*m_findings, std::move(value), std::move(path));
+    field.m_isStrict = m_isStrict;
+    return field;
+}
+
+Field Field::strict() const
+{
+    Field field = *this;
+    field.m_isStrict = true;
+    return field;
+}
+
+Field Field::with(const QJsonValue &value) const
+{
+    return derived(value, m_path);
+}
+
 Field Field::operator[](std::string_view name) const
 {
     const QLatin1String suffix(name.data(), qsizetype(name.size()));
-    return {
-        *m_findings, valueAt(m_value.toObject(), name),
-        m_path.isEmpty() ? QString(suffix) : m_path + '.' + suffix};
+    return derived(
+        valueAt(m_value.toObject(), name),
+        m_path.isEmpty() ? QString(suffix) : m_path + '.' + suffix);
 }
 
 std::vector<Field> Field::elements() const
@@ -50,7 +72,7 @@ std::vector<Field> Field::elements() const
     const QJsonArray array = m_value.toArray();
     std::vector<Field> result;
     for (qsizetype i = 0; i < array.size(); ++i)
-        result.emplace_back(*m_findings, array.at(i), m_path + '[' + QString::number(i) + ']');
+        result.push_back(derived(array.at(i), m_path + '[' + QString::number(i) + ']'));
     return result;
 }
 
@@ -59,8 +81,7 @@ std::vector<std::pair<QString, Field>> Field::entries() const
     const QJsonObject map = m_value.toObject();
     std::vector<std::pair<QString, Field>> result;
     for (auto entry = map.begin(); entry != map.end(); ++entry)
-        result.emplace_back(
-            entry.key(), Field(*m_findings, entry.value(), m_path + '[' + entry.key() + ']'));
+        result.emplace_back(entry.key(), derived(entry.value(), m_path + '[' + entry.key() + ']'));
     return result;
 }
 
@@ -80,8 +101,9 @@ bool Field::isEmpty() const
 
 void Field::report(const char *reason, const QString &message) const
 {
-    if (m_findings->errors.size() < kMaxFindings)
-        m_findings->errors.append({QStringLiteral("FieldValue") + reason, m_path, message});
+    QList<FieldError> &errors = m_isStrict ? m_findings->strictErrors : m_findings->errors;
+    if (errors.size() < kMaxFindings)
+        errors.append({QStringLiteral("FieldValue") + reason, m_path, message});
 }
 
 QString Field::quoted() const
@@ -173,6 +195,53 @@ void Field::expectDnsSubdomain() const
                 "character");
 }
 
+void Field::expectServiceName() const
+{
+    expectDnsLabel();
+    if (!text().isEmpty() && !text().front().isLetter())
+        invalid("a DNS-1035 label must start with an alphabetic character");
+}
+
+void Field::expectQualifiedName() const
+{
+    if (isPresent() && !isQualifiedName(text()))
+        invalid(QStringLiteral("name part must consist of ") + kLabelSyntax);
+}
+
+void Field::expectLabelValue() const
+{
+    if (!isLabelValue(text()))
+        invalid(
+            QStringLiteral("a valid label must be an empty string or consist of ") + kLabelSyntax);
+}
+
+void Field::expectDomainPrefixedPath() const
+{
+    if (isPresent() &&
+        (!isDnsSubdomain(text().section(u'/', 0, 0)) || text().section(u'/', 1).isEmpty()))
+        invalid("must be a domain-prefixed path (such as \"acme.io/foo\")");
+}
+
+void Field::expectMaxItems(qsizetype maximum) const
+{
+    if (const qsizetype size = m_value.toArray().size(); size > maximum)
+        report(
+            "TooMany",
+            QStringLiteral("Too many: %1: must have at most %2 items").arg(size).arg(maximum));
+}
+
+void Field::expectMaxLength(qsizetype maxBytes) const
+{
+    if (text().toUtf8().size() > maxBytes)
+        tooLong(maxBytes);
+}
+
+void Field::expectAbsent(const QString &why) const
+{
+    if (isPresent())
+        forbidden(why);
+}
+
 void Field::expectPathSegment() const
 {
     if (text() == u"." || text() == u"..")
@@ -198,15 +267,10 @@ void Field::expectIp() const
 
 void Field::expectLabels() const
 {
-    const QString syntax = "at most 63 alphanumeric characters, '-', '_' or '.', and must start "
-                           "and end with an alphanumeric character";
     const QJsonObject labels = m_value.toObject();
     for (auto label = labels.begin(); label != labels.end(); ++label) {
-        if (!isQualifiedName(label.key()))
-            Field(*m_findings, label.key(), m_path).invalid("name part must consist of " + syntax);
-        if (!isLabelValue(label.value().toString()))
-            Field(*m_findings, label.value(), m_path)
-                .invalid("a valid label must be an empty string or consist of " + syntax);
+        with(label.key()).expectQualifiedName();
+        with(label.value()).expectLabelValue();
     }
 }
 
@@ -255,6 +319,8 @@ void Field::expectSupported(const UnsupportedFields &rules) const
     std::vector<Field> containers = (*this)["containers"].elements();
     for (Field &container : (*this)["initContainers"].elements())
         containers.push_back(std::move(container));
+    for (const Field &container : (*this)["ephemeralContainers"].elements())
+        containers.push_back(container.strict());
     for (const UnsupportedField &rule : rules) {
         const Visitor judge = [&rule](const Field &field) {
             if (field.isEmpty() || rule.obeyed.contains(field.value()))
@@ -272,6 +338,17 @@ void Field::expectSupported(const UnsupportedFields &rules) const
         for (const Field &container : containers)
             visitPath(container, path.substr(kEachContainer.size()), judge);
     }
+}
+
+bool isExtendedResource(const QString &name)
+{
+    return name.contains(u'/') && !name.contains(u"kubernetes.io/");
+}
+
+bool isContainerResource(const QString &name)
+{
+    return name == u"cpu" || name == u"memory" || name == u"ephemeral-storage" ||
+           name.startsWith(u"hugepages-") || name.contains(u'/');
 }
 
 bool isConfigKey(const QString &text)

@@ -5,6 +5,7 @@
 #include "agent/kube/admission/validation.h"
 #include "shared/formats/kube/json.h"
 
+#include <QHostAddress>
 #include <QSet>
 
 namespace qd::kube::admission {
@@ -21,6 +22,10 @@ public:
     std::vector<Field> elements() const;
     /// The entries of a map, with their keys.
     std::vector<std::pair<QString, Field>> entries() const;
+    /// The same field, whose errors and those of the fields below it are Findings::strictErrors.
+    Field strict() const;
+    /// Another value at the same path, such as a map's key.
+    Field with(const QJsonValue &value) const;
 
     const QJsonValue &value() const { return m_value; }
     QString text() const { return m_value.toString(); }
@@ -46,6 +51,14 @@ public:
     void expectPortOrName() const;
     void expectDnsLabel() const;
     void expectDnsSubdomain() const;
+    /// A DNS label that starts with a letter.
+    void expectServiceName() const;
+    void expectQualifiedName() const;
+    void expectLabelValue() const;
+    void expectDomainPrefixedPath() const;
+    void expectMaxItems(qsizetype maximum) const;
+    void expectMaxLength(qsizetype maxBytes) const;
+    void expectAbsent(const QString &why) const;
     void expectPathSegment() const;
     void expectIp() const;
     void expectLabels() const;
@@ -58,29 +71,46 @@ public:
     void expectSupported(const UnsupportedFields &rules) const;
 
 private:
+    Field derived(QJsonValue value, QString path) const;
     void report(const char *reason, const QString &message) const;
     QString quoted() const;
 
     Findings *m_findings;
     QJsonValue m_value;
     QString m_path;
+    bool m_isStrict = false;
 };
 
 bool isConfigKey(const QString &text);
+/// A resource such as example.com/gpu, which is counted in whole units.
+bool isExtendedResource(const QString &name);
+/// cpu, memory, ephemeral-storage, huge pages, or a name with a domain.
+bool isContainerResource(const QString &name);
 
 void checkMetadata(Kind kind, const Field &metadata);
 void checkLabelsAndAnnotations(const Field &metadata);
 void checkPodAnnotations(const Field &annotations);
 void checkLabelSelector(const Field &field);
+void checkNodeSelector(const Field &selector);
+/// The fields of a pod's spec that the scheduler reads.
+void checkPlacement(const Field &spec);
+/// While a pod has scheduling gates, its choice of nodes may be narrowed.
+void checkNarrowedPlacement(const Field &spec, const QJsonObject &previous);
+void checkHostPathType(const Field &type);
+/// The kind and the name of another object.
+void checkKindAndName(const Field &reference);
+/// The length is negative if the field is invalid.
+QPair<QHostAddress, int> checkCidr(const Field &field);
 /// Returns whether the amount, a number or a percentage, is zero.
 bool checkRolloutAmount(const Field &amount);
 /// Containers may also mount the claims that a StatefulSet makes from `claimTemplates`.
 void checkPodSpec(const Field &spec, const QList<QJsonObject> &claimTemplates = {});
 void checkJobTemplate(const Field &spec);
 void checkPodUpdate(const Field &spec, const QJsonObject &previous);
-/// `previous` is the previous spec, or empty for a new object.
+/// `previous` is the previous object, or empty for a new object.
 void checkWorkload(Kind kind, const Field &spec, const QJsonObject &previous);
-void checkService(const Field &spec);
+void checkJob(const Field &spec, const QJsonObject &previous);
+void checkService(const Field &spec, const QJsonObject &previous);
 void checkEndpoints(const Field &object);
 void checkEndpointSlice(const Field &object);
 void checkNetworkPolicy(const Field &spec);

@@ -7,21 +7,6 @@
 namespace qd::kube::admission {
 namespace {
 
-/// The length is negative if the field is invalid.
-QPair<QHostAddress, int> checkPolicyCidr(const Field &field)
-{
-    const QString address = field.text().section(u'/', 0, 0);
-    auto subnet = QHostAddress::parseSubnet(field.text());
-    // parseSubnet() also accepts "10/8", "010.0.0.0/8" and netmasks.
-    const bool isExact = address.contains(u':') || QHostAddress(address).toString() == address;
-    if (subnet.second < 0 || !isExact ||
-        field.text() != address + u'/' + QString::number(subnet.second)) {
-        field.invalid("must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)");
-        subnet.second = -1;
-    }
-    return subnet;
-}
-
 void checkPolicyPeer(const Field &peer)
 {
     const bool hasSelector =
@@ -37,9 +22,9 @@ void checkPolicyPeer(const Field &peer)
         peer.forbidden("may not specify both ipBlock and another peer");
     if (!peer["ipBlock.cidr"].require())
         return;
-    const auto block = checkPolicyCidr(peer["ipBlock.cidr"]);
+    const auto block = checkCidr(peer["ipBlock.cidr"]);
     for (const Field &except : peer["ipBlock.except"].elements()) {
-        const auto inner = checkPolicyCidr(except);
+        const auto inner = checkCidr(except);
         if (block.second >= 0 && inner.second >= 0 &&
             (inner.second <= block.second || !inner.first.isInSubnet(block)))
             except.invalid("must be a strict subset of `cidr`");
@@ -65,6 +50,20 @@ void checkPolicyPort(const Field &entry)
 }
 
 } // namespace
+
+QPair<QHostAddress, int> checkCidr(const Field &field)
+{
+    const QString address = field.text().section(u'/', 0, 0);
+    auto subnet = QHostAddress::parseSubnet(field.text());
+    // parseSubnet() also accepts "10/8", "010.0.0.0/8" and netmasks.
+    const bool isExact = address.contains(u':') || QHostAddress(address).toString() == address;
+    if (subnet.second < 0 || !isExact ||
+        field.text() != address + u'/' + QString::number(subnet.second)) {
+        field.invalid("must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)");
+        subnet.second = -1;
+    }
+    return subnet;
+}
 
 void checkNetworkPolicy(const Field &spec)
 {

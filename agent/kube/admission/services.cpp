@@ -31,6 +31,7 @@ void checkNamedPorts(const Field &list, bool needsNumber)
             port["name"].require();
         port["name"].expectDnsLabel();
         port["name"].expectUnique(names);
+        port.strict()["appProtocol"].expectQualifiedName();
         port["protocol"].expectOneOf({"SCTP", "TCP", "UDP"});
         if (needsNumber)
             port["port"].require();
@@ -57,9 +58,59 @@ void checkServicePorts(const Field &spec, bool hasNodePorts)
     }
 }
 
+/// A field that a change of the type leaves behind is accepted, and has no effect.
+void checkFieldsOfType(const Field &spec, const QJsonObject &previous)
+{
+    const QString type = spec["type"].text();
+    const bool isBalancer = type == u"LoadBalancer";
+    const auto allowOnlyIf = [&](bool isAllowed, const char *name, const char *where) {
+        if (!isAllowed && spec[name].value() != valueAt(previous, name))
+            spec[name].expectAbsent(QStringLiteral("may only be set for ") + where);
+    };
+    allowOnlyIf(
+        isBalancer || type == u"NodePort" ||
+            (type == u"ClusterIP" && !spec["externalIPs"].isEmpty()),
+        "externalTrafficPolicy", "externally-accessible services");
+    allowOnlyIf(
+        isBalancer && spec["externalTrafficPolicy"].text() == u"Local", "healthCheckNodePort",
+        "a LoadBalancer whose `externalTrafficPolicy` is 'Local'");
+    for (const char *name : {"allocateLoadBalancerNodePorts", "loadBalancerClass"})
+        allowOnlyIf(isBalancer, name, "a LoadBalancer");
+    spec["loadBalancerClass"].expectQualifiedName();
+    if (isBalancer && stringAt(previous, "type") == type)
+        spec["loadBalancerClass"].expectUnchanged(valueAt(previous, "loadBalancerClass"));
+}
+
+void checkSliceAddress(const Field &address, const QString &type)
+{
+    const QString text = address.text();
+    if (type != u"FQDN")
+        checkRoutableIp(address);
+    if (type == u"FQDN"
+            ? !text.contains(u'.') || !isDnsSubdomain(text.chopped(text.endsWith(u'.') ? 1 : 0))
+            : text.contains(u':') != (type == u"IPv6"))
+        address.strict().invalid("must be an address of the slice's addressType");
+}
+
+void checkEndpointNames(const Field &endpoint)
+{
+    endpoint["hostname"].expectDnsLabel();
+    const Field strict = endpoint.strict();
+    strict["nodeName"].expectDnsSubdomain();
+    for (const Field &name : {strict["hostname"], strict["nodeName"]}) {
+        if (name.isPresent())
+            name.require();
+    }
+    QSet<QString> zones;
+    for (const Field &zone : strict["hints.forZones"].elements()) {
+        zone["name"].expectLabelValue();
+        zone["name"].expectUnique(zones);
+    }
+}
+
 } // namespace
 
-void checkService(const Field &spec)
+void checkService(const Field &spec, const QJsonObject &previous)
 {
     const QString type = spec["type"].text();
     const bool hasNodePorts = type == "NodePort" || type == "LoadBalancer";
@@ -85,6 +136,16 @@ void checkService(const Field &spec)
     spec["externalTrafficPolicy"].expectOneOf({"Cluster", "Local"});
     for (const Field &ip : spec["externalIPs"].elements())
         checkRoutableIp(ip);
+    const Field strict = spec.strict();
+    checkFieldsOfType(strict, objectAt(previous, "spec"));
+    strict["healthCheckNodePort"].expectPort();
+    strict["trafficDistribution"].expectOneOf({"PreferClose", "PreferSameNode", "PreferSameZone"});
+    strict["ipFamilyPolicy"].expectOneOf({"PreferDualStack", "RequireDualStack", "SingleStack"});
+    QSet<QString> families;
+    for (const Field &family : strict["ipFamilies"].elements()) {
+        family.expectOneOf({"IPv4", "IPv6"});
+        family.expectUnique(families);
+    }
     static const UnsupportedFields unsupported = unsupportedInServices();
     spec.expectSupported(unsupported);
 }
@@ -97,7 +158,7 @@ void checkEndpoints(const Field &object)
         for (const char *list : {"addresses", "notReadyAddresses"}) {
             for (const Field &address : subset[list].elements()) {
                 checkRoutableIp(address["ip"]);
-                address["hostname"].expectDnsLabel();
+                checkEndpointNames(address);
             }
         }
         checkNamedPorts(subset["ports"], true);
@@ -118,11 +179,9 @@ void checkEndpointSlice(const Field &object)
             QStringLiteral("must have at most %1 items").arg(kMaxEndpoints));
     for (const Field &endpoint : endpoints) {
         endpoint["addresses"].require();
-        endpoint["hostname"].expectDnsLabel();
-        for (const Field &address : endpoint["addresses"].elements()) {
-            if (type.text() != "FQDN")
-                checkRoutableIp(address);
-        }
+        checkEndpointNames(endpoint);
+        for (const Field &address : endpoint["addresses"].elements())
+            checkSliceAddress(address, type.text());
     }
     checkNamedPorts(object["ports"], false);
 }

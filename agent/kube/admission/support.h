@@ -13,7 +13,7 @@ struct UnsupportedField {
     enum class Verdict { Warn, Refuse };
 
     /// Field names joined by dots; "[]" after a name visits each element. A leading "container."
-    /// stands for both "containers[]." and "initContainers[].".
+    /// stands for each regular, init and ephemeral container.
     const char *path;
     Verdict verdict; ///< Refuse if ignoring the field would weaken isolation
     const char *reason;

@@ -17,22 +17,21 @@ void checkPathSegmentName(const Field &name)
     const auto isControl = [](QChar c) { return c.category() == QChar::Other_Control; };
     if (name.text().startsWith(u'_') || std::ranges::any_of(name.text(), isControl))
         name.invalid("may not start with '_' or contain a control character");
-    if (name.text().toUtf8().size() > kMaxNameBytes)
-        name.tooLong(kMaxNameBytes);
+    name.expectMaxLength(kMaxNameBytes);
 }
 
 void checkObjectName(Kind kind, const Field &name)
 {
     if (name.isEmpty())
         return name.missing("name or generateName is required");
-    if (resourceOf(kind).has(Resource::PathSegmentName))
+    if (resourceOf(kind).has(Resource::PathSegmentName) || kind == Kind::Event)
         checkPathSegmentName(name);
-    else if (kind == Kind::Namespace || kind == Kind::Service)
+    else if (kind == Kind::Service)
+        name.expectServiceName();
+    else if (kind == Kind::Namespace)
         name.expectDnsLabel();
     else
         name.expectDnsSubdomain();
-    if (kind == Kind::Service && !name.text().front().isLetter())
-        name.invalid("a DNS-1035 label must start with an alphabetic character");
 }
 
 /// The keys and values of a ConfigMap or Secret. Values are never quoted in a message.
@@ -47,7 +46,7 @@ void checkData(Kind kind, const Field &object, const QJsonObject &previous)
                 entry.forbidden("a valid config key must consist of alphanumeric characters, '-', "
                                 "'_' or '.', and must not start with '..'");
             if (keys.contains(key))
-                entry.forbidden("duplicate of key present in data");
+                object["data"].with(key).invalid("duplicate of key present in binaryData");
             keys.insert(key);
             const QByteArray value = entry.text().toUtf8();
             bytes += isBase64 ? QByteArray::fromBase64(value).size() : value.size();
@@ -61,6 +60,28 @@ void checkData(Kind kind, const Field &object, const QJsonObject &previous)
         if (object[name].value() != valueAt(previous, name))
             object[name].forbidden("field is immutable when `immutable` is set");
     }
+}
+
+/// The values are not quoted in a message.
+void checkSecretContent(const Field &secret)
+{
+    const QString type = secret["type"].text();
+    const Field data = secret["data"];
+    const QJsonObject values = data.value().toObject();
+    if (type == u"kubernetes.io/basic-auth" && !values.contains(u"username") &&
+        !values.contains(u"password"))
+        data.missing("the key username or password");
+    if (type == u"kubernetes.io/ssh-auth" && values.value(u"ssh-privatekey") == QJsonValue(""))
+        data.missing("a value for ssh-privatekey");
+    if (type == u"kubernetes.io/dockercfg" || type == u"kubernetes.io/dockerconfigjson") {
+        const QString key = u'.' + type.section(u'/', 1);
+        if (!parseJsonObject(QByteArray::fromBase64(values.value(key).toString().toLatin1())))
+            data.with("<secret contents redacted>").invalid(key + " must be a JSON object");
+    }
+    const QString account = "kubernetes.io/service-account.name";
+    if (type == u"kubernetes.io/service-account-token" &&
+        annotationOf(secret.value().toObject(), account).isEmpty())
+        secret["metadata.annotations"].missing("the key " + account);
 }
 
 void checkSecretType(const Field &secret, const QJsonObject &previous)
@@ -77,13 +98,49 @@ void checkSecretType(const Field &secret, const QJsonObject &previous)
         if (!secret["data"].value().toObject().contains(key))
             secret["data"].missing("the key " + key);
     }
-    if (type.text() == "kubernetes.io/service-account-token")
-        type.warn("ignored: no token is generated; use `kubectl create token`");
 }
 
-void checkNode(const Field &spec)
+void checkFinalizer(const Field &name)
 {
+    static const QStringList standard{"kubernetes", "orphan", "foregroundDeletion"};
+    name.expectQualifiedName();
+    if (!name.text().contains(u'/') && !standard.contains(name.text()))
+        name.invalid("name is neither a standard finalizer name nor is it fully qualified");
+}
+
+void checkEvent(const Field &event)
+{
+    const QString own = event["metadata.namespace"].text();
+    const Field involved = event["involvedObject.namespace"];
+    const bool hasTime = event["eventTime"].isPresent();
+    if (involved.isEmpty() ? own != u"default" && !(hasTime && own == u"kube-system")
+                           : !hasTime && involved.text() != own)
+        involved.invalid("does not match event.namespace");
+    if (!hasTime)
+        return;
+    event["reportingComponent"].expectQualifiedName();
+    for (const char *name : {"reportingInstance", "action", "reason"}) {
+        event[name].require();
+        event[name].expectMaxLength(128);
+    }
+    event["message"].expectMaxLength(1024);
+}
+
+void checkNode(const Field &spec, const QJsonObject &previous)
+{
+    const Field strict = spec.strict();
+    QSet<QString> ranges;
+    for (const Field &range : strict["podCIDRs"].elements()) {
+        checkCidr(range);
+        range.expectUnique(ranges);
+    }
+    if (previous.contains(u"providerID"))
+        strict["providerID"].expectUnchanged(valueAt(previous, "providerID"));
+    QSet<QString> taints;
     for (const Field &taint : spec["taints"].elements()) {
+        taint.strict()
+            .with(QString(taint["key"].text() + u':' + taint["effect"].text()))
+            .expectUnique(taints);
         if (taint["key"].require() && !isQualifiedName(taint["key"].text()))
             taint["key"].invalid("must be a valid label key");
         if (!isLabelValue(taint["value"].text()))
@@ -114,23 +171,29 @@ void checkContent(Kind kind, const Field &object, const QJsonObject &previous)
     case Kind::Deployment:
     case Kind::DaemonSet:
     case Kind::Job:
-        return checkWorkload(kind, spec, previousSpec);
+        return checkWorkload(kind, spec, previous);
     case Kind::Service:
-        return checkService(spec);
+        return checkService(spec, previous);
     case Kind::Endpoints:
         return checkEndpoints(object);
     case Kind::EndpointSlice:
+        if (!previous.isEmpty())
+            object.strict()["addressType"].expectUnchanged(valueAt(previous, "addressType"));
         return checkEndpointSlice(object);
     case Kind::NetworkPolicy:
         return checkNetworkPolicy(spec);
     case Kind::Secret:
+        checkSecretContent(object.strict());
         checkSecretType(object, previous);
         [[fallthrough]];
     case Kind::ConfigMap:
         return checkData(kind, object, previous);
     case Kind::Node:
-        return checkNode(spec);
+        return checkNode(spec, previousSpec);
+    case Kind::Event:
+        return checkEvent(object.strict());
     case Kind::Namespace:
+        std::ranges::for_each(spec.strict()["finalizers"].elements(), checkFinalizer);
         return checkPodSecurityLabels(
             object["metadata.labels"], stringMapAt(previous, "metadata.labels"));
     default:
@@ -140,14 +203,14 @@ void checkContent(Kind kind, const Field &object, const QJsonObject &previous)
 
 } // namespace
 
-void checkLabelSelector(const Field &field)
+void checkKindAndName(const Field &reference)
 {
-    field["matchLabels"].expectLabels();
-    const auto selector = Selector::fromLabelSelector(field.value().toObject());
-    if (!selector)
-        return field.invalid(selector.error().message);
-    for (const Field &expression : field["matchExpressions"].elements())
-        expression["operator"].expectOneOf({"DoesNotExist", "Exists", "In", "NotIn"});
+    for (const Field &field : {reference["kind"], reference["name"]}) {
+        field.require();
+        field.expectPathSegment();
+    }
+    if (const Field group = reference["apiGroup"]; group.isPresent() && group.require())
+        group.expectDnsSubdomain();
 }
 
 void checkLabelsAndAnnotations(const Field &metadata)
@@ -171,6 +234,8 @@ void checkMetadata(Kind kind, const Field &metadata)
     for (const Field &owner : metadata["ownerReferences"].elements()) {
         for (const char *name : {"apiVersion", "kind", "name", "uid"})
             owner[name].require();
+        if (const Field version = owner.strict()["apiVersion"]; version.text().count(u'/') > 1)
+            version.invalid("must be a version with an optional group");
         controllers += owner["controller"].value().toBool() ? 1 : 0;
     }
     if (controllers > 1)
@@ -199,6 +264,14 @@ Findings validate(Kind kind, const QJsonObject &object, const QJsonObject &previ
                     "no new finalizers can be added if the object is being deleted");
         }
     }
+    if (const Field prefix = root.strict()["metadata.generateName"];
+        previous.isEmpty() && !prefix.isEmpty())
+        checkObjectName(
+            kind, prefix.text().endsWith(u'-')
+                      ? prefix.with(QString(prefix.text().chopped(1) + u'a'))
+                      : prefix);
+    if (resourceOf(kind).group.isEmpty() && kind != Kind::Event)
+        std::ranges::for_each(root.strict()["metadata.finalizers"].elements(), checkFinalizer);
     checkContent(kind, root, previous);
     return findings;
 }

@@ -9,6 +9,10 @@ namespace qd::kube::admission {
 struct Findings {
     QList<FieldError> errors;
     QStringList warnings;
+    /// Violations of rules that an earlier release did not check, so stored objects may have them.
+    /// They refuse only a write by a client, and only if the previous version of the object was
+    /// free of the same violation.
+    QList<FieldError> strictErrors;
 };
 
 /// `object` has its defaults. `previous` is empty for a new object.

@@ -3,10 +3,15 @@
 #include "shared/base/string_utils.h"
 #include "shared/formats/kube/labels.h"
 
-#include <limits>
-
 namespace qd::kube::admission {
 namespace {
+
+/// Whether it can hold for a pod that has only the labels that a Job generates.
+bool isGeneratedRequirement(const Selector::Requirement &requirement)
+{
+    return matchesWhole(requirement.key, R"((batch\.kubernetes\.io/)?(controller-uid|job-name))") ||
+           Selector{{requirement}}.matches({});
+}
 
 void checkWorkloadSelector(Kind kind, const Field &spec)
 {
@@ -22,17 +27,25 @@ void checkWorkloadSelector(Kind kind, const Field &spec)
     const Result<Selector> selector = isMap
                                           ? Selector::fromMap(stringMapAt(json, "selector"))
                                           : Selector::fromLabelSelector(objectAt(json, "selector"));
+    if (!isMap)
+        checkLabelSelector(field.strict().with(
+            QJsonObject{{"matchExpressions", arrayAt(json, "selector.matchExpressions")}}));
     if (!selector)
         field.invalid(selector.error().message);
     else if (selector->isEmpty())
         field.invalid("empty selector is invalid");
     else if (!selector->matches(stringMapAt(json, "template.metadata.labels")))
         spec["template.metadata.labels"].invalid("`selector` does not match template `labels`");
+    else if (
+        kind == Kind::Job && !boolAt(json, "manualSelector") &&
+        !std::ranges::all_of(selector->requirements, isGeneratedRequirement))
+        field.strict().invalid("`selector` not auto-generated");
 }
 
-void checkStrategy(const Field &strategy, const QString &otherType)
+void checkStrategy(Kind kind, const Field &strategy)
 {
-    strategy["type"].expectOneOf({otherType, "RollingUpdate"});
+    strategy["type"].expectOneOf(
+        {kind == Kind::DaemonSet ? "OnDelete" : "Recreate", "RollingUpdate"});
     const Field rolling = strategy["rollingUpdate"];
     if (strategy["type"].text() == "Recreate" && rolling.isPresent())
         rolling.forbidden("may not be specified when strategy `type` is 'Recreate'");
@@ -40,26 +53,20 @@ void checkStrategy(const Field &strategy, const QString &otherType)
         return;
     const Field unavailable = rolling["maxUnavailable"];
     const bool noSurge = checkRolloutAmount(rolling["maxSurge"]);
-    if (checkRolloutAmount(unavailable) && noSurge)
+    const bool noneUnavailable = checkRolloutAmount(unavailable);
+    if (noneUnavailable && noSurge)
         unavailable.invalid("may not be 0 when `maxSurge` is 0");
-    if (unavailable.text().endsWith('%') && unavailable.text().chopped(1).toInt() > 100)
-        unavailable.invalid("must not be greater than 100%");
-}
-
-void checkJob(const Field &spec, const QJsonObject &previous)
-{
-    spec["template.spec.restartPolicy"].expectOneOf({"OnFailure", "Never"});
-    for (const char *count :
-         {"parallelism", "completions", "backoffLimit", "ttlSecondsAfterFinished"})
-        spec[count].expectAtLeast(0);
-    spec["activeDeadlineSeconds"].expectBetween(0, std::numeric_limits<qint32>::max());
-    spec["completionMode"].expectOneOf({"Indexed", "NonIndexed"});
-    if (spec["completionMode"].text() == "Indexed")
-        spec["completions"].require();
-    if (previous.isEmpty())
+    const auto checkPercentage = [](const Field &amount) {
+        if (amount.text().endsWith('%') && amount.text().chopped(1).toInt() > 100)
+            amount.invalid("must not be greater than 100%");
+    };
+    checkPercentage(unavailable);
+    if (kind != Kind::DaemonSet)
         return;
-    for (const char *name : {"template", "completions", "completionMode"})
-        spec[name].expectUnchanged(valueAt(previous, name));
+    const Field surge = rolling["maxSurge"].strict();
+    checkPercentage(surge);
+    if (!noSurge && !noneUnavailable)
+        surge.invalid("may not be set when maxUnavailable is non-zero");
 }
 
 void checkPodTemplate(const Field &spec)
@@ -67,6 +74,8 @@ void checkPodTemplate(const Field &spec)
     checkLabelsAndAnnotations(spec["template.metadata"]);
     checkPodAnnotations(spec["template.metadata.annotations"]);
     checkPodSpec(spec["template.spec"], objectsAt(spec.value().toObject(), "volumeClaimTemplates"));
+    spec.strict()["template.spec.ephemeralContainers"].expectAbsent(
+        "ephemeral containers not allowed in pod template");
     static const UnsupportedFields unsupported = unsupportedInWorkloads();
     spec.expectSupported(unsupported);
 }
@@ -97,7 +106,7 @@ void checkWorkload(Kind kind, const Field &spec, const QJsonObject &previous)
         spec[count].expectAtLeast(0);
     checkWorkloadSelector(kind, spec);
     if (!previous.isEmpty() && kind != Kind::ReplicationController)
-        spec["selector"].expectUnchanged(valueAt(previous, "selector"));
+        spec["selector"].expectUnchanged(valueAt(previous, "spec.selector"));
     checkPodTemplate(spec);
     if (kind == Kind::Job)
         return checkJob(spec, previous);
@@ -107,10 +116,10 @@ void checkWorkload(Kind kind, const Field &spec, const QJsonObject &previous)
         deadline.forbidden(
             "activeDeadlineSeconds is not supported in " + resourceOf(kind).kindName);
     if (kind == Kind::DaemonSet)
-        checkStrategy(spec["updateStrategy"], "OnDelete");
+        checkStrategy(kind, spec["updateStrategy"]);
     if (kind != Kind::Deployment)
         return;
-    checkStrategy(spec["strategy"], "Recreate");
+    checkStrategy(kind, spec["strategy"]);
     if (spec["progressDeadlineSeconds"].number() <= spec["minReadySeconds"].number())
         spec["progressDeadlineSeconds"].invalid("must be greater than minReadySeconds");
 }

@@ -67,34 +67,61 @@ void defaultAutoscalerSpec(QJsonObject &spec)
     setIfAbsent(spec, "behavior.scaleDown.policies", QJsonArray{all});
 }
 
+void checkMetricSource(const QString &type, const Field &source)
+{
+    const Field target = source["target"];
+    target["type"].expectOneOf({"AverageValue", "Utilization", "Value"});
+    target["averageUtilization"].expectAtLeast(1);
+    const Field average = target["averageValue"];
+    for (const Field &amount : {target["value"], average}) {
+        if (amount.isPresent() && milliOf(amount.value()) <= 0)
+            amount.invalid("must be positive");
+    }
+    const bool isResource = type.endsWith(u"Resource");
+    const Field other = target[isResource ? "averageUtilization" : "value"];
+    if (type == u"Pods")
+        average.require();
+    else if (!average.isPresent() && !other.isPresent())
+        (isResource ? other : average).missing("must set a target value or utilization");
+    else if (other.isPresent() && type != u"Object")
+        average.expectAbsent("may not be set together with another target");
+    source[isResource ? "name" : "metric.name"].require();
+    source["metric.name"].expectPathSegment();
+    if (type == u"Object")
+        admission::checkKindAndName(source["describedObject"]);
+    if (type != u"ContainerResource")
+        return;
+    source["container"].require();
+    source["container"].expectDnsLabel();
+    source["name"].expectQualifiedName();
+    if (!admission::isContainerResource(source["name"].text()))
+        source["name"].invalid("must be a standard resource for containers");
+}
+
 void checkAutoscalerMetric(const Field &metric)
 {
-    const QString type = metric["type"].text();
-    metric["type"].expectOneOf({"ContainerResource", "External", "Object", "Pods", "Resource"});
-    const Field source = metric[type == u"Resource" ? "resource" : "containerResource"];
-    if (type.endsWith(u"Resource") && !source.require())
-        return;
-    if (source["name"].text() != u"cpu" && source["name"].text() != u"memory")
-        return metric.warn("ignored: only CPU and memory are measured, so it will not scale down");
-    if (type == u"ContainerResource")
-        source["container"].require();
-    const Field utilization = source["target.averageUtilization"];
-    const Field value = source["target.averageValue"];
-    source["target.type"].expectOneOf({"AverageValue", "Utilization", "Value"});
-    utilization.expectAtLeast(1);
-    if (!utilization.isPresent() && !value.isPresent())
-        utilization.missing("must set either a target raw value or a target utilization");
-    else if (utilization.isPresent() && value.isPresent())
-        value.forbidden("may not set both a target raw value and a target utilization");
-    else if (value.isPresent() && milliOf(value.value()) <= 0)
-        value.invalid("must be positive");
+    static const QStringList types{"ContainerResource", "External", "Object", "Pods", "Resource"};
+    metric["type"].expectOneOf(types);
+    for (const QString &type : types) {
+        const Field source = metric[QString(type.front().toLower() + type.mid(1)).toStdString()];
+        if (type != metric["type"].text()) {
+            source.expectAbsent("must populate the given metric source only");
+        } else if (source.require()) {
+            checkMetricSource(type, source);
+            if (source["name"].text() != u"cpu" && source["name"].text() != u"memory")
+                metric.warn("ignored: only CPU and memory are measured, so it will not scale down");
+        }
+    }
 }
 
 void validateAutoscaler(const Field &autoscaler, const QJsonObject &)
 {
     const Field spec = autoscaler["spec"];
-    spec["scaleTargetRef.kind"].require();
-    spec["scaleTargetRef.name"].require();
+    admission::checkKindAndName(spec["scaleTargetRef"]);
+    if (const Field version = spec["scaleTargetRef.apiVersion"];
+        version.text().count(u'/') != 1 &&
+        spec["scaleTargetRef.kind"].text() != u"ReplicationController")
+        version.invalid("apiVersion must specify API group");
     spec["minReplicas"].expectAtLeast(1);
     if (spec["maxReplicas"].number() < spec["minReplicas"].number())
         spec["maxReplicas"].invalid("must be greater than or equal to `minReplicas`");

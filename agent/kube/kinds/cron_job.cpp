@@ -45,6 +45,8 @@ void validateCronJob(const Field &job, const QJsonObject &)
         spec[name].expectAtLeast(0);
     if (const Field selector = spec["jobTemplate.spec.selector"]; selector.isPresent())
         selector.invalid("`selector` will be auto-generated");
+    if (const Field manual = spec["jobTemplate.spec.manualSelector"]; manual.value().toBool())
+        manual.invalid("`selector` will be auto-generated");
     admission::checkLabelsAndAnnotations(spec["jobTemplate.metadata"]);
     admission::checkJobTemplate(spec["jobTemplate.spec"]);
 }

@@ -70,7 +70,8 @@ const Kind kDisruptionBudget = define({
          .group = "policy",
          .plural = "poddisruptionbudgets",
          .shortName = "pdb",
-         .traits = Resource::Namespaced | Resource::Status | Resource::Generation},
+         .traits = Resource::Namespaced | Resource::Status | Resource::Generation |
+                   Resource::PathSegmentName},
     .fields = kBudgetFields,
     .validate = validateBudget,
     .columns = "Name,Min Available,Max Unavailable,Allowed Disruptions#,Age",

@@ -43,14 +43,16 @@ const QString kDefaultIngressAnnotation =
 void validateIngressClass(const Field &object, const QJsonObject &previous)
 {
     const Field controller = object["spec.controller"];
-    if (controller.require() && (!isDnsSubdomain(controller.text().section(u'/', 0, 0)) ||
-                                 controller.text().section(u'/', 1).isEmpty()))
-        controller.invalid("must be a domain-prefixed path (such as \"acme.io/foo\")");
+    controller.require();
+    controller.expectDomainPrefixedPath();
     if (!previous.isEmpty())
         controller.expectUnchanged(valueAt(previous, "spec.controller"));
     if (const Field parameters = object["spec.parameters"]; parameters.isPresent()) {
-        parameters["kind"].require();
-        parameters["name"].require();
+        admission::checkKindAndName(parameters);
+        if (parameters["scope"].text() != u"Namespace")
+            parameters["namespace"].expectAbsent("`parameters.scope` is not set to 'Namespace'");
+        else if (parameters["namespace"].require())
+            parameters["namespace"].expectDnsLabel();
         parameters["scope"].expectOneOf({"Cluster", "Namespace"});
     }
 }
@@ -91,9 +93,9 @@ void checkIngressBackend(const Field &backend)
     if (service.isPresent() == backend["resource"].isPresent())
         return backend.invalid("exactly one of resource and service is required");
     if (!service.isPresent())
-        return;
+        return admission::checkKindAndName(backend["resource"]);
     service["name"].require();
-    service["name"].expectDnsLabel();
+    service["name"].expectServiceName();
     if (service["port.name"].isPresent() == service["port.number"].isPresent())
         backend.invalid("exactly one of port name and port number is required");
     service["port.name"].expectPortOrName();
@@ -102,6 +104,8 @@ void checkIngressBackend(const Field &backend)
 
 void checkIngressHost(const Field &host)
 {
+    if (host.isPresent())
+        host.require();
     if (!isDnsSubdomain(host.text().mid(host.text().startsWith(u"*.") ? 2 : 0)))
         host.expectDnsSubdomain();
 }
@@ -123,10 +127,17 @@ void checkIngressPath(const Field &entry)
     checkIngressBackend(entry["backend"]);
 }
 
-void validateIngress(const Field &ingress, const QJsonObject &)
+void validateIngress(const Field &ingress, const QJsonObject &previous)
 {
     const Field spec = ingress["spec"];
-    spec["ingressClassName"].expectDnsSubdomain();
+    if (const Field name = spec["ingressClassName"]; name.isPresent() && name.require()) {
+        name.expectDnsSubdomain();
+        const Field annotations = ingress["metadata.annotations"];
+        if (const QJsonValue other = annotations.value()[u"kubernetes.io/ingress.class"];
+            previous.isEmpty() && other.isString() && other != name.value())
+            annotations.with(other).invalid("kubernetes.io/ingress.class must match "
+                                            "`ingressClassName` when both are specified");
+    }
     if (spec["defaultBackend"].isPresent())
         checkIngressBackend(spec["defaultBackend"]);
     else if (spec["rules"].isEmpty())

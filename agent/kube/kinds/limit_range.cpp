@@ -40,23 +40,38 @@ void validateLimitRange(const Field &range, const QJsonObject &)
     for (const Field &item : range["spec.limits"].elements()) {
         item["type"].expectOneOf({"Container", "PersistentVolumeClaim", "Pod"});
         item["type"].expectUnique(types);
-        QHash<QString, qint64> ceilings;
+        const bool isClaim = item["type"].text() == u"PersistentVolumeClaim";
+        if (isClaim && !item["min.storage"].isPresent() && !item["max.storage"].isPresent())
+            item["min"].missing("either minimum or maximum storage value is required");
+        std::map<QString, Field> ceilings;
         for (const std::string_view list : {"max", "default", "defaultRequest", "min"}) {
             item[list].expectAmounts();
             if (item["type"].text() == u"Pod" && list.starts_with("default") &&
                 item[list].isPresent())
                 item[list].forbidden("may not be specified when `type` is 'Pod'");
             for (const auto &[name, amount] : item[list].entries()) {
+                if (!admission::isContainerResource(name) &&
+                    !(isClaim && name.endsWith(u"storage")))
+                    amount.invalid("must be a standard resource type or fully qualified");
                 const qint64 milli = milliOf(amount.value());
-                if (milli > ceilings.value(name, milli))
-                    amount.invalid(
-                        "min, defaultRequest, default and max must be in ascending order");
-                ceilings.insert(name, milli);
+                if (const auto above = ceilings.find(name);
+                    above != ceilings.end() && milli > milliOf(above->second.value())) {
+                    for (const Field &each : {amount, above->second})
+                        each.invalid(
+                            "min, defaultRequest, default and max must be in ascending order");
+                }
+                ceilings.insert_or_assign(name, amount);
             }
         }
-        for (const auto &entry : item["maxLimitRequestRatio"].entries()) {
-            if (milliOf(entry.second.value()) < 1000)
-                entry.second.invalid("ratio is less than 1");
+        for (const auto &[name, ratio] : item["maxLimitRequestRatio"].entries()) {
+            const auto minimum = double(milliOf(item["min"].value()[name]));
+            const QJsonValue maximum = item["max"].value()[name];
+            if (milliOf(ratio.value()) < 1000)
+                ratio.invalid("ratio is less than 1");
+            else if (
+                maximum.isString() &&
+                double(milliOf(ratio.value())) * minimum > 1000 * double(milliOf(maximum)))
+                ratio.invalid("ratio is greater than max/min");
         }
     }
 }

@@ -31,6 +31,8 @@ void validatePriorityClass(const Field &object, const QJsonObject &previous)
     if (!previous.isEmpty())
         value.expectUnchanged(valueAt(previous, "value"));
     const Field policy = object["preemptionPolicy"];
+    if (!previous.isEmpty())
+        policy.expectUnchanged(valueAt(previous, "preemptionPolicy"));
     policy.expectOneOf({"PreemptLowerPriority", "Never"});
     if (policy.text() != u"Never")
         policy.warn("ignored: pods are scheduled by priority, but never preempted");

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/kinds/rbac.h"
 
-#include "shared/formats/kube/labels.h"
-
 namespace qd::kube::rbac {
 namespace {
 
@@ -55,11 +53,7 @@ void validateRole(const Field &role, const QJsonObject &)
     if (role["aggregationRule"].isPresent() && selectors.isEmpty())
         selectors.missing(
             "at least one clusterRoleSelector required if aggregationRule is non-nil");
-    for (const Field &selector : selectors.elements()) {
-        selector["matchLabels"].expectLabels();
-        if (const auto parsed = Selector::fromLabelSelector(selector.value().toObject()); !parsed)
-            selector.invalid(parsed.error().message);
-    }
+    std::ranges::for_each(selectors.elements(), admission::checkLabelSelector);
 }
 
 void validateSubject(const Field &subject, bool isNamespaced)

@@ -56,8 +56,8 @@ std::pair<const char *, QString> splitComputeName(const QString &name)
     return {name.startsWith(u"limits.") ? "limits" : "requests", name.mid(name.indexOf(u'.') + 1)};
 }
 
-/// A scope is a label that a pod has or lacks.
-bool isInQuotaScope(const Object &quota, const QJsonObject &pod)
+/// A scope is a label that a pod has or lacks. Objects of other kinds are in no scope.
+bool isInQuotaScope(const Object &quota, Kind kind, const QJsonObject &pod)
 {
     QJsonArray expressions;
     for (const QString &scope : stringsAt(quota.json, "spec.scopes"))
@@ -66,8 +66,8 @@ bool isInQuotaScope(const Object &quota, const QJsonObject &pod)
         expression.insert(u"key", expression.take(u"scopeName"));
         expressions.append(expression);
     }
-    if (expressions.isEmpty())
-        return true;
+    if (expressions.isEmpty() || kind != Kind::Pod)
+        return expressions.isEmpty();
     StringMap scopes{
         {stringAt(pod, "status.qosClass") == u"BestEffort" ? "BestEffort" : "NotBestEffort", ""},
         {valueAt(pod, "spec.activeDeadlineSeconds").isDouble() ? "Terminating" : "NotTerminating",
@@ -82,7 +82,7 @@ bool isInQuotaScope(const Object &quota, const QJsonObject &pod)
 /// In thousandths: how much one object uses of an entry that counts its kind.
 qint64 chargeOf(const Object &quota, const QString &name, Kind kind, const QJsonObject &object)
 {
-    if (object.isEmpty() || (kind == Kind::Pod && !isInQuotaScope(quota, object)))
+    if (object.isEmpty() || !isInQuotaScope(quota, kind, object))
         return 0;
     if (name.startsWith(u"count/"))
         return kOneObject;
@@ -131,7 +131,7 @@ Result<void> checkAmountsGiven(const Write &write, const Object &quota, const QS
 {
     const auto [list, resource] = splitComputeName(name);
     if (!write.previous.isEmpty() || (resource != u"cpu" && resource != u"memory") ||
-        !isInQuotaScope(quota, write.object))
+        !isInQuotaScope(quota, Kind::Pod, write.object))
         return {};
     for (const QJsonObject &container : objectsAt(write.object, "spec.containers") +
                                             objectsAt(write.object, "spec.initContainers")) {
@@ -143,6 +143,24 @@ Result<void> checkAmountsGiven(const Write &write, const Object &quota, const QS
     return {};
 }
 
+/// `scopes` are the names in the field `list`.
+void checkQuotaScopes(const Field &list, const std::vector<Field> &scopes, const Field &hard)
+{
+    QSet<QString> names;
+    for (const Field &scope : scopes) {
+        scope.expectOneOf(kQuotaScopes);
+        names.insert(scope.text());
+    }
+    if (names.contains(QSet<QString>{"BestEffort", "NotBestEffort"}) ||
+        names.contains(QSet<QString>{"Terminating", "NotTerminating"}))
+        list.invalid("conflicting scopes");
+    for (const QString &name : hard.value().toObject().keys()) {
+        if (!names.isEmpty() && !name.contains(u'/') &&
+            (names.contains("BestEffort") ? name : countedResource(name)) != u"pods")
+            return list.invalid("unsupported scope applied to resource");
+    }
+}
+
 void validateQuota(const Field &quota, const QJsonObject &previous)
 {
     const Field spec = quota["spec"];
@@ -150,22 +168,35 @@ void validateQuota(const Field &quota, const QJsonObject &previous)
     if (spec["hard"].value().toObject().size() > kMaxQuotaEntries)
         spec["hard"].forbidden(
             QStringLiteral("must have at most %1 entries").arg(kMaxQuotaEntries));
-    const bool isScoped = !spec["scopes"].isEmpty() || !spec["scopeSelector"].isEmpty();
     for (const auto &[name, amount] : spec["hard"].entries()) {
-        if (countedResource(name).isEmpty())
+        const QString counted = countedResource(name);
+        if (counted.isEmpty() && !name.contains(u'/'))
             amount.invalid("must be a standard resource for quota");
-        else if (isScoped && countedResource(name) != u"pods")
-            spec["scopes"].invalid("unsupported scope applied to resource");
+        else if (counted.isEmpty())
+            amount.warn("ignored: an extended resource needs the prefix \"requests.\"");
+        else if (
+            (counted == name || name.startsWith(u"count/")) &&
+            milliOf(amount.value()) % kOneObject != 0)
+            amount.invalid("must be an integer");
     }
-    for (const Field &scope : spec["scopes"].elements())
-        scope.expectOneOf(kQuotaScopes);
-    for (const Field &expression : spec["scopeSelector.matchExpressions"].elements()) {
-        expression["scopeName"].expectOneOf(kQuotaScopes);
-        expression["operator"].expectOneOf({"DoesNotExist", "Exists", "In", "NotIn"});
+    checkQuotaScopes(spec["scopes"], spec["scopes"].elements(), spec["hard"]);
+    const Field expressions = spec["scopeSelector.matchExpressions"];
+    std::vector<Field> selected;
+    for (const Field &expression : expressions.elements()) {
+        selected.push_back(expression["scopeName"]);
+        if (selected.back().text() != u"PriorityClass")
+            expression["operator"].expectOneOf({"Exists"});
+        else
+            expression["operator"].expectOneOf({"DoesNotExist", "Exists", "In", "NotIn"});
         if (expression["operator"].text().endsWith(u"In") == expression["values"].isEmpty())
             expression["values"].invalid("must be given for 'In' and 'NotIn', and only for them");
     }
-    if (!previous.isEmpty())
+    checkQuotaScopes(expressions, selected, spec["hard"]);
+    const auto scopesOf = [](const QJsonObject &each) {
+        const QStringList scopes = stringsAt(each, "spec.scopes");
+        return QSet<QString>(scopes.begin(), scopes.end());
+    };
+    if (!previous.isEmpty() && scopesOf(quota.value().toObject()) != scopesOf(previous))
         spec["scopes"].expectUnchanged(valueAt(previous, "spec.scopes"));
 }
 

@@ -164,6 +164,12 @@ void defaultJob(QJsonObject &job)
     setIfAbsent(job, "metadata.labels", valueAt(spec, "template.metadata.labels"));
 }
 
+void defaultConditionPattern(QJsonObject &pattern)
+{
+    if (stringAt(pattern, "status").isEmpty())
+        pattern.insert(u"status", "True");
+}
+
 void defaultNetworkPolicy(QJsonObject &policy)
 {
     QJsonArray types{"Ingress"};
@@ -190,6 +196,7 @@ void defaultMessage(const Message &message, QJsonObject &object)
         {findMessage("DeploymentStrategy"), defaultStrategy},
         {findMessage("DaemonSetUpdateStrategy"), defaultStrategy},
         {findMessage("Job"), defaultJob},
+        {findMessage("PodFailurePolicyOnPodConditionsPattern"), defaultConditionPattern},
         {findMessage("NetworkPolicy"), defaultNetworkPolicy},
     };
     if (const auto rule = rules.value(&message, addedDefaultRules().value(message.name)))
