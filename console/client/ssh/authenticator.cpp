@@ -5,6 +5,8 @@
 #include "console/client/ssh/connection.h"
 #include "console/client/ssh/passphrase_cache.h"
 
+#include <QFileInfo>
+#include <QtEndian>
 #include <libssh/libssh.h>
 
 namespace qd::ssh {
@@ -46,6 +48,34 @@ std::shared_ptr<ssh_key_struct> importPublicKeyOf(const QString &file)
     return nullptr;
 }
 
+/// The wire format of a public key or certificate, without its first `skipped` strings.
+QByteArray publicFields(ssh_key key, int skipped)
+{
+    char *text = nullptr;
+    if (!key || ssh_pki_export_pubkey_base64(key, &text) != SSH_OK)
+        return {};
+    QByteArray blob = QByteArray::fromBase64(text);
+    ssh_string_free_char(text);
+    for (; skipped > 0 && blob.size() >= 4; --skipped)
+        blob.remove(0, 4 + qsizetype(qFromBigEndian<quint32>(blob.constData())));
+    return blob;
+}
+
+/// A certificate has its type and a nonce, then the fields of its key. True for a null key.
+bool mayCertify(ssh_key certificate, ssh_key key)
+{
+    return publicFields(certificate, 2).startsWith(publicFields(key, 1));
+}
+
+int signInWithCertificate(ssh_session session, ssh_key certificate, ssh_key privateKey)
+{
+    const std::shared_ptr<ssh_key_struct> certified(ssh_key_dup(privateKey), ssh_key_free);
+    if (!mayCertify(certificate, privateKey) ||
+        ssh_pki_copy_cert_to_privkey(certificate, certified.get()) != SSH_OK)
+        return SSH_AUTH_DENIED;
+    return ssh_userauth_publickey(session, nullptr, certified.get());
+}
+
 } // namespace
 
 Authenticator::Authenticator(ssh_session_struct *session, const Target &target)
@@ -55,10 +85,12 @@ Authenticator::Authenticator(ssh_session_struct *session, const Target &target)
     const bool hasKeyFile = !target.keyFile.isEmpty();
     std::deque<Identity> encrypted;
     for (const QString &file : hasKeyFile ? QStringList{target.keyFile} : target.identityFiles) {
-        if (const auto identity = load(file))
+        if (auto identity = load(file)) {
+            addCertificates(*identity, target.certificateFiles);
             (identity->privateKey ? m_identities : encrypted).push_back(*identity);
-        else
+        } else {
             m_unusable.append(identity.error().message);
+        }
     }
     // libssh cannot select among the agent's keys. With IdentitiesOnly, the agent is used only if
     // it may hold a key that cannot be loaded here.
@@ -89,6 +121,24 @@ Result<Authenticator::Identity> Authenticator::load(const QString &file)
     return identity;
 }
 
+/// As ssh does, offers configured certificates before the key and KEY-cert.pub after it, and skips
+/// those that cannot be read.
+void Authenticator::addCertificates(Identity &identity, const QStringList &configured)
+{
+    const Key key = identity.privateKey ? identity.privateKey : identity.publicKey;
+    const QString sibling = identity.file + "-cert.pub";
+    for (const QString &file : configured.isEmpty() ? QStringList{sibling} : configured) {
+        ssh_key imported = nullptr;
+        if (!QFileInfo(file).isFile() ||
+            ssh_pki_import_cert_file(QFile::encodeName(file).constData(), &imported) != SSH_OK)
+            continue;
+        const Key certificate(imported, ssh_key_free);
+        if (mayCertify(imported, key.get()))
+            identity.certificates.insert(
+                identity.certificates.end() - (configured.isEmpty() ? 0 : 1), certificate);
+    }
+}
+
 Result<Authenticator::Progress> Authenticator::step()
 {
     while (!m_identities.empty() && !m_isPrompting) {
@@ -101,7 +151,11 @@ Result<Authenticator::Progress> Authenticator::step()
         if (result != SSH_AUTH_SUCCESS) {
             m_needsSecondMethod |= result == SSH_AUTH_PARTIAL;
             m_rejected.append(identity.file.isEmpty() ? "ssh-agent" : identity.file);
-            m_identities.pop_front();
+            if (identity.certificates.front())
+                m_rejected.last() += QLatin1String(" with a certificate");
+            identity.certificates.pop_front();
+            if (identity.certificates.empty())
+                m_identities.pop_front();
         } else if (identity.file.isEmpty() || identity.privateKey) {
             return Progress::Done;
         } else {
@@ -119,10 +173,14 @@ int Authenticator::offer(Identity &identity)
 {
     if (identity.file.isEmpty())
         return ssh_userauth_agent(m_session, nullptr);
+    const Key certificate = identity.certificates.front();
+    if (identity.privateKey && certificate)
+        return signInWithCertificate(m_session, certificate.get(), identity.privateKey.get());
     if (identity.privateKey)
         return ssh_userauth_publickey(m_session, nullptr, identity.privateKey.get());
     if (identity.publicKey)
-        return ssh_userauth_try_publickey(m_session, nullptr, identity.publicKey.get());
+        return ssh_userauth_try_publickey(
+            m_session, nullptr, (certificate ? certificate : identity.publicKey).get());
     return SSH_AUTH_SUCCESS;
 }
 

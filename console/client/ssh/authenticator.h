@@ -42,9 +42,12 @@ private:
         Key privateKey; ///< null while it is encrypted
         Key publicKey;  ///< of an encrypted key, until the server has accepted it
         int prompts = 0;
+        /// What remains to be offered: certificates of the key, and null for the key itself.
+        std::deque<Key> certificates{nullptr};
     };
 
     static Result<Identity> load(const QString &file);
+    static void addCertificates(Identity &identity, const QStringList &configured);
     int offer(Identity &identity);
     void requestPassphrase();
     void unlock(const Result<QString> &passphrase);

@@ -127,7 +127,8 @@ Result<void> ClientConfig::parse(const ConfigFile &file, const Include &include,
             // ProxyJump and ProxyCommand compete: the first of either wins.
             const bool isProxy = keyword == u"proxyjump" || keyword == u"proxycommand";
             const QString name = isProxy ? QStringLiteral("proxy") : keyword;
-            if (keyword == u"identityfile" || !m_settings.contains(name))
+            if (keyword == u"identityfile" || keyword == u"certificatefile" ||
+                !m_settings.contains(name))
                 m_settings[name] += isProxy ? QStringList{keyword, arguments->first()} : *arguments;
         }
     }
@@ -250,6 +251,7 @@ Result<Target> ClientConfig::target() const
         target.timeoutMs = qMin(seconds, kMaxConnectTimeoutSeconds) * 1000;
 
     target.identityFiles = paths("identityfile", {}, target);
+    target.certificateFiles = paths("certificatefile", {}, target);
     target.identitiesOnly = isOn("identitiesonly");
     if (const QString agent = value("identityagent", "SSH_AUTH_SOCK"); agent.startsWith(u'$'))
         target.agentSocket = qEnvironmentVariable(qPrintable(agent.mid(1).remove('{').remove('}')));

@@ -37,6 +37,7 @@ struct Target {
     QString hostKeyAlias;
     bool hashKnownHosts = false;
     QStringList identityFiles;
+    QStringList certificateFiles; ///< none: KEY-cert.pub of each key file
     bool identitiesOnly = false;
     std::optional<QString> agentSocket; ///< default: SSH_AUTH_SOCK; empty: no agent
     QString proxyCommand;

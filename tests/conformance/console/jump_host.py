@@ -166,6 +166,32 @@ class JumpHost(ClientCase):
         self.qdctl("node", "list")
 
     @proves()
+    def test_a_user_certificate_is_offered(self):
+        self.pair("--via", VIA)
+        self.stop_sshd()
+        self.start_sshd("-o", f"TrustedUserCAKeys={self.keys}/stranger.pub")
+        askpass = self.home / "askpass"
+        askpass.write_text(f"#!/bin/sh\necho {PASSPHRASE}\n")
+        askpass.chmod(0o700)
+        prompt = {"SSH_ASKPASS": askpass, "SSH_ASKPASS_REQUIRE": "force"}
+        listed = []
+        for kind, passphrase in (("ed25519", ""), ("rsa", ""), ("ecdsa", PASSPHRASE)):
+            key = self.home / kind
+            sign = ["ssh-keygen", "-q", "-s", self.keys / "stranger", "-I", "test", "-n", USER]
+            subprocess.run(["ssh-keygen", "-q", "-t", kind, "-a", "1", "-N", passphrase, "-f", key], check=True)
+            self.configure(key)
+            subprocess.run([*sign, "-V", "-2d:-1d", f"{key}.pub"], check=True)
+            self.assertIn(f"{key} with a certificate", self.qdctl("node", "list", status=1).stderr)
+            subprocess.run([*sign, f"{key}.pub"], check=True)
+            self.qdctl("node", "list", **prompt)
+            os.rename(f"{key}-cert.pub", f"{key}.signed")
+            listed.append(f"CertificateFile ~/{kind}.signed")
+            self.configure(key, *listed)
+            self.qdctl("node", "list", **prompt)
+        self.configure("user", *listed, f"CertificateFile {askpass}", "CertificateFile ~/absent")
+        self.qdctl("node", "list")
+
+    @proves()
     def test_each_failure_names_its_cause(self):
         words = self.pair_words()
 
