@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/scripting/kube_stream.h"
 
+#include "console/client/kube/discovery.h"
 #include "console/client/kube/exec.h"
 #include "console/client/kube/informer.h"
 #include "shared/formats/kube/labels.h"
@@ -73,7 +74,7 @@ private:
     {
         const QString verb = kube::stringAt(m_request, "verb");
         const QString kind = kube::stringAt(m_request, "kind");
-        const kube::Resource *type = kube::findResource(kind);
+        const kube::Resource *type = kubeclient::findBuiltIn(kind);
         if (!kube::isDnsLabel(m_namespace))
             reject(QStringLiteral("Invalid namespace \"%1\"").arg(m_namespace));
         else if (verb == u"apply")
@@ -82,12 +83,31 @@ private:
             readLogs();
         else if (verb == u"exec")
             execute();
-        else if (!type)
-            reject(QStringLiteral("Unknown kind \"%1\"").arg(kind));
-        else if (verb == u"scale" && !type->has(kube::Resource::Scale))
-            reject(QStringLiteral("A %1 cannot be scaled").arg(type->kindName));
+        else if (type)
+            startOn(*type, verb);
+        else
+            discoverKind(kind, verb);
+    }
+
+    void discoverKind(const QString &kind, const QString &verb)
+    {
+        kubeclient::discover(m_client).spawn(
+            this, [=, this](const Result<kubeclient::Discovery> &served) {
+                if (!served)
+                    return Q_EMIT ended(served.error());
+                if (const auto *const found = served->find(kind))
+                    return startOn(found->type, verb);
+                const QStringList unknown{QStringLiteral("Unknown kind \"%1\"").arg(kind)};
+                reject((unknown + served->failures).join("; cannot read "));
+            });
+    }
+
+    void startOn(const kube::Resource &type, const QString &verb)
+    {
+        if (verb == u"scale" && !type.has(kube::Resource::Scale))
+            reject(QStringLiteral("A %1 cannot be scaled").arg(type.kindName));
         else if (verb == u"watch")
-            watch(*type);
+            watch(type);
         else
             finishWith(call(verb, type));
     }
@@ -99,14 +119,14 @@ private:
             kube::stringAt(m_options, "labelSelector"), kube::stringAt(m_options, "fieldSelector")};
     }
 
-    Task<> call(QString verb, const kube::Resource *type)
+    Task<> call(QString verb, kube::Resource type)
     {
         if (verb == u"get") {
-            const auto object = co_await m_client.get(*type, m_namespace, m_name);
+            const auto object = co_await m_client.get(type, m_namespace, m_name);
             co_return object.map([this](const QJsonObject &found) { send({{"object", found}}); });
         }
         if (verb == u"list") {
-            auto list = m_client.list(*type, query());
+            auto list = m_client.list(type, query());
             const auto listing = co_await list;
             co_return listing.map([this](const kubeclient::Listing &found) {
                 for (const QJsonObject &object : found.items)
@@ -117,13 +137,13 @@ private:
             const QByteArray body = kube::stringAt(m_request, "text").toUtf8();
             const auto format =
                 body.startsWith('[') ? kube::PatchType::Json : kube::PatchType::Merge;
-            const auto patched = co_await m_client.patch(*type, m_namespace, m_name, format, body);
+            const auto patched = co_await m_client.patch(type, m_namespace, m_name, format, body);
             co_return patched.map(
                 [this](const kubeclient::Written &result) { sendWritten(result); });
         }
         const int replicas = m_request.value(u"replicas").toInt(-1);
-        auto change = verb == u"scale" ? m_client.scale(*type, m_namespace, m_name, replicas)
-                                       : m_client.remove(*type, m_namespace, m_name);
+        auto change = verb == u"scale" ? m_client.scale(type, m_namespace, m_name, replicas)
+                                       : m_client.remove(type, m_namespace, m_name);
         const auto written = co_await change;
         co_return written.map([this](const kubeclient::Written &result) { sendWritten(result); });
     }

@@ -43,7 +43,7 @@ AbstractButton {
     }
     background: Rectangle {
         radius: Theme.radiusSmall
-        color: link.hovered ? Theme.hover : "transparent"
+        color: link.checked ? Theme.selected : link.hovered ? Theme.hover : "transparent"
 
         FocusRing {
             shown: link.visualFocus

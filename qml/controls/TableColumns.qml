@@ -41,8 +41,10 @@ QtObject {
         return widths.map(Math.floor);
     }
 
+    // A column whose number is reused for other contents has an `id`.
     function idOf(column: var): string {
-        return column.column + "-" + column.kind + (column.width === 0 ? "-flexible" : "");
+        return (column.id ?? column.column) + "-" + column.kind
+                + (column.width === 0 ? "-flexible" : "");
     }
     // Moves each width towards its target, in equal shares of the spare width.
     function grow(widths: var, targets: var): void {

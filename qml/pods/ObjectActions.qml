@@ -26,16 +26,22 @@ Flow {
     })
     // The object as it was when a dialog opened; the selection may change meanwhile.
     property var target: ({})
-    readonly property string targetText: qsTr("%1 %2 in namespace %3 of %4.")
-                                         .arg(actions.target.kind ?? "")
-                                         .arg(actions.target.name ?? "")
-                                         .arg(actions.target.ns ?? "").arg(actions.clusterName)
+    readonly property string targetText: {
+        const { kind = "", name = "", ns = "" } = actions.target;
+        const text = ns ? qsTr("%1 %2 in namespace %3 of %4.").arg(kind).arg(name).arg(ns)
+                        : qsTr("%1 %2 of %3.").arg(kind).arg(name);
+        return text.arg(actions.clusterName);
+    }
+    readonly property string deletionWarning:
+        actions.object.kind === "CustomResourceDefinition.apiextensions.k8s.io"
+        ? " " + qsTr("Deleting a definition deletes all objects of its kind.") : ""
 
     signal editWanted(string key)
 
     function isAllowed(verb: string): bool {
         const isMasked = actions.object.kind === "Secret" && !actions.details.revealed;
-        return actions.model.mayChange && !(verb === "edit" && isMasked);
+        return actions.model.mayChange && !(verb === "edit" && isMasked)
+                && !(actions.object.denied ?? []).includes(verb);
     }
     function handleKey(key: int): bool {
         const verb = actions.verbs.find(each => actions.catalog[each][2] === key);
@@ -233,12 +239,12 @@ Flow {
         foreignCluster: actions.model.context
         title: qsTr("Delete this object?")
         text: qsTr("The object is lost, with everything that it owns or contains.") + " "
-              + actions.targetText
+              + actions.targetText + actions.deletionWarning
         actText: qsTr("Delete")
         allowed: actions.model.mayChange
         manyTitle: qsTr("Delete these objects?")
         manyText: qsTr("They are deleted from %1, with the objects that they own.")
-                  .arg(actions.clusterName)
+                  .arg(actions.clusterName) + actions.deletionWarning
         onConfirmed: removal.confirm()
         onConfirmedMany: removal.confirm()
     }

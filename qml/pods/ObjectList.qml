@@ -11,9 +11,12 @@ FocusScope {
     readonly property ObjectTable rows: list.model.table
     property alias table: dataTable
     property alias rowActions: dataTable.rowActions
+    readonly property var kind: list.model.kind
+    readonly property bool needsKind: list.model.section === "kinds" && !list.kind.id
     // [label, title while empty]
     readonly property var texts: ({
         "workloads": [qsTr("List of workloads"), qsTr("No workloads")],
+        "kinds": [qsTr("List of objects"), qsTr("No %1 objects").arg(list.kind.name ?? "")],
         "services": [qsTr("List of services"), qsTr("No services")],
         "config": [qsTr("List of ConfigMaps and Secrets"), qsTr("No ConfigMaps or Secrets")]
     })[list.model.section] ?? [qsTr("List of pods"), qsTr("No pods")]
@@ -43,6 +46,7 @@ FocusScope {
     })
 
     signal createWanted
+    signal kindWanted
 
     // `from` is the minimum table width at which the column is shown.
     function column(title: string, index: int, width: int, kind: string, from: int): var {
@@ -55,6 +59,25 @@ FocusScope {
             "quiet": index === ObjectTable.Created
         };
     }
+    // As many of the server's columns as fit; those of `kubectl get -o wide` are dropped first.
+    function kindColumns(): var {
+        const all = [list.column(qsTr("Name"), ObjectTable.Name, 0, "text", 0)];
+        if (list.model.ns === "" && list.kind.namespaced)
+            all.push(list.column(qsTr("Namespace"), ObjectTable.Namespace, 116, "text", 0));
+        let needed = all.length > 1 ? 320 : 204;
+        const add = (title, index, numeric) => {
+            const width = Math.max(numeric ? 64 : 96, title.length * 7 + 20);
+            needed += width;
+            const column = list.column(title, index, width, numeric ? "number" : "text", needed);
+            all.push(Object.assign(column, { "id": `${list.kind.id}-${index}` }));
+        };
+        const served = Array.from(list.rows.serverColumns);
+        const addServed = one => add(Format.oneLine(one.title), one.column, one.numeric);
+        served.filter(one => !one.wide).forEach(addServed);
+        add(qsTr("Created"), ObjectTable.Created, true);
+        served.filter(one => one.wide).forEach(addServed);
+        return all;
+    }
 
     DataTable {
         id: dataTable
@@ -65,8 +88,10 @@ FocusScope {
         visible: list.rows.count > 0
         model: list.rows
         label: list.texts[0]
-        settingsKey: "tables/kube-" + list.model.section
+        settingsKey: "tables/kube-" + (list.kind.id ?? list.model.section)
         columns: {
+            if (list.model.section === "kinds")
+                return list.kindColumns().filter(column => dataTable.fits(column));
             const own = list.sectionColumns[list.model.section] ?? list.sectionColumns.pods;
             const all = [own[0], list.column(qsTr("Name"), ObjectTable.Name, 0, "text", 0)];
             if (list.model.ns === "")
@@ -80,6 +105,7 @@ FocusScope {
 
         anchors.fill: parent
         visible: list.rows.count === 0 && !failure.visible && list.model.connected
+                 && !list.needsKind
         model: list.rows
         glyph: "pod"
         emptyTitle: list.model.selector !== "" ? qsTr("Nothing matches the selector")
@@ -87,6 +113,16 @@ FocusScope {
         emptyText: qsTr("Apply a manifest here, or with kubectl.")
         emptyAction: list.model.mayChange ? qsTr("New manifest") : ""
         onCreateWanted: list.createWanted()
+    }
+    StateView {
+        anchors.fill: parent
+        visible: list.needsKind && list.model.connected
+        kind: "empty"
+        glyph: "search"
+        title: qsTr("No kind chosen")
+        text: qsTr("List any kind that the cluster serves, including custom resources.")
+        actionText: qsTr("Choose a kind")
+        onAction: list.kindWanted()
     }
     ListFailure {
         id: failure

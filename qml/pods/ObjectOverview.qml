@@ -53,7 +53,7 @@ DetailBody {
         }
         FieldGrid {
             width: parent.width
-            labelWidth: 92
+            labelWidth: overview.details.model.section === "kinds" ? 140 : 92
             fields: overview.details.fields
         }
         Loader {

@@ -56,7 +56,8 @@ DetailPane {
     }
 
     title: pane.object.name ?? ""
-    subtitle: qsTr("%1 in namespace %2").arg(pane.object.kind ?? "").arg(pane.object.ns ?? "")
+    subtitle: pane.object.ns ? qsTr("%1 in namespace %2").arg(pane.object.kind).arg(pane.object.ns)
+                             : pane.object.kind ?? ""
     stateText: pane.hasPods ? pane.rows.currentCells[ObjectTable.State] ?? "" : ""
     tone: pane.rows.currentTone
     ageText: pane.rows.currentAge

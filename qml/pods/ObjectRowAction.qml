@@ -9,8 +9,8 @@ RowAction {
     required property ObjectActions actions
     readonly property var entry: action.actions.catalog[action.objectName]
     readonly property var typesByVerb: ({
-            "scale": ["Deployment", "ReplicaSet", "ReplicationController"],
-            "restart": ["Deployment", "DaemonSet"],
+            "scale": ["Deployment", "StatefulSet", "ReplicaSet", "ReplicationController"],
+            "restart": ["Deployment", "StatefulSet", "DaemonSet"],
             "pause": ["Deployment"],
             "resume": ["Deployment"],
             "undo": ["Deployment"]

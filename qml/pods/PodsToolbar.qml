@@ -9,17 +9,20 @@ Item {
     id: toolbar
 
     required property PodsModel model
+    readonly property var kind: toolbar.model.kind
     readonly property var titles: [
         ["workloads", qsTr("Workloads")],
         ["pods", qsTr("Pods")],
         ["services", qsTr("Services")],
         ["config", qsTr("Config")],
-        ["graph", qsTr("Graph")]
+        ["graph", qsTr("Graph")],
+        ["kinds", qsTr("All kinds")]
     ]
     readonly property var namespaces: ["", ...Array.from(toolbar.model.namespaces)]
 
     // The keyboard should go to the list.
     signal dismissed
+    signal kindWanted
 
     function step(by: int): void {
         sections.step(by);
@@ -29,12 +32,12 @@ Item {
         return true;
     }
 
-    implicitHeight: Theme.barHeight
+    implicitHeight: Theme.barHeight + (kindRow.visible ? kindRow.height + Theme.sm : 0)
 
     RowLayout {
-        anchors.fill: parent
-        anchors.leftMargin: Theme.lg
-        anchors.rightMargin: Theme.lg
+        x: Theme.lg
+        width: parent.width - Theme.lg * 2
+        height: Theme.barHeight
         spacing: Theme.sm
 
         Segmented {
@@ -54,6 +57,8 @@ Item {
         }
         FormChoice {
             Layout.preferredWidth: 150
+            enabled: toolbar.kind.namespaced ?? true
+            opacity: enabled ? 1 : 0.55
             label: qsTr("Namespace")
             showsLabel: false
             setsValue: false
@@ -94,6 +99,35 @@ Item {
             placeholderText: qsTr("Filter")
             model: toolbar.model.table
             onDismissed: toolbar.dismissed()
+        }
+    }
+    RowLayout {
+        id: kindRow
+
+        x: Theme.lg
+        y: Theme.barHeight
+        width: parent.width - Theme.lg * 2
+        visible: toolbar.kind.id !== undefined
+        spacing: Theme.md
+
+        UiButton {
+            objectName: "chooseKind"
+            glyph: "down"
+            text: Format.oneLine(toolbar.kind.name ?? "")
+            hint: qsTr("Choose a kind (A)")
+            onClicked: toolbar.kindWanted()
+        }
+        NoteText {
+            Layout.fillWidth: true
+            text: {
+                const seconds = toolbar.model.pollSeconds;
+                const parts = [
+                    toolbar.kind.apiVersion,
+                    !toolbar.kind.namespaced && qsTr("cluster-scoped"),
+                    seconds > 0 && qsTr("cannot be watched; refreshed every %1 s").arg(seconds)
+                ];
+                return Array.from(parts).filter(Boolean).join(", ");
+            }
         }
     }
     Divider {

@@ -2,6 +2,7 @@
 import QtQuick
 import QtQuick.Controls.Basic
 import Quarterdeck
+import Quarterdeck.Items
 import Quarterdeck.Models
 
 // The objects of one Kubernetes cluster: the session's, or that of a kubeconfig context.
@@ -63,6 +64,10 @@ FocusScope {
     function chooseKubeconfig(): void {
         kubeconfig.begin();
     }
+    function chooseKind(): void {
+        if (pods.connected)
+            kindDialog.begin();
+    }
     function leaveContext(): void {
         if (!view.editing)
             pods.closeContext();
@@ -88,6 +93,8 @@ FocusScope {
             draft.open("");
         else if (key === Qt.Key_Slash) // the shell's shortcut needs a session
             view.focusFilter();
+        else if (key === Qt.Key_A)
+            view.chooseKind();
         else if (key === Qt.Key_O)
             kubeconfig.begin();
         else if (key === Qt.Key_BracketLeft || key === Qt.Key_BracketRight)
@@ -174,10 +181,24 @@ FocusScope {
             onClicked: draft.open("")
         }
     }
+    SelectableText {
+        id: pluginMessage
+
+        readonly property string lastLines: pods.pluginMessage.split(/\r?\n/).slice(-12).join("\n")
+
+        anchors.top: bar.bottom
+        width: parent.width
+        visible: pluginMessage.lastLines !== ""
+        padding: Theme.lg
+        text: qsTr("Waiting for the credential plug-in:") + "\n"
+              + PlainText.visible(pluginMessage.lastLines)
+        Accessible.role: Accessible.AlertMessage
+        Accessible.name: pluginMessage.text
+    }
     FocusScope {
         id: browser
 
-        anchors.top: bar.bottom
+        anchors.top: pluginMessage.visible ? pluginMessage.bottom : bar.bottom
         anchors.bottom: forwardList.top
         width: parent.width
         visible: !view.editing
@@ -191,6 +212,7 @@ FocusScope {
             width: parent.width
             model: pods
             onDismissed: view.focusList()
+            onKindWanted: view.chooseKind()
         }
         NoticeStrip {
             id: notices
@@ -223,6 +245,7 @@ FocusScope {
                     focus: true
                     model: pods
                     onCreateWanted: draft.open("")
+                    onKindWanted: view.chooseKind()
                     rowActions: [
                         RowAction {
                             objectName: "logs"
@@ -332,6 +355,12 @@ FocusScope {
         title: qsTr("Open manifest file")
         nameFilters: [qsTr("Manifests") + " (*.yaml *.yml *.json)"]
         onChosen: file => draft.openFile(file)
+    }
+    KindDialog {
+        id: kindDialog
+
+        model: pods
+        onClosed: view.focusList()
     }
     KubeconfigDialog {
         id: kubeconfig

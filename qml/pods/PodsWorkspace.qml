@@ -39,6 +39,13 @@ Workspace {
             onTriggered: view.chooseManifest()
         },
         Command {
+            text: qsTr("Choose a kind…")
+            glyph: "search"
+            shortcut: "A"
+            enabled: !view.editing
+            onTriggered: view.chooseKind()
+        },
+        Command {
             text: qsTr("Open kubeconfig…")
             glyph: "folder"
             shortcut: "O"

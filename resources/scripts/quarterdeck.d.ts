@@ -347,7 +347,7 @@ interface Cluster {
     readonly kube: Kube;
 }
 
-/** `kind` is a kind, a plural or a short name, such as "Pod", "pods" or "po". */
+/** `kind` is any served kind, plural or short name, such as "Pod", "po" or "jobs.batch". */
 interface Kube {
     /** Returns one object; throws an error with the code "kube.NotFound" if there is none. */
     get(kind: string, name: string, options?: KubeScope): KubeObject;

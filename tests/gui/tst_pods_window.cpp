@@ -218,6 +218,46 @@ private Q_SLOTS:
         QCOMPARE(desk.window()->title(), "harbour – Quarterdeck");
     }
 
+    void aCustomKindIsListedWithTheServersColumns()
+    {
+        PodsDesk desk;
+        QVERIFY(desk.connected("pods") && desk.says("billing"));
+        desk.press(Qt::Key_A);
+        QVERIFY(desk.says("Backup, shop.example/v1"));
+        desk.type("bk\n");
+        QVERIFY(desk.says("row: nightly, shop, ") && desk.says("30 2 * * *, 7, Complete"));
+        auto *const rows = desk.item("objectTable")->property("model").value<models::LiveTable *>();
+        rows->sortBy(models::ObjectTable::FirstCell + 1, false); // 7 is less than 24
+        QCOMPARE(rows->keyAt(0), "Backup.shop.example/shop/nightly");
+        rows->setFilter("phase=Running");
+        QTRY_COMPARE(rows->count(), 1);
+        QVERIFY(desk.select("Backup.shop.example/shop/hourly"));
+        QVERIFY(desk.says("Keep: 24"));
+        desk.press(Qt::Key_2);
+        QVERIFY(desk.says("kind: Backup"));
+        QVERIFY(!desk.accessible().contains("$cells"));
+        QVERIFY(desk.item("deleteObject")->isEnabled());
+        desk.client().loseConnection("The cable is out.");
+        QVERIFY(desk.says("State last known"));
+        QVERIFY(!desk.item("deleteObject")->isEnabled());
+    }
+
+    void aStatefulSetIsScaledAndRestarted()
+    {
+        PodsDesk desk;
+        QVERIFY(desk.connected("pods") && desk.says("queue"));
+        QVERIFY(desk.select("StatefulSet/shop/queue"));
+        const QString path = "/apis/apps/v1/namespaces/shop/statefulsets/queue";
+        desk.press(Qt::Key_S);
+        desk.type("2\n");
+        QTRY_COMPARE(desk.sent("kube.scale", "path"), path + "/scale");
+        desk.click("restartObject");
+        QVERIFY(desk.says("Restart this workload?"));
+        desk.press(Qt::Key_Tab);
+        desk.press(Qt::Key_Return);
+        QTRY_COMPARE(desk.sent("kube.patch", "path"), path);
+    }
+
     void aRefusalIsNotAnEmptyList()
     {
         PodsDesk desk("empty");

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/client/capture/recorder.h"
 
+#include "console/client/kube/discovery.h"
 #include "console/client/session/remote_subscription.h"
 #include "shared/formats/kube/json.h"
 #include "shared/protocol/api/catalog.h"
@@ -25,10 +26,9 @@ constexpr const char *kRecordedCollections[] = {
     "fleetTasks",   "containers",     "images",         "overlayNodes", "subnetLeases",
     "nodeUpdates",  "releases",       "updateChannels", "updateGroups", "updateInstances",
     "rebootQueues", "versionHistory", "nodeUsage",      "podGroups",    "health"};
-constexpr kube::Kind kRecordedKinds[] = {
-    kube::Kind::Namespace,  kube::Kind::Pod,        kube::Kind::Service,
-    kube::Kind::Deployment, kube::Kind::ReplicaSet, kube::Kind::ReplicationController,
-    kube::Kind::DaemonSet,  kube::Kind::Job,        kube::Kind::Event};
+constexpr const char *kRecordedKinds[] = {
+    "Namespace", "Pod",         "Service", "Deployment", "ReplicaSet", "ReplicationController",
+    "DaemonSet", "StatefulSet", "Job",     "Event"};
 
 QString sourceOf(const kube::Resource &type)
 {
@@ -161,8 +161,8 @@ void Recorder::recordSession()
 void Recorder::startKube()
 {
     m_usesKube = true;
-    for (const kube::Kind kind : kRecordedKinds)
-        probe(kube::resourceOf(kind));
+    for (const char *kind : kRecordedKinds)
+        probe(*kubeclient::findBuiltIn(kind));
 }
 
 void Recorder::tap(const QString &collection, session::Subscription &subscription)
@@ -308,8 +308,8 @@ Task<Capture> Recorder::snapshot()
         co_await sleepFor(20ms);
     }
     const kubeclient::Query everything;
-    for (const kube::Kind kind : kRecordedKinds) {
-        const kube::Resource type = kube::resourceOf(kind);
+    for (const char *kind : kRecordedKinds) {
+        const kube::Resource type = *kubeclient::findBuiltIn(kind);
         if (!m_usesKube || m_informers.contains(type.plural) || !isConnected())
             continue;
         const auto listing = co_await m_kube.list(type, everything);

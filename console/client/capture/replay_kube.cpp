@@ -37,7 +37,10 @@ private:
         if (m_selection.query.contains("watch"))
             return startWatch();
         const Capture::Change state = m_client->capture().at(m_source, m_client->position());
-        if (m_source == QLatin1String("kube.statefulsets")) // as a Quarterdeck cluster responds
+        // Earlier consoles do not record StatefulSets, and earlier agents do not serve them.
+        if (state.kind == Capture::Kind::Missing && m_source == u"kube.statefulsets" &&
+            m_client->capture().at(m_source, m_client->capture().end()).kind ==
+                Capture::Kind::Missing)
             return Q_EMIT ended(kube::statusError(404, "NotFound", notCaptured().message));
         if (state.kind == Capture::Kind::Missing)
             return Q_EMIT ended(missing());

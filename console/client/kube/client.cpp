@@ -74,12 +74,12 @@ fetchPages(TransportPointer transport, kube::Resource type, Query query, Client:
         request.add("fieldSelector", query.fieldSelector);
         request.add("limit", QString::number(kListPageSize));
         request.add("continue", next);
+        request.wantsTable = query.asTable;
+        request.add("includeObject", query.asTable ? "Object" : "");
         QD_CO_TRY_ASSIGN(page, co_await roundTrip(transport, request));
-        for (QJsonObject &item : kube::objectsAt(page->object, "items")) {
-            item.insert("apiVersion", type.apiVersion());
-            item.insert("kind", type.kindName);
-            listing.items.append(item);
-        }
+        listing.items += itemsOf(page->object, type);
+        if (listing.columns.isEmpty())
+            listing.columns = kube::arrayAt(page->object, "columnDefinitions");
         if (onPage)
             onPage(std::exchange(listing.items, {}));
         if (next.isEmpty()) // a watch from the first page's version misses nothing
@@ -240,6 +240,20 @@ Client::logs(const QString &ns, const QString &pod, const LogOptions &options) c
 Task<Written> Client::send(const Request &request) const
 {
     return roundTrip(m_transport, request);
+}
+
+QList<QJsonObject> itemsOf(const QJsonObject &page, const kube::Resource &type)
+{
+    QList<QJsonObject> items = kube::objectsAt(page, "items");
+    for (const QJsonObject &row : kube::objectsAt(page, "rows")) {
+        items.append(kube::objectAt(row, "object"));
+        items.last().insert(kCellsField, kube::arrayAt(row, "cells"));
+    }
+    for (QJsonObject &item : items) {
+        item.insert("apiVersion", type.apiVersion());
+        item.insert("kind", type.kindName);
+    }
+    return items;
 }
 
 QString podPath(const QString &ns, const QString &pod, const char *subresource)

@@ -6,22 +6,27 @@
 #include "shared/formats/kube/patch_type.h"
 #include "shared/formats/kube/resources.h"
 
+#include <QJsonArray>
 #include <QJsonObject>
 
 namespace qd::kubeclient {
 
 inline constexpr qsizetype kMaxResponseBytes = 64 << 20;
 inline constexpr int kListPageSize = 250;
+/// The field in which an object from a Table carries the cells of its row.
+inline constexpr QLatin1String kCellsField("$cells");
 
 struct Query {
     QString ns; ///< empty: all namespaces
     QString labelSelector;
     QString fieldSelector;
+    bool asTable = false; ///< with the columns of `kubectl get`, if the server has them
 };
 
 struct Listing {
     QList<QJsonObject> items; ///< with apiVersion and kind
     QString resourceVersion;
+    QJsonArray columns; ///< a Table's columnDefinitions
 };
 
 struct WriteOptions {
@@ -85,6 +90,8 @@ private:
     std::shared_ptr<Transport> m_transport;
 };
 
+/// The objects of a list or a Table, with apiVersion and kind.
+QList<QJsonObject> itemsOf(const QJsonObject &page, const kube::Resource &type);
 QString podPath(const QString &ns, const QString &pod, const char *subresource);
 
 } // namespace qd::kubeclient

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/client/kube/http_transport.h"
 
+#include "console/client/kube/spdy_channels.h"
 #include "shared/base/host_port.h"
 #include "shared/base/signs_of_life.h"
 #include "shared/base/single_shot_timer.h"
@@ -22,6 +23,24 @@ constexpr int kResponseTimeoutMs = 60'000;
 constexpr int kDeadPeerSeconds = 20;
 constexpr qint64 kReadAheadBytes = 256 << 10;
 constexpr qsizetype kMaxErrorBodyBytes = 1 << 20;
+constexpr int kMaxThrottledRetries = 10; // as kubectl
+constexpr int kMaxRetryAfterSeconds = 60;
+
+std::optional<int> retryAfterSeconds(const QByteArray &fields)
+{
+    for (const QByteArray &line : fields.toLower().split('\n')) {
+        if (line.startsWith("retry-after:"))
+            return std::clamp(line.split(':').last().trimmed().toInt(), 0, kMaxRetryAfterSeconds);
+    }
+    return std::nullopt;
+}
+
+/// OpenSSL reports this only for a chain that ends in a trusted certificate that is not a root.
+/// kubectl accepts such a chain. Any other defect of it is a separate error.
+bool endsInTrustedIntermediate(const QSslError &error)
+{
+    return error.error() == QSslError::UnableToGetIssuerCertificate;
+}
 
 /// The texts of `Warning: 299 - "text"` headers.
 QStringList warningsIn(const QByteArray &fields)
@@ -63,9 +82,9 @@ public:
 
     void send(const QByteArray &message) override
     {
-        if (!m_framer)
+        if (!m_isOpen)
             return m_earlyMessages.append(message);
-        m_framer->send(message);
+        m_spdy ? m_spdy->send(message) : m_framer->send(message);
         flushFrames();
     }
     qint64 queued() const override
@@ -90,6 +109,10 @@ private:
             m_lostBecause = m_socket->errorString();
             // Qt may still decrypt buffered bytes after this signal.
             QTimer::singleShot(0, this, [this] { read(); });
+        });
+        connect(m_socket, &QSslSocket::sslErrors, this, [this](const QList<QSslError> &errors) {
+            if (std::ranges::all_of(errors, endsInTrustedIntermediate))
+                m_socket->ignoreSslErrors(errors);
         });
         connect(m_socket, &QSslSocket::encrypted, this, &HttpStream::writeRequest);
         connect(
@@ -127,8 +150,10 @@ private:
         for (const auto &[name, value] : std::as_const(m_request.query))
             target += std::exchange(separator, '&') + name.toLatin1() + '=' +
                       QUrl::toPercentEncoding(value);
-        QByteArray fields =
-            "User-Agent: quarterdeck/" QD_VERSION "\r\nAccept: application/json, */*\r\n";
+        QByteArray fields = "User-Agent: quarterdeck/" QD_VERSION "\r\nAccept: ";
+        if (m_request.wantsTable)
+            fields += "application/json;as=Table;v=v1;g=meta.k8s.io, ";
+        fields += "application/json, */*\r\n";
         if (m_endpoint.tls && !m_endpoint.token.isEmpty())
             fields += "Authorization: Bearer " + m_endpoint.token + "\r\n";
         std::optional<QByteArray> body;
@@ -136,7 +161,12 @@ private:
             fields += "Content-Type: " + m_request.contentType + "\r\n";
             body = m_request.body;
         }
-        if (!m_request.protocols.isEmpty()) {
+        m_awaitsUpgrade = !m_request.protocols.isEmpty();
+        if (m_spdy) {
+            fields += "Connection: Upgrade\r\nUpgrade: SPDY/3.1\r\n"
+                      "X-Stream-Protocol-Version: v4.channel.k8s.io\r\n";
+            body = QByteArray();
+        } else if (m_awaitsUpgrade) {
             m_handshakeKey = websocket::makeKey();
             fields += websocket::requestFields(m_handshakeKey, m_request.protocols);
         }
@@ -151,9 +181,9 @@ private:
             return;
         const QPointer self(this);
         const QByteArray bytes = m_socket->isOpen() ? m_socket->readAll() : QByteArray();
-        if (m_framer)
+        if (m_isUpgraded)
             readFrames(bytes);
-        else if (!m_handshakeKey.isEmpty())
+        else if (m_awaitsUpgrade)
             readHandshake(bytes);
         else
             readBody(bytes);
@@ -161,48 +191,66 @@ private:
             return;
         if (m_socket->bytesAvailable() > 0)
             return read();
-        if (!m_framer && m_reader.ended())
+        if (!m_isUpgraded && m_reader.ended())
             return finishBody();
         const bool mayHaveWritten = m_isSent && m_request.method != "GET";
         abort(mayHaveWritten ? code::unknownOutcome : code::unreachable, m_lostBecause);
     }
 
+    Result<std::optional<websocket::ResponseHead>> spdyResponse() const
+    {
+        const qsizetype end = m_buffer.indexOf("\r\n\r\n");
+        if (end < 0 || !m_buffer.startsWith("HTTP/1.1 101"))
+            return websocket::parseResponse(m_buffer, {});
+        return websocket::ResponseHead{101, m_request.protocols.first(), end + 4};
+    }
+
     void readHandshake(const QByteArray &bytes)
     {
         m_buffer += bytes;
-        const auto head = websocket::parseResponse(m_buffer, m_handshakeKey);
+        const auto head =
+            m_spdy ? spdyResponse() : websocket::parseResponse(m_buffer, m_handshakeKey);
         if (!head)
             return finish(head.error());
         if (!*head)
             return;
         const QByteArray all = std::exchange(m_buffer, {});
-        m_handshakeKey.clear();
+        m_awaitsUpgrade = false;
         if ((*head)->status != 101)
             return readBody(all);
-        m_deadline.stop();
+        m_isUpgraded = true;
         protocol = (*head)->protocol;
-        m_framer = std::make_unique<websocket::Framer>(websocket::Framer::Role::Client);
+        if (!m_spdy)
+            m_framer = std::make_unique<websocket::Framer>(websocket::Framer::Role::Client);
+        readFrames(all.mid((*head)->size));
+    }
+
+    void openChannels()
+    {
+        m_deadline.stop();
+        m_isOpen = true;
         for (const QByteArray &message : std::exchange(m_earlyMessages, {}))
             send(message);
-        const QPointer self(this);
         Q_EMIT opened();
-        if (self)
-            readFrames(all.mid((*head)->size));
     }
 
     void readFrames(const QByteArray &bytes)
     {
-        const auto messages = m_framer->receive(bytes);
+        const auto messages = m_spdy ? m_spdy->receive(bytes) : m_framer->receive(bytes);
         flushFrames();
         if (!messages)
             return finish(messages.error());
         const QPointer self(this);
+        if (!m_isOpen && (!m_spdy || m_spdy->isOpen()))
+            openChannels();
+        if (!self)
+            return;
         for (const QByteArray &message : *messages) {
             Q_EMIT received(message);
             if (!self)
                 return;
         }
-        if (m_framer->isClosedByPeer())
+        if (m_spdy ? m_spdy->isClosedByPeer() : m_framer->isClosedByPeer())
             finish({});
     }
 
@@ -237,15 +285,38 @@ private:
 
     void finishBody()
     {
-        if (m_reader.head().status == 401 && m_endpoint.onUnauthorized)
+        const int status = m_reader.head().status;
+        if (status == 403 && !m_request.value("command").isEmpty() && !m_spdy) {
+            m_spdy = std::make_unique<SpdyChannels>(m_request);
+            m_request.method = "POST";
+            return resendAfter(0);
+        }
+        // An informer retries its watch itself, and reports the gap.
+        if (status == 429 && m_request.value("watch").isEmpty()) {
+            const auto seconds = retryAfterSeconds(m_reader.head().fields);
+            if (seconds && m_throttledRetries++ < kMaxThrottledRetries)
+                return resendAfter(*seconds);
+        }
+        if (status == 401 && m_endpoint.onUnauthorized)
             m_endpoint.onUnauthorized();
-        finish(isRefused() ? refusalOf(m_reader.head().status, m_buffer) : Error{});
+        finish(isRefused() ? refusalOf(status, m_buffer) : Error{});
+    }
+
+    void resendAfter(int seconds)
+    {
+        release();
+        m_reader = http::AnswerReader(false);
+        m_buffer.clear();
+        m_lostBecause.clear();
+        m_isSent = false;
+        QTimer::singleShot(
+            std::chrono::seconds(seconds), Qt::PreciseTimer, this, [this] { dial(m_endpoint); });
     }
 
     void flushFrames()
     {
         if (m_socket && m_socket->state() == QAbstractSocket::ConnectedState)
-            m_socket->write(m_framer->takeOutput());
+            m_socket->write(m_spdy ? m_spdy->takeOutput() : m_framer->takeOutput());
     }
 
     void abort(const QString &errorCode, const QString &why)
@@ -282,11 +353,16 @@ private:
         [this] { abort(code::deadline, QStringLiteral("Timed out")); }, kResponseTimeoutMs};
     http::AnswerReader m_reader{false};
     std::unique_ptr<websocket::Framer> m_framer;
-    QByteArray m_handshakeKey; ///< not empty while the upgrade is unanswered
-    QByteArray m_buffer;       ///< the response to the upgrade, or the body of a refusal
+    std::unique_ptr<SpdyChannels> m_spdy; ///< after a forbidden exec over WebSocket
+    QByteArray m_handshakeKey;
+    QByteArray m_buffer; ///< the response to the upgrade, or the body of a refusal
     QByteArrayList m_earlyMessages;
     QString m_lostBecause;
+    int m_throttledRetries = 0;
     bool m_isSent = false;
+    bool m_awaitsUpgrade = false;
+    bool m_isUpgraded = false;
+    bool m_isOpen = false; ///< messages can be sent
     bool m_paused = false;
 };
 

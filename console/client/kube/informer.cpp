@@ -38,7 +38,9 @@ struct Delta {
     {
         if (before.isEmpty() != after.isEmpty())
             after.isEmpty() ? removed.append(before) : added.append(after);
-        else if (versionOf(before) != versionOf(after))
+        else if (
+            versionOf(before) != versionOf(after) || before[kCellsField] != after[kCellsField] ||
+            (versionOf(after).isEmpty() && before != after))
             modified.append(after);
     }
     bool isEmpty() const { return added.isEmpty() && modified.isEmpty() && removed.isEmpty(); }
@@ -92,21 +94,31 @@ void Informer::takeListing(const Listing &listing)
     Delta delta;
     for (const QString &key : std::exchange(m_unlisted, {}))
         delta.removed.append(m_objects.take(key));
-    m_version = listing.resourceVersion;
+    m_columns = listing.columns;
     m_hasListing = true;
-    watch();
+    if (m_isPolling) {
+        m_failures = 0;
+        m_retryTimer.start(std::chrono::seconds(kPollSeconds));
+    } else {
+        m_version = listing.resourceVersion;
+        watch();
+    }
     const QPointer self(this);
     if (!delta.isEmpty())
         Q_EMIT changed(delta.added, delta.modified, delta.removed);
+    if (self)
+        Q_EMIT listed();
     if (self)
         setState(State::Live);
 }
 
 void Informer::watch()
 {
-    Request request{.path = m_type.path(m_query.ns), .isOpenEnded = true};
+    Request request{
+        .path = m_type.path(m_query.ns), .isOpenEnded = true, .wantsTable = m_query.asTable};
     request.add("watch", "true");
-    request.add("allowWatchBookmarks", "true");
+    request.add("allowWatchBookmarks", m_query.asTable ? "" : "true");
+    request.add("includeObject", m_query.asTable ? "Object" : "");
     request.add("resourceVersion", m_version);
     request.add("labelSelector", m_query.labelSelector);
     request.add("fieldSelector", m_query.fieldSelector);
@@ -117,9 +129,17 @@ void Informer::watch()
         setState(State::Live);
     });
     connect(m_watch.get(), &Stream::received, this, &Informer::takeEvents);
-    connect(m_watch.get(), &Stream::ended, this, [this](const Error &error) {
-        error.code.isEmpty() ? m_retryTimer.start(kMinRetryMs) : retry(error);
-    });
+    connect(m_watch.get(), &Stream::ended, this, &Informer::takeEndOfWatch);
+}
+
+void Informer::takeEndOfWatch(const Error &error)
+{
+    if (m_query.asTable) {
+        m_version.clear(); // a watch ends when its kind is redefined, which may change the columns
+        m_isPolling =
+            kube::hasReason(error, "Forbidden") || kube::hasReason(error, "MethodNotAllowed");
+    }
+    error.code.isEmpty() || m_isPolling ? m_retryTimer.start(kMinRetryMs) : retry(error);
 }
 
 void Informer::takeEvents(const QByteArray &bytes)
@@ -139,7 +159,9 @@ void Informer::takeEvents(const QByteArray &bytes)
             continue;
         const auto event = kube::parseJsonObject(line);
         const QString type = event ? event->value("type").toString() : QString();
-        const QJsonObject object = event ? event->value("object").toObject() : QJsonObject();
+        QJsonObject object = event ? event->value("object").toObject() : QJsonObject();
+        if (m_query.asTable && kube::stringAt(object, "apiVersion") == u"meta.k8s.io/v1")
+            object = itemsOf(object, m_type).value(0);
         if (type == QLatin1String("ERROR") || object.isEmpty()) {
             failure = object.isEmpty() ? fail(code::io, "Invalid watch event").value()
                                        : kube::fromStatus(object);

@@ -20,6 +20,7 @@ public:
     /// Loading: no listing yet. Stale: objects() is the last known state, and error() says why.
     /// Failed: there is no state to show. A refusal (4xx) is final; other errors are retried.
     enum class State { Loading, Live, Stale, Failed };
+    static constexpr int kPollSeconds = 5;
 
     Informer(Client client, kube::Resource type, Query query, QObject *parent = nullptr);
     ~Informer() override;
@@ -29,6 +30,11 @@ public:
     /// Another attempt is scheduled or in flight.
     bool isRetrying() const { return m_failures > 0; }
     const kube::Resource &type() const { return m_type; }
+    /// Those of the last listing, if the query asks for a Table.
+    const QJsonArray &columns() const { return m_columns; }
+    /// Lists every kPollSeconds instead of watching. A Table does so if its watch is refused.
+    void startPolling() { m_isPolling = true; }
+    bool isPolling() const { return m_isPolling; }
     /// By keyOf().
     const ObjectStore &objects() const { return m_objects; }
 
@@ -39,6 +45,8 @@ Q_SIGNALS:
         const QList<QJsonObject> &added, const QList<QJsonObject> &modified,
         const QList<QJsonObject> &removed);
     void stateChanged();
+    /// A listing is complete.
+    void listed();
 
 private:
     void list();
@@ -46,6 +54,7 @@ private:
     void takeListing(const Listing &listing);
     void watch();
     void takeEvents(const QByteArray &bytes);
+    void takeEndOfWatch(const Error &error);
     void retry(const Error &error);
     void setState(State state, const Error &error = {});
 
@@ -53,6 +62,7 @@ private:
     kube::Resource m_type;
     Query m_query;
     ObjectStore m_objects;
+    QJsonArray m_columns;
     QSet<QString> m_unlisted; ///< known keys that the listing in flight has not had yet
     QString m_version;        ///< where the watch resumes; empty: list first
     std::unique_ptr<Stream> m_watch;
@@ -62,6 +72,7 @@ private:
     Error m_error;
     int m_failures = 0;
     bool m_hasListing = false;
+    bool m_isPolling = false;
 };
 
 } // namespace qd::kubeclient

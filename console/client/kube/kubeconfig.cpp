@@ -4,6 +4,7 @@
 #include "console/client/kube/http_transport.h"
 #include "shared/formats/kube/json.h"
 #include "shared/formats/kube/yaml.h"
+#include "shared/os/file_descriptor.h"
 #include "shared/os/process.h"
 #include "shared/os/text_file.h"
 
@@ -12,13 +13,17 @@
 #include <QProcessEnvironment>
 #include <QSslKey>
 #include <QUrl>
+#include <array>
+#include <fcntl.h>
 
 namespace qd::kubeclient {
 namespace {
 
 using Context = Kubeconfig::Context;
 
-constexpr int kPluginTimeoutMs = 120'000;
+constexpr int kPluginTimeoutMs = 15 * 60'000; // the usual lifetime of a sign-in code
+constexpr qsizetype kMaxPluginMessageBytes = 2'000;
+constexpr qsizetype kPipeBytes = 64 << 10;
 constexpr qint64 kRenewAheadMs = 10'000;
 
 QJsonObject namedEntry(const QJsonObject &config, const char *kind, const QJsonValue &name)
@@ -110,9 +115,10 @@ class CredentialSource final : public QObject {
 public:
     using Done = std::function<void(const Result<Endpoint> &)>;
 
-    CredentialSource(Context context, Endpoint endpoint)
+    CredentialSource(Context context, Endpoint endpoint, PluginMessage onMessage)
         : m_context(std::move(context))
         , m_endpoint(std::move(endpoint))
+        , m_onMessage(std::move(onMessage))
     {
         m_endpoint.onUnauthorized = [validUntilMs = m_validUntilMs] { *validUntilMs = 0; };
     }
@@ -144,7 +150,9 @@ private:
         os::Command command{QStringList{program} + kube::stringsAt(exec, "args"), kPluginTimeoutMs};
         command.environment = environment.toStringList();
         command.maxOutputBytes = kMaxPemFileBytes;
-        os::run(command).spawn(this, [this](const Result<os::Output> &ran) {
+        runWithMessages(command).spawn(this, [this](const Result<os::Output> &ran) {
+            if (m_onMessage)
+                m_onMessage({});
             const auto taken = takeOutput(ran).map_error([](const Error &error) {
                 return error.during("The credential plug-in failed").as(code::denied);
             });
@@ -153,13 +161,39 @@ private:
         });
     }
 
+    Task<os::Output> runWithMessages(os::Command command)
+    {
+        std::array<int, 2> ends{};
+        if (pipe2(ends.data(), O_CLOEXEC) != 0)
+            co_return fail(code::io, qt_error_string(errno));
+        const FileDescriptor reader(ends[0]);
+        const FileDescriptor writer(ends[1]);
+        fcntl(reader.get(), F_SETFL, O_NONBLOCK);
+        QByteArray printed;
+        command.childSetup = [&writer] { dup2(writer.get(), STDERR_FILENO); };
+        command.check = [&] {
+            QByteArray bytes(kPipeBytes, Qt::Uninitialized);
+            bytes.truncate(::read(reader.get(), bytes.data(), size_t(bytes.size())));
+            printed = printed.append(bytes).right(kMaxPluginMessageBytes);
+            if (m_onMessage && !bytes.isEmpty())
+                m_onMessage(QString::fromUtf8(printed).trimmed());
+            return Result<void>();
+        };
+        auto running = os::run(command);
+        auto ran = co_await running;
+        ignore(command.check());
+        if (ran)
+            ran->errors = printed;
+        co_return ran;
+    }
+
     Result<Endpoint> takeOutput(const Result<os::Output> &ran)
     {
         QD_TRY(ran);
         if (ran->exitCode != 0)
             return fail(
                 code::io, QStringLiteral("exit status %1: ").arg(ran->exitCode) +
-                              QString::fromUtf8(ran->errors.left(500).trimmed()));
+                              QString::fromUtf8(ran->errors.right(500).trimmed()));
         const QJsonObject status =
             kube::objectAt(kube::parseJsonObject(ran->output).value_or(QJsonObject()), "status");
         const auto field = [&](const char *name) { return status[name].toString().toUtf8(); };
@@ -174,6 +208,7 @@ private:
 
     Context m_context;
     Endpoint m_endpoint;
+    PluginMessage m_onMessage;
     std::shared_ptr<qint64> m_validUntilMs = std::make_shared<qint64>(0);
     QList<Done> m_waiters;
 };
@@ -235,7 +270,7 @@ const Kubeconfig::Context *Kubeconfig::find(const QString &name) const
 }
 
 Result<std::shared_ptr<Transport>>
-contextTransport(const Kubeconfig::Context &context, Plugin plugin)
+contextTransport(const Kubeconfig::Context &context, Plugin plugin, const PluginMessage &onMessage)
 {
     if (plugin != Plugin::Confirmed && !context.pluginCommand().isEmpty())
         return fail(
@@ -243,7 +278,8 @@ contextTransport(const Kubeconfig::Context &context, Plugin plugin)
                               .arg(context.pluginCommand()));
     QD_TRY_ASSIGN(endpoint, endpointOf(context));
     const std::shared_ptr<CredentialSource> source(
-        new CredentialSource(context, *endpoint), [](QObject *object) { object->deleteLater(); });
+        new CredentialSource(context, *endpoint, onMessage),
+        [](QObject *object) { object->deleteLater(); });
     return httpTransport([source] {
         return fromCallback<Endpoint>([source](const auto &done) { source->resolve(done); });
     });

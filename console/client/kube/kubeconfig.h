@@ -4,6 +4,7 @@
 #include "console/client/kube/transport.h"
 
 #include <QJsonObject>
+#include <functional>
 
 namespace qd::kubeclient {
 
@@ -31,10 +32,14 @@ struct Kubeconfig {
 };
 
 enum class Plugin { Refuse, Confirmed };
+/// Receives what a running plug-in has printed on standard error so far, such as a sign-in code,
+/// and an empty text when it exits.
+using PluginMessage = std::function<void(const QString &text)>;
 
 /// Loads the context's certificates. A context with a plug-in is code::denied unless confirmed;
 /// the plug-in then runs at the first request, and again when its credential expires.
-Result<std::shared_ptr<Transport>>
-contextTransport(const Kubeconfig::Context &context, Plugin plugin = Plugin::Refuse);
+Result<std::shared_ptr<Transport>> contextTransport(
+    const Kubeconfig::Context &context, Plugin plugin = Plugin::Refuse,
+    const PluginMessage &onMessage = {});
 
 } // namespace qd::kubeclient

@@ -4,6 +4,7 @@
 #include "console/client/kube/http_transport.h"
 #include "console/client/session/kube_access.h"
 
+#include <QHash>
 #include <QPointer>
 #include <QSslKey>
 
@@ -30,6 +31,11 @@ Task<Endpoint> sessionEndpoint(QPointer<session::Client> session)
 }
 
 } // namespace
+
+QString Request::value(const char *name) const
+{
+    return QHash<QString, QString>(query.rbegin(), query.rend()).value(name);
+}
 
 std::shared_ptr<Transport> sessionTransport(session::Client &session)
 {

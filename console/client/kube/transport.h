@@ -23,6 +23,8 @@ struct Request {
     QByteArrayList protocols;
     /// The response may pause indefinitely, as a watch or a followed log does.
     bool isOpenEnded = false;
+    /// Prefer a meta.k8s.io Table as the response.
+    bool wantsTable = false;
 
     /// Skips an empty value.
     void add(const char *name, const QString &value)
@@ -30,6 +32,8 @@ struct Request {
         if (!value.isEmpty())
             query.emplaceBack(QString::fromLatin1(name), value);
     }
+    /// The first value of a query parameter.
+    QString value(const char *name) const;
 };
 
 /// One request in flight. Destroying it cancels the request, also from within its signals.

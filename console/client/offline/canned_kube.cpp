@@ -1,10 +1,24 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/client/kube/offline_api.h"
 #include "console/client/offline/canned_client.h"
+#include "shared/formats/kube/json.h"
 #include "shared/formats/kube/status.h"
 
 namespace qd::demo {
 namespace {
+
+/// Each column has the `path` of the field that it shows.
+QByteArray cannedTable(const QJsonArray &columns, const QJsonArray &items)
+{
+    QJsonArray rows;
+    for (const QJsonValue &item : items) {
+        QJsonArray cells;
+        for (const QJsonValue &column : columns)
+            cells.append(kube::valueAt(item.toObject(), column["path"].toString().toStdString()));
+        rows.append(QJsonObject{{"cells", cells}, {"object", item}});
+    }
+    return kube::toCompactJson({{"columnDefinitions", columns}, {"rows", rows}});
+}
 
 /// Reads come from the collection "kube.PLURAL". Any other request is a stream of the method
 /// "kube.METHOD", or "kube.SUBRESOURCE".
@@ -14,6 +28,8 @@ public:
         : m_selection(request)
         , m_isChannel(!request.protocols.isEmpty())
     {
+        if (request.wantsTable)
+            m_columns = client.dataSet().rows("kube.columns." + m_selection.plural).toJsonArray();
         if (m_selection.isRead)
             read(client);
         else
@@ -45,7 +61,7 @@ private:
                 return Q_EMIT ended(response.error());
             const QPointer self(this);
             // NOLINTNEXTLINE(clang-analyzer-core.CallAndMessage): QPointer tests `this` for null
-            Q_EMIT received(*response);
+            Q_EMIT received(m_columns.isEmpty() ? *response : cannedTable(m_columns, items));
             if (self)
                 Q_EMIT ended({});
         });
@@ -90,6 +106,7 @@ private:
     kubeclient::Selection m_selection;
     std::unique_ptr<session::Subscription> m_rows;
     std::unique_ptr<session::ByteStream> m_stream;
+    QJsonArray m_columns;
     bool m_isChannel;
 };
 

@@ -60,6 +60,8 @@ public:
     /// Makes column titles ({title: column}) usable as fields in filters. The QML files around
     /// `view` give the translation contexts, so that the English titles work in every language.
     Q_INVOKABLE void setColumnTitles(const QVariantMap &columns, QObject *view);
+    /// For columns whose meaning has changed.
+    void forgetColumnTitles(int firstColumn);
     /// What a filter can use as a field: column titles, labels and the record's fields.
     Q_INVOKABLE QStringList fieldNames() const;
     /// The values of a field in a sample of the rows, most frequent first.

@@ -92,6 +92,13 @@ void LiveTable::setColumnTitles(const QVariantMap &columns, QObject *view)
         refilter();
 }
 
+void LiveTable::forgetColumnTitles(int firstColumn)
+{
+    m_columnTitles.removeIf(
+        [=](QVariantMap::iterator title) { return title->toInt() >= firstColumn; });
+    m_fieldSources.clear();
+}
+
 LiveTable::FieldSource LiveTable::findField(const QString &name) const
 {
     FieldSource source;

@@ -83,6 +83,10 @@ void ManifestDraft::open(const QString &key)
     // The text control turns no-break spaces into spaces, which must not count as an edit.
     m_text = m_initialText.replace(QChar::Nbsp, u' ');
     m_original = parse().value_or(QList<QJsonObject>()).value(0);
+    if (const auto *const kind = m_model->chosenKind();
+        key.isEmpty() && kind && kind->verbs.contains("create"))
+        m_text = m_initialText = QStringLiteral("apiVersion: %1\nkind: %2\nmetadata:\n  name: ")
+                                     .arg(kind->type.apiVersion(), kind->type.kindName);
     Q_EMIT textChanged();
     setStage(Editing);
 }

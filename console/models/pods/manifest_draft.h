@@ -36,7 +36,8 @@ public:
     void setText(const QString &text);
     bool isModified() const { return m_text != m_initialText; }
 
-    /// An empty key begins new manifests, which are applied server-side.
+    /// An empty key begins new manifests, which are applied server-side. If a kind is chosen, the
+    /// text begins an object of it.
     Q_INVOKABLE void open(const QString &key);
     /// Begins new manifests with the text of a local file, unless the editor has unsaved changes.
     Q_INVOKABLE void openFile(const QUrl &url);

@@ -23,9 +23,10 @@ qint64 eventTime(const QJsonObject &event)
     return 0;
 }
 
-QStringList verbsOf(const QJsonObject &object, bool hasRevisions)
+QStringList
+verbsOf(const QJsonObject &object, bool hasRevisions, const kubeclient::ServedKind *served)
 {
-    const QString kind = stringAt(object, "kind");
+    const QString kind = ObjectSummary::kindOf(object);
     const bool isPaused = kube::boolAt(object, "spec.paused");
     QStringList verbs;
     if (ObjectSummary::isWorkload(object) && kind != "Job" && kind != "DaemonSet")
@@ -36,10 +37,13 @@ QStringList verbsOf(const QJsonObject &object, bool hasRevisions)
         verbs << (isPaused ? "resume" : "pause");
     if (hasRevisions && !isPaused)
         verbs << "undo";
-    if (kind == "Pod" || kube::podSelectorOf(object))
+    if (kind == "Pod" || ObjectSummary::selectsPods(object))
         verbs << "forward";
-    return verbs << "edit"
-                 << "delete";
+    if (!served || served->verbs.contains("update"))
+        verbs << "edit";
+    if (!served || served->verbs.contains("delete"))
+        verbs << "delete";
+    return verbs;
 }
 
 } // namespace
@@ -60,6 +64,8 @@ void ObjectDetails::setModel(PodsModel *model)
     connect(model->table(), &LiveTable::currentChanged, this, [this] {
         if (m_key != m_model->table()->currentKey())
             update();
+        else if (m_model->chosenKind())
+            updateFields();
     });
     update();
 }
@@ -75,7 +81,7 @@ void ObjectDetails::setRevealed(bool revealed)
 QString ObjectDetails::yaml() const
 {
     if (m_object.isEmpty() ||
-        (stringAt(m_object, "kind") == QLatin1String("Secret") && !m_revealed))
+        (ObjectSummary::kindOf(m_object) == QLatin1String("Secret") && !m_revealed))
         return {};
     QJsonObject shown = m_object;
     kube::removeAt(shown, "metadata.managedFields");
@@ -92,10 +98,11 @@ void ObjectDetails::update()
     if (uid() != previousUid) {
         setRevealed(false);
         watchEvents();
+        reviewAccess();
     } else if (m_object != previous) {
         Q_EMIT yamlChanged();
     }
-    assign(m_fields, ObjectSummary::fieldsOf(m_object), &ObjectDetails::fieldsChanged);
+    updateFields();
     assign(
         m_entries, ObjectSummary::entriesOf(m_object, m_revealed), &ObjectDetails::fieldsChanged);
     updatePods();
@@ -109,7 +116,7 @@ void ObjectDetails::update()
 void ObjectDetails::watchEvents()
 {
     m_eventInformer.reset();
-    if (m_object.isEmpty() || !m_model->client())
+    if (uid().isEmpty() || !m_model->client())
         return;
     m_eventInformer = std::make_unique<kubeclient::Informer>(
         *m_model->client(), kube::resourceOf(kube::Kind::Event),
@@ -119,6 +126,39 @@ void ObjectDetails::watchEvents()
     connect(m_eventInformer.get(), &kubeclient::Informer::changed, this, &ObjectDetails::update);
     connect(
         m_eventInformer.get(), &kubeclient::Informer::stateChanged, this, &ObjectDetails::update);
+}
+
+/// If a review fails, the action stays available and the server decides.
+void ObjectDetails::reviewAccess()
+{
+    m_denied.clear();
+    m_reviews = std::make_unique<QObject>();
+    if (m_object.isEmpty() || !m_model->chosenKind() || !m_model->mayChange())
+        return;
+    for (const auto &verb : {std::pair("edit", "update"), {"delete", "delete"}}) {
+        kubeclient::isAllowed(
+            *m_model->client(), verb.second, m_model->chosenKind()->type,
+            stringAt(m_object, "metadata.namespace"), stringAt(m_object, "metadata.name"))
+            .spawn(m_reviews.get(), [this, verb](const Result<bool> &allowed) {
+                if (!allowed.value_or(true))
+                    m_denied.append(verb.first);
+                updateSummary();
+            });
+    }
+}
+
+/// The server's columns come first, because the list hides those that do not fit.
+void ObjectDetails::updateFields()
+{
+    const auto labelOf = [](const QVariant &field) {
+        return field.toMap().value("label").toString();
+    };
+    QVariantList fields = m_model->table()->serverFields(m_key);
+    for (const QVariant &field : ObjectSummary::fieldsOf(m_object)) {
+        if (std::ranges::count(fields, labelOf(field), labelOf) == 0)
+            fields.append(field);
+    }
+    assign(m_fields, fields, &ObjectDetails::fieldsChanged);
 }
 
 void ObjectDetails::updatePods()
@@ -160,10 +200,11 @@ void ObjectDetails::updateSummary()
     const QVariantMap summary{
         {"key", m_key},
         {"uid", uid()},
-        {"kind", stringAt(m_object, "kind")},
+        {"kind", ObjectSummary::kindOf(m_object)},
         {"ns", stringAt(m_object, "metadata.namespace")},
         {"name", stringAt(m_object, "metadata.name")},
-        {"verbs", verbsOf(m_object, !m_revisions.isEmpty())},
+        {"verbs", verbsOf(m_object, !m_revisions.isEmpty(), m_model->chosenKind())},
+        {"denied", m_denied},
         {"replicas", kube::integerAt(m_object, "spec.replicas")},
         {"port",
          kube::integerAt(ports.value(0), "port", kube::integerAt(ports.value(0), "containerPort"))},

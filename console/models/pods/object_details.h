@@ -12,7 +12,8 @@ class ObjectDetails : public QObject {
     Q_OBJECT
     QML_ELEMENT
     Q_PROPERTY(qd::models::PodsModel *model READ model WRITE setModel NOTIFY objectChanged)
-    /// {key, uid, kind, ns, name, verbs, replicas, port, shellPod, containers}; empty for none.
+    /// {key, uid, kind, ns, name, verbs, denied, replicas, port, shellPod, containers}; empty for
+    /// none.
     Q_PROPERTY(QVariantMap object MEMBER m_summary NOTIFY objectChanged)
     Q_PROPERTY(QVariantList fields MEMBER m_fields NOTIFY fieldsChanged)
     Q_PROPERTY(QVariantList entries MEMBER m_entries NOTIFY fieldsChanged)
@@ -64,6 +65,8 @@ Q_SIGNALS:
 private:
     void update();
     void watchEvents();
+    void reviewAccess();
+    void updateFields();
     void updatePods();
     void updateSummary();
     void updateRollout();
@@ -86,6 +89,8 @@ private:
     std::unique_ptr<kubeclient::Informer> m_eventInformer;
     std::unique_ptr<kubeclient::Stream> m_logStream;
     QString m_logSource; ///< identifies the run of a container that m_lastLines is from
+    std::unique_ptr<QObject> m_reviews; ///< owns the access reviews in flight
+    QStringList m_denied;               ///< the verbs that the user's roles forbid
     QVariantMap m_summary;
     QVariantMap m_diagnosis;
     QVariantMap m_rollout;

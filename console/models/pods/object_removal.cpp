@@ -25,7 +25,15 @@ void ObjectRemoval::setModel(PodsModel *model)
 
 QJsonObject ObjectRemoval::restorableManifest(QJsonObject object)
 {
-    if (!ObjectSummary::ownerKeyOf(object).isEmpty() || kube::stringAt(object, "kind") == u"Job")
+    static const QStringList irreversible{
+        "Job",
+        "Namespace",
+        "Node",
+        "PersistentVolume",
+        "PersistentVolumeClaim",
+        "CustomResourceDefinition.apiextensions.k8s.io"};
+    if (!ObjectSummary::ownerKeyOf(object).isEmpty() ||
+        irreversible.contains(ObjectSummary::kindOf(object)))
         return {};
     QJsonObject metadata;
     for (const char *field : {"name", "namespace", "labels", "annotations"})
@@ -41,6 +49,8 @@ void ObjectRemoval::prepare(const QStringList &keys)
     m_prepared.clear();
     m_missing.clear();
     for (const QString &key : keys) {
+        const QString kind = key.section(u'/', 0, 0);
+        m_types.insert(kind, m_model->resourceNamed(kind));
         if (const QJsonObject object = m_model->find(key); !object.isEmpty())
             m_prepared.append(object);
         else
@@ -65,7 +75,7 @@ Task<> ObjectRemoval::removeAll(kubeclient::Client client, QList<QJsonObject> ob
     QList<QJsonObject> manifests;
     m_pending += int(objects.size());
     for (const QJsonObject &object : std::as_const(objects)) {
-        const kube::Resource type = PodsModel::resourceNamed(kube::stringAt(object, "kind"));
+        const kube::Resource type = m_types.value(ObjectSummary::kindOf(object));
         auto removal = client.remove(
             type, kube::stringAt(object, "metadata.namespace"), objectNameOf(object),
             kube::stringAt(object, "metadata.uid"));

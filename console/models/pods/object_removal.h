@@ -22,8 +22,8 @@ public:
     /// The number of objects that are still to be deleted or recreated.
     Q_INVOKABLE int pending() const { return m_pending; }
 
-    /// The manifest that recreates `object`; empty if it has a controller or is a Job, which would
-    /// run again.
+    /// The manifest that recreates `object`; empty if it has a controller, is a Job, which would
+    /// run again, or had contents that a manifest does not bring back.
     static QJsonObject restorableManifest(QJsonObject object);
 
 private:
@@ -33,6 +33,7 @@ private:
 
     QPointer<PodsModel> m_model;
     QList<QJsonObject> m_prepared;
+    QHash<QString, kube::Resource> m_types; ///< of the prepared objects, by kind
     QStringList m_missing;
     int m_pending = 0;
     int m_connection = 0; ///< counts the model's connections; an undo belongs to one of them

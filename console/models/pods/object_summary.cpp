@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/models/pods/object_summary.h"
 
+#include "console/client/kube/client.h"
 #include "console/models/common/value_text.h"
 #include "shared/base/json_text.h"
 #include "shared/formats/kube/labels.h"
@@ -51,7 +52,17 @@ QString servicePorts(const QJsonObject &service)
 
 QStringList entryKeys(const QJsonObject &object)
 {
+    if (const QString kind = ObjectSummary::kindOf(object);
+        kind != u"ConfigMap" && kind != u"Secret")
+        return {};
     return kube::objectAt(object, "data").keys() + kube::objectAt(object, "binaryData").keys();
+}
+
+QString tableCellText(const QJsonValue &cell)
+{
+    if (cell.isArray() || cell.isObject())
+        return QString::fromUtf8(compactJson(QJsonArray{cell})).mid(1).chopped(1);
+    return cell.toVariant().toString();
 }
 
 Rollout jobProgress(const QJsonObject &job)
@@ -75,9 +86,21 @@ Rollout jobProgress(const QJsonObject &job)
 
 } // namespace
 
+QString ObjectSummary::kindOf(const QString &kind, const QString &apiVersion)
+{
+    const QString group = apiVersion.first(std::max<qsizetype>(0, apiVersion.indexOf(u'/')));
+    return group.isEmpty() || group == u"apps" || group == u"batch" ? kind
+                                                                    : QString(kind + u'.' + group);
+}
+
+QString ObjectSummary::kindOf(const QJsonObject &object)
+{
+    return kindOf(stringAt(object, "kind"), stringAt(object, "apiVersion"));
+}
+
 QString ObjectSummary::keyOf(const QJsonObject &object)
 {
-    return stringAt(object, "kind") + u'/' + stringAt(object, "metadata.namespace") + u'/' +
+    return kindOf(object) + u'/' + stringAt(object, "metadata.namespace") + u'/' +
            stringAt(object, "metadata.name");
 }
 
@@ -85,7 +108,7 @@ QString ObjectSummary::ownerKeyOf(const QJsonObject &object)
 {
     for (const QJsonObject &owner : objectsAt(object, "metadata.ownerReferences")) {
         if (kube::boolAt(owner, "controller"))
-            return stringAt(owner, "kind") + u'/' + stringAt(object, "metadata.namespace") + u'/' +
+            return kindOf(owner) + u'/' + stringAt(object, "metadata.namespace") + u'/' +
                    stringAt(owner, "name");
     }
     return {};
@@ -93,7 +116,12 @@ QString ObjectSummary::ownerKeyOf(const QJsonObject &object)
 
 bool ObjectSummary::isWorkload(const QJsonObject &object)
 {
-    return kube::valueAt(object, "spec.template").isObject();
+    return kube::valueAt(object, "spec.template").isObject() && !kindOf(object).contains(u'.');
+}
+
+bool ObjectSummary::selectsPods(const QJsonObject &object)
+{
+    return (isWorkload(object) || kindOf(object) == u"Service") && kube::podSelectorOf(object);
 }
 
 QJsonObject ObjectSummary::podSpecOf(const QJsonObject &object)
@@ -113,13 +141,16 @@ ObjectRow ObjectSummary::rowOf(const QJsonObject &object)
 {
     ObjectRow row;
     row.key = keyOf(object);
-    row.kind = row.state = stringAt(object, "kind");
+    row.kind = row.state = kindOf(object);
     row.ns = stringAt(object, "metadata.namespace");
     row.name = stringAt(object, "metadata.name");
     const QJsonObject labels = kube::objectAt(object, "metadata.labels");
     for (auto label = labels.begin(); label != labels.end(); ++label)
         row.labels += label.key() + u'=' + label.value().toString() + u'\n';
     row.labels.chop(1);
+    const QJsonArray cells = object.value(kubeclient::kCellsField).toArray();
+    for (const QJsonValue &cell : cells)
+        row.cells.append(tableCellText(cell).left(kMaxShownEntryBytes));
     if (const auto created = kube::parseTime(stringAt(object, "metadata.creationTimestamp")))
         row.created = QDateTime::fromMSecsSinceEpoch(*created, Qt::UTC);
     if (row.kind == QLatin1String("Pod")) {
@@ -207,10 +238,11 @@ QVariantList ObjectSummary::fieldsOf(const QJsonObject &object)
         gridField(tr("Node"), row.node),
         gridField(tr("Address"), row.address, true),
         gridField(tr("External name"), stringAt(object, "spec.externalName"), true),
-        gridField(tr("Ports"), servicePorts(object), true),
+        gridField(tr("Ports"), row.kind == u"Service" ? row.contents : QString(), true),
         gridField(tr("Restarts"), row.restarts > 0 ? QString::number(row.restarts) : QString()),
         gridField(tr("Type"), stringAt(object, "type")),
         gridField(tr("Selector"), selector ? selector->toString() : QString(), true),
+        gridField(tr("Terminating"), stringAt(object, "metadata.deletionTimestamp")),
         gridField(tr("Labels"), row.labels, true),
         gridField(
             tr("Created"),
@@ -219,7 +251,7 @@ QVariantList ObjectSummary::fieldsOf(const QJsonObject &object)
 
 QVariantList ObjectSummary::entriesOf(const QJsonObject &object, bool reveal)
 {
-    const bool isSecret = stringAt(object, "kind") == QLatin1String("Secret");
+    const bool isSecret = kindOf(object) == QLatin1String("Secret");
     const QJsonObject data = kube::objectAt(object, "data");
     const QStringList keys = entryKeys(object);
     QVariantList entries;

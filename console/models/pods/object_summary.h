@@ -25,6 +25,7 @@ struct ObjectRow {
     Q_PROPERTY(QString contents MEMBER contents)
     Q_PROPERTY(QString labels MEMBER labels)
     Q_PROPERTY(QDateTime created MEMBER created)
+    Q_PROPERTY(QStringList cells MEMBER cells)
 public:
     QString key;
     QString kind;
@@ -39,6 +40,7 @@ public:
     QString contents; ///< a workload's images, a service's ports, or the keys of a map
     QString labels;   ///< "key=value", one per line
     QDateTime created;
+    QStringList cells; ///< of the server's Table
 };
 
 /// The progress of a workload towards its desired state.
@@ -55,11 +57,17 @@ struct Rollout {
 class ObjectSummary {
     Q_DECLARE_TR_FUNCTIONS(ObjectSummary)
 public:
-    /// "Kind/namespace/name"
+    /// "Kind" in the core, apps and batch groups, otherwise "Kind.group". A custom kind may have
+    /// the name of a built-in one.
+    static QString kindOf(const QString &kind, const QString &apiVersion);
+    static QString kindOf(const QJsonObject &object);
+    /// "Kind/namespace/name", with kindOf()
     static QString keyOf(const QJsonObject &object);
     /// The key of the object's controller; empty if it has none.
     static QString ownerKeyOf(const QJsonObject &object);
     static bool isWorkload(const QJsonObject &object);
+    /// A workload or Service with a selector.
+    static bool selectsPods(const QJsonObject &object);
     /// A pod's own spec, or that of a workload's template.
     static QJsonObject podSpecOf(const QJsonObject &object);
     static QString imagesOf(const QJsonObject &object);

@@ -16,6 +16,8 @@ using kubeclient::Informer;
 constexpr int kRowSliceMs = 8;
 constexpr int kMaxSliceRows = 250;
 constexpr int kChangeThrottleMs = 150;
+/// Names the informer of the chosen kind, whose objects carry the cells of the server's Table.
+constexpr const char *kTableInformer = "*";
 
 const QMap<QString, QStringList> &sectionKinds()
 {
@@ -25,21 +27,19 @@ const QMap<QString, QStringList> &sectionKinds()
         {"pods", {"Pod"}},
         {"services", {"Service"}},
         {"config", {"ConfigMap", "Secret"}},
+        {"kinds", {kTableInformer}},
         {"graph", {"Pod", "Service", "Deployment"}}};
     return kinds;
 }
 
 } // namespace
 
-kube::Resource PodsModel::resourceNamed(const QString &kind)
+kube::Resource PodsModel::resourceNamed(const QString &kind) const
 {
-    if (const kube::Resource *const known = kube::findResource(kind))
-        return *known;
-    // Only other clusters have StatefulSets, which are addressed like Deployments.
-    kube::Resource type = kube::resourceOf(kube::Kind::Deployment);
-    type.kindName = kind;
-    type.plural = kind.toLower() + u's';
-    return type;
+    if (kind == m_chosenId)
+        return m_chosen.type;
+    const kube::Resource *const known = kubeclient::findBuiltIn(kind);
+    return known ? *known : kube::Resource();
 }
 
 PodsModel::PodsModel(QObject *parent)
@@ -79,6 +79,9 @@ void PodsModel::connectTo(
     const std::shared_ptr<kubeclient::Transport> &transport, const QString &ns)
 {
     m_client = transport ? std::optional(kubeclient::Client(transport)) : std::nullopt;
+    ++m_connection;
+    m_chosenId.clear();
+    m_pluginMessage.clear();
     m_namespace = ns;
     m_namespaces = ns.isEmpty() ? QStringList{"default"} : QStringList{ns};
     m_table.setCurrentKey({});
@@ -121,9 +124,18 @@ QString PodsModel::openContext(const QString &name, const QString &confirmedPlug
     const auto *const context = m_kubeconfig.find(name);
     if (!context || context->name.isEmpty())
         return tr("Unknown context \"%1\"").arg(name);
+    const auto showMessage = [self = QPointer(this),
+                              connection = m_connection + 1](const QString &text) {
+        if (!self || self->m_connection != connection)
+            return;
+        self->m_pluginMessage = text;
+        Q_EMIT self->statusChanged();
+    };
     const auto transport = kubeclient::contextTransport(
-        *context, confirmedPlugin == context->pluginCommand() ? kubeclient::Plugin::Confirmed
-                                                              : kubeclient::Plugin::Refuse);
+        *context,
+        confirmedPlugin == context->pluginCommand() ? kubeclient::Plugin::Confirmed
+                                                    : kubeclient::Plugin::Refuse,
+        showMessage);
     if (!transport)
         return transport.error().text();
     m_context = context->name;
@@ -154,10 +166,36 @@ void PodsModel::setSection(const QString &section)
     if (section == m_section || !sectionKinds().contains(section))
         return;
     m_section = section;
+    m_informers.erase(kTableInformer);
+    m_table.setServerColumns({});
     m_table.setCurrentKey({});
     m_table.setFilter({});
     m_table.sortBy(ObjectTable::Name, false);
     refillTable();
+}
+
+void PodsModel::chooseKind(const kubeclient::ServedKind &kind)
+{
+    m_chosen = kind;
+    m_chosenId = ObjectSummary::kindOf(kind.type.kindName, kind.type.apiVersion());
+    m_section.clear();
+    setSection("kinds");
+}
+
+const kubeclient::ServedKind *PodsModel::chosenKind() const
+{
+    return m_section == u"kinds" && !m_chosenId.isEmpty() ? &m_chosen : nullptr;
+}
+
+QVariantMap PodsModel::describeKind() const
+{
+    if (!chosenKind())
+        return {};
+    return {
+        {"id", m_chosenId},
+        {"name", m_chosen.type.kindName},
+        {"apiVersion", m_chosen.type.apiVersion()},
+        {"namespaced", m_chosen.type.has(kube::Resource::Namespaced)}};
 }
 
 void PodsModel::setNamespace(const QString &ns)
@@ -197,7 +235,7 @@ void PodsModel::startInformers()
     const QStringList kinds = QStringList{"Namespace", "Pod", "Service"} +
                               sectionKinds().value("workloads") + sectionKinds().value(m_section);
     for (const QString &kind : kinds) {
-        if (!m_client || m_informers.contains(kind))
+        if (!m_client || m_informers.contains(kind) || kind == kTableInformer)
             continue;
         auto &informer = m_informers[kind];
         informer = std::make_unique<Informer>(
@@ -210,6 +248,32 @@ void PodsModel::startInformers()
                 takeChanges(kind, added + modified, false);
             });
     }
+}
+
+void PodsModel::startTableInformer()
+{
+    if (!m_client || !chosenKind() || m_informers.contains(kTableInformer))
+        return;
+    auto &slot = m_informers[kTableInformer];
+    slot = std::make_unique<Informer>(
+        *m_client, m_chosen.type, kubeclient::Query{.ns = m_namespace, .asTable = true});
+    Informer *const informer = slot.get();
+    if (!m_chosen.verbs.contains("watch"))
+        informer->startPolling();
+    connect(informer, &Informer::stateChanged, this, &PodsModel::updateStatus);
+    connect(informer, &Informer::listed, this, [this, informer] {
+        m_table.setServerColumns(informer->columns());
+        updateStatus();
+    });
+    connect(
+        informer, &Informer::changed, this,
+        [this](const auto &added, const auto &modified, const auto &removed) {
+            QStringList removedKeys;
+            for (const QJsonObject &object : removed)
+                removedKeys.append(ObjectSummary::keyOf(object));
+            sendRows(added + modified, removedKeys);
+            m_changeTimer.schedule();
+        });
 }
 
 void PodsModel::takeChanges(const QString &kind, const QList<QJsonObject> &objects, bool removed)
@@ -250,11 +314,13 @@ void PodsModel::takeChanges(const QString &kind, const QList<QJsonObject> &objec
 void PodsModel::refillTable()
 {
     startInformers();
+    startTableInformer();
     const QString current = m_table.currentKey();
     m_dirtyKeys.clear();
     m_rows = nullptr;
     m_table.attach(nullptr);
-    if (m_client && m_section != QLatin1String("graph")) {
+    if (m_client && m_section != QLatin1String("graph") &&
+        (m_section != u"kinds" || chosenKind())) {
         auto rows = std::make_unique<session::Subscription>();
         m_rows = rows.get();
         m_table.attach(std::move(rows));
@@ -278,8 +344,11 @@ void PodsModel::publishRows()
     QList<QJsonObject> objects;
     QElapsedTimer slice;
     slice.start();
-    while (!m_dirtyKeys.empty() && objects.size() < kMaxSliceRows && slice.elapsed() < kRowSliceMs)
-        objects.append(find(m_dirtyKeys.extract(m_dirtyKeys.begin()).value()));
+    while (!m_dirtyKeys.empty() && objects.size() < kMaxSliceRows &&
+           slice.elapsed() < kRowSliceMs) {
+        const QString key = m_dirtyKeys.extract(m_dirtyKeys.begin()).value();
+        objects.append(chosenKind() ? findIn(kTableInformer, key) : find(key));
+    }
     objects.removeAll(QJsonObject());
     sendRows(objects, {});
     if (!m_dirtyKeys.empty())
@@ -288,7 +357,8 @@ void PodsModel::publishRows()
 
 bool PodsModel::hasRow(const QJsonObject &object) const
 {
-    const bool isRevision = kube::stringAt(object, "kind") == QLatin1String("ReplicaSet") &&
+    const bool isRevision = !chosenKind() &&
+                            kube::stringAt(object, "kind") == QLatin1String("ReplicaSet") &&
                             ObjectSummary::ownerKeyOf(object).startsWith("Deployment/");
     return !isRevision && (m_selector.isEmpty() ||
                            m_selector.matches(kube::stringMapAt(object, "metadata.labels")));
@@ -314,6 +384,7 @@ void PodsModel::updateStatus()
     m_failures.clear();
     m_interruption.clear();
     m_forbidden = m_loading = false;
+    m_pollSeconds = 0;
     for (const auto &[kind, informer] : m_informers) {
         const Error &error = informer->error();
         if (informer->state() == Informer::State::Stale)
@@ -321,6 +392,8 @@ void PodsModel::updateStatus()
         if (!sectionKinds().value(m_section).contains(kind))
             continue;
         m_loading = m_loading || informer->state() == Informer::State::Loading;
+        if (informer->isPolling() && informer->state() == Informer::State::Live)
+            m_pollSeconds = Informer::kPollSeconds;
         const bool isUnserved =
             kind == QLatin1String("StatefulSet") && kube::hasReason(error, "NotFound");
         if (informer->state() != Informer::State::Failed || isUnserved)
@@ -361,8 +434,19 @@ bool PodsModel::mayChange() const
 
 QJsonObject PodsModel::find(const QString &key) const
 {
+    const QString kind = key.left(key.indexOf(u'/'));
+    QJsonObject object = findIn(kind, key);
+    if (object.isEmpty() && kind == m_chosenId) {
+        object = findIn(kTableInformer, key);
+        object.remove(kubeclient::kCellsField);
+    }
+    return object;
+}
+
+QJsonObject PodsModel::findIn(const QString &informerName, const QString &key) const
+{
     const qsizetype slash = key.indexOf(u'/');
-    const auto informer = m_informers.find(key.left(slash));
+    const auto informer = m_informers.find(informerName);
     return informer == m_informers.end() ? QJsonObject()
                                          : informer->second->objects().value(key.mid(slash + 1));
 }
@@ -394,7 +478,8 @@ QStringList PodsModel::podsMatching(const QString &ns, const kube::Selector &sel
 
 QStringList PodsModel::podsOf(const QJsonObject &object) const
 {
-    const auto selector = kube::podSelectorOf(object);
+    const auto selector =
+        ObjectSummary::selectsPods(object) ? kube::podSelectorOf(object) : std::nullopt;
     return selector ? podsMatching(kube::stringAt(object, "metadata.namespace"), *selector)
                     : QStringList();
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "console/client/kube/discovery.h"
 #include "console/client/kube/informer.h"
 #include "console/client/kube/kubeconfig.h"
 #include "console/models/common/feature_model.h"
@@ -20,8 +21,14 @@ class PodsModel : public qd::models::FeatureModel {
     QML_ELEMENT
     /// The session's cluster is contacted only once this has been true.
     Q_PROPERTY(bool active MEMBER m_active WRITE setActive NOTIFY viewChanged)
-    /// "workloads", "pods", "services", "config" or "graph"
+    /// "workloads", "pods", "services", "config", "graph" or "kinds"
     Q_PROPERTY(QString section MEMBER m_section WRITE setSection NOTIFY viewChanged)
+    /// What the section "kinds" lists: {id, name, apiVersion, namespaced}. Otherwise empty.
+    Q_PROPERTY(QVariantMap kind READ describeKind NOTIFY viewChanged)
+    /// How often that kind is listed if it cannot be watched; otherwise 0.
+    Q_PROPERTY(int pollSeconds MEMBER m_pollSeconds NOTIFY statusChanged)
+    /// What the context's credential plug-in has printed, while it runs.
+    Q_PROPERTY(QString pluginMessage MEMBER m_pluginMessage NOTIFY statusChanged)
     /// Empty: all namespaces.
     Q_PROPERTY(QString ns READ ns WRITE setNamespace NOTIFY viewChanged)
     Q_PROPERTY(QString selector MEMBER m_selectorText WRITE setSelector NOTIFY viewChanged)
@@ -53,7 +60,13 @@ public:
     bool isConnected() const { return m_client.has_value(); }
     bool mayChange() const;
     static QString defaultKubeconfig();
-    static kube::Resource resourceNamed(const QString &kind);
+    /// Takes an ObjectSummary::kindOf() that is built in or chosen.
+    kube::Resource resourceNamed(const QString &kind) const;
+    /// Lists a kind in the section "kinds".
+    void chooseKind(const kubeclient::ServedKind &kind);
+    /// Null in other sections.
+    const kubeclient::ServedKind *chosenKind() const;
+    QVariantMap describeKind() const;
 
     /// {error, current, contexts: [{id, name, server, plugin, insecure}]}. Runs nothing.
     Q_INVOKABLE QVariantMap readKubeconfig(const QString &pathOrUrl);
@@ -100,6 +113,8 @@ private:
     void connectTo(const std::shared_ptr<kubeclient::Transport> &transport, const QString &ns);
     void connectToSession();
     void startInformers();
+    void startTableInformer();
+    QJsonObject findIn(const QString &informerName, const QString &key) const;
     void takeChanges(const QString &kind, const QList<QJsonObject> &objects, bool removed);
     void refillTable();
     void publishRows();
@@ -126,6 +141,9 @@ private:
     SingleShotTimer m_publishTimer{[this] { publishRows(); }};
     SingleShotTimer m_changeTimer;
     kube::Selector m_selector;
+    kubeclient::ServedKind m_chosen;
+    QString m_chosenId; ///< its ObjectSummary::kindOf(); empty if no kind is chosen
+    QString m_pluginMessage;
     QString m_section = QStringLiteral("workloads");
     QString m_namespace;
     QString m_selectorText;
@@ -135,6 +153,8 @@ private:
     QString m_interruption;
     QStringList m_namespaces;
     QStringList m_failures;
+    int m_connection = 0; ///< counts the connections
+    int m_pollSeconds = 0;
     bool m_active = false;
     bool m_forbidden = false;
     bool m_loading = true;

@@ -3,6 +3,7 @@
 
 #include "console/client/api/cluster_api.h"
 #include "console/client/kube/client.h"
+#include "console/client/kube/discovery.h"
 #include "console/models/shell/fuzzy_match.h"
 #include "shared/protocol/api/methods/containers.h"
 #include "shared/protocol/api/methods/images.h"
@@ -133,9 +134,9 @@ void ObjectIndex::listKubernetes()
         return;
     const kubeclient::Client client(transport);
     for (const char *name :
-         {"Deployment", "DaemonSet", "Job", "ReplicaSet", "ReplicationController", "Pod", "Service",
-          "ConfigMap"}) {
-        const kube::Resource *type = kube::findResource(name);
+         {"Deployment", "StatefulSet", "DaemonSet", "Job", "ReplicaSet", "ReplicationController",
+          "Pod", "Service", "ConfigMap"}) {
+        const kube::Resource *type = kubeclient::findBuiltIn(name);
         if (!type)
             continue;
         m_pending.append(name);
@@ -149,8 +150,10 @@ void ObjectIndex::listKubernetes()
                 const QString path = u'/' + ns + u'/' + own;
                 source.objects.insert(name + path, {own, type->plural + path, {}, ns});
             }
-            // notFound: the Kubernetes API is off, so there is nothing to find.
-            finishLoading(name, listing || listing.error().code == code::notFound);
+            // notFound: the Kubernetes API is off or lacks the kind, so there is nothing to find.
+            finishLoading(
+                name, listing || listing.error().code == code::notFound ||
+                          listing.error().code == u"kube.NotFound");
         };
         client.list(*type, {}).spawn(m_requests.get(), take);
     }

@@ -2,12 +2,41 @@
 """The Pods workspace against the real Kubernetes control plane, through "Open kubeconfig"."""
 import json
 import os
+import struct
+import zlib
+from http.server import BaseHTTPRequestHandler
 
+from certificates import Authority
 from console import ConsoleCase
 from kube_case import path_of, pod, workload
 from kube_console import DELETE_ACTS, ROLLOUT_ACTS
+from kube_kinds import check_custom_kinds, choose
+from kube_sign_in import serve_tls
 from qdtest import main, proves
 from real_kubernetes import RealKubernetes
+
+
+class EchoKubelet(BaseHTTPRequestHandler):
+    """Serves exec over SPDY: prints a prompt, then returns the input in upper case."""
+    protocol_version = "HTTP/1.1"
+
+    def do_POST(self) -> None:
+        self.wfile.write(b"HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: SPDY/3.1\r\n"
+                         b"X-Stream-Protocol-Version: v4.channel.k8s.io\r\n\r\n")
+        inflate, deflate, streams = zlib.decompressobj(), zlib.compressobj(), {}
+        while head := self.rfile.read(8):
+            first, length = struct.unpack(">II", head)
+            payload = self.rfile.read(length & 0xffffff)
+            if first == 0x80030001:
+                streams[inflate.decompress(payload[10:]).split(b"streamtype")[1][4:]] = int.from_bytes(payload[:4])
+                self.frame(0x80030002, payload[:4] + deflate.compress(bytes(4)) + deflate.flush(zlib.Z_SYNC_FLUSH))
+                if len(streams) == 4:
+                    self.frame(streams[b"stdout"], b"ready> ")
+            elif first == streams[b"stdin"]:
+                self.frame(streams[b"stdout"], payload.upper())
+
+    def frame(self, first: int, payload: bytes) -> None:
+        self.wfile.write(struct.pack(">II", first, len(payload)) + payload)
 
 
 class RealCluster(ConsoleCase):
@@ -66,6 +95,37 @@ class RealCluster(ConsoleCase):
             "click button Connect", "await Cannot read the cluster", "picture untrusted"])
         self.assertIn('User "guest" cannot list', console.await_text("forbidden"))
         self.assertIn("certificate", console.await_text("untrusted"))
+        console.finish()
+
+    def call(self, method: str, path: str, body: dict | None = None) -> dict:
+        status, response = self.real.request(method, path, body)
+        self.assertLess(status, 300, response)
+        return response
+
+    @proves()
+    def test_custom_kinds_are_applied_listed_edited_and_deleted(self) -> None:
+        check_custom_kinds(self, lambda acts: self.open(self.real.kubeconfig, ["click button Connect", *acts]),
+                           self.call)
+
+    @proves()
+    def test_narrow_roles_allow_exec_and_limit_the_actions(self) -> None:
+        port = serve_tls(self, EchoKubelet, *Authority(self.real.directory).issue("kubelet"))
+        self.call("POST", "/api/v1/nodes", {"metadata": {"name": "mock"}, "status": {
+            "addresses": [{"type": "InternalIP", "address": "127.0.0.1"}],
+            "daemonEndpoints": {"kubeletEndpoint": {"Port": port}}}})
+        self.call("POST", path_of("Pod"), pod("a-shell", nodeName="mock"))
+        self.call("PATCH", path_of("Pod", "a-shell", subresource="status"), {"status": {"phase": "Running"}})
+        for name, verbs, resource in [("read", "list,watch", "pods"), ("exec", "create", "pods/exec"),
+                                      ("nodes", "list,update", "nodes")]:
+            self.real.kubectl("create", "clusterrole", name, f"--verb={verbs}", f"--resource={resource}")
+            self.real.kubectl("create", "clusterrolebinding", name, f"--clusterrole={name}", "--user=guest")
+        console = self.open(self.real.guest_kubeconfig, [
+            "click button Connect", "await text: Forbidden",
+            *choose("Node", "v1"), "await row: mock", "await cannot be watched", "key Home",
+            "await Delete (Del) [disabled]", "picture role",
+            *choose("Pod", "v1"), "await row: Running, a-shell", "picture pods", "key Home", "await Details of a-shell",
+            "key 4", "await ready>", "type hello", "await HELLO"])
+        self.assertRegex(console.await_text("role"), r"button: Edit(?!.*disabled)")
         console.finish()
 
 

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/client/kube/discovery.h"
 #include "console/client/kube/exec.h"
 #include "console/client/kube/informer.h"
 #include "console/client/kube/kubeconfig.h"
@@ -8,6 +9,7 @@
 #include "shared/net/http/server.h"
 #include "tests/support/proof.h"
 
+#include <QElapsedTimer>
 #include <QRandomGenerator>
 #include <QTemporaryDir>
 
@@ -173,6 +175,87 @@ private Q_SLOTS:
         const auto failing = contextOf(cluster, plugin.arg("x", "echo no login >&2; exit 3"));
         const Client refused(contextTransport(failing, Plugin::Confirmed).value());
         QVERIFY(finished(refused.get(podType(), "n", "a")).error().text().endsWith("3: no login"));
+    }
+
+    void aThrottledRequestIsRetriedTenTimes()
+    {
+        int requests = 0;
+        int refusals = 1;
+        QByteArray fields = "Retry-After: 1\r\n";
+        http::Server server([&](const http::Request &, const http::Answer &answer) {
+            answer.send({++requests <= refusals ? 429 : 200, fields, "{}"});
+        });
+        QVERIFY(server.listen(QHostAddress::LocalHost, 0));
+        const QString cluster = QStringLiteral("server: 'http://127.0.0.1:%1'").arg(server.port());
+        const Client client(contextTransport(contextOf(cluster, {})).value());
+        QElapsedTimer waited;
+        waited.start();
+        QVERIFY(finished(client.scale(podType(), "n", "a", 1)));
+        QVERIFY(waited.elapsed() >= 1000);
+        QCOMPARE(std::exchange(requests, 0), 2);
+
+        refusals = 100;
+        for (const bool hasDelay : {true, false}) {
+            fields = hasDelay ? "Retry-After: 0\r\n" : "";
+            QCOMPARE(kube::httpCodeOf(finished(client.get(podType(), "n", "a")).error()), 429);
+            QCOMPARE(std::exchange(requests, 0), hasDelay ? 11 : 1);
+        }
+    }
+
+    void discoveryPrefersAVersionAndOutlastsAFailingGroup()
+    {
+        const auto server = std::make_shared<FakeKubeTransport>();
+        Discovery served;
+        QObject owner;
+        bool isDone = false;
+        discover(Client(server), [&](const Discovery &part) {
+            served = part;
+        }).spawn(&owner, [&](const Result<Discovery> &all) { isDone = all.has_value(); });
+        server->next()->respond(R"({"groups": [{"versions": [{"groupVersion": "slow.io/v1"}]},
+            {"preferredVersion": {"groupVersion": "a.io/v2"},
+             "versions": [{"groupVersion": "a.io/v1"}, {"groupVersion": "a.io/v2"}]}]})");
+        server->next()->respond(R"({"resources": [{"name": "services", "kind": "Service"}]})");
+        auto *const slow = server->next();
+        auto *const preferred = server->next();
+        server->next()->respond(R"({"resources": [{"name": "services", "kind": "Service"},
+            {"name": "olds", "kind": "Old"}]})");
+        preferred->respond(R"({"resources": [{"name": "services/scale", "kind": "Scale"},
+            {"name": "services", "kind": "Service", "namespaced": true, "shortNames": ["s"]}]})");
+        QCOMPARE(served.kinds.size(), 3);
+        QCOMPARE(served.find("service")->type.apiVersion(), "v1");
+        QCOMPARE(
+            served.find("Service.a.io")->type.path("n"), "/apis/a.io/v2/namespaces/n/services");
+        QVERIFY(served.find("s")->type.has(kube::Resource::Scale));
+        QCOMPARE(served.find("olds")->type.path("n"), "/apis/a.io/v1/olds");
+        QVERIFY(!served.find({}) && !isDone);
+        Q_EMIT slow->ended(kube::statusError(503, "ServiceUnavailable", "down"));
+        QVERIFY(isDone);
+        QCOMPARE(served.failures, QStringList("slow.io/v1: down"));
+    }
+
+    void aTableIsWatchedOrElsePolled()
+    {
+        const auto table = [](int version) -> QByteArray {
+            return R"({"apiVersion":"meta.k8s.io/v1","columnDefinitions":[{}],"rows":[{"cells":[)" +
+                   QByteArray::number(version) + R"(],"object":)" + podJson("a", version) + "}]}";
+        };
+        const auto server = std::make_shared<FakeKubeTransport>();
+        Informer informer(Client(server), podType(), {.asTable = true});
+        const auto cell = [&] {
+            return informer.objects().value("n/a").value(kCellsField)[0].toInt();
+        };
+        server->next()->respond(table(1));
+        QCOMPARE(informer.columns().size(), 1);
+        auto *const watch = server->next();
+        Q_EMIT watch->received(watchEvent("MODIFIED", table(2)));
+        QCOMPARE(cell(), 2);
+        Q_EMIT watch->ended(kube::statusError(403, "Forbidden", "no"));
+        server->next()->respond(table(3));
+        QVERIFY(informer.isPolling() && cell() == 3);
+        auto *const poll = server->next();
+        QCOMPARE(poll->parameter("watch"), "");
+        Q_EMIT poll->ended(fail(code::unreachable, "cut").value());
+        QVERIFY(informer.state() == Informer::State::Stale && cell() == 3);
     }
 
     void aNameCannotAddressAnotherPath()
