@@ -5,6 +5,7 @@
 #include "agent/cluster/config/fleet_options.h"
 #include "shared/base/host_port.h"
 #include "shared/base/invalid.h"
+#include "shared/base/string_utils.h"
 #include "shared/formats/unitfile/time_span.h"
 #include "shared/options/go_parser.h"
 #include "shared/os/files.h"
@@ -335,6 +336,19 @@ Result<void> oneOf(QString &target, const QString &value, const QStringList &cho
     return {};
 }
 
+Result<void> setEvictionThresholds(Config &config, const QString &value)
+{
+    const auto isThreshold = [](const QString &text) {
+        return matchesWhole(
+            text, R"((memory|nodefs)\.available<(\d\d?(\.\d)?%|\d{1,15}([KMGT]i|[kMGT])?))");
+    };
+    if (value != u"off" && !std::ranges::all_of(value.split(u','), isThreshold))
+        return invalid(QStringLiteral(
+            "expected off, or a list such as memory.available<200Mi,nodefs.available<10%"));
+    config.evictionHard = value == u"off" ? QString() : value;
+    return {};
+}
+
 QList<Setting> workloadSettings()
 {
     return {
@@ -387,6 +401,11 @@ QList<Setting> workloadSettings()
              c.podManifestPath = v == u"off" ? QString() : v;
              return {};
          }},
+        {QStringLiteral("eviction-hard"), own("QD_EVICTION_HARD"),
+         QStringLiteral(
+             "when to evict pods, as in memory.available<200Mi,nodefs.available<10%, or\n"
+             "off (default: 5% of each, but at most 100Mi of memory and 2Gi of disk)"),
+         setEvictionThresholds},
         {QStringLiteral("kube-insecure-port"), own("QD_KUBE_INSECURE_PORT"),
          QStringLiteral("port of the Kubernetes API without TLS, on loopback, usually 8080\n"
                         "(default: 0, disabled)"),

@@ -36,6 +36,9 @@ struct Config {
     quint16 kubeInsecurePort = 0; ///< the same without TLS, on loopback; 0: off
     /// The directory of static pods; empty: none.
     QString podManifestPath = QStringLiteral("/etc/quarterdeck/manifests");
+    /// The thresholds of node-pressure eviction; empty: none.
+    QString evictionHard = QStringLiteral(
+        "memory.available<5%,memory.available<100Mi,nodefs.available<5%,nodefs.available<2Gi");
     int heartbeatMs = 100;
     int electionMs = 1000;
     int snapshotCount = 10'000; ///< entries between snapshots

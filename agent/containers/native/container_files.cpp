@@ -79,7 +79,8 @@ prepareMounts(const Layout &layout, const Record &record, const RootDirectory &i
 {
     QList<Mount> mounts = record.launch.mounts;
     for (const Mount &mount : std::as_const(mounts)) {
-        if (mount.source.startsWith(u'/') && !QFileInfo::exists(mount.source))
+        // Unlike stat() and access(), this does not wait for the server of a network mount.
+        if (mount.source.startsWith(u'/') && !openFile(mount.source, O_PATH).isValid())
             return fail(
                 code::notFound,
                 QStringLiteral("The volume's path %1 does not exist on this node; create it first.")

@@ -14,6 +14,17 @@ constexpr qulonglong kUnitStopTimeoutUs = 15'000'000;
 /// Lines in the journal's interval of 30 seconds.
 constexpr uint kLogBurst = 1'000'000;
 
+/// The arguments of StartTransientUnit.
+QVariantList
+weightedUnitArguments(const QString &unit, QList<nodeunits::Setting> settings, int cpuWeight)
+{
+    if (cpuWeight > 0)
+        settings.append({QStringLiteral("CPUWeight"), QDBusVariant(qulonglong(cpuWeight))});
+    return {
+        unit, QStringLiteral("fail"), QVariant::fromValue(settings),
+        QVariant::fromValue(QList<nodeunits::Companion>())};
+}
+
 QVariantList transientArguments(const TransientService &service)
 {
     using nodeunits::Setting;
@@ -38,9 +49,7 @@ QVariantList transientArguments(const TransientService &service)
         setting("StandardOutput", QStringLiteral("journal")),
         setting("SyslogIdentifier", QStringLiteral("container")),
         setting("LogRateLimitBurst", kLogBurst)};
-    return {
-        service.unit, QStringLiteral("fail"), QVariant::fromValue(settings),
-        QVariant::fromValue(QList<nodeunits::Companion>())};
+    return weightedUnitArguments(service.unit, settings, service.cpuWeight);
 }
 
 } // namespace
@@ -65,6 +74,16 @@ Task<> ContainerUnits::start(TransientService service)
         if (attempt > 0)
             co_await sleepFor(kEngineRetryInterval);
     }
+}
+
+Task<> ContainerUnits::startSlice(QString slice, int cpuWeight)
+{
+    const QString method = QStringLiteral("StartTransientUnit");
+    const QVariantList arguments = weightedUnitArguments(slice, {}, cpuWeight);
+    const auto started = co_await runJob(method, arguments);
+    if (!started && !systemd::errorName(started.error()).endsWith(u".UnitExists"))
+        co_return started;
+    co_return {};
 }
 
 Task<> ContainerUnits::stop(QString unit)

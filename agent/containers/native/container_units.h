@@ -11,6 +11,7 @@ struct TransientService {
     QString description;
     QString slice;
     QStringList command; ///< passed as it is: specifiers and variables are not expanded
+    int cpuWeight = 0;   ///< 0: the default
 };
 
 /// Starts and stops the containers' units. It connects to the unit engine on first use.
@@ -21,6 +22,8 @@ public:
 
     /// Ends once the command has been executed.
     Task<> start(TransientService service);
+    /// A slice that exists keeps its weight.
+    Task<> startSlice(QString slice, int cpuWeight);
     /// Ends once the unit has no processes. An unknown unit is no error.
     Task<> stop(QString unit);
 

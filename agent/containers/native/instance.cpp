@@ -220,7 +220,8 @@ Task<> Instance::launch()
         m_record.launch.slice,
         {layout.monitorProgram, QStringLiteral("run"), *runc, layout.runcState(), m_record.id,
          layout.bundle(m_record.id), layout.data(m_record.id), m_record.launch.restartPolicy,
-         QString::number(m_record.launch.stopSignal)}};
+         QString::number(m_record.launch.stopSignal)},
+        m_record.launch.cpuWeight};
     if (m_record.launch.terminal)
         service.command.append(QStringLiteral("terminal"));
     // The network is connected while runc creates the container.

@@ -15,7 +15,8 @@ struct Mount {
     QString source;
     QString target;
     bool readOnly = false;
-    QD_FIELDS(source, target, readOnly)
+    bool receivesMounts = false; ///< those that the node makes below the source later
+    QD_FIELDS(source, target, readOnly, receivesMounts)
 };
 
 struct Process {
@@ -53,9 +54,11 @@ struct Launch {
     bool input = false;      ///< standard input stays open for attachments
     bool inputOnce = false;  ///< it ends with the first attachment's input
     bool terminal = false;
+    int cpuWeight = 0;   ///< of the unit, as CPUWeight=; 0: the default
+    QStringList sysctls; ///< NAME=VALUE
     QD_FIELDS(
         process, mounts, limits, readOnlyRoot, restartPolicy, stopSignal, slice, privileged,
-        unconfined, input, inputOnce, terminal)
+        unconfined, input, inputOnce, terminal, cpuWeight, sysctls)
 };
 
 /// The network namespace and host name that containers join.
@@ -79,9 +82,10 @@ struct SandboxAccess {
     QString ipcNamespacePath; ///< empty: a new namespace
     bool usesHostIpc = false;
     bool usesHostPids = false;
+    QString pidNamespacePath; ///< empty: a new namespace
     QD_FIELDS(
         hostname, usesHostNetwork, namespacePath, readyHook, files, ipcNamespacePath, usesHostIpc,
-        usesHostPids)
+        usesHostPids, pidNamespacePath)
 };
 
 inline constexpr qint64 kMinMemoryBytes = 6 << 20;

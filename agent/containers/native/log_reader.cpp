@@ -22,14 +22,14 @@ JournalQuery monitorQuery(const QString &unit, std::initializer_list<int> priori
     return query;
 }
 
+} // namespace
+
 QByteArray logTimestamp(qint64 us)
 {
     const QDateTime time = QDateTime::fromSecsSinceEpoch(us / 1'000'000, QTimeZone::utc());
     return time.toString(u"yyyy-MM-ddTHH:mm:ss.").toLatin1() +
            QByteArray::number(us % 1'000'000).rightJustified(6, '0') + "000Z ";
 }
-
-} // namespace
 
 QByteArray unframeLine(QByteArray message, bool hasLineEnd)
 {

@@ -21,6 +21,8 @@ struct LogSelection {
     bool timestamps = false; ///< each line starts with its time in RFC 3339
 };
 
+/// The time in RFC 3339 with nanoseconds, and a space.
+QByteArray logTimestamp(qint64 us);
 /// Reverses monitor::LogFramer for one journal entry. Pure.
 QByteArray unframeLine(QByteArray message, bool hasLineEnd);
 

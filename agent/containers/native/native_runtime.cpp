@@ -186,6 +186,8 @@ Task<containers::Started> NativeRuntime::run(api::ContainerRun request)
 Task<> NativeRuntime::runInPod(Record record)
 {
     const InstancePointer instance = add(record);
+    if (record.pod)
+        Q_EMIT podChanged(record.pod->uid);
     const auto created = co_await complete(instance, instance->create(instance, false));
     m_images.usageChanged();
     co_return created;

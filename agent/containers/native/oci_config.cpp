@@ -46,12 +46,14 @@ QJsonArray ociMounts(const Launch &launch, const SandboxAccess &sandbox)
     }
     for (const Mount &bind : std::as_const(binds)) {
         // "rro" makes the mounts below the source read-only too.
-        const char *options = bind.readOnly ? "rbind rprivate ro rro" : "rbind rprivate";
+        const QByteArray options =
+            QByteArray(bind.receivesMounts ? "rbind rslave" : "rbind rprivate") +
+            (bind.readOnly ? " ro rro" : "");
         mounts.append(QJsonObject{
             {"destination", bind.target},
             {"type", "bind"},
             {"source", bind.source},
-            {"options", wordArray(options)}});
+            {"options", wordArray(options.constData())}});
     }
     return mounts;
 }
@@ -67,7 +69,7 @@ QJsonArray ociNamespaces(const SandboxAccess &sandbox)
     };
     add("mount");
     if (!sandbox.usesHostPids)
-        add("pid");
+        add("pid", sandbox.pidNamespacePath);
     if (!sandbox.usesHostIpc)
         add("ipc", sandbox.ipcNamespacePath);
     add("uts");
@@ -187,11 +189,15 @@ QJsonObject ociConfig(
         platform.remove(u"readonlyPaths");
         platform.insert(u"devices", node.devices);
     }
+    QJsonObject sysctls;
     if (!sandbox.usesHostNetwork) // as in Docker, any user may bind low ports and send pings
-        platform.insert(
-            u"sysctl", QJsonObject{
-                           {"net.ipv4.ip_unprivileged_port_start", "0"},
-                           {"net.ipv4.ping_group_range", "0 2147483647"}});
+        sysctls = {
+            {"net.ipv4.ip_unprivileged_port_start", "0"},
+            {"net.ipv4.ping_group_range", "0 2147483647"}};
+    for (const QString &sysctl : launch.sysctls)
+        sysctls.insert(sysctl.section(u'=', 0, 0), sysctl.section(u'=', 1));
+    if (!sysctls.isEmpty())
+        platform.insert(u"sysctl", sysctls);
     QJsonObject process = ociProcess(launch.process, user);
     if (launch.terminal)
         process.insert(u"terminal", true);

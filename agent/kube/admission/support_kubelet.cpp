@@ -20,7 +20,6 @@ constexpr const char *kUnsupportedVolumes[] = {
     "volumes[].glusterfs",
     "volumes[].image",
     "volumes[].iscsi",
-    "volumes[].nfs",
     "volumes[].photonPersistentDisk",
     "volumes[].portworxVolume",
     "volumes[].quobyte",
@@ -62,7 +61,7 @@ UnsupportedFields refusedByKubelet()
     for (const char *path : kUnsupportedVolumes)
         rules.push_back(
             {path, refuse,
-             "use a claim, emptyDir, hostPath, configMap, secret, downwardAPI or projected"});
+             "use a claim, emptyDir, hostPath, nfs, configMap, secret, downwardAPI or projected"});
     return rules;
 }
 
@@ -80,12 +79,9 @@ UnsupportedFields unsupportedByKubelet()
         {"volumes[].projected.sources[].clusterTrustBundle", warn, noCertificates},
         {"volumes[].projected.sources[].podCertificate", warn, noCertificates},
         {"volumes[].emptyDir.medium", warn, noHugePages, {"Memory"}},
-        {"ephemeralContainers", warn, "ephemeral containers are not run"},
-        {"shareProcessNamespace", warn, "each container has its own PID namespace", {false}},
         {"hostnameOverride", warn, "use hostname and subdomain"},
         {"resourceClaims", warn, noClaims},
         {"resources.requests", warn, "set requests on each container"},
-        {"securityContext.sysctls", warn, "kernel parameters are not set"},
         {"securityContext.windowsOptions", warn, linuxOnly},
         {"container.securityContext.windowsOptions", warn, linuxOnly},
         {"container.securityContext.procMount",
@@ -101,7 +97,10 @@ UnsupportedFields unsupportedByKubelet()
         {"containers[].restartPolicy", warn, "the pod's restartPolicy applies"},
         {"initContainers[].restartPolicy", warn, "the pod's restartPolicy applies", {"Always"}},
         {"container.lifecycle.stopSignal", warn, "the image's StopSignal applies"},
-        {"container.volumeMounts[].mountPropagation", warn, "mounts do not propagate", {"None"}},
+        {"container.volumeMounts[].mountPropagation",
+         warn,
+         "mounts do not propagate to the node",
+         {"None", "HostToContainer"}},
         {"container.startupProbe.grpc", warn, onlyConnects},
         {"container.livenessProbe.grpc", warn, onlyConnects},
         {"container.readinessProbe.grpc", warn, onlyConnects},

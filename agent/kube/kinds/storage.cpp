@@ -106,7 +106,6 @@ void checkStorageSpec(const Field &spec, const Field &size)
     spec["storageClassName"].expectDnsSubdomain();
     spec.expectSupported(
         {{"volumeMode", kRefuseStorage, "volumes are directories", {"Filesystem"}},
-         {"mountOptions", kRefuseStorage, "volumes are directories"},
          {"dataSource", kRefuseStorage, "a new volume is empty"},
          {"dataSourceRef", kRefuseStorage, "a new volume is empty"},
          {"volumeAttributesClassName", kRefuseStorage, "there are no CSI drivers"}});
@@ -197,15 +196,20 @@ void validateVolume(const Field &volume, const QJsonObject &previous)
     const Field source = spec[type];
     if (types.size() > 1)
         source.forbidden("may not specify more than 1 volume type");
-    if (type == "hostPath" || type == "local")
+    if (type == "nfs")
+        source["server"].require();
+    else
+        spec.expectSupported({{"mountOptions", kRefuseStorage, "only NFS volumes have options"}});
+    if (type == "hostPath" || type == "local" || type == "nfs")
         source["path"].expectAbsolutePath();
     else if (type != "csi" || source["driver"].text() != kLocalDriver)
-        return source.forbidden("not supported: use hostPath or local");
+        return source.forbidden("not supported: use hostPath, local or nfs");
     else if (
         source["volumeAttributes.node"].require() &&
         source["volumeHandle"].text() != volume["metadata.name"].text())
         source["volumeHandle"].invalid("must be the volume's name");
-    if (type != "hostPath" && spec["nodeAffinity.required.nodeSelectorTerms"].isEmpty())
+    if (type != "hostPath" && type != "nfs" &&
+        spec["nodeAffinity.required.nodeSelectorTerms"].isEmpty())
         spec["nodeAffinity"].missing("Local volume requires node affinity");
     if (!previous.isEmpty())
         source.expectUnchanged(valueAt(previous, "spec." + type));

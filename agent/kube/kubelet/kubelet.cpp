@@ -4,7 +4,9 @@
 #include "agent/containers/native/log_reader.h"
 #include "agent/kube/core/settings.h"
 #include "agent/kube/core/static_pod.h"
+#include "agent/kube/kubelet/log_export.h"
 #include "agent/kube/kubelet/pod_worker.h"
+#include "agent/kube/kubelet/pressure_monitor.h"
 #include "agent/kube/kubelet/static_pods.h"
 #include "agent/kube/kubelet/volume_reclaimer.h"
 #include "shared/base/log.h"
@@ -29,8 +31,7 @@ bool isAuthorityChange(const Change &change)
 class Kubelet : public QObject, public LocalPods {
 public:
     Kubelet(
-        const NodeServices &node, const control::FeatureContext &agent,
-        const QString &manifestDirectory);
+        const NodeServices &node, const control::FeatureContext &agent, const Settings &settings);
 
     Task<AttachmentPtr> logs(QString uid, QString container, LogOptions options) override;
     Task<AttachmentPtr> exec(QString uid, QString container, ExecOptions options) override;
@@ -43,6 +44,9 @@ private:
     void handle(const Change &change);
     void accept(const Object &pod);
     void add(const QJsonObject &pod);
+    void followInputs(const QString &uid, const QJsonObject &pod);
+    void monitorPressure();
+    void exportLogs();
     void runStaticPods();
     void requestSync();
     Task<> synchronize();
@@ -54,22 +58,31 @@ private:
 
     NodeServices m_node;
     const QString m_unavailable;
-    std::map<QString, std::unique_ptr<PodWorker>> m_workers; ///< by UID
+    PodWorkers m_workers;
     std::multimap<Key, QString> m_readers; ///< the UIDs of the pods that refer to an object
     std::set<QString> m_unreadable;        ///< UIDs that have remains but no stored pod
     StaticPods m_static;
     std::optional<VolumeReclaimer> m_reclaimer;
+    const QString m_evictionThresholds;
+    std::optional<PressureMonitor> m_pressure;
+    const LogExport::Setup m_logSetup;
+    std::optional<LogExport> m_logExport;
+    std::set<QString> m_collectors; ///< the UIDs of the pods that mount the log files
+    SingleShotTimer m_logTimer{[this] { exportLogs(); }};
     bool m_isHeld = !m_node.hold().isEmpty();
     bool m_needsSync = false;
     TaskHandle m_syncing;
 };
 
 Kubelet::Kubelet(
-    const NodeServices &node, const control::FeatureContext &agent,
-    const QString &manifestDirectory)
+    const NodeServices &node, const control::FeatureContext &agent, const Settings &settings)
     : m_node(node)
     , m_unavailable(agent.workloads.unavailable)
-    , m_static(node.context, agent, manifestDirectory, [this] { runStaticPods(); })
+    , m_static(node.context, agent, settings.manifestDirectory, [this] { runStaticPods(); })
+    , m_evictionThresholds(settings.evictionThresholds)
+    , m_logSetup{
+          agent.journalDirectory, kNodeLogDirectory,
+          agent.workloads.stateDirectory + "/kube/log-cursor"}
 {
     connect(&m_node.context.cache, &Cache::changed, this, &Kubelet::handle);
     connect(
@@ -77,11 +90,18 @@ Kubelet::Kubelet(
         [this](const QString &uid) {
             if (const auto worker = m_workers.find(uid); worker != m_workers.end())
                 worker->second->schedule();
+            m_logTimer.schedule();
         });
     if (m_node.runtime.services()) {
         m_reclaimer.emplace(m_node.context, *m_node.runtime.services());
         recover();
+        if (QFileInfo::exists(m_logSetup.cursorFile)) {
+            m_logExport.emplace(m_logSetup);
+            m_logTimer.schedule();
+        }
     }
+    if (m_node.context.cache.isActive())
+        monitorPressure();
     if (!m_workers.empty() || !m_unreadable.empty() ||
         !m_node.context.state().podsOnNode(m_node.context.nodeName).empty())
         requestSync();
@@ -159,6 +179,7 @@ void Kubelet::handle(const Change &change)
         else if (worker != m_workers.end() || (isOurs && !m_node.isSynced))
             requestSync();
     } else if (key.kind == Kind::Node && key.name == nodeName) {
+        monitorPressure();
         for (const auto &[uid, worker] : m_workers)
             worker->schedule();
     } else {
@@ -187,6 +208,8 @@ void Kubelet::accept(const Object &pod)
         if (worker != m_workers.end()) // a mirror only receives the status
             worker->second->schedule();
     } else if (worker != m_workers.end()) {
+        if (!ephemeralContainers(pod.json).isEmpty())
+            followInputs(pod.uid, pod.json);
         worker->second->update(pod.json);
     } else if (m_node.runtime.services() && isPodUid(pod.uid)) {
         add(pod.json);
@@ -198,17 +221,61 @@ void Kubelet::accept(const Object &pod)
 void Kubelet::add(const QJsonObject &pod)
 {
     const QString uid = stringAt(pod, "metadata.uid");
-    const QList<Key> inputs = referencedObjects(pod);
-    for (const Key &key : inputs)
-        m_readers.emplace(key, uid);
+    followInputs(uid, pod);
+    monitorPressure();
+    if (collectsLogs(pod)) {
+        m_collectors.insert(uid);
+        m_logTimer.schedule();
+    }
     const auto &worker = m_workers[uid] = std::make_unique<PodWorker>(m_node, pod);
     const auto forget = [this, uid] {
-        std::erase_if(m_readers, [&uid](const auto &reader) { return reader.second == uid; });
+        followInputs(uid, {});
+        m_collectors.erase(uid);
+        m_logTimer.schedule();
         m_workers.erase(uid);
         if (isStaticPodUid(uid))
             runStaticPods();
     };
+    connect(worker.get(), &PodWorker::finished, this, [this] { m_logTimer.schedule(); });
     connect(worker.get(), &PodWorker::removed, this, forget, Qt::QueuedConnection);
+}
+
+void Kubelet::followInputs(const QString &uid, const QJsonObject &pod)
+{
+    std::erase_if(m_readers, [&uid](const auto &reader) { return reader.second == uid; });
+    for (const Key &key : referencedObjects(pod))
+        m_readers.emplace(key, uid);
+}
+
+/// A cluster that uses no pods takes no samples.
+void Kubelet::monitorPressure()
+{
+    if (!m_pressure && m_node.runtime.services())
+        m_pressure.emplace(m_node, m_workers, m_evictionThresholds);
+}
+
+void Kubelet::exportLogs()
+{
+    LogExport::Demand demand{.sinceMs = m_node.context.nowMs()};
+    demand.hasCollector = std::ranges::any_of(m_collectors, [this](const QString &uid) {
+        return !m_workers.at(uid)->machine().isFinished();
+    });
+    if (demand.hasCollector && !m_logExport)
+        m_logExport.emplace(m_logSetup);
+    if (!m_logExport)
+        return;
+    for (const auto &[uid, worker] : m_workers) {
+        for (const nativeruntime::Instance *instance : m_node.runtime.podContainers(uid)) {
+            const nativeruntime::Record &run = instance->record();
+            demand.sinceMs = std::min(demand.sinceMs, run.created.toMSecsSinceEpoch());
+            if (run.pod)
+                demand.runs.insert(
+                    nativeruntime::unitName(run),
+                    logPathsOf(
+                        worker->machine().pod(), run.pod->container, run.pod->attempt, run.id));
+        }
+    }
+    m_logExport->update(demand);
 }
 
 void Kubelet::requestSync()
@@ -300,7 +367,7 @@ StringMap Kubelet::runningContainers(const QString &uid) const
     StringMap ids;
     for (const nativeruntime::Instance *instance : m_node.runtime.podContainers(uid)) {
         if (const nativeruntime::Record &record = instance->record();
-            record.pod && instance->status().pid != 0)
+            record.pod && instance->status().pid != 0 && record.pod->container != kPauseContainer)
             ids.insert(record.pod->container, record.id);
     }
     return ids;
@@ -369,12 +436,12 @@ Task<QMap<QString, containers::Counters>> Kubelet::counters(QString uid)
 std::unique_ptr<LocalPods> start(
     const Context &context, const control::FeatureContext &agent,
     nativeruntime::NativeRuntime &runtime, images::ImageService &images, fleet::Service &fleet,
-    const QString &manifestDirectory, TokenSource tokens)
+    const Settings &settings, TokenSource tokens)
 {
     auto kubelet = std::make_unique<Kubelet>(
         NodeServices{
             context, runtime, images, [&fleet] { return fleet.podHold(); }, std::move(tokens)},
-        agent, manifestDirectory);
+        agent, settings);
     QObject::connect(&fleet, &fleet::Service::stateChanged, kubelet.get(), &Kubelet::followHold);
     return kubelet;
 }

@@ -10,11 +10,15 @@
 
 namespace qd::kube::kubelet {
 
+struct Settings {
+    QString manifestDirectory;  ///< empty: no static pods
+    QString evictionThresholds; ///< empty: no eviction
+};
+
 /// Runs the pods of this node until the result is destroyed, which leaves their containers running.
-/// An empty `manifestDirectory` means no static pods.
 std::unique_ptr<LocalPods> start(
     const Context &context, const control::FeatureContext &agent,
     nativeruntime::NativeRuntime &runtime, images::ImageService &images, fleet::Service &fleet,
-    const QString &manifestDirectory, TokenSource tokens);
+    const Settings &settings, TokenSource tokens);
 
 } // namespace qd::kube::kubelet

@@ -9,15 +9,18 @@
 #include "shared/formats/kube/labels.h"
 #include "shared/formats/kube/quantity.h"
 #include "shared/os/files.h"
+#include "shared/os/proc.h"
 #include "shared/os/text_file.h"
 
 #include <QCryptographicHash>
 #include <QDir>
 #include <QSysInfo>
+#include <linux/magic.h>
 #include <sched.h>
 #include <sys/mount.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
+#include <sys/statfs.h>
 #include <thread>
 
 namespace qd::kube::kubelet {
@@ -36,13 +39,17 @@ bool isInMemory(const QJsonObject &volume)
     return stringAt(volume, "emptyDir.medium") == u"Memory";
 }
 
+bool isMountedLater(const QJsonObject &volume)
+{
+    return volume.contains(u"persistentVolumeClaim") || volume.contains(u"nfs");
+}
+
 QString volumePath(const PodPaths &paths, const QJsonObject &volume)
 {
     if (volume.contains(u"hostPath"))
         return stringAt(volume, "hostPath.path");
-    return (isProjected(volume) || isInMemory(volume) || volume.contains(u"persistentVolumeClaim")
-                ? paths.run
-                : paths.state) +
+    return (isProjected(volume) || isInMemory(volume) || isMountedLater(volume) ? paths.run
+                                                                                : paths.state) +
            "/volumes/" + stringAt(volume, "name");
 }
 
@@ -133,7 +140,7 @@ createPodVolume(const PodPaths &paths, const QJsonObject &pod, const QJsonObject
         return fail(code::badInput, "invalid name");
     if (volume.contains(u"hostPath"))
         return prepareHostPath(path, stringAt(volume, "hostPath.type"));
-    if (volume.contains(u"persistentVolumeClaim"))
+    if (isMountedLater(volume))
         return makeDirectory(path);
     if (!isProjected(volume) && !volume.contains(u"emptyDir") && volume.size() > 1)
         return fail(code::unsupported, "this type of volume is not supported");
@@ -312,6 +319,8 @@ Result<void>
 mountClaims(const PodPaths &paths, const QJsonObject &pod, const ClaimedVolumes &claims)
 {
     const auto mountOne = [&](const QString &name, const ClaimedVolume &claim) -> Result<void> {
+        if (claim.nfs)
+            return {};
         if (claim.isNew && !QFileInfo::exists(claim.path)) {
             QD_TRY(makeDirectory(QFileInfo(claim.path).path(), 0700));
             QD_TRY(makeDirectory(claim.path));
@@ -373,7 +382,7 @@ Result<QList<nativeruntime::Mount>> prepareRunMounts(
                         "failed to prepare subPath for volumeMount \"%1\" of container \"%2\"")
                         .arg(stringAt(mount.volume, "name"), stringAt(container, "name"))));
         }
-        add(source, mount.target, mount.readOnly);
+        byTarget.insert(mount.target, {source, mount.target, mount.readOnly, mount.receivesMounts});
     }
     const auto target = containers::parsePath(
         u'/' + container.value(u"terminationMessagePath").toString("/dev/termination-log"),
@@ -387,6 +396,22 @@ Result<QList<nativeruntime::Mount>> prepareRunMounts(
         QD_TRY(createNestedMountPoints(paths, mount, byTarget.values()));
     }
     return byTarget.values();
+}
+
+Result<QString> pinPidNamespace(const PodPaths &paths, const QString &runId, int pid)
+{
+    const QString path = paths.run + "/pid-" + runId;
+    if (struct statfs about{};
+        statfs(nativePath(path).constData(), &about) == 0 && about.f_type == NSFS_MAGIC)
+        return path;
+    const FileDescriptor space = openFile(QStringLiteral("/proc/%1/ns/pid").arg(pid));
+    // The PID may have been reused, so its owner is checked after the namespace has been opened.
+    if (!space.isValid() || !procFile(pid, "cgroup").contains(runId.toLatin1()))
+        return fail(code::notFound, "the target container has exited");
+    if (!openFile(path, O_RDONLY | O_CREAT).isValid())
+        return systemError(u"Cannot create", path);
+    QD_TRY(bindMount("/proc/self/fd/" + QByteArray::number(space.get()), path));
+    return path;
 }
 
 QString readTerminationMessage(const PodPaths &paths, const QString &runId)

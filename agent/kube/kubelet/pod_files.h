@@ -46,6 +46,7 @@ Result<QJsonObject> loadPod(const PodPaths &paths);
 Result<void>
 createVolumes(const PodPaths &paths, const QJsonObject &pod, const Projections &projections);
 /// Call it after createVolumes(). The mounts let a container restart without the cache.
+/// It leaves out NFS volumes.
 Result<void>
 mountClaims(const PodPaths &paths, const QJsonObject &pod, const ClaimedVolumes &claims);
 /// Replaces the files of each volume atomically, if they have changed.
@@ -58,6 +59,8 @@ Result<void> removeVolumes(const PodPaths &paths, bool keepsData);
 Result<QList<nativeruntime::Mount>> prepareRunMounts(
     const PodPaths &paths, const QJsonObject &pod, const QJsonObject &container,
     const QString &runId, const ContainerPlan &plan);
+/// Binds the PID namespace of a run's process to a file, and returns its path.
+Result<QString> pinPidNamespace(const PodPaths &paths, const QString &runId, int pid);
 QString readTerminationMessage(const PodPaths &paths, const QString &runId);
 
 NodeFacts readNodeFacts(bool usesHostNetwork);

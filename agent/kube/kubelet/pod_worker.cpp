@@ -7,12 +7,15 @@
 #include "agent/kube/core/pod_firewall.h"
 #include "agent/kube/core/static_pod.h"
 #include "agent/kube/kubelet/handlers.h"
+#include "agent/kube/kubelet/nfs_volumes.h"
 #include "shared/async/async.h"
 #include "shared/base/log.h"
 #include "shared/base/random.h"
 #include "shared/base/string_utils.h"
 #include "shared/formats/kube/labels.h"
+#include "shared/formats/kube/pod.h"
 #include "shared/formats/kube/status.h"
+#include "shared/os/files.h"
 
 #include <QFileInfo>
 #include <QTimeZone>
@@ -64,11 +67,21 @@ Run toRun(const nativeruntime::Instance &instance)
 
 QJsonObject containerNamed(const QJsonObject &pod, const QString &name)
 {
-    for (const QJsonObject &container : allContainers(pod)) {
+    for (const QJsonObject &container : allContainers(pod) + ephemeralContainers(pod)) {
         if (stringAt(container, "name") == name)
             return container;
     }
     return {};
+}
+
+QString listOfContainer(const QJsonObject &pod, const QString &name)
+{
+    const QJsonObject container = containerNamed(pod, name);
+    for (const char *list : {"spec.initContainers", "spec.ephemeralContainers"}) {
+        if (objectsAt(pod, list).contains(container))
+            return list;
+    }
+    return QStringLiteral("spec.containers");
 }
 
 QString volumeWithToken(const QJsonObject &pod, const TokenSpec &spec)
@@ -121,6 +134,12 @@ void PodWorker::orphan()
     schedule();
 }
 
+void PodWorker::evict(const QString &message)
+{
+    m_machine.evict(message);
+    schedule();
+}
+
 void PodWorker::noteInputChange()
 {
     m_areVolumesStale = true;
@@ -160,6 +179,8 @@ void PodWorker::advance()
     for (const Action &action : step.actions) {
         perform(action).spawn(&m_tasks, [this, action](const Result<void> &outcome) {
             m_machine.complete(action, outcome, m_node.context.nowMs());
+            if (action.type == Action::Type::ReleaseSandbox && outcome)
+                Q_EMIT finished();
             schedule();
         });
     }
@@ -189,6 +210,8 @@ std::optional<Observation> PodWorker::observe()
     bool isComplete = true;
     for (const nativeruntime::Instance *instance : m_node.runtime.podContainers(m_uid)) {
         Run run = toRun(*instance);
+        if (run.container == kPauseContainer)
+            continue;
         if (run.state == Run::State::Exited && run.message.isEmpty()) {
             if (!m_messages.contains(run.id)) {
                 m_messages.insert(run.id, std::nullopt);
@@ -291,6 +314,9 @@ Task<> PodWorker::createSandbox()
         done = co_await inWorker(m_services.workers, createVolumes, m_paths, pod, projections);
     if (done && !claims->isEmpty())
         done = co_await inWorker(m_services.workers, mountClaims, m_paths, pod, *claims);
+    const std::function<bool()> isCancelled = [this] { return m_machine.isEnding(); };
+    if (done)
+        done = co_await mountNfsVolumes(m_paths, *claims, isCancelled);
     if (!done)
         co_return failWithReason("FailedMount", done.error());
     m_sandbox = makeSandbox();
@@ -300,6 +326,8 @@ Task<> PodWorker::createSandbox()
     m_node.context.firewall->attach(m_machine.pod(), m_sandbox->address());
     if (done)
         done = co_await m_node.context.firewall->admit(m_uid);
+    if (done)
+        done = co_await createSlice();
     const QString id = randomHex(16);
     done = done.and_then([&] { return nativeruntime::writeFile(m_paths.marker(), id.toLatin1()); });
     if (!done) {
@@ -308,19 +336,37 @@ Task<> PodWorker::createSandbox()
             "FailedCreatePodSandBox", done.error().during("Failed to create pod sandbox"));
     }
     m_sandboxId = id;
+    if (const QStringList ignored = planSysctls(pod).ignored; !ignored.isEmpty())
+        record(
+            {true, "SysctlForbidden",
+             "Ignored sysctls that would affect the node: " + ignored.join(u", ")});
+    co_return {};
+}
+
+/// If the unit engine refuses, the first container creates the slice with the default weight.
+Task<> PodWorker::createSlice()
+{
+    const int weight = cpuWeightFor(podRequests(m_machine.pod()).cpuMillicores);
+    const auto started = co_await m_services.units.startSlice(podSlice(m_uid), weight);
+    if (started || started.error().code == code::nodeUnreachable)
+        co_return started;
+    record({true, "FailedCPUWeight", started.error().text()});
     co_return {};
 }
 
 Task<> PodWorker::releaseSandbox(bool keepsData)
 {
     m_sandboxId.clear();
+    QD_CO_TRY(co_await removePause());
     const bool hasRunDirectory = QFileInfo::exists(m_paths.run);
     if (keepsData && !hasRunDirectory && !m_sandbox->exists())
         co_return {};
     while (m_refreshing.isRunning())
         co_await sleepFor(std::chrono::milliseconds(10));
     // The marker goes first, so that the next agent does not adopt half a sandbox.
-    const auto removed = co_await inWorker(m_services.workers, removeVolumes, m_paths, keepsData);
+    auto removed = co_await detachNfsVolumes(m_paths);
+    if (removed)
+        removed = co_await inWorker(m_services.workers, removeVolumes, m_paths, keepsData);
     const auto released = co_await m_sandbox->release();
     m_node.context.firewall->detach(m_uid);
     if (hasRunDirectory && !keepsData)
@@ -385,6 +431,12 @@ Task<> PodWorker::start(Action action)
         planContainer(known, action.container, image.config, readNodeFacts(m_usesHostNetwork));
     if (!plan)
         co_return failWithReason(configError, plan.error());
+    const auto reached = co_await checkNfsServers(m_paths, plan->mounts);
+    if (!reached)
+        co_return failWithReason(configError, reached.error());
+    const auto pids = co_await pidNamespaceOf(stringAt(action.container, "targetContainerName"));
+    if (!pids)
+        co_return failWithReason(configError, pids.error());
     nativeruntime::Record run;
     run.id = randomHex(16);
     const auto mounts = co_await inWorker(
@@ -404,6 +456,7 @@ Task<> PodWorker::start(Action action)
     access.ipcNamespacePath = m_paths.ipcNamespace();
     access.usesHostIpc = boolAt(pod, "spec.hostIPC");
     access.usesHostPids = boolAt(pod, "spec.hostPID");
+    access.pidNamespacePath = *pids;
     run.pod =
         nativeruntime::PodMember{m_uid, name, action.attempt, action.failures, m_sandboxId, access};
     if (const auto started = co_await m_node.runtime.runInPod(run); !started) {
@@ -418,6 +471,60 @@ Task<> PodWorker::start(Action action)
             record({false, "Started", "Started container " + name, name});
     }
     co_return {};
+}
+
+/// It needs no image: its root is empty but for the monitor and the node's libraries.
+Task<> PodWorker::startPause()
+{
+    QD_CO_TRY(co_await removePause());
+    nativeruntime::Record run{.id = randomHex(16), .imageRoot = m_paths.run + "/pause"};
+    run.name = m_key.name.left(kUnitPodNameLength) + u'_' + kPauseContainer;
+    run.created = QDateTime::fromMSecsSinceEpoch(m_node.context.nowMs(), QTimeZone::utc());
+    run.launch = {.readOnlyRoot = true, .restartPolicy = "no", .slice = podSlice(m_uid)};
+    run.launch.process = {{"/pause", "pause"}, {}, "/", "65535:65535", {}, {}, true};
+    run.launch.mounts.append({m_services.layout.monitorProgram, "/pause", true});
+    for (const char *path : {"/lib", "/lib64", "/usr/lib"}) {
+        if (QFileInfo::exists(path))
+            run.launch.mounts.append({path, path, true});
+    }
+    run.sandbox.network = QStringLiteral("none");
+    run.pod = nativeruntime::PodMember{m_uid, kPauseContainer};
+    QD_CO_TRY(makeDirectory(run.imageRoot, 0755));
+    co_return co_await m_node.runtime.runInPod(run);
+}
+
+Task<> PodWorker::removePause()
+{
+    for (const nativeruntime::Instance *instance : m_node.runtime.podContainers(m_uid)) {
+        if (const Run run = toRun(*instance); run.container == kPauseContainer)
+            co_return co_await removeRun(run.id);
+    }
+    co_return {};
+}
+
+/// The file that a container with this target joins; empty if it joins none.
+Task<QString> PodWorker::pidNamespaceOf(QString container)
+{
+    if (boolAt(m_machine.pod(), "spec.shareProcessNamespace"))
+        container = kPauseContainer;
+    if (container.isEmpty() || boolAt(m_machine.pod(), "spec.hostPID"))
+        co_return QString();
+    if (container == kPauseContainer && !runningInstance(container))
+        QD_CO_TRY(co_await m_pauseStarts.run(container, startPause()));
+    const nativeruntime::Instance *target = runningInstance(container);
+    if (!target)
+        co_return fail(code::notFound, "the target container \"" + container + "\" is not running");
+    co_return co_await inWorker(
+        m_services.workers, pinPidNamespace, m_paths, target->record().id, target->status().pid);
+}
+
+const nativeruntime::Instance *PodWorker::runningInstance(const QString &container) const
+{
+    for (const nativeruntime::Instance *instance : m_node.runtime.podContainers(m_uid)) {
+        if (toRun(*instance).container == container && instance->status().pid != 0)
+            return instance;
+    }
+    return nullptr;
 }
 
 Task<> PodWorker::removeRun(QString id)
@@ -633,7 +740,8 @@ void PodWorker::reportFailedRuns(const Observation &observation) const
     if (!pod || pod->uid != m_uid)
         return;
     for (const Run &run : observation.runs) {
-        if (run.state == Run::State::Exited && observation.nowMs - run.finishedMs < kMaxExitAgeMs)
+        if (run.state == Run::State::Exited && observation.nowMs - run.finishedMs < kMaxExitAgeMs &&
+            listOfContainer(pod->json, run.container) != u"spec.ephemeralContainers")
             m_node.context.events.reportFailure(
                 *pod, run.reason,
                 QStringLiteral("container %1 exited with code %2")
@@ -647,11 +755,8 @@ void PodWorker::record(const PodEvent &event) const
     const ObjectPtr pod = m_node.context.state().find(m_key);
     if (!pod || pod->uid != m_uid)
         return;
-    const bool isInit = objectsAt(pod->json, "spec.initContainers")
-                            .contains(containerNamed(pod->json, event.container));
     const QString path =
-        QStringLiteral("spec.%1{%2}")
-            .arg(QLatin1String(isInit ? "initContainers" : "containers"), event.container);
+        listOfContainer(pod->json, event.container) + u'{' + event.container + u'}';
     m_node.context.events.record(
         *pod, "kubelet", event.isWarning ? EventType::Warning : EventType::Normal, event.reason,
         event.message, event.container.isEmpty() ? QString() : path);

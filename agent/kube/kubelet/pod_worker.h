@@ -8,9 +8,13 @@
 #include "agent/kube/kubelet/engine/pod_machine.h"
 #include "agent/kube/kubelet/pod_files.h"
 #include "agent/kube/kubelet/token_source.h"
+#include "shared/async/shared_tasks.h"
 #include "shared/base/single_shot_timer.h"
 
 namespace qd::kube::kubelet {
+
+/// Holds the PID namespace for shareProcessNamespace. No container of a spec can have this name.
+inline const QString kPauseContainer = QStringLiteral("POD");
 
 /// What the workers of a node share. It outlives them.
 struct NodeServices {
@@ -42,6 +46,7 @@ public:
     void update(const QJsonObject &pod);
     /// The pod's object is gone: stops it and removes everything.
     void orphan();
+    void evict(const QString &message);
     /// A ConfigMap or Secret that the pod refers to has changed, or the hold has ended.
     void noteInputChange();
     /// The CA has been replaced, which has invalidated the tokens.
@@ -50,6 +55,8 @@ public:
     void schedule();
 
 Q_SIGNALS:
+    /// PodMachine::isFinished() has become true.
+    void finished();
     /// Nothing is left of an orphan.
     void removed();
 
@@ -61,9 +68,13 @@ private:
     Task<> perform(Action action);
     Task<ClaimedVolumes> awaitClaims();
     Task<> createSandbox();
+    Task<> createSlice();
     Task<> releaseSandbox(bool keepsData);
     Task<> pull(QJsonObject container);
     Task<> start(Action action);
+    Task<> startPause();
+    Task<> removePause();
+    Task<QString> pidNamespaceOf(QString container);
     Task<> removeRun(QString id);
     Task<> readMessage(QString runId, bool fallsBackToLog);
     Task<> fetchTokens(bool withMissing);
@@ -73,6 +84,7 @@ private:
     Task<> report();
     Task<> removeAll();
 
+    const nativeruntime::Instance *runningInstance(const QString &container) const;
     bool needsReport() const;
     bool needsDeletion() const;
     bool isNodeLost() const;
@@ -103,6 +115,7 @@ private:
     bool m_isDeletionSent = false;
     SingleShotTimer m_timer{[this] { advance(); }};
     SingleShotTimer m_renewalTimer{[this] { advance(); }};
+    SharedTasks<void> m_pauseStarts;
     TaskHandle m_renewing;
     TaskHandle m_refreshing;
     TaskHandle m_saving;
@@ -110,5 +123,8 @@ private:
     TaskHandle m_removing;
     QObject m_tasks; ///< last, so that the tasks are cancelled first
 };
+
+/// By UID.
+using PodWorkers = std::map<QString, std::unique_ptr<PodWorker>>;
 
 } // namespace qd::kube::kubelet

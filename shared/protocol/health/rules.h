@@ -46,6 +46,8 @@ inline constexpr Rule kRules[] = {
      QT_TRANSLATE_NOOP("Health", "Free space on %1, for example with qdctl image prune.")},
     {"node.memory", "node", QT_TRANSLATE_NOOP("Health", "%1 is low on memory"),
      QT_TRANSLATE_NOOP("Health", "Find the largest workloads with qdctl top --node %1")},
+    {"node.pressure", "node", QT_TRANSLATE_NOOP("Health", "%1 accepts no new pods"),
+     QT_TRANSLATE_NOOP("Health", "Free memory or disk space on %1, or lower eviction-hard.")},
     {"overlay.missing", "overlayNode",
      QT_TRANSLATE_NOOP("Health", "The cluster has no pod network"),
      QT_TRANSLATE_NOOP("Health", "Run qdctl network enable")},

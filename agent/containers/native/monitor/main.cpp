@@ -7,6 +7,7 @@
 #include <cstdio>
 #include <cstdlib>
 #include <sys/file.h>
+#include <sys/prctl.h>
 
 namespace {
 
@@ -41,6 +42,11 @@ int main(int argc, char **argv)
             {words[1], words[2], words[3]}, words[4], words[5] == "terminal");
     if (words.size() == 2 && words[0] == "await-network")
         return awaitNetwork(words[1]);
+    if (words.size() == 1 && words[0] == "pause") { // PID 1 of a pod's shared namespace
+        prctl(PR_SET_DUMPABLE, 0);
+        signal(SIGCHLD, SIG_IGN); // reaps orphans
+        return pause();
+    }
     fputs("quarterdeck-monitor is started by quarterdeckd. Use: qdctl container run\n", stderr);
     return 2;
 }

@@ -3,14 +3,26 @@
 
 #include "agent/kube/kinds/storage.h"
 #include "agent/kube/scheduling/engine/volume_needs.h"
+#include "shared/base/invalid.h"
+#include "shared/base/string_utils.h"
 
 namespace qd::kube::kubelet {
 namespace {
+
+ClaimedVolume exportedVolume(const QJsonObject &source, const QStringList &options)
+{
+    return {
+        .nfs = NfsExport{
+            stringAt(source, "server"), stringAt(source, "path"), boolAt(source, "readOnly"),
+            options}};
+}
 
 ClaimedVolume
 directoryOfVolume(const Object &volume, const Object &node, const QString &stateDirectory)
 {
     const QJsonObject spec = objectAt(volume.json, "spec");
+    if (spec.contains(u"nfs"))
+        return exportedVolume(objectAt(spec, "nfs"), stringsAt(spec, "mountOptions"));
     if (spec.contains(u"hostPath"))
         return {stringAt(spec, "hostPath.path"), stringAt(spec, "hostPath.type")};
     if (kinds::managingNodeOf(volume).isEmpty())
@@ -24,12 +36,34 @@ directoryOfVolume(const Object &volume, const Object &node, const QString &state
 
 } // namespace
 
+Result<QStringList> nfsMountArguments(const NfsExport &source, const QString &target)
+{
+    const bool isBareIpv6 = source.server.contains(u':') && !source.server.startsWith(u'[');
+    const QString server = isBareIpv6 ? u'[' + source.server + u']' : source.server;
+    if (!matchesWhole(server, R"((\w[\w.-]{0,253}|\[[[:xdigit:]:.]{2,45}\]))"))
+        return invalid("the NFS server must be a host name or an IP address");
+    if (!matchesWhole(source.path, "/[^[:cntrl:]]{0,1023}"))
+        return invalid("the NFS path must be absolute, with at most 1024 printable characters");
+    // The kubelet retries by itself. A mount in the background would give the pod an empty volume.
+    QStringList options{"retry=0"};
+    for (const QString &option : source.options.join(u',').split(u',', Qt::SkipEmptyParts)) {
+        if (!matchesWhole(option, R"((?!(remount|r?bind|move)$)\w[\w.=:/-]{0,255})"))
+            return invalid("invalid mount option \"" + option + u'"');
+        if (option != u"bg")
+            options += option;
+    }
+    options += source.readOnly ? "fg,ro" : "fg";
+    return QStringList{server + u':' + source.path, target, "-n", "-o", options.join(u',')};
+}
+
 Result<ClaimedVolumes>
 resolveClaims(const State &state, const QJsonObject &pod, const QString &stateDirectory)
 {
     const ObjectPtr node = state.find({Kind::Node, {}, stringAt(pod, "spec.nodeName")});
     ClaimedVolumes resolved;
     for (const QJsonObject &each : objectsAt(pod, "spec.volumes")) {
+        if (each.contains(u"nfs"))
+            resolved.insert(stringAt(each, "name"), exportedVolume(objectAt(each, "nfs"), {}));
         if (!each.contains(u"persistentVolumeClaim"))
             continue;
         const QString name = stringAt(each, "persistentVolumeClaim.claimName");

@@ -5,11 +5,22 @@
 
 namespace qd::kube::kubelet {
 
-/// The directory on this node behind a pod's claim.
+struct NfsExport {
+    QString server;
+    QString path;
+    bool readOnly = false;
+    QStringList options;
+};
+
+/// The arguments of mount.nfs. It refuses text that the program could take for something else.
+Result<QStringList> nfsMountArguments(const NfsExport &source, const QString &target);
+
+/// What is behind a pod's claim or its `nfs` volume: a directory on this node, or an export.
 struct ClaimedVolume {
     QString path;
-    QString type;       ///< as that of a hostPath
-    bool isNew = false; ///< it may be created, with the permissions of an emptyDir
+    QString type;                      ///< as that of a hostPath
+    bool isNew = false;                ///< it may be created, with the permissions of an emptyDir
+    std::optional<NfsExport> nfs = {}; ///< replaces the other fields
 };
 /// By the name of the pod's volume.
 using ClaimedVolumes = QMap<QString, ClaimedVolume>;

@@ -4,6 +4,7 @@
 #include "agent/containers/service/syntax.h"
 #include "agent/kube/core/settings.h"
 #include "agent/kube/kubelet/engine/pod_machine.h"
+#include "shared/base/string_utils.h"
 #include "shared/formats/kube/quantity.h"
 
 #include <algorithm>
@@ -141,7 +142,9 @@ plannedMounts(const QJsonObject &pod, const QJsonObject &container, const Variab
         mounts.append(
             {*volume, subPath, *target,
              boolAt(mount, "readOnly") || isProjected(*volume) ||
-                 boolAt(*volume, "persistentVolumeClaim.readOnly")});
+                 boolAt(*volume, "persistentVolumeClaim.readOnly") ||
+                 boolAt(*volume, "nfs.readOnly"),
+             stringAt(mount, "mountPropagation") == u"HostToContainer"});
     }
     return mounts;
 }
@@ -298,6 +301,8 @@ Result<ContainerPlan> planContainer(
     applySecurity(*launch, security, node);
     launch->process.oomScoreAdjust = oomScoreOf(inputs.pod, container, node);
     launch->slice = podSlice(stringAt(inputs.pod, "metadata.uid"));
+    launch->cpuWeight = cpuWeightFor(milliOf(valueAt(container, "resources.requests.cpu")));
+    launch->sysctls = planSysctls(inputs.pod).settings;
     launch->input = boolAt(container, "stdin");
     launch->inputOnce = boolAt(container, "stdinOnce");
     launch->terminal = boolAt(container, "tty");
@@ -307,6 +312,29 @@ Result<ContainerPlan> planContainer(
 QString podSlice(const QString &uid)
 {
     return "kubepods-pod" + QString(uid).replace(u'-', u'_') + ".slice";
+}
+
+int cpuWeightFor(qint64 millicores)
+{
+    constexpr qint64 kMillicoresPerWeight = 10;
+    constexpr qint64 kMaxWeight = 10'000;
+    return int(std::clamp<qint64>(millicores / kMillicoresPerWeight, 1, kMaxWeight));
+}
+
+SysctlPlan planSysctls(const QJsonObject &pod)
+{
+    SysctlPlan plan;
+    for (const QJsonObject &sysctl : objectsAt(pod, "spec.securityContext.sysctls")) {
+        const QString name = stringAt(sysctl, "name").replace(u'/', u'.');
+        const bool isNetwork = matchesWhole(name, R"(net(\.[\w-]+)+)");
+        const bool isIpc = matchesWhole(name, R"((kernel\.(sem|shm\w+|msg\w+)|fs\.mqueue\.\w+))");
+        if ((isNetwork && !boolAt(pod, "spec.hostNetwork")) ||
+            (isIpc && !boolAt(pod, "spec.hostIPC")))
+            plan.settings += name + u'=' + stringAt(sysctl, "value");
+        else
+            plan.ignored += name;
+    }
+    return plan;
 }
 
 } // namespace qd::kube::kubelet

@@ -20,6 +20,7 @@ struct VolumeMount {
     QString subPath; ///< empty: the whole volume
     QString target;
     bool readOnly = false;
+    bool receivesMounts = false;
 };
 
 struct ContainerPlan {
@@ -35,5 +36,13 @@ Result<ContainerPlan> planContainer(
     const NodeFacts &node);
 
 QString podSlice(const QString &uid);
+/// The CPUWeight= for a request. One CPU has a unit's default weight.
+int cpuWeightFor(qint64 millicores);
+
+struct SysctlPlan {
+    QStringList settings; ///< NAME=VALUE
+    QStringList ignored;  ///< the names of those that would affect the node
+};
+SysctlPlan planSysctls(const QJsonObject &pod);
 
 } // namespace qd::kube::kubelet

@@ -399,7 +399,7 @@ QList<Key> referencedByVariables(const QJsonObject &pod, const QJsonObject &cont
 QList<Key> referencedObjects(const QJsonObject &pod)
 {
     QList<Key> keys = kinds::claimsOf(pod);
-    for (const QJsonObject &container : allContainers(pod))
+    for (const QJsonObject &container : allContainers(pod) + ephemeralContainers(pod))
         keys += referencedByVariables(pod, container);
     for (const QJsonObject &volume : objectsAt(pod, "spec.volumes")) {
         for (const QJsonObject &part : projectionSources(volume))

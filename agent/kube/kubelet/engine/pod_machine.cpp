@@ -39,15 +39,17 @@ void PodMachine::Retry::fail(qint64 nowMs, qint64 firstDelayMs)
 PodMachine::PodMachine(const QJsonObject &pod)
     : m_status(objectAt(pod, "status"))
     , m_startMs(parseTime(stringAt(m_status, "startTime")).value_or(0))
-    , m_hasExceededDeadline(stringAt(m_status, "reason") == u"DeadlineExceeded")
 {
     for (const QJsonObject &spec : objectsAt(pod, "spec.initContainers"))
         m_slots.push_back(
             {spec, stringAt(spec, "restartPolicy") == u"Always" ? Role::Sidecar : Role::Init});
     for (const QJsonObject &spec : objectsAt(pod, "spec.containers"))
         m_slots.push_back({spec, Role::App});
-    if (m_hasExceededDeadline)
+    if (const QString reason = stringAt(m_status, "reason");
+        reason == u"DeadlineExceeded" || reason == u"Evicted") {
+        m_failure = {reason, stringAt(m_status, "message")};
         m_forcedPhase = QStringLiteral("Failed");
+    }
     update(pod);
 }
 
@@ -56,6 +58,10 @@ void PodMachine::update(const QJsonObject &pod)
     m_pod = pod;
     if (isPodTerminal(pod))
         m_forcedPhase = stringAt(pod, "status.phase");
+    for (const QJsonObject &spec : ephemeralContainers(pod)) {
+        if (std::ranges::find(m_slots, stringAt(spec, "name"), &Slot::name) == m_slots.end())
+            m_slots.push_back({spec, Role::Ephemeral});
+    }
     const QList<QJsonObject> specs = allContainers(pod);
     for (Slot &slot : m_slots) {
         const QString image = slot.image();
@@ -70,6 +76,15 @@ void PodMachine::update(const QJsonObject &pod)
         if (slot.pull == Progress::Done)
             slot.pull = Progress::Due;
     }
+}
+
+void PodMachine::evict(const QString &message)
+{
+    if (!canEvict())
+        return;
+    m_failure = {"Evicted", message};
+    m_forcedPhase = QStringLiteral("Failed");
+    note(true, m_failure.code, message);
 }
 
 void PodMachine::retryNow()
@@ -109,6 +124,8 @@ Step PodMachine::step(const Observation &observation)
         advanceContainers();
     if (!isPodTerminal({{"status", m_status}}))
         m_status = buildStatus();
+    if (isEvicted() && m_hasTriedRelease)
+        removeRuns(m_seen.runs);
     return std::exchange(m_step, {});
 }
 
@@ -126,9 +143,14 @@ void PodMachine::observe(Slot &slot)
     slot.previous = runs.size() < 2 ? std::nullopt : std::optional(runs.at(1));
     if (slot.current && slot.current->id != slot.supervision.runId)
         adopt(slot, *slot.current);
-    for (const Run &run : runs.mid(2)) {
+    removeRuns(runs.mid(2));
+}
+
+void PodMachine::removeRuns(const QList<Run> &runs)
+{
+    for (const Run &run : runs) {
         if (!m_removedRuns.contains(run.id))
-            m_step.actions.append({ActionType::Remove, slot.spec, run.id});
+            m_step.actions.append({ActionType::Remove, {}, run.id});
         m_removedRuns.insert(run.id);
     }
 }
@@ -157,9 +179,10 @@ void PodMachine::checkDeadline()
     const qint64 limitMs = durationAt(m_pod, "spec.activeDeadlineSeconds", 0);
     if (limitMs == 0 || !isDue(m_startMs + limitMs))
         return;
-    m_hasExceededDeadline = true;
+    m_failure = {
+        "DeadlineExceeded", "Pod was active on the node longer than the specified deadline"};
     m_forcedPhase = QStringLiteral("Failed");
-    note(false, "DeadlineExceeded", kDeadlineMessage);
+    note(false, m_failure.code, m_failure.message);
 }
 
 void PodMachine::advanceSandbox()
@@ -176,7 +199,11 @@ void PodMachine::advanceContainers()
         return slot.role == Role::App && slot.current && slot.current->sandbox == m_seen.sandbox;
     });
     for (Slot &slot : m_slots) {
-        if (slot.role == Role::Init && hasRunApp)
+        if (slot.role == Role::Ephemeral) // also while an init container is stuck
+            advanceStart(slot);
+    }
+    for (Slot &slot : m_slots) {
+        if (slot.role == Role::Ephemeral || (slot.role == Role::Init && hasRunApp))
             continue;
         advanceStart(slot);
         if (slot.role != Role::App && !hasRunApp && !isInitialized(slot))
@@ -461,6 +488,8 @@ bool PodMachine::isInitialized(const Slot &slot) const
 /// For a container that has exited, if the pod goes on.
 bool PodMachine::willRestart(const Slot &slot) const
 {
+    if (slot.role == Role::Ephemeral)
+        return false;
     const QString policy = stringAt(m_pod, "spec.restartPolicy");
     if (!slot.current || slot.role == Role::Sidecar || slot.supervision.mustRestart)
         return true;
@@ -491,7 +520,9 @@ qint64 PodMachine::graceMs() const
     constexpr qint64 kDefaultGraceSeconds = 30;
     const qint64 specMs =
         durationAt(m_pod, "spec.terminationGracePeriodSeconds", kDefaultGraceSeconds);
-    return m_isOrphan ? 0 : durationAt(m_pod, "metadata.deletionGracePeriodSeconds", specMs / 1000);
+    return m_isOrphan || isEvicted()
+               ? 0
+               : durationAt(m_pod, "metadata.deletionGracePeriodSeconds", specMs / 1000);
 }
 
 QString PodMachine::outcome() const

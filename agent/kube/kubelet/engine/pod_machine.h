@@ -77,8 +77,6 @@ struct Step {
 };
 
 inline const QString kContainerIdPrefix = QStringLiteral("quarterdeck://");
-inline const QString kDeadlineMessage =
-    QStringLiteral("Pod was active on the node longer than the specified deadline");
 
 /// The life cycle of one pod. Call step() after every input and at Step::wakeAtMs, and report the
 /// outcome of every action to complete().
@@ -98,6 +96,8 @@ public:
     void update(const QJsonObject &pod);
     /// The pod's object is gone.
     void orphan() { m_isOrphan = true; }
+    /// Fails the pod without a grace period, and then removes its runs to free their files.
+    void evict(const QString &message);
     /// A ConfigMap or Secret has changed, so what has failed may work now.
     void retryNow();
     /// The error code of CreateSandbox, Pull and Start is the Kubernetes reason. That of a probe
@@ -109,11 +109,14 @@ public:
     /// As of the last step. Pass it to applyStatus().
     const QJsonObject &status() const { return m_status; }
     bool isOrphan() const { return m_isOrphan; }
+    bool isEnding() const { return m_endAtMs.has_value(); }
+    /// Its phase is not decided yet. That includes a deleted pod in its grace period.
+    bool canEvict() const { return !m_isReleasing && outcome().isEmpty(); }
     /// No container runs or will run, and the sandbox has been released.
     bool isFinished() const { return m_isReleased; }
 
 private:
-    enum class Role { Init, Sidecar, App };
+    enum class Role { Init, Sidecar, App, Ephemeral };
     enum class Progress { Due, InFlight, Done };
 
     struct Retry {
@@ -165,6 +168,7 @@ private:
 
     void observe(Slot &slot);
     void adopt(Slot &slot, const Run &run);
+    void removeRuns(const QList<Run> &runs);
     void checkDeadline();
     void advanceSandbox();
     void advanceContainers();
@@ -182,7 +186,7 @@ private:
         bool isWarning, const QString &reason, const QString &message,
         const QString &container = {});
 
-    bool isEnding() const { return m_endAtMs.has_value(); }
+    bool isEvicted() const { return m_failure.code == u"Evicted"; }
     bool isInitialized(const Slot &slot) const;
     bool willRestart(const Slot &slot) const;
     int failuresOf(const Slot &slot) const;
@@ -203,16 +207,16 @@ private:
 
     QJsonObject m_pod;
     QJsonObject m_status;
-    std::vector<Slot> m_slots; ///< init containers first
+    std::vector<Slot> m_slots; ///< init containers first, ephemeral ones last
     Observation m_seen;
     Step m_step; ///< being collected
     qint64 m_startMs = 0;
     QString m_forcedPhase;
+    Error m_failure;                 ///< the reason and message if the kubelet has failed the pod
     std::optional<qint64> m_endAtMs; ///< the end of the grace period
     Retry m_sandboxRetry;
     QSet<QString> m_removedRuns;
     bool m_isSandboxBusy = false;
-    bool m_hasExceededDeadline = false;
     bool m_isOrphan = false;
     bool m_isReleasing = false;
     bool m_hasTriedRelease = false;
@@ -225,8 +229,9 @@ void applyStatus(QJsonObject &pod, const QJsonObject &status, bool isNodeLost, q
 
 /// "Guaranteed", "Burstable" or "BestEffort".
 QString qosClass(const QJsonObject &pod);
-/// The specs of the init containers and the others, and likewise their statuses.
+/// The specs of the init containers and the app containers.
 QList<QJsonObject> allContainers(const QJsonObject &pod);
+QList<QJsonObject> ephemeralContainers(const QJsonObject &pod);
 QJsonObject findContainerStatus(const QJsonObject &status, const QString &name);
 /// "NAME_NAMESPACE(UID)", as in the kubelet's messages.
 QString describePod(const QJsonObject &pod);

@@ -79,15 +79,18 @@ QJsonObject PodMachine::buildStatus() const
     setAddress(
         status, "podIP",
         isEnding() && m_seen.podIp.isEmpty() ? stringAt(m_status, "podIP") : m_seen.podIp);
-    if (m_hasExceededDeadline) {
-        status.insert(u"reason", "DeadlineExceeded");
-        status.insert(u"message", kDeadlineMessage);
+    if (!m_failure.code.isEmpty()) {
+        status.insert(u"reason", m_failure.code);
+        status.insert(u"message", m_failure.message);
     }
     QJsonArray initStatuses;
+    QJsonArray ephemeralStatuses;
     QMap<QString, QJsonObject> byName;
     for (const Slot &slot : m_slots) {
         if (slot.role == Role::App)
             byName.insert(slot.name(), containerStatus(slot));
+        else if (slot.role == Role::Ephemeral)
+            ephemeralStatuses.append(containerStatus(slot));
         else
             initStatuses.append(containerStatus(slot));
     }
@@ -97,6 +100,8 @@ QJsonObject PodMachine::buildStatus() const
     status.insert(u"containerStatuses", statuses);
     if (!initStatuses.isEmpty())
         status.insert(u"initContainerStatuses", initStatuses);
+    if (!ephemeralStatuses.isEmpty())
+        status.insert(u"ephemeralContainerStatuses", ephemeralStatuses);
     return status;
 }
 
@@ -115,6 +120,8 @@ QString PodMachine::phase() const
 
 bool PodMachine::isReady(const Slot &slot) const
 {
+    if (slot.role == Role::Ephemeral)
+        return false;
     if (slot.role == Role::Init)
         return slot.current && slot.hasExited() && slot.current->exitCode == 0;
     const Supervision &supervision = slot.supervision;
@@ -128,6 +135,8 @@ QJsonArray PodMachine::buildConditions(const QString &phase) const
     QStringList unready;
     bool hasRunApp = false;
     for (const Slot &slot : m_slots) {
+        if (slot.role == Role::Ephemeral)
+            continue;
         hasRunApp = hasRunApp || (slot.role == Role::App && slot.current);
         if (slot.role != Role::App && !isInitialized(slot))
             incomplete += slot.name();
@@ -152,9 +161,13 @@ QJsonArray PodMachine::buildConditions(const QString &phase) const
     ready.insert(u"type", "Ready");
     if (const QString gates = closedGates(m_pod); unready.isEmpty() && !gates.isEmpty())
         ready = podCondition("Ready", false, "ReadinessGatesNotReady", gates);
-    return {
+    QJsonArray conditions{
         podCondition("PodReadyToStartContainers", !m_seen.sandbox.isEmpty()), initialized, ready,
         containersReady, podCondition("PodScheduled", true)};
+    if (isEvicted())
+        conditions.prepend(
+            podCondition("DisruptionTarget", true, "TerminationByKubelet", m_failure.message));
+    return conditions;
 }
 
 QJsonObject PodMachine::containerStatus(const Slot &slot) const
@@ -297,10 +310,16 @@ QList<QJsonObject> allContainers(const QJsonObject &pod)
     return objectsAt(pod, "spec.initContainers") + objectsAt(pod, "spec.containers");
 }
 
+QList<QJsonObject> ephemeralContainers(const QJsonObject &pod)
+{
+    return objectsAt(pod, "spec.ephemeralContainers");
+}
+
 QJsonObject findContainerStatus(const QJsonObject &status, const QString &name)
 {
-    for (const QJsonObject &one :
-         objectsAt(status, "initContainerStatuses") + objectsAt(status, "containerStatuses")) {
+    for (const QJsonObject &one : objectsAt(status, "initContainerStatuses") +
+                                      objectsAt(status, "containerStatuses") +
+                                      objectsAt(status, "ephemeralContainerStatuses")) {
         if (stringAt(one, "name") == name)
             return one;
     }

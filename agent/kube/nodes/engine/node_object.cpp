@@ -13,6 +13,23 @@ const QString kApiPortAnnotation = QStringLiteral("quarterdeck/api-port");
 /// The keys of the labels that come from fleet's metadata.
 const QString kMetadataAnnotation = QStringLiteral("quarterdeck/metadata-labels");
 
+struct PressureTexts {
+    const char *condition;
+    const char *taint;
+    const char *reasons[2]; ///< without and with pressure
+    const char *messages[2];
+};
+/// By Pressure.
+constexpr PressureTexts kPressureTexts[] = {
+    {"MemoryPressure",
+     "node.kubernetes.io/memory-pressure",
+     {"KubeletHasSufficientMemory", "KubeletHasInsufficientMemory"},
+     {"kubelet has sufficient memory available", "kubelet has insufficient memory available"}},
+    {"DiskPressure",
+     "node.kubernetes.io/disk-pressure",
+     {"KubeletHasNoDiskPressure", "KubeletHasDiskPressure"},
+     {"kubelet has no disk pressure", "kubelet has disk pressure"}}};
+
 /// An empty value removes the annotation.
 void annotate(QJsonObject &node, const QString &key, const QString &value)
 {
@@ -101,11 +118,27 @@ void applySelfReport(QJsonObject &node, const SelfReport &report, qint64 nowMs)
         info.insert(it.key(), it.value());
     setAt(node, "status.nodeInfo", info);
 
+    for (const Pressure pressure : kPressures) { // the kubelet maintains them from here on
+        if (findCondition(node, kPressureTexts[size_t(pressure)].condition).isEmpty())
+            setPressure(node, pressure, false, nowMs);
+    }
     if (report.metadata && report.unavailable.isEmpty())
         setReady(
             node, "True", "KubeletReady", QStringLiteral("kubelet is posting ready status"), nowMs);
     else if (report.metadata)
         setReady(node, "False", "KubeletNotReady", report.unavailable, nowMs);
+}
+
+void setPressure(QJsonObject &node, Pressure pressure, bool isOn, qint64 nowMs)
+{
+    const PressureTexts &texts = kPressureTexts[size_t(pressure)];
+    const QString status = isOn ? "True" : "False";
+    if (stringAt(findCondition(node, texts.condition), "status") == status)
+        return;
+    QJsonObject condition = makeCondition(
+        texts.condition, status, texts.reasons[size_t(isOn)], texts.messages[size_t(isOn)]);
+    condition.insert(u"lastHeartbeatTime", formatTime(nowMs));
+    setCondition(node, condition, nowMs);
 }
 
 void applyLifecycle(QJsonObject &node, bool isLost, qint64 nowMs)
@@ -123,6 +156,8 @@ void applyLifecycle(QJsonObject &node, bool isLost, qint64 nowMs)
         setTaint(taints, kNotReadyTaint, effect, ready == u"False", nowMs);
     }
     setTaint(taints, kUnschedulableTaint, kNoSchedule, boolAt(node, "spec.unschedulable"), nowMs);
+    for (const PressureTexts &texts : kPressureTexts)
+        setTaint(taints, texts.taint, kNoSchedule, isConditionTrue(node, texts.condition), nowMs);
     if (taints != before)
         setAt(node, "spec.taints", taints.isEmpty() ? QJsonValue(QJsonValue::Undefined) : taints);
 }

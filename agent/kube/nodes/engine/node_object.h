@@ -23,6 +23,12 @@ struct SelfReport {
 };
 void applySelfReport(QJsonObject &node, const SelfReport &report, qint64 nowMs);
 
+enum class Pressure { Memory, Disk };
+inline constexpr Pressure kPressures[] = {Pressure::Memory, Pressure::Disk};
+
+/// Sets the condition MemoryPressure or DiskPressure.
+void setPressure(QJsonObject &node, Pressure pressure, bool isOn, qint64 nowMs);
+
 /// The leader's part: sets Ready to Unknown if `isLost`, and derives the standard taints.
 void applyLifecycle(QJsonObject &node, bool isLost, qint64 nowMs);
 /// The Ready condition is missing or Unknown.

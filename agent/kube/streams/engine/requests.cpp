@@ -60,7 +60,8 @@ Result<QString> selectContainer(const QJsonObject &pod, const QString &requested
     const QString podName = stringAt(pod, "metadata.name");
     const QStringList names = containerNames(pod, "spec.containers");
     const QStringList initNames = containerNames(pod, "spec.initContainers");
-    if (names.contains(requested) || initNames.contains(requested))
+    if (names.contains(requested) || initNames.contains(requested) ||
+        containerNames(pod, "spec.ephemeralContainers").contains(requested))
         return requested;
     if (!requested.isEmpty())
         return badRequest(

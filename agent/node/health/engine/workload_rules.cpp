@@ -2,6 +2,7 @@
 #include "agent/node/health/engine/workload_rules.h"
 
 #include "agent/kube/core/settings.h"
+#include "agent/kube/kinds/api_service.h"
 #include "agent/kube/kinds/storage.h"
 #include "agent/kube/kinds/workloads.h"
 #include "shared/formats/kube/labels.h"
@@ -103,12 +104,16 @@ public:
             if (!checkCondition(*entry.second, "AbleToScale", kStartGraceMs))
                 checkCondition(*entry.second, "ScalingActive", kStartGraceMs);
         }
+        for (const auto &entry : m_state.all(kinds::kApiService))
+            checkCondition(*entry.second, "Available", kStartGraceMs);
         for (const auto &entry : m_state.all(kinds::kClaim)) {
             if (stringAt(entry.second->json, "status.phase") == u"Lost")
                 addFailing(entry.first, Severity::Error, "It has lost its PersistentVolume");
         }
         for (const auto &entry : m_state.all(kinds::kCronJob))
             checkLatestJob(*entry.second);
+        for (const auto &entry : m_state.all(Kind::Node))
+            checkPressure(*entry.second);
         return m_problems;
     }
 
@@ -142,6 +147,21 @@ private:
         if (fails)
             addFailing(object.key, Severity::Warning, stringAt(condition, "message"));
         return fails;
+    }
+
+    void checkPressure(const Object &node)
+    {
+        QStringList causes;
+        for (const QJsonObject &condition : objectsAt(node.json, "status.conditions")) {
+            if (stringAt(condition, "type").endsWith(u"Pressure") &&
+                stringAt(condition, "status") == u"True")
+                causes += stringAt(condition, "type");
+        }
+        if (!causes.isEmpty() && isConditionTrue(node.json, "Ready"))
+            m_problems.append(problemOf(
+                "node.pressure", Severity::Warning,
+                Subject::ofNode(stringAt(node.json, "status.nodeInfo.machineID"), node.key.name),
+                causes.join(u", ")));
     }
 
     void checkLatestJob(const Object &cronJob)

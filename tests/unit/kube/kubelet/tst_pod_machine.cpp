@@ -93,6 +93,15 @@ struct SimulatedNode {
         return run();
     }
 
+    QString debug(const QString &name)
+    {
+        setAt(
+            pod, "spec.ephemeralContainers",
+            arrayAt(pod, "spec.ephemeralContainers") << QJsonObject{{"name", name}});
+        machine.update(pod);
+        return run();
+    }
+
     QString summary() const { return summarizePod(pod).status; }
     QString phase() const { return stringAt(pod, "status.phase"); }
 
@@ -177,6 +186,42 @@ private Q_SLOTS:
         node.seen.isConfirmed = true;
         QCOMPARE(node.run(), "create, start i");
         QCOMPARE(node.exit("i", 0), "start a");
+    }
+
+    void anEphemeralContainerRunsOnceAndDecidesNothing()
+    {
+        SimulatedNode node("{'restartPolicy':'OnFailure','initContainers':[{'name':'i'}],'"
+                           "containers':[{'name':'a'}]}");
+        node.run();
+        QCOMPARE(node.debug("e"), "start e");
+        QCOMPARE(node.exit("i", 0), "start a");
+        QCOMPARE(node.exit("e", 1), "");
+        node.machine = PodMachine(node.pod);
+        QCOMPARE(node.run(600), "");
+        QVERIFY(isPodReady(node.pod));
+        QCOMPARE(runForLog(node.pod, node.machine.status(), "e", false).value(), "e0");
+        QCOMPARE(node.debug("f"), "start f");
+        QCOMPARE(arrayAt(node.pod, "status.ephemeralContainerStatuses").size(), 2);
+        QCOMPARE(node.exit("a", 0), "stop f 30");
+        QCOMPARE(node.exit("f", 137), "release");
+        QCOMPARE(node.phase(), "Succeeded");
+        QCOMPARE(node.debug("g"), "");
+    }
+
+    void anEvictionOutlastsTheAgentAndFreesTheRuns()
+    {
+        SimulatedNode node("{'containers':[{'name':'a'}]}");
+        node.run();
+        node.machine.evict("low");
+        QCOMPARE(node.run(), "stop a 2");
+        node.machine = PodMachine(node.pod);
+        QVERIFY(!node.machine.canEvict());
+        QCOMPARE(node.exit("a", 0), "release");
+        QCOMPARE(node.phase(), "Failed");
+        QCOMPARE(stringAt(node.pod, "status.reason"), "Evicted");
+        QCOMPARE(stringAt(node.pod, "status.message"), "low");
+        QVERIFY(isConditionTrue(node.pod, "DisruptionTarget"));
+        QVERIFY(node.seen.runs.isEmpty());
     }
 
     void neverRepeatsALostRun()

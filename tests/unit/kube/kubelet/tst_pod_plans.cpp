@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/containers/native/root_directory.h"
+#include "agent/kube/kubelet/engine/log_layout.h"
 #include "agent/kube/kubelet/engine/pod_machine.h"
+#include "agent/kube/kubelet/engine/pressure.h"
 #include "agent/kube/kubelet/pod_files.h"
 #include "tests/support/proof.h"
 
@@ -63,6 +65,105 @@ private Q_SLOTS:
         put(Kind::Secret, "pull",
             "'data':{'.dockerconfigjson':'" +
                 QByteArray(R"({"auths":{"r":{"username":"a","password":"b"}}})").toBase64() + "'}");
+    }
+
+    void weighsCpuByRequest()
+    {
+        QCOMPARE(plan("'resources':{'requests':{'cpu':'250m'}}").value().launch.cpuWeight, 25);
+        QCOMPARE(plan("'resources':{}").value().launch.cpuWeight, 1);
+        QCOMPARE(cpuWeightFor(std::numeric_limits<qint64>::max()), 10'000);
+    }
+
+    void setsOnlySysctlsOfThePodsNamespaces()
+    {
+        QJsonObject pod = podWith(
+            "{'securityContext':{'sysctls':[{'name':'net/core/somaxconn','value':'9'},"
+            "{'name':'kernel.sem','value':'1 2'},{'name':'vm.x'},{'name':'net/../vm/x'}]}}");
+        QCOMPARE(planSysctls(pod).settings.join(';'), "net.core.somaxconn=9;kernel.sem=1 2");
+        setAt(pod, "spec.hostNetwork", true);
+        setAt(pod, "spec.hostIPC", true);
+        QCOMPARE(planSysctls(pod).ignored.size(), 4);
+    }
+
+    void keepsNfsTextInItsPlace()
+    {
+        const auto line = [](const NfsExport &source) {
+            return nfsMountArguments(source, "/t").value_or(QStringList()).join('|');
+        };
+        QCOMPARE(line({"fd00::1", "/a b,rw"}), "[fd00::1]:/a b,rw|/t|-n|-o|retry=0,fg");
+        QCOMPARE(
+            line({"s", "/", true, {"bg,rw", "vers=4.1"}}),
+            "s:/|/t|-n|-o|retry=0,rw,vers=4.1,fg,ro");
+        for (const char *server : {"", "-o", "a,b", "a b", "a:/b", "a\n"})
+            QCOMPARE(line({server, "/"}), "");
+        for (const char *path : {"", "a", "/a\n"})
+            QCOMPARE(line({"s", path}), "");
+        for (const char *option : {"-f", "hard,remount", "bind", "a=\""})
+            QCOMPARE(line({"s", "/", false, {option}}), "");
+    }
+
+    void theLowestThresholdDecidesAndTheConditionLingers()
+    {
+        PressureSignal disk(
+            Pressure::Disk, "memory.available<1,nodefs.available<5%,nodefs.available<2Ki");
+        for (const Supply enough : {Supply{2048, 1'000'000}, Supply{50, 1000}, Supply{}}) {
+            disk.observe(enough, 0);
+            QVERIFY(!disk.hasCondition());
+        }
+        disk.observe({49, 1000}, 0);
+        QVERIFY(disk.isShort());
+        disk.observe({500, 1000}, PressureSignal::kTransitionMs - 1);
+        QVERIFY(!disk.isShort() && disk.hasCondition());
+        disk.observe({500, 1000}, PressureSignal::kTransitionMs);
+        QVERIFY(!disk.hasCondition());
+        PressureSignal off(Pressure::Memory, {});
+        off.observe({0, 1000}, 0);
+        QVERIFY(!off.hasCondition());
+    }
+
+    void evictsInTheKubeletsOrderAndOnlyWhatHelps()
+    {
+        QMap<QString, PodFootprint> pods;
+        const auto add = [&pods](const char *uid, qint64 used, int requested, int priority) {
+            QJsonObject pod = podWith(
+                "{'containers':[{'resources':{'requests':{'memory':'" +
+                QByteArray::number(requested) + "Mi'}}}]}");
+            setAt(pod, "metadata.uid", uid);
+            setAt(pod, "spec.priority", priority);
+            pods.insert(uid, {pod, used << 20});
+        };
+        add("within", 900, 1000, -5);
+        add("important", 900, 0, 7);
+        add("slightly", 500, 490, 0);
+        add("far", 100, 0, 0);
+        add("small", 49, 0, -9);
+        add("static-1", 900, 0, 0);
+        add("critical", 900, 0, 2'000'000'000);
+        PressureSignal memory(Pressure::Memory, "memory.available<500Mi");
+        QCOMPARE(memory.selectVictim(pods.values()), "");
+        memory.observe({0, 1 << 30}, 0);
+        for (const char *uid : {"far", "slightly", "important", "within", ""}) {
+            QCOMPARE(memory.selectVictim(pods.values()), uid);
+            pods.remove(uid);
+        }
+    }
+
+    void namesLogsForCollectors()
+    {
+        const auto collects = [](const QByteArray &path) {
+            return collectsLogs(podWith("{'volumes':[{'hostPath':{'path':'" + path + "'}}]}"));
+        };
+        QVERIFY(collects("/var/log") && collects("/var/log/") && collects("/var/log/pods"));
+        QVERIFY(!collects("/") && !collects("/var/log/journal") && !collects("/var/log/podsx"));
+        QJsonObject pod = podWith("{}");
+        const QString id(32, 'a');
+        QCOMPARE(logPathsOf(pod, "c", 2, id).file, "pods/n_p_u/c/2.log");
+        setAt(pod, "metadata.name", QString(253, 'x'));
+        const LogPaths paths = logPathsOf(pod, "c", 0, id);
+        QCOMPARE(paths.link.section('/', 1).size(), 255);
+        QVERIFY(isOwnLog(paths));
+        QVERIFY(!isOwnLog({"pods/../c/0.log", paths.link}));
+        QVERIFY(!isOwnLog(logPathsOf(pod, "c", 0, id + id)));
     }
 
     void expandsVariables()

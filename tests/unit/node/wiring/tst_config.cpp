@@ -353,6 +353,14 @@ private Q_SLOTS:
             engine("/run/systemd/private")->unitEngine, QStringLiteral("/run/systemd/private"));
         QVERIFY(engine("upstart").error().text().contains(QStringLiteral("upstart")));
     }
+    void evictionThresholdsAreChecked()
+    {
+        const auto with = [](const QString &value) { return load({"--eviction-hard=" + value}); };
+        QVERIFY(with(load({})->evictionHard));
+        QCOMPARE(with("off")->evictionHard, QString());
+        for (const char *bad : {"memory.available", "nodefs.available<100%", "pid.available<5"})
+            QVERIFY(!with(bad));
+    }
     void aBadEtcdFlagIsNamedWithItsValue_data()
     {
         QTest::addColumn<QString>("flag");
