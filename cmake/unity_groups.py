@@ -10,6 +10,7 @@ import sys
 from typing import NamedTuple
 
 UNNAMED_NAMESPACE = re.compile(r"^namespace \{\n(.*?)^\} // namespace$", re.DOTALL | re.MULTILINE)
+RAW_STRING = re.compile(r'R"(\w*)\(\n.*?\)\1"', re.DOTALL)
 # The sources are formatted, so a declaration at namespace scope starts in the first column.
 DECLARATION = re.compile(r"^(?!template|using namespace|using [\w:]+;|static_assert|namespace)[A-Za-z_\[].*", re.M)
 TYPE_NAME = re.compile(r"(?:struct|class|enum class|enum|using) (\w+)")
@@ -31,7 +32,7 @@ def local_names(text: str) -> set[str]:
     """The names that a source declares in its unnamed namespaces."""
     names = set()
     for block in UNNAMED_NAMESPACE.findall(text):
-        for line in DECLARATION.findall(block):
+        for line in DECLARATION.findall(RAW_STRING.sub("", block)):
             while TEMPLATE_ARGUMENTS.search(line):
                 line = TEMPLATE_ARGUMENTS.sub("", line)
             if found := TYPE_NAME.match(line) or VALUE_NAME.search(line):

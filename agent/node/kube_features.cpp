@@ -19,6 +19,7 @@
 #include "agent/network/overlay/cluster_settings.h"
 #include "agent/node/diagnostics_feature.h"
 #include "agent/node/health/start.h"
+#include "agent/node/heap.h"
 #include "agent/node/http_access.h"
 #include "agent/node/kube_tokens.h"
 #include "agent/node/metrics/service.h"
@@ -64,6 +65,7 @@ struct Kubernetes : QObject {
     control::Feature dns;
     std::unique_ptr<kube::server::Server> server;
     control::Feature health;
+    SingleShotTimer heapTrim{returnFreeMemory};
 };
 
 QString deriveNodeName(const control::FeatureContext &agent)
@@ -97,6 +99,15 @@ void publishRootCa(access::Service &access, kube::controllers::Controllers &cont
     };
     QObject::connect(&access, &access::Service::caInstalled, &controllers, publish);
     publish();
+}
+
+/// Writing a definition takes many times its size, which would stay with the process.
+void trimHeapAfterDefinitions(kube::Cache &cache, QTimer &timer)
+{
+    QObject::connect(&cache, &kube::Cache::changed, &timer, [&timer](const kube::Change &change) {
+        if (change.kind() == kube::kinds::kDefinition)
+            timer.start(std::chrono::seconds(5));
+    });
 }
 
 } // namespace
@@ -133,7 +144,7 @@ control::Feature startKubernetes(
         all->controllers = kube::controllers::start(context, *all->leadership);
     }
     all->kubelet = kube::kubelet::start(
-        context, agent, runtime, images, core.fleet, config.podManifestPath,
+        context, agent, runtime, images, core.fleet, {config.podManifestPath, config.evictionHard},
         startPodTokens(context, agent, core.access));
     if (all->kubelet)
         all->streams = kube::streams::start(context, agent, *all->kubelet);
@@ -143,6 +154,7 @@ control::Feature startKubernetes(
     all->proxy = kube::proxy::start(context, agent);
     all->dns = kube::dns::start(context, agent);
     metrics.followPods(context);
+    trimHeapAfterDefinitions(all->cache, all->heapTrim);
     all->health = health::start({agent, context, all->kubelet.get()}, core.etcd);
 
     if (!core.access)
@@ -155,11 +167,15 @@ control::Feature startKubernetes(
         config.kubeInsecurePort,
         accessPolicy(config),
         {core.access->gate(), [access = core.access] { return access->installedCa(); }},
-        core.audit};
+        core.audit,
+        *all->leadership};
     all->server = std::make_unique<kube::server::Server>(context, agent, setup, all->streams.get());
     QObject::connect(
         core.access, &access::Service::rulesChanged, all->server.get(),
         &kube::server::Server::recheck);
+    QObject::connect(
+        core.access, &access::Service::caInstalled, all->server.get(),
+        &kube::server::Server::noteAuthorityChange);
     return all;
 }
 

@@ -67,6 +67,7 @@ Target keyspaceTarget();
 Target kvKeyspaceTarget();
 Target kubeRequestTarget();
 Target kubeCustomTarget();
+Target spdyClientTarget();
 Target kubeValuesTarget();
 Target rpcFrameTarget();
 Target unitFileTarget();

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/models/shell/fuzzy_match.h"
+#include "console/models/common/fuzzy_match.h"
 #include "console/models/shell/object_index.h"
 #include "console/ui/window/automation/driver.h"
 #include "desk.h"

@@ -16,6 +16,7 @@ import virtual_host
 from guide import Section
 from host_cluster import eventually
 from qdtest import KERNEL_LACKS, Case, main
+from real_kubernetes import tool
 from stock_host import Host, Site, log
 
 # What ./qd would install with its build and test packages, and the tour uses.
@@ -58,6 +59,7 @@ class Tour(Case):
         host.install(*needed)
         checkout.create(host)
         skip_the_build(host)
+        shutil.copy(tool("helm"), host.root / "usr/local/bin")
         cls.host = virtual_host.VirtualHost(site, host)
         log("The virtual machine has booted")
         cls.state_before = cls.host.output(HOST_STATE)
@@ -100,6 +102,7 @@ class Tour(Case):
 
     def test_4_kubernetes(self) -> None:
         self.assertEqual(self.follow("kubectl apply").count("Hello from web-"), 2)
+        self.assertRegex(self.follow("helm install"), r"(?s)/board +1/1.*Bound.*Hello from Helm")
 
     def test_5_a_memory_limit_stops_a_container_despite_swap(self) -> None:
         command = "./qd ctl container run --rm --memory 16M busybox dd if=/dev/zero of=/dev/null count=1"

@@ -128,6 +128,8 @@ class Upgrade(HostCase):
         stored = self.cluster.first.output("qdctl store ls /load").split()
         self.assertLessEqual(set(load.acknowledged_keys), set(stored))
         self.assertEqual(containers(), before)
+        weights = "".join(host.output("systemctl show -p CPUWeight 'kubepods-pod*'") for host in self.cluster.nodes)
+        self.assertRegex(weights, r"\A(CPUWeight=\d+\s*)+\Z")
 
     def test_2_one_command_makes_the_overlay_survive_reboots(self) -> None:
         self.cluster.first.run("qdctl network enable")

@@ -497,6 +497,12 @@ void ImageService::addRktImages(RktImages &rkt)
     d->addRktImages(rkt);
 }
 
+Task<bool> ImageService::pruneUnused()
+{
+    QD_CO_TRY_ASSIGN(removed, co_await d->native().prune());
+    co_return !removed->names.isEmpty();
+}
+
 void ImageService::usageChanged()
 {
     d->native().usageChanged();

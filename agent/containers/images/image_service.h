@@ -17,6 +17,8 @@ public:
     Task<UnpackedImage> prepare(QString name, PullPolicy policy) override;
     /// A pull tries the matching `auths` in turn, and then the cluster's credentials.
     Task<UnpackedImage> prepareWith(QString name, PullPolicy policy, RegistryAuths auths);
+    /// Removes the pulled images that no container uses. False if there were none.
+    Task<bool> pruneUnused();
     void setUsage(std::function<QMap<QString, int>()> usage) override;
     void usageChanged() override;
     /// Also lists and removes these images. They must outlive this object.

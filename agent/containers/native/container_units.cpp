@@ -86,6 +86,18 @@ Task<> ContainerUnits::startSlice(QString slice, int cpuWeight)
     co_return {};
 }
 
+Task<> ContainerUnits::setCpuWeight(QString unit, int cpuWeight)
+{
+    const QVariantList arguments{unit, true, weightedUnitArguments(unit, {}, cpuWeight).at(2)};
+    if (!m_client.isOpen())
+        m_client.open();
+    auto call = fromCallback<QVariantList>([&](const auto &done) {
+        m_client.manager(QStringLiteral("SetUnitProperties"), arguments, done);
+    });
+    QD_CO_TRY(co_await call);
+    co_return {};
+}
+
 Task<> ContainerUnits::stop(QString unit)
 {
     const QVariantList arguments{unit, QStringLiteral("replace")};

@@ -24,6 +24,7 @@ public:
     Task<> start(TransientService service);
     /// A slice that exists keeps its weight.
     Task<> startSlice(QString slice, int cpuWeight);
+    Task<> setCpuWeight(QString unit, int cpuWeight);
     /// Ends once the unit has no processes. An unknown unit is no error.
     Task<> stop(QString unit);
 

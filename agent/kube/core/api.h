@@ -25,6 +25,7 @@ struct WriteOptions {
     std::optional<Requester> requester = {}; ///< empty: may do everything
     Requester user = {};                     ///< for webhooks; empty: a built-in component
     QString version = {};                    ///< of a custom kind; empty: the storage version
+    bool ephemeral = false;                  ///< the subresource ephemeralcontainers
 };
 
 struct Written {

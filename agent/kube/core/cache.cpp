@@ -68,6 +68,7 @@ Task<> Cache::sync()
     // The store delivers a watch's events before the response to a later read. Without a watch,
     // wait for a listing that was taken after this read.
     const quint64 index = store::storeIndex(result);
+    m_syncedIndex = std::max(m_syncedIndex, index);
     while (!m_isFollowing) {
         ignore(co_await wakeAt(0)); // at the next listing
         if (m_revision < index)

@@ -26,6 +26,8 @@ public:
 
     /// The store index that state() reflects.
     quint64 revision() const { return m_revision; }
+    /// The store index at the latest sync(), which also counts the writes of other keys.
+    quint64 syncedIndex() const { return m_syncedIndex; }
     /// The latest changes, oldest first: all those with a revision above historyStart().
     const std::deque<Change> &history() const { return m_history; }
     quint64 historyStart() const { return m_historyStart; }
@@ -57,6 +59,7 @@ private:
     store::StoreClient &m_store;
     State m_state;
     quint64 m_revision = 0;
+    quint64 m_syncedIndex = 0;
     std::deque<Change> m_history;
     quint64 m_historyStart = 0;
     qsizetype m_historyBytes = 0;

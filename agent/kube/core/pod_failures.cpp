@@ -14,11 +14,12 @@ struct PodFailureRule {
 };
 
 constexpr auto kPodWarning = ClusterEvent::Severity::Warning;
-constexpr std::array<PodFailureRule, 9> kPodFailureRules{{
+constexpr std::array<PodFailureRule, 10> kPodFailureRules{{
     {"BackOff", "pod.crashLoop", "is in a crash loop"},
     {"OOMKilled", "pod.oomKilled", "ran out of memory"},
     {"Error", "pod.failed", "failed"},
     {"DeadlineExceeded", "pod.failed", "failed"},
+    {"Evicted", "pod.failed", "was evicted"},
     {"FailedScheduling", "pod.unschedulable", "cannot be scheduled", kPodWarning},
     {"Failed", "pod.startFailed", "cannot start", kPodWarning},
     {"FailedMount", "pod.startFailed", "cannot start", kPodWarning},

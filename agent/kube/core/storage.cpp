@@ -8,6 +8,8 @@ namespace qd::kube::storage {
 namespace {
 
 const QString kCustomRoot = kRoot + "/custom/";
+/// Bounds the time of shareEqualParts().
+constexpr qsizetype kMaxSharedValues = 60'000;
 
 QString directoryOf(Kind kind)
 {
@@ -31,6 +33,39 @@ QString directoryOf(Kind kind)
 bool isUid(const QString &text)
 {
     return text.size() == 36 && isDnsLabel(text);
+}
+
+/// Rebuilds a value so that equal objects in it share their memory, and gives its hash. The schemas
+/// of a definition repeat themselves, and Qt's parser keeps text with escapes as UTF-16.
+size_t shareEqualParts(QJsonValue &value, QHash<size_t, QJsonValue> &seen)
+{
+    size_t hash = QHashSeed::globalSeed() + size_t(value.type());
+    if (value.isArray()) {
+        QJsonArray items;
+        for (QJsonValue item : value.toArray()) {
+            hash = qHash(shareEqualParts(item, seen), hash);
+            items.append(item);
+        }
+        value = items;
+    } else if (value.isObject()) {
+        const QJsonObject original = value.toObject();
+        QJsonObject fields;
+        for (auto field = original.begin(); field != original.end(); ++field) {
+            QJsonValue item = *field;
+            hash = qHashMulti(hash, field.key(), shareEqualParts(item, seen));
+            fields.insert(field.key(), item);
+        }
+        value = fields;
+    } else {
+        if (value.isString())
+            value = value.toString();
+        return qHash(value, hash);
+    }
+    if (QJsonValue &earlier = seen[hash]; earlier == value)
+        value = earlier;
+    else
+        earlier = value;
+    return hash;
 }
 
 } // namespace
@@ -83,6 +118,13 @@ ObjectPtr decode(const Key &key, const QByteArray &value, quint64 index)
     auto json = parseJsonObject(value);
     if (!json || json->take(QLatin1String("storageVersion")).toInt() != kVersion)
         return nullptr;
+    if (resourceOf(key.kind).group == u"apiextensions.k8s.io" &&
+        value.count(',') + value.count('{') + value.count('[') <= kMaxSharedValues) {
+        QHash<size_t, QJsonValue> seen;
+        QJsonValue spec = json->take(u"spec");
+        shareEqualParts(spec, seen);
+        json->insert(u"spec", spec);
+    }
     ObjectPtr object = makeObject(key.kind, std::move(*json), index);
     return object->key == key && isUid(object->uid) ? object : nullptr;
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/kinds/custom_resources.h"
 #include "agent/kube/kinds/definition.h"
+#include "agent/kube/kinds/webhooks.h"
 #include "agent/kube/schema/structural.h"
 #include "shared/base/string_utils.h"
 #include "shared/formats/kube/labels.h"
@@ -10,33 +11,35 @@ namespace {
 
 using admission::Field;
 
-// The numbers are 0 because a definition cannot be sent as protobuf.
 constexpr const char *kDefinitionFields = R"(
 @apiextensions
-CustomResourceDefinition kind: 0 metadata ObjectMeta; 0 spec CustomResourceDefinitionSpec !;
-  0 status CustomResourceDefinitionStatus;
-CustomResourceDefinitionSpec: 0 group string !; 0 names CustomResourceDefinitionNames !;
-  0 scope string !; 0 versions []CustomResourceDefinitionVersion !;
-  0 conversion *CustomResourceConversion ={}; 0 preserveUnknownFields bool;
-CustomResourceDefinitionNames: 0 plural string !; 0 singular string; 0 shortNames []string;
-  0 kind string !; 0 listKind string; 0 categories []string;
-CustomResourceDefinitionVersion: 0 name string !; 0 served bool !; 0 storage bool !;
-  0 deprecated bool; 0 deprecationWarning *string; 0 schema *CustomResourceValidation;
-  0 subresources *CustomResourceSubresources; 0 selectableFields []SelectableField;
-  0 additionalPrinterColumns []CustomResourceColumnDefinition;
-CustomResourceValidation: 0 openAPIV3Schema *raw;
-CustomResourceSubresources: 0 status *raw; 0 scale *CustomResourceSubresourceScale;
-CustomResourceSubresourceScale: 0 specReplicasPath string !; 0 statusReplicasPath string !;
-  0 labelSelectorPath *string;
-CustomResourceColumnDefinition: 0 name string !; 0 type string !; 0 format string;
-  0 description string; 0 priority int32; 0 jsonPath string !;
-SelectableField: 0 jsonPath string !;
-CustomResourceConversion: 0 strategy string required =None; 0 webhook *WebhookConversion;
-WebhookConversion: 0 clientConfig *WebhookClientConfig; 0 conversionReviewVersions []string !;
-CustomResourceDefinitionStatus: 0 conditions []CustomResourceDefinitionCondition keys=type;
-  0 acceptedNames CustomResourceDefinitionNames; 0 storedVersions []string keep;
-CustomResourceDefinitionCondition: 0 type string !; 0 status string !; 0 lastTransitionTime time;
-  0 reason string; 0 message string;
+CustomResourceDefinition kind: 1 metadata ObjectMeta; 2 spec CustomResourceDefinitionSpec !;
+  3 status CustomResourceDefinitionStatus;
+CustomResourceDefinitionSpec: 1 group string !; 3 names CustomResourceDefinitionNames !;
+  4 scope string !; 7 versions []CustomResourceDefinitionVersion !;
+  9 conversion *CustomResourceConversion ={}; 10 preserveUnknownFields bool;
+CustomResourceDefinitionNames: 1 plural string !; 2 singular string; 3 shortNames []string;
+  4 kind string !; 5 listKind string; 6 categories []string;
+CustomResourceDefinitionVersion: 1 name string !; 2 served bool !; 3 storage bool !;
+  7 deprecated bool; 8 deprecationWarning *string; 4 schema *CustomResourceValidation;
+  5 subresources *CustomResourceSubresources; 9 selectableFields []SelectableField;
+  6 additionalPrinterColumns []CustomResourceColumnDefinition;
+CustomResourceValidation: 1 openAPIV3Schema *raw;
+CustomResourceSubresources: 1 status *raw; 2 scale *CustomResourceSubresourceScale;
+CustomResourceSubresourceScale: 1 specReplicasPath string !; 2 statusReplicasPath string !;
+  3 labelSelectorPath *string;
+CustomResourceColumnDefinition: 1 name string !; 2 type string !; 3 format string;
+  4 description string; 5 priority int32; 6 jsonPath string !;
+SelectableField: 1 jsonPath string !;
+CustomResourceConversion: 1 strategy string required =None; 2 webhook *WebhookConversion;
+WebhookConversion: 2 clientConfig *WebhookClientConfig; 3 conversionReviewVersions []string !;
+CustomResourceDefinitionStatus: 1 conditions []CustomResourceDefinitionCondition keys=type;
+  2 acceptedNames CustomResourceDefinitionNames; 3 storedVersions []string keep;
+CustomResourceDefinitionCondition: 1 type string !; 2 status string !; 3 lastTransitionTime time;
+  4 reason string; 5 message string;
+ExternalDocumentation: 1 description string; 2 url string;
+ValidationRule: 1 rule string !; 2 message string; 3 messageExpression string; 4 reason *string;
+  5 fieldPath string; 6 optionalOldSelf *bool;
 )";
 
 constexpr qsizetype kMaxCustomVersions = 32;
@@ -71,6 +74,27 @@ void completeDefinition(const Write &write, QJsonObject &definition)
     setAt(definition, "status.storedVersions", stored);
 }
 
+/// Every item of a list of the type "map" must have its keys.
+void checkListMapKeys(const Field &node)
+{
+    const QJsonObject items = node["items"].value().toObject();
+    const QJsonObject properties = objectAt(items, "properties");
+    const QStringList names = stringsAt(items, "required");
+    const QSet<QString> required(names.begin(), names.end());
+    if (node["x-kubernetes-list-type"].require())
+        node["x-kubernetes-list-type"].expectOneOf({"map"});
+    QSet<QString> seen;
+    for (const Field &key : node["x-kubernetes-list-map-keys"].elements()) {
+        key.expectUnique(seen);
+        const QJsonValue property = properties.value(key.text());
+        if (!property.isObject())
+            key.invalid("entries must all be names of item properties");
+        else if (!required.contains(key.text()) && property[u"default"].isUndefined())
+            node["items.required"].missing(
+                "each of x-kubernetes-list-map-keys must be required or have a default");
+    }
+}
+
 /// The rules on which pruning, defaults and server-side apply depend. Returns whether the schema
 /// has CEL rules.
 bool checkStructure(const Field &node)
@@ -96,6 +120,14 @@ bool checkStructure(const Field &node)
         if (const auto errors = schema::validateValue(json, value); !errors.isEmpty())
             node["default"].invalid("does not match the schema");
     }
+    if (json.value(u"x-kubernetes-preserve-unknown-fields") == false)
+        node["x-kubernetes-preserve-unknown-fields"].invalid("must be true or undefined");
+    if (json.value(u"x-kubernetes-map-type").isString() && node["type"].require()) {
+        node["type"].expectOneOf({"object"});
+        node["x-kubernetes-map-type"].expectOneOf({"atomic", "granular"});
+    }
+    if (!arrayAt(json, "x-kubernetes-list-map-keys").isEmpty())
+        checkListMapKeys(node);
     bool hasRules = json.contains(u"x-kubernetes-validations");
     if (type == u"array" && node["items"].require()) {
         node["x-kubernetes-list-type"].expectOneOf({"atomic", "set", "map"});
@@ -118,14 +150,18 @@ void checkCustomVersion(const Field &version)
     root["type"].expectOneOf({"object"});
     if (root.require() && checkStructure(root))
         root.warn("ignored: the CEL rules in x-kubernetes-validations are not evaluated");
-    const auto checkPath = [](const Field &path, const QString &roots) {
-        if (path.isPresent() &&
-            !matchesWhole(path.text(), qPrintable("\\." + roots + R"((\.[-\w]+){1,16})")))
-            path.invalid("must be a simple JSON path under ." + roots);
+    const auto checkPath = [](const Field &path, const QStringList &roots) {
+        if (path.isPresent() && !(matchesWhole(path.text(), R"((\.[-\w]+){2,17})") &&
+                                  roots.contains(path.text().section(u'.', 1, 1))))
+            path.invalid("must be a simple JSON path under ." + roots.join(" or ."));
     };
-    checkPath(version["subresources.scale.specReplicasPath"], "spec");
-    checkPath(version["subresources.scale.statusReplicasPath"], "status");
-    checkPath(version["subresources.scale.labelSelectorPath"], "(spec|status)");
+    checkPath(version["subresources.scale.specReplicasPath"], {"spec"});
+    checkPath(version["subresources.scale.statusReplicasPath"], {"status"});
+    if (const Field path = version["subresources.scale.labelSelectorPath"]; !path.isEmpty())
+        checkPath(path, {"spec", "status"});
+    if (const Field warning = version["deprecationWarning"];
+        warning.isPresent() && warning.require() && !version["deprecated"].value().toBool())
+        warning.invalid("can only be set for deprecated versions");
     const std::vector<Field> columns = version["additionalPrinterColumns"].elements();
     if (std::ssize(columns) > kMaxPrinterColumns)
         version["additionalPrinterColumns"].forbidden(
@@ -133,6 +169,8 @@ void checkCustomVersion(const Field &version)
     for (const Field &column : columns) {
         column["name"].require();
         column["type"].expectOneOf({"boolean", "date", "integer", "number", "string"});
+        column["format"].expectOneOf(
+            {"byte", "date", "date-time", "double", "float", "int32", "int64", "password"});
         if (!column["jsonPath"].text().startsWith(u'.'))
             column["jsonPath"].invalid("must be a simple json path starting with .");
     }
@@ -146,12 +184,7 @@ void checkCustomNames(const Field &definition)
         definition["metadata.name"].invalid(R"(must be spec.names.plural+"."+spec.group)");
     if (group.require() && !group.text().contains(u'.'))
         group.invalid("should be a domain with at least one dot");
-    static const QStringList unstored{
-        "authentication.k8s.io", "authorization.k8s.io", "events.k8s.io", "metrics.k8s.io"};
-    const auto isBuiltIn = [&](const Resource &each) {
-        return !each.has(Resource::Custom) && each.group == group.text();
-    };
-    if (unstored.contains(group.text()) || std::ranges::any_of(resources(), isBuiltIn))
+    if (isBuiltInGroup(group.text()))
         group.invalid("is a built-in API group");
     for (const Field &name : {names["plural"], names["singular"]}) {
         name.require();
@@ -161,8 +194,10 @@ void checkCustomNames(const Field &definition)
         if (name.require() && !matchesWhole(name.text(), "[A-Za-z][-A-Za-z0-9]{0,62}"))
             name.invalid("may have mixed case, but should otherwise be a DNS-1035 label");
     }
-    for (const char *list : {"shortNames", "categories"})
+    for (const char *list : {"shortNames", "categories"}) {
+        std::ranges::for_each(names[list].elements(), &Field::require);
         std::ranges::for_each(names[list].elements(), &Field::expectDnsLabel);
+    }
 }
 
 void validateDefinition(const Field &definition, const QJsonObject &previous)
@@ -183,6 +218,14 @@ void validateDefinition(const Field &definition, const QJsonObject &previous)
             QStringLiteral("must have at most %1 items").arg(kMaxCustomVersions));
     const Field strategy = spec["conversion.strategy"];
     strategy.expectOneOf({"None", "Webhook"});
+    const Field webhook = spec["conversion.webhook"];
+    if (strategy.text() == u"Webhook") {
+        checkWebhookClient(webhook["clientConfig"]);
+        checkReviewVersions(webhook["conversionReviewVersions"]);
+    } else if (
+        !webhook["clientConfig"].isEmpty() || !webhook["conversionReviewVersions"].isEmpty()) {
+        webhook.forbidden("should not be set when strategy is not set to Webhook");
+    }
     QSet<QString> names;
     int storageVersions = 0;
     for (const Field &version : versions) {
@@ -190,17 +233,10 @@ void validateDefinition(const Field &definition, const QJsonObject &previous)
         version["name"].expectUnique(names);
         if (version["storage"].value().toBool())
             ++storageVersions;
-        else if (strategy.text() == u"Webhook" && version["served"].value().toBool())
-            version["served"].warn("ignored: conversion webhooks are not called, so only the "
-                                   "storage version is served");
     }
     if (storageVersions != 1)
         spec["versions"].invalid("must have exactly one version marked as storage version");
-    const std::vector<Field> stored = definition["status.storedVersions"].elements();
-    if (stored.size() > 1 && strategy.text() == u"Webhook")
-        strategy.forbidden(
-            "not supported: objects of an earlier storage version cannot be converted");
-    for (const Field &name : stored) {
+    for (const Field &name : definition["status.storedVersions"].elements()) {
         if (!names.contains(name.text()))
             name.invalid("must appear in spec.versions");
     }
@@ -243,7 +279,7 @@ const Kind kDefinition = define({
 schema::TypeInfo CustomVersion::type() const
 {
     schema::TypeInfo info(kindDefinedBy(*definition));
-    info.apiVersion = resourceOf(info.kind).group + u'/' + name();
+    info.apiVersion = apiVersion();
     info.hasStatus = valueAt(json, "subresources.status").isObject();
     info.custom = objectAt(json, "schema.openAPIV3Schema");
     return info;
@@ -251,19 +287,30 @@ schema::TypeInfo CustomVersion::type() const
 
 QJsonObject CustomVersion::show(const Object &object) const
 {
-    const QString apiVersion = resourceOf(object.key.kind).group + u'/' + name();
-    QJsonObject shown = object.json;
-    if (stringAt(shown, "apiVersion") == apiVersion &&
-        object.resourceVersion > definition->resourceVersion)
-        return shown;
+    const bool isCurrent = object.resourceVersion > definition->resourceVersion &&
+                           stringAt(object.json, "apiVersion") == apiVersion();
+    return isCurrent ? object.json : adapt(object.json);
+}
+
+QJsonObject CustomVersion::adapt(QJsonObject shown) const
+{
     const schema::TypeInfo info = type();
     // An object that has become too costly to prune must remain readable.
     if (const auto pruned = schema::conform(info, shown)) {
         shown = pruned->object;
         schema::applyDefaults(info, shown);
     }
-    shown.insert(u"apiVersion", apiVersion);
+    shown.insert(u"apiVersion", info.apiVersion);
     return shown;
+}
+
+bool isBuiltInGroup(const QString &group)
+{
+    static const QStringList unstored{
+        "authentication.k8s.io", "authorization.k8s.io", "events.k8s.io", "metrics.k8s.io"};
+    return unstored.contains(group) || std::ranges::any_of(resources(), [&](const Resource &each) {
+               return !each.has(Resource::Custom) && each.group == group;
+           });
 }
 
 Kind kindDefinedBy(const Object &definition)
@@ -275,10 +322,9 @@ Kind kindDefinedBy(const Object &definition)
 
 QList<CustomVersion> servedVersions(const ObjectPtr &definition)
 {
-    const bool needsWebhook = stringAt(definition->json, "spec.conversion.strategy") == u"Webhook";
     QList<CustomVersion> versions;
     for (const QJsonObject &version : objectsAt(definition->json, "spec.versions")) {
-        if (boolAt(version, "served") && (!needsWebhook || boolAt(version, "storage")))
+        if (boolAt(version, "served"))
             versions.append({definition, version});
     }
     return versions;

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/kube/kinds/api_service.h"
 #include "agent/kube/kinds/rbac.h"
 
 namespace qd::kube::rbac {
@@ -67,6 +68,7 @@ QJsonArray editRules(const QString &allVerbs)
            << ruleFor(
                   allVerbs, "",
                   "pods/attach pods/exec pods/portforward pods/proxy secrets services/proxy")
+           << ruleFor(kWriteVerbs, "events.k8s.io", "events")
            << ruleFor(allVerbs, "coordination.k8s.io", "leases")
            << ruleFor("create", "", "pods/eviction serviceaccounts/token")
            << ruleFor("impersonate", "", "serviceaccounts");
@@ -120,6 +122,11 @@ std::vector<std::pair<Kind, QJsonObject>> defaultPolicy()
         {"roleRef", QJsonObject{{"kind", "ClusterRole"}, {"name", "cluster-admin"}}},
         {"subjects", QJsonArray{QJsonObject{{"kind", "Group"}, {"name", "system:masters"}}}}};
     objects.emplace_back(kClusterRoleBinding, defaultObject("cluster-admin", binding));
+    QJsonObject rule = ruleFor(kReadVerbs, "", "configmaps");
+    rule.insert(u"resourceNames", QJsonArray{kinds::kProxyConfigMap});
+    QJsonObject reader{{"rules", QJsonArray{rule}}};
+    setAt(reader, "metadata.namespace", "kube-system");
+    objects.emplace_back(kRole, defaultObject(QString(kinds::kProxyConfigMap) + "-reader", reader));
     return objects;
 }
 

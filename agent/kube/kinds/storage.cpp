@@ -103,6 +103,7 @@ void checkStorageSpec(const Field &spec, const Field &size)
     }
     if (size.require() && milliOf(size.value()) <= 0)
         size.invalid("must be greater than zero");
+    spec["volumeMode"].expectOneOf({"Block", "Filesystem"});
     spec["storageClassName"].expectDnsSubdomain();
     spec.expectSupported(
         {{"volumeMode", kRefuseStorage, "volumes are directories", {"Filesystem"}},
@@ -184,6 +185,11 @@ void validateVolume(const Field &volume, const QJsonObject &previous)
 {
     const Field spec = volume["spec"];
     checkStorageSpec(spec, spec["capacity.storage"]);
+    if (spec["capacity"].value().toObject().size() > 1)
+        spec["capacity"].invalid("may only have the resource storage");
+    if (spec["nodeAffinity"].isPresent() && spec["nodeAffinity.required"].require())
+        admission::checkNodeSelector(spec["nodeAffinity.required"]);
+    admission::checkHostPathType(spec["hostPath.type"]);
     spec["persistentVolumeReclaimPolicy"].expectOneOf({"Delete", "Retain"});
     QJsonObject sources = spec.value().toObject();
     for (const char *name : {"capacity", "claimRef", "nodeAffinity"})
@@ -194,8 +200,10 @@ void validateVolume(const Field &volume, const QJsonObject &previous)
         return spec.missing("must specify a volume type");
     const std::string type = types.last().toStdString();
     const Field source = spec[type];
-    if (types.size() > 1)
-        source.forbidden("may not specify more than 1 volume type");
+    for (const QString &name : std::as_const(types)) {
+        if (types.size() > 1)
+            spec[name.toStdString()].forbidden("may not specify more than 1 volume type");
+    }
     if (type == "nfs")
         source["server"].require();
     else

@@ -36,31 +36,17 @@ ValidatingWebhook: 1 name string !; 2 clientConfig WebhookClientConfig !;
   11 matchConditions []MatchCondition keys=name merge;
 )";
 
-void checkWebhookClient(const Field &client)
-{
-    const Field service = client["service"];
-    if (service.isPresent() == client["url"].isPresent())
-        return client.missing("exactly one of url or service is required");
-    if (service.isPresent()) {
-        for (const Field &name : {service["namespace"], service["name"]}) {
-            name.require();
-            name.expectDnsLabel();
-        }
-        service["port"].expectPort();
-        if (!service["path"].isEmpty())
-            service["path"].expectAbsolutePath();
-        return;
-    }
-    const QUrl url(client["url"].text(), QUrl::StrictMode);
-    if (!url.isValid() || url.scheme() != u"https" || url.host().isEmpty() || url.hasQuery() ||
-        url.hasFragment() || !url.userInfo().isEmpty())
-        client["url"].invalid("desired format: https://host[/path]");
-}
-
 void checkWebhookRule(const Field &rule)
 {
     for (const char *list : {"operations", "apiGroups", "apiVersions", "resources"})
         rule[list].require();
+    for (const Field &list : {rule["operations"], rule["apiGroups"], rule["apiVersions"]}) {
+        if (const QJsonArray items = list.value().toArray();
+            items.size() > 1 && items.contains("*"))
+            list.invalid("if '*' is present, must not specify other items");
+    }
+    for (const char *list : {"apiVersions", "resources"})
+        std::ranges::for_each(rule[list].elements(), &Field::require);
     rule["scope"].expectOneOf({"*", "Cluster", "Namespaced"});
     for (const Field &operation : rule["operations"].elements()) {
         operation.expectOneOf({"*", "CONNECT", "CREATE", "DELETE", "UPDATE"});
@@ -68,8 +54,10 @@ void checkWebhookRule(const Field &rule)
             operation.warn("ignored: exec, attach and port-forward are not sent to webhooks");
     }
     for (const Field &resource : rule["resources"].elements()) {
-        if (resource.text().contains(u'/') && !resource.text().endsWith(u"/status"))
-            resource.warn("ignored: status is the only subresource that is sent to webhooks");
+        if (const QString part = resource.text().section(u'/', 1);
+            !part.isEmpty() && part != u"status" && part != u"ephemeralcontainers")
+            resource.warn("ignored: only the subresources status and ephemeralcontainers are sent "
+                          "to webhooks");
     }
 }
 
@@ -92,9 +80,13 @@ void validateWebhooks(const Field &configuration, const QJsonObject &)
         hook["timeoutSeconds"].expectBetween(1, 30);
         admission::checkLabelSelector(hook["namespaceSelector"]);
         admission::checkLabelSelector(hook["objectSelector"]);
-        const QJsonArray versions = hook["admissionReviewVersions"].value().toArray();
-        if (!versions.contains("v1") && !versions.contains("v1beta1"))
-            hook["admissionReviewVersions"].missing("must specify one of v1, v1beta1");
+        checkReviewVersions(hook["admissionReviewVersions"]);
+        QSet<QString> conditions;
+        for (const Field &condition : hook["matchConditions"].elements()) {
+            condition["name"].expectQualifiedName();
+            condition["name"].expectUnique(conditions);
+            condition["expression"].require();
+        }
         if (!hook["matchConditions"].isEmpty())
             hook["matchConditions"].warn(
                 "ignored: CEL is not evaluated, so every condition counts as true");
@@ -120,6 +112,37 @@ Kind defineWebhooks(const QString &kindName, const char *fields)
 }
 
 } // namespace
+
+void checkWebhookClient(const Field &client)
+{
+    const Field service = client["service"];
+    if (service.isPresent() == client["url"].isPresent())
+        return client.missing("exactly one of url or service is required");
+    if (service.isPresent()) {
+        for (const Field &name : {service["namespace"], service["name"]}) {
+            name.require();
+            name.expectDnsLabel();
+        }
+        service["port"].expectPort();
+        if (!service["path"].isEmpty())
+            service["path"].expectAbsolutePath();
+        return;
+    }
+    const QUrl url(client["url"].text(), QUrl::StrictMode);
+    if (!url.isValid() || url.scheme() != u"https" || url.host().isEmpty() || url.hasQuery() ||
+        url.hasFragment() || !url.userInfo().isEmpty())
+        client["url"].invalid("desired format: https://host[/path]");
+}
+
+void checkReviewVersions(const Field &list)
+{
+    const QJsonArray versions = list.value().toArray();
+    if (!versions.contains("v1") && !versions.contains("v1beta1"))
+        list.missing("must specify one of v1, v1beta1");
+    QSet<QString> seen;
+    for (const Field &version : list.elements())
+        version.expectUnique(seen);
+}
 
 const Kind kMutatingWebhooks = defineWebhooks("MutatingWebhookConfiguration", kMutatingFields);
 const Kind kValidatingWebhooks =

@@ -89,6 +89,16 @@ Task<> checkNfsServers(PodPaths paths, QList<VolumeMount> mounts)
     co_return {};
 }
 
+QThreadPool &
+poolForMounts(const PodPaths &paths, const QList<VolumeMount> &mounts, QThreadPool &usual)
+{
+    if (std::ranges::all_of(mounts, &QString::isEmpty, &VolumeMount::subPath) ||
+        !QFileInfo::exists(nfsListOf(paths)))
+        return usual;
+    static auto *const pool = new QThreadPool; // never destroyed, which would wait for its threads
+    return *pool;
+}
+
 Task<> detachNfsVolumes(PodPaths paths)
 {
     if (!QFileInfo::exists(nfsListOf(paths)))

@@ -116,6 +116,7 @@ PodWorker::PodWorker(NodeServices &node, const QJsonObject &pod)
     if (!m_sandboxId.isEmpty())
         m_sandbox->adopt();
     node.context.firewall->attach(pod, m_sandbox->address());
+    weighAdoptedRuns().spawn(&m_tasks, ignore); // it records its failures
     m_timer.setTimerType(Qt::PreciseTimer);
     schedule();
 }
@@ -294,6 +295,8 @@ Task<ClaimedVolumes> PodWorker::awaitClaims()
 
 Task<> PodWorker::createSandbox()
 {
+    if (waitsForDiskSpace())
+        co_return fail("DiskPressure", "The node is low on disk space");
     const auto claims = co_await awaitClaims();
     if (!claims)
         co_return failWithReason("FailedMount", claims.error());
@@ -340,17 +343,6 @@ Task<> PodWorker::createSandbox()
         record(
             {true, "SysctlForbidden",
              "Ignored sysctls that would affect the node: " + ignored.join(u", ")});
-    co_return {};
-}
-
-/// If the unit engine refuses, the first container creates the slice with the default weight.
-Task<> PodWorker::createSlice()
-{
-    const int weight = cpuWeightFor(podRequests(m_machine.pod()).cpuMillicores);
-    const auto started = co_await m_services.units.startSlice(podSlice(m_uid), weight);
-    if (started || started.error().code == code::nodeUnreachable)
-        co_return started;
-    record({true, "FailedCPUWeight", started.error().text()});
     co_return {};
 }
 
@@ -440,7 +432,8 @@ Task<> PodWorker::start(Action action)
     nativeruntime::Record run;
     run.id = randomHex(16);
     const auto mounts = co_await inWorker(
-        m_services.workers, prepareRunMounts, m_paths, pod, action.container, run.id, *plan);
+        poolForMounts(m_paths, plan->mounts, m_services.workers), prepareRunMounts, m_paths, pod,
+        action.container, run.id, *plan);
     if (!mounts)
         co_return failWithReason(configError, mounts.error());
     run.name = m_key.name.left(kUnitPodNameLength) + u'_' + name;

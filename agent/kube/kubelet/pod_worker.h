@@ -69,6 +69,8 @@ private:
     Task<ClaimedVolumes> awaitClaims();
     Task<> createSandbox();
     Task<> createSlice();
+    Task<> weighAdoptedRuns();
+    bool waitsForDiskSpace() const;
     Task<> releaseSandbox(bool keepsData);
     Task<> pull(QJsonObject container);
     Task<> start(Action action);

@@ -91,6 +91,11 @@ Task<> PressureMonitor::report()
 /// Ends once the pod's resources have been freed. False if no pod would help.
 Task<bool> PressureMonitor::evictOne(PressureSignal *signal)
 {
+    if (signal->resource() == Pressure::Disk) {
+        const auto pruned = co_await m_node.images.pruneUnused();
+        if (pruned.value_or(false))
+            co_await sleepFor(kPressureInterval); // their files are deleted in the background
+    }
     QList<PodFootprint> pods;
     for (const auto &entry : m_workers) {
         if (const PodMachine &machine = entry.second->machine(); machine.canEvict())

@@ -4,6 +4,7 @@
 #include "agent/kube/core/settings.h"
 #include "agent/kube/core/storage.h"
 #include "agent/kube/kinds/rbac.h"
+#include "agent/kube/registry/conversion.h"
 #include "agent/kube/registry/webhooks.h"
 #include "agent/store/client/operations.h"
 #include "shared/formats/kube/status.h"
@@ -234,9 +235,15 @@ private:
         AllocationLock lock{m_store};
         bool isSynced = false;
         std::optional<Review> reviewed;
+        WriteConverter converter(options.version, [&lock] { lock.release(); });
         for (int attempt = 0; attempt < kMaxWriteAttempts; ++attempt) {
             Inputs in{m_cache.state(),         key,      m_cache.state().find(key),
                       m_clock.wallUs() / 1000, m_random, m_taken};
+            const bool converts =
+                intent == Intent::Write && hasConversionWebhook(in.state, key.kind);
+            if (converts) {
+                QD_CO_TRY(co_await converter.load(&in));
+            }
             if (reviewed && reviewed->previous != (in.current ? in.current->json : QJsonObject()))
                 reviewed.reset();
             if (const auto review = reviewed ? std::nullopt : reviewFor(in, options, intent)) {
@@ -254,6 +261,9 @@ private:
             auto decision = decide(in);
             if (decision && reviewed)
                 decision->warnings += reviewed->warnings;
+            if (decision && converts) {
+                QD_CO_TRY(co_await converter.store(&in, &*decision));
+            }
             const auto request =
                 decision.and_then([&](const Decision &d) -> Result<store::WriteRequest> {
                     return d.action == Action::None ? store::WriteRequest() : requestFor(in, d);

@@ -2,51 +2,38 @@
 #include "agent/kube/registry/webhooks.h"
 
 #include "agent/kube/kinds/webhooks.h"
+#include "agent/kube/registry/conversion.h"
+#include "agent/kube/registry/webhook_client.h"
 #include "shared/async/run_all.h"
-#include "shared/async/timeout.h"
 #include "shared/formats/kube/status.h"
-#include "shared/net/http/fetch.h"
-
-#include <QUuid>
 
 namespace qd::kube::registry {
 namespace {
-
-constexpr qsizetype kMaxWebhookResponseBytes = 4 << 20;
-
-Task<QJsonObject> postReview(Inputs in, Webhook hook, Review review)
-{
-    QD_CO_TRY_ASSIGN(address, addressOf(in.state, hook, in.random));
-    QSslConfiguration tls = QSslConfiguration::defaultConfiguration();
-    if (const QString bundle = stringAt(hook.json, "clientConfig.caBundle"); !bundle.isEmpty())
-        tls.setCaCertificates(QSslCertificate::fromData(QByteArray::fromBase64(bundle.toLatin1())));
-    const qint64 seconds = integerAt(hook.json, "timeoutSeconds");
-    const QString uid = QUuid::createUuid().toString(QUuid::WithoutBraces);
-    const QByteArray path = address->url.path(QUrl::FullyEncoded).toLatin1();
-    const QByteArray request = http::formatRequest(
-        "POST", (path.isEmpty() ? "/" : path) + "?timeout=" + QByteArray::number(seconds) + 's',
-        address->serverName.toLatin1(),
-        "Content-Type: application/json\r\nAccept: application/json\r\nConnection: close\r\n",
-        toCompactJson(reviewRequest(hook, review, uid)));
-    const http::Exchange::Place place{
-        address->url.host(), quint16(address->url.port(443)), tls, address->serverName};
-    auto exchange = withTimeout(
-        http::fetch(place, request, {0, 0, 0}, kMaxWebhookResponseBytes),
-        std::chrono::seconds(seconds));
-    QD_CO_TRY_ASSIGN(response, co_await exchange);
-    if (response->status / 100 != 2)
-        co_return fail(
-            code::io, QStringLiteral("it responded with the status %1").arg(response->status));
-    co_return parseReviewResponse(response->body, uid);
-}
 
 Task<> callWebhook(Inputs in, Webhook hook, bool mayMutate, Review *review)
 {
     if (!selectsObject(in.state, hook, *review))
         co_return {};
-    const auto response = co_await postReview(in, hook, *review);
-    if (response)
-        co_return applyReviewResponse(hook, *response, mayMutate, *review);
+    const State *state = &in.state;
+    QD_CO_TRY_ASSIGN(
+        object, co_await convertJson(state, in.key.kind, review->object, hook.version));
+    QD_CO_TRY_ASSIGN(
+        previous, co_await convertJson(state, in.key.kind, review->previous, hook.version));
+    Review sent{review->key, review->operation, review->options, *object, *previous};
+    const auto response = co_await postReview(
+        state, objectAt(hook.json, "clientConfig"), reviewRequest(hook, sent),
+        integerAt(hook.json, "timeoutSeconds"));
+    if (response) {
+        QD_CO_TRY(applyReviewResponse(hook, *response, mayMutate, sent));
+        review->warnings += sent.warnings;
+        if (sent.object == *object)
+            co_return {};
+        QD_CO_TRY_ASSIGN(
+            mutated,
+            co_await convertJson(state, in.key.kind, sent.object, review->options.version));
+        review->object = *mutated;
+        co_return {};
+    }
     if (stringAt(hook.json, "failurePolicy") == u"Ignore")
         co_return {};
     co_return fail(statusError(

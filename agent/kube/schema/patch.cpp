@@ -215,6 +215,14 @@ private:
 
 } // namespace
 
+Result<QJsonValue> parseJsonValue(const QByteArray &text)
+{
+    QD_TRY_ASSIGN(wrapper, parseJsonObject(R"({"":)" + text + '}'));
+    if (wrapper->size() != 1)
+        return fail(code::badInput, "expected one JSON value");
+    return wrapper->value(u"");
+}
+
 QString jsonText(const QJsonValue &value)
 {
     return QString::fromUtf8(compactJson(value));

@@ -5,6 +5,7 @@
 #include "shared/formats/kube/status.h"
 
 #include <QStringDecoder>
+#include <QtEndian>
 #include <algorithm>
 #include <map>
 
@@ -20,6 +21,47 @@ struct Record {
     int wireType = Delimited;
     quint64 integer = 0;
     QByteArrayView bytes;
+};
+
+constexpr int kMaxProtobufSchemaDepth = 64;
+constexpr qsizetype kMaxProtobufSchemaKeywords = 100'000;
+
+/// The fields of JSONSchemaProps, by number. The field table cannot hold a recursive message. A
+/// prefix gives the type: string, bool, integer, double, JSON, schema (o), a schema for items (a),
+/// a schema or bool (e), map of schemas, documentation (x) or rule. A capital stands for a list.
+QString schemaKeyword(quint64 number)
+{
+    static const QStringList keywords =
+        QStringLiteral(
+            " s:id s:$schema s:$ref s:description s:type s:format s:title j:default d:maximum "
+            "b:exclusiveMaximum d:minimum b:exclusiveMinimum i:maxLength i:minLength s:pattern "
+            "i:maxItems i:minItems b:uniqueItems d:multipleOf J:enum i:maxProperties "
+            "i:minProperties S:required a:items O:allOf O:oneOf O:anyOf o:not m:properties "
+            "e:additionalProperties m:patternProperties m:dependencies e:additionalItems "
+            "m:definitions x:externalDocs j:example b:nullable "
+            "b:x-kubernetes-preserve-unknown-fields b:x-kubernetes-embedded-resource "
+            "b:x-kubernetes-int-or-string S:x-kubernetes-list-map-keys s:x-kubernetes-list-type "
+            "s:x-kubernetes-map-type R:x-kubernetes-validations")
+            .split(u' ');
+    return keywords.value(qsizetype(number));
+}
+
+/// Repeated fields, which are collected first because changing a nested JSON value copies it.
+struct Repeated {
+    std::map<QString, QJsonArray> lists;
+    std::map<QString, std::map<QString, QJsonValue>> maps;
+
+    void addTo(QJsonObject &object) const
+    {
+        for (const auto &[name, items] : lists)
+            object.insert(name, items);
+        for (const auto &[name, entries] : maps) {
+            QJsonObject map;
+            for (const auto &[key, entry] : entries)
+                map.insert(key, entry);
+            object.insert(name, map);
+        }
+    }
 };
 
 /// Unlike QString::fromUtf8(), keeps a leading byte order mark.
@@ -47,8 +89,7 @@ public:
     /// Recursion is bounded by the table. Unknown fields are skipped.
     void message(const Message &type, QByteArrayView input, QJsonObject &object)
     {
-        std::map<QString, QJsonArray> lists;
-        std::map<QString, std::map<QString, QJsonValue>> maps;
+        Repeated repeated;
         for (Record record; next(input, record);) {
             const auto field = std::ranges::find_if(type.wireFields, [&](const Field &f) {
                 return quint64(f.number) == record.number;
@@ -58,23 +99,16 @@ public:
             if (field->name.isEmpty()) {
                 message(*field->message, record.bytes, object);
             } else if (field->shape == Shape::List) {
-                append(*field, record, lists[field->name]);
+                append(*field, record, repeated.lists[field->name]);
             } else if (field->shape == Shape::Map) {
                 const QString key = QString::fromUtf8(find(record.bytes, 1).bytes);
-                maps[field->name][key] = value(*field, find(record.bytes, 2));
+                repeated.maps[field->name][key] = value(*field, find(record.bytes, 2));
             } else {
                 const QJsonValue single = value(*field, record);
                 object.insert(field->name, field->omits(single) ? QJsonValue::Undefined : single);
             }
         }
-        for (const auto &[name, items] : lists)
-            object.insert(name, items);
-        for (const auto &[name, entries] : maps) {
-            QJsonObject map;
-            for (const auto &[key, entry] : entries)
-                map.insert(key, entry);
-            object.insert(name, map);
-        }
+        repeated.addTo(object);
     }
 
 private:
@@ -155,6 +189,70 @@ private:
         return items;
     }
 
+    QJsonObject jsonSchema(QByteArrayView input, int depth)
+    {
+        if (depth > kMaxProtobufSchemaDepth)
+            reject("the schema is nested too deeply");
+        QJsonObject schema;
+        Repeated repeated;
+        for (Record record; next(input, record);) {
+            const QString keyword = schemaKeyword(record.number);
+            const char type = keyword.isEmpty() ? '\0' : keyword.front().toLatin1();
+            if (type == '\0' || (type == 's' && record.bytes.isEmpty()) ||
+                (type == 'b' && record.integer == 0))
+                continue;
+            if (++m_keywords > kMaxProtobufSchemaKeywords)
+                reject("the schema is too large");
+            const QString name = keyword.mid(2);
+            const QJsonValue decoded = keywordValue(char(std::tolower(type)), record, depth + 1);
+            if (type == 'm')
+                repeated.maps[name][decodeString(find(record.bytes, 1).bytes)] = decoded;
+            else if (keyword.front().isUpper())
+                repeated.lists[name].append(decoded);
+            else
+                schema.insert(name, decoded);
+        }
+        repeated.addTo(schema);
+        return schema;
+    }
+
+    QJsonValue keywordValue(char type, const Record &record, int depth)
+    {
+        switch (type) {
+        case 's':
+            return decodeString(record.bytes);
+        case 'b':
+            return true;
+        case 'i':
+            return qint64(record.integer);
+        case 'd':
+            if (record.wireType != Fixed64)
+                return reject("wrong wire type for a number");
+            return qFromLittleEndian<double>(record.bytes.data());
+        case 'j': {
+            const QByteArray text = find(record.bytes, 1).bytes.toByteArray();
+            const auto json = parseJsonValue(text.isEmpty() ? "null" : text);
+            return json ? *json : QJsonValue(reject(json.error().message));
+        }
+        case 'o':
+            return jsonSchema(record.bytes, depth);
+        case 'a':
+            return jsonSchema(find(record.bytes, 1).bytes, depth);
+        case 'e':
+            if (find(record.bytes, 2).number == 0)
+                return find(record.bytes, 1).integer != 0;
+            [[fallthrough]];
+        case 'm':
+            return jsonSchema(find(record.bytes, 2).bytes, depth);
+        default:
+            QJsonObject object;
+            message(
+                *findMessage(type == 'r' ? "ValidationRule" : "ExternalDocumentation"),
+                record.bytes, object);
+            return object;
+        }
+    }
+
     QJsonValue value(const Field &field, const Record &record)
     {
         if (record.wireType != (field.type <= Type::Int64 ? Varint : Delimited))
@@ -182,6 +280,8 @@ private:
         case Type::Raw:
             if (field.shape == Shape::Map)
                 return strings(record.bytes);
+            if (field.name == u"openAPIV3Schema")
+                return jsonSchema(record.bytes, 0);
             return parseJsonObject(find(record.bytes, 1).bytes.toByteArray())
                 .value_or(QJsonObject());
         case Type::Message:
@@ -193,6 +293,7 @@ private:
     }
 
     QString m_error;
+    qsizetype m_keywords = 0;
 };
 
 } // namespace
@@ -208,17 +309,17 @@ Result<QJsonObject> decodeProtobuf(QByteArrayView body)
     const QString kind = QString::fromUtf8(decoder.find(typeMeta, 2).bytes);
     QJsonObject object{
         {"apiVersion", QString::fromUtf8(decoder.find(typeMeta, 1).bytes)}, {"kind", kind}};
-    const Message *message = findMessage(kind);
-    if (message && message->isKind && message->wireFields.front().number == 0)
-        return fail(
-            statusError(415, "UnsupportedMediaType", "send a " + kind + " as JSON or YAML"));
+    const Message *message = findMessage(stringAt(object, "apiVersion") + u'.' + kind);
+    if (!message)
+        message = findMessage(kind);
     if (message && message->isKind)
         decoder.message(*message, decoder.find(envelope, 2).bytes, object);
     else if (decoder.error().isEmpty())
         return fail(badRequestError("no kind \"" + kind.left(100) + "\" is registered"));
     if (!decoder.error().isEmpty())
         return fail(badRequestError("invalid protobuf message: " + decoder.error()));
-    return object;
+    // A schema must be within the limits of the reader that loads it from the store.
+    return kind == u"CustomResourceDefinition" ? parseJsonObject(toCompactJson(object)) : object;
 }
 
 } // namespace qd::kube::schema

@@ -57,6 +57,9 @@ void applyDefaults(const TypeInfo &type, QJsonObject &object);
 /// kind. Covers the stored kinds, DeleteOptions, Scale, Eviction, Binding and the reviews.
 Result<QJsonObject> decodeProtobuf(QByteArrayView body);
 
+/// As parseJsonObject(), for a value of any type.
+Result<QJsonValue> parseJsonValue(const QByteArray &text);
+
 /// For every type but PatchType::Apply. The result is not conformed.
 Result<QJsonObject>
 applyPatch(Kind kind, PatchType type, const QJsonObject &current, const QJsonValue &patch);

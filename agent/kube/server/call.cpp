@@ -131,6 +131,23 @@ Task<> syncCache(Cache &cache)
         503, "ServiceUnavailable", "this node cannot reach a quorum: " + synced.error().text()));
 }
 
+Task<> syncCacheTo(Cache &cache, quint64 revision)
+{
+    QD_CO_TRY(co_await syncCache(cache));
+    const quint64 current = std::max(cache.revision(), cache.syncedIndex());
+    if (revision <= current)
+        co_return {};
+    const QJsonObject cause{
+        {"reason", "ResourceVersionTooLarge"}, {"message", "Too large resource version"}};
+    const QJsonObject details{{"causes", QJsonArray{cause}}, {"retryAfterSeconds", 1}};
+    co_return fail(statusError(
+        504, "Timeout",
+        QStringLiteral("Timeout: Too large resource version: %1, current: %2")
+            .arg(revision)
+            .arg(current),
+        details));
+}
+
 Task<ObjectPtr> findCurrent(Cache &cache, Key key)
 {
     QD_CO_TRY(co_await syncCache(cache));
@@ -188,14 +205,14 @@ Result<Patch> decodePatch(const Call &call)
         accepted.append(contentTypeOf(type));
         if (given != accepted.last())
             continue;
-        // The reader with the nesting limits takes only objects, and a JSON patch is an array.
-        const bool isArray = type == PatchType::Json;
-        const auto parsed = parseJsonObject(isArray ? R"({"":)" + call.body + '}' : call.body);
-        if (!parsed)
-            return fail(asBadBody(parsed.error()));
-        if (isArray && (parsed->size() != 1 || !parsed->value("").isArray()))
+        if (type != PatchType::Json) {
+            QD_TRY_ASSIGN(object, parseJsonObject(call.body).map_error(asBadBody));
+            return Patch{type, *object};
+        }
+        QD_TRY_ASSIGN(operations, schema::parseJsonValue(call.body).map_error(asBadBody));
+        if (!operations->isArray())
             return fail(badRequestError("a JSON patch must be an array"));
-        return Patch{type, isArray ? parsed->value("") : QJsonValue(*parsed)};
+        return Patch{type, *operations};
     }
     return fail(unknownFormatError((accepted << contentTypeOf(PatchType::Apply)).join(", ")));
 }

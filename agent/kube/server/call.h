@@ -39,6 +39,8 @@ http::Response jsonResponse(int status, const QJsonObject &body, const QStringLi
 
 /// Cache::sync(). Without a quorum it fails with 503.
 Task<> syncCache(Cache &cache);
+/// Also fails, with 504, if the store has not reached this resource version.
+Task<> syncCacheTo(Cache &cache, quint64 revision);
 /// The current version of an object, or 404.
 Task<ObjectPtr> findCurrent(Cache &cache, Key key);
 Error expiredError(quint64 revision, const Cache &cache);

@@ -2,12 +2,23 @@
 #pragma once
 
 #include "agent/kube/core/pod_access.h"
+#include "agent/kube/server/authenticator.h"
 #include "agent/kube/server/call.h"
+#include "agent/kube/server/engine/view.h"
 
 /// The handlers of authorized requests. The references must outlive the tasks.
 namespace qd::kube::server {
 
+// proxy.cpp
+/// These respond themselves, unless they fail.
+Task<> serveProxy(const Context &context, CallPtr call);
+Task<> serveAggregated(
+    const Context &context, CallPtr call, ObjectPtr apiService, security::Authority authority);
+
 // reads.cpp
+/// These two call the kind's conversion webhook, if necessary.
+Task<ObjectPtr> inRequestVersion(const Context &context, const Call &call, ObjectPtr object);
+Task<http::Response> listResponse(const Context &context, View view, Page page, quint64 revision);
 /// Get and list.
 Task<http::Response> serveRead(const Context &context, CallPtr call);
 Task<http::Response> serveMetrics(const Context &context, PodAccess &pods, CallPtr call);

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/kube/registry/conversion.h"
 #include "agent/kube/server/engine/options.h"
 #include "agent/kube/server/engine/view.h"
 #include "agent/kube/server/handlers.h"
@@ -18,13 +19,14 @@ Task<http::Response> serveRead(const Context &context, CallPtr call)
     const auto minimum =
         options->continuation ? options->continuation->revision : options->resourceVersion;
     if (!minimum || !cache.isReady() || cache.revision() < *minimum) {
-        QD_CO_TRY(co_await syncCache(cache));
+        QD_CO_TRY(co_await syncCacheTo(cache, minimum.value_or(0)));
     }
     if (route.verb == Verb::Get) {
         const ObjectPtr object = cache.state().find(route.key());
         if (!object)
             co_return fail(notFoundError(route.key()));
-        co_return jsonResponse(200, view->object(*object, context.nowMs()) + '\n');
+        QD_CO_TRY_ASSIGN(shown, co_await inRequestVersion(context, *call, object));
+        co_return jsonResponse(200, view->object(**shown, context.nowMs()) + '\n');
     }
     Continuation from{options->isExact ? *minimum : cache.revision()};
     from = options->continuation.value_or(from);
@@ -32,7 +34,21 @@ Task<http::Response> serveRead(const Context &context, CallPtr call)
         co_return fail(expiredError(from.revision, cache));
     const Page page =
         selectPage(cache.state(), cache.history(), options->filter, from, options->limit);
-    co_return jsonResponse(200, view->list(page, from.revision, context.nowMs()));
+    co_return co_await listResponse(context, *view, page, from.revision);
+}
+
+Task<ObjectPtr> inRequestVersion(const Context &context, const Call &call, ObjectPtr object)
+{
+    return registry::convert(&context.state(), std::move(object), call.route.resource->version());
+}
+
+Task<http::Response> listResponse(const Context &context, View view, Page page, quint64 revision)
+{
+    auto shown = co_await registry::convertAll(
+        &context.state(), std::move(page.objects), view.resource().version());
+    QD_CO_TRY(shown);
+    page.objects = std::move(*shown);
+    co_return jsonResponse(200, view.list(page, revision, context.nowMs()));
 }
 
 Task<http::Response> serveMetrics(const Context &context, PodAccess &pods, CallPtr call)

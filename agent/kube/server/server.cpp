@@ -4,10 +4,13 @@
 #include "agent/cluster/control/event_sink.h"
 #include "agent/cluster/control/interfaces.h"
 #include "agent/kube/core/settings.h"
+#include "agent/kube/server/api_services.h"
 #include "agent/kube/server/engine/discovery.h"
+#include "agent/kube/server/engine/forwarding.h"
 #include "agent/kube/server/engine/impersonation.h"
 #include "agent/kube/server/engine/options.h"
 #include "agent/kube/server/handlers.h"
+#include "agent/kube/server/token_issuer.h"
 #include "shared/async/timeout.h"
 #include "shared/base/log.h"
 #include "shared/formats/kube/status.h"
@@ -84,6 +87,13 @@ Server::Server(
     , m_pods(pods)
     , m_authenticator(
           m_context, m_setup.access, {m_setup.address, context.nodeIp, context.nodeName})
+    , m_apiServices(
+          context.cache, m_setup.leadership,
+          std::bind_front(concernsApiServices, std::cref(context.state())),
+          [this] { return checkApiServices(m_context, m_authenticator.authority()); })
+    , m_tokenSecrets(
+          context.cache, m_setup.leadership, concernsTokenSecrets,
+          [this] { return fillTokenSecrets(m_context, m_authenticator.authority()); })
     , m_http(std::bind_front(&Server::accept, this), httpLimits())
 {
     m_http.setTrustCheck([this](const http::Client &client, QByteArrayView input) {
@@ -153,6 +163,12 @@ void Server::recheck()
     }
 }
 
+void Server::noteAuthorityChange()
+{
+    m_apiServices.wake();
+    m_tokenSecrets.wake();
+}
+
 void Server::accept(const http::Request &request, const http::Answer &answer)
 {
     if (!http::SiteGuard({}, {}).admits(request, answer))
@@ -176,6 +192,10 @@ Task<> Server::serve(CallPtr call, Credentials credentials)
     QD_CO_TRY(co_await impersonate(call));
     if (const auto parsed = call->query.add(call->rawQuery); !parsed)
         co_return fail(badRequestError(parsed.error().text()));
+    if (const ObjectPtr apiService = apiServiceFor(m_context.state(), *path)) {
+        QD_CO_TRY(trackStream(*call, *peer));
+        co_return co_await forward(call, *path, apiService);
+    }
     const auto send = [&call](const http::Response &response) { call->answer.send(response); };
     if (!isResourcePath(*path)) {
         const auto response = co_await serveNonResource(call, *path);
@@ -190,8 +210,9 @@ Task<> Server::serve(CallPtr call, Credentials credentials)
     }
     QD_CO_TRY(route);
     call->route = *route;
-    auditResponse(call);
     const rbac::Action action = actionOf(*route, queryText(call->query, "fieldSelector"));
+    if (route->isChange())
+        auditResponse(call, action);
     QD_CO_TRY(co_await authorize(call, action));
     const Endpoint endpoint = route->resource->endpoint;
     if (endpoint == Endpoint::Review) {
@@ -205,7 +226,8 @@ Task<> Server::serve(CallPtr call, Credentials credentials)
     // itself.
     if (const auto active = co_await awaitActivation(); !active && !m_context.cache.isActive())
         co_return active;
-    if (route->verb == Verb::Watch || endpoint == Endpoint::Log || endpoint == Endpoint::Connect)
+    if (route->verb == Verb::Watch || endpoint == Endpoint::Log || endpoint == Endpoint::Connect ||
+        endpoint == Endpoint::Proxy)
         co_return co_await serveStream(call, *peer);
     const auto response = co_await dispatch(call);
     co_return response.map(send);
@@ -285,15 +307,37 @@ Task<http::Response> Server::serveNonResource(CallPtr call, QStringList path)
     co_return fail(unknownPathError());
 }
 
+Task<> Server::forward(CallPtr call, QStringList path, ObjectPtr apiService)
+{
+    const bool watches = queryFlag(call->query, "watch").value_or(false);
+    QD_CO_TRY_ASSIGN(action, aggregatedActionOf(call->method, path, watches));
+    call->route.ns = action->ns;
+    call->route.name = action->name;
+    if (!http::onlyReads(call->method))
+        auditResponse(call, *action);
+    QD_CO_TRY(co_await authorize(call, *action));
+    QD_CO_TRY_ASSIGN(authority, m_authenticator.authority());
+    co_return co_await serveAggregated(m_context, call, std::move(apiService), *authority);
+}
+
+/// Lets recheck() close the response.
+Result<void> Server::trackStream(const Call &call, const std::optional<security::Peer> &peer)
+{
+    if (!peer)
+        return {};
+    // It may have been revoked while the request waited for the activation.
+    if (!m_authenticator.isStillAccepted(*peer))
+        return fail(unauthorizedError());
+    std::erase_if(m_streams, [](const OpenStream &stream) { return !stream.answer.isOpen(); });
+    m_streams.push_back({*peer, call.answer});
+    return {};
+}
+
 Task<> Server::serveStream(CallPtr call, std::optional<security::Peer> peer)
 {
-    if (peer) {
-        // It may have been revoked while the request waited for the activation.
-        if (!m_authenticator.isStillAccepted(*peer))
-            co_return fail(unauthorizedError());
-        std::erase_if(m_streams, [](const OpenStream &stream) { return !stream.answer.isOpen(); });
-        m_streams.push_back({*peer, call->answer});
-    }
+    QD_CO_TRY(trackStream(*call, peer));
+    if (call->route.resource->endpoint == Endpoint::Proxy)
+        co_return co_await serveProxy(m_context, call);
     if (call->route.verb == Verb::Watch)
         co_return co_await serveWatch(m_context, call);
     const Key key = call->route.key();
@@ -340,14 +384,12 @@ Task<http::Response> Server::dispatch(CallPtr call)
 }
 
 /// Records a change when its status is sent. Neither the body nor the query is recorded.
-void Server::auditResponse(const CallPtr &call)
+void Server::auditResponse(const CallPtr &call, const rbac::Action &request)
 {
     const Route &route = call->route;
-    if (!route.isChange())
-        return;
-    QString action = route.resource->plural + u'.' + route.resource->subresource;
-    if (route.resource->subresource.isEmpty())
-        action += verbName(route.verb);
+    const QString action = request.resource.contains(u'/')
+                               ? QString(request.resource).replace(u'/', u'.')
+                               : QString(request.resource + u'.' + request.verb);
     // A create learns its name later, but a stream's status may come when the call is gone.
     const auto record = [this, alive = QPointer<QObject>(this), weak = std::weak_ptr(call), route,
                          user = call->user.auditName, certificate = call->certificate,

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "agent/cluster/control/feature.h"
+#include "agent/kube/core/leader_loop.h"
 #include "agent/kube/core/pod_access.h"
 #include "agent/kube/server/authenticator.h"
 #include "shared/net/http/access.h"
@@ -20,6 +21,7 @@ public:
         http::AccessPolicy localAccess;
         AccessControl access;
         std::function<void(const http::Change &)> audit;
+        Leadership &leadership;
     };
     /// `pods` may be null, which makes logs, streams and metrics unavailable.
     Server(
@@ -27,6 +29,8 @@ public:
 
     /// Closes the watches and streams of the certificates that are no longer accepted.
     void recheck();
+    /// Renews the credentials that depend on the CA.
+    void noteAuthorityChange();
 
 private:
     struct Credentials {
@@ -45,9 +49,11 @@ private:
     Task<> impersonate(CallPtr call);
     Task<> authorize(CallPtr call, rbac::Action action);
     Task<http::Response> serveNonResource(CallPtr call, QStringList path);
+    Task<> forward(CallPtr call, QStringList path, ObjectPtr apiService);
+    Result<void> trackStream(const Call &call, const std::optional<security::Peer> &peer);
     Task<> serveStream(CallPtr call, std::optional<security::Peer> peer);
     Task<http::Response> dispatch(CallPtr call);
-    void auditResponse(const CallPtr &call);
+    void auditResponse(const CallPtr &call, const rbac::Action &request);
     Task<> awaitActivation();
     Task<> activate();
 
@@ -60,6 +66,8 @@ private:
     bool m_isActivated = false;
     std::vector<std::function<void(Result<void>)>> m_activationWaiters;
     std::vector<OpenStream> m_streams;
+    LeaderLoop m_apiServices;
+    LeaderLoop m_tokenSecrets;
     http::Server m_http;
     QObject m_calls; ///< owns the running requests; declared last, so they are cancelled first
 };

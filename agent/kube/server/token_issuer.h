@@ -3,11 +3,20 @@
 
 #include "agent/kube/server/call.h"
 #include "agent/kube/server/engine/token_policy.h"
+#include "shared/net/security/authority.h"
 
 namespace qd::kube::server {
 
 /// Gives the claims a new ID and signs them. Fails with 400 if the token would be too large.
 Result<QByteArray> mintToken(TokenClaims claims, const QByteArray &key);
+
+/// Marks an object whose credentials must be issued again when the CA is replaced.
+inline const QString kIssuerAnnotation = QStringLiteral("quarterdeck/issuer");
+QString issuerIdOf(const security::Authority &authority);
+
+bool concernsTokenSecrets(const Change &change);
+/// A step of a LeaderLoop, for the Secrets of the type kubernetes.io/service-account-token.
+Task<bool> fillTokenSecrets(Context context, Result<security::Authority> authority);
 
 /// Decides from the cache. Only a refusal needs a quorum, because the cache may be behind.
 template <class T>

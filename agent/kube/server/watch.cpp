@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/kube/registry/conversion.h"
 #include "agent/kube/server/engine/options.h"
 #include "agent/kube/server/engine/view.h"
 #include "agent/kube/server/handlers.h"
@@ -34,8 +35,9 @@ public:
         m_revision = m_cache.revision();
         m_owesInitialBookmark = m_options.sendInitialEvents.value_or(false);
         if (m_options.sendInitialEvents.value_or(version == 0)) {
-            const Page page = selectPage(m_cache.state(), {}, m_options.filter, {}, 0);
-            m_initial.assign(page.objects.begin(), page.objects.end());
+            for (const ObjectPtr &object :
+                 selectPage(m_cache.state(), {}, m_options.filter, {}, 0).objects)
+                m_pending.push_back({"ADDED", object});
         } else if (version != 0) {
             m_revision = std::min(m_revision, version);
         }
@@ -59,17 +61,24 @@ private:
     {
         const auto keepAlive = shared_from_this();
         m_isBehind = false;
-        for (; !m_initial.empty() && !m_isBehind; m_initial.pop_front())
-            sendObject("ADDED", *m_initial.front());
+        sendPending();
         if (m_isBehind)
             return;
         if (std::exchange(m_owesInitialBookmark, false))
             send("BOOKMARK", m_view.bookmark(m_revision, true));
         if (m_revision < m_cache.historyStart())
             return end(expiredError(m_revision, m_cache));
+        replayHistory(false);
+    }
+
+    void replayHistory(bool evenIfBehind)
+    {
         const std::deque<Change> &history = m_cache.history();
-        for (auto change = changesAfter(history, m_revision); change != history.end(); ++change)
+        for (auto change = changesAfter(history, m_revision); change != history.end(); ++change) {
+            if (evenIfBehind)
+                m_revision = change->revision;
             onChange(*change);
+        }
     }
 
     void onChange(const Change &change)
@@ -86,8 +95,44 @@ private:
         m_revision = change.revision;
         if (const auto event = watchEventOf(m_options.filter, change)) {
             m_reportedRevision = m_revision;
-            sendObject(event->type, *event->object);
+            m_pending.push_back(*event);
+            sendPending();
         }
+    }
+
+    /// The watch also counts as behind while it waits for a conversion.
+    void sendPending()
+    {
+        const auto keepAlive = shared_from_this();
+        const auto &custom = m_view.resource().custom;
+        for (; !m_pending.empty() && !m_isBehind; m_pending.pop_front()) {
+            const WatchEvent &event = m_pending.front();
+            if (custom && custom->hasWebhook() &&
+                stringAt(event.object->json, "apiVersion") != custom->apiVersion()) {
+                m_isBehind = true;
+                convertPending().spawn(this, [this](const Result<void> &converted) {
+                    converted ? catchUp() : end(converted.error());
+                });
+                return;
+            }
+            sendObject(event.type, *event.object);
+        }
+    }
+
+    Task<> convertPending()
+    {
+        co_await yield(); // leaves the cache's signal
+        // One call also covers the changes that have accumulated.
+        if (!m_owesInitialBookmark && m_revision >= m_cache.historyStart())
+            replayHistory(true);
+        std::vector<ObjectPtr> objects;
+        std::ranges::transform(m_pending, std::back_inserter(objects), &WatchEvent::object);
+        QD_CO_TRY_ASSIGN(
+            converted,
+            co_await registry::convertAll(&m_cache.state(), objects, m_view.resource().version()));
+        for (size_t i = 0; i < converted->size(); ++i)
+            m_pending[i].object = converted->at(i);
+        co_return {};
     }
 
     void sendObject(const char *type, const Object &object)
@@ -142,9 +187,9 @@ private:
     http::Answer m_answer;
     ReadOptions m_options;
     View m_view;
-    std::deque<ObjectPtr> m_initial; ///< the existing objects that are yet to be sent
-    quint64 m_revision = 0;          ///< every change up to it has been handled
-    quint64 m_reportedRevision = 0;  ///< from which the client would resume
+    std::deque<WatchEvent> m_pending;
+    quint64 m_revision = 0;         ///< every change up to it has been handled
+    quint64 m_reportedRevision = 0; ///< from which the client would resume
     int m_failedChecks = 0;
     bool m_isBehind = false;
     bool m_owesInitialBookmark = false;
@@ -160,7 +205,7 @@ Task<> serveWatch(const Context &context, CallPtr call)
         *call->route.resource, call->header("Accept"), queryText(call->query, "includeObject"));
     if (!options || !view)
         co_return fail(options ? view.error() : options.error());
-    QD_CO_TRY(co_await syncCache(context.cache));
+    QD_CO_TRY(co_await syncCacheTo(context.cache, options->resourceVersion.value_or(0)));
     const auto watch = std::make_shared<ApiWatch>(context, call->answer, *options, *view);
     watch->start();
     co_return {};

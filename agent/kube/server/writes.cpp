@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/schema/schema.h"
+#include "agent/kube/server/engine/aliases.h"
 #include "agent/kube/server/engine/options.h"
 #include "agent/kube/server/engine/view.h"
 #include "agent/kube/server/handlers.h"
@@ -17,8 +18,10 @@ Result<WriteOptions> writeOptionsOf(Call &call)
     auto options = parseWriteOptions(call.query, call.header("User-Agent"));
     if (options) {
         options->status = call.route.resource->endpoint == Endpoint::Status;
+        options->ephemeral = call.route.resource->endpoint == Endpoint::EphemeralContainers;
         options->user = requesterOf(call.user);
-        options->version = call.route.resource->version();
+        if (call.route.resource->custom)
+            options->version = call.route.resource->version();
         if (call.user.privilege != Privilege::Operator)
             options->requester = requesterOf(call.user);
         call.isDryRun = options->dryRun;
@@ -26,7 +29,20 @@ Result<WriteOptions> writeOptionsOf(Call &call)
     return options;
 }
 
-Task<Written> patchObject(Api &api, CallPtr call, WriteOptions options)
+/// A request's object or patch, with the fields of the stored kind.
+Result<QJsonValue> inStoredForm(const State &state, const Route &route, const QJsonValue &sent)
+{
+    if (route.resource->endpoint != Endpoint::Alias)
+        return sent;
+    const Kind kind = route.resource->kind;
+    if (!sent.isObject())
+        return fail(statusError(
+            415, "UnsupportedMediaType", "send a JSON patch to " + resourceOf(kind).apiVersion()));
+    QD_TRY_ASSIGN(object, fromAlias(kind, sent.toObject(), state.find(route.key())));
+    return QJsonValue(*object);
+}
+
+Task<Written> patchObject(const Context &context, CallPtr call, WriteOptions options)
 {
     QD_CO_TRY_ASSIGN(patch, decodePatch(*call));
     const bool isApply = patch->type == PatchType::Apply;
@@ -37,18 +53,19 @@ Task<Written> patchObject(Api &api, CallPtr call, WriteOptions options)
         co_return fail(invalidOptionError(
             "PatchOptions", "force", "Forbidden: may not be specified for non-apply patch"));
     const Key key = call->route.key();
-    co_return co_await api.patch(key, patch->type, patch->content, options);
+    QD_CO_TRY_ASSIGN(content, inStoredForm(context.state(), call->route, patch->content));
+    co_return co_await context.api.patch(key, patch->type, *content, options);
 }
 
-Task<Written> putObject(Api &api, CallPtr call, WriteOptions options)
+Task<Written> putObject(const Context &context, CallPtr call, WriteOptions options)
 {
-    auto object = decodeObject(*call);
-    QD_CO_TRY(object);
+    QD_CO_TRY_ASSIGN(object, decodeObject(*call));
+    QD_CO_TRY_ASSIGN(content, inStoredForm(context.state(), call->route, *object));
     const Kind kind = call->route.resource->kind;
     call->route.name = stringAt(*object, "metadata.name");
     if (call->route.verb == Verb::Create)
-        co_return co_await api.create(kind, std::move(*object), options);
-    co_return co_await api.update(kind, std::move(*object), options);
+        co_return co_await context.api.create(kind, content->toObject(), options);
+    co_return co_await context.api.update(kind, content->toObject(), options);
 }
 
 http::Response successResponse(int status, const QJsonObject &details = {})
@@ -162,11 +179,12 @@ Task<http::Response> serveWrite(const Context &context, CallPtr call)
         QD_CO_TRY(co_await syncCache(context.cache));
     }
     const auto write = call->route.verb == Verb::Patch ? patchObject : putObject;
-    QD_CO_TRY_ASSIGN(written, co_await write(context.api, call, *options));
+    QD_CO_TRY_ASSIGN(written, co_await write(context, call, *options));
     call->route.name = written->object->key.name;
+    QD_CO_TRY_ASSIGN(shown, co_await inRequestVersion(context, *call, written->object));
     const bool isNew = written->created || call->route.verb == Verb::Create;
     co_return jsonResponse(
-        isNew ? 201 : 200, View(*call->route.resource).object(*written->object, 0) + '\n',
+        isNew ? 201 : 200, View(*call->route.resource).object(**shown, 0) + '\n',
         written->warnings);
 }
 
@@ -176,8 +194,10 @@ Task<http::Response> serveDelete(const Context &context, CallPtr call)
     const Key key = call->route.key();
     QD_CO_TRY_ASSIGN(removed, co_await context.api.remove(key, *options));
     if (!removed->gone || key.kind == Kind::Pod || key.kind == Kind::Service ||
-        key.kind == Kind::ServiceAccount)
-        co_return jsonResponse(200, View(*call->route.resource).object(*removed->object, 0) + '\n');
+        key.kind == Kind::ServiceAccount) {
+        QD_CO_TRY_ASSIGN(shown, co_await inRequestVersion(context, *call, removed->object));
+        co_return jsonResponse(200, View(*call->route.resource).object(**shown, 0) + '\n');
+    }
     const ApiResource &resource = *call->route.resource;
     QJsonObject details{
         {"name", key.name}, {"kind", resource.plural}, {"uid", removed->object->uid}};
@@ -207,7 +227,7 @@ Task<http::Response> serveDeleteCollection(const Context &context, CallPtr call)
     ignore(co_await finished);
     QD_CO_TRY(deletions.result);
     const View view(*call->route.resource);
-    co_return jsonResponse(200, view.list(deletions.removed, from.revision, context.nowMs()));
+    co_return co_await listResponse(context, view, deletions.removed, from.revision);
 }
 
 Task<http::Response> serveEviction(const Context &context, CallPtr call)
@@ -221,7 +241,8 @@ Task<http::Response> serveEviction(const Context &context, CallPtr call)
 Task<http::Response> serveScale(const Context &context, CallPtr call)
 {
     const Key key = call->route.key();
-    QD_CO_TRY_ASSIGN(workload, co_await findCurrent(context.cache, key));
+    QD_CO_TRY_ASSIGN(stored, co_await findCurrent(context.cache, key));
+    QD_CO_TRY_ASSIGN(workload, co_await inRequestVersion(context, *call, *stored));
     if (call->route.verb == Verb::Get)
         co_return jsonResponse(200, scaleOf(*call->route.resource, **workload));
     const auto options = writeOptionsOf(*call);
@@ -238,9 +259,9 @@ Task<http::Response> serveScale(const Context &context, CallPtr call)
         setAt(patch, "metadata.resourceVersion", version);
     const QJsonValue content = patch;
     const auto written = co_await context.api.patch(key, PatchType::Merge, content, *options);
-    co_return written.map([&](const Written &result) {
-        return jsonResponse(200, scaleOf(*call->route.resource, *result.object));
-    });
+    QD_CO_TRY(written);
+    QD_CO_TRY_ASSIGN(scaled, co_await inRequestVersion(context, *call, written->object));
+    co_return jsonResponse(200, scaleOf(*call->route.resource, **scaled));
 }
 
 Task<http::Response> serveBinding(const Context &context, CallPtr call)

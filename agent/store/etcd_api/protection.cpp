@@ -25,7 +25,8 @@ constexpr std::array<QLatin1String, 6> kProtectedPrefixes{
     QLatin1String("/coreos.com/updateengine"), // locksmith and updates
     QLatin1String("/registry"),                // pods
 };
-constexpr QLatin1String kSecretsPrefix("/registry/secrets");
+/// ConfigMaps, variables and custom objects hold credentials too.
+constexpr QLatin1String kSecretsPrefix("/registry");
 /// A worker receives its part of these through its feed, which applies the read policy.
 constexpr std::array<QLatin1String, 2> kClusterDataPrefixes{
     QLatin1String("/_coreos.com"), QLatin1String("/registry")};
@@ -93,7 +94,8 @@ bool isHiddenKey(QByteArrayView key, Hidden hidden)
 
 const char *readAttempt(Hidden hidden)
 {
-    return hidden == Hidden::ClusterData ? "read the cluster's own keys" : "read secrets";
+    return hidden == Hidden::ClusterData ? "read the cluster's own keys"
+                                         : "read Kubernetes objects";
 }
 
 bool isKeysPath(QByteArrayView path)

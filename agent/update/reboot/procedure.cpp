@@ -22,6 +22,15 @@ constexpr qint64 kStoreOutageMs = 60'000;
 constexpr qint64 kLastCheckMs = 30'000;
 constexpr qint64 kShutdownMs = 900'000;
 
+Result<void> checkBudgets(const QList<UnitMove> &moves, const QString &reason)
+{
+    for (const UnitMove &move : moves) {
+        if (move.state == UnitMove::State::Waiting && move.reason.startsWith(reason))
+            return fail(code::conflict, "Cannot evict " + move.unit + ": " + move.reason);
+    }
+    return {};
+}
+
 } // namespace
 
 Task<> RebootProcedure::run()
@@ -330,6 +339,9 @@ Task<> RebootProcedure::drain()
     const int timeoutSeconds = m_settings.current().drainTimeoutSeconds;
     if (!drains())
         co_return {};
+    // A drain that cannot finish would move the other workloads for nothing. Only a voter has the
+    // budgets.
+    QD_CO_TRY(checkBudgets(m_fleet.engine().podsOn(m_self).moves, kSpentBudgetReason));
     setStatus(Phase::Rebooting, QStringLiteral("Draining"));
     auto begin = fromCallback<FleetTask>(
         [&](auto done) { m_fleet.tasks().drainForReboot(m_self, timeoutSeconds, done); });
@@ -344,17 +356,15 @@ Task<> RebootProcedure::drain()
         const FleetTask task = m_fleet.state().tasks().value(m_self);
         const auto awaited = awaitedMoves(task);
         if ((awaited && awaited->isEmpty()) || m_clock.monotonicMs() >= until) {
-            for (const UnitMove &move : task.moves) {
-                if (move.state == UnitMove::State::Waiting && move.reason.startsWith(kBudgetReason))
-                    co_return fail(
-                        code::conflict, "Cannot evict " + move.unit + ": " + move.reason);
-            }
+            QD_CO_TRY(checkBudgets(task.moves, kBudgetReason));
             const QString shortfall = drainShortfall(task);
             if (!shortfall.isEmpty())
                 record("reboot.drainIncomplete", QStringLiteral("Drain: ") + shortfall, true);
             co_return {};
         }
-        if (awaited)
+        if (const auto allowed = checkBudgets(task.moves, kSpentBudgetReason); !allowed)
+            setStatus(Phase::Rebooting, QStringLiteral("Draining: ") + allowed.error().message);
+        else if (awaited)
             setStatus(
                 Phase::Rebooting, QStringLiteral("Draining: waiting for ") + awaited->first());
         ignore(co_await pause(until - m_clock.monotonicMs()));

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/models/pods/kind_list.h"
 
-#include "console/models/shell/fuzzy_match.h"
+#include "console/models/common/fuzzy_match.h"
 
 namespace qd::models {
 namespace {

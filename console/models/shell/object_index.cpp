@@ -4,7 +4,7 @@
 #include "console/client/api/cluster_api.h"
 #include "console/client/kube/client.h"
 #include "console/client/kube/discovery.h"
-#include "console/models/shell/fuzzy_match.h"
+#include "console/models/common/fuzzy_match.h"
 #include "shared/protocol/api/methods/containers.h"
 #include "shared/protocol/api/methods/images.h"
 #include "shared/protocol/api/methods/releases.h"

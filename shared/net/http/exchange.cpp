@@ -13,6 +13,8 @@ namespace {
 
 constexpr qsizetype kMaxHead = 64 * 1024;
 constexpr qsizetype kMaxChunkLine = 1024;
+constexpr qint64 kMaxChunkBytes = qint64(1) << 60;
+constexpr int kMaxInterimHeads = 16;       // that arrive together
 constexpr qint64 kReadAhead = 1024 * 1024; // of an answer that is paused
 /// An answer may be hours away, as that to a watch; the machine must be there meanwhile.
 constexpr int kSilentSeconds = 60;
@@ -36,9 +38,14 @@ bool concernsConnection(const QByteArray &name)
 Result<QByteArray> AnswerReader::feed(QByteArrayView bytes)
 {
     m_buffer.append(bytes);
-    if (!m_hasHead) {
+    for (int interim = 0; !m_hasHead; ++interim) {
+        const qsizetype size = m_buffer.size();
+        if (interim > kMaxInterimHeads)
+            return noHttp("too many informational responses");
         if (const auto read = readHead(); !read)
             return fail(read.error());
+        if (m_buffer.size() == size)
+            break;
     }
     return m_hasHead ? readBody() : QByteArray();
 }
@@ -73,7 +80,7 @@ Result<void> AnswerReader::readHead()
             m_head.fields.append(line).append("\r\n");
     }
     if (m_head.status / 100 == 1) // another head follows
-        return readHead();
+        return {};
     m_hasHead = true;
     m_left = m_chunked ? 0 : m_head.length;
     const bool bodiless = m_headOnly || m_head.status == 204 || m_head.status == 304;
@@ -121,7 +128,7 @@ Result<QByteArray> AnswerReader::readChunks()
             bool ok = false;
             const QByteArray size = m_buffer.left(eol).split(';').first().trimmed();
             const qint64 length = size.toLongLong(&ok, 16);
-            if (!ok || length < 0)
+            if (!ok || length < 0 || length > kMaxChunkBytes)
                 return noHttp("a chunk has no length");
             m_buffer.remove(0, eol + 2);
             m_complete = length == 0;

@@ -22,6 +22,8 @@ inline const QString kForcedDrainReason = QStringLiteral("forced");
 
 /// Starts the reason of a waiting pod that a reboot must not take down.
 inline const QString kBudgetReason = QStringLiteral("it has a disruption budget");
+/// Starts it if the budget allows no eviction now.
+inline const QString kSpentBudgetReason = kBudgetReason + " that is used up";
 
 /// A pod is Blocked only if it has no controller and the drain is not forced.
 inline bool needsForce(const UnitMove &move)

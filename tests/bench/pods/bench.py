@@ -16,6 +16,7 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path[:0] = [os.path.dirname(HERE), os.path.join(HERE, "..", "..", "support")]
 os.environ.setdefault("QD_BUILD_DIR", os.path.join(HERE, "..", "..", "..", "build", "release"))
 
+import applications  # noqa: E402
 import running  # noqa: E402
 import sample_images  # noqa: E402
 from control_plane import ControlPlane  # noqa: E402
@@ -34,9 +35,14 @@ GROWTH = "CPU per pod, 10 times the pods, multiple"
 START = "pod Ready, median ms"
 ENDPOINT = "endpoint change, median ms"
 FAILOVER = "pods of a crashed node Ready again, s"
+CHARTS_CPU = "install the charts, CPU s"
+CHARTS_MEMORY = "memory with the charts, MiB"
+SERVICES = "CPU per Service, 10 times as many"
+CUSTOM = "CPU per custom object, 10 times as many"
 TARGETS = {READY: Target(times=10), IDLE: Target(times=10), BIND: Target(times=5), LIST_CPU: Target(times=2),
            LIST_WALL: Target(times=2), GROWTH: Target(most=1.5), START: Target(most=500), ENDPOINT: Target(most=200),
-           FAILOVER: Target(most=15)}
+           FAILOVER: Target(most=15), CHARTS_CPU: Target(times=5), CHARTS_MEMORY: Target(times=10),
+           SERVICES: Target(most=1.5), CUSTOM: Target(most=1.5)}
 SETTLE_SECONDS = 5
 
 
@@ -59,10 +65,10 @@ def seconds_to_ready(cluster):
 
 
 @contextlib.contextmanager
-def local_cluster(nodes):
+def local_cluster(nodes, network="own"):
     """The cluster, as a test class, and the milliseconds to /readyz plus those of the request that activates it."""
     class Fixture(KubeCase):
-        cluster = LocalCluster(nodes, network="own")
+        cluster = LocalCluster(nodes, network=network)
     try:
         ready = seconds_to_ready(Fixture.cluster)
         Fixture.api = Fixture.client()
@@ -82,7 +88,15 @@ def measure_plane(plane, ready_ms, pods):
     return {**figures, LOADED: plane.resident_mib()}
 
 
-def measure_real(pods):
+def measure_charts(plane, kubeconfig, charts):
+    seconds = applications.install_charts(plane, kubeconfig, charts)
+    time.sleep(SETTLE_SECONDS)
+    return {CHARTS_CPU: seconds, CHARTS_MEMORY: plane.resident_mib()}
+
+
+@contextlib.contextmanager
+def real_plane():
+    """The control plane, its time to start and its kubeconfig file."""
     real = RealKubernetes(controllers=True, scheduler=True,
                           scheduler_flags=["--kube-api-qps=5000", "--kube-api-burst=5000"])
     context = ssl.create_default_context(cafile=real.certificate)
@@ -91,25 +105,36 @@ def measure_real(pods):
         ready_ms = 1000 * (time.perf_counter() - began)
         headers = {"Authorization": f"Bearer {real.token}"}
         plane = ControlPlane(lambda: Api(HOST, context, real.port, headers), list(real.pids.values()))
-        return measure_plane(plane, ready_ms, pods)
+        yield plane, ready_ms, real.kubeconfig
 
 
-def measure_ours(pods):
-    with local_cluster(1) as (fixture, ready_ms):
-        return measure_plane(ControlPlane(fixture.client, [fixture.cluster.agent_pid(1)]), ready_ms, pods)
+@contextlib.contextmanager
+def our_plane(network="own"):
+    """With the network "shared", the node runs no containers."""
+    with local_cluster(1, network) as (fixture, ready_ms):
+        yield ControlPlane(fixture.client, [fixture.cluster.agent_pid(1)]), ready_ms, fixture.kubeconfig()
 
 
-def measure_growth(pods):
-    with local_cluster(1) as (fixture, _):
-        plane = ControlPlane(fixture.client, [fixture.cluster.agent_pid(1)])
-        first = plane.create_and_bind(pods)
-        return (first + 9 * plane.create_and_bind(9 * pods)) / 10 / first
+def measure_side(for_pods, for_charts, pods, charts):
+    with for_pods as (plane, ready_ms, _):
+        figures = measure_plane(plane, ready_ms, pods)
+    with for_charts as (plane, _, kubeconfig):
+        return figures | measure_charts(plane, kubeconfig, charts)
+
+
+def pod_growth(plane, pods):
+    first = plane.create_and_bind(pods)
+    return (first + 9 * plane.create_and_bind(9 * pods)) / 10 / first
 
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--pods", type=int, default=2000, help="pods to create, bind and list (default: 2000)")
-    parser.add_argument("--growth", type=int, default=1000, help="compare this many pods with 10 times as many")
+    parser.add_argument("--growth", type=int, default=1000,
+                        help="compare this many pods and custom objects, and 0.3 times as many Services"
+                        " with 10 times as many")
+    parser.add_argument("--charts", metavar="DIR", help="install its files NAMESPACE.yaml, from helm template "
+                        "--include-crds (default: 20 releases of the sample chart)")
     parser.add_argument("--starts", type=int, default=20, help="pod starts and endpoint changes (default: 20)")
     parser.add_argument("--alone", action="store_true", help="do not run the real control plane")
     parser.add_argument("--json", metavar="FILE", help="also write the figures to this file")
@@ -118,10 +143,15 @@ def main():
         parser.error("--pods, --growth and --starts must be at least 1")
     targets = {name: target for name, target in TARGETS.items() if not (options.alone and target.times)}
     report = Report("Kubernetes", targets)
-    theirs = {} if options.alone else measure_real(options.pods)
-    for name, ours in measure_ours(options.pods).items():
+    load = (options.pods, applications.rendered_charts(options.charts))
+    theirs = {} if options.alone else measure_side(real_plane(), real_plane(), *load)
+    for name, ours in measure_side(our_plane(), our_plane("shared"), *load).items():
         report.tell(Figure(name, ours, theirs.get(name)))
-    report.tell(Figure(GROWTH, measure_growth(options.growth)))
+    for name, measure, count in ((GROWTH, pod_growth, options.growth),
+                                 (SERVICES, applications.service_growth, max(options.growth * 3 // 10, 1)),
+                                 (CUSTOM, applications.custom_growth, options.growth)):
+        with our_plane() as (plane, _, _):
+            report.tell(Figure(name, measure(plane, count)))
     with local_cluster(3) as (fixture, _):
         fixture.import_images(sample_images.image(IMAGE))
         report.tell(Figure(START, running.start_ms(fixture.api, options.starts)))

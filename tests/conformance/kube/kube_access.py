@@ -156,7 +156,7 @@ class KubeAccess(KubeCase):
             self.assertEqual(other.request(method, path).code, 403, path)
         self.assertEqual(etcd.request("PUT", "/v2/keys/registry/pods/default/x", value="{}").code, 403)
         self.assertEqual(etcd.request("GET", "/v2/keys" + SECRET_KEY).code, 403)
-        self.assertNotIn(PASSWORD, etcd.request("GET", "/v2/keys/registry", recursive=True).text)
+        self.assertNotIn(PASSWORD, etcd.request("GET", "/v2/keys", recursive=True).text)
         self.assertIn(PASSWORD, call(self.cluster.endpoint(1), "GET", "/v2/keys/registry?recursive=true")[1])
 
     @proves()
@@ -164,11 +164,11 @@ class KubeAccess(KubeCase):
         self.wait_ready("idle")
         keys = f"http://{self.cluster.node_ips[0]}:2379/v2/keys"
         script = (f"wget -O- {keys}{SECRET_KEY}; wget -O- --post-data value=x {keys}/registry/pods/default; "
-                  f"wget -qO- '{keys}/registry?recursive=true'")
+                  f"wget -O- {keys}/registry/configmaps; wget -qO- '{keys}?recursive=true'")
         run = self.kubectl("exec", "idle", "--", "sh", "-c", script)
-        self.assertEqual(run.stderr.count("403 Forbidden"), 2, run.stderr)
-        self.assertIn("/registry/pods/default/idle", run.stdout)
-        self.assertNotIn("/registry/secrets", run.stdout)
+        self.assertEqual(run.stderr.count("403 Forbidden"), 3, run.stderr)
+        self.assertIn('"action":"get"', run.stdout)
+        self.assertNotIn("/registry", run.stdout)
 
     @proves()
     def test_audit_log(self):

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Custom resources, admission webhooks and quotas on three voters. kube_reference.py compares the details."""
+"""Custom resources, webhooks, APIServices and quotas on three voters. kube_reference.py compares the details."""
 import base64
 import json
 import ssl
@@ -10,7 +10,7 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
 from certificates import openssl
-from kube_case import ApiError, KubeCase, manifest, path_of, service, workload
+from kube_case import ApiError, KubeCase, condition, manifest, path_of, service, workload
 from qdtest import main, proves, wait_for
 
 # No endpoint may be a loopback address, so the test's own loopback device gets this one too.
@@ -32,6 +32,13 @@ def owned_by(owner, name):
     return child
 
 
+def converted(gauge, version):
+    """Version 1 has metres, and version 2 has centimetres."""
+    spec = gauge["spec"]
+    return {**gauge, "apiVersion": version,
+            "spec": {"m": spec["cm"] // 100} if version.endswith("1") else {"cm": spec["m"] * 100}}
+
+
 class Hook(BaseHTTPRequestHandler):
     requests = []
     hanging, released = threading.Event(), threading.Event()
@@ -40,6 +47,12 @@ class Hook(BaseHTTPRequestHandler):
         review = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
         request = review.pop("request")
         self.requests.append(request)
+        if review["kind"] == "ConversionReview":
+            objects = [converted(each, request["desiredAPIVersion"]) for each in request["objects"]]
+            if self.path.startswith("/renames"):
+                objects[0]["metadata"]["name"] = "other"
+            return self.respond({**review, "response": {
+                "uid": request["uid"], "result": {"status": "Success"}, "convertedObjects": objects}})
         if request["name"] == "hangs":
             self.hanging.set()
             self.released.wait(300)
@@ -51,8 +64,17 @@ class Hook(BaseHTTPRequestHandler):
                             warnings=["annotated"])
         elif request["name"] == "denied" or request["operation"] == "DELETE":
             response.update(allowed=False, status={"code": 403, "message": "not this one"})
-        body = json.dumps({**review, "response": response}).encode()
+        self.respond({**review, "response": response})
+
+    def do_GET(self):
+        """As an extension server, it describes the request."""
+        self.respond({"kind": "APIResourceList", "groupVersion": "shop.example.com/v1", "resources": [],
+                      "path": self.path, "headers": self.headers.items(), "peer": self.connection.getpeercert()})
+
+    def respond(self, document):
+        body = json.dumps(document).encode()
         self.send_response(200)
+        self.send_header("Content-Type", "application/json")
         self.send_header("Content-Length", str(len(body)))
         self.end_headers()
         self.wfile.write(body)
@@ -73,7 +95,7 @@ class Extension(KubeCase):
         openssl("req", "-x509", "-newkey", "rsa:2048", "-nodes", "-keyout", key, "-out", certificate,
                 "-subj", "/CN=hook", "-addext", "subjectAltName=DNS:hook.default.svc")
         cls.bundle = base64.b64encode(Path(certificate).read_bytes()).decode()
-        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        cls.context = context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         context.load_cert_chain(certificate, key)
         server = cls.enterClassContext(ThreadingHTTPServer((HOOK_ADDRESS, 9443), Hook))
         server.socket = context.wrap_socket(server.socket, server_side=True)
@@ -114,6 +136,104 @@ class Extension(KubeCase):
         self.api.create(owned_by(widget, "orphan"))
         self.wait_gone("ConfigMap", "orphan")
         self.assertTrue(self.api.get("ConfigMap", "kept"))
+
+    def define_gauges(self, storage, path="/convert"):
+        def version(name, field):
+            spec = {"type": "object", "properties": {field: {"type": "integer"}}}
+            return {"name": name, "served": True, "storage": name == storage,
+                    "schema": {"openAPIV3Schema": {"type": "object", "properties": {"spec": spec}}}}
+        client = {"service": {"namespace": "default", "name": "hook", "path": path}, "caBundle": self.bundle}
+        self.api.apply(manifest("CustomResourceDefinition", "gauges.example.com", spec={
+            "group": "example.com", "scope": "Cluster", "names": {"plural": "gauges", "kind": "Gauge"},
+            "versions": [version("v1", "m"), version("v2", "cm")],
+            "conversion": {"strategy": "Webhook",
+                           "webhook": {"clientConfig": client, "conversionReviewVersions": ["v1"]}}}))
+
+    @proves()
+    def test_a_webhook_converts_between_versions(self):
+        old, new = (f"/apis/example.com/{version}/gauges" for version in ("v1", "v2"))
+        merge = {"Content-Type": "application/merge-patch+json"}
+        self.define_gauges("v1")
+        self.assertEqual(self.api.call("POST", new, {"metadata": {"name": "a"}, "spec": {"cm": 200}})["spec"],
+                         {"cm": 200})
+        self.assertEqual(self.api.call("GET", f"{old}/a")["spec"], {"m": 2})
+        watcher = self.client(2).connection
+        watcher.request("GET", f"{new}?watch=true")
+        events = map(json.loads, watcher.getresponse())
+        for metres in range(3, 30):
+            self.api.call("PATCH", f"{old}/a", {"spec": {"m": metres}}, merge)
+        self.assertEqual([next(events)["object"]["spec"]["cm"] for _ in range(28)], list(range(200, 3000, 100)))
+
+        rule = {"operations": ["*"], "apiGroups": ["*"], "apiVersions": ["v1"], "resources": ["gauges"]}
+        self.register("Mutating", rules=[rule])
+        patched = self.api.call("PATCH", f"{new}/a", {"spec": {"cm": 700}}, merge)
+        self.assertEqual((patched["spec"], patched["metadata"]["annotations"]), ({"cm": 700}, {"seen": "yes"}))
+        review = next(each for each in reversed(Hook.requests) if "object" in each)
+        self.assertEqual((review["oldObject"]["spec"], review["object"]["spec"]), ({"m": 29}, {"m": 7}))
+
+        self.define_gauges("v2")
+        migrated = self.api.call("PATCH", f"{old}/a", {}, merge)
+        self.assertEqual(migrated["metadata"]["generation"], patched["metadata"]["generation"])
+        self.define_gauges("v2", "/renames")
+        self.assertEqual([each["spec"] for each in self.api.call("GET", new)["items"]], [{"cm": 700}])
+        with self.assertRaisesRegex(ApiError, "500 .*conversion webhook .* wrong metadata.name"):
+            self.api.call("GET", old)
+
+    @proves()
+    def test_an_api_service_receives_authorized_requests_with_their_user(self):
+        name, orders = "v1.shop.example.com", "/apis/shop.example.com/v1/namespaces/default/orders"
+        self.api.create(manifest("APIService", name, spec={
+            "group": "shop.example.com", "version": "v1", "groupPriorityMinimum": 1, "versionPriority": 1,
+            "service": {"namespace": "default", "name": "hook"}, "caBundle": self.bundle}))
+        self.addCleanup(self.api.delete, "APIService", name)
+        self.wait_object("APIService", name, lambda each: condition(each, "Available")["status"] == "True")
+        trusted = self.api.get("ConfigMap", "extension-apiserver-authentication", "kube-system")["data"]
+        self.assertNotIn(Path(self.credentials()[0]).read_text(), trusted.values())
+        self.context.load_verify_locations(cadata=trusted["requestheader-client-ca-file"])
+        self.context.verify_mode = ssl.CERT_OPTIONAL
+        self.assertIn("shop.example.com/v1", self.kubectl("api-versions", node=3).stdout)
+
+        ann = self.client(3, headers={"Impersonate-User": "ann", "X-Remote-Group": "forged", "Authorization": "x"})
+        self.assertEqual(ann.request("GET", orders).code, 403)
+        self.api.create(manifest("Role", "orders", rules=[
+            {"apiGroups": ["shop.example.com"], "resources": ["orders"], "verbs": ["list"]}]))
+        self.kubectl("create", "rolebinding", "orders", "--role=orders", "--user=ann")
+        seen = ann.call("GET", orders, limit=1)
+        self.assertEqual((seen["path"], seen["peer"]["subject"]),
+                         (f"{orders}?limit=1", [[["commonName", "front-proxy-client"]]]))
+        self.assertEqual([each for each in seen["headers"] if each[0].startswith(("X-", "Imp", "Auth"))],
+                         [["X-Remote-User", "ann"], ["X-Remote-Group", "system:authenticated"]])
+        self.assertEqual(ann.request("GET", f"{orders}/one").code, 403)
+        self.assertEqual(self.api.request("GET", path_of("Service", "hook", subresource="proxy/")).code, 403)
+
+        self.api.patch("APIService", name, {"spec": {"service": {"name": "missing"}}})
+        self.wait_object("APIService", name, lambda each: condition(each, "Available")["reason"] == "ServiceNotFound")
+        self.assertEqual(self.api.request("GET", orders).code, 503)
+
+    @proves()
+    def test_a_future_resource_version_is_refused_but_not_another_voters(self):
+        self.cluster.restart_agent(2)
+        wait_for(lambda: self.kubectl("get", "namespaces", node=2, check=False).returncode == 0, 30, "node 2 serves")
+        version = self.client(2).call("GET", path_of("Pod"))["metadata"]["resourceVersion"]
+        self.assertEqual(self.api.request("GET", path_of("Pod"), resourceVersion=version).code, 200)
+        for watch in (False, True):
+            with self.assertRaisesRegex(ApiError, "504 .*ResourceVersionTooLarge"):
+                self.api.list("Pod", resourceVersion=10**9, watch=watch)
+
+    @proves()
+    def test_a_secret_gets_a_token_that_ends_with_it(self):
+        secret = manifest("Secret", "robot", type="kubernetes.io/service-account-token")
+        secret["metadata"]["annotations"] = {"kubernetes.io/service-account.name": "robot"}
+        self.assertEqual(self.api.request("POST", path_of("Secret"), secret).warnings, [])
+        self.api.create(manifest("ServiceAccount", "robot"))
+        filled = self.wait_object("Secret", "robot", lambda each: each["data"])
+        token = filled["data"]["token"]
+        robot = self.client(role=None, headers={"Authorization": b"Bearer " + base64.b64decode(token)})
+        self.assertEqual(robot.request("GET", "/apis").code, 200)
+        self.api.delete("Secret", "robot")
+        self.assertEqual(robot.request("GET", "/apis").code, 401)
+        self.api.create(filled)
+        self.wait_object("Secret", "robot", lambda each: each["data"]["token"] != token)
 
     @proves()
     def test_concurrent_writes_stay_within_a_quota(self):

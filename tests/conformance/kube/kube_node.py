@@ -293,7 +293,7 @@ class Pressure(NodeCase):
     @proves()
     def test_1_memory_pressure_spares_critical_and_small_pods(self) -> None:
         self.start("small")
-        for name, size, priority in (("critical", 60, "system-node-critical"), ("hog", 40, "")):
+        for name, size, priority in (("critical", 60, "system-node-critical"), ("hog", 40, "system-x")):
             self.start(name, priorityClassName=priority)
             self.in_pod(name, f"dd if=/dev/zero of=/dev/shm/file bs=1M count={size}")
         self.on_node("sed '/^MemAvailable/s/[0-9]* kB/10000 kB/' /proc/meminfo >/run/m; mount -B /run/m /proc/meminfo")
@@ -317,6 +317,8 @@ class Pressure(NodeCase):
         self.configure(f"nodefs.available<{threshold}")
         self.wait_evicted("filler", "ephemeral-storage")
         self.wait_taints("disk-pressure")
+        self.create("next")
+        self.wait_event("next", "low on disk space")
         wait_for(lambda: shutil.disk_usage(self.cluster.dir).free > threshold, 30, "the space is free")
         self.assertTrue(is_ready(self.api.get("Pod", "modest")))
 

@@ -7,14 +7,15 @@ import pty
 import re
 import select
 import shlex
+import ssl
 import struct
 import subprocess
 import termios
 import time
 
-from kube_case import HTTPD, KubeCase, pod
+from kube_case import HTTPD, Api, KubeCase, manifest, path_of, pod
 from qdtest import SOURCE, main, proves, wait_for
-from real_kubernetes import RealKubernetes, tool
+from real_kubernetes import HOST, RealKubernetes, tool
 
 FILES = os.path.join(SOURCE, "tests", "conformance", "kube", "kube_reference")
 # What differs between any two clusters.
@@ -24,6 +25,7 @@ VOLATILE = [
     (r'resourceVersion: "\d+"', "resourceVersion: VERSION"),
     (r"(?<= )(\d+m)?\d+s\b|(?<= )\d+m(?= |$)", "AGE"),
     (r"(?<=-)[bcdfghjklmnpqrstvwxz2456789]{5,10}\b", "HASH"),
+    (r"^W\d{4} [\d:.]+ +\d+", "WARNING"),
     (r" +", " ")]
 # The known differences, removed from both sides. docs/kubernetes-differences.md describes them.
 DIFFERENCES = [
@@ -60,6 +62,42 @@ class Reference(KubeCase):
                 if theirs != ours:
                     differences += [f"$ {line}", *list(difflib.unified_diff(theirs, ours, lineterm="", n=1))[2:]]
         self.assertFalse(bool(differences), "\n" + "\n".join(differences))
+
+    @proves()
+    def test_what_the_real_server_encodes_as_protobuf_is_read_whole(self):
+        number = {"type": "number", "minimum": 0, "maximum": 2.5, "exclusiveMaximum": True, "default": 1}
+        schema = {"type": "object", "required": ["a"], "externalDocs": {"url": "u"}, "properties": {
+            "a": {"type": "array", "items": number, "minItems": 0, "x-kubernetes-list-type": "set"},
+            "b": {"type": "object", "additionalProperties": {"type": "string", "enum": ["x", "y"], "nullable": True}},
+            "c": {"x-kubernetes-int-or-string": True, "anyOf": [{"type": "integer"}, {"type": "string"}]},
+            "d": {"type": "object", "additionalProperties": True, "x-kubernetes-validations": [{"rule": "true"}]}}}
+        version = {"name": "v1", "served": True, "storage": True, "subresources": {"status": {}},
+                   "schema": {"openAPIV3Schema": schema}}
+        samples = {
+            path_of("CustomResourceDefinition"): manifest("CustomResourceDefinition", "bits.example.com", spec={
+                "group": "example.com", "scope": "Cluster", "names": {"plural": "bits", "kind": "Bit"},
+                "versions": [version]}),
+            path_of("APIService"): manifest("APIService", "v1.a.example.com", spec={
+                "group": "a.example.com", "version": "v1", "groupPriorityMinimum": 2, "versionPriority": 3,
+                "insecureSkipTLSVerify": True, "service": {"namespace": "a", "name": "b", "port": 4}}),
+            "/apis/autoscaling/v1/namespaces/default/horizontalpodautoscalers": {"metadata": {"name": "a"}, "spec": {
+                "scaleTargetRef": {"apiVersion": "apps/v1", "kind": "Deployment", "name": "b"}, "minReplicas": 2,
+                "maxReplicas": 3, "targetCPUUtilizationPercentage": 4}},
+            "/apis/events.k8s.io/v1/namespaces/default/events": {
+                "metadata": {"name": "a"}, "eventTime": "2030-01-01T00:00:00.000001Z", "note": "b", "type": "Normal",
+                "regarding": {"name": "c"}, "reason": "D", "action": "E", "reportingController": "f",
+                "reportingInstance": "g"}}
+        protobuf = "application/vnd.kubernetes.protobuf"
+        with RealKubernetes() as real:
+            api = Api(HOST, ssl.create_default_context(cafile=real.certificate), real.port,
+                      {"Authorization": f"Bearer {real.token}"})
+            self.addCleanup(api.close)
+            for path, sample in samples.items():
+                theirs = api.call("POST", path, sample, dryRun="All")
+                encoded = api.request("POST", path, sample, {"Accept": protobuf}, dryRun="All").data
+                ours = self.api.call("POST", path, encoded, {"Content-Type": protobuf}, dryRun="All")
+                for field in sample.keys() - {"metadata"}:
+                    self.assertEqual(ours[field], theirs[field])
 
 
 class Clients(KubeCase):
@@ -100,6 +138,12 @@ class Clients(KubeCase):
         self.assertIn("Rollback to 1", self.helm("history", "site"))
         self.helm("uninstall", "site", "--wait")
         self.wait_pods("app.kubernetes.io/name=site", 0)
+
+    @proves()
+    def test_helm_installs_the_sample_chart(self):
+        self.helm("install", "board", os.path.join(SOURCE, "resources/charts/board"), "--wait")
+        for words in ("get notices --as system:serviceaccount:default:board", "exec board-0 -- cat /data/index.html"):
+            self.assertIn("Hello from Helm", self.kubectl(*words.split()).stdout)
 
     @proves()
     def test_k9s_shows_pods_as_they_appear(self):

@@ -157,6 +157,23 @@ class State(KubeCase):
         self.assertIn("services/externalips", refused.stderr)
 
     @proves()
+    def test_9_a_proxy_subresource_reaches_a_pod(self):
+        script = f"mkdir -p /tmp/www/sub; head -c 30000000 /dev/zero >/tmp/www/large; {HTTPD}"
+        server = container(script=script, readinessProbe={"tcpSocket": {"port": 8080}, "periodSeconds": 1})
+        self.api.create(pod("site", server, labels={"app": "site"}, nodeName="node-2"))
+        self.api.create(service("site"))
+        by_service = path_of("Service", "site:80", subresource="proxy")
+        wait_for(lambda: self.api.request("GET", f"{by_service}/").text == "site\n", 30, "the page")
+        by_pod = path_of("Pod", "http:site:8080", subresource="proxy")
+        self.assertEqual(len(self.api.request("GET", f"{by_pod}/large").data), 30_000_000)
+        self.assertEqual(self.api.request("GET", f"{by_pod}/sub").headers["Location"], f"{by_pod}/sub/")
+        self.assertEqual(self.client(role="viewer").request("GET", f"{by_pod}/").code, 403)
+        self.api.create(pod("host", hostNetwork=True, nodeName="node-1"))
+        self.wait_ready("host")
+        for name, code in (("site:1", 503), ("site:x", 400), ("ftp:site:1", 400), ("none", 404), ("host:2379", 403)):
+            self.assertEqual(self.api.request("GET", path_of("Pod", name, subresource="proxy/")).code, code, name)
+
+    @proves()
     def test_9_an_autoscaler_follows_measured_usage(self):
         target = {"name": "memory", "target": {"type": "AverageValue", "averageValue": "1Ki"}}
         self.api.create(manifest("HorizontalPodAutoscaler", "web", spec={

@@ -211,25 +211,24 @@ class LocalAccess(Case):
             self.assertEqual(statuses, [201, 200, 200])
 
     @proves()
-    def test_secrets_are_not_read(self):
+    def test_kubernetes_objects_are_not_read(self):
         self.as_root("PUT", "/registry/secrets/db", "value=" + SECRET)
-        self.as_root("PUT", "/registry/pods/web", "value=visible")
+        self.as_root("PUT", "/registry/configmaps/web", "value=" + SECRET)
+        self.as_root("PUT", "/registry2", "value=visible")
         for endpoint in self.etcd:
-            for path in ("/registry/secrets", "/registry/secrets/db", "/registry/%73ecrets/db?wait=true&waitIndex=1"):
+            for path in ("/registry", "/registry?wait=true&recursive=true", "/registry/configmaps/web?quorum=true",
+                         "/registry/secrets/db", "/%72egistry/secrets/db?wait=true&waitIndex=1"):
                 self.assertTrue(is_denied(send(OTHER, endpoint, "GET", "/v2/keys" + path)), path)
-            for key, query in itertools.product(("", "/registry/"), ("recursive=true", "recursive=true&quorum=true")):
-                self.assertIn(SECRET, send(MEMBER, endpoint, "GET", f"/v2/keys{key}?{query}")[1])
-                body = send(OTHER, endpoint, "GET", f"/v2/keys{key}?{query}")[1]
+            for query in ("recursive=true", "recursive=true&quorum=true"):
+                self.assertIn(SECRET, send(MEMBER, endpoint, "GET", f"/v2/keys?{query}")[1])
+                body = send(OTHER, endpoint, "GET", f"/v2/keys?{query}")[1]
                 self.assertIn("visible", json.dumps(json.loads(body)))
-                self.assertNotIn("secrets", body)
-            for query in ("", "?quorum=true"):
-                body = send(OTHER, endpoint, "GET", "/v2/keys/registry" + query)[1]
-                self.assertEqual(re.findall("/pods|/secrets", body), ["/pods"])
+                self.assertNotIn("/registry/", body)
 
     @proves()
-    def test_secrets_are_not_watched(self):
-        for endpoint, key, option in itertools.product(self.etcd, ("/", "/registry"), ("", "&stream=true")):
-            path = f"/v2/keys{key}?wait=true&recursive=true{option}"
+    def test_kubernetes_objects_are_not_watched(self):
+        for endpoint, option in itertools.product(self.etcd, ("", "&stream=true")):
+            path = f"/v2/keys/?wait=true&recursive=true{option}"
             live, replay = connect(OTHER, endpoint), connect(OTHER, endpoint)
             self.addCleanup(live.close)
             self.addCleanup(replay.close)
@@ -238,7 +237,8 @@ class LocalAccess(Case):
             written = self.as_root("PUT", "/registry/secrets/db", "value=" + SECRET)[1]
             index = json.loads(written)["node"]["modifiedIndex"]
             for value in ("first", "second"):
-                self.as_root("PUT", "/registry/pods/watched", "value=" + value)
+                self.as_root("PUT", "/registry/pods/watched", "value=" + SECRET)
+                self.as_root("PUT", "/watched", "value=" + value)
             replay.request("GET", f"{path}&waitIndex={index}")
             for response in [*responses, replay.getresponse()]:
                 event = json.loads(response.readline() if option else response.read())

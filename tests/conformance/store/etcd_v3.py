@@ -234,8 +234,9 @@ class V3(Case):
     def test_i_local_users_and_other_sites(self) -> None:
         self.assertEqual(etcdctl(self.ours, "put /registry/secrets/s hunter2"), (0, "OK\n"))
         self.assertEqual(etcdctl(self.ours, "put /registry2 v", user=ORDINARY_USER), (0, "OK\n"))
-        self.assertEqual(etcdctl(self.ours, "get /registry/pods --prefix", user=ORDINARY_USER), (0, ""))
+        self.assertEqual(etcdctl(self.ours, "get /registry3 --prefix", user=ORDINARY_USER), (0, ""))
         for line, stdin in (("put /registry/x v", ""), ("del / --prefix", ""), ("get /reg --prefix", ""),
+                            ("get /registry/configmaps --prefix", ""),
                             ("watch '' --prefix", ""), ("compaction 5", ""),
                             ("txn", 'value("/registry/secrets/s") = "hunter2"\n\n\n\n')):
             self.assertIn("Permission denied: uid 4203", etcdctl(self.ours, line, stdin, ORDINARY_USER)[1], line)

@@ -24,7 +24,7 @@ std::vector<Target> targets()
         keyspaceTarget(),
         kubePatchTarget(),
         kubeProtobufTarget(),
-        kubeRequestTarget(), kubeCustomTarget(),
+        kubeRequestTarget(), kubeCustomTarget(), spdyClientTarget(),
         kubeValuesTarget(),
         kubeYamlTarget(),
         kubeconfigTarget(),

@@ -84,7 +84,11 @@ QByteArrayList protobufSeeds()
         field(1, "a") + field(6, "\x18\x50") +
         field(8, field(1, field(1, "cpu") + field(2, field(1, "1")))) +
         field(10, field(1, field(3, field(1, "\x08\x01" + field(3, "http")))));
+    const QByteArray schema = field(5, "object") + field(8, field(1, "[1]")) + "\x49" +
+                              QByteArray(8, '1') + "\xea\x01\x08" + field(1, "a") +
+                              field(2, field(5, "x"));
     return {
+        body("CustomResourceDefinition", field(2, field(7, field(4, field(1, schema))))),
         body("Pod", field(2, field(2, container) + field(14, field(4, "\x01\x02")))),
         body("Secret", field(2, field(1, "k") + field(2, "\xff"))),
         body("Event", field(10, "\x08\x01\x10\x02"))};

@@ -326,7 +326,12 @@ SysctlPlan planSysctls(const QJsonObject &pod)
     SysctlPlan plan;
     for (const QJsonObject &sysctl : objectsAt(pod, "spec.securityContext.sysctls")) {
         const QString name = stringAt(sysctl, "name").replace(u'/', u'.');
-        const bool isNetwork = matchesWhole(name, R"(net(\.[\w-]+)+)");
+        // Many other names below net belong to the node, and would keep the pod from starting.
+        const bool isNetwork = matchesWhole(
+            name,
+            R"(net\.(core\.somaxconn|ipv[46]\.conf(\.[\w-]+){2}|ipv4\.(ping_group_range|)"
+            R"(ip_(forward|local_port_range|local_reserved_ports|unprivileged_port_start)|)"
+            R"(tcp_(keepalive_(time|intvl|probes)|syncookies|fin_timeout|[rw]mem|tw_reuse))))");
         const bool isIpc = matchesWhole(name, R"((kernel\.(sem|shm\w+|msg\w+)|fs\.mqueue\.\w+))");
         if ((isNetwork && !boolAt(pod, "spec.hostNetwork")) ||
             (isIpc && !boolAt(pod, "spec.hostIPC")))

@@ -30,9 +30,10 @@ bool isEvictable(const QJsonObject &pod)
 {
     constexpr qint64 kCriticalPriority = 2'000'000'000;
     // A pod that is older than the support for PriorityClasses has only the name.
+    const QString name = stringAt(pod, "spec.priorityClassName");
     return !isStaticPodUid(stringAt(pod, "metadata.uid")) &&
-           integerAt(pod, "spec.priority") < kCriticalPriority &&
-           !stringAt(pod, "spec.priorityClassName").startsWith(u"system-");
+           integerAt(pod, "spec.priority") < kCriticalPriority && name != u"system-node-critical" &&
+           name != u"system-cluster-critical";
 }
 
 PressureSignal::PressureSignal(Pressure resource, const QString &thresholds)

@@ -267,7 +267,7 @@ std::vector<DrainStep> planDrain(const State &state, const Object &node, int atO
             step.evictsNow = false;
         } else if (const QString obstacle = kinds::evictionObstacle(state, *pod);
                    !obstacle.isEmpty()) {
-            step.move.reason = obstacle;
+            step.move.reason = kSpentBudgetReason + ": " + obstacle;
             step.evictsNow = false;
         } else if (!controller.isEmpty() && isPodReady(pod->json)) {
             if (!unavailable.contains(controller))
@@ -277,7 +277,8 @@ std::vector<DrainStep> planDrain(const State &state, const Object &node, int atO
                 step.move.reason =
                     QStringLiteral("waits until its workload's other pods are ready");
         }
-        if (step.move.state == UnitMove::State::Waiting && !kinds::budgetsOf(state, *pod).empty())
+        if (step.move.state == UnitMove::State::Waiting &&
+            !step.move.reason.startsWith(kBudgetReason) && !kinds::budgetsOf(state, *pod).empty())
             step.move.reason =
                 kBudgetReason + (step.move.reason.isEmpty() ? "" : ": ") + step.move.reason;
         steps.push_back(step);

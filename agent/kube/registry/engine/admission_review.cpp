@@ -24,6 +24,11 @@ QStringList equivalentVersions(const State &state, const Review &review)
     return names;
 }
 
+QString subresourceOf(const WriteOptions &options)
+{
+    return options.status ? "status" : options.ephemeral ? "ephemeralcontainers" : "";
+}
+
 bool matchesWebhookRule(const QJsonObject &rule, const Review &review, const QString &version)
 {
     const Resource &resource = resourceOf(review.key.kind);
@@ -40,35 +45,8 @@ bool matchesWebhookRule(const QJsonObject &rule, const Review &review, const QSt
                resource.has(Resource::Namespaced) ? "Namespaced" : "Cluster") &&
            std::ranges::any_of(stringsAt(rule, "resources"), [&](const QString &name) {
                return fits(name.section(u'/', 0, 0), resource.plural) &&
-                      fits(name.section(u'/', 1), review.options.status ? "status" : "");
+                      fits(name.section(u'/', 1), subresourceOf(review.options));
            });
-}
-
-QList<std::pair<QString, int>>
-readyEndpoints(const State &state, const Object &service, qint64 port)
-{
-    const auto findPort = [](const QList<QJsonObject> &ports, const char *field,
-                             const QJsonValue &value) {
-        const auto found =
-            std::ranges::find(ports, value.toVariant().toString(), [&](const QJsonObject &each) {
-                return valueAt(each, field).toVariant().toString();
-            });
-        return found == ports.end() ? QJsonObject() : *found;
-    };
-    const QJsonObject offered = findPort(objectsAt(service.json, "spec.ports"), "port", port);
-    QList<std::pair<QString, int>> endpoints;
-    for (const ObjectPtr &slice : state.inNamespace(Kind::EndpointSlice, service.key.ns)) {
-        if (offered.isEmpty() ||
-            slice->labels.value("kubernetes.io/service-name") != service.key.name)
-            continue;
-        const qint64 target = integerAt(
-            findPort(objectsAt(slice->json, "ports"), "name", valueAt(offered, "name")), "port");
-        for (const QJsonObject &endpoint : objectsAt(slice->json, "endpoints")) {
-            if (target > 0 && boolAt(endpoint, "conditions.ready", true))
-                endpoints.emplace_back(stringsAt(endpoint, "addresses").value(0), int(target));
-        }
-    }
-    return endpoints;
 }
 
 } // namespace
@@ -113,27 +91,7 @@ bool selectsObject(const State &state, const Webhook &hook, const Review &review
     return !ns || selects("namespaceSelector", ns->json);
 }
 
-Result<WebhookAddress> addressOf(const State &state, const Webhook &hook, Random &random)
-{
-    QUrl url(stringAt(hook.json, "clientConfig.url"));
-    if (!url.isEmpty())
-        return WebhookAddress{url, url.host(QUrl::FullyEncoded)};
-    const QJsonObject reference = objectAt(hook.json, "clientConfig.service");
-    const Key key{Kind::Service, stringAt(reference, "namespace"), stringAt(reference, "name")};
-    const ObjectPtr service = state.find(key);
-    if (!service)
-        return fail(notFoundError(key));
-    const auto endpoints = readyEndpoints(state, *service, integerAt(reference, "port"));
-    if (endpoints.isEmpty())
-        return fail(code::unreachable, "no endpoints available for service \"" + key.name + u'"');
-    const auto &[host, port] = endpoints[qsizetype(random.below(endpoints.size()))];
-    url.setHost(host);
-    url.setPort(port);
-    url.setPath(stringAt(reference, "path"));
-    return WebhookAddress{url, key.name + u'.' + key.ns + ".svc"};
-}
-
-QJsonObject reviewRequest(const Webhook &hook, const Review &review, const QString &uid)
+QJsonObject reviewRequest(const Webhook &hook, const Review &review)
 {
     Resource resource = resourceOf(review.key.kind);
     resource.version = hook.version;
@@ -152,10 +110,9 @@ QJsonObject reviewRequest(const Webhook &hook, const Review &review, const QStri
         options.user.name.isEmpty()
             ? Requester{"system:kube-controller-manager", {"system:authenticated"}}
             : options.user;
-    const QString subresource = options.status ? "status" : "";
+    const QString subresource = subresourceOf(options);
     const QString verb = review.operation.left(1) + review.operation.mid(1).toLower();
     const QJsonObject request{
-        {"uid", uid},
         {"kind", named("kind", resource.kindName, hook.version)},
         {"resource", named("resource", resource.plural, hook.version)},
         {"subResource", subresource},
@@ -205,12 +162,9 @@ Result<void> applyReviewResponse(
         return {};
     if (!mayMutate || review.object.isEmpty())
         return fail(statusError(500, "InternalError", subject + "may not return a patch"));
-    // The reader with the nesting limits takes only objects.
-    auto patched =
-        parseJsonObject(R"({"":)" + text + '}').and_then([&](const QJsonObject &wrapper) {
-            return schema::applyPatch(
-                review.key.kind, PatchType::Json, review.object, wrapper.value(u""));
-        });
+    auto patched = schema::parseJsonValue(text).and_then([&](const QJsonValue &patch) {
+        return schema::applyPatch(review.key.kind, PatchType::Json, review.object, patch);
+    });
     if (!patched)
         return fail(statusError(
             500, "InternalError",

@@ -3,8 +3,6 @@
 
 #include "agent/kube/registry/engine/decision.h"
 
-#include <QUrl>
-
 /// Which admission webhooks a write concerns, and the messages exchanged with them. Pure.
 namespace qd::kube::registry {
 
@@ -29,14 +27,7 @@ QList<Webhook> webhooksFor(const State &state, Kind configurations, const Review
 /// By the webhook's namespace and object selectors.
 bool selectsObject(const State &state, const Webhook &hook, const Review &review);
 
-struct WebhookAddress {
-    QUrl url;
-    QString serverName; ///< that its certificate must have
-};
-/// For a Service, a random one of its ready endpoints.
-Result<WebhookAddress> addressOf(const State &state, const Webhook &hook, Random &random);
-
-QJsonObject reviewRequest(const Webhook &hook, const Review &review, const QString &uid);
+QJsonObject reviewRequest(const Webhook &hook, const Review &review);
 /// The field "response". An error is a failure of the call, to which failurePolicy applies.
 Result<QJsonObject> parseReviewResponse(const QByteArray &body, const QString &uid);
 /// Adds the warnings and, if `mayMutate`, applies the patch. Fails if the webhook has denied.

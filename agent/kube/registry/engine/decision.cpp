@@ -25,7 +25,7 @@ struct Body {
 struct Versioned {
     schema::TypeInfo type;
     QJsonObject previous;      ///< the current object in that version; empty if there is none
-    QString storedAs;          ///< the apiVersion of the storage version
+    QString storedAs;          ///< the apiVersion to store, unless a webhook converts it
     QString replicasPath = {}; ///< of a custom kind's scale subresource
 };
 
@@ -41,7 +41,8 @@ Result<Versioned> versionedOf(const Inputs &in, const WriteOptions &options)
             in.key, "create not allowed while custom resource definition is terminating"));
     return Versioned{
         version->type(), in.current ? version->show(*in.current) : QJsonObject(),
-        stored->type().apiVersion, stringAt(version->json, "subresources.scale.specReplicasPath")};
+        (version->hasWebhook() ? version : stored)->apiVersion(),
+        stringAt(version->json, "subresources.scale.specReplicasPath")};
 }
 
 Result<Body> readBody(
@@ -170,6 +171,22 @@ kinds::Write writeOf(
         in.nowMs};
 }
 
+/// The rules that version 0.1 lacked hold only for clients, and not for what is already stored.
+void enforceStrictRules(Kind kind, const QJsonObject &previous, admission::Findings &findings)
+{
+    if (findings.strictErrors.isEmpty())
+        return;
+    const QList<FieldError> tolerated = previous.isEmpty()
+                                            ? QList<FieldError>()
+                                            : admission::validate(kind, previous, {}).strictErrors;
+    for (const FieldError &error : std::as_const(findings.strictErrors)) {
+        if (std::ranges::none_of(tolerated, [&](const FieldError &old) {
+                return old.field == error.field && old.reason == error.reason;
+            }))
+            findings.errors.append(error);
+    }
+}
+
 /// Validation, and then the checks that depend on other objects. Returns the warnings.
 Result<QStringList>
 check(const Inputs &in, const Versioned &as, const QJsonObject &object, const WriteOptions &options)
@@ -188,6 +205,10 @@ check(const Inputs &in, const Versioned &as, const QJsonObject &object, const Wr
         if (replicas.isPresent() && replicas.value().toInt(-1) < 0)
             replicas.invalid("should be a non-negative integer");
     }
+    if (kind == Kind::Pod && options.uid.isEmpty())
+        checkEphemeralChange(admission::Field(findings, object), as.previous, options.ephemeral);
+    if (!options.user.name.isEmpty())
+        enforceStrictRules(kind, as.previous, findings);
     if (!findings.errors.isEmpty())
         return fail(invalidError(in.key, findings.errors));
     if (options.status || as.type.custom)
@@ -205,10 +226,16 @@ check(const Inputs &in, const Versioned &as, const QJsonObject &object, const Wr
 }
 
 /// Applies the defaults, and restores what the request cannot change.
-void normalize(const Inputs &in, const Versioned &as, QJsonObject &object, bool isStatus)
+void normalize(
+    const Inputs &in, const Versioned &as, QJsonObject &object, const WriteOptions &options)
 {
     schema::applyDefaults(as.type, object);
-    object = withinScope(in, as, std::move(object), isStatus);
+    object = withinScope(in, as, std::move(object), options.status);
+    if (options.ephemeral) {
+        const QJsonObject sent = std::exchange(object, as.previous);
+        for (const char *path : {"spec.ephemeralContainers", "metadata.managedFields"})
+            setAt(object, path, valueAt(sent, path));
+    }
     if (!in.current)
         return;
     setIfAbsent(object, "metadata.managedFields", valueAt(as.previous, "metadata.managedFields"));
@@ -222,6 +249,8 @@ generate(const Inputs &in, const Versioned &as, Body &body, const WriteOptions &
     QJsonObject &object = body.object;
     const kinds::Definition *definition = kinds::definitionOf(in.key.kind);
     if (!in.current && in.key.kind == Kind::Pod && options.uid.isEmpty()) {
+        if (options.user.name.isEmpty()) // from a template of version 0.1
+            removeAt(object, "spec.ephemeralContainers");
         kinds::applyLimitDefaults(in.state, object);
         setIfAbsent(object, "spec.serviceAccountName", "default");
         QD_TRY_ASSIGN(notes, applyServiceAccount(in, object));
@@ -245,7 +274,7 @@ admit(const Inputs &in, const Versioned &as, Body body, const WriteOptions &opti
 {
     QJsonObject &object = body.object;
     QD_TRY(checkPreconditions(in, object));
-    normalize(in, as, object, options.status);
+    normalize(in, as, object, options);
     const auto recordFields = [&] {
         if (!isApply && !options.manager.isEmpty())
             schema::recordUpdate(as.type, as.previous, object, managerOf(in, options));
@@ -253,7 +282,7 @@ admit(const Inputs &in, const Versioned &as, Body body, const WriteOptions &opti
     if (in.mutated) {
         QD_TRY_ASSIGN(mutated, readBody(in.key, as.type, *in.mutated, FieldValidation::Ignore));
         object = mutated->object;
-        normalize(in, as, object, options.status);
+        normalize(in, as, object, options);
     } else if (!in.current) {
         recordFields(); // the client does not own what the server generates
     }
@@ -283,7 +312,7 @@ admit(const Inputs &in, const Versioned &as, Body body, const WriteOptions &opti
 
 Result<Decision> decideApply(const Inputs &in, const QJsonValue &patch, const WriteOptions &options)
 {
-    if (!in.current && options.status)
+    if (!in.current && (options.status || options.ephemeral))
         return fail(notFoundError(in.key));
     const Resource &resource = resourceOf(in.key.kind);
     if (const rbac::Action create{

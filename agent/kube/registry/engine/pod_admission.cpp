@@ -3,6 +3,7 @@
 
 #include "agent/kube/admission/pod_security.h"
 #include "agent/kube/core/settings.h"
+#include "agent/kube/core/static_pod.h"
 
 namespace qd::kube::registry {
 namespace {
@@ -108,6 +109,27 @@ Result<QStringList> applyServiceAccount(const Inputs &in, QJsonObject &pod)
         in.state.find({Kind::ConfigMap, "kube-system", kRootCaConfigMap}))
         mountToken(pod, in.random);
     return QStringList();
+}
+
+void checkEphemeralChange(const admission::Field &pod, const QJsonObject &previous, bool mayAdd)
+{
+    const admission::Field list = pod["spec.ephemeralContainers"];
+    const QJsonArray before = arrayAt(previous, "spec.ephemeralContainers");
+    const QJsonArray after = list.value().toArray();
+    if (std::equal(before.begin(), before.end(), after.begin(), after.end()))
+        return;
+    if (!mayAdd)
+        return list.forbidden("cannot be set here; use the ephemeralcontainers subresource");
+    if (isStaticPodUid(stringAt(previous, "metadata.uid")))
+        return list.forbidden("static pods do not support ephemeral containers");
+    QHash<QString, QJsonValue> byName;
+    for (const QJsonValue container : after)
+        byName.insert(container[u"name"].toString(), container);
+    for (const QJsonValue container : before) {
+        if (const QString name = container[u"name"].toString(); byName.value(name) != container)
+            list.forbidden(
+                "existing ephemeral containers \"" + name + "\" may not be changed or removed");
+    }
 }
 
 Result<QStringList> admitByPodSecurity(const Inputs &in, const QJsonObject &object)

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/server/engine/discovery.h"
 
+#include "agent/kube/kinds/api_service.h"
 #include "agent/kube/server/engine/route.h"
 
 #include <QJsonArray>
@@ -43,7 +44,7 @@ QJsonObject resourceEntry(const ApiResource &resource)
         entry.insert("group", resource.kindGroup);
         entry.insert("version", "v1");
     }
-    if (resource.endpoint != Endpoint::Object && resource.endpoint != Endpoint::EventsApi)
+    if (resource.endpoint != Endpoint::Object && resource.endpoint != Endpoint::Alias)
         return entry;
     if (resource.custom) {
         const QJsonObject names = objectAt(resource.custom->definition->json, "spec.names");
@@ -87,14 +88,24 @@ auto versionRank(const QString &version)
         -match.captured(3).toInt(), version);
 }
 
-QJsonArray groupEntries(const QList<ApiResource> &served)
+QJsonArray groupEntries(const State &state)
 {
     QStringList names;
     QHash<QString, QStringList> versions;
-    for (const ApiResource &resource : served) {
-        if (!resource.group.isEmpty() && !versions.contains(resource.group))
-            names.append(resource.group);
-        versions[resource.group].append(resource.version());
+    const auto add = [&](const QString &group, const QString &version) {
+        if (!group.isEmpty() && !versions.contains(group))
+            names.append(group);
+        versions[group].append(version);
+    };
+    for (const ApiResource &resource : apiResources())
+        add(resource.group, resource.version());
+    for (const auto &[key, definition] : state.all(kinds::kDefinition)) {
+        for (const kinds::CustomVersion &version : kinds::servedVersions(definition))
+            add(stringAt(definition->json, "spec.group"), version.name());
+    }
+    for (const auto &[key, service] : state.all(kinds::kApiService)) {
+        if (kinds::isForwarded(*service))
+            add(stringAt(service->json, "spec.group"), stringAt(service->json, "spec.version"));
     }
     QJsonArray groups;
     for (const QString &name : std::as_const(names)) {
@@ -111,9 +122,9 @@ QJsonArray groupEntries(const QList<ApiResource> &served)
     return groups;
 }
 
-QJsonObject groupDocument(const QList<ApiResource> &served, const QString &name)
+QJsonObject groupDocument(const State &state, const QString &name)
 {
-    const QJsonArray groups = groupEntries(served);
+    const QJsonArray groups = groupEntries(state);
     for (const auto &entry : groups) {
         QJsonObject group = entry.toObject();
         if (group.value("name") != name)
@@ -138,15 +149,16 @@ QJsonObject discoveryDocument(const State &state, const QStringList &path)
         return resourceList(apiResources(), "v1");
     if (path.value(0) != u"apis")
         return {};
+    if (path.size() == 1)
+        return {{"kind", "APIGroupList"}, {"apiVersion", "v1"}, {"groups", groupEntries(state)}};
+    if (path.size() == 2)
+        return groupDocument(state, path[1]);
     QList<ApiResource> served = apiResources();
     for (const auto &[key, definition] : state.all(kinds::kDefinition)) {
         if (key.name.endsWith(path.value(1)))
             served += customResources(definition);
     }
-    if (path.size() == 1)
-        return {{"kind", "APIGroupList"}, {"apiVersion", "v1"}, {"groups", groupEntries(served)}};
-    return path.size() == 2 ? groupDocument(served, path[1])
-                            : resourceList(served, path.mid(1).join(u'/'));
+    return resourceList(served, path.mid(1).join(u'/'));
 }
 
 QByteArray openApiBody(const State &state, const QString &path)

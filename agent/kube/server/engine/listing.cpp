@@ -46,7 +46,7 @@ QStringList selectableFields(Kind kind)
 /// Empty if the field cannot be selected on.
 QByteArray storedPathOf(const ApiResource &resource, QString field)
 {
-    if (resource.endpoint == Endpoint::EventsApi)
+    if (resource.endpoint == Endpoint::Alias)
         field.replace("regarding.", "involvedObject.").replace("Controller", "Component");
     if (resource.custom && arrayAt(resource.custom->json, "selectableFields")
                                .contains(QJsonObject{{"jsonPath", u'.' + field}}))

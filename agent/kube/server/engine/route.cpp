@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/server/engine/route.h"
 
+#include "agent/kube/kinds/workloads.h"
 #include "shared/formats/kube/status.h"
 #include "shared/net/http/url.h"
 
@@ -35,13 +36,14 @@ QList<ApiResource> buildApiResources()
 {
     using enum Verb;
     const QList<Verb> edit{Get, Patch, Update};
+    const QList<Verb> every{Create, Delete, DeleteCollection, Get, List, Patch, Update, Watch};
     const QList<Verb> connect{Create, Get};
     const QString authentication = "authentication.k8s.io";
     QList<ApiResource> all;
     for (const Resource &each : resources()) {
         if (each.has(Resource::Custom))
             break;
-        QList<Verb> verbs{Create, Delete, DeleteCollection, Get, List, Patch, Update, Watch};
+        QList<Verb> verbs = every;
         if (each.kind == Kind::Namespace)
             verbs.removeOne(DeleteCollection);
         all << subresourceOf(each.kind, {}, Endpoint::Object, verbs);
@@ -62,10 +64,14 @@ QList<ApiResource> buildApiResources()
                Kind::ServiceAccount, "token", Endpoint::Token, {Create}, "TokenRequest",
                authentication);
     const QList<Verb> read{Get, List};
-    const QList<Verb> watch{Get, List, Watch};
+    const QList<Verb> proxy{Create, Delete, Get, Patch, Update};
     const QString metrics = "metrics.k8s.io";
-    all << ApiResource{"events.k8s.io",     "events", {},          "Event",
-                       Endpoint::EventsApi, watch,    Kind::Event, true}
+    all << subresourceOf(Kind::Pod, "ephemeralcontainers", Endpoint::EphemeralContainers, edit)
+        << subresourceOf(Kind::Pod, "proxy", Endpoint::Proxy, proxy, "PodProxyOptions")
+        << subresourceOf(Kind::Service, "proxy", Endpoint::Proxy, proxy, "ServiceProxyOptions")
+        << subresourceOf(kinds::kAutoscaler, {}, Endpoint::Alias, every)
+        << ApiResource{"events.k8s.io", "events", {},          "Event",
+                       Endpoint::Alias, every,    Kind::Event, true}
         << ApiResource{metrics, "nodes", {}, "NodeMetrics", Endpoint::Metrics, read, Kind::Node}
         << ApiResource{metrics, "pods", {}, "PodMetrics", Endpoint::Metrics, read, Kind::Pod, true};
     for (const char *kindName : {"SelfSubjectReview", "TokenReview"})
@@ -76,6 +82,8 @@ QList<ApiResource> buildApiResources()
         all << reviewResource("authorization.k8s.io", kindName);
     return all;
 }
+
+} // namespace
 
 std::optional<Verb> verbOf(http::Method method, bool isNamed, bool watch)
 {
@@ -96,8 +104,6 @@ std::optional<Verb> verbOf(http::Method method, bool isNamed, bool watch)
     }
 }
 
-} // namespace
-
 QString verbName(Verb verb)
 {
     static constexpr std::array<const char *, kVerbCount> kNames{
@@ -109,6 +115,8 @@ QString ApiResource::version() const
 {
     if (custom)
         return custom->name();
+    if (endpoint == Endpoint::Alias)
+        return QStringLiteral("v1");
     return endpoint == Endpoint::Metrics ? QStringLiteral("v1beta1") : resourceOf(kind).version;
 }
 
@@ -210,8 +218,9 @@ parseRoute(http::Method method, const QStringList &path, bool watch, const State
         return each.plural == plural && each.subresource == subresource && each.group == group &&
                each.version() == version;
     });
-    if (found == served.end() || rest.size() > 3)
+    if (found == served.end() || (rest.size() > 3 && found->endpoint != Endpoint::Proxy))
         return fail(unknownPathError());
+    route.proxiedSegments = rest.mid(3).size();
     if (definition)
         route.owned = std::make_shared<ApiResource>(*found);
     route.resource = definition ? route.owned.get() : &*found;

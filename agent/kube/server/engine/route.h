@@ -13,6 +13,7 @@ namespace qd::kube::server {
 enum class Verb { Create, Delete, DeleteCollection, Get, List, Patch, Update, Watch };
 inline constexpr int kVerbCount = int(Verb::Watch) + 1;
 QString verbName(Verb verb);
+std::optional<Verb> verbOf(http::Method method, bool isNamed, bool watch);
 
 enum class Endpoint {
     Object,
@@ -23,8 +24,10 @@ enum class Endpoint {
     Finalize,
     Token,
     Log,
-    Connect,   ///< exec, attach and portforward
-    EventsApi, ///< the stored Events in the format of events.k8s.io
+    Connect, ///< exec, attach and portforward
+    Proxy,
+    EphemeralContainers,
+    Alias, ///< the stored objects in another group version; see aliases.h
     Metrics,
     Review, ///< answers a question and stores nothing
 };
@@ -58,6 +61,7 @@ struct Route {
     QString ns; ///< empty: all namespaces, or a cluster-scoped resource
     QString name;
     std::shared_ptr<const ApiResource> owned = {}; ///< keeps a custom `resource` alive
+    qsizetype proxiedSegments = 0;                 ///< of the path, after "proxy"
 
     Key key() const { return {resource->kind, ns, name}; }
     /// Whether the audit log records it.

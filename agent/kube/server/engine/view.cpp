@@ -1,28 +1,13 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/server/engine/view.h"
 
+#include "agent/kube/server/engine/aliases.h"
 #include "agent/kube/server/engine/table.h"
 #include "shared/base/json_text.h"
 #include "shared/formats/kube/status.h"
 
 namespace qd::kube::server {
 namespace {
-
-QJsonObject toEventsApi(QJsonObject event)
-{
-    static const std::initializer_list<std::pair<const char *, const char *>> kRenamed{
-        {"involvedObject", "regarding"},
-        {"message", "note"},
-        {"reportingComponent", "reportingController"},
-        {"source", "deprecatedSource"},
-        {"firstTimestamp", "deprecatedFirstTimestamp"},
-        {"lastTimestamp", "deprecatedLastTimestamp"},
-        {"count", "deprecatedCount"}};
-    for (const auto &[from, to] : kRenamed)
-        event.insert(QLatin1String(to), event.take(QLatin1String(from)));
-    event.insert("apiVersion", "events.k8s.io/v1");
-    return event;
-}
 
 std::string scalePath(const ApiResource &resource, const char *field, const char *builtIn)
 {
@@ -73,8 +58,11 @@ QByteArray View::item(const Object &object, Form form) const
                R"(","metadata":)" + toCompactJson(objectAt(object.json, "metadata")) + '}';
     if (m_resource.custom)
         return toCompactJson(m_resource.custom->show(object));
-    return m_resource.endpoint == Endpoint::EventsApi ? toCompactJson(toEventsApi(object.json))
-                                                      : object.encoded();
+    if (object.key.kind == kinds::kDefinition) // too large to keep as text too
+        return toCompactJson(object.json);
+    return m_resource.endpoint == Endpoint::Alias
+               ? toCompactJson(toAlias(object.key.kind, object.json))
+               : object.encoded();
 }
 
 QByteArray View::row(const Object &object, qint64 nowMs) const

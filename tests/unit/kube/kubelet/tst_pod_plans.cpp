@@ -76,9 +76,10 @@ private Q_SLOTS:
 
     void setsOnlySysctlsOfThePodsNamespaces()
     {
-        QJsonObject pod = podWith(
-            "{'securityContext':{'sysctls':[{'name':'net/core/somaxconn','value':'9'},"
-            "{'name':'kernel.sem','value':'1 2'},{'name':'vm.x'},{'name':'net/../vm/x'}]}}");
+        QJsonObject pod =
+            podWith("{'securityContext':{'sysctls':[{'name':'net/core/somaxconn','value':'9'},"
+                    "{'name':'kernel.sem','value':'1 "
+                    "2'},{'name':'net.core.rmem_max'},{'name':'net/../vm/x'}]}}");
         QCOMPARE(planSysctls(pod).settings.join(';'), "net.core.somaxconn=9;kernel.sem=1 2");
         setAt(pod, "spec.hostNetwork", true);
         setAt(pod, "spec.hostIPC", true);

@@ -79,6 +79,11 @@ private Q_SLOTS:
     }
     void whatIsNoHttpIsSaid()
     {
+        QVERIFY(readIn(QByteArray("HTTP/1.1 100\r\n\r\n").repeated(65'000), 1 << 20).bad);
+        QVERIFY(
+            readIn(
+                "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n7fffffffffffffff\r\n", 1000)
+                .bad);
         QVERIFY(readIn("SSH-2.0-x\r\n\r\n", 1000).bad);
         QVERIFY(readIn("HTTP/1.1 200 OK\r\nno field\r\n\r\n", 1000).bad);
         QVERIFY(readIn("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\nxyz\r\n", 1000).bad);

@@ -6,6 +6,7 @@
 #include "agent/kube/dns/engine/responder.h"
 #include "agent/kube/registry/engine/decision.h"
 #include "agent/kube/schema/schema.h"
+#include "agent/kube/schema/structural.h"
 #include "agent/kube/server/engine/options.h"
 #include "agent/store/etcd_api/auth/model.h"
 #include "agent/store/etcd_api/key_request.h"
@@ -467,6 +468,43 @@ std::vector<WorstInput> worstDocuments()
          READ(kv::decodeRequest, '\1' + protobufField(1, "k").repeated(690'000))}};
 }
 
+Result<QJsonObject> decodeSchema(QByteArray bytes)
+{
+    for (const int number : {1, 4, 7, 2, 2})
+        bytes = protobufField(number, bytes);
+    return kube::schema::decodeProtobuf(
+        QByteArray("k8s\0", 4) + protobufField(1, protobufField(2, "CustomResourceDefinition")) +
+        bytes);
+}
+
+/// The input has the fields "schema" and "value".
+Result<void> validateCustom(const QByteArray &json)
+{
+    QD_TRY_ASSIGN(input, kube::parseJsonObject(json));
+    const auto errors =
+        kube::schema::validateValue(input->value("schema").toObject(), input->value("value"));
+    return errors.isEmpty() ? Result<void>()
+                            : fail(code::badInput, "invalid: " + errors.first().message);
+}
+
+std::vector<WorstInput> worstCustomResources()
+{
+    return {
+        {"protobuf: empty schemas", "too large",
+         READ(decodeSchema, QByteArray("\xca\x01\0", 3).repeated(1'000'000))},
+        {"protobuf: enum values", nullptr,
+         READ(decodeSchema, QByteArray("\xa2\x01\x03\x0a\x01\x31").repeated(99'000))},
+        {"custom object: many alternatives for each item", "invalid",
+         READ(
+             validateCustom, "{\"schema\":{\"items\":{\"anyOf\":[" +
+                                 numbered(20'000, "{\"minimum\":#}", ",") + "]}},\"value\":[" +
+                                 numbered(50'000, "0", ",") + "]}")},
+        {"custom object: a pattern that backtracks", "invalid",
+         READ(
+             validateCustom, "{\"schema\":{\"items\":{\"pattern\":\"^(a+)+$\"}},\"value\":[" +
+                                 numbered(20'000, '"' + QByteArray(60, 'a') + "#\"", ",") + "]}")}};
+}
+
 std::vector<WorstInput> worstHttpAndUnits()
 {
     using fleet::v1::readMachinePatch;
@@ -542,7 +580,8 @@ std::vector<WorstInput> worstMethods()
 std::vector<WorstInput> worstInputs()
 {
     std::vector<WorstInput> all;
-    for (const auto &part : {worstDocuments(), worstHttpAndUnits(), worstMethods()})
+    for (const auto &part :
+         {worstDocuments(), worstCustomResources(), worstHttpAndUnits(), worstMethods()})
         all.insert(all.end(), part.begin(), part.end());
     return all;
 }

@@ -102,10 +102,11 @@ private Q_SLOTS:
         using enum http::Method;
         QCOMPARE(classify(Get, "/v2/keys/registry/secrets"), Protection::Denied);
         QCOMPARE(classify(Head, "/v2/keys/registry/./secrets/a"), Protection::Denied);
-        QCOMPARE(classify(Get, "/v2/keys/registry"), Protection::Filtered);
+        QCOMPARE(classify(Get, "/v2/keys/registry"), Protection::Denied);
+        QCOMPARE(classify(Get, "/v2/keys/registry/configmaps"), Protection::Denied);
         QCOMPARE(classify(Get, "/v2/keys", "recursive=T"), Protection::Filtered);
         QCOMPARE(classify(Get, "/v2/keys/"), Protection::None);
-        QCOMPARE(classify(Get, "/v2/keys/registry/secrets2"), Protection::None);
+        QCOMPARE(classify(Get, "/v2/keys/registry2"), Protection::None);
         QCOMPARE(classify(Get, "/v2/keys/_coreos.com", "recursive=true"), Protection::None);
     }
 

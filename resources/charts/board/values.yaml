@@ -1,0 +1,2 @@
+image: busybox:latest
+greeting: Hello from Helm
