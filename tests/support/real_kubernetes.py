@@ -139,7 +139,7 @@ class RealKubernetes:
         self._run(tool("kube-apiserver"), f"--etcd-servers={self._etcd_servers or etcd}", f"--bind-address={HOST}",
                   f"--advertise-address={HOST}", f"--secure-port={self.port}", "--endpoint-reconciler-type=none",
                   "--tls-cert-file=tls.crt", "--tls-private-key-file=tls.key", "--token-auth-file=tokens.csv",
-                  "--authorization-mode=RBAC", "--service-account-key-file=sa.key",
+                  "--authorization-mode=RBAC", "--allow-privileged", "--service-account-key-file=sa.key",
                   "--service-account-signing-key-file=sa.key",
                   "--service-account-issuer=https://kubernetes.default.svc",
                   "--service-cluster-ip-range=10.100.0.0/16",

@@ -236,6 +236,20 @@ class Extension(KubeCase):
         self.wait_object("Secret", "robot", lambda each: each["data"]["token"] != token)
 
     @proves()
+    def test_a_stored_object_that_breaks_a_newer_rule_keeps_working(self):
+        rule = {"podAntiAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [{"topologyKey": ""}]}}
+        with self.assertRaisesRegex(ApiError, "422 .*topologyKey"):
+            self.api.create(workload("Deployment", "old", pod_spec={"affinity": rule}))
+        stored = self.api.create(workload("Deployment", "old"), dryRun="All")
+        stored["spec"]["template"]["spec"]["affinity"] = rule
+        self.cluster.ctl("store", "set", "/registry/deployments/default/old",
+                         json.dumps({**stored, "storageVersion": 1}))
+        self.kubectl("scale", "deployment/old", "--replicas=2")
+        self.wait_pods("app=old", 2, bool)
+        self.kubectl("set", "image", "deployment/old", "main=busybox:2")
+        self.kubectl("delete", "deployment/old")
+
+    @proves()
     def test_concurrent_writes_stay_within_a_quota(self):
         self.api.create(manifest("ResourceQuota", "few", spec={"hard": {"secrets": "3"}}))
         clients = [self.client(1 + i % 3) for i in range(12)]

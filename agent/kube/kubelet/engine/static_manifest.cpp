@@ -71,6 +71,9 @@ parseStaticManifest(const QString &fileName, const QByteArray &bytes, const QStr
         return fail(
             code::badInput, "a static pod cannot refer to a ConfigMap or Secret, or to a claim");
     QStringList warnings = findings.warnings;
+    if (!arrayAt(pod, "spec.ephemeralContainers").isEmpty())
+        warnings += "spec.ephemeralContainers: ignored: a static pod cannot have them";
+    removeAt(pod, "spec.ephemeralContainers");
     for (const QJsonObject &volume : objectsAt(pod, "spec.volumes")) {
         if (!tokenSpecsOfVolume(volume).isEmpty())
             warnings += QStringLiteral("volume \"%1\": a static pod gets no service account token")
