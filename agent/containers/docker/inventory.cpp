@@ -130,6 +130,15 @@ void Inventory::markChanged(const QJsonObject &event)
         m_changes.containers.append(id);
     if (action == u"create" || action == u"start")
         m_changes.owners = true;
+    if (action != u"create" || !m_refreshing.isRunning())
+        return;
+    // The refresh may wait for a container that is starting, and `docker run -d` exits soon.
+    listClientProcesses().spawn(this, [this](const Result<QList<ClientProcess>> &found) {
+        if (!found || !m_changes.owners)
+            return; // the refresh has its own scan
+        for (const ClientProcess &client : *found)
+            m_changes.earlierClients.insert(client.pid, client);
+    });
 }
 
 Task<> Inventory::awaitRefresh()
@@ -178,7 +187,7 @@ Task<> Inventory::readChanges(Changes changes)
     QList<ClientProcess> clients;
     if (wanted.owners) {
         const auto found = co_await listClientProcesses();
-        clients = found.value_or(clients);
+        clients = found.value_or(clients) + wanted.earlierClients.values();
     }
     for (const QString &id : wanted.containers) {
         const Request request("GET", QStringLiteral("/containers/%1/json").arg(encoded(id)));

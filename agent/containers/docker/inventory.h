@@ -46,6 +46,7 @@ private:
         QStringList containers; ///< IDs, oldest change first
         bool images = false;
         bool owners = false;
+        QMap<qint32, ClientProcess> earlierClients = {}; ///< by PID; they may have exited
     };
 
     void startFollowing();
