@@ -95,7 +95,8 @@ class KubeAccess(KubeCase):
         for method, path, verb, resource in self.served_routes():
             plural, _, subresource = resource.partition("/")
             allowed = plural.startswith("selfsubject") or (
-                method == "GET" and plural != "secrets" and subresource not in ("exec", "attach", "portforward"))
+                method == "GET" and plural != "secrets"
+                and subresource not in ("exec", "attach", "portforward", "proxy", "ephemeralcontainers"))
             with self.subTest(verb=verb, resource=resource):
                 self.assertEqual(self.may(viewer, verb=verb, resource=plural, subresource=subresource), allowed)
                 if verb != "watch" or not allowed:

@@ -60,7 +60,7 @@ class KubeApi(KubeCase):
                     for row in table["rows"]:
                         self.assertEqual(len(row["cells"]), len(table["columnDefinitions"]))
                     listed.append(resource["name"])
-        self.assertEqual(len(listed), 38, listed)
+        self.assertEqual(len(listed), 39, listed)
         for entry in self.api.call("GET", "/openapi/v3")["paths"].values():
             self.assertIn("paths", self.api.call("GET", entry["serverRelativeURL"]))
         self.assertEqual(self.api.request("GET", "/openapi/v2").data, b"")
@@ -72,7 +72,7 @@ class KubeApi(KubeCase):
         one = manifest("ConfigMap", "errors")
         self.assert_status(request("GET", path_of("Pod", "none")), 404, "NotFound", 'pods "none" not found')
         self.assert_status(request("GET", "/apis/apps/v1/widgets"), 404, "NotFound")
-        self.assertEqual(request("GET", path_of("Pod", "none", subresource="ephemeralcontainers")).body["details"], {})
+        self.assertEqual(request("GET", path_of("Pod", "none", subresource="resize")).body["details"], {})
         self.assert_status(request("GET", MAPS + "/..%2F..%2Fsecrets"), 400, "BadRequest")
         self.assert_status(request("POST", "/api/v1/configmaps", one), 405, "MethodNotAllowed")
         self.assert_status(request("POST", MAPS, b"{"), 400, "BadRequest")

@@ -234,6 +234,7 @@ class Extension(KubeCase):
         self.assertEqual(robot.request("GET", "/apis").code, 401)
         self.api.create(filled)
         self.wait_object("Secret", "robot", lambda each: each["data"]["token"] != token)
+        self.api.delete("Secret", "robot")
 
     @proves()
     def test_a_stored_object_that_breaks_a_newer_rule_keeps_working(self):

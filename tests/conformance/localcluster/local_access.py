@@ -181,7 +181,8 @@ class LocalAccess(Case):
                 response = send(uid, endpoint, method, key, "value=changed")
                 self.assertTrue(is_denied(response), (uid, endpoint, method, key, response))
                 self.assertEqual(json.loads(response[1])["errorCode"], 110)
-            self.assertIn('"value":"kept"', send(OTHER, endpoint, "GET", key)[1])
+            reader = MEMBER if prefix == "/registry" else OTHER
+            self.assertIn('"value":"kept"', send(reader, endpoint, "GET", key)[1])
 
     @proves()
     def test_ancestors_and_other_spellings_are_protected(self):
@@ -214,7 +215,7 @@ class LocalAccess(Case):
     def test_kubernetes_objects_are_not_read(self):
         self.as_root("PUT", "/registry/secrets/db", "value=" + SECRET)
         self.as_root("PUT", "/registry/configmaps/web", "value=" + SECRET)
-        self.as_root("PUT", "/registry2", "value=visible")
+        self.as_root("PUT", "/registry3", "value=visible")
         for endpoint in self.etcd:
             for path in ("/registry", "/registry?wait=true&recursive=true", "/registry/configmaps/web?quorum=true",
                          "/registry/secrets/db", "/%72egistry/secrets/db?wait=true&waitIndex=1"):

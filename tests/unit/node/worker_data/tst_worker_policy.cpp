@@ -546,7 +546,9 @@ private Q_SLOTS:
         };
         for (const char *key : {"/registry", "/a/../registry/pods/x", "/_coreos.com/fleet/job"}) {
             QCOMPARE(read(key, Hidden::ClusterData), Protection::Denied);
-            QVERIFY(read(key, Hidden::Secrets) != Protection::Denied);
+            QCOMPARE(
+                read(key, Hidden::Secrets) == Protection::Denied,
+                QString(key).contains(u"registry"));
         }
         QCOMPARE(read("/", Hidden::ClusterData), Protection::Filtered);
         QCOMPARE(read("/registry2", Hidden::ClusterData), Protection::None);
