@@ -31,6 +31,12 @@ struct Framer::Callbacks {
         std::memcpy(to, &mask, std::min(size, sizeof mask));
         return 0;
     }
+    static void frameStarted(
+        wslay_event_context *, const wslay_event_on_frame_recv_start_arg *frame, void *self)
+    {
+        static_cast<Framer *>(self)->m_isInCloseFrame = frame->opcode == WSLAY_CONNECTION_CLOSE;
+    }
+
     static void
     received(wslay_event_context *, const wslay_event_on_msg_recv_arg *message, void *self)
     {
@@ -47,6 +53,7 @@ Framer::Framer(Role role)
         .recv_callback = Callbacks::read,
         .send_callback = Callbacks::write,
         .genmask_callback = Callbacks::makeMask,
+        .on_frame_recv_start_callback = Callbacks::frameStarted,
         .on_msg_recv_callback = Callbacks::received};
     const auto init =
         role == Role::Server ? wslay_event_context_server_init : wslay_event_context_client_init;
@@ -78,7 +85,8 @@ Result<QByteArrayList> Framer::receive(QByteArrayView bytes)
 
 bool Framer::isClosedByPeer() const
 {
-    return wslay_event_get_close_received(m_context) != 0;
+    // Also after an invalid code or reason, which wslay notices only in some splits of the input.
+    return m_isInCloseFrame && wslay_event_want_read(m_context) == 0;
 }
 
 void Framer::send(QByteArrayView message)

@@ -43,6 +43,7 @@ private:
     wslay_event_context *m_context = nullptr;
     QByteArrayView m_input;
     QByteArrayList m_messages;
+    bool m_isInCloseFrame = false;
     QByteArray m_output;
 };
 
