@@ -77,6 +77,16 @@ struct Item {
     int depth = 0;
 };
 
+/// A view creates its off-screen delegates over several frames, and evaluates their bindings last.
+bool isBeingCreated(const QObject *object)
+{
+    struct Access : QQuickItem {
+        using QQuickItem::isComponentComplete;
+    };
+    const auto *item = qobject_cast<const QQuickItem *>(object);
+    return item && !(item->*&Access::isComponentComplete)();
+}
+
 void walk(QAccessibleInterface *item, const QRect &view, int depth, QList<Item> &out)
 {
     if (!item || !item->isValid() || depth > kDeepest || item->state().invisible)
@@ -97,7 +107,7 @@ void walk(QAccessibleInterface *item, const QRect &view, int depth, QList<Item> 
         found.value =
             oneLine(item->textInterface()->text(0, item->textInterface()->characterCount()));
     const bool inView = found.rect.isEmpty() || found.rect.intersects(view);
-    if (found.name.isEmpty() && isInteractive(item->role()))
+    if (found.name.isEmpty() && isInteractive(item->role()) && !isBeingCreated(item->object()))
         found.name = QStringLiteral("(nameless)");
     const bool says = (!found.name.isEmpty() || !found.value.isEmpty()) && inView;
     if (says)
