@@ -55,6 +55,8 @@ def install_charts(plane, kubeconfig, charts):
                 part = "\n---\n".join(each for each in documents if bool(DEFINITION.search(each)) == are_definitions)
                 if "kind:" in part:
                     kubectl("apply", "--server-side", "-f", "-", text=part)
+                    if are_definitions:
+                        settled_cpu(plane)  # Kubernetes establishes them in the background
     return settled_cpu(plane) - before
 
 
