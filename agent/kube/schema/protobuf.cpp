@@ -90,6 +90,7 @@ public:
     void message(const Message &type, QByteArrayView input, QJsonObject &object)
     {
         Repeated repeated;
+        std::map<const Field *, Record> singles; // the last record of a field counts
         for (Record record; next(input, record);) {
             const auto field = std::ranges::find_if(type.wireFields, [&](const Field &f) {
                 return quint64(f.number) == record.number;
@@ -104,9 +105,12 @@ public:
                 const QString key = QString::fromUtf8(find(record.bytes, 1).bytes);
                 repeated.maps[field->name][key] = value(*field, find(record.bytes, 2));
             } else {
-                const QJsonValue single = value(*field, record);
-                object.insert(field->name, field->omits(single) ? QJsonValue::Undefined : single);
+                singles[&*field] = record;
             }
+        }
+        for (const auto &[field, record] : singles) {
+            const QJsonValue single = value(*field, record);
+            object.insert(field->name, field->omits(single) ? QJsonValue::Undefined : single);
         }
         repeated.addTo(object);
     }
