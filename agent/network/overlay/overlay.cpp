@@ -327,7 +327,14 @@ Task<> Overlay::applyAssignment(Plan plan)
         schedule(kKernelDelayMs);
     m_applied = std::move(plan);
     noteReport(*report);
-    co_return co_await updateDocker();
+    QD_CO_TRY(co_await updateDocker());
+    // The first "ready" status must have these warnings, because join --start prints it.
+    const qint64 graceMs = m_dockerSettledMs - m_setup.clock.monotonicMs();
+    if (graceMs <= 0)
+        m_findings.warnings += report->bridgeWarnings;
+    else if (!report->bridgeWarnings.isEmpty())
+        schedule(int(std::max<qint64>(graceMs, kKernelDelayMs)));
+    co_return {};
 }
 
 Task<> Overlay::removeNetwork()
@@ -360,13 +367,6 @@ void Overlay::noteReport(const HostReport &report)
     }
     m_needsDockerRestart = m_needsDockerRestart || report.dockerOptionsChanged;
     m_findings.warnings += report.warnings;
-    if (!report.bridgeWarnings.isEmpty()) {
-        const qint64 graceMs = m_dockerSettledMs - m_setup.clock.monotonicMs();
-        if (report.dockerOptionsChanged || graceMs > 0)
-            schedule(int(std::max<qint64>(graceMs, kKernelDelayMs)));
-        else
-            m_findings.warnings += report.bridgeWarnings;
-    }
     if (report.readdressedBridges.contains(u"qd0")) {
         record(
             Severity::Warning, "network.changed",
