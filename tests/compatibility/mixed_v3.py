@@ -45,7 +45,9 @@ class MixedV3(Case):
         self.assert_refused(two)  # under an old leader
         one.stop(keep=True)
         self.write_v2(two)
-        self.assertIn("has not confirmed", v3(two, "kv/put", key=b"k", value=b"v")["error"])
+        wait_for(lambda: "has not confirmed" in v3(two, "kv/put", key=b"k", value=b"v")["error"], 20,
+                 "the leader to forget the stopped member's last response")
+        self.assertEqual(contents(two), {})
         with old_agents():
             one.start(*SNAPSHOTS).await_health()  # it installs a new agent's snapshot
         for agent in (two, three):  # a new leader and a new follower

@@ -14,12 +14,13 @@ import signal
 import ssl
 import subprocess
 import threading
+import time
 
 import qdtest
 from certificates import Authority, openssl
 from ingress_case import NETWORKING, IngressCase, backend, rule, site, tls_secret
 from kube_case import HTTPD, container, is_ready, manifest, service, workload
-from qdtest import proves, wait_for
+from qdtest import proves, time_bound, wait_for
 
 SERVERS = {"one": 9001, "two": 9002}
 FRAME = b"\x81\x82\0\0\0\0hi"
@@ -213,6 +214,7 @@ class Ingress(IngressCase):
                         for _ in range(2))
         idle.request("GET", "/")
         idle.getresponse().read()
+        idle_since = time.monotonic()
         tunnel.request("GET", "/", headers={"Connection": "Upgrade", "Upgrade": "websocket",
                                             "Sec-WebSocket-Version": "13", "Sec-WebSocket-Key": "A" * 22 + "=="})
         self.assertEqual(tunnel.getresponse().status, 101)
@@ -223,9 +225,13 @@ class Ingress(IngressCase):
                     self.reaches("two", f"change-{number}.test", node=node)
         tunnel.sock.sendall(FRAME)
         self.assertEqual(tunnel.sock.recv(10), b"\x81\x02hi")
-        idle.request("GET", "/", headers={"Host": "change-9.test"})
-        seen = json.load(idle.getresponse())
-        self.assertEqual((seen["server"], seen["x-forwarded-for"]), ("two", self.ips[0]))
+        is_kept_alive = time.monotonic() - idle_since < 70  # HAProxy closes an idle connection after 75 s
+        with time_bound():
+            self.assertTrue(is_kept_alive)
+        if is_kept_alive:
+            idle.request("GET", "/", headers={"Host": "change-9.test"})
+            seen = json.load(idle.getresponse())
+            self.assertEqual((seen["server"], seen["x-forwarded-for"]), ("two", self.ips[0]))
 
     @proves()
     def test_06_a_rolling_update_loses_nothing(self):
