@@ -11,7 +11,7 @@ Workspace {
     readonly property var sections: [["nodes", qsTr("Nodes")], ["units", qsTr("Units")],
         ["pods", qsTr("Pods")], ["problems", qsTr("Problems")]]
     readonly property int clusterCount: Array.from(Clusters.sessions).filter(
-                                            session => !session.recorded).length
+        session => !session.recorded && !session.kubernetesOnly).length
     readonly property bool problems: workspace.section === "problems"
     readonly property string detailTitle: ({
             "nodes": qsTr("Address, role and version"),

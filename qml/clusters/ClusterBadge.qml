@@ -8,11 +8,8 @@ Rectangle {
     id: badge
 
     readonly property ConsoleSession session: Clusters.current
-    // Names another target instead, such as a kubeconfig context.
-    property string foreignName
-    readonly property string name: badge.foreignName || badge.session.profile
-    readonly property color tint: badge.foreignName ? Theme.neutral
-                                                    : Theme.clusterColor(badge.session.colorIndex)
+    readonly property string name: badge.session.profile
+    readonly property color tint: Theme.clusterColor(badge.session.colorIndex)
 
     visible: badge.name !== ""
     implicitWidth: label.width + Theme.sm * 2

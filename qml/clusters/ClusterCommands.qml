@@ -11,7 +11,8 @@ Item {
     required property ConsoleSession session
     readonly property var mainWindow: root.Window.window
     readonly property bool online: root.session.link !== ConsoleSession.Offline
-    readonly property bool live: root.online && !root.session.recorded
+    readonly property bool capturable: root.online && !root.session.kubernetesOnly
+    readonly property bool live: root.capturable && !root.session.recorded
     readonly property bool hasOthers: Clusters.sessions.length > (root.online ? 1 : 0)
 
     CaptureFiles {
@@ -25,6 +26,11 @@ Item {
             glyph: "plus"
             shortcut: "Ctrl+T"
             onTriggered: Clusters.add()
+        }
+        Command {
+            text: qsTr("Open kubeconfig…")
+            glyph: "folder"
+            onTriggered: root.mainWindow.chooseKubeconfig("")
         }
         Command {
             text: root.session.readOnly ? qsTr("Turn off read-only mode")
@@ -47,7 +53,7 @@ Item {
         Command {
             text: qsTr("Save capture…")
             glyph: "save"
-            enabled: root.online
+            enabled: root.capturable
             onTriggered: files.choose(true)
         }
         Command {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 import QtQuick
 import Quarterdeck
+import Quarterdeck.Items
 import Quarterdeck.Models
 
 // One session's shell. While it is hidden, its failures are reported in the visible one.
@@ -19,6 +20,25 @@ Shell {
     enabled: frame.visible
     focus: frame.visible
 
+    Loader {
+        anchors.bottom: parent.bottom
+        width: parent.width
+        active: frame.session.kubernetesOnly && frame.session.notice !== ""
+        sourceComponent: SelectableText {
+            padding: Theme.lg
+            text: qsTr("Waiting for the credential plug-in:") + "\n"
+                  + PlainText.visible(frame.session.notice.split(/\r?\n/).slice(-12).join("\n"))
+            Accessible.role: Accessible.AlertMessage
+            Accessible.name: text
+
+            Rectangle {
+                z: -1
+                anchors.fill: parent
+                color: Theme.ground
+                border.color: Theme.line
+            }
+        }
+    }
     SessionWork {
         session: frame.session
     }

@@ -10,9 +10,7 @@ AbstractButton {
 
     required property ConsoleSession session
     property bool menuOpen: false
-    // The session is the current one, but its workspace shows another cluster.
-    property bool covered: false
-    readonly property bool current: tab.session === Clusters.current && !tab.covered
+    readonly property bool current: tab.session === Clusters.current
     readonly property color tint: Theme.clusterColor(tab.session.colorIndex)
     readonly property bool known: tab.session.link === ConsoleSession.Live
                                   && tab.session.nodes.phase === LiveTable.Ready
@@ -29,6 +27,7 @@ AbstractButton {
                                     ? 0 : report.errors + tab.localErrors + tab.alertErrors
     readonly property int warnings: report.warnings + tab.alerts.length - tab.alertErrors
     readonly property int tone: tab.unavailable || tab.problems > 0 ? Tone.Bad
+                                : tab.session.kubernetesOnly ? Tone.Neutral
                                 : !tab.known || tab.session.staleness.stale || report.loading
                                   ? Tone.Busy
                                 : tab.warnings > 0 ? Tone.Warn
@@ -40,6 +39,8 @@ AbstractButton {
     readonly property string health: {
         if (tab.session.link === ConsoleSession.Lost)
             return qsTr("Connection lost");
+        if (tab.session.kubernetesOnly)
+            return qsTr("Health is not checked");
         if (tab.session.staleness.noQuorum)
             return qsTr("Quorum lost");
         if (tab.tone === Tone.Busy)
@@ -52,7 +53,6 @@ AbstractButton {
     }
 
     signal menuRequested
-    signal uncoverWanted
 
     implicitWidth: name.x + name.implicitWidth + trailer.width + Theme.sm + Theme.md + 1
     focusPolicy: Qt.TabFocus
@@ -61,8 +61,7 @@ AbstractButton {
     Accessible.role: Accessible.PageTab
     Accessible.name: tab.text + ", " + tab.health
     Accessible.selected: tab.current
-    onClicked: tab.covered ? tab.uncoverWanted()
-                           : tab.current ? tab.menuRequested() : Clusters.current = tab.session
+    onClicked: tab.current ? tab.menuRequested() : Clusters.current = tab.session
     Keys.onReturnPressed: tab.clicked()
 
     background: Rectangle {

@@ -9,8 +9,6 @@ UiDialog {
     property string subject
     property int maxSubjectLines: 5
     property string text
-    // Set if the action applies to another cluster than the visible one.
-    property string foreignCluster
     // False if the action changes no cluster.
     property bool namesCluster: true
     property string actText
@@ -35,7 +33,6 @@ UiDialog {
 
         ClusterBadge {
             visible: name !== "" && ask.namesCluster
-            foreignName: ask.foreignCluster
         }
         DialogTitle {
             text: ask.title

@@ -8,8 +8,6 @@ UiDialog {
 
     property string subject
     property string text
-    // Set if the action applies to another cluster than the visible one.
-    property string foreignCluster
     property string actText: qsTr("Destroy")
     property bool allowed: true
     // Shown in place of `title` and `text` for several objects. Optional.
@@ -54,9 +52,7 @@ UiDialog {
     contentItem: Column {
         spacing: Theme.md
 
-        ClusterBadge {
-            foreignName: confirm.foreignCluster
-        }
+        ClusterBadge {}
         DialogTitle {
             text: confirm.isMany && confirm.manyTitle || confirm.title
         }

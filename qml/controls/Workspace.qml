@@ -16,11 +16,6 @@ FocusScope {
     property list<Command> commands
     // The table whose row actions the menu bar, the palette and the keyboard help also offer.
     property DataTable mainTable
-    // {name, server} while the workspace shows another cluster than the session's.
-    property var foreignCluster: null
-
-    // The user wants to see the session's cluster again.
-    signal ownClusterWanted
 
     // Overridden to select an object; see ConsoleSession.showObject(). The object may arrive later.
     function reveal(kind: string, key: string, node: string): void {

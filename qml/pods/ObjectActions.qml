@@ -203,7 +203,6 @@ Flow {
     AskDialog {
         id: restartDialog
 
-        foreignCluster: actions.model.context
         title: qsTr("Restart this workload?")
         text: qsTr("Replaced pods lose their emptyDir data.") + " " + actions.targetText + " "
               + qsTr("A rollout replaces all its pods.")
@@ -214,7 +213,6 @@ Flow {
     ConfirmDialog {
         id: restartManyDialog
 
-        foreignCluster: actions.model.context
         title: qsTr("Restart these workloads?")
         text: qsTr("Replaced pods lose their emptyDir data.") + " "
               + qsTr("Rollouts replace all their pods in %1.").arg(actions.clusterName)
@@ -236,7 +234,6 @@ Flow {
     ConfirmDialog {
         id: deleteDialog
 
-        foreignCluster: actions.model.context
         title: qsTr("Delete this object?")
         text: qsTr("The object is lost, with everything that it owns or contains.") + " "
               + actions.targetText + actions.deletionWarning

@@ -17,6 +17,7 @@ FocusScope {
     readonly property var texts: ({
         "workloads": [qsTr("List of workloads"), qsTr("No workloads")],
         "kinds": [qsTr("List of objects"), qsTr("No %1 objects").arg(list.kind.name ?? "")],
+        "events": [qsTr("List of events"), qsTr("No events")],
         "services": [qsTr("List of services"), qsTr("No services")],
         "config": [qsTr("List of ConfigMaps and Secrets"), qsTr("No ConfigMaps or Secrets")]
     })[list.model.section] ?? [qsTr("List of pods"), qsTr("No pods")]
@@ -33,6 +34,14 @@ FocusScope {
             list.column(qsTr("Restarts"), ObjectTable.Restarts, 84, "number", 560),
             list.column(qsTr("Node"), ObjectTable.NodeName, 120, "text", 880),
             list.column(qsTr("Address"), ObjectTable.Address, 128, "mono", 1020)
+        ],
+        "events": [
+            list.column(qsTr("Reason"), ObjectTable.State, 164, "state", 0),
+            list.column(qsTr("Object"), ObjectTable.Address, 220, "text", 520),
+            list.column(qsTr("Namespace"), ObjectTable.Namespace, 104, "text", 960),
+            list.column(qsTr("Message"), ObjectTable.Contents, 0, "text", 0),
+            list.column(qsTr("Count"), ObjectTable.Restarts, 64, "number", 860),
+            list.column(qsTr("Last seen"), ObjectTable.Created, 96, "number", 680)
         ],
         "services": [
             list.column(qsTr("Type"), ObjectTable.State, 124, "text", 0),
@@ -93,6 +102,8 @@ FocusScope {
             if (list.model.section === "kinds")
                 return list.kindColumns().filter(column => dataTable.fits(column));
             const own = list.sectionColumns[list.model.section] ?? list.sectionColumns.pods;
+            if (list.model.section === "events")
+                return own.filter(column => dataTable.fits(column));
             const all = [own[0], list.column(qsTr("Name"), ObjectTable.Name, 0, "text", 0)];
             if (list.model.ns === "")
                 all.push(list.column(qsTr("Namespace"), ObjectTable.Namespace, 116, "text", 680));

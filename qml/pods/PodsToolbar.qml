@@ -17,7 +17,7 @@ Item {
         ["config", qsTr("Config")],
         ["graph", qsTr("Graph")],
         ["kinds", qsTr("All kinds")]
-    ]
+    ].concat(toolbar.model.context ? [["events", qsTr("Events")]] : [])
     readonly property var namespaces: ["", ...Array.from(toolbar.model.namespaces)]
 
     // The keyboard should go to the list.

@@ -1,22 +1,19 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 import QtQuick
 import QtQuick.Controls.Basic
+import QtQuick.Window
 import Quarterdeck
-import Quarterdeck.Items
 import Quarterdeck.Models
 
-// The objects of one Kubernetes cluster: the session's, or that of a kubeconfig context.
+// The objects of the session's Kubernetes cluster.
 FocusScope {
     id: view
 
     required property ConsoleSession session
-    // There is no session; the view begins by asking for a kubeconfig.
-    property bool standalone: false
     readonly property bool editing: draft.stage !== ManifestDraft.Closed
     readonly property bool detailed: pane.title !== "" && pods.section !== "graph"
     readonly property string clusterName: pods.context || view.session.clusterName
-    readonly property var foreignCluster: pods.context
-                                          ? { "name": pods.context, "server": pods.server } : null
+    readonly property var mainWindow: view.Window.window
     readonly property bool mayCreate: pods.mayChange && !view.editing
     readonly property DataTable table: list.table
     // resource: [section, kind]
@@ -33,16 +30,13 @@ FocusScope {
         "secrets": ["config", "Secret"]
     })
 
-    signal closeWanted
-
     // `path` is RESOURCE/NAMESPACE/NAME in the session's cluster.
     function reveal(path: string): void {
         const [resource, ns, name] = path.split("/");
         const [section, kind] = view.resources[resource] ?? ["pods", ""];
-        if (pods.context !== "")
-            pods.closeContext();
-        if (pods.ns !== ns)
-            pods.ns = "";
+        // The user of a context may be unable to list all namespaces.
+        if (pods.ns !== "" && pods.ns !== ns)
+            pods.ns = view.session.kubernetesOnly ? ns || pods.ns : "";
         pods.selector = "";
         pods.section = section;
         pods.table.filter = "";
@@ -62,15 +56,12 @@ FocusScope {
         manifestChooser.open();
     }
     function chooseKubeconfig(): void {
-        kubeconfig.begin();
+        const isShown = resource => view.resources[resource][0] === pods.section;
+        view.mainWindow.chooseKubeconfig(Object.keys(view.resources).find(isShown) ?? "");
     }
     function chooseKind(): void {
         if (pods.connected)
             kindDialog.begin();
-    }
-    function leaveContext(): void {
-        if (!view.editing)
-            pods.closeContext();
     }
     function focusFilter(): bool {
         pane.expanded = false;
@@ -91,12 +82,10 @@ FocusScope {
             return view.detailed && pane.handleKey(key, modifiers);
         if (key === Qt.Key_N && pods.mayChange)
             draft.open("");
-        else if (key === Qt.Key_Slash) // the shell's shortcut needs a session
-            view.focusFilter();
         else if (key === Qt.Key_A)
             view.chooseKind();
         else if (key === Qt.Key_O)
-            kubeconfig.begin();
+            view.chooseKubeconfig();
         else if (key === Qt.Key_BracketLeft || key === Qt.Key_BracketRight)
             toolbar.step(key === Qt.Key_BracketLeft ? -1 : 1);
         else
@@ -109,17 +98,13 @@ FocusScope {
         if (!view.detailed && pane.activeFocus)
             view.focusList();
     }
-    Component.onCompleted: {
-        if (view.standalone)
-            kubeconfig.begin();
-    }
 
     PodsModel {
         id: pods
 
         objectName: "podsModel"
         session: view.session
-        active: view.visible && !view.standalone
+        active: view.visible
     }
     ObjectDetails {
         id: details
@@ -157,19 +142,20 @@ FocusScope {
         }
 
         UiButton {
-            visible: pods.context !== "" || view.standalone
-            enabled: !view.editing
+            readonly property string previous: Clusters.previous?.clusterName ?? ""
+
+            objectName: "kubeconfig.close"
+            visible: view.session.kubernetesOnly
             glyph: "exit"
-            text: view.standalone ? qsTr("Close") : qsTr("Back to %1").arg(view.session.clusterName)
-            onClicked: view.standalone ? view.closeWanted() : pods.closeContext()
+            text: previous ? qsTr("Back to %1").arg(previous) : qsTr("Close")
+            onClicked: view.mainWindow.closeCluster(view.session)
         }
         UiButton {
             objectName: "openKubeconfig"
-            enabled: !view.editing
             glyph: "folder"
             text: qsTr("Open kubeconfig")
             hint: qsTr("Show any Kubernetes cluster (O)")
-            onClicked: kubeconfig.begin()
+            onClicked: view.chooseKubeconfig()
         }
         UiButton {
             objectName: "newManifest"
@@ -181,24 +167,10 @@ FocusScope {
             onClicked: draft.open("")
         }
     }
-    SelectableText {
-        id: pluginMessage
-
-        readonly property string lastLines: pods.pluginMessage.split(/\r?\n/).slice(-12).join("\n")
-
-        anchors.top: bar.bottom
-        width: parent.width
-        visible: pluginMessage.lastLines !== ""
-        padding: Theme.lg
-        text: qsTr("Waiting for the credential plug-in:") + "\n"
-              + PlainText.visible(pluginMessage.lastLines)
-        Accessible.role: Accessible.AlertMessage
-        Accessible.name: pluginMessage.text
-    }
     FocusScope {
         id: browser
 
-        anchors.top: pluginMessage.visible ? pluginMessage.bottom : bar.bottom
+        anchors.top: bar.bottom
         anchors.bottom: forwardList.top
         width: parent.width
         visible: !view.editing
@@ -361,16 +333,5 @@ FocusScope {
 
         model: pods
         onClosed: view.focusList()
-    }
-    KubeconfigDialog {
-        id: kubeconfig
-
-        model: pods
-        onClosed: {
-            if (view.standalone && !pods.connected)
-                view.closeWanted();
-            else
-                view.focusList();
-        }
     }
 }

@@ -15,8 +15,6 @@ Workspace {
 
     title: qsTr("Pods")
     mainTable: view.table
-    foreignCluster: view.foreignCluster
-    onOwnClusterWanted: view.leaveContext()
     keyHelp: [
         { "keys": "[, ]", "what": qsTr("Previous or next section") },
         { "keys": "1 … 4", "what": qsTr("Overview, YAML, logs, shell") },

@@ -11,15 +11,16 @@ Window {
     // The first session.
     required property ConsoleSession session
     property bool dark: true
-    // The name of a cluster that is shown instead of the current session's.
-    property string foreignTitle
-    readonly property string shownTitle: window.foreignTitle || window.clusterTitle
     readonly property string clusterTitle: Clusters.current.recorded
                                            ? qsTr("%1 (recording)").arg(Clusters.current.profile)
                                            : Clusters.current.profile
 
     function closeCluster(session: ConsoleSession): void {
         guard.closeCluster(session);
+    }
+    function chooseKubeconfig(resource: string): void {
+        kubeconfig.get().resource = resource;
+        kubeconfig.get().begin();
     }
 
     width: 1280
@@ -28,7 +29,7 @@ Window {
     minimumHeight: 600
     visible: true
     color: Theme.ground
-    title: (window.shownTitle ? window.shownTitle + " – " : "") + "Quarterdeck"
+    title: (window.clusterTitle ? window.clusterTitle + " – " : "") + "Quarterdeck"
     onDarkChanged: Theme.dark = window.dark
     Component.onCompleted: Theme.dark = window.dark
 
@@ -68,6 +69,11 @@ Window {
             session: window.session
         }
         SshPromptDialog {}
+    }
+    OnDemand {
+        id: kubeconfig
+
+        sourceComponent: KubeconfigDialog {}
     }
     CloseGuard {
         id: guard

@@ -8,10 +8,9 @@ FocusScope {
     id: shell
 
     required property ConsoleSession session
+    readonly property var mainWindow: shell.Window.window
     readonly property bool connected: shell.session.link !== ConsoleSession.Offline
     readonly property Workspace workspace: workspaces.workspace
-    // The session's connection and quorum say nothing about such a cluster.
-    readonly property var foreignCluster: shell.workspace?.foreignCluster ?? null
     readonly property list<string> workspaceNames: workspaces.names
     // The GlobalCommands items inside the shell, which register themselves.
     property var commandSets: []
@@ -49,42 +48,14 @@ FocusScope {
         anchors.fill: parent
         anchors.topMargin: menuBar.height
         active: !shell.connected
-        visible: !shell.connected && !kubernetes.active
+        visible: !shell.connected
         enabled: visible
         focus: visible
         sourceComponent: ConnectScreen {
             objectName: "connect"
             focus: true
             session: shell.session
-            onKubeconfigWanted: kubernetes.open()
-        }
-    }
-    // The Pods workspace alone, for a Kubernetes cluster that is not ours.
-    Loader {
-        id: kubernetes
-
-        // By URL, so that the view is not compiled before it is needed.
-        function open(): void {
-            kubernetes.setSource(Qt.resolvedUrl("PodsView.qml"), {
-                "session": shell.session,
-                "standalone": true,
-                "focus": true
-            });
-            kubernetes.active = true;
-        }
-
-        anchors.fill: parent
-        anchors.topMargin: menuBar.height
-        active: false
-        visible: !shell.connected
-        focus: kubernetes.active && visible
-
-        Connections {
-            target: kubernetes.item
-
-            function onCloseWanted(): void {
-                kubernetes.active = false;
-            }
+            onKubeconfigWanted: shell.mainWindow.chooseKubeconfig("")
         }
     }
     // Anchors, unlike layouts, are in place in the first frame.
@@ -109,17 +80,13 @@ FocusScope {
                 width: parent.width
                 notifications: notificationCenter
                 session: shell.session
-                foreignCluster: shell.foreignCluster
-                onOwnClusterWanted: shell.workspace.ownClusterWanted()
             }
             LostBanner {
                 width: parent.width
-                visible: shown && !shell.foreignCluster
                 session: shell.session
             }
             QuorumBanner {
                 width: parent.width
-                visible: !shell.foreignCluster
                 session: shell.session
             }
         }
@@ -133,7 +100,7 @@ FocusScope {
             anchors.bottom: parent.bottom
             session: shell.session
             // The last known state is dimmed while the connection is lost.
-            opacity: shell.session.link === ConsoleSession.Live || shell.foreignCluster ? 1 : 0.55
+            opacity: shell.session.link === ConsoleSession.Live ? 1 : 0.55
             onEntryChanged: toasts.leaveView()
         }
     }

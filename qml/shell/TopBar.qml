@@ -11,8 +11,6 @@ Rectangle {
     required property ConsoleSession session
     readonly property var mainWindow: bar.Window.window
     required property NotificationCenter notifications
-    // As in Workspace.
-    property var foreignCluster: null
     readonly property var linkTones: [Tone.Neutral, Tone.Busy, Tone.Good, Tone.Warn]
     readonly property var linkWords: [qsTr("offline"), qsTr("connecting"), qsTr("live"),
         qsTr("reconnecting")]
@@ -20,19 +18,11 @@ Rectangle {
     readonly property bool noQuorum: !bar.lost && bar.session.staleness.noQuorum
     readonly property bool wide: bar.width > 760 + Clusters.sessions.length * 60
 
-    signal ownClusterWanted
-
     implicitHeight: strip.height + recording.height
     color: Theme.surface
 
     ClusterCommands {
         session: bar.session
-    }
-    Binding {
-        target: bar.mainWindow
-        property: "foreignTitle"
-        value: bar.foreignCluster?.name ?? ""
-        when: bar.visible && !!bar.foreignCluster
     }
     Loader {
         id: menu
@@ -53,7 +43,7 @@ Rectangle {
         Row {
             id: tabs
 
-            readonly property real available: right.x - add.width - Theme.lg - foreignTab.width
+            readonly property real available: right.x - add.width - Theme.lg
 
             height: parent.height
             Accessible.role: Accessible.PageTabList
@@ -74,32 +64,7 @@ Rectangle {
                     clip: true
                     session: tab.modelData
                     menuOpen: (menu.item as UiMenu)?.visible ?? false
-                    covered: !!bar.foreignCluster && tab.session === bar.session
                     onMenuRequested: menu.show(tab)
-                    onUncoverWanted: bar.ownClusterWanted()
-                }
-            }
-            Rectangle {
-                id: foreignTab
-
-                objectName: "foreignTab"
-                width: bar.foreignCluster ? foreignName.width + Theme.lg * 2 : 0
-                height: tabs.height
-                visible: !!bar.foreignCluster
-                color: Theme.hover
-                Accessible.role: Accessible.PageTab
-                Accessible.name: foreignName.text
-                Accessible.selected: true
-
-                UiText {
-                    id: foreignName
-
-                    anchors.centerIn: parent
-                    width: Math.min(implicitWidth, 240)
-                    text: qsTr("%1 (kubeconfig)").arg(bar.foreignCluster?.name ?? "")
-                    maximumLineCount: 1
-                    font.weight: Font.DemiBold
-                    Accessible.ignored: true
                 }
             }
         }
@@ -124,7 +89,7 @@ Rectangle {
 
             StatePill {
                 anchors.verticalCenter: parent.verticalCenter
-                visible: !bar.session.recorded && !bar.foreignCluster
+                visible: !bar.session.recorded
                 tone: bar.noQuorum ? Tone.Bad : bar.linkTones[bar.session.link]
                 text: bar.noQuorum ? qsTr("no quorum") : bar.linkWords[bar.session.link]
             }
@@ -132,15 +97,15 @@ Rectangle {
                 anchors.verticalCenter: parent.verticalCenter
                 width: Math.min(implicitWidth, bar.width * 0.15)
                 visible: bar.session.nodeName !== "" && bar.wide
-                text: bar.foreignCluster?.server
-                      ?? (bar.lost || bar.session.recorded ? qsTr("was on %1") : qsTr("on %1"))
+                text: bar.session.kubernetesOnly ? bar.session.nodeName
+                      : (bar.lost || bar.session.recorded ? qsTr("was on %1") : qsTr("on %1"))
                           .arg(bar.session.nodeName)
                 maximumLineCount: 1
             }
             UiText {
                 anchors.verticalCenter: parent.verticalCenter
                 visible: bar.session.role !== "" && !bar.session.recorded
-                         && (!bar.foreignCluster || bar.session.readOnly)
+                         && (!bar.session.kubernetesOnly || bar.session.readOnly)
                 text: bar.session.readOnly ? qsTr("read-only")
                                            : qsTr("as %1").arg(Format.role(bar.session.role))
                 color: bar.session.readOnly ? Theme.warn : Theme.textMuted
@@ -170,7 +135,7 @@ Rectangle {
                 UiButton {
                     objectName: "rewind"
                     hintBefore: icons
-                    visible: !bar.session.recorded
+                    visible: !bar.session.recorded && !bar.session.kubernetesOnly
                     ghost: true
                     glyph: "clock"
                     hint: qsTr("Rewind this cluster")
@@ -201,7 +166,7 @@ Rectangle {
             width: parent.width
             height: 2
             anchors.bottom: parent.bottom
-            color: bar.foreignCluster ? Theme.neutral : Theme.clusterColor(bar.session.colorIndex)
+            color: Theme.clusterColor(bar.session.colorIndex)
         }
     }
     Loader {
@@ -210,7 +175,7 @@ Rectangle {
         y: strip.height
         width: parent.width
         height: recording.active ? recording.implicitHeight : 0
-        active: bar.session.recorded && !bar.foreignCluster
+        active: bar.session.recorded
         sourceComponent: RecordingBar {
             objectName: "recordingBar"
             session: bar.session

@@ -173,12 +173,13 @@ private Q_SLOTS:
             QByteArray::number(server.serverPort()) + "'}}]\n");
         file.close();
         demo::DemoConnector connector("normal");
-        models::ConsoleSession session(connector, connector.clock());
-        isConnected ? session.connectTo("harbour") : session.lockReadOnly();
+        models::Clusters clusters(connector, connector.clock());
+        isConnected ? clusters.open("harbour") : clusters.lockReadOnly();
+        QCOMPARE(clusters.openKubeconfig(file.fileName(), "c", {}), QString());
+        models::ConsoleSession &session = *clusters.current();
         models::PodsModel pods;
         pods.setSession(&session);
-        QCOMPARE(pods.readKubeconfig(file.fileName()).value("error").toString(), QString());
-        QCOMPARE(pods.openContext("c", {}), QString());
+        pods.setActive(true);
         QCOMPARE(pods.mayChange(), isConnected);
         session.setReadOnly(true);
         QVERIFY(!pods.mayChange());
@@ -201,20 +202,25 @@ private Q_SLOTS:
         file.close();
         PodsDesk desk;
         QVERIFY(desk.connected("pods") && desk.says("text: live") && desk.says("as admin"));
-        auto *const pods = desk.item("pods")->findChild<models::PodsModel *>();
-        QVERIFY(pods);
-        pods->readKubeconfig(file.fileName());
-        QCOMPARE(pods->openContext("staging", {}), QString());
-        QVERIFY(desk.says("staging (kubeconfig)") && desk.says("text: " + url));
-        QCOMPARE(desk.window()->title(), "staging – Quarterdeck");
+        models::Clusters &clusters = desk.stage.clusters();
+        models::ConsoleSession *const own = clusters.current();
+        QVERIFY(clusters.openKubeconfig(file.fileName(), "other", {}).contains("Unknown context"));
+        QVERIFY(clusters.openKubeconfig(file.fileName(), "staging", {}, "a/b").contains("Invalid"));
+        for (int again = 0; again < 2; ++again)
+            QCOMPARE(clusters.openKubeconfig(file.fileName(), "staging", {}), QString());
+        QCOMPARE(clusters.sessions().size(), 2);
+        QVERIFY(!clusters.find("staging")); // a profile of the same name is another cluster
+        desk.stage.go("pods");
+        QVERIFY(desk.says("staging (kubeconfig)") && desk.says("Context staging at " + url));
+        QCOMPARE(desk.window()->title(), "staging (kubeconfig) – Quarterdeck");
         desk.client().setQuorum({QString(), "node-1", false, 12, 3, 1, {}});
-        QTRY_VERIFY(desk.session().staleness()->isStale());
+        QTRY_VERIFY(own->staleness()->isStale());
         for (const char *claim : {"text: live", "on node-", "as admin", "No quorum:"})
             QVERIFY2(!desk.accessible().contains(claim), claim);
 
         desk.click("clusterTab0");
         QVERIFY(desk.says("as admin") && desk.says("No quorum:"));
-        QVERIFY(!desk.isShown("foreignTab"));
+        QVERIFY(desk.says("staging (kubeconfig)"));
         QCOMPARE(desk.window()->title(), "harbour – Quarterdeck");
     }
 

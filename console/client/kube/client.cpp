@@ -32,7 +32,7 @@ QString objectPath(const kube::Resource &type, const QString &ns, const QString 
            pathSegment(name);
 }
 
-Task<Written> roundTrip(TransportPointer transport, Request request)
+Task<QByteArray> fetchBody(TransportPointer transport, Request request, QStringList *warnings)
 {
     QD_CO_TRY(checkPath(request.path));
     QByteArray body;
@@ -48,10 +48,19 @@ Task<Written> roundTrip(TransportPointer transport, Request request)
         });
     });
     QD_CO_TRY(co_await ended);
-    const auto object = kube::parseJsonObject(body);
+    if (warnings)
+        *warnings = stream->warnings;
+    co_return body;
+}
+
+Task<Written> roundTrip(TransportPointer transport, Request request)
+{
+    QStringList warnings;
+    QD_CO_TRY_ASSIGN(body, co_await fetchBody(transport, request, &warnings));
+    const auto object = kube::parseJsonObject(*body);
     if (!object)
         co_return fail(object.error().during(QStringLiteral("Invalid response")));
-    co_return Written{*object, stream->warnings};
+    co_return Written{*object, warnings};
 }
 
 Task<QJsonObject> fetchObject(TransportPointer transport, QString path)
@@ -68,14 +77,7 @@ fetchPages(TransportPointer transport, kube::Resource type, Query query, Client:
     Listing listing;
     QString next;
     do {
-        Request request;
-        request.path = type.path(query.ns);
-        request.add("labelSelector", query.labelSelector);
-        request.add("fieldSelector", query.fieldSelector);
-        request.add("limit", QString::number(kListPageSize));
-        request.add("continue", next);
-        request.wantsTable = query.asTable;
-        request.add("includeObject", query.asTable ? "Object" : "");
+        const Request request = pageRequest(type, query, kListPageSize, next);
         QD_CO_TRY_ASSIGN(page, co_await roundTrip(transport, request));
         listing.items += itemsOf(page->object, type);
         if (listing.columns.isEmpty())
@@ -242,11 +244,28 @@ Task<Written> Client::send(const Request &request) const
     return roundTrip(m_transport, request);
 }
 
+Task<QByteArray> Client::read(const Request &request) const
+{
+    return fetchBody(m_transport, request, nullptr);
+}
+
+Request pageRequest(const kube::Resource &type, const Query &query, int limit, const QString &next)
+{
+    Request request{.path = type.path(query.ns), .wantsTable = query.asTable};
+    request.add("labelSelector", query.labelSelector);
+    request.add("fieldSelector", query.fieldSelector);
+    request.add("limit", limit > 0 ? QString::number(limit) : QString());
+    request.add("continue", next);
+    request.add("includeObject", query.asTable && !query.metadataOnly ? "Object" : "");
+    return request;
+}
+
 QList<QJsonObject> itemsOf(const QJsonObject &page, const kube::Resource &type)
 {
     QList<QJsonObject> items = kube::objectsAt(page, "items");
     for (const QJsonObject &row : kube::objectsAt(page, "rows")) {
         items.append(kube::objectAt(row, "object"));
+        kube::removeAt(items.last(), "metadata.managedFields");
         items.last().insert(kCellsField, kube::arrayAt(row, "cells"));
     }
     for (QJsonObject &item : items) {

@@ -20,7 +20,8 @@ struct Query {
     QString ns; ///< empty: all namespaces
     QString labelSelector;
     QString fieldSelector;
-    bool asTable = false; ///< with the columns of `kubectl get`, if the server has them
+    bool asTable = false;      ///< with the columns of `kubectl get`, if the server has them
+    bool metadataOnly = false; ///< the objects of a Table have no spec or status
 };
 
 struct Listing {
@@ -85,11 +86,15 @@ public:
     logs(const QString &ns, const QString &pod, const LogOptions &options) const;
     /// Any request with a JSON object as its response.
     Task<Written> send(const Request &request) const;
+    /// Any request, with its response as it is.
+    Task<QByteArray> read(const Request &request) const;
 
 private:
     std::shared_ptr<Transport> m_transport;
 };
 
+/// `next` is the previous page's continue token.
+Request pageRequest(const kube::Resource &type, const Query &query, int limit, const QString &next);
 /// The objects of a list or a Table, with apiVersion and kind.
 QList<QJsonObject> itemsOf(const QJsonObject &page, const kube::Resource &type);
 QString podPath(const QString &ns, const QString &pod, const char *subresource);

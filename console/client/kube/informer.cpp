@@ -58,20 +58,24 @@ QString keyOf(const QJsonObject &object)
 Informer::Informer(Client client, kube::Resource type, Query query, QObject *parent)
     : QObject(parent)
     , m_client(std::move(client))
-    , m_type(std::move(type))
     , m_query(std::move(query))
+    , m_type(std::move(type))
 {
     m_retryTimer.start(0);
 }
 
 Informer::~Informer() = default;
 
-void Informer::list()
+Task<Listing> Informer::fetch()
 {
     const QStringList keys = m_objects.keys();
     m_unlisted = QSet<QString>(keys.begin(), keys.end());
-    const auto onPage = [this](const QList<QJsonObject> &items) { takePage(items); };
-    m_client.list(m_type, m_query, onPage).spawn(this, [this](const Result<Listing> &listing) {
+    return m_client.list(m_type, m_query, [this](const auto &items) { takePage(items); });
+}
+
+void Informer::list()
+{
+    fetch().spawn(this, [this](const Result<Listing> &listing) {
         listing ? takeListing(*listing) : retry(listing.error());
     });
 }
@@ -114,14 +118,11 @@ void Informer::takeListing(const Listing &listing)
 
 void Informer::watch()
 {
-    Request request{
-        .path = m_type.path(m_query.ns), .isOpenEnded = true, .wantsTable = m_query.asTable};
+    Request request = pageRequest(m_type, m_query, 0, {});
+    request.isOpenEnded = true;
     request.add("watch", "true");
     request.add("allowWatchBookmarks", m_query.asTable ? "" : "true");
-    request.add("includeObject", m_query.asTable ? "Object" : "");
     request.add("resourceVersion", m_version);
-    request.add("labelSelector", m_query.labelSelector);
-    request.add("fieldSelector", m_query.fieldSelector);
     m_partialEvent.clear();
     m_watch = m_client.transport().open(request);
     connect(m_watch.get(), &Stream::opened, this, [this] {
@@ -134,7 +135,7 @@ void Informer::watch()
 
 void Informer::takeEndOfWatch(const Error &error)
 {
-    if (m_query.asTable) {
+    if (m_query.asTable && !m_query.metadataOnly) {
         m_version.clear(); // a watch ends when its kind is redefined, which may change the columns
         m_isPolling =
             kube::hasReason(error, "Forbidden") || kube::hasReason(error, "MethodNotAllowed");
@@ -146,17 +147,23 @@ void Informer::takeEvents(const QByteArray &bytes)
 {
     const qsizetype lastNewline = bytes.lastIndexOf('\n');
     m_partialEvent += bytes.left(lastNewline + 1);
-    const QByteArrayList lines =
+    QByteArrayList lines =
         lastNewline < 0 ? QByteArrayList() : std::exchange(m_partialEvent, {}).split('\n');
     m_partialEvent += bytes.mid(lastNewline + 1);
-    std::optional<Error> failure;
-    if (m_partialEvent.size() > kMaxResponseBytes)
+    lines.removeIf([](const QByteArray &line) { return line.trimmed().isEmpty(); });
+    const QPointer self(this);
+    std::optional<Error> failure = applyEvents(lines);
+    if (self && m_partialEvent.size() > kMaxResponseBytes)
         failure = sizeLimitError(kMaxResponseBytes).during(QStringLiteral("Invalid watch event"));
+    if (self && failure)
+        retry(*failure);
+}
 
+std::optional<Error> Informer::applyEvents(const QByteArrayList &lines)
+{
+    std::optional<Error> failure;
     QMap<QString, QJsonObject> before; // of the objects that the batch touches
     for (const QByteArray &line : lines) {
-        if (line.trimmed().isEmpty())
-            continue;
         const auto event = kube::parseJsonObject(line);
         const QString type = event ? event->value("type").toString() : QString();
         QJsonObject object = event ? event->value("object").toObject() : QJsonObject();
@@ -181,11 +188,15 @@ void Informer::takeEvents(const QByteArray &bytes)
     Delta delta;
     for (auto entry = before.cbegin(); entry != before.cend(); ++entry)
         delta.note(entry.value(), m_objects.value(entry.key()));
-    const QPointer self(this);
     if (!delta.isEmpty())
         Q_EMIT changed(delta.added, delta.modified, delta.removed);
-    if (self && failure)
-        retry(*failure);
+    return failure;
+}
+
+void Informer::clear()
+{
+    if (!m_objects.isEmpty())
+        Q_EMIT changed({}, {}, std::exchange(m_objects, {}).values());
 }
 
 void Informer::retry(const Error &error)
@@ -200,16 +211,15 @@ void Informer::retry(const Error &error)
     if (isFinal(reason) && !mayHaveExpired) {
         m_failures = 0;
         const QPointer self(this);
-        if (!m_objects.isEmpty())
-            Q_EMIT changed({}, {}, std::exchange(m_objects, {}).values());
+        clear();
         if (self)
             setState(State::Failed, reason);
         return;
     }
     m_retryTimer.start(std::min(kMaxRetryMs, kMinRetryMs << std::min(m_failures++, 8)));
-    if (!m_hasListing && !m_objects.isEmpty()) { // a part of a listing is no state to show
+    if (!m_hasListing) { // a part of a listing is no state to show
         const QPointer self(this);
-        Q_EMIT changed({}, {}, std::exchange(m_objects, {}).values());
+        clear();
         if (!self)
             return;
     }

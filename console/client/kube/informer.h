@@ -48,6 +48,16 @@ Q_SIGNALS:
     /// A listing is complete.
     void listed();
 
+protected:
+    /// A subclass that keeps the collection in another form overrides these three.
+    virtual Task<Listing> fetch();
+    virtual std::optional<Error> applyEvents(const QByteArrayList &lines);
+    virtual void clear();
+
+    Client m_client;
+    Query m_query;
+    QString m_version; ///< where the watch resumes; empty: list first
+
 private:
     void list();
     void takePage(const QList<QJsonObject> &items);
@@ -58,13 +68,10 @@ private:
     void retry(const Error &error);
     void setState(State state, const Error &error = {});
 
-    Client m_client;
     kube::Resource m_type;
-    Query m_query;
     ObjectStore m_objects;
     QJsonArray m_columns;
     QSet<QString> m_unlisted; ///< known keys that the listing in flight has not had yet
-    QString m_version;        ///< where the watch resumes; empty: list first
     std::unique_ptr<Stream> m_watch;
     QByteArray m_partialEvent;
     SingleShotTimer m_retryTimer{[this] { m_version.isEmpty() ? list() : watch(); }};

@@ -102,7 +102,7 @@ void AllClustersTable::reload()
         attach(std::move(merged));
         Q_EMIT m_merged->reset({});
         for (ConsoleSession *session : m_clusters->sessions()) {
-            if (session->client() && !session->isRecorded())
+            if (session->client() && !session->isRecorded() && !session->isKubernetesOnly())
                 addFeed(*session);
         }
     }

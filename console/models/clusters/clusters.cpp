@@ -3,9 +3,13 @@
 
 #include "console/client/capture/recorder.h"
 #include "console/client/capture/replay_client.h"
+#include "console/client/kube/kubeconfig.h"
+#include "console/client/kube/open_context.h"
 #include "console/models/common/guarded_client.h"
 #include "console/models/common/preferences.h"
+#include "shared/formats/kube/labels.h"
 
+#include <QDir>
 #include <QFileInfo>
 #include <QQmlEngine>
 
@@ -68,7 +72,8 @@ void Clusters::update(ConsoleSession &session)
     if (isOpen == m_open.contains(&session))
         return;
     if (isOpen) {
-        m_owners.insert(&session, sessionOwner(session.profile(), session.isRecorded()));
+        if (!session.isKubernetesOnly())
+            m_owners.insert(&session, sessionOwner(session.profile(), session.isRecorded()));
         assignColor(session);
         m_open.append(&session);
     } else {
@@ -84,7 +89,7 @@ void Clusters::assignColor(ConsoleSession &session)
         return;
     QList<int> used;
     for (const ConsoleSession *other : std::as_const(m_open)) {
-        if (other->isRecorded())
+        if (other->isRecorded() || other->isKubernetesOnly())
             used.append(other->colorIndex());
     }
     const QList<ProfileEntry> profiles = m_connector.profiles();
@@ -206,6 +211,72 @@ void Clusters::disconnectAll()
 {
     for (const auto &session : m_sessions)
         session->disconnectFrom();
+}
+
+QString Clusters::defaultKubeconfig() const
+{
+    const QString first = qEnvironmentVariable("KUBECONFIG").section(QDir::listSeparator(), 0, 0);
+    return first.isEmpty() ? QStringLiteral("~/.kube/config") : first;
+}
+
+QVariantMap Clusters::readKubeconfig(const QString &pathOrUrl) const
+{
+    QString path = pathOrUrl.startsWith("file:") ? QUrl(pathOrUrl).toLocalFile() : pathOrUrl;
+    if (path.startsWith("~/"))
+        path.replace(0, 1, QDir::homePath());
+    const auto config = kubeclient::Kubeconfig::read(path);
+    const auto file = config.value_or(kubeclient::Kubeconfig());
+    QVariantList contexts;
+    for (const auto &context : file.contexts)
+        contexts.append(QVariantMap{
+            {"id", context.name},
+            {"name", context.name},
+            {"server", context.server()},
+            {"ns", context.ns},
+            {"plugin", context.pluginCommand()},
+            {"insecure", context.cluster.value("insecure-skip-tls-verify").toBool() ||
+                             context.server().startsWith("http:")}});
+    return {
+        {"path", path},
+        {"error", config ? QString() : config.error().text()},
+        {"current", file.currentContext},
+        {"contexts", contexts}};
+}
+
+QString Clusters::openKubeconfig(
+    const QString &path, const QString &context, const QString &confirmedPlugin, const QString &ns)
+{
+    using kubeclient::Plugin;
+    const auto config = kubeclient::Kubeconfig::read(path);
+    const auto *const found = config ? config->find(context) : nullptr;
+    if (!found || found->name.isEmpty())
+        return config ? tr("Unknown context \"%1\"").arg(context) : config.error().text();
+    const kubeclient::OpenContext opened{
+        QFileInfo(path).absoluteFilePath(), found->name, found->server(),
+        ns.isEmpty() ? found->ns : ns};
+    if (!opened.ns.isEmpty() && !kube::isDnsLabel(opened.ns))
+        return tr("Invalid namespace \"%1\"").arg(opened.ns);
+    const QString owner =
+        QStringList{opened.path, opened.name, opened.server, opened.ns}.join(u'\n');
+    const auto own = std::ranges::find(m_open, m_owners.key(owner));
+    const auto tab = own == m_open.end() ? idleSession(owner) : *own;
+    if (!tab)
+        return tab.error().text();
+    const auto transport = kubeclient::contextTransport(
+        *found, confirmedPlugin == found->pluginCommand() ? Plugin::Confirmed : Plugin::Refuse,
+        [session = QPointer(*tab)](const QString &text) {
+            if (session && session->client())
+                session->setNotice(text);
+        });
+    if (!transport)
+        return transport.error().text();
+    m_owners.insert(*tab, owner);
+    if ((*tab)->link() != ConsoleSession::Live)
+        (*tab)->openContext(opened.name, kubeclient::contextClient(opened, *transport));
+    if (m_current->client() && m_current->isReadOnly() && !m_current->isRecorded())
+        (*tab)->setReadOnly(true);
+    setCurrent(*tab);
+    return {};
 }
 
 Result<void> Clusters::replay(const QString &name, capture::Capture capture)

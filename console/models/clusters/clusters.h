@@ -23,6 +23,7 @@ class Clusters : public QObject {
     QML_ELEMENT
     QML_SINGLETON
     Q_PROPERTY(qd::models::ConsoleSession *current READ current WRITE setCurrent NOTIFY changed)
+    Q_PROPERTY(qd::models::ConsoleSession *previous MEMBER m_previous NOTIFY changed)
     Q_PROPERTY(QVariant sessions READ openObjects NOTIFY sessionsChanged)
 
 public:
@@ -60,6 +61,15 @@ public:
     void disconnectAll();
     /// The number of the session's requests that change the cluster and await their responses.
     Q_INVOKABLE int pendingChanges(qd::models::ConsoleSession *session) const;
+
+    /// {path, error, current, contexts: [{id, name, server, ns, plugin, insecure}]}. Runs nothing.
+    Q_INVOKABLE QVariantMap readKubeconfig(const QString &pathOrUrl) const;
+    Q_INVOKABLE QString defaultKubeconfig() const;
+    /// Shows a context in its own tab, and returns the error, if any. Its credential plug-in runs
+    /// only if `confirmedPlugin` is its command. `ns` replaces the context's namespace.
+    Q_INVOKABLE QString openKubeconfig(
+        const QString &path, const QString &context, const QString &confirmedPlugin,
+        const QString &ns = {});
 
     Result<void> loadCapture(const QString &path);
     /// These three report through the current session's done() and failed().

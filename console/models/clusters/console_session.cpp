@@ -3,6 +3,7 @@
 
 #include "console/client/capture/recorder.h"
 #include "console/client/capture/replay_client.h"
+#include "console/client/kube/open_context.h"
 #include "console/client/session/renewal.h"
 #include "console/models/clusters/clusters.h"
 #include "console/models/common/guarded_client.h"
@@ -166,6 +167,18 @@ void ConsoleSession::openRecording(
     adopt(name, std::move(client));
 }
 
+void ConsoleSession::openContext(const QString &name, std::unique_ptr<session::Client> client)
+{
+    disconnectFrom();
+    Q_EMIT aboutToConnect({});
+    adopt(name + QLatin1String(" (kubeconfig)"), std::move(client));
+}
+
+bool ConsoleSession::isKubernetesOnly() const
+{
+    return m_client && kubeclient::openContextOf(*m_client).has_value();
+}
+
 QString ConsoleSession::preferenceKey(const char *name) const
 {
     return Preferences::clusterKey(m_profile, name);
@@ -213,7 +226,7 @@ void ConsoleSession::adopt(const QString &name, std::unique_ptr<session::Client>
         isReadOnlyLocked() || preferences.value(preferenceKey("readOnly"), false).toBool());
     m_colorIndex =
         std::clamp(preferences.value(preferenceKey("color"), -1).toInt(), -1, kColorCount - 1);
-    if (!isRecorded())
+    if (!isRecorded() && !isKubernetesOnly())
         m_recorder = std::make_unique<capture::Recorder>(*m_client, m_clock);
     connect(m_client.get(), &session::Client::stateChanged, this, &ConsoleSession::takeState);
     connect(m_client.get(), &session::Client::trouble, this, [this](const Error &error) {
@@ -262,7 +275,8 @@ void ConsoleSession::attachModels()
     m_draft.setClient(m_client.get());
     m_script.documents()->setProfile(m_profile);
     m_script.repl()->setProfile(m_profile);
-    m_script.setRunner(isRecorded() ? nullptr : m_connector.scriptRunner(m_profile));
+    m_script.setRunner(
+        isRecorded() || isKubernetesOnly() ? nullptr : m_connector.scriptRunner(m_profile));
     Q_EMIT clientChanged(m_client.get());
 }
 
@@ -294,6 +308,7 @@ void ConsoleSession::disconnectFrom()
 {
     if (!m_client)
         return;
+    setNotice({});
     detachModels();
     m_raftHistory.clear();
     m_client->disconnect(this);
@@ -324,7 +339,7 @@ void ConsoleSession::takeState(session::Client::State state)
     } else {
         m_link = m_wasLive ? Lost : Connecting;
     }
-    m_raftHistory.setRunning(m_link == Live && !isRecorded());
+    m_raftHistory.setRunning(m_link == Live && !isRecorded() && !isKubernetesOnly());
     Q_EMIT linkChanged();
 }
 

@@ -31,6 +31,9 @@ class ConsoleSession : public qd::models::ClusterSession {
     Q_OBJECT
     QML_ELEMENT
     QML_UNCREATABLE("made by the program")
+    /// The session shows a kubeconfig context; `nodeName` is then its server. Models call
+    /// kubeclient::openContextOf().
+    Q_PROPERTY(bool kubernetesOnly READ isKubernetesOnly NOTIFY linkChanged)
     Q_PROPERTY(int colorIndex READ colorIndex WRITE setColorIndex NOTIFY colorChanged)
     Q_PROPERTY(bool restarting READ restarting NOTIFY restartingChanged)
     Q_PROPERTY(QString notice READ notice NOTIFY noticeChanged)
@@ -60,6 +63,7 @@ public:
     ConsoleSession(Connector &connector, const Clock &clock, QObject *parent = nullptr);
     ~ConsoleSession() override;
 
+    bool isKubernetesOnly() const;
     void setReadOnly(bool readOnly) override;
     /// Takes effect at the next connection.
     void lockReadOnly() { m_readOnlyLocked = true; }
@@ -69,6 +73,8 @@ public:
     /// Null unless the session shows a live cluster.
     capture::Recorder *recorder() const { return m_recorder.get(); }
     void openRecording(const QString &name, std::unique_ptr<capture::ReplayClient> client);
+    /// Takes a kubeclient::contextClient(). notice() is then what its credential plug-in prints.
+    void openContext(const QString &name, std::unique_ptr<session::Client> client);
     /// Members are being restarted by this console.
     bool restarting() const { return m_restarting; }
     /// What the program does before there is a cluster to connect to, or why it could not.

@@ -181,15 +181,9 @@ std::unique_ptr<ByteStream> GuardedClient::open(
 
 std::shared_ptr<kubeclient::Transport> GuardedClient::kubeTransport()
 {
-    return guardKubeTransport(kubeclient::sessionTransport(*m_inner), this);
-}
-
-std::shared_ptr<kubeclient::Transport>
-guardKubeTransport(std::shared_ptr<kubeclient::Transport> inner, GuardedClient *client)
-{
     const auto transport = std::make_shared<GuardedKube>();
-    transport->client = client;
-    transport->inner = std::move(inner);
+    transport->client = this;
+    transport->inner = kubeclient::sessionTransport(*m_inner);
     return transport;
 }
 

@@ -43,8 +43,4 @@ private:
     bool m_readOnly = false;
 };
 
-/// Subjects `inner` to the read-only mode of `client`. Without a client, it is always read-only.
-std::shared_ptr<kubeclient::Transport>
-guardKubeTransport(std::shared_ptr<kubeclient::Transport> inner, GuardedClient *client);
-
 } // namespace qd::models

@@ -110,6 +110,22 @@ protected:
     {
         return store(bytes, sortColumn);
     }
+    Put putRow(G row, int sortColumn)
+    {
+        Put done{slotOf(row.*m_key), false, false, true};
+        if (done.slot < 0) {
+            done.added = true;
+            done.slot = takeSlot();
+            m_slots.insert(row.*m_key, done.slot);
+        } else {
+            row.*m_key = keyOf(done.slot); // shares the memory of the key in m_slots
+            done.sortFieldChanged = compare(m_rows[size_t(done.slot)], row, sortColumn) != 0;
+        }
+        m_texts.set(size_t(done.slot), searchText(row));
+        m_rows[size_t(done.slot)] = std::move(row);
+        setTone(done.slot, toneOfRow(m_rows[size_t(done.slot)]));
+        return done;
+    }
     void drop(Slot slot) override
     {
         m_slots.remove(m_rows[size_t(slot)].*m_key);
@@ -182,19 +198,7 @@ private:
             qCWarning(lcSession).noquote() << "A row is left out:" << decoded.error().text();
             return {};
         }
-        Put done{slotOf(row.*m_key), false, false, true};
-        if (done.slot < 0) {
-            done.added = true;
-            done.slot = takeSlot();
-            m_slots.insert(row.*m_key, done.slot);
-        } else {
-            row.*m_key = keyOf(done.slot); // shares the memory of the key in m_slots
-            done.sortFieldChanged = compare(m_rows[size_t(done.slot)], row, sortColumn) != 0;
-        }
-        m_texts.set(size_t(done.slot), searchText(row));
-        m_rows[size_t(done.slot)] = std::move(row);
-        setTone(done.slot, toneOfRow(m_rows[size_t(done.slot)]));
-        return done;
+        return putRow(std::move(row), sortColumn);
     }
     std::optional<qint64> ageOfRow(const G &row) const
     {

@@ -13,16 +13,6 @@ using kube::stringAt;
 constexpr int kLastLines = 8;
 constexpr qsizetype kMaxLastLinesBytes = 4'096;
 
-qint64 eventTime(const QJsonObject &event)
-{
-    for (const char *field :
-         {"series.lastObservedTime", "lastTimestamp", "eventTime", "metadata.creationTimestamp"}) {
-        if (const auto time = kube::parseTime(stringAt(event, field)))
-            return *time;
-    }
-    return 0;
-}
-
 QStringList
 verbsOf(const QJsonObject &object, bool hasRevisions, const kubeclient::ServedKind *served)
 {
@@ -39,7 +29,7 @@ verbsOf(const QJsonObject &object, bool hasRevisions, const kubeclient::ServedKi
         verbs << "undo";
     if (kind == "Pod" || ObjectSummary::selectsPods(object))
         verbs << "forward";
-    if (!served || served->verbs.contains("update"))
+    if ((!served || served->verbs.contains("update")) && !PodRows::isOutline(object))
         verbs << "edit";
     if (!served || served->verbs.contains("delete"))
         verbs << "delete";
@@ -80,7 +70,7 @@ void ObjectDetails::setRevealed(bool revealed)
 
 QString ObjectDetails::yaml() const
 {
-    if (m_object.isEmpty() ||
+    if (m_object.isEmpty() || PodRows::isOutline(m_object) ||
         (ObjectSummary::kindOf(m_object) == QLatin1String("Secret") && !m_revealed))
         return {};
     QJsonObject shown = m_object;
@@ -94,6 +84,7 @@ void ObjectDetails::update()
         return;
     const QString previousUid = uid();
     m_key = m_model->table()->currentKey();
+    m_model->loadPodsOf(m_key);
     const QJsonObject previous = std::exchange(m_object, m_model->find(m_key));
     if (uid() != previousUid) {
         setRevealed(false);
@@ -163,9 +154,10 @@ void ObjectDetails::updateFields()
 
 void ObjectDetails::updatePods()
 {
-    const QStringList keys = m_key.startsWith("Pod/") && !m_object.isEmpty()
-                                 ? QStringList{m_key}
-                                 : m_model->podsOf(m_object);
+    const QStringList keys =
+        m_key.startsWith("Pod/") && !m_object.isEmpty() && !PodRows::isOutline(m_object)
+            ? QStringList{m_key}
+            : m_model->podsOf(m_object);
     m_podCount = keys.size();
     m_pods.clear();
     // Pods that are not ready come first when there are too many to show.
@@ -282,14 +274,14 @@ QList<QJsonObject> ObjectDetails::updateEvents()
     QList<QJsonObject> events =
         m_eventInformer ? m_eventInformer->objects().values() : QList<QJsonObject>();
     std::ranges::sort(events, std::greater(), [](const QJsonObject &event) {
-        return std::pair(eventTime(event), stringAt(event, "metadata.name"));
+        return std::pair(ObjectSummary::eventTime(event), stringAt(event, "metadata.name"));
     });
     QVariantList rows;
     for (const QJsonObject &event : events.mid(0, kMaxEvents))
         rows.append(QVariantMap{
             {"reason", stringAt(event, "reason")},
             {"message", stringAt(event, "message")},
-            {"timeMs", double(eventTime(event))},
+            {"timeMs", double(ObjectSummary::eventTime(event))},
             {"count", kube::integerAt(event, "series.count", kube::integerAt(event, "count", 1))},
             {"warning", stringAt(event, "type") == QLatin1String("Warning")}});
     assign(m_events, rows, &ObjectDetails::eventsChanged);

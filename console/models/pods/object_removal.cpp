@@ -76,17 +76,22 @@ Task<> ObjectRemoval::removeAll(kubeclient::Client client, QList<QJsonObject> ob
     m_pending += int(objects.size());
     for (const QJsonObject &object : std::as_const(objects)) {
         const kube::Resource type = m_types.value(ObjectSummary::kindOf(object));
+        Result<QJsonObject> whole = object;
+        if (PodRows::isOutline(object) && !restorableManifest(object).isEmpty())
+            whole = co_await client.getStored(object, QString());
         auto removal = client.remove(
             type, kube::stringAt(object, "metadata.namespace"), objectNameOf(object),
             kube::stringAt(object, "metadata.uid"));
-        const auto removed = co_await removal;
+        auto removed = whole.map([](const auto &) { return kubeclient::Written(); });
+        if (removed) // otherwise it could not be undone
+            removed = co_await removal;
         m_pending = qMax(0, m_pending - 1);
         if (!removed) {
             errors.append(objectNameOf(object) + ": " + removed.error().text());
             continue;
         }
         deleted.append(objectNameOf(object));
-        if (const QJsonObject manifest = restorableManifest(object); !manifest.isEmpty())
+        if (const QJsonObject manifest = restorableManifest(*whole); !manifest.isEmpty())
             manifests.append(manifest);
     }
     const QString label = deleted.size() == 1 ? tr("Deleted %1").arg(deleted.first())

@@ -22,21 +22,6 @@ QVariantMap gridField(const QString &label, const QString &value, bool mono = fa
     return {{"label", label}, {"value", value}, {"mono", mono}};
 }
 
-Tone::Value podTone(const QJsonObject &pod, const QString &status)
-{
-    static const QStringList transient{
-        "Pending", "ContainerCreating", "PodInitializing", "Terminating", "SchedulingGated"};
-    if (status == QLatin1String("Running"))
-        return kube::isPodReady(pod) ? Tone::Good : Tone::Warn;
-    if (status == QLatin1String("Completed") || status == QLatin1String("Succeeded"))
-        return Tone::Neutral;
-    if (status == QLatin1String("Pending") &&
-        kube::findCondition(pod, "PodScheduled").value("status") == QLatin1String("False"))
-        return Tone::Warn;
-    const bool isInitializing = status.startsWith(QLatin1String("Init:")) && status.contains(u'/');
-    return isInitializing || transient.contains(status) ? Tone::Busy : Tone::Bad;
-}
-
 QString servicePorts(const QJsonObject &service)
 {
     QStringList ports;
@@ -137,6 +122,51 @@ QString ObjectSummary::imagesOf(const QJsonObject &object)
     return images.join(", ");
 }
 
+Tone::Value ObjectSummary::podTone(const QString &status, bool isReady, bool isUnscheduled)
+{
+    static const QStringList transient{
+        "Pending", "ContainerCreating", "PodInitializing", "Terminating", "SchedulingGated"};
+    if (status == QLatin1String("Running"))
+        return isReady ? Tone::Good : Tone::Warn;
+    if (status == QLatin1String("Completed") || status == QLatin1String("Succeeded"))
+        return Tone::Neutral;
+    if (status == QLatin1String("Pending") && isUnscheduled)
+        return Tone::Warn;
+    const bool isInitializing = status.startsWith(QLatin1String("Init:")) && status.contains(u'/');
+    return isInitializing || transient.contains(status) ? Tone::Busy : Tone::Bad;
+}
+
+qint64 ObjectSummary::eventTime(const QJsonObject &event)
+{
+    for (const char *field :
+         {"series.lastObservedTime", "lastTimestamp", "eventTime", "metadata.creationTimestamp"}) {
+        if (const auto time = kube::parseTime(stringAt(event, field)))
+            return *time;
+    }
+    return 0;
+}
+
+QString ObjectSummary::labelLines(const kube::StringMap &labels)
+{
+    QStringList lines;
+    for (auto label = labels.begin(); label != labels.end(); ++label)
+        lines.append(label.key() + u'=' + label.value());
+    return lines.join(u'\n');
+}
+
+ObjectRow ObjectSummary::eventRowOf(const QJsonObject &event)
+{
+    ObjectRow row = rowOf(event);
+    row.state = stringAt(event, "reason");
+    row.tone = stringAt(event, "type") == u"Warning" ? Tone::Warn : Tone::Neutral;
+    row.address =
+        stringAt(event, "involvedObject.kind") + u'/' + stringAt(event, "involvedObject.name");
+    row.contents = stringAt(event, "message").left(kMaxShownEntryBytes);
+    row.restarts = integerAt(event, "series.count", integerAt(event, "count", 1));
+    row.created = QDateTime::fromMSecsSinceEpoch(eventTime(event), Qt::UTC);
+    return row;
+}
+
 ObjectRow ObjectSummary::rowOf(const QJsonObject &object)
 {
     ObjectRow row;
@@ -144,10 +174,7 @@ ObjectRow ObjectSummary::rowOf(const QJsonObject &object)
     row.kind = row.state = kindOf(object);
     row.ns = stringAt(object, "metadata.namespace");
     row.name = stringAt(object, "metadata.name");
-    const QJsonObject labels = kube::objectAt(object, "metadata.labels");
-    for (auto label = labels.begin(); label != labels.end(); ++label)
-        row.labels += label.key() + u'=' + label.value().toString() + u'\n';
-    row.labels.chop(1);
+    row.labels = labelLines(kube::stringMapAt(object, "metadata.labels"));
     const QJsonArray cells = object.value(kubeclient::kCellsField).toArray();
     for (const QJsonValue &cell : cells)
         row.cells.append(tableCellText(cell).left(kMaxShownEntryBytes));
@@ -156,7 +183,9 @@ ObjectRow ObjectSummary::rowOf(const QJsonObject &object)
     if (row.kind == QLatin1String("Pod")) {
         const kube::PodSummary pod = kube::summarizePod(object);
         row.state = pod.status;
-        row.tone = podTone(object, pod.status);
+        row.tone = podTone(
+            pod.status, kube::isPodReady(object),
+            stringAt(kube::findCondition(object, "PodScheduled"), "status") == u"False");
         row.ready = QStringLiteral("%1/%2").arg(pod.readyContainers).arg(pod.containers);
         row.restarts = pod.restarts;
         row.node = stringAt(object, "spec.nodeName");
@@ -241,6 +270,7 @@ QVariantList ObjectSummary::fieldsOf(const QJsonObject &object)
         gridField(tr("Ports"), row.kind == u"Service" ? row.contents : QString(), true),
         gridField(tr("Restarts"), row.restarts > 0 ? QString::number(row.restarts) : QString()),
         gridField(tr("Type"), stringAt(object, "type")),
+        gridField(tr("Message"), stringAt(object, "message")),
         gridField(tr("Selector"), selector ? selector->toString() : QString(), true),
         gridField(tr("Terminating"), stringAt(object, "metadata.deletionTimestamp")),
         gridField(tr("Labels"), row.labels, true),

@@ -73,6 +73,11 @@ public:
     static QString imagesOf(const QJsonObject &object);
 
     static ObjectRow rowOf(const QJsonObject &object);
+    /// `address` is the event's object, `restarts` its count, and `created` its last occurrence.
+    static ObjectRow eventRowOf(const QJsonObject &event);
+    static qint64 eventTime(const QJsonObject &event);
+    static Tone::Value podTone(const QString &status, bool isReady, bool isUnscheduled);
+    static QString labelLines(const kube::StringMap &labels);
     static Rollout rolloutOf(const QJsonObject &workload);
     /// {label, value, mono} each. Never contains a Secret's values.
     static QVariantList fieldsOf(const QJsonObject &object);

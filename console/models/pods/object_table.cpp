@@ -18,43 +18,116 @@ int compareServerCells(const QString &a, const QString &b)
     return order != 0 ? order : a.compare(b, Qt::CaseInsensitive);
 }
 
+template <auto Field>
+QString sharedText(const ListedRow &row)
+{
+    return *row.shared.*Field;
+}
+
 template <int Cell>
-Column<ObjectRow> serverColumn()
+Column<ListedRow> serverColumn()
 {
     return {
-        [](const ObjectRow &row) { return row.cells.value(Cell); },
-        [](const ObjectRow &a, const ObjectRow &b) {
-            return compareServerCells(a.cells.value(Cell), b.cells.value(Cell));
+        [](const ListedRow &row) { return row.shared->cells.value(Cell); },
+        [](const ListedRow &a, const ListedRow &b) {
+            return compareServerCells(a.shared->cells.value(Cell), b.shared->cells.value(Cell));
         }};
 }
 
 template <int... Cells>
-std::vector<Column<ObjectRow>> objectColumns(std::integer_sequence<int, Cells...> /*cells*/)
+std::vector<Column<ListedRow>> objectColumns(std::integer_sequence<int, Cells...> /*cells*/)
 {
     return {
-        {fieldText<&ObjectRow::state>},
-        {fieldText<&ObjectRow::name>,
-         [](const ObjectRow &a, const ObjectRow &b) { return a.name.compare(b.name); }},
-        {fieldText<&ObjectRow::kind>},
-        {fieldText<&ObjectRow::ns>},
-        {fieldText<&ObjectRow::ready>, nullptr, false},
-        {[](const ObjectRow &row) { return QString::number(row.restarts); },
-         compareBy<&ObjectRow::restarts, ObjectRow>, false},
-        {fieldText<&ObjectRow::node>},
-        {fieldText<&ObjectRow::address>},
-        {fieldText<&ObjectRow::contents>},
-        ageColumn<&ObjectRow::created, ObjectRow>(),
+        {sharedText<&ObjectRow::state>},
+        {[](const ListedRow &row) { return row.name().toString(); },
+         [](const ListedRow &a, const ListedRow &b) { return a.name().compare(b.name()); }},
+        {sharedText<&ObjectRow::kind>},
+        {sharedText<&ObjectRow::ns>},
+        {sharedText<&ObjectRow::ready>, nullptr, false},
+        {[](const ListedRow &row) { return QString::number(row.restarts); },
+         compareBy<&ListedRow::restarts, ListedRow>, false},
+        {fieldText<&ListedRow::node>},
+        {[](const ListedRow &row) { return QString::fromStdString(row.address); }},
+        {sharedText<&ObjectRow::contents>},
+        ageColumn<&ListedRow::created, ListedRow>(),
         serverColumn<Cells>()...};
 }
 
 } // namespace
 
+ListedRow ListedRow::of(const ObjectRow &row)
+{
+    const auto shared = std::make_shared<SharedRow>(SharedRow{row, {}, {}});
+    return {row.key, shared, row.node, row.address.toStdString(), row.created, row.restarts};
+}
+
 ObjectTable::ObjectTable(QObject *parent)
     : LiveTableModel(
-          &ObjectRow::key, QLatin1String("key"),
+          &ListedRow::key, QLatin1String("key"),
           objectColumns(std::make_integer_sequence<int, kMaxCells>()), parent)
 {
     sortBy(Name, false);
+}
+
+void ObjectTable::restart(bool isLoading)
+{
+    const QString current = currentKey();
+    auto keys = isLoading ? std::make_unique<session::Subscription>() : nullptr;
+    m_keys = keys.get();
+    m_staged.clear();
+    attach(nullptr);
+    attach(std::move(keys));
+    setCurrentKey(isLoading ? current : QString());
+}
+
+void ObjectTable::setRow(const ListedRow &row)
+{
+    row.shared ? void(m_staged.insert(row.key, row)) : void(m_staged.remove(row.key));
+    if (phase() == Ready && row.shared)
+        Q_EMIT m_keys->changed({QCborMap{{QLatin1String("key"), row.key}}}, {});
+    else if (phase() == Ready)
+        Q_EMIT m_keys->changed({}, {row.key});
+}
+
+void ObjectTable::showFirstRows(bool evenIfEmpty)
+{
+    if (phase() != Loading || (m_staged.isEmpty() && !evenIfEmpty))
+        return;
+    QList<QCborMap> keys;
+    for (const ListedRow &row : std::as_const(m_staged))
+        keys.append(QCborMap{{QLatin1String("key"), row.key}});
+    Q_EMIT m_keys->reset(keys);
+}
+
+LiveTable::Put ObjectTable::put(const QCborMap &key, int sortColumn)
+{
+    return putRow(m_staged.take(pendingKey(key)), sortColumn);
+}
+
+const void *ObjectTable::recordAt(Slot slot) const
+{
+    const auto *const row = static_cast<const ListedRow *>(LiveTableModel::recordAt(slot));
+    m_record = row->shared ? expanded(*row) : ObjectRow();
+    return &m_record;
+}
+
+ObjectRow ObjectTable::expanded(const ListedRow &row) const
+{
+    ObjectRow whole = static_cast<const ObjectRow &>(*row.shared);
+    whole.key = row.key;
+    whole.name = row.name().toString();
+    whole.tone = shownTone(row);
+    whole.node = row.node;
+    whole.address = QString::fromStdString(row.address);
+    whole.created = row.created;
+    whole.restarts = row.restarts;
+    return whole;
+}
+
+Tone::Value ObjectTable::toneOfRow(const ListedRow &row) const
+{
+    const auto tone = Tone::Value(row.shared->tone);
+    return tone == Tone::Good && m_unreadyNodes.contains(row.node) ? Tone::Warn : tone;
 }
 
 void ObjectTable::setServerColumns(const QJsonArray &definitions)

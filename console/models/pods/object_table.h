@@ -6,8 +6,32 @@
 
 namespace qd::models {
 
+/// What the replicas of a workload have in common.
+struct SharedRow : ObjectRow {
+    kube::StringMap labelMap;
+    QByteArray metadata; ///< JSON with the labels and ownerReferences
+};
+
+/// An ObjectRow in less memory.
+struct ListedRow {
+    Q_GADGET
+public:
+    QString key;
+    std::shared_ptr<const SharedRow> shared;
+    QString node;
+    std::string address; ///< needs no allocation for IPv4
+    QDateTime created;
+    qint64 restarts = 0;
+
+    static ListedRow of(const ObjectRow &row);
+    QStringView name() const
+    {
+        return QStringView(key).mid(shared->kind.size() + shared->ns.size() + 2);
+    }
+};
+
 /// The Kubernetes objects of one section of the Pods workspace.
-class ObjectTable : public QD_LIVE_TABLE(ObjectRow) {
+class ObjectTable : public QD_LIVE_TABLE(ListedRow) {
     Q_OBJECT
     QML_ELEMENT
     QML_UNCREATABLE("created by PodsModel")
@@ -33,6 +57,15 @@ public:
 
     explicit ObjectTable(QObject *parent = nullptr);
 
+    /// Removes all rows. The table is then Loading until showFirstRows(), or Idle.
+    void restart(bool isLoading);
+    /// Takes effect with the next frame. A row with only its key is removed.
+    void setRow(const ListedRow &row);
+    void showFirstRows(bool evenIfEmpty);
+    ObjectRow expanded(const ListedRow &row) const;
+    /// Pods on these nodes are not ready, whatever their containers last reported.
+    QSet<QString> &unreadyNodes() { return m_unreadyNodes; }
+
     int problemCount() const { return countOf(Tone::Warn) + countOf(Tone::Bad); }
     /// The machine IDs of the silent nodes, by name. Call it before setStaleness().
     void setNodeIds(const QHash<QString, QString> &ids) { m_nodeIds = ids; }
@@ -46,10 +79,18 @@ Q_SIGNALS:
 
 protected:
     QStringList cells(Slot slot) const override;
-    Tone::Value toneOfRow(const ObjectRow &row) const override { return Tone::Value(row.tone); }
-    QString reporterOf(const ObjectRow &row) const override { return m_nodeIds.value(row.node); }
+    Put put(const QCborMap &key, int sortColumn) override;
+    const QMetaObject &recordType() const override { return ObjectRow::staticMetaObject; }
+    /// Valid until the next call.
+    const void *recordAt(Slot slot) const override;
+    Tone::Value toneOfRow(const ListedRow &row) const override;
+    QString reporterOf(const ListedRow &row) const override { return m_nodeIds.value(row.node); }
 
 private:
+    session::Subscription *m_keys = nullptr; ///< announces m_staged to the base, which owns it
+    QHash<QString, ListedRow> m_staged;
+    mutable ObjectRow m_record;
+    QSet<QString> m_unreadyNodes;
     QHash<QString, QString> m_nodeIds;
     QVariantList m_serverColumns;
     QList<int> m_repeatedColumns; ///< the server's name and age

@@ -1,12 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/models/pods/pods_model.h"
 
-#include "console/models/common/guarded_client.h"
 #include "shared/formats/kube/status.h"
 
-#include <QDir>
 #include <QElapsedTimer>
-#include <QUrl>
 
 namespace qd::models {
 namespace {
@@ -18,6 +15,8 @@ constexpr int kMaxSliceRows = 250;
 constexpr int kChangeThrottleMs = 150;
 /// Names the informer of the chosen kind, whose objects carry the cells of the server's Table.
 constexpr const char *kTableInformer = "*";
+constexpr const char *kPodRowsInformer = "Pod rows";
+constexpr int kMaxSlicePodRows = 2000;
 
 const QMap<QString, QStringList> &sectionKinds()
 {
@@ -27,6 +26,7 @@ const QMap<QString, QStringList> &sectionKinds()
         {"pods", {"Pod"}},
         {"services", {"Service"}},
         {"config", {"ConfigMap", "Secret"}},
+        {"events", {"Event"}},
         {"kinds", {kTableInformer}},
         {"graph", {"Pod", "Service", "Deployment"}}};
     return kinds;
@@ -59,103 +59,42 @@ PodsModel::~PodsModel() = default;
 void PodsModel::setClient(session::Client *client)
 {
     m_sessionClient = client;
-    closeContext();
+    connectToSession();
 }
 
 void PodsModel::setActive(bool active)
 {
     m_active = active;
-    connectToSession();
+    if (active && !m_client)
+        connectToSession();
     Q_EMIT viewChanged();
 }
 
 void PodsModel::connectToSession()
 {
-    if (m_active && m_sessionClient && !m_client)
-        connectTo(kubeclient::sessionTransport(*m_sessionClient), {});
-}
-
-void PodsModel::connectTo(
-    const std::shared_ptr<kubeclient::Transport> &transport, const QString &ns)
-{
-    m_client = transport ? std::optional(kubeclient::Client(transport)) : std::nullopt;
-    ++m_connection;
+    m_client.reset();
+    kubeclient::OpenContext context;
+    if (m_active && m_sessionClient) {
+        m_client.emplace(kubeclient::sessionTransport(*m_sessionClient));
+        context = kubeclient::openContextOf(*m_sessionClient).value_or(context);
+    }
+    m_mayUsePodRows = true;
     m_chosenId.clear();
-    m_pluginMessage.clear();
-    m_namespace = ns;
-    m_namespaces = ns.isEmpty() ? QStringList{"default"} : QStringList{ns};
+    m_context = context.name;
+    m_server = context.server;
+    m_namespace = context.ns;
+    m_namespaces = QStringList{context.ns.isEmpty() ? "default" : context.ns};
     m_table.setCurrentKey({});
     Q_EMIT connectionChanged();
     Q_EMIT namespacesChanged();
     reload();
 }
 
-QString PodsModel::defaultKubeconfig()
-{
-    const QString first = qEnvironmentVariable("KUBECONFIG").section(QDir::listSeparator(), 0, 0);
-    return first.isEmpty() ? QStringLiteral("~/.kube/config") : first;
-}
-
-QVariantMap PodsModel::readKubeconfig(const QString &pathOrUrl)
-{
-    QString path = pathOrUrl.startsWith("file:") ? QUrl(pathOrUrl).toLocalFile() : pathOrUrl;
-    if (path.startsWith("~/"))
-        path.replace(0, 1, QDir::homePath());
-    const auto config = kubeclient::Kubeconfig::read(path);
-    m_kubeconfig = config.value_or(kubeclient::Kubeconfig());
-    QVariantList contexts;
-    for (const auto &context : std::as_const(m_kubeconfig.contexts))
-        contexts.append(QVariantMap{
-            {"id", context.name},
-            {"name", context.name},
-            {"server", context.server()},
-            {"plugin", context.pluginCommand()},
-            {"insecure", context.cluster.value("insecure-skip-tls-verify").toBool() ||
-                             context.server().startsWith("http:")}});
-    return {
-        {"path", path},
-        {"error", config ? QString() : config.error().text()},
-        {"current", m_kubeconfig.currentContext},
-        {"contexts", contexts}};
-}
-
-QString PodsModel::openContext(const QString &name, const QString &confirmedPlugin)
-{
-    const auto *const context = m_kubeconfig.find(name);
-    if (!context || context->name.isEmpty())
-        return tr("Unknown context \"%1\"").arg(name);
-    const auto showMessage = [self = QPointer(this),
-                              connection = m_connection + 1](const QString &text) {
-        if (!self || self->m_connection != connection)
-            return;
-        self->m_pluginMessage = text;
-        Q_EMIT self->statusChanged();
-    };
-    const auto transport = kubeclient::contextTransport(
-        *context,
-        confirmedPlugin == context->pluginCommand() ? kubeclient::Plugin::Confirmed
-                                                    : kubeclient::Plugin::Refuse,
-        showMessage);
-    if (!transport)
-        return transport.error().text();
-    m_context = context->name;
-    m_server = context->server();
-    auto *const guard = qobject_cast<GuardedClient *>(m_sessionClient);
-    const bool isGuarded = guard || (session() && session()->isReadOnlyLocked());
-    connectTo(isGuarded ? guardKubeTransport(*transport, guard) : *transport, context->ns);
-    return {};
-}
-
-void PodsModel::closeContext()
-{
-    m_context.clear();
-    m_server.clear();
-    connectTo(nullptr, {});
-    connectToSession();
-}
-
 void PodsModel::reload()
 {
+    m_podRows = nullptr;
+    m_loadedPods.clear();
+    m_table.unreadyNodes().clear();
     m_informers.clear();
     m_podLabels.clear();
     refillTable();
@@ -167,10 +106,11 @@ void PodsModel::setSection(const QString &section)
         return;
     m_section = section;
     m_informers.erase(kTableInformer);
+    m_informers.erase("Event");
     m_table.setServerColumns({});
     m_table.setCurrentKey({});
     m_table.setFilter({});
-    m_table.sortBy(ObjectTable::Name, false);
+    m_table.sortBy(section == u"events" ? ObjectTable::Created : ObjectTable::Name, false);
     refillTable();
 }
 
@@ -235,19 +175,99 @@ void PodsModel::startInformers()
     const QStringList kinds = QStringList{"Namespace", "Pod", "Service"} +
                               sectionKinds().value("workloads") + sectionKinds().value(m_section);
     for (const QString &kind : kinds) {
-        if (!m_client || m_informers.contains(kind) || kind == kTableInformer)
-            continue;
-        auto &informer = m_informers[kind];
-        informer = std::make_unique<Informer>(
-            *m_client, resourceNamed(kind), kubeclient::Query{.ns = m_namespace});
-        connect(informer.get(), &Informer::stateChanged, this, &PodsModel::updateStatus);
-        connect(
-            informer.get(), &Informer::changed, this,
-            [this, kind](const auto &added, const auto &modified, const auto &removed) {
-                takeChanges(kind, removed, true);
-                takeChanges(kind, added + modified, false);
-            });
+        if (m_client && !m_informers.contains(kind) && kind != kTableInformer &&
+            !(m_podRows && kind == u"Pod"))
+            startInformer(kind, {.ns = m_namespace});
     }
+}
+
+void PodsModel::startInformer(const QString &kind, const kubeclient::Query &query)
+{
+    m_informers[kind] = std::make_unique<Informer>(*m_client, resourceNamed(kind), query);
+    const Informer *const informer = m_informers[kind].get();
+    connect(informer, &Informer::stateChanged, this, &PodsModel::updateStatus);
+    connect(
+        informer, &Informer::changed, this,
+        [this, kind, informer](const auto &added, const auto &modified, const auto &removed) {
+            if (kind == u"Pod" && m_mayUsePodRows && !m_podRows && m_podLabels.isEmpty() &&
+                informer->state() != Informer::State::Live &&
+                added.size() == kubeclient::kListPageSize)
+                return startPodRows();
+            takeChanges(kind, removed, true);
+            takeChanges(kind, added + modified, false);
+        });
+}
+
+/// A Table shows the pods of a dead node as ready, so it is used only if the nodes can be read.
+void PodsModel::startPodRows()
+{
+    auto rows = std::make_unique<PodRows>(
+        *m_client, m_namespace, [this](const ListedRow &row) { sendPodRow(row); });
+    auto nodes = std::make_unique<Informer>(
+        *m_client, kube::resourceOf(kube::Kind::Node),
+        kubeclient::Query{.asTable = true, .metadataOnly = true});
+    connect(
+        nodes.get(), &Informer::changed, this,
+        [this](const auto &added, const auto &modified, const auto &) {
+            takeNodes(added + modified);
+        });
+    for (const Informer *informer : {static_cast<Informer *>(rows.get()), nodes.get()}) {
+        connect(informer, &Informer::stateChanged, this, [this, informer] {
+            m_mayUsePodRows = informer->state() != Informer::State::Failed;
+            m_mayUsePodRows ? updateStatus() : reload();
+        });
+    }
+    m_podRows = rows.get();
+    m_informers[kPodRowsInformer] = std::move(rows);
+    m_informers["Node rows"] = std::move(nodes);
+    m_informers.erase("Pod");
+}
+
+void PodsModel::takeNodes(const QList<QJsonObject> &nodes)
+{
+    QSet<QString> &unready = m_table.unreadyNodes();
+    const QSet<QString> before = unready;
+    for (const QJsonObject &node : nodes) {
+        const QString name = kube::stringAt(node, "metadata.name");
+        const bool isReady = node[kubeclient::kCellsField][1].toString().startsWith(u"Ready");
+        isReady ? void(unready.remove(name)) : void(unready.insert(name));
+    }
+    if (unready == before)
+        return;
+    for (const auto &[key, pod] : m_podRows->pods()) {
+        if (unready.contains(pod.row.node) != before.contains(pod.row.node))
+            sendPodRow(pod.row);
+    }
+}
+
+void PodsModel::sendPodRow(const ListedRow &row)
+{
+    if (m_section == u"pods")
+        m_table.setRow(
+            row.shared && m_selector.matches(row.shared->labelMap) ? row : ListedRow{row.key});
+    m_publishTimer.schedule();
+    m_changeTimer.schedule();
+}
+
+void PodsModel::loadPodsOf(const QString &key)
+{
+    if (!m_podRows)
+        return;
+    kubeclient::Query query{.ns = key.section(u'/', 1, 1)};
+    if (key.startsWith(u"Pod/"))
+        query.fieldSelector = "metadata.name=" + key.section(u'/', 2);
+    else if (const QJsonObject object = find(key); ObjectSummary::selectsPods(object))
+        query.labelSelector = kube::podSelectorOf(object).value_or(kube::Selector()).toString();
+    else
+        query = {};
+    const QString wanted = query.ns + u' ' + query.fieldSelector + u' ' + query.labelSelector;
+    if (std::exchange(m_loadedPods, wanted) == wanted)
+        return;
+    m_informers.erase("Pod");
+    m_podLabels.clear();
+    if (m_client && !query.ns.isEmpty())
+        startInformer("Pod", query);
+    QTimer::singleShot(0, this, &PodsModel::updateStatus);
 }
 
 void PodsModel::startTableInformer()
@@ -289,8 +309,9 @@ void PodsModel::takeChanges(const QString &kind, const QList<QJsonObject> &objec
         Q_EMIT namespacesChanged();
         return;
     }
-    const bool isListed = m_rows && sectionKinds().value(m_section).contains(kind);
     const bool isPod = kind == QLatin1String("Pod");
+    const bool isListed = m_table.phase() != LiveTable::Idle && !(isPod && m_podRows) &&
+                          sectionKinds().value(m_section).contains(kind);
     QStringList removedKeys;
     kube::StringMap previous;
     for (const QJsonObject &object : objects) {
@@ -315,16 +336,12 @@ void PodsModel::refillTable()
 {
     startInformers();
     startTableInformer();
-    const QString current = m_table.currentKey();
     m_dirtyKeys.clear();
-    m_rows = nullptr;
-    m_table.attach(nullptr);
-    if (m_client && m_section != QLatin1String("graph") &&
-        (m_section != u"kinds" || chosenKind())) {
-        auto rows = std::make_unique<session::Subscription>();
-        m_rows = rows.get();
-        m_table.attach(std::move(rows));
-        m_table.setCurrentKey(current);
+    m_nextPodRow.reset();
+    m_table.restart(m_client && m_section != u"graph" && (m_section != u"kinds" || chosenKind()));
+    if (m_podRows && m_section == u"pods") {
+        m_nextPodRow.emplace();
+    } else if (m_table.phase() == LiveTable::Loading) {
         for (const QString &kind : sectionKinds().value(m_section)) {
             for (const QString &key : m_informers.at(kind)->objects().keys())
                 m_dirtyKeys.insert(kind + u'/' + key);
@@ -339,8 +356,13 @@ void PodsModel::refillTable()
 /// Works in slices, so that a large listing does not block the window.
 void PodsModel::publishRows()
 {
-    if (!m_rows)
-        return;
+    if (m_nextPodRow) {
+        const auto &pods = m_podRows->pods();
+        auto pod = pods.lower_bound(*m_nextPodRow);
+        for (int count = 0; count < kMaxSlicePodRows && pod != pods.end(); ++count, ++pod)
+            sendPodRow(pod->second.row);
+        m_nextPodRow = pod == pods.end() ? std::nullopt : std::optional(pod->first);
+    }
     QList<QJsonObject> objects;
     QElapsedTimer slice;
     slice.start();
@@ -364,19 +386,16 @@ bool PodsModel::hasRow(const QJsonObject &object) const
                            m_selector.matches(kube::stringMapAt(object, "metadata.labels")));
 }
 
-void PodsModel::sendRows(const QList<QJsonObject> &objects, QStringList removed)
+void PodsModel::sendRows(const QList<QJsonObject> &objects, const QStringList &removed)
 {
-    QList<QCborMap> rows;
-    for (const QJsonObject &object : objects) {
-        if (hasRow(object))
-            rows.append(codec::toCbor(ObjectSummary::rowOf(object)));
-        else
-            removed.append(ObjectSummary::keyOf(object));
-    }
-    if (m_table.phase() == LiveTable::Ready)
-        Q_EMIT m_rows->changed(rows, removed);
-    else if (!rows.isEmpty() || (m_dirtyKeys.empty() && !m_loading))
-        Q_EMIT m_rows->reset(rows);
+    const auto rowOf = m_section == u"events" ? ObjectSummary::eventRowOf : ObjectSummary::rowOf;
+    for (const QString &key : removed)
+        m_table.setRow({key});
+    for (const QJsonObject &object : objects)
+        m_table.setRow(
+            hasRow(object) ? ListedRow::of(rowOf(object))
+                           : ListedRow{ObjectSummary::keyOf(object)});
+    m_table.showFirstRows(m_dirtyKeys.empty() && !m_nextPodRow && !m_loading);
 }
 
 void PodsModel::updateStatus()
@@ -389,7 +408,7 @@ void PodsModel::updateStatus()
         const Error &error = informer->error();
         if (informer->state() == Informer::State::Stale)
             m_interruption = error.text();
-        if (!sectionKinds().value(m_section).contains(kind))
+        if (!sectionKinds().value(m_section).contains(kind == kPodRowsInformer ? "Pod" : kind))
             continue;
         m_loading = m_loading || informer->state() == Informer::State::Loading;
         if (informer->isPolling() && informer->state() == Informer::State::Live)
@@ -406,7 +425,7 @@ void PodsModel::updateStatus()
     }
     m_failures.removeDuplicates();
     session::Staleness staleness;
-    if (session() && m_context.isEmpty())
+    if (session())
         staleness = session()->staleness()->value();
     if (!m_interruption.isEmpty() && !staleness.isTotal())
         staleness.cause = session::Staleness::Cause::Disconnected;
@@ -424,12 +443,8 @@ void PodsModel::updateStatus()
 
 bool PodsModel::mayChange() const
 {
-    if (!m_client || !m_interruption.isEmpty())
-        return false;
-    if (session() && (m_sessionClient ? session()->isReadOnly() : session()->isReadOnlyLocked()))
-        return false;
-    return !m_context.isEmpty() ||
-           (session() && session()->mayOperate() && !session()->staleness()->isStale());
+    return m_client && m_interruption.isEmpty() && session() && session()->mayOperate() &&
+           !session()->staleness()->isStale();
 }
 
 QJsonObject PodsModel::find(const QString &key) const
@@ -440,7 +455,7 @@ QJsonObject PodsModel::find(const QString &key) const
         object = findIn(kTableInformer, key);
         object.remove(kubeclient::kCellsField);
     }
-    return object;
+    return object.isEmpty() && m_podRows ? m_podRows->outline(key) : object;
 }
 
 QJsonObject PodsModel::findIn(const QString &informerName, const QString &key) const
@@ -472,6 +487,18 @@ QStringList PodsModel::podsMatching(const QString &ns, const kube::Selector &sel
          pod != m_podLabels.end() && pod.key().startsWith(prefix); ++pod) {
         if (selector.matches(pod.value()))
             keys.append(pod.key());
+    }
+    return keys;
+}
+
+QStringList PodsModel::selectedPods() const
+{
+    if (!m_podRows)
+        return podsMatching({}, m_selector);
+    QStringList keys;
+    for (const auto &[key, pod] : m_podRows->pods()) {
+        if (m_selector.matches(pod.row.shared->labelMap))
+            keys.append(key);
     }
     return keys;
 }
@@ -512,9 +539,9 @@ QList<QJsonObject> PodsModel::servicesOf(const QJsonObject &pod) const
 
 ObjectRow PodsModel::shownRow(const QJsonObject &object) const
 {
-    ObjectRow row = ObjectSummary::rowOf(object);
-    row.tone = m_table.shownTone(row);
-    return row;
+    return m_table.expanded(
+        PodRows::isOutline(object) ? m_podRows->pods().at(ObjectSummary::keyOf(object)).row
+                                   : ListedRow::of(ObjectSummary::rowOf(object)));
 }
 
 void PodsModel::write(

@@ -3,9 +3,9 @@
 
 #include "console/client/kube/discovery.h"
 #include "console/client/kube/informer.h"
-#include "console/client/kube/kubeconfig.h"
+#include "console/client/kube/open_context.h"
 #include "console/models/common/feature_model.h"
-#include "console/models/pods/object_table.h"
+#include "console/models/pods/pod_rows.h"
 #include "shared/base/single_shot_timer.h"
 #include "shared/formats/kube/labels.h"
 
@@ -16,19 +16,18 @@ namespace qd::models {
 
 /// The model of the Pods workspace: the connection, the mirrored objects, the list and its actions.
 /// An object's key is ObjectSummary::keyOf().
+/// Pods that fill more than a page are mirrored as PodRows, and whole only for the selection.
 class PodsModel : public qd::models::FeatureModel {
     Q_OBJECT
     QML_ELEMENT
     /// The session's cluster is contacted only once this has been true.
     Q_PROPERTY(bool active MEMBER m_active WRITE setActive NOTIFY viewChanged)
-    /// "workloads", "pods", "services", "config", "graph" or "kinds"
+    /// "workloads", "pods", "services", "config", "graph", "kinds" or "events"
     Q_PROPERTY(QString section MEMBER m_section WRITE setSection NOTIFY viewChanged)
     /// What the section "kinds" lists: {id, name, apiVersion, namespaced}. Otherwise empty.
     Q_PROPERTY(QVariantMap kind READ describeKind NOTIFY viewChanged)
     /// How often that kind is listed if it cannot be watched; otherwise 0.
     Q_PROPERTY(int pollSeconds MEMBER m_pollSeconds NOTIFY statusChanged)
-    /// What the context's credential plug-in has printed, while it runs.
-    Q_PROPERTY(QString pluginMessage MEMBER m_pluginMessage NOTIFY statusChanged)
     /// Empty: all namespaces.
     Q_PROPERTY(QString ns READ ns WRITE setNamespace NOTIFY viewChanged)
     Q_PROPERTY(QString selector MEMBER m_selectorText WRITE setSelector NOTIFY viewChanged)
@@ -36,10 +35,9 @@ class PodsModel : public qd::models::FeatureModel {
     Q_PROPERTY(QStringList namespaces MEMBER m_namespaces NOTIFY namespacesChanged)
     Q_PROPERTY(qd::models::ObjectTable *table READ table CONSTANT)
     Q_PROPERTY(bool connected READ isConnected NOTIFY connectionChanged)
-    /// The open kubeconfig context and its server; empty for the session's cluster.
+    /// The session's kubeconfig context and its server; empty for a Quarterdeck cluster.
     Q_PROPERTY(QString context MEMBER m_context NOTIFY connectionChanged)
     Q_PROPERTY(QString server MEMBER m_server NOTIFY connectionChanged)
-    Q_PROPERTY(QString defaultKubeconfig READ defaultKubeconfig CONSTANT)
     /// The kinds of this section that cannot be listed, one line for each cause.
     Q_PROPERTY(QStringList failures MEMBER m_failures NOTIFY statusChanged)
     Q_PROPERTY(bool forbidden MEMBER m_forbidden NOTIFY statusChanged)
@@ -59,7 +57,6 @@ public:
     ObjectTable *table() { return &m_table; }
     bool isConnected() const { return m_client.has_value(); }
     bool mayChange() const;
-    static QString defaultKubeconfig();
     /// Takes an ObjectSummary::kindOf() that is built in or chosen.
     kube::Resource resourceNamed(const QString &kind) const;
     /// Lists a kind in the section "kinds".
@@ -68,12 +65,6 @@ public:
     const kubeclient::ServedKind *chosenKind() const;
     QVariantMap describeKind() const;
 
-    /// {error, current, contexts: [{id, name, server, plugin, insecure}]}. Runs nothing.
-    Q_INVOKABLE QVariantMap readKubeconfig(const QString &pathOrUrl);
-    /// Opens a context of the file that was read last, and returns the error, if any. The
-    /// context's plug-in runs only if `confirmedPlugin` is its command.
-    Q_INVOKABLE QString openContext(const QString &name, const QString &confirmedPlugin);
-    Q_INVOKABLE void closeContext();
     /// Lists everything again.
     Q_INVOKABLE void reload();
     /// Goes to the object's section and selects it.
@@ -85,14 +76,16 @@ public:
     Q_INVOKABLE void undo(const QString &key, const QString &replicaSetKey);
 
     const std::optional<kubeclient::Client> &client() const { return m_client; }
-    /// Empty if it is not mirrored.
+    /// Mirrors this pod, or those that this object selects, as whole objects, until the next call.
+    void loadPodsOf(const QString &key);
+    /// Empty if it is not mirrored. A pod that is not loaded is a PodRows::outline().
     QJsonObject find(const QString &key) const;
     QList<QJsonObject> objectsOf(const QString &kind) const;
     bool arePodsLive() const;
-    /// The keys of the pods that a workload or service selects, sorted.
+    /// The keys of the loaded pods that a workload or service selects, sorted.
     QStringList podsOf(const QJsonObject &object) const;
     /// The keys of the pods that the user's label selector matches, sorted.
-    QStringList selectedPods() const { return podsMatching({}, m_selector); }
+    QStringList selectedPods() const;
     /// The outermost mirrored controller of a pod; empty if it has none.
     QJsonObject workloadOf(const QJsonObject &pod) const;
     QList<QJsonObject> servicesOf(const QJsonObject &pod) const;
@@ -110,16 +103,19 @@ Q_SIGNALS:
 
 private:
     void setClient(qd::session::Client *client) override;
-    void connectTo(const std::shared_ptr<kubeclient::Transport> &transport, const QString &ns);
     void connectToSession();
     void startInformers();
+    void startInformer(const QString &kind, const kubeclient::Query &query);
+    void startPodRows();
+    void takeNodes(const QList<QJsonObject> &nodes);
+    void sendPodRow(const ListedRow &row);
     void startTableInformer();
     QJsonObject findIn(const QString &informerName, const QString &key) const;
     void takeChanges(const QString &kind, const QList<QJsonObject> &objects, bool removed);
     void refillTable();
     void publishRows();
     bool hasRow(const QJsonObject &object) const;
-    void sendRows(const QList<QJsonObject> &objects, QStringList removed);
+    void sendRows(const QList<QJsonObject> &objects, const QStringList &removed);
     void updateStatus();
     QStringList podsMatching(const QString &ns, const kube::Selector &selector) const;
     using Write = std::function<Task<kubeclient::Written>(
@@ -131,10 +127,12 @@ private:
         const QByteArray &body);
 
     ObjectTable m_table{this};
-    session::Subscription *m_rows = nullptr; ///< owned by the table
+    PodRows *m_podRows = nullptr;        ///< in m_informers
+    std::optional<QString> m_nextPodRow; ///< the first that the table has not received yet
+    QString m_loadedPods;                ///< identifies the query of loadPodsOf()
+    bool m_mayUsePodRows = true;
     session::Client *m_sessionClient = nullptr;
     std::optional<kubeclient::Client> m_client;
-    kubeclient::Kubeconfig m_kubeconfig;
     std::map<QString, std::unique_ptr<kubeclient::Informer>> m_informers; ///< by kind
     QMap<QString, kube::StringMap> m_podLabels;                           ///< by key
     std::set<QString> m_dirtyKeys; ///< rows that the table has not received yet
@@ -143,7 +141,6 @@ private:
     kube::Selector m_selector;
     kubeclient::ServedKind m_chosen;
     QString m_chosenId; ///< its ObjectSummary::kindOf(); empty if no kind is chosen
-    QString m_pluginMessage;
     QString m_section = QStringLiteral("workloads");
     QString m_namespace;
     QString m_selectorText;
@@ -153,7 +150,6 @@ private:
     QString m_interruption;
     QStringList m_namespaces;
     QStringList m_failures;
-    int m_connection = 0; ///< counts the connections
     int m_pollSeconds = 0;
     bool m_active = false;
     bool m_forbidden = false;

@@ -193,8 +193,8 @@ int runParts(const QStringList &parts, int rows)
         QStringList arguments = QCoreApplication::arguments().mid(1) + QStringList{"--part", part};
         std::optional<PodServer> server;
         QTemporaryFile kubeconfig;
-        if (part == u"pods" && kubeconfig.open()) {
-            kubeconfig.write(server.emplace(rows).kubeconfig());
+        if (part.startsWith(u"pods") && kubeconfig.open()) {
+            kubeconfig.write(server.emplace(rows, part == u"pods-managed").kubeconfig());
             kubeconfig.flush();
             arguments << QStringLiteral("--kubeconfig") << kubeconfig.fileName();
         }
@@ -226,7 +226,8 @@ int main(int argc, char **argv)
         QStringLiteral("check"), QStringLiteral("Fail if a frame (p99) takes more than 16 ms of "
                                                 "CPU time, or a key press more than 50 ms."));
     const QCommandLineOption part(
-        QStringLiteral("part"), QStringLiteral("Run only start, units, pods or scrolling."),
+        QStringLiteral("part"),
+        QStringLiteral("Run only start, units, pods, pods-managed or scrolling."),
         QStringLiteral("name"));
     QCommandLineOption kubeconfig(QStringLiteral("kubeconfig"), {}, QStringLiteral("file"));
     kubeconfig.setFlags(QCommandLineOption::HiddenFromHelp);
@@ -235,12 +236,12 @@ int main(int argc, char **argv)
     const int rows = parser.value(units).toInt();
     const QString name = parser.value(part);
     if (name.isEmpty())
-        return runParts({"start", "units", "pods", "scrolling"}, rows);
+        return runParts({"start", "units", "pods", "pods-managed", "scrolling"}, rows);
     if (name == u"start")
         return measureStart();
     if (name == u"units")
         return measureChangingUnits(rows);
-    if (name == u"pods")
+    if (name == u"pods" || name == u"pods-managed")
         return parser.isSet(kubeconfig) ? measureChangingPods(rows, parser.value(kubeconfig))
                                         : runParts({name}, rows);
     if (name != u"scrolling")

@@ -6,10 +6,12 @@
 namespace qd::bench {
 
 /// A Kubernetes API server on a loopback port, in its own thread. It lists generated pods and, on a
-/// watch, changes 1,000 of them per second. Every other collection is empty.
+/// watch, changes 1,000 of them per second. It has 1,000 nodes, and serves both kinds as Tables.
+/// Every other collection is empty.
 class PodServer {
 public:
-    explicit PodServer(int pods);
+    /// With `hasManagedFields`, each pod has the field ownership that kube-apiserver records.
+    PodServer(int pods, bool hasManagedFields);
     ~PodServer();
 
     QByteArray kubeconfig() const;

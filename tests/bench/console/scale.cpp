@@ -112,7 +112,8 @@ int measureChangingPods(int pods, const QString &kubeconfig)
     window::Stage stage(connector, connector.clock());
     if (!stage.open(true, QSize(1280, 800)))
         return 1;
-    stage.session().connectTo(QStringLiteral("harbour"));
+    // The namespace is empty, so the clock starts when the user chooses all namespaces.
+    fputs(qPrintable(stage.clusters().openKubeconfig(kubeconfig, "bench", {}, "empty")), stderr);
     stage.go(QStringLiteral("pods"));
     models::PodsModel *model = nullptr;
     (void)QTest::qWaitFor([&] {
@@ -123,10 +124,7 @@ int measureChangingPods(int pods, const QString &kubeconfig)
     if (!model)
         return 1;
     model->setSection(QStringLiteral("pods"));
-    return measureTable("pods", stage, *model->table(), pods, [&] {
-        model->readKubeconfig(kubeconfig);
-        fputs(qPrintable(model->openContext(QStringLiteral("bench"), {})), stderr);
-    });
+    return measureTable("pods", stage, *model->table(), pods, [&] { model->setNamespace({}); });
 }
 
 } // namespace qd::bench

@@ -108,6 +108,43 @@ class RealCluster(ConsoleCase):
                            self.call)
 
     @proves()
+    def test_a_user_confined_to_a_namespace_sees_its_pods_events_and_kinds(self) -> None:
+        self.real.kubectl("create", "namespace", "team")
+        self.real.kubectl("-n", "team", "create", "serviceaccount", "dev")
+        self.real.kubectl("-n", "team", "create", "rolebinding", "dev", "--clusterrole=edit",
+                          "--serviceaccount=team:dev")
+        self.real.kubectl("-n", "team", "create", "deployment", "shop", "--image=shop")
+        self.addCleanup(self.real.kubectl, "-n", "team", "delete", "deployment", "shop", "--cascade=foreground")
+        token = self.real.kubectl("-n", "team", "create", "token", "dev").stdout.strip()
+        console = self.open(self.changed_kubeconfig("team", user={"token": token}), [
+            "click field Namespace", "type team", "click button Connect", "await shop, Deployment",
+            "await text: live", "picture team", "key ]", "await row: Pending, shop-",
+            *choose("ServiceAccount", "v1"), "await row: dev",
+            "key ]", "await row: FailedScheduling", "picture events", "click button Close", "gone (kubeconfig)"])
+        self.assertNotIn("forbidden", console.await_text("team").lower())
+        console.finish()
+        self.assertNotIn("qrc:", console.said())
+
+    @proves()
+    def test_pods_beyond_one_page_are_watched_as_rows(self) -> None:
+        self.real.kubectl("create", "namespace", "many")
+        self.real.kubectl("-n", "many", "create", "serviceaccount", "rows")
+        for number in range(1010):  # more than one page of rows
+            self.call("POST", "/api/v1/namespaces/many/pods",
+                      pod(f"row-{number}", schedulerName="none", serviceAccountName="rows"))
+        console = self.open(self.real.kubeconfig, [
+            "click field Namespace", "type many", "click button Connect", "await No workloads", "key ]",
+            "await 1,010 listed", "picture listed", "await 1,009 listed", "await row: Evicted, row-0", "key Home",
+            "await out of disk", "picture evicted", "key 2", "await schedulerName: none"])
+        # Only a row cannot tell a pod that no scheduler has seen from an unschedulable one.
+        self.assertIn("1,010 with problems", console.await_text("listed"))
+        self.call("DELETE", path_of("Pod", "row-999", "many"))
+        self.call("PATCH", path_of("Pod", "row-0", "many", subresource="status"),
+                  {"status": {"phase": "Failed", "reason": "Evicted", "message": "out of disk"}})
+        console.finish()
+        self.assertNotIn("qrc:", console.said())
+
+    @proves()
     def test_narrow_roles_allow_exec_and_limit_the_actions(self) -> None:
         port = serve_tls(self, EchoKubelet, *Authority(self.real.directory).issue("kubelet"))
         self.call("POST", "/api/v1/nodes", {"metadata": {"name": "mock"}, "status": {

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/client/capture/recorder.h"
+#include "console/client/kube/open_context.h"
 #include "scene_parts.h"
 
 namespace qd::window {
@@ -29,8 +30,16 @@ QList<Scene> clusterScenes()
         stage.clusters().open(QStringLiteral("staging"));
         stage.go(QStringLiteral("clusters"));
     };
+    const auto openContext = [](Stage &stage, demo::DemoConnector &connector) {
+        const auto transport = kubeclient::sessionTransport(*connector.client());
+        stage.clusters().add();
+        stage.clusters().current()->openContext(
+            "cloud", kubeclient::contextClient({{}, "cloud", "https://k8s.example"}, transport));
+        stage.go(QStringLiteral("pods"));
+    };
     return {
         {"clusters", "normal", openBoth, {"key 2", "await api@1.service"}},
+        {"kubeconfig", "normal", openContext, {"await billing", "key [", "await List of events"}},
         {"capture",
          "normal",
          rewindAfterEvents,

@@ -7,22 +7,23 @@ import Quarterdeck.Models
 FormDialog {
     id: dialog
 
-    required property PodsModel model
-    // The result of PodsModel.readKubeconfig().
+    // What the new tab lists, such as "pods".
+    property string resource
+    // The result of Clusters.readKubeconfig().
     property var config: ({})
     property var contexts: []
     readonly property var context: dialog.contexts[choice.index] ?? ({})
     readonly property string plugin: dialog.context.plugin ?? ""
 
     function begin(): void {
-        path.text = path.text || dialog.model.defaultKubeconfig;
+        path.text = path.text || Clusters.defaultKubeconfig();
         dialog.contexts = [];
-        dialog.errorText = "";
+        dialog.errorText = ns.text = "";
         dialog.open();
         path.edit();
     }
     function read(file: string): void {
-        dialog.config = dialog.model.readKubeconfig(file);
+        dialog.config = Clusters.readKubeconfig(file);
         path.text = dialog.config.path;
         dialog.errorText = dialog.config.error;
         dialog.contexts = Array.from(dialog.config.contexts);
@@ -41,6 +42,7 @@ FormDialog {
         FormField {
             id: path
 
+            objectName: "kubeconfig.file"
             width: dialog.availableWidth - browse.width - Theme.md
             label: qsTr("File")
             onTextChanged: dialog.contexts = []
@@ -67,10 +69,20 @@ FormDialog {
         FormChoice {
             id: choice
 
+            objectName: "kubeconfig.context"
             width: dialog.availableWidth
             visible: dialog.contexts.length > 0
             label: qsTr("Context")
             choices: dialog.contexts
+        },
+        FormField {
+            id: ns
+
+            objectName: "kubeconfig.namespace"
+            width: dialog.availableWidth
+            visible: choice.visible
+            label: qsTr("Namespace")
+            example: dialog.context.ns || qsTr("All namespaces")
         },
         FieldGrid {
             width: dialog.availableWidth
@@ -98,8 +110,11 @@ FormDialog {
             path.edit(); // a repeated key press must not confirm a command
             return;
         }
-        dialog.errorText = dialog.model.openContext(choice.value, dialog.plugin);
-        if (dialog.errorText === "")
-            dialog.close();
+        dialog.errorText = Clusters.openKubeconfig(dialog.config.path, choice.value, dialog.plugin,
+                                                   ns.text.trim());
+        if (dialog.errorText !== "")
+            return;
+        dialog.close();
+        Clusters.current.showObject("kube", dialog.resource || "deployments", "");
     }
 }
