@@ -31,12 +31,13 @@ cd "$work"
 
 build_package() {
     local name=quarterdeck-$1
-    local root=$work/debian/$name programs libraries script
+    local root=$work/debian/$name programs libraries script program
     DESTDIR=$root cmake --install "$build" --prefix /usr --component "$1" --strip >/dev/null
     install -D -m 644 "$packaging/copyright" "$root/usr/share/doc/$name/copyright"
     mapfile -t programs < <(find "$root/usr/bin" -type f)
     [ ${#programs[@]} -gt 0 ] || die "$build installs no program in the component $1"
     [ "$1" != cli ] || "$packaging/cli_support_files.sh" "$root/usr/bin/qdctl" "$root/usr/share"
+    for program in "${programs[@]}"; do "$packaging/man_page.sh" "$program" "$root/usr/share"; done
     [ "$1" != agent ] || echo "$version" >"$root/usr/lib/quarterdeck/version" # shared/base/build_version.h
 
     mkdir "$root/DEBIAN"

@@ -58,7 +58,7 @@ def serving_url(addresses: Sequence[str], port: int) -> Optional[str]:
     return None
 
 
-def run(qdctl: Sequence[str], name: str, remove: bool) -> int:
+def run(qdctl: Sequence[str], name: str, remove: bool, only_url: bool) -> int:
     def ctl(*words: str) -> str:
         return subprocess.run([*qdctl, *words], stdout=subprocess.PIPE, text=True, check=True).stdout
 
@@ -69,12 +69,13 @@ def run(qdctl: Sequence[str], name: str, remove: bool) -> int:
         if present:
             ctl("unit", "destroy", *present)
         return 0
-    if IMAGE not in ctl("image", "list", "--json"):
+    if not only_url and IMAGE not in ctl("image", "list", "--json"):
         with tempfile.NamedTemporaryFile(suffix=".tar") as archive:
             Path(archive.name).write_bytes(nginx_image())
             ctl("image", "import", "--quiet", archive.name)
-    ctl("unit", "submit", *map(str, files))
-    ctl("unit", "start", "--no-wait", *unit_names(name))
+    if not only_url:
+        ctl("unit", "submit", *map(str, files))
+        ctl("unit", "start", "--no-wait", *unit_names(name))
     addresses = [node["address"] for node in json.loads(ctl("node", "list", "--json"))["items"]]
     deadline = time.monotonic() + START_SECONDS
     while not (url := serving_url(addresses, EXAMPLES[name][0])):
@@ -83,6 +84,9 @@ def run(qdctl: Sequence[str], name: str, remove: bool) -> int:
             return 1
         time.sleep(0.5)
     print(url)
+    if name == "nginx":
+        print("This is the address of nginx's node. If nginx moves, ./qd example nginx --url prints the new one.",
+              file=sys.stderr)
     return 0
 
 
@@ -90,12 +94,13 @@ def main() -> int:
     parser = argparse.ArgumentParser(prog="./qd example", description=__doc__)
     parser.add_argument("name", choices=EXAMPLES)
     parser.add_argument("--remove", action="store_true", help="destroy the example's units")
+    parser.add_argument("--url", action="store_true", help="only print the URL that responds now")
     parser.add_argument("--qdctl", required=True, help=argparse.SUPPRESS)
     parser.add_argument("--dir", required=True, help="the cluster's directory")
     options = parser.parse_args()
     try:
         return run([options.qdctl, "--config", f"{options.dir}/console", "--profile", "local"], options.name,
-                   options.remove)
+                   options.remove, options.url)
     except subprocess.CalledProcessError as error:  # the program has printed the cause
         return error.returncode
     except OSError as error:

@@ -9,6 +9,7 @@ import Quarterdeck.Models
 FocusScope {
     id: table
 
+    readonly property string controlName: "table"
     required property LiveTable model
     // {title, column, width (0 = flexible), kind: "text" | "state" | "mono" | "number"}
     required property var columns

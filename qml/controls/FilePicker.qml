@@ -13,8 +13,11 @@ Item {
     property var nameFilters: []
     // Added to a name that is saved without a suffix.
     property string suffix
+    // The name that is offered for saving.
+    property string defaultName: "untitled"
     property int filterIndex: 0
     property var pendingWrite: null
+    readonly property var shown: dialog.item
 
     // `file` is a file: URL. When saving, it may be overwritten.
     signal chosen(url file)
@@ -23,8 +26,14 @@ Item {
 
     function open(): void {
         // By URL, because importing QtQuick.Dialogs slows down the start.
+        picker.load("FilePickerDialog.qml");
+        // Without a dialog of the desktop, Qt opens an unthemed popup in this window.
+        if (!picker.shown.openNative())
+            picker.load("FileBrowser.qml");
+    }
+    function load(file: string): void {
         dialog.source = "";
-        dialog.setSource(Qt.resolvedUrl("FilePickerDialog.qml"), {"picker": picker});
+        dialog.setSource(Qt.resolvedUrl(file), {"picker": picker});
     }
     function select(selection: url): void {
         const file = LocalFiles.resolve(selection, picker.saving ? picker.suffix : "");

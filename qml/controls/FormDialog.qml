@@ -46,6 +46,7 @@ UiDialog {
         }
         DialogButtons {
             UiButton {
+                objectName: "cancelButton"
                 text: dialog.closeText
                 onClicked: dialog.close()
             }

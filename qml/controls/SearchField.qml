@@ -6,6 +6,8 @@ import Quarterdeck
 UiField {
     id: search
 
+    readonly property string controlName: "filter"
+
     signal dismissed
 
     leftPadding: 30

@@ -52,6 +52,7 @@ FocusScope {
                 required property var modelData
                 readonly property bool current: choice.modelData.value === segments.value
 
+                objectName: "tab." + choice.modelData.value
                 implicitWidth: word.implicitWidth + Theme.lg
                 implicitHeight: 22
                 focusPolicy: Qt.NoFocus

@@ -3,7 +3,7 @@ import QtQuick
 import Quarterdeck
 import Quarterdeck.Models
 
-// One card of Toasts: a single line, or its whole text when it is expanded.
+// One card of Toasts: a title and a few lines of text, or more when it is expanded.
 Rectangle {
     id: card
 
@@ -15,16 +15,13 @@ Rectangle {
     property bool actionEnabled: true
     // A click anywhere on the card acts like its button.
     property bool clickable: false
-    // Only its edge shows, below a newer card.
-    property bool covered: false
     property bool expanded: false
-    readonly property int lineHeight: Theme.menuBarHeight - Theme.xs
+    readonly property int lineHeight: 36
 
     signal activated
     signal dismissed
 
-    implicitHeight: card.expanded ? Math.max(card.lineHeight, lines.height + lines.y * 2)
-                                  : card.lineHeight
+    implicitHeight: Math.max(card.lineHeight, lines.height + lines.y * 2)
     radius: Theme.radius
     color: card.tone === Tone.Neutral ? Theme.raised : Theme.toneGround(card.tone)
     border.color: card.tone === Tone.Bad || card.tone === Tone.Warn ? Theme.toneFill(card.tone)
@@ -32,12 +29,6 @@ Rectangle {
     Accessible.role: Accessible.AlertMessage
     Accessible.name: card.title + (card.text ? ": " + card.text : "")
 
-    TextMetrics {
-        id: measure
-
-        font: heading.font
-        text: card.title
-    }
     MouseArea {
         anchors.fill: parent
         cursorShape: card.clickable ? Qt.PointingHandCursor : Qt.ArrowCursor
@@ -49,37 +40,30 @@ Rectangle {
     StateMark {
         x: Theme.md
         y: (card.lineHeight - height) / 2
-        visible: !card.covered
         tone: card.tone
     }
-    Grid {
+    Column {
         id: lines
 
         x: Theme.md + 20
-        y: Theme.xs
+        y: 10
         width: buttons.x - x - Theme.xs
-        visible: !card.covered
-        columns: card.expanded ? 1 : 2
-        verticalItemAlignment: Grid.AlignVCenter
-        rowSpacing: 2
-        columnSpacing: Theme.sm
+        spacing: 2
 
         UiText {
-            id: heading
-
-            width: card.expanded ? lines.width : Math.min(lines.width, measure.advanceWidth + 2)
+            width: lines.width
             text: card.title
             font.weight: Font.Medium
-            wrapMode: card.expanded ? Text.Wrap : Text.NoWrap
-            maximumLineCount: card.expanded ? 4 : 1
+            wrapMode: Text.Wrap
+            maximumLineCount: card.expanded ? 4 : 2
             Accessible.ignored: true
         }
         NoteText {
-            width: card.expanded ? lines.width : lines.width - heading.width - Theme.sm
-            visible: card.text !== "" && width > 0
+            width: lines.width
+            visible: card.text !== ""
             text: card.text
-            wrapMode: card.expanded ? Text.Wrap : Text.NoWrap
-            maximumLineCount: card.expanded ? 10 : 1
+            wrapMode: Text.Wrap
+            maximumLineCount: card.expanded ? 12 : 3
             Accessible.ignored: true
         }
     }
@@ -87,14 +71,13 @@ Rectangle {
         id: buttons
 
         anchors.right: parent.right
-        anchors.rightMargin: 2
-        y: 2
-        visible: !card.covered
+        anchors.rightMargin: 6
+        y: 6
         spacing: 2
 
         UiButton {
             objectName: "toastAction"
-            height: card.lineHeight - Theme.xs
+            height: card.lineHeight - Theme.md
             visible: text !== ""
             enabled: card.actionEnabled
             text: card.actionText
@@ -102,7 +85,7 @@ Rectangle {
         }
         UiButton {
             objectName: "toastClose"
-            height: card.lineHeight - Theme.xs
+            height: card.lineHeight - Theme.md
             ghost: true
             glyph: "close"
             Accessible.name: qsTr("Dismiss")

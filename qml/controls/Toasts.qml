@@ -3,16 +3,17 @@ import QtQuick
 import Quarterdeck
 import Quarterdeck.Models
 
-// A session's outcomes and notifications, as a deck of cards in the free part of the menu bar.
-// The deck spreads out under the pointer. A failure stays until it is closed or the view changes.
+// A session's outcomes and notifications, as a column of cards, newest first.
+// A failure stays until it is closed or the view changes.
 Item {
     id: toasts
 
     required property ConsoleSession session
-    readonly property int maxCards: 6
-    // In each ten seconds; further notifications are only counted.
+    readonly property int maxCards: 4
+    // In each ten seconds; further notifications share one card.
     readonly property int maxNotifications: 3
     property int notifications: 0
+    property var headline: null
     readonly property bool spread: pointer.hovered
 
     // Replaces a card with the same title and text. The fields of `card` are optional.
@@ -38,9 +39,12 @@ Item {
             if (same || (old.summary && full.summary))
                 cards.remove(i);
         }
-        if (cards.count >= toasts.maxCards)
-            cards.remove(0);
-        cards.append(full);
+        if (cards.count >= toasts.maxCards) {
+            const tones = Array.from({"length": cards.count}, (_, i) => cards.get(i).tone);
+            const harmless = tones.map(tone => tone !== Tone.Bad).lastIndexOf(true);
+            cards.remove(harmless < 0 ? cards.count - 1 : harmless);
+        }
+        cards.insert(0, full);
     }
     // Closes the outcomes of the previous view, except that of an action that has just left it.
     function leaveView(): void {
@@ -50,7 +54,7 @@ Item {
         }
     }
 
-    height: deck.childrenRect.height
+    height: deck.height
     visible: cards.count > 0
 
     HoverHandler {
@@ -85,22 +89,14 @@ Item {
                           node: string): void {
             rateWindow.start();
             const excess = ++toasts.notifications - toasts.maxNotifications;
-            toasts.add(Object.assign({
-                "lifetime": 8000,
-                "notification": true
-            }, excess > 0 ? {
-                "tone": Tone.Warn,
-                "title": qsTr("More notifications: %1").arg(excess),
-                "text": qsTr("See the notification history."),
-                "summary": true
-            } : {
-                "tone": tone,
-                "title": title,
-                "text": text,
-                "kind": kind,
-                "key": key,
-                "node": node
-            }));
+            // Beyond the limit, one card shows the latest error, or else the latest notification.
+            if (excess <= 1 || tone === Tone.Bad || toasts.headline.tone !== Tone.Bad)
+                toasts.headline = {tone, title, text, kind, key, node};
+            const card = Object.assign(
+                {"lifetime": 8000, "notification": true, "summary": excess > 0}, toasts.headline);
+            if (excess > 1)
+                card.text = qsTr("More notifications: %1").arg(excess - 1);
+            toasts.add(card);
         }
     }
     Connections {
@@ -114,14 +110,13 @@ Item {
             });
         }
     }
-    Item {
+    Column {
         id: deck
 
         width: parent.width
+        spacing: Theme.xs
 
         Repeater {
-            id: repeater
-
             model: cards
 
             ToastCard {
@@ -129,16 +124,8 @@ Item {
 
                 required property int index
                 required property var model
-                readonly property int depth: cards.count - 1 - card.index
-                // The next newer card. The count makes the binding follow the deck.
-                readonly property Item above: repeater.count > card.index + 1 && card.index >= 0
-                                              ? deck.children[card.index + 1] ?? null : null
 
-                y: !card.above ? 0 : toasts.spread ? card.above.y + card.above.height + Theme.xs
-                                                   : Math.min(card.depth, 1) * 2
                 width: deck.width
-                height: card.above && !toasts.spread ? card.above.height : card.implicitHeight
-                covered: card.depth > 0 && !toasts.spread
                 expanded: toasts.spread
                 tone: card.model.tone ?? 0
                 title: card.model.title ?? ""

@@ -30,6 +30,7 @@ TextField {
     Accessible.description: field.echoMode === TextInput.Password ? field.label : ""
 
     background: Rectangle {
+        visible: !field.readOnly
         radius: Theme.radius
         color: Theme.sunken
         border.width: field.activeFocus ? 2 : 1

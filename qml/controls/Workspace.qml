@@ -9,6 +9,8 @@ FocusScope {
     // Set by the registry; see WorkspaceEntry.
     required property string name
     property string glyph
+    // See WorkspaceEntry.pages.
+    property string shownPage
     // {keys, what}: shown by `?`.
     property var keyHelp: []
     // The workspace's actions, for the menu bar, the command palette and the keyboard help. The

@@ -5,7 +5,7 @@ WorkspaceEntry {
     name: "audit"
     title: qsTranslate("Workspaces", "Audit log")
     file: "AuditWorkspace.qml"
-    group: "observe"
+    group: "security"
     glyph: "audit"
     letter: "h"
     kinds: ["audit"]

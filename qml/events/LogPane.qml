@@ -134,6 +134,7 @@ FocusScope {
 
         title: qsTr("Export the filtered rows")
         saving: true
+        defaultName: "log-" + Qt.formatDate(new Date(), Qt.ISODate)
         nameFilters: [qsTr("CSV (*.csv)"), qsTr("JSON lines (*.jsonl)")]
         suffix: picker.filterIndex === 1 ? "jsonl" : "csv"
         onChosen: file => pane.logs.exportTo(file)

@@ -5,7 +5,7 @@ WorkspaceEntry {
     name: "network"
     title: qsTranslate("Workspaces", "Network")
     file: "NetworkWorkspace.qml"
-    group: "cluster"
+    group: "network"
     glyph: "network"
     letter: "w"
     kinds: ["overlayNode"]

@@ -19,10 +19,10 @@ Workspace {
     ]
 
     function show(value: string): void {
-        if (tabs.value === value)
+        if (workspace.shownPage === value)
             return;
         workspace.commands = [];
-        tabs.value = value;
+        workspace.shownPage = value;
         body.contentY = 0;
         loader.setSource(Qt.resolvedUrl(workspace.pages.find(page => page.value === value).file),
                          {"session": workspace.session, "dialog": dialog});
@@ -39,7 +39,7 @@ Workspace {
         const page = workspace.pages[event.key - Qt.Key_1];
         event.accepted = page !== undefined && !(event.modifiers & Qt.ControlModifier);
         if (event.accepted) {
-            tabs.forceActiveFocus();
+            bar.forceActiveFocus();
             workspace.show(page.value);
         }
     }
@@ -48,16 +48,8 @@ Workspace {
         id: bar
 
         width: parent.width
-        title: workspace.title
-
-        Segmented {
-            id: tabs
-
-            focus: true
-            label: workspace.title
-            choices: workspace.pages
-            onChosen: value => workspace.show(value)
-        }
+        title: workspace.pages.find(page => page.value === workspace.shownPage)?.text ?? ""
+        focus: true
     }
     DetailBody {
         id: body

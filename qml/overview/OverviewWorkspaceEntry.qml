@@ -5,7 +5,7 @@ WorkspaceEntry {
     name: "overview"
     title: qsTranslate("Workspaces", "Overview")
     file: "OverviewWorkspace.qml"
-    group: "cluster"
+    group: "overview"
     glyph: "overview"
     letter: "o"
 }

@@ -8,12 +8,13 @@ WorkspaceEntry {
     required property ConsoleSession session
 
     name: "pods"
-    title: qsTranslate("Workspaces", "Pods")
+    title: qsTranslate("Workspaces", "Kubernetes")
     file: "PodsWorkspace.qml"
     group: "workloads"
     glyph: "pod"
     shortcut: "Ctrl+Shift+P"
     letter: "p"
+    needsAgent: false
     kinds: ["kube"]
     badge: entry.session.staleness.stale ? 0 : Math.max(0, failingPods.count)
 

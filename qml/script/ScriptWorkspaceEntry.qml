@@ -6,6 +6,7 @@ WorkspaceEntry {
     id: entry
 
     required property ConsoleSession session
+    readonly property bool hasViews: extensionStatus.views.length > 0
 
     name: "script"
     title: qsTranslate("Workspaces", "Scripts")

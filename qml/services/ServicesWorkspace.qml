@@ -29,7 +29,7 @@ Workspace {
         list.forceActiveFocus();
     }
 
-    title: qsTr("Services")
+    title: qsTr("Discovery")
     keyHelp: [
         {
             "keys": "↑ ↓",

@@ -3,9 +3,9 @@ import Quarterdeck
 
 WorkspaceEntry {
     name: "services"
-    title: qsTranslate("Workspaces", "Services")
+    title: qsTranslate("Workspaces", "Discovery")
     file: "ServicesWorkspace.qml"
-    group: "data"
+    group: "network"
     glyph: "pulse"
     shortcut: "Ctrl+8"
     letter: "v"

@@ -58,8 +58,8 @@ QtObject {
     function ofWorkspace(): var {
         return catalog.commandsOf(catalog.stack.entry).concat(catalog.ofSelection());
     }
-    function destinations(): var {
-        return catalog.stack.all.map(entry => {
+    function destinations(views: var): var {
+        return views.map(entry => {
             const item = catalog.describe({
                 "text": entry.title,
                 "glyph": entry.glyph,

@@ -29,7 +29,8 @@ Rectangle {
     function entriesOf(name: string): var {
         if (name === "actions")
             return bar.catalog.ofWorkspace();
-        return bar.catalog.ofMenu(name).concat(name === "go" ? bar.catalog.destinations() : []);
+        const views = bar.catalog.stack.views.filter(view => name === "go" && !view.host);
+        return bar.catalog.ofMenu(name).concat(bar.catalog.destinations(views));
     }
     function open(index: int, byKeyboard: bool): void {
         if (index === bar.current || !bar.isOffered(index))

@@ -3,17 +3,19 @@ import QtQuick
 import QtQuick.Controls.Basic
 import Quarterdeck
 
-// One workspace in the sidebar.
+// A group or a view in the sidebar.
 AbstractButton {
     id: item
 
     required property string glyph
     required property string keys
     property bool chosen: false
+    property bool emphasized: item.chosen
+    property bool nested: false
     property bool compact: false
     property int alerts: 0
 
-    implicitHeight: 32
+    implicitHeight: item.nested ? 28 : 32
     hoverEnabled: true
     focusPolicy: Qt.TabFocus
     Accessible.role: Accessible.PageTab
@@ -23,19 +25,28 @@ AbstractButton {
     Keys.onReturnPressed: item.clicked()
 
     contentItem: Item {
+        Rectangle {
+            x: item.compact ? -Theme.xs : 15
+            width: 1
+            height: parent.height
+            visible: item.nested
+            color: item.chosen ? Theme.accent : Theme.lineStrong
+        }
         Icon {
             x: Theme.sm
             anchors.verticalCenter: parent.verticalCenter
+            visible: !item.nested || item.compact
             name: item.glyph
-            color: item.chosen ? Theme.accent : Theme.textMuted
+            color: item.emphasized ? Theme.accent : Theme.textMuted
         }
         UiText {
             x: 34
+            width: item.width - x - (item.alerts > 0 ? 26 : 0)
             anchors.verticalCenter: parent.verticalCenter
             visible: !item.compact
             text: item.text
-            color: item.chosen || item.hovered ? Theme.text : Theme.textMuted
-            font.weight: item.chosen ? Font.DemiBold : Font.Medium
+            color: item.emphasized || item.hovered ? Theme.text : Theme.textMuted
+            font.weight: item.emphasized ? Font.DemiBold : Font.Medium
             Accessible.ignored: true
         }
         UiText {

@@ -3,19 +3,12 @@ import QtQuick
 import Quarterdeck
 import Quarterdeck.Models
 
-// The sidebar: the workspaces in their groups, with badges. It collapses to icons.
+// The sidebar: one entry for each group, and the views of the current one. It collapses to icons.
 Rectangle {
     id: rail
 
     required property WorkspaceStack stack
     property bool collapsed: Preferences.value("layout/sidebarCollapsed", false)
-    readonly property int headingHeight: rail.collapsed ? 9 : rail.height < 680 ? 20 : 30
-    // Rows shrink to fit a low window before the list scrolls.
-    readonly property int rowHeight: {
-        const headings = Object.keys(rail.stack.groups).length * rail.headingHeight;
-        const rows = Math.floor((list.height - headings - Theme.xs) / rail.stack.all.length);
-        return Math.max(22, Math.min(Theme.rowHeight, rows));
-    }
 
     function toggle(): void {
         rail.collapsed = !rail.collapsed;
@@ -32,61 +25,58 @@ Rectangle {
         id: list
 
         anchors.fill: parent
-        least: entries.height + Theme.xs
+        least: entries.height + Theme.lg
 
         Column {
             id: entries
 
-            width: rail.width
+            x: Theme.sm
+            y: Theme.sm
+            spacing: 2
 
             Repeater {
-                model: rail.stack.all
+                model: rail.stack.groups
 
                 Column {
-                    id: row
+                    id: group
 
-                    required property int index
-                    required property WorkspaceEntry modelData
+                    required property var modelData
+                    readonly property var views: rail.stack.views.filter(
+                        view => view.listed && view.group === group.modelData.name)
+                    readonly property bool nested: group.views.length > 1
+                    readonly property bool open: rail.stack.view?.group === group.modelData.name
 
-                    x: Theme.sm
-
-                    Item {
-                        width: button.width
-                        height: rail.headingHeight
-                        visible: rail.stack.all[row.index - 1]?.group !== row.modelData.group
-
-                        UiText {
-                            x: Theme.sm
-                            anchors.bottom: parent.bottom
-                            anchors.bottomMargin: 2
-                            visible: !rail.collapsed
-                            text: rail.stack.groups[row.modelData.group] ?? ""
-                            color: Theme.textMuted
-                            font.pixelSize: Theme.caption
-                            font.capitalization: Font.AllUppercase
-                            font.letterSpacing: 0.6
-                            Accessible.role: Accessible.Heading
-                        }
-                        Rectangle {
-                            anchors.centerIn: parent
-                            width: Theme.iconSize
-                            height: 1
-                            visible: rail.collapsed && row.index > 0
-                            color: Theme.lineStrong
-                        }
-                    }
                     NavItem {
-                        id: button
-
+                        objectName: "group." + group.modelData.name
                         width: rail.width - Theme.sm * 2
-                        height: rail.rowHeight
+                        visible: group.nested
                         compact: rail.collapsed
-                        text: row.modelData.title
-                        glyph: row.modelData.glyph
-                        keys: row.modelData.keys
-                        alerts: row.modelData.badge
-                        chosen: row.modelData.current
-                        onClicked: rail.stack.go(row.modelData.name)
+                        text: group.modelData.title ?? ""
+                        glyph: group.modelData.glyph ?? ""
+                        keys: ""
+                        alerts: group.open ? 0 : group.views.reduce((sum, v) => sum + v.badge, 0)
+                        emphasized: group.open
+                        // Qt 6.4 overwrites a declared role.
+                        Component.onCompleted: Accessible.role = Accessible.Link
+                        onClicked: rail.stack.go(group.views[0].name)
+                    }
+                    Repeater {
+                        model: group.open || !group.nested ? group.views : []
+
+                        NavItem {
+                            required property var modelData
+
+                            objectName: "view." + modelData.name
+                            width: rail.width - Theme.sm * 2
+                            compact: rail.collapsed
+                            nested: group.nested
+                            text: modelData.title
+                            glyph: modelData.glyph
+                            keys: modelData.keys
+                            alerts: modelData.badge
+                            chosen: modelData.name === rail.stack.view?.name
+                            onClicked: rail.stack.go(modelData.name)
+                        }
                     }
                 }
             }

@@ -91,9 +91,9 @@ QtObject {
         });
         if (search.stack.online && search.stack.entry)
             addCommands(search.stack.entry);
-        add(search.catalog.destinations(), action => {
+        add(search.catalog.destinations(search.stack.views), action => {
             const result = search.ofAction(action, qsTr("Go to %1").arg(action.text), "");
-            result.aliases = [action.text, action.name];
+            result.aliases = [action.text, action.name, qsTr("Go to %1").arg(action.name)];
             return result;
         });
         add(search.catalog.ofMenu(""), action => search.ofAction(action, action.fullText, ""));

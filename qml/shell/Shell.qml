@@ -112,9 +112,9 @@ FocusScope {
         id: toasts
 
         objectName: "toasts"
-        x: Math.max(352, Math.round((shell.width - width) / 2))
-        y: 1
-        width: Math.min(720, shell.width - 590) // between the menus and the search button
+        x: Theme.sm
+        y: shell.height - height - 56 // above the views' own bottom bars
+        width: 360
         session: shell.session
     }
     ActionCatalog {

@@ -24,11 +24,21 @@ Loader {
     property var kinds: []
     // The number of problems, for the sidebar. Its model must exist without the workspace.
     property int badge: 0
+    // False: the sidebar has no item for it.
+    property bool listed: true
+    // False: a tab that shows only a Kubernetes context has it too.
+    property bool needsAgent: true
+    // Pages with their own sidebar items; see page().
+    property var pages: []
     property bool current: false
     // The keys to show for it.
     readonly property string keys: entry.letter ? "G " + entry.letter.toUpperCase() : entry.shortcut
     readonly property Workspace workspace: entry.item as Workspace
 
+    // `name` is the kind that reveal() takes for the page, and the value of Workspace.shownPage.
+    function page(name: string, title: string, group: string, glyph: string): var {
+        return {name, title, group, glyph, "host": entry, "listed": true, "keys": "", "badge": 0};
+    }
     function load(session: ConsoleSession): void {
         if (entry.status === Loader.Null)
             entry.setSource(Qt.resolvedUrl(entry.file), {

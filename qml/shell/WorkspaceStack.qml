@@ -9,9 +9,18 @@ FocusScope {
     id: stack
 
     required property ConsoleSession session
-    // The title of each sidebar group, by name.
-    property var groups: ({})
-    readonly property var all: Array.from(stack.children)
+    // The sidebar's entries: {name, title, glyph}. A group of one view appears as that view.
+    property var groups: []
+    readonly property bool hasAgent: !stack.session.kubernetesOnly
+    readonly property var all: Array.from(stack.children).filter(
+        entry => stack.hasAgent || !entry.needsAgent)
+    // The entries and their pages, in the sidebar's order, and the visible one.
+    readonly property var views: {
+        const views = [].concat(...stack.all.map(entry => [entry].concat(entry.pages)));
+        return [].concat(...stack.groups.map(group => views.filter(v => v.group === group.name)));
+    }
+    readonly property var view: stack.entry?.pages.find(
+        page => page.name === stack.workspace?.shownPage) ?? stack.entry
     readonly property var names: stack.all.map(entry => entry.name)
     // The visible entry. Null until the first connection.
     property WorkspaceEntry entry
@@ -29,8 +38,12 @@ FocusScope {
     function entryOf(kind: string): WorkspaceEntry {
         return stack.all.find(entry => entry.kinds.includes(kind)) ?? null;
     }
+    function has(name: string): bool {
+        return stack.views.some(view => view.name === name);
+    }
     function go(name: string): void {
-        const next = stack.find(name);
+        const host = stack.views.find(view => view.name === name)?.host;
+        const next = host ?? stack.find(name);
         if (!next) {
             console.warn(`Unknown workspace "${name}". Available: ${stack.names.join(", ")}`);
             return;
@@ -39,13 +52,16 @@ FocusScope {
             return;
         // The workspace is created hidden, so that it sees itself become visible.
         next.load(stack.session);
+        if (host)
+            next.workspace.reveal(name, "", "");
         if (stack.entry !== next) {
             if (stack.entry)
                 stack.entry.current = false;
             next.current = true;
             stack.entry = next;
-            Preferences.setValue("layout/workspace", name);
         }
+        if (stack.hasAgent)
+            Preferences.setValue("layout/workspace", name);
         if (stack.history[stack.position] !== name) {
             stack.history = stack.history.slice(0, stack.position + 1).concat([name])
                 .slice(-stack.maxHistory);
@@ -84,13 +100,41 @@ FocusScope {
     }
     // Opens the current, the remembered or the first workspace.
     function restore(): void {
-        const remembered = stack.find(Preferences.value("layout/workspace", ""));
+        const remembered = Preferences.value("layout/workspace", "");
         if (stack.online)
-            stack.go((stack.entry ?? remembered ?? stack.all[0]).name);
+            stack.go([stack.view?.name ?? "", remembered, stack.names[0]].find(n => stack.has(n)));
+    }
+    // For --drive files: the view whose item has this accessible text, even in a closed group.
+    // Qt 6.4 reports the items as buttons.
+    function viewOf(text: string): var {
+        const label = text.replace(/^(tab|button): /, "");
+        return stack.views.find(view => {
+            const line = view.title + (view.badge > 0 ? `, problems: ${view.badge}` : "")
+                + (view.name === stack.view?.name || view.current ? " [selected]" : "");
+            return (view.host?.current ?? true) && label.startsWith(view.title)
+                && line.startsWith(label);
+        });
+    }
+    function hasTab(text: string): bool {
+        return text.includes(":") && !!stack.viewOf(text);
+    }
+    // Takes a view's name, or the text of viewOf().
+    function open(text: string): bool {
+        const view = stack.views.find(one => one.name === text) ?? stack.viewOf(text);
+        if (view)
+            stack.go(view.name);
+        return !!view;
+    }
+    // Release 0.1 opened on Nodes, so its --drive files expect that table without going there.
+    function landOnNodes(target: string): bool {
+        return stack.history.join() === "overview"
+            && /^(row|cell|table|column header)\b|^(ready|lost), |Filter nodes/.test(target)
+            && stack.open("nodes");
     }
 
     // Deferred, so that a go() right after connecting creates only its own workspace.
     onOnlineChanged: Qt.callLater(stack.restore)
+    onHasAgentChanged: Qt.callLater(stack.restore)
     Component.onCompleted: {
         const letters = stack.all.map(entry => entry.letter).filter(letter => letter !== "");
         if (new Set(letters).size < letters.length)

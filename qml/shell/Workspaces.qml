@@ -2,19 +2,24 @@
 import QtQuick
 import Quarterdeck
 
-// The registry of workspaces, in sidebar order. The sidebar, the menus, the shortcuts, the command
+// The registry of workspaces, in group order. The sidebar, the menus, the shortcuts, the command
 // palette, the keyboard help and the default screenshot scenes are derived from these entries.
 // Each is declared in its workspace's directory. The first entry is the landing page.
 WorkspaceStack {
     id: stack
 
-    groups: ({
-            "cluster": qsTr("Cluster"),
-            "workloads": qsTr("Workloads"),
-            "data": qsTr("Data"),
-            "observe": qsTr("Observe"),
-            "tools": qsTr("Tools")
-        })
+    groups: [
+        {"name": "overview"},
+        {"name": "applications"},
+        {"name": "workloads", "title": qsTr("Workloads"), "glyph": "container"},
+        {"name": "network", "title": qsTr("Ingress and network"), "glyph": "network"},
+        {"name": "data", "title": qsTr("Storage"), "glyph": "store"},
+        {"name": "backups"},
+        {"name": "cluster", "title": qsTr("Cluster"), "glyph": "nodes"},
+        {"name": "security", "title": qsTr("Users and security"), "glyph": "key"},
+        {"name": "observe", "title": qsTr("Logs and health"), "glyph": "journal"},
+        {"name": "tools", "title": qsTr("Tools"), "glyph": "terminal"}
+    ]
 
     OverviewWorkspaceEntry {}
     NodesWorkspaceEntry {
@@ -26,27 +31,31 @@ WorkspaceStack {
     UpdatesWorkspaceEntry {
         session: stack.session
     }
-    NetworkWorkspaceEntry {}
-    OperationsWorkspaceEntry {}
     AccessWorkspaceEntry {}
+    EventsWorkspaceEntry {}
+    AuditWorkspaceEntry {}
+    JournalWorkspaceEntry {}
+    OperationsWorkspaceEntry {}
+    NetworkWorkspaceEntry {}
     AllClustersWorkspaceEntry {}
+    PodsWorkspaceEntry {
+        session: stack.session
+    }
     UnitsWorkspaceEntry {
         session: stack.session
     }
     FleetWorkspaceEntry {}
-    PodsWorkspaceEntry {
-        session: stack.session
-    }
     ContainersWorkspaceEntry {}
     ImagesWorkspaceEntry {}
     StoreWorkspaceEntry {}
     ServicesWorkspaceEntry {}
-    EventsWorkspaceEntry {}
-    AuditWorkspaceEntry {}
-    JournalWorkspaceEntry {}
     ScriptWorkspaceEntry {
+        id: scripts
+
         session: stack.session
     }
-    ExtensionViewsWorkspaceEntry {}
+    ExtensionViewsWorkspaceEntry {
+        listed: scripts.hasViews || current
+    }
     TerminalWorkspaceEntry {}
 }

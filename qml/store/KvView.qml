@@ -68,7 +68,7 @@ FocusScope {
         id: browser
 
         session: view.session
-        active: view.visible
+        active: view.parent.visible // the v2 view shows the number of v3 keys
         prefix: prefix.text
     }
     WorkspaceBar {

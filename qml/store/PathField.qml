@@ -56,6 +56,7 @@ Column {
         id: picker
 
         title: qsTr("Choose a file")
+        defaultName: input.text.split("/").pop()
         saving: field.saves
         nameFilters: field.nameFilters
         onChosen: file => {

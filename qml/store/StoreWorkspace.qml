@@ -287,6 +287,7 @@ Workspace {
         }
         UiButton {
             objectName: "newKey"
+            primary: true
             anchors.verticalCenter: parent.verticalCenter
             enabled: workspace.mayWrite && !workspace.editing
             glyph: "plus"
@@ -333,9 +334,29 @@ Workspace {
         session: workspace.session
         onSwitchWanted: workspace.showV3(false)
     }
+    NoticeStrip {
+        id: v3Notice
+
+        anchors.top: bar.bottom
+        width: parent.width
+        tone: Tone.Neutral
+        lines: workspace.showsV3 || !v3.figures.keys ? [] : [
+            qsTr("Showing v2 keys. Keys written with the v3 API, such as by etcdctl put: %1")
+                .arg(v3.figures.keys)]
+
+        UiButton {
+            objectName: "store.showV3"
+            x: parent.width - width - Theme.lg
+            anchors.verticalCenter: parent.verticalCenter
+            height: 24
+            enabled: !workspace.editing
+            text: qsTr("Show the v3 keyspace")
+            onClicked: workspace.showV3(true)
+        }
+    }
     UiSplit {
         visible: !workspace.showsV3
-        anchors.top: bar.bottom
+        anchors.top: v3Notice.bottom
         anchors.bottom: parent.bottom
         width: parent.width
         orientation: Qt.Horizontal

@@ -88,6 +88,7 @@ Workspace {
 
         UiButton {
             objectName: "newShell"
+            primary: true
             anchors.verticalCenter: parent.verticalCenter
             glyph: "plus"
             text: newShell.text

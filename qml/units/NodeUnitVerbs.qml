@@ -81,7 +81,6 @@ Flow {
         visible: verbs.rests
         enabled: verbs.may && !verbs.masked
         primary: true
-        glyph: "play"
         text: qsTr("Start")
         hint: verbs.masked ? qsTr("The unit is masked") : qsTr("Start the unit (S)")
         onClicked: verbs.act("start")
@@ -90,7 +89,6 @@ Flow {
         objectName: "nodeUnitStop"
         visible: verbs.can("stop")
         enabled: verbs.may
-        glyph: "stop"
         text: qsTr("Stop")
         hint: qsTr("Stop the unit (T)")
         onClicked: verbs.act("stop")
@@ -99,7 +97,6 @@ Flow {
         objectName: "nodeUnitRestart"
         visible: verbs.can("restart")
         enabled: verbs.may
-        glyph: "refresh"
         text: qsTr("Restart")
         hint: qsTr("Restart the unit (R)")
         onClicked: verbs.act("restart")
@@ -156,7 +153,6 @@ Flow {
     UiButton {
         objectName: "nodeUnitEdit"
         enabled: verbs.session.mayOperate
-        glyph: "edit"
         text: qsTr("Edit")
         hint: qsTr("Edit the drop-in or unit file (F)")
         onClicked: verbs.editWanted()

@@ -55,6 +55,7 @@ Item {
         id: files
 
         title: files.saving ? qsTr("Save unit file") : qsTr("Open unit file")
+        defaultName: picker.session.draft.name
         nameFilters: [qsTr("Unit files (*.service *.socket *.timer *.path *.mount *.target)")]
         onChosen: file => {
             if (!files.saving)

@@ -168,6 +168,7 @@ FocusScope {
         }
         UiButton {
             objectName: "unitNew"
+            primary: true
             glyph: "plus"
             text: qsTr("New unit")
             hint: qsTr("Create a unit file (N)")

@@ -31,7 +31,6 @@ Flow {
         visible: verbs.isTemplate
         enabled: verbs.may
         primary: true
-        glyph: "plus"
         text: qsTr("New instance…")
         hint: qsTr("Start an instance of this template (S)")
         onClicked: verbs.prompts.newInstance(verbs.name)
@@ -40,7 +39,6 @@ Flow {
         objectName: "unitRollout"
         visible: verbs.isTemplate
         enabled: verbs.may
-        glyph: "update"
         text: qsTr("Roll out…")
         hint: qsTr("Update the instances to this version (Shift+R)")
         onClicked: verbs.prompts.rollOut(verbs.name)
@@ -50,7 +48,6 @@ Flow {
         visible: verbs.can("start")
         enabled: verbs.may
         primary: true
-        glyph: "play"
         text: qsTr("Start")
         hint: qsTr("Schedule and start the unit (S)")
         onClicked: verbs.act("start")
@@ -59,7 +56,6 @@ Flow {
         objectName: "unitStop"
         visible: verbs.can("stop")
         enabled: verbs.may
-        glyph: "stop"
         text: qsTr("Stop")
         hint: qsTr("Stop the unit and keep it on its node (T)")
         onClicked: verbs.act("stop")
@@ -68,7 +64,7 @@ Flow {
         objectName: "unitRestart"
         visible: verbs.can("restart")
         enabled: verbs.may
-        glyph: "refresh"
+        text: qsTr("Restart")
         hint: qsTr("Restart the unit on its node (R)")
         onClicked: verbs.act("restart")
     }
@@ -76,7 +72,6 @@ Flow {
         objectName: "unitLoad"
         visible: verbs.can("load")
         enabled: verbs.may
-        glyph: "download"
         text: qsTr("Load")
         hint: qsTr("Schedule the unit without starting it (L)")
         onClicked: verbs.act("load")
@@ -85,7 +80,6 @@ Flow {
         objectName: "unitUnload"
         visible: verbs.can("unload")
         enabled: verbs.may
-        glyph: "eject"
         text: qsTr("Unload")
         hint: qsTr("Stop the unit and remove it from its node (U)")
         onClicked: verbs.act("unload")
@@ -93,7 +87,6 @@ Flow {
     UiButton {
         objectName: "unitEdit"
         enabled: verbs.session.mayOperate
-        glyph: "edit"
         text: qsTr("Edit")
         hint: qsTr("Edit the unit file (E)")
         onClicked: verbs.editWanted()
@@ -101,14 +94,14 @@ Flow {
     UiButton {
         objectName: "unitView"
         visible: !verbs.session.mayOperate
-        glyph: "file"
+        text: qsTr("View")
         hint: qsTr("View the unit file (E)")
         onClicked: verbs.editWanted()
     }
     UiButton {
         objectName: "unitShell"
         visible: (verbs.unit.machineId ?? "") !== ""
-        glyph: "terminal"
+        text: qsTr("Shell")
         hint: qsTr("Open a shell")
         onClicked: verbs.shellWanted()
     }
@@ -116,9 +109,8 @@ Flow {
         objectName: "unitDestroy"
         enabled: verbs.may
         danger: true
-        glyph: "trash"
+        text: qsTr("Destroy")
         hint: qsTr("Destroy the unit (Delete)")
-        Accessible.name: qsTr("Destroy")
         onClicked: verbs.prompts.request("destroy", [verbs.name])
     }
 }

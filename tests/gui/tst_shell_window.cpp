@@ -251,7 +251,7 @@ private Q_SLOTS:
         const QQuickItem *const toasts = desk.item("toasts");
         const QQuickItem *const tabs = desk.item("clusterColor")->parentItem();
         QTRY_VERIFY(toasts->height() > 0);
-        QVERIFY(toasts->mapToScene({0, toasts->height()}).y() <= tabs->mapToScene({}).y());
+        QVERIFY(toasts->mapToScene({}).y() >= tabs->mapToScene({0, tabs->height()}).y());
     }
 
     void aDriveFileClicksThroughAMenu()
@@ -290,7 +290,7 @@ private Q_SLOTS:
         QVERIFY(desk.connected());
         Q_EMIT desk.session().failed("Cannot stop a", "Timed out");
         QVERIFY(desk.says("Cannot stop a: Timed out"));
-        QVERIFY(desk.item("toastClose")->mapToScene({}).y() < 100); // far from the newest log lines
+        QVERIFY(desk.item("toastClose")->mapToScene({}).x() < 400); // far from the details
         QTRY_VERIFY((desk.stage.go("raft"), desk.stage.go("nodes"), !desk.isShown("toastClose")));
 
         Q_EMIT desk.session().notify(Tone::Bad, "Unit failed", "", "unit", "dns.service", "");
@@ -300,8 +300,9 @@ private Q_SLOTS:
         QVERIFY(desk.isShown("units"));
         for (int i = 0; i < 20; ++i)
             Q_EMIT desk.session().notify(Tone::Bad, QString::number(i), "", "", "", "");
+        Q_EMIT desk.session().notify(Tone::Good, "Recovered", "", "", "", "");
         const QString shown = desk.accessible();
-        QVERIFY(shown.contains("More notifications: 1"));
+        QVERIFY(shown.contains("19: More notifications: 1")); // the latest error stays readable
         QVERIFY(!shown.contains("alert message: 5"));
     }
 

@@ -116,6 +116,8 @@ private Q_SLOTS:
         QVERIFY(!desk.accessible().contains(QLatin1String("Probe")));
         const QQuickItem *entry = addProbeWorkspace(desk);
         QVERIFY(entry);
+        QVERIFY(desk.says(QStringLiteral("Tools, problems: 7")));
+        desk.click("group.tools");
         QVERIFY(desk.says(QStringLiteral("Probe, problems: 7")));
         QVERIFY(!entry->findChild<ProbeModel *>()); // not before the first visit
 

@@ -94,6 +94,7 @@ class Install(Case):
             self.first.run(*command, "--help")
         self.first.run("quarterdeckd", "actool", "version")
         self.assertNotRegex(self.first.run("dpkg-query", "--listfiles", "quarterdeck-agent"), "cgpt|actool")
+        self.assertIn("man1/quarterdeckd.1.gz", self.first.run("dpkg-query", "--listfiles", "quarterdeck-agent"))
 
     def test_2_one_node_runs_a_unit(self):
         node = self.first

@@ -120,6 +120,7 @@ private:
             return;
         const QString name = m_line.group.join(QLatin1Char(' '));
         m_line.group.removeLast();
+        m_isUnknownCommand = true;
         const QString help = (QStringList{QStringLiteral("qdctl")} + m_line.group +
                               QStringList{QStringLiteral("--help")})
                                  .join(QLatin1Char(' '));
@@ -174,6 +175,8 @@ private:
 
     void settle()
     {
+        if (m_isUnknownCommand)
+            return;
         // Help is given whatever else is wrong with the line.
         if (m_line.values.has(kHelp) || m_words.contains(QStringLiteral("--help"))) {
             if (m_line.applet == nullptr || !beyondRest())
@@ -237,6 +240,7 @@ private:
     options::GnuParser m_parser;
     CommandLine m_line;
     QStringList m_arguments;
+    bool m_isUnknownCommand = false;
 };
 
 } // namespace

@@ -136,11 +136,13 @@ QList<HelpSection> declaredSections()
 {
     return {
         {"workloads",
-         {{"unit", "Submit, edit, start, stop and roll out cluster units."},
+         {{"compose", "Run the services of a Compose file as an application."},
+          {"unit", "Submit, edit, start, stop and roll out cluster units."},
           {"pod", "List pods and perform rolling updates."},
           {"container", "Run, inspect and stop containers."},
           {"image", "Pull, import and remove container images."},
-          {"store", "Read, write and watch keys."}}},
+          {"store", "Read, write and watch v2 keys."},
+          {"kv", "Read, export and import v3 keys, and list their leases."}}},
         {"monitoring",
          {{"logs", {}},
           {"journal", {}},
@@ -155,10 +157,12 @@ QList<HelpSection> declaredSections()
           {"node", "List, cordon, drain and remove nodes."},
           {"raft", "Inspect Raft, transfer leadership and restart agents."},
           {"network", "Inspect, test and encrypt the overlay network."},
-          {"access", "List and revoke certificates, and rotate the CA."},
           {"systemctl", "Manage the units of one node."},
           {"systemd-run", {}},
           {"cloud-config", "Validate, preview and set a node's user data."}}},
+        {"users and access",
+         {{"access", "Invite and remove users, revoke certificates, and rotate the CA."},
+          {"token", "List and revoke tokens. To create one, run qdctl cluster token."}}},
         {"operations",
          {{"ingress", "Serve Ingresses and units over HTTP and HTTPS."},
           {"certificate", "Issue and renew the certificates of the ingress."},
@@ -174,9 +178,7 @@ QList<HelpSection> declaredSections()
           {"update", "Follow and control the rollout of releases."},
           {"locksmith", "Manage the reboot lock."}}},
         {"setup and tools",
-         {{"pair", {}},
-          {"profile", "List, select and remove cluster profiles."},
-          {"token", "List and revoke reusable join tokens."}}}};
+         {{"pair", {}}, {"profile", "List, select and remove cluster profiles."}}}};
 }
 
 /// The overview. A command that no section declares goes into the last one.
@@ -197,6 +199,7 @@ QList<HelpSection> helpSections(const QList<Applet> &applets)
         listed.insert(word);
     }
     for (HelpSection &section : sections) {
+        section.commands.removeIf([&](const Pair &one) { return !summaries.contains(one.first); });
         for (Pair &command : section.commands) {
             if (command.second.isEmpty())
                 command.second = summaries.value(command.first);

@@ -21,6 +21,12 @@ QUrl LocalFiles::resolve(const QUrl &selection, const QString &suffix)
     return QUrl::fromLocalFile(path);
 }
 
+QUrl LocalFiles::locate(const QUrl &directory, const QString &typed)
+{
+    const QString path = QDir(directory.toLocalFile()).absoluteFilePath(expandHome(typed));
+    return QUrl::fromLocalFile(QDir::cleanPath(path));
+}
+
 bool LocalFiles::exists(const QString &path)
 {
     const QString trimmed = path.trimmed();

@@ -17,6 +17,8 @@ public:
     /// Converts a file dialog's selection to a `file:` URL. A name without a suffix gets `suffix`.
     Q_INVOKABLE static QUrl resolve(const QUrl &selection, const QString &suffix);
     Q_INVOKABLE static QString path(const QUrl &file) { return file.toLocalFile(); }
+    /// The URL of a typed path: absolute, starting with `~/`, or relative to `directory`.
+    Q_INVOKABLE static QUrl locate(const QUrl &directory, const QString &typed);
     /// Accepts a typed path, which may start with `~/`.
     Q_INVOKABLE static bool exists(const QString &path);
 };

@@ -11,3 +11,4 @@ qt_add_resources(qd_window translations PREFIX /quarterdeck/translations BASE ${
 
 file(GLOB scenes CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/qml/*/scenes.json)
 qt_add_resources(qd_window scenes PREFIX /quarterdeck/scenes BASE ${CMAKE_SOURCE_DIR}/qml FILES ${scenes})
+qt_add_resources(qd_window labels PREFIX /quarterdeck BASE automation FILES automation/former_labels.txt)

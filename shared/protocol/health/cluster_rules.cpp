@@ -99,7 +99,7 @@ private:
                 QT_TRANSLATE_NOOP("Health", "It accepts no new workloads until it is uncordoned");
             if (node.state == Node::State::Lost)
                 add("node.lost", Severity::Error, subject,
-                    QT_TRANSLATE_NOOP("Health", "Its presence has expired"));
+                    QT_TRANSLATE_NOOP("Health", "It has stopped sending heartbeats"));
             else if (node.state == Node::State::Ready && silent.contains(node.id))
                 add("node.silent", Severity::Error, subject,
                     QT_TRANSLATE_NOOP("Health", "Its agent has stopped sending heartbeats"));

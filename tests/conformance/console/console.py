@@ -58,10 +58,10 @@ class Console:
 
 
 class ConsoleCase(Case):
-    def console(self, acts, *options):
+    def console(self, acts, *options, exact=True):
         folder = tempfile.mkdtemp(prefix="qd-console-")
         self.addCleanup(shutil.rmtree, folder, ignore_errors=True)
-        console = Console(folder, acts, *options)
+        console = Console(folder, ["exact", *acts] if exact else acts, *options)
         self.addCleanup(console.end)
         return console
 

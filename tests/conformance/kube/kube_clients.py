@@ -120,6 +120,8 @@ class Clients(KubeCase):
         self.assertEqual(len(self.cluster.items("pod", "list", "-n", "other")), 1)
         wait_for(lambda: self.cluster.ctl("logs", "pod/talker", "--namespace", "other", "-n", "1").stdout == "zwö\n",
                  60, "the last line of the log")
+        line = f"qdctl --config {self.cluster.dir}/console --profile local logs --namespace other "
+        wait_for(lambda: "pod/talker" in self.cluster.ctl("__complete", "fish", line).stdout.split(), 60, "its name")
         lines, _ = self.script("""
             const scope = {namespace: "other"};
             print(cluster.kube.exec("talker", ["sh", "-c", "tr a-z A-Z; echo e >&2; exit 3"],

@@ -122,6 +122,7 @@ class LoadBalancers(DockerCase):
                  120, "the three units to move together")
         self.await_backends(self.url(self.place("nginx.service", survivor)), *(f"backend-{port}" for port in kept))
         self.assertEqual(len(kept), 2)
+        self.assertEqual(self.example("nginx", "--url"), self.url(self.place("nginx.service", survivor)))
 
 
 if __name__ == "__main__":

@@ -98,15 +98,17 @@ void queryNames(
     QTimer::singleShot(timeoutMs > 0 ? timeoutMs : kCompletionTimeoutMs, process, &QProcess::kill);
 }
 
-void printCandidates(Invocation &run)
+void printCandidates(Invocation &run, const QStringList &words, const QStringList &found)
 {
     const QStringList request = run.values().all("REQUEST");
-    const QStringList words = splitShellLine(request.value(1)).words.mid(1);
     if (words.isEmpty())
         return run.finish();
     const Completion completion = complete(words, applets());
-    const auto print = [&run, request, completion](const QJsonArray &items) {
-        QStringList lines = completion.candidates(items);
+    const auto print = [&run, request, completion, words, found](const QJsonArray &items) {
+        QStringList lines = found + completion.candidates(items);
+        // Pods are offered by name before their prefix has been typed.
+        if (completion.words.contains("pod/") && lines.removeOne("pod/"))
+            return printCandidates(run, words.first(words.size() - 1) << "pod/", lines);
         if (request.first() == u"bash")
             lines = quoteForBash(lines, request.value(1), request.value(2));
         lines.prepend(completion.wantsFiles ? "files" : "words");
@@ -146,7 +148,10 @@ QList<Applet> completionApplets()
         .hidden = true,
         .needsCluster = false,
         .json = false,
-        .run = printCandidates};
+        .run = [](Invocation &run) {
+            const QString line = run.values().all("REQUEST").value(1);
+            printCandidates(run, splitShellLine(line).words.mid(1), {});
+        }};
     return {script, candidates};
 }
 

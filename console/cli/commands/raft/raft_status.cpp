@@ -82,7 +82,7 @@ void print(Invocation &run, QList<RaftStatus> all)
         return printExternal(run, all);
     Table table(
         {"NODE", "ROLE", "TERM", "LEADER", "LAST", "COMMIT", "APPLIED", "LAG", "STATE", "MATCH",
-         "NEXT", "UNDER WAY", "SNAPSHOT", "WRITES/S", "COMMIT MS", "SYNC MS"});
+         "NEXT", "IN FLIGHT", "SNAPSHOT", "WRITES/S", "COMMIT MS", "SYNC MS"});
     for (const RaftStatus &status : std::as_const(all)) {
         const auto entries = session::lagOf(status, all);
         const Cell lag = numberCell(entries ? QString::number(*entries) : QString());
@@ -139,7 +139,7 @@ Applet raftStatusApplet()
         "  STATE      replication mode: probe (one message at a time), replicate or snapshot\n"
         "  MATCH      last index that the leader knows to be replicated to the follower\n"
         "  NEXT       next index that the leader will send\n"
-        "  UNDER WAY  number of messages in flight\n"
+        "  IN FLIGHT  number of messages in flight\n"
         "  COMMIT MS  time for a quorum to commit the leader's proposals of the last second\n"
         "  SYNC MS    disk sync time\n"
         "Unreachable nodes show their last known status. Alarms are listed below the table;\n"

@@ -2,11 +2,13 @@
 #include "console/ui/window/automation/driver.h"
 
 #include "console/ui/window/automation/accessible_text.h"
+#include "console/ui/window/automation/former_labels.h"
 #include "console/ui/window/automation/hands.h"
 #include "shared/base/invalid.h"
 #include "shared/os/text_file.h"
 
 #include <QFile>
+#include <QQuickItem>
 #include <QQuickWindow>
 
 namespace qd::window {
@@ -15,6 +17,67 @@ namespace {
 /// Between two acts, so that the window has drawn what the last one did.
 constexpr int kTurnMs = 40;
 constexpr qint64 kDeadlineMs = 60'000;
+/// An act that has waited this long is also read as one of an earlier release.
+constexpr qint64 kFormerAfterMs = 600;
+
+/// The topmost visible item with this object name. "a.b" also finds an item "b" inside an item "a".
+QQuickItem *findControl(QQuickItem *item, const QString &name)
+{
+    if (!item->isVisible())
+        return nullptr;
+    if (item->objectName() == name || item->property("controlName") == name)
+        return item;
+    const QString scope = item->objectName() + u'.';
+    QList<QQuickItem *> children = item->childItems();
+    std::ranges::stable_sort(children, {}, &QQuickItem::z);
+    for (auto child = children.crbegin(); child != children.crend(); ++child) {
+        QQuickItem *found = findControl(*child, name);
+        if (!found && scope.size() > 1 && name.startsWith(scope))
+            found = findControl(*child, name.mid(scope.size()));
+        if (found)
+            return found;
+    }
+    return nullptr;
+}
+
+/// The control that "#NAME" addresses. Null for any other text.
+QQuickItem *controlOf(QWindow *window, const QString &address)
+{
+    const auto *view = qobject_cast<QQuickWindow *>(window);
+    const bool valid = view && address.size() > 1 && address.startsWith(u'#');
+    return valid ? findControl(view->contentItem(), address.mid(1)) : nullptr;
+}
+
+/// Scrolls the item's centre into view, and returns it in the window's coordinates.
+QPointF scrollTo(const QQuickItem &item)
+{
+    const QPointF centre(item.width() / 2, item.height() / 2);
+    for (QQuickItem *area = item.parentItem(); area; area = area->parentItem()) {
+        const qreal y = item.mapToItem(area, centre).y();
+        if (area->inherits("QQuickFlickable") && (y < 0 || y >= area->height()))
+            area->setProperty(
+                "contentY", area->property("contentY").toReal() + y - area->height() / 2);
+    }
+    return item.mapToScene(centre);
+}
+
+/// Calls a function of WorkspaceStack.qml. False while no cluster is shown.
+bool callWorkspaces(QWindow *window, const char *function, const QString &text)
+{
+    bool result = false;
+    if (QQuickItem *stack = controlOf(window, "#workspaces"))
+        QMetaObject::invokeMethod(
+            stack, function, Q_RETURN_ARG(bool, result), Q_ARG(QString, text));
+    return result;
+}
+
+/// "ROLE NAME" as lines of accessible text. A role may have two words: "menu item".
+QStringList clickTargets(const QString &what)
+{
+    return {
+        what.section(u' ', 0, 0) + ": " + what.section(u' ', 1),
+        what.section(u' ', 0, 1) + ": " + what.section(u' ', 2)};
+}
 
 } // namespace
 
@@ -68,6 +131,7 @@ void Driver::step()
     } else if (*acted) {
         ++m_at;
         m_waitedMs = 0;
+        m_reworded.clear();
         // What was awaited may be gone a turn later.
         if (m_at < m_lines.size() && m_lines.at(m_at).startsWith(QLatin1String("picture ")))
             step();
@@ -81,12 +145,37 @@ void Driver::step()
     }
 }
 
+bool Driver::shows(const QString &text, bool orFormerly) const
+{
+    const QString shown = accessibleText(m_window);
+    const auto isShown = [&](const QString &label) {
+        return shown.contains(label) || (orFormerly && callWorkspaces(m_window, "hasTab", label));
+    };
+    return controlOf(m_window, text) || isShown(text) || std::ranges::any_of(m_reworded, isShown);
+}
+
 Result<bool> Driver::tryAct(const QString &verb, const QString &rest)
 {
+    if (verb == u"exact") {
+        m_isExact = true;
+        return true;
+    }
+    const bool isLate = m_waitedMs >= kFormerAfterMs;
+    if (!m_isExact && (verb == u"gone" ? m_waitedMs <= kTurnMs : m_waitedMs == kFormerAfterMs)) {
+        for (const QString &label : verb == u"click" ? clickTargets(rest) : QStringList{rest})
+            m_reworded += currentLabels(label);
+    }
+    if (isLate && !m_isExact)
+        callWorkspaces(m_window, "landOnNodes", rest);
     if (verb == QLatin1String("await"))
-        return accessibleText(m_window).contains(rest);
+        return shows(rest, isLate);
     if (verb == QLatin1String("gone"))
-        return !accessibleText(m_window).contains(rest);
+        return !shows(rest, false);
+    if (verb == QLatin1String("go")) {
+        if (controlOf(m_window, "#workspaces") && !callWorkspaces(m_window, "has", rest))
+            return invalid(QStringLiteral("Unknown workspace \"%1\"").arg(rest));
+        return callWorkspaces(m_window, "open", rest);
+    }
     if (verb == QLatin1String("click"))
         return clickOn(rest);
     if (verb == QLatin1String("type")) {
@@ -105,7 +194,8 @@ Result<bool> Driver::tryAct(const QString &verb, const QString &rest)
         return true;
     }
     return invalid(
-        QStringLiteral("Unknown command \"%1\". Available: await, gone, click, key, type, picture")
+        QStringLiteral(
+            "Unknown command \"%1\". Available: await, gone, click, go, key, type, picture, exact")
             .arg(verb));
 }
 
@@ -114,17 +204,24 @@ Result<bool> Driver::clickOn(const QString &what)
     // Layouts are applied when a frame is rendered, so the item may still be moving.
     if (auto *const view = qobject_cast<QQuickWindow *>(m_window); view && m_lastPlace)
         (void)view->grabWindow();
-    for (const int lastWord : {0, 1}) { // a role may have two words: "menu item"
-        const QString role = what.section(QLatin1Char(' '), 0, lastWord);
-        if (const auto place = placeOf(m_window, role, what.mid(role.size() + 1))) {
-            if (std::exchange(m_lastPlace, place) != place)
-                return false;
-            m_lastPlace.reset();
-            hands::click(m_window, *place);
-            return true;
-        }
+    std::optional<QPointF> place;
+    if (const QQuickItem *control = controlOf(m_window, what); control && control->isEnabled())
+        place = scrollTo(*control);
+    const QStringList targets = clickTargets(what) + m_reworded;
+    for (const QString &target : targets) {
+        if (!place)
+            place = placeOf(m_window, target.section(": ", 0, 0), target.section(": ", 1));
     }
-    return false;
+    // The sidebar used to show every workspace.
+    for (const QString &target : targets) {
+        if (!place && m_waitedMs >= kFormerAfterMs && callWorkspaces(m_window, "open", target))
+            return true;
+    }
+    if (!place || std::exchange(m_lastPlace, place) != place)
+        return false;
+    m_lastPlace.reset();
+    hands::click(m_window, *place);
+    return true;
 }
 
 void Driver::finish(const Result<void> &result)

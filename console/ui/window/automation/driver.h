@@ -18,10 +18,13 @@ namespace qd::window {
 ///     await TEXT            until the accessible text holds it (deadline of 60 s)
 ///     gone TEXT             until it does not
 ///     click ROLE NAME       the item of that role and name, as soon as there is one
+///     go NAME               opens a workspace
 ///     key SEQUENCE          Ctrl+K, Return ...
 ///     type TEXT             the rest of the line, key by key
 ///     picture NAME          NAME.png and NAME.txt in the file's folder
+///     exact                 labels of earlier releases no longer match
 ///
+/// `await`, `gone` and `click` also take `#NAME`, the objectName of a visible control.
 /// Empty lines and those with # are skipped. An act begins when the one before it is done.
 class Driver : public QObject {
     Q_OBJECT
@@ -37,6 +40,7 @@ private:
     /// True when the act is done; an error when it cannot be.
     Result<bool> tryAct(const QString &verb, const QString &rest);
     Result<bool> clickOn(const QString &what);
+    bool shows(const QString &text, bool orFormerly) const;
     void finish(const Result<void> &result);
 
     QWindow *m_window;
@@ -45,6 +49,8 @@ private:
     qsizetype m_at = 0;
     qint64 m_waitedMs = 0;
     std::optional<QPointF> m_lastPlace; ///< of the item to click, in the previous turn
+    QStringList m_reworded;             ///< what the label of this act may read today
+    bool m_isExact = false;
     QTimer m_turn;
     Done m_done;
 };

@@ -161,6 +161,8 @@ private Q_SLOTS:
         QCOMPARE(lineOf("store --help").group, QStringList({s("store")}));
         QCOMPARE(lineOf("store get -h").applet->name(), s("store get"));
         QCOMPARE(lineOf("store get --nonsense --help").kind, CommandLine::Kind::Help);
+        QCOMPARE(lineOf("nonsense --help").kind, CommandLine::Kind::Wrong);
+        QCOMPARE(lineOf("store nonsense -h").kind, CommandLine::Kind::Wrong);
         QCOMPARE(lineOf("--version").kind, CommandLine::Kind::Version);
     }
 

@@ -1,0 +1,64 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The sidebar, the file dialog and --drive files, on the demo cluster."""
+import re
+import tempfile
+from pathlib import Path
+
+from console import Console, ConsoleCase
+from qdtest import main, proves
+
+
+class Frame(ConsoleCase):
+    def demo(self, acts: list[str], exact: bool = True) -> Console:
+        config = self.enterContext(tempfile.TemporaryDirectory())
+        return self.console(acts, "--demo", "--profile", "harbour", "--config", config, exact=exact)
+
+    def replay(self, commit: str) -> str:
+        acts = (Path(__file__).parent / "drive" / f"{commit}.drive").read_text(encoding="utf-8")
+        console = self.demo(acts.splitlines(), exact=False)
+        console.finish()
+        return console.text("end")
+
+    @proves()
+    def test_a_drive_file_of_the_first_release(self) -> None:
+        self.assertIn("field: Filter loaded keys, or go to a path [focus]", self.replay("bd92175"))
+
+    @proves()
+    def test_a_drive_file_of_the_second_release(self) -> None:
+        self.assertIn("Details of hello.service", self.replay("3c7ed355"))
+
+    @proves()
+    def test_groups_add_up_badges_and_lead_to_their_views(self) -> None:
+        console = self.demo([
+            "await link: Workloads, problems", "click #group.workloads", "click #view.units", "await #units.table",
+            "click #units.filter", "type hello", "await Filter units = hello", "picture open",
+            "click #view.backup", "await button: Backups [selected]", "gone #view.units", "picture closed",
+            "click #group.network", "await button: Ingress [selected]", "key Alt+Left", "await button: Backups [selected]",
+            "click #group.tools", "await #view.terminal", "gone #view.views",
+            "go store", "click #store.showV3", "await #kvTable", "click #keyspaceSwitch.tab.v2", "await #storeTree"])
+        console.finish()
+        badges = re.findall(r"button: (?:Kubernetes|Units), problems: (\d+)", console.text("open"))
+        self.assertEqual(len(badges), 2)
+        self.assertIn(f"link: Workloads, problems: {sum(map(int, badges))}\n", console.text("closed"))
+
+    @proves()
+    def test_an_unknown_workspace_is_an_error(self) -> None:
+        with self.assertRaisesRegex(AssertionError, 'Unknown workspace "typo"'):
+            self.demo(["go typo"]).finish()
+
+    @proves()
+    def test_the_file_dialog_offers_a_name_and_saves_on_a_click(self) -> None:
+        directory = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        (directory / "a #1").mkdir()
+        (directory / "a #1" / "other.service").touch()
+        self.demo([
+            "go units", "click #unitNew", "await #editorName", "type job.service", "click #editorSaveFile",
+            "await field: File name or path = job.service", f"type {directory}/missing/a", "key Return",
+            "await missing does not exist", "key Ctrl+A", f"type {directory}", "key Return", "click button a #1",
+            "await button: other.service", "type copy.service", "click #submitButton", "await Unit file saved",
+        ]).finish()
+        self.assertIn("[Service]", (directory / "a #1" / "copy.service").read_text(encoding="utf-8"))
+
+
+if __name__ == "__main__":
+    main()
