@@ -14,7 +14,7 @@ function(qd_install_link component directory link target)
         COMPONENT ${component})
 endfunction()
 
-foreach(unit quarterdeckd quarterdeck-unitd quarterdeck-workloads etcd2 coreos-cloudinit rkt-metadata)
+foreach(unit quarterdeckd quarterdeck-unitd quarterdeck-workloads quarterdeck-upgrade etcd2 coreos-cloudinit rkt-metadata)
     install(CODE "${install_paths}
         configure_file(\"${CMAKE_CURRENT_SOURCE_DIR}/systemd/${unit}.service\"
                        \"\$ENV{DESTDIR}\${QD_UNITDIR}/${unit}.service\" @ONLY NO_SOURCE_PERMISSIONS)
@@ -23,7 +23,8 @@ foreach(unit quarterdeckd quarterdeck-unitd quarterdeck-workloads etcd2 coreos-c
 endforeach()
 install(PROGRAMS systemd/quarterdeck-generator DESTINATION lib/systemd/system-generators COMPONENT agent)
 install(PROGRAMS flannel/mk-docker-opts.sh DESTINATION ${CMAKE_INSTALL_DATADIR}/quarterdeck COMPONENT agent)
-install(PROGRAMS systemd/quarterdeck-docker-hook systemd/quarterdeck-reset DESTINATION lib/quarterdeck COMPONENT agent)
+install(PROGRAMS systemd/quarterdeck-docker-hook systemd/quarterdeck-reset systemd/quarterdeck-upgrade
+    DESTINATION lib/quarterdeck COMPONENT agent)
 install(FILES sysusers.d/quarterdeck.conf DESTINATION lib/sysusers.d COMPONENT agent)
 qd_install_link(agent QD_BINDIR etcd2 quarterdeckd)
 # Only nodes have the link actool: Debian's appc-spec owns that name. `quarterdeckd actool` runs it.

@@ -130,6 +130,9 @@ Item {
         else
             drainDialog.askMany(keys);
     }
+    function reboot(keys: var): void {
+        rebootDialog.askMany(keys);
+    }
     function promote(key: string): void {
         promoteDialog.askMany([key]);
     }

@@ -63,6 +63,11 @@ DetailPane {
     ageText: details.model.nodes.currentAge
              || (details.node.stale ? qsTr("last known: the node is unreachable") : "")
 
+    NodeActions {
+        id: nodeActions
+
+        session: details.model.session as ConsoleSession
+    }
     DetailBody {
         anchors.fill: parent
         anchors.topMargin: details.headHeight
@@ -88,7 +93,7 @@ DetailPane {
                 UiButton {
                     objectName: "checkNode"
                     text: qsTr("Check now")
-                    enabled: details.mayOperate && details.partitions.length > 0
+                    enabled: details.mayOperate && !!details.node.board
                     onClicked: details.model.act("update.check", details.target,
                         qsTr("%1 has checked for an update").arg(details.title),
                         qsTr("%1 cannot check for an update").arg(details.title))
@@ -103,19 +108,17 @@ DetailPane {
                         const name = details.title;
                         details.actions.confirm({
                             "title": qsTr("Retry the update?"), "actText": qsTr("Retry"),
-                            "text": qsTr("The node may install %1 again, and reboot.").arg(
+                            "text": qsTr("The node may install %1 again, and restart.").arg(
                                 details.skipped.join(", ") || qsTr("the update")),
                             "subject": name, "act": () => details.model.retry(id, name)
                         });
                     }
                 }
                 UiButton {
+                    objectName: "updates.reboot"
                     text: qsTr("Reboot")
                     enabled: details.mayAdminister
-                    onClicked: details.confirm("update.reboot", qsTr("Reboot this node?"), text,
-                        qsTr("Evicted pods lose their emptyDir data.") + " "
-                        + qsTr("It takes the reboot lock, drains and reboots, whatever its "
-                               + "strategy and window."))
+                    onClicked: nodeActions.reboot([details.node.id])
                 }
                 UiButton {
                     objectName: "rollBack"

@@ -80,11 +80,6 @@ DetailBody {
                         font.pixelSize: Theme.title
                         font.weight: Font.DemiBold
                     }
-                    MutedParagraph {
-                        text: qsTr("Nodes per trigger of a reboot timer: %1. Nodes per hour of a "
-                                   + "maintenance window, at 5 minutes a reboot: %2.")
-                            .arg(panel.lock.max).arg(panel.lock.max * 12)
-                    }
                     NoticeStrip {
                         width: parent.width
                         radius: Theme.radius

@@ -140,8 +140,8 @@ DetailBody {
         }
         MutedParagraph {
             visible: page.unused
-            text: qsTr("Build a signed release with ./qd release VERSION, and then publish the "
-                       + "file on a channel. The nodes that follow the channel update themselves.")
+            text: qsTr("Publish a package version or a signed release file on a channel. "
+                       + "The nodes that follow the channel update themselves.")
         }
         Flow {
             width: parent.width

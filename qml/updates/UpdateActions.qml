@@ -71,6 +71,21 @@ Item {
         });
     }
 
+    function publishPackage(): void {
+        actions.edit({
+            "title": qsTr("Publish a package version"), "actText": qsTr("Publish"),
+            "text": qsTr("Nodes that follow the channel install it from their apt sources, a canary "
+                         + "first. Their agents restart; their workloads keep running."),
+            "fields": [
+                { "key": "version", "label": qsTr("Version"), "wide": true,
+                  "example": "0.2.0+git20261226.101500" },
+                { "key": "channel", "label": qsTr("Channel"), "wide": true,
+                  "choices": actions.channelChoices(qsTr("None: only store the release")) }],
+            "submit": values => actions.model.submit("release.publishPackage", values, [],
+                                                     qsTr("Published %1").arg(values.version))
+        });
+    }
+
     function promote(channel: var): void {
         const groups = actions.groups.filter(
             group => group.channel === channel.next && !group.pinnedVersion);
@@ -83,7 +98,7 @@ Item {
         }, {
             "title": qsTr("Promote %1 to %2?").arg(channel.version).arg(channel.next),
             "text": warning + (nodes ? qsTr("These nodes follow the channel. Those on an older "
-                                            + "version update and reboot.")
+                                            + "version update; image nodes also reboot.")
                                      : qsTr("No node follows the channel.")),
             "subject": nodes, "danger": force,
             "actText": force ? qsTr("Promote anyway") : qsTr("Promote"),

@@ -65,6 +65,7 @@ FormDialog {
                 FormChoice {
                     id: choice
 
+                    objectName: choice.visible ? "updates." + row.field.key : ""
                     width: row.width
                     visible: row.field.choices !== undefined
                     label: row.field.label ?? ""
@@ -74,6 +75,7 @@ FormDialog {
                 FormField {
                     id: input
 
+                    objectName: input.visible ? "updates." + row.field.key : ""
                     width: row.width - (browse.visible ? browse.width + Theme.sm : 0)
                     visible: row.field.choices === undefined
                     label: row.field.label ?? ""

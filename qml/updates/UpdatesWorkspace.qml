@@ -147,6 +147,13 @@ Workspace {
             onClicked: updateActions.check(["*"])
         }
         UiButton {
+            objectName: "updates.publishPackage"
+            visible: workspace.page !== "nodes"
+            text: qsTr("Packages…")
+            enabled: updates.mayAdminister
+            onClicked: updateActions.publishPackage()
+        }
+        UiButton {
             objectName: "publishRelease"
             primary: true
             glyph: "plus"

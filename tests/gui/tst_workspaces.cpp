@@ -534,6 +534,28 @@ private Q_SLOTS:
         QCOMPARE(desk.sent("group.cancel", "name").toString(), "alpha");
     }
 
+    void aPackageVersionIsPublishedAndANodeRebooted()
+    {
+        UpdatesDesk desk;
+        QVERIFY(desk.open());
+        desk.click("updates.publishPackage");
+        QVERIFY(desk.says("from their apt sources"));
+        desk.type("0.2.0+git1\t");
+        desk.press(Qt::Key_Down);
+        QVERIFY(desk.finish("submitButton"));
+        QCOMPARE(desk.sent("release.publishPackage", "version").toString(), "0.2.0+git1");
+        QCOMPARE(desk.sent("release.publishPackage", "channel").toString(), "alpha");
+
+        desk.press(Qt::Key_2);
+        QVERIFY(desk.item("nodeUpdateTable"));
+        desk.press(Qt::Key_Down);
+        desk.click("updates.reboot");
+        QVERIFY(desk.says("The reboot is queued"));
+        desk.type("node-1\n");
+        QTRY_COMPARE(desk.client().calls().count("update.reboot"), 1);
+        QCOMPARE(desk.sent("update.reboot", "node").toString(), desk.client().data().nodes[0].id);
+    }
+
     void aNodeWithoutAnUpdateStateIsCounted()
     {
         UpdatesDesk desk;

@@ -5,7 +5,7 @@ endfunction()
 
 qd_hosts_test(cluster 900)
 qd_hosts_test(production 400)
-qd_hosts_test(operations 1200)
+qd_hosts_test(operations 1800)
 qd_hosts_test(upgrade 1800) # the first run compiles the previous release
 qd_hosts_test(docker28 400)
 qd_hosts_test(debian13 3600)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""PostgreSQL and a web application at one HTTPS address, through a drain, reboots and the loss of every host.
+"""PostgreSQL and a web application at one HTTPS address, through a drain, reboots, total loss and upgrades.
 
 Each scenario continues from the previous one."""
 import base64
@@ -9,7 +9,7 @@ import re
 import secrets
 import subprocess
 import threading
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from pathlib import Path
 
 import packages
@@ -17,10 +17,13 @@ import sample_images
 from guide import Section
 from host_cluster import INSTALL_GUIDE, HostCase, HostCluster, eventually
 from program_images import APPS, postgresql_layer
-from qdtest import main
+from qdtest import main, wait_for
 from stock_host import Host, log, on_each
 
 BACKUP_GUIDE = "docs/guide/backup.md"
+UPDATES_GUIDE = "docs/guide/updates.md"
+REPOSITORY = "/srv/quarterdeck"
+HANGING_AGENT = "systemd-notify --ready; exec sleep infinity"
 PROGRAMS = ("haproxy", "lego", "restic", "wireguard-tools", "wireguard-go")
 ADDRESS = "10.0.0.100"
 NAME = "ledger.example.com"
@@ -38,8 +41,9 @@ class Operations(HostCase):
     @classmethod
     def install(cls) -> None:
         cluster = cls.cluster
-        share = cluster.site.shares["/mnt/backup"] = cluster.site.disks / "backup"
-        share.mkdir()
+        for mount_point in ("/mnt/backup", REPOSITORY):
+            share = cluster.site.shares[mount_point] = cluster.site.disks / Path(mount_point).name
+            share.mkdir()
         cluster.start(packages.current())
         cluster.follow(Section(INSTALL_GUIDE, "Set up a cluster").steps[:-1])
         on_each(cluster.nodes, lambda host: host.install("wireguard-go"))
@@ -161,6 +165,96 @@ class Operations(HostCase):
         self.check_rows(120)
         cluster.await_healthy(60)
         self.check_store_files_lack_password()
+
+    def offer(self, suffix: str, agent_script: str = "") -> str:
+        return packages.offer_newer(self.cluster.site.shares[REPOSITORY], suffix, agent_script)
+
+    def publish(self, version: str) -> str:
+        """Returns the command that waits for the rollout."""
+        publish, wait = Section(UPDATES_GUIDE, "Roll out a package version").steps[0].commands
+        self.cluster.first.run(publish.replace("VERSION", version))
+        return wait.replace("VERSION", version)
+
+    def check_version(self, version: str) -> None:
+        for host in self.cluster.nodes:
+            installed = host.output("dpkg-query -Wf '${Version} ${db:Status-Status}\\n' quarterdeck-{agent,cli}")
+            self.assertEqual(installed.splitlines(), [f"{version} installed"] * 2, host.name)
+            self.assertEqual(host.output("dpkg --verify quarterdeck-{agent,cli}"), "")
+        running = [(node["agentVersion"], node["unitEngineVersion"]) for node in self.cluster.qdctl_items("node list")]
+        self.assertEqual(running, [(version, version)] * len(self.cluster.nodes))
+        self.assertEqual([lock["holders"] for lock in self.cluster.qdctl_items("update queue")], [[]])
+
+    def check_halt(self, version: str, state: str, cause: str, meanwhile: Callable[[], None] = lambda: None) -> None:
+        """The version must fail on the canary alone, and leave the cluster as it was."""
+        cluster = self.cluster
+        before = cluster.first.output("cat /usr/lib/quarterdeck/version")
+
+        def find_canary() -> str:
+            failed = [row for row in cluster.qdctl_items("update status") if row["state"] != "Waiting"]
+            self.assertEqual([row["state"] for row in failed], [state])
+            self.assertIn("has halted", cluster.first.attempt("qdctl cluster health").stdout)
+            return failed[0]["nodeName"]
+
+        with self.continuous_writes():
+            wait = self.publish(version)
+            meanwhile()
+            result = cluster.first.attempt(wait, 400)
+            log(result.stdout)
+        self.assertEqual(result.returncode, 1)
+        self.assertRegex(result.stdout, f"halted.*The canary.*{cause}")
+        canary = eventually(find_canary, 20, "only the canary has failed")
+        eventually(lambda: self.check_version(before), 30, "every node has the previous version")
+        touched = [host.name for host in cluster.nodes if version in host.output("cat /var/log/dpkg.log")]
+        self.assertEqual(touched, [canary] if state == "RolledBack" else [])
+        cluster.first.run(f"qdctl release withdraw {version} && qdctl update reset {canary}")
+        cluster.await_healthy(60)
+
+    def test_6_a_package_version_reaches_every_node_under_writes(self) -> None:
+        cluster = self.cluster
+        worker = cluster.new_host(7)
+        cluster.run_step(worker, Section(INSTALL_GUIDE, "Set up a cluster").steps[0])
+        worker.install(*PROGRAMS)
+        token = Section(INSTALL_GUIDE, "Add nodes later").command("quarterdeckd token --print-join-command --kind")
+        worker.run(cluster.first.run(token))
+        cluster.workers.append(worker)
+        version = self.offer(".1")
+        for host in cluster.nodes:
+            host.run("\n".join(Section(INSTALL_GUIDE, "The apt repository").step("apt update").commands[:2]))
+            host.write("/etc/coreos/update.conf", "HEALTH_DELAY=3\nHEALTH_TIMEOUT=40\n")
+            host.run("systemctl restart update-engine && test ! -e /var/lib/quarterdeck/update")
+        cluster.await_healthy(60)
+        database = cluster.pods("db")[0]["status"]["containerStatuses"]
+        with self.continuous_writes():
+            log(cluster.first.run(self.publish(version)))
+        eventually(lambda: self.check_version(version), 30, "every node has the new version")
+        self.assertEqual(cluster.pods("db")[0]["status"]["containerStatuses"], database)
+        events = sorted(cluster.qdctl_items("events --kind update"), key=lambda event: event["time"])
+        steps = [event["kind"] for event in events if event["kind"] != "update.staged"]
+        self.assertEqual(steps, ["update.installing", "update.complete"] * len(cluster.nodes))  # one at a time
+        cluster.await_healthy(60)
+
+    def test_7_a_broken_package_halts_at_the_canary(self) -> None:
+        self.check_halt(self.offer(".2", "exit 1"), "RolledBack", "its agent did not start")
+        self.check_halt(self.offer(".3", HANGING_AGENT), "RolledBack", "did not become healthy")
+
+    def test_8_a_missing_or_altered_package_changes_nothing(self) -> None:
+        self.check_halt("99.0.0", "Failed", "was not found")
+        version = self.offer(".4")
+        with next(self.cluster.site.shares[REPOSITORY].glob("*-agent_*.deb")).open("r+b") as package:
+            package.seek(1 << 20)
+            package.write(b"altered")
+        self.check_halt(version, "Failed", "Hash Sum mismatch")
+
+    def test_9_a_package_on_trial_is_rolled_back_after_a_power_loss(self) -> None:
+        def cut_power() -> None:
+            trial = "var/lib/quarterdeck/update/packages/job.trial"
+            canary, = wait_for(lambda: [host for host in self.cluster.nodes if (host.root / trial).exists()], 120,
+                               "the trial begins")
+            canary.power_off()
+            canary.boot()
+            self.cluster.await_members()
+
+        self.check_halt(self.offer(".5", HANGING_AGENT), "RolledBack", "was interrupted", cut_power)
 
 
 if __name__ == "__main__":

@@ -6,6 +6,7 @@ import platform
 import re
 import shutil
 import subprocess
+import tempfile
 from pathlib import Path
 
 import debian_root
@@ -55,6 +56,30 @@ def released() -> Path:
         (tree / "dist").rename(directory)
         shutil.rmtree(tree)
     return directory
+
+
+def offer_newer(repository: Path, suffix: str, agent_script: str = "") -> str:
+    """Makes `repository` a signed source of only the current packages, with `suffix` appended to their version, which
+    it returns. `agent_script` replaces the agent."""
+    for outdated in repository.glob("*.deb"):
+        outdated.unlink()
+    for component in ("agent", "cli"):
+        package, = current().glob(f"quarterdeck-{component}_*.deb")
+        version = package.name.split("_")[1] + suffix
+        with tempfile.TemporaryDirectory() as scratch:
+            root = Path(scratch, "root")
+            subprocess.run(["dpkg-deb", "--raw-extract", package, root], check=True)
+            control = root / "DEBIAN/control"
+            control.write_text(re.sub(r"(?m)^Version: .*", f"Version: {version}", control.read_text()))
+            (root / "DEBIAN/md5sums").unlink()  # dpkg computes them
+            if component == "agent":
+                (root / "usr/lib/quarterdeck/version").write_text(version + "\n")
+                if agent_script:
+                    (root / "usr/bin/quarterdeckd").write_text(f"#!/bin/sh\n{agent_script}\n")
+            subprocess.run(["dpkg-deb", "-Znone", "--build", root, repository], check=True)
+    subprocess.run([f"{SOURCE}/packaging/apt_repository.sh", repository], check=True,
+                   env=os.environ | {"XDG_DATA_HOME": str(repository.parent), "QD_APT_KEY": ""})
+    return version
 
 
 def listed_in_qd(*arrays: str) -> list[str]:

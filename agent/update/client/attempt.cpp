@@ -259,7 +259,8 @@ void UpdateEngine::noteFailure(const Error &cause)
     m_status.outcome = Outcome::Failed;
     m_status.record.report = {
         omaha::kEventUpdateComplete, omaha::kResultError, omahaErrorCode(cause), {}, text};
-    announce({.severity = ClusterEvent::Severity::Error, .kind = "update.failed", .message = text});
+    m_setup.announce(
+        {.severity = ClusterEvent::Severity::Error, .kind = "update.failed", .message = text});
     setPhase(Phase::ReportingError);
 }
 

@@ -2,7 +2,7 @@
 #include "agent/update/client/start.h"
 
 #include "agent/cluster/control/cluster_collection.h"
-#include "agent/update/client/update_engine.h"
+#include "agent/update/client/package_engine.h"
 #include "shared/base/json_text.h"
 #include "shared/net/http/change_reporter.h"
 
@@ -49,13 +49,18 @@ public:
         , m_nodes(context)
         , m_rows(context.methods, m_nodes, api::kNodeUpdates, api::kNodeUpdate, &NodeUpdate::id)
         , m_socket(std::bind_front(&UpdateClient::handle, this), kSocketLimits)
+        , m_packages(startPackageEngine(setup, context.workloads.runDirectory))
         , m_engine(setup)
     {
-        const auto publish = [this] { m_rows.assignLocal({m_engine.row()}); };
+        const auto publish = [this] { m_rows.assignLocal({row()}); };
         connect(&m_engine, &UpdateEngine::changed, this, publish);
+        if (m_packages)
+            connect(m_packages.get(), &PackageEngine::changed, this, publish);
         publish();
         m_rows.serveListing(context.methods, api::kUpdateStatus);
-        serve(context.methods, api::kUpdateCheck, [this](auto) { return m_engine.check(); });
+        serve(context.methods, api::kUpdateCheck, [this](auto) {
+            return m_packages ? m_packages->check() : m_engine.check();
+        });
         serve(context.methods, api::kUpdateConfigure, [this](const auto &request) {
             return configure(request);
         });
@@ -63,7 +68,7 @@ public:
             return m_engine.rollBack(request.reboot);
         });
         serve(context.methods, api::kUpdateReset, [this](const auto &request) {
-            return m_engine.reset(request.retry);
+            return m_packages ? m_packages->reset(request.retry) : m_engine.reset(request.retry);
         });
 
         m_changes.setObserver(access.audit);
@@ -76,6 +81,11 @@ private:
     static constexpr http::Limits kSocketLimits{
         .bodyBytes = 4'096, .connections = 256, .unsentBytes = 1 << 20};
 
+    NodeUpdate row() const
+    {
+        return m_packages ? m_packages->describe(m_engine.row()) : m_engine.row();
+    }
+
     /// Routes the call to its node, runs the task there, and replies with the node's state.
     template <class Request, class Start>
     void serve(rpc::Methods &methods, const api::Method<Request, NodeUpdate> &method, Start start)
@@ -84,7 +94,7 @@ private:
             if (!m_nodes.runsHere(call.raw(), call->node))
                 return;
             start(call.request()).spawn(m_engine.tasks(), [this, call](const Result<void> &done) {
-                call.reply(done.map([this] { return m_engine.row(); }));
+                call.reply(done.map([this] { return row(); }));
             });
         });
     }
@@ -171,6 +181,7 @@ private:
     http::ChangeReporter m_changes;
     bool m_isRefreshing = false;
     http::Server m_socket;
+    std::unique_ptr<PackageEngine> m_packages; ///< outlives the calls, which m_engine owns
     UpdateEngine m_engine;
 };
 

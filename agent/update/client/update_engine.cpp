@@ -19,13 +19,13 @@ constexpr int kRefreshIntervalMs = 60'000;
 constexpr int kHealthIntervalMs = 500;
 constexpr int kExclusiveRetryMs = 100;
 
+} // namespace
+
 Result<void> writeRecordFile(const QString &path, const QByteArray &bytes)
 {
     QDir().mkpath(QFileInfo(path).path());
     return replaceFile(path, bytes);
 }
-
-} // namespace
 
 UpdateEngine::UpdateEngine(Setup setup)
     : m_setup(std::move(setup))
@@ -92,14 +92,14 @@ void UpdateEngine::run(Task<> task)
     });
 }
 
-void UpdateEngine::announce(ClusterEvent event)
+void UpdateEngine::Setup::announce(ClusterEvent event) const
 {
     if (event.severity == ClusterEvent::Severity::Info)
         qCInfo(lcUpdateEngine).noquote() << event.message;
     else
         qCWarning(lcUpdateEngine).noquote() << event.message;
-    event.subject = m_setup.nodeName;
-    m_setup.events.record(std::move(event));
+    event.subject = nodeName;
+    events.record(std::move(event));
 }
 
 void UpdateEngine::apply(const Result<QList<Slot>> &all)
@@ -115,7 +115,7 @@ void UpdateEngine::apply(const Result<QList<Slot>> &all)
     }
     m_status.disk = *disk;
     if (const auto event = reconcile(m_status.record, *disk, m_status.version))
-        announce(*event);
+        m_setup.announce(*event);
     if (disk->isTrial() && !m_trial.isRunning()) {
         m_setup.coordinator.setTrialBoot(true);
         m_trial = verifyTrialBoot().spawn(

@@ -14,6 +14,8 @@ namespace qd::update::client {
 /// The log forwarder files this category under update-engine.service.
 Q_DECLARE_LOGGING_CATEGORY(lcUpdateEngine)
 
+Result<void> writeRecordFile(const QString &path, const QByteArray &bytes);
+
 /// Checks for updates, installs them into the passive slot, and verifies a trial boot.
 class UpdateEngine : public QObject {
     Q_OBJECT
@@ -29,6 +31,8 @@ public:
         UpdateServer &server;
         Coordinator &coordinator;
         control::EventSink &events;
+
+        void announce(ClusterEvent event) const;
     };
 
     /// Reads the disk synchronously, so that a trial boot is known before the event loop runs.
@@ -66,7 +70,6 @@ private:
     void setVersionToBoot(const QString &version);
     Task<> reload();
     Task<> save();
-    void announce(ClusterEvent event);
     Task<> verifyTrialBoot();
     Task<> abandonTrialBoot(QString cause);
     void onSettingsChanged();

@@ -67,10 +67,23 @@ RebootProcedure::~RebootProcedure()
 
 void RebootProcedure::setStagedVersion(const QString &version)
 {
+    m_hasPackages = false;
     const QString before = std::exchange(m_staged, version);
     if (!before.isEmpty() && before != version && before == m_files.cancelledVersion())
         m_files.forgetCancelledVersion(); // it needs a reboot if it is staged again
     wake();
+}
+
+void RebootProcedure::setStagedPackages(const QString &version)
+{
+    if (m_hasPackages || !version.isEmpty())
+        setStagedVersion(version);
+    m_hasPackages = !version.isEmpty();
+}
+
+bool RebootProcedure::needsRestart() const
+{
+    return m_hasPackages && m_request.isEmpty() && m_staged != m_files.cancelledVersion();
 }
 
 void RebootProcedure::requestReboot(const QString &cause)
@@ -133,7 +146,7 @@ QString RebootProcedure::cause() const
     if (!m_request.isEmpty())
         return m_request;
     if (!m_staged.isEmpty() && m_staged != m_files.cancelledVersion())
-        return QStringLiteral("Update to ") + m_staged;
+        return "Update to " + m_staged + (m_hasPackages ? ", without a reboot" : "");
     return m_files.isRebootRequired() ? QStringLiteral("/run/reboot-required exists") : QString();
 }
 
@@ -146,11 +159,11 @@ QString RebootProcedure::scheduleObstacle() const
         return {};
     if (!settings.rebootError.isEmpty())
         return operatorMust + settings.rebootError;
-    if (settings.strategy == Strategy::Off)
+    if (settings.strategy == Strategy::Off && !needsRestart())
         return operatorMust + QStringLiteral("the reboot strategy is off");
     if (settings.isLocksmithStopped)
         return operatorMust + QStringLiteral("locksmithd.service is stopped");
-    if (m_staged.isEmpty() && m_files.isPackageManagerBusy())
+    if ((m_staged.isEmpty() || m_hasPackages) && m_files.isPackageManagerBusy())
         return QStringLiteral("Waiting for the package manager to finish");
     const auto window = Window::parse(settings.windowStart, settings.windowLength);
     if (!window)
@@ -166,7 +179,8 @@ QString RebootProcedure::scheduleObstacle() const
 /// On the only node, a drain would move nothing.
 bool RebootProcedure::drains() const
 {
-    return m_settings.current().drainTimeoutSeconds > 0 && m_membership.members().size() > 1;
+    return !needsRestart() && m_settings.current().drainTimeoutSeconds > 0 &&
+           m_membership.members().size() > 1;
 }
 
 /// Names the pods that nothing would replace after a drain; empty if there are none.
@@ -291,6 +305,8 @@ std::unique_ptr<Coordinator> startCoordinator(
     rpc::serve(context.methods, api::kUpdateReboot, [nodes, self = &*procedure](const auto &call) {
         if (!nodes.runsHere(call.raw(), call->node))
             return;
+        if (self->isInstallingPackages())
+            return call.reply(fail(code::conflict, "Cannot reboot during a package update"));
         self->requestReboot(QStringLiteral("Requested by an operator"));
         call.reply({});
     });

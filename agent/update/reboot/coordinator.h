@@ -31,6 +31,11 @@ class Coordinator : public QObject {
 public:
     /// A staged version needs a reboot, by the strategy and in the window. Empty: none any more.
     virtual void setStagedVersion(const QString &version) = 0;
+    /// Downloaded packages need a restart of the agent. That waits for the window, the lock and the
+    /// quorum, whatever the strategy, and drains nothing. Empty: none any more.
+    virtual void setStagedPackages(const QString &version) = 0;
+    /// Whether it is this node's turn. The caller then sets the trial and clears the version.
+    virtual bool mayInstallPackages() const = 0;
     /// Queues a coordinated reboot whatever the strategy and the window, without a notice.
     virtual void requestReboot(const QString &cause) = 0;
     /// Reboots at once, to leave a version that is not healthy. A lock that it holds stays held.

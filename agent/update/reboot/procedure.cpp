@@ -84,7 +84,7 @@ Task<> RebootProcedure::step()
 
     const auto failure = co_await attempt(); // it returns only if the node does not reboot
     forgetAttempt();
-    if (!isWanted())
+    if (failure.has_value() || !isWanted())
         co_return {};
     m_retryMs = std::clamp(m_retryMs * 2, kRebootPollMs, kMaxRebootRetryMs);
     record("reboot.postponed", failure.error().text(), m_retryMs > kRebootPollMs);
@@ -141,10 +141,12 @@ Task<> RebootProcedure::verify()
                     : QStringLiteral("Rebooted; waiting for health: ") + healthy.error().text());
         co_return co_await pause(kRebootPollMs);
     }
+    const bool hasRebooted = !hasRestartTicket();
     const auto finished = co_await standDown(false);
     if (finished) {
         m_isVerifying = false;
-        record("reboot.finished", QStringLiteral("The node has rebooted and is healthy"));
+        if (hasRebooted)
+            record("reboot.finished", QStringLiteral("The node has rebooted and is healthy"));
     }
     co_return finished;
 }
@@ -162,11 +164,11 @@ Task<bool> RebootProcedure::enqueue(RebootFacts facts)
     ticket.usesLock = held || ticket.isRequested || settings.strategy != Strategy::Reboot;
     ticket.group = held.value_or(settings.lockGroup);
     ticket.cause = cause();
-    ticket.bootId = m_bootId;
+    ticket.bootId = needsRestart() ? kRestartBootId : m_bootId;
     if (ticket == m_ticket && ticket.order > 0 && facts.tickets.contains(m_self))
         co_return true;
     m_ticket = ticket;
-    if (isNew)
+    if (isNew && !hasRestartTicket())
         record("reboot.queued", ticket.cause);
     const auto written = co_await setPhase(Ticket::Phase::Waiting);
     co_return written.map([] { return false; });
@@ -224,8 +226,8 @@ Task<> RebootProcedure::survive(Error outage)
         const RebootFacts known = m_board.facts();
         const bool isNeeded = !known.members.contains(m_self) ||
                               (known.voters.contains(m_self) && known.voters.size() > 1);
-        return isWanted() && m_request.isEmpty() && !m_isTrial && !m_isVerifying &&
-               m_settings.current().strategy != Strategy::EtcdLock &&
+        return isWanted() && !needsRestart() && m_request.isEmpty() && !m_isTrial &&
+               !m_isVerifying && m_settings.current().strategy != Strategy::EtcdLock &&
                (known.leaving() & known.voters).isEmpty() && !isNeeded;
     };
     const qint64 time = m_clock.monotonicMs();
@@ -243,24 +245,23 @@ Task<> RebootProcedure::survive(Error outage)
     co_return fail(outage);
 }
 
-/// From the announcement to the reboot. It never succeeds.
+/// From the announcement to the reboot. Only a restart succeeds.
 Task<> RebootProcedure::attempt()
 {
     m_queuedSinceMs.reset();
+    m_isRestarting = hasRestartTicket() && !m_isVerifying;
     auto done = co_await setPhase(std::max(m_ticket->phase, Ticket::Phase::Draining));
     if (done && m_ticket->usesLock)
         done = co_await takeSlot();
     QD_CO_TRY(done);
     auto facts = co_await confirm(0);
     QD_CO_TRY(facts);
-    record("reboot.started", cause());
-
-    done = co_await drain();
-    if (done)
-        done = co_await giveNotice();
-    if (done)
-        done = co_await setPhase(Ticket::Phase::Rebooting);
-    QD_CO_TRY(done);
+    if (!m_isRestarting) {
+        record("reboot.started", cause());
+        QD_CO_TRY(co_await drain());
+        QD_CO_TRY(co_await giveNotice());
+    }
+    QD_CO_TRY(co_await setPhase(Ticket::Phase::Rebooting));
     facts = co_await confirm(kLastCheckMs);
     const QString successor = facts ? chooseSuccessor(*facts, m_self) : QString();
     if (m_store.isLeader() && !successor.isEmpty()) {
@@ -275,12 +276,14 @@ Task<> RebootProcedure::attempt()
         facts = co_await confirm(kLastCheckMs);
     }
     QD_CO_TRY(facts);
+    if (m_isRestarting)
+        co_return co_await restart();
     co_return co_await reboot();
 }
 
 void RebootProcedure::forgetAttempt()
 {
-    m_isCommitted = m_isClaimLost = false;
+    m_isCommitted = m_isClaimLost = m_isRestarting = false;
     m_claim.reset();
 }
 
@@ -308,7 +311,7 @@ Result<void> RebootProcedure::mayContinue() const
         return fail(
             code::conflict,
             QStringLiteral("This node's reboot slot was released by another client"));
-    if (!isWanted())
+    if (!isWanted() || m_isRestarting != needsRestart())
         return fail(code::cancelled, QStringLiteral("The reboot is no longer needed"));
     return {};
 }
@@ -403,6 +406,17 @@ Task<> RebootProcedure::reboot()
     co_await sleepFor(std::chrono::milliseconds(started ? kShutdownMs : kLastCheckMs));
     QD_CO_TRY(started);
     co_return fail(code::deadline, QStringLiteral("The machine did not shut down"));
+}
+
+/// Gives the package engine its turn. The slot then stays held as it does after a boot.
+Task<> RebootProcedure::restart()
+{
+    m_isCommitted = true;
+    setStatus(Phase::Rebooting, QStringLiteral("Installing the packages"));
+    while (m_hasPackages)
+        ignore(co_await pause(kRebootIdleMs));
+    m_isVerifying = m_isTrial;
+    co_return {};
 }
 
 Task<> RebootProcedure::setPhase(Ticket::Phase phase)

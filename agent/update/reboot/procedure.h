@@ -18,18 +18,23 @@ public:
     ~RebootProcedure() override;
 
     void setStagedVersion(const QString &version) override;
+    void setStagedPackages(const QString &version) override;
+    bool mayInstallPackages() const override { return m_isRestarting && m_isCommitted; }
     void requestReboot(const QString &cause) override;
     void rebootImmediately(const QString &cause) override;
     void setTrialBoot(bool isTrial) override;
     void checkHealth(std::function<void(const Result<void> &)> done) override;
     RebootStatus status() const override { return m_status; }
     Result<void> cancelReboot();
+    bool isInstallingPackages() const { return hasRestartTicket() && (m_isCommitted || m_isTrial); }
 
 private:
     using Phase = RebootStatus::Phase;
 
     // coordinator.cpp: inputs, status and health
     QString cause() const;
+    bool needsRestart() const;
+    bool hasRestartTicket() const { return m_ticket && m_ticket->bootId == kRestartBootId; }
     QString scheduleObstacle() const;
     bool drains() const;
     QString podObstacle() const;
@@ -57,6 +62,7 @@ private:
     Task<> drain();
     Task<> giveNotice();
     Task<> reboot();
+    Task<> restart();
     Task<> setPhase(Ticket::Phase phase);
     Task<> standDown(bool keepsPlace);
     Result<void> mayContinue() const;
@@ -75,7 +81,9 @@ private:
     RunFiles m_files;
 
     QString m_staged;
-    QString m_request; ///< the cause of a reboot that ignores the strategy and the window
+    QString m_request;           ///< the cause of a reboot that ignores the strategy and the window
+    bool m_hasPackages = false;  ///< m_staged is a package version
+    bool m_isRestarting = false; ///< this attempt ends in restart(), not in reboot()
     bool m_isTrial = false;
     bool m_isRecovered = false; ///< the ticket of an earlier process has been read
     bool m_isVerifying = false; ///< the ticket is from before this boot, and health is unconfirmed

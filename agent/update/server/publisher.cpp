@@ -123,13 +123,15 @@ Result<ReleaseRecord> inspectUpload(
 struct Publisher {
     PublishServices services;
     api::ReleasePublish request;
-    control::ProgressStream *stream;
+    control::ProgressStream *stream; ///< null for a package version
 
     Task<ReleaseRecord> run();
+    Task<ReleaseRecord> enter(ReleaseRecord release, QString path);
     Task<QStringList> replicate(const ReleaseRecord *release);
     void report(const QString &message, qint64 doneBytes) const
     {
-        stream->report(api::ReleaseProgress{message, doneBytes, {}});
+        if (stream)
+            stream->report(api::ReleaseProgress{message, doneBytes, {}});
     }
 };
 
@@ -151,18 +153,22 @@ Task<ReleaseRecord> Publisher::run()
         [path = *staged, wanted = request, keys = services.keyDirectories](const auto &cancelled) {
             return inspectUpload(*path, wanted, keys, cancelled);
         });
-    auto release = co_await inspect;
-    QD_CO_TRY(release);
-    Catalog trial = stored.catalog();
-    QD_CO_TRY(addRelease(trial, *release, request.channel));
-    QD_CO_TRY(co_await services.files.adopt(**staged, release->sha256));
-    QD_CO_TRY_ASSIGN(copies, co_await replicate(&*release));
-    release->copies = *copies;
-    release->publishedMs = services.clock.wallUs() / 1000;
-    auto edit = stored.editCatalog(
-        [&](Catalog &catalog) { return addRelease(catalog, *release, request.channel); });
-    const auto added = co_await edit;
-    co_return added.map([&release] { return *release; });
+    QD_CO_TRY_ASSIGN(release, co_await inspect);
+    co_return co_await enter(*release, **staged);
+}
+
+Task<ReleaseRecord> Publisher::enter(ReleaseRecord release, QString path)
+{
+    Catalog trial = services.stored.catalog();
+    QD_CO_TRY(addRelease(trial, release, request.channel));
+    QD_CO_TRY(co_await services.files.adopt(std::move(path), release.sha256));
+    QD_CO_TRY_ASSIGN(copies, co_await replicate(&release));
+    release.copies = *copies;
+    release.publishedMs = services.clock.wallUs() / 1000;
+    auto edit = services.stored.editCatalog(
+        [&](Catalog &catalog) { return addRelease(catalog, release, request.channel); });
+    QD_CO_TRY(co_await edit);
+    co_return release;
 }
 
 /// Gives the holders. One other node is enough; the third copy is made as a repair.
@@ -218,6 +224,23 @@ Task<api::ReleaseProgress> publishRelease(
     co_return api::ReleaseProgress{
         "Published " + release->version, release->sizeBytes,
         publisher.services.published(*release)};
+}
+
+Task<Release> publishPackage(PublishServices services, api::PackageRelease package)
+{
+    QD_CO_TRY(checkPackageVersion(package.version));
+    QD_CO_TRY(co_await services.stored.refresh(kCatalogKey));
+    const QByteArray text = "quarterdeck-agent=" + package.version.toLatin1() + '\n';
+    QD_CO_TRY_ASSIGN(staged, services.files.stage(text.size()));
+    auto write = onWorker<FileDigests>([path = *staged, text](const CancelFlag &cancelled) {
+        return appendToFile(*path, text).and_then([&] { return digestFile(*path, cancelled); });
+    });
+    QD_CO_TRY_ASSIGN(digests, co_await write);
+    const ReleaseRecord record{package.version, kPackageBoard,   "apt",
+                               text.size(),     digests->sha256, digests->sha1};
+    Publisher publisher{std::move(services), {.channel = std::move(package.channel)}, nullptr};
+    QD_CO_TRY_ASSIGN(release, co_await publisher.enter(record, **staged));
+    co_return publisher.services.published(*release);
 }
 
 } // namespace qd::update::server

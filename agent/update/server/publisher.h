@@ -22,5 +22,8 @@ Result<void> checkPublish(const api::ReleasePublish &request);
 /// One call of release.publish: receive, verify, copy to a second node, enter into the catalog.
 Task<api::ReleaseProgress> publishRelease(
     PublishServices services, api::ReleasePublish request, control::ProgressStream *stream);
+/// The file of such a release only names the version. With it, agents of any age copy, offer and
+/// back up the release like any other.
+Task<Release> publishPackage(PublishServices services, api::PackageRelease package);
 
 } // namespace qd::update::server

@@ -27,6 +27,10 @@ public:
     Service(const control::FeatureContext &context, const ServerSettings &settings);
 
     bool hasReleases() const override { return !m_stored.catalog().releases.isEmpty(); }
+    bool hasPackageReleases() const override
+    {
+        return findBy(m_stored.catalog().releases, &ReleaseRecord::board, kPackageBoard) != nullptr;
+    }
     Task<omaha::Response> exchange(omaha::Request request) override;
     Task<QByteArray> read(QByteArray sha256, qint64 offset, qint64 size) override
     {
@@ -54,6 +58,7 @@ private:
         const api::Collection<Row> &collection, rpc::Collection<Row> &rows);
     void serveReleases(rpc::Methods &methods);
     void serveChannelsAndGroups(rpc::Methods &methods);
+    PublishServices publishServices(const QString &channel);
     void startPublish(const rpc::CallOf<api::kReleasePublish> &call);
     Task<UpdateChannel> changeChannel(std::function<Result<QString>(Catalog &)> edit);
     Task<UpdateChannel> promoteChannel(api::ChannelPromotion promotion);
@@ -219,6 +224,9 @@ void Service::serveReleases(rpc::Methods &methods)
     serveRows(methods, api::kUpdateInstanceList, api::kUpdateInstances, m_instances);
     serveRows(methods, api::kUpdateHistory, api::kVersionHistory, m_history);
     rpc::serve(methods, api::kReleasePublish, this, &Service::startPublish);
+    serveTask(methods, api::kReleasePublishPackage, [this](const auto &release) {
+        return publishPackage(publishServices(release.channel), release);
+    });
     serveTask(methods, api::kReleaseRemove, [this](const auto &id) {
         return m_stored.editCatalog([id](Catalog &catalog) { return removeRelease(catalog, id); });
     });
@@ -272,11 +280,9 @@ void Service::serveChannelsAndGroups(rpc::Methods &methods)
     });
 }
 
-void Service::startPublish(const rpc::CallOf<api::kReleasePublish> &call)
+PublishServices Service::publishServices(const QString &channel)
 {
-    if (const auto valid = checkPublish(call.request()); !valid)
-        return call.reply(fail(valid.error()));
-    const auto published = [this, channel = call->channel](const ReleaseRecord &release) {
+    const auto published = [this, channel](const ReleaseRecord &release) {
         m_events.record(
             {.kind = "release.published",
              .subject = release.version,
@@ -285,11 +291,16 @@ void Service::startPublish(const rpc::CallOf<api::kReleasePublish> &call)
         const auto *stored = findRelease(m_stored.catalog(), release.board, release.version);
         return releaseRow(m_stored.catalog(), stored ? *stored : release, memberNames());
     };
+    return {m_stored, m_files, m_nodes, m_clock, m_keyDirectories, published};
+}
+
+void Service::startPublish(const rpc::CallOf<api::kReleasePublish> &call)
+{
+    if (const auto valid = checkPublish(call.request()); !valid)
+        return call.reply(fail(valid.error()));
     if (auto raw = call.raw()->stream()) {
         auto *const stream = new control::ProgressStream(std::move(raw), &m_tasks);
-        stream->run(publishRelease(
-            {m_stored, m_files, m_nodes, m_clock, m_keyDirectories, published}, call.request(),
-            stream));
+        stream->run(publishRelease(publishServices(call->channel), call.request(), stream));
     }
 }
 

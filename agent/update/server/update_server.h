@@ -14,6 +14,7 @@ class UpdateServer : public QObject {
 public:
     /// Whether any release has been published. Until then the server writes nothing.
     virtual bool hasReleases() const = 0;
+    virtual bool hasPackageReleases() const = 0;
     /// Handles a request of this node, which is trusted to speak for its own machine ID.
     virtual Task<omaha::Response> exchange(omaha::Request request) = 0;
     /// Reads part of a release file, from this node or from one that has a copy. It may return

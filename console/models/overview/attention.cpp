@@ -105,7 +105,9 @@ QList<Finding> Attention::operations(const ClusterState &state)
         if (isPaused || group.state == UpdateGroup::State::Rolling)
             running.append(
                 {isPaused ? Tone::Neutral : Tone::Busy,
-                 tr("Update of %1 to %2").arg(group.name, group.targetVersion),
+                 group.targetVersion.isEmpty()
+                     ? tr("Updates of group %1").arg(group.name)
+                     : tr("Update of %1 to %2").arg(group.name, group.targetVersion),
                  isPaused ? tr("Paused") : group.reason, "updateGroup", group.name, QString(),
                  group.updated, group.instances});
     }

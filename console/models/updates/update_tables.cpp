@@ -109,6 +109,8 @@ Tone::Value NodeUpdateTable::toneOfRow(const NodeUpdate &row) const
 QString NodeUpdateTable::rollbackObstacle() const
 {
     const NodeUpdate *const row = find(currentKey());
+    if (row != nullptr && row->board == kPackageBoard)
+        return tr("Pin the node's group to an earlier package version instead.");
     if (row == nullptr || row->partitions.isEmpty())
         return tr("The node has no system slots.");
     for (const SystemSlot &slot : row->partitions) {
@@ -129,7 +131,9 @@ std::vector<Column<Release>> releaseColumns()
         updateVersionColumn<&Release::version, Release>(),
         {fieldText<&Release::board>},
         {[](const Release &row) { return row.channels.join(", "); }},
-        {[](const Release &row) { return formatSize(row.sizeBytes); },
+        {[](const Release &row) {
+             return row.board == kPackageBoard ? QString() : formatSize(row.sizeBytes);
+         },
          compareBy<&Release::sizeBytes, Release>, false},
         {[](const Release &row) { return QString::number(row.copies.size()); }},
         ageColumn<&Release::published, Release>(),

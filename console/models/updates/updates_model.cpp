@@ -168,10 +168,13 @@ QVariantMap UpdatesModel::rollout() const
         const UpdateGroup *const group = m_groups.find(node.group);
         if (!followsClusterServer(node) || group == nullptr || group->targetVersion.isEmpty())
             return;
+        const QString suffix = u'/' + group->targetVersion;
+        if (m_releases.find(kPackageBoard + suffix) && !m_releases.find(node.board + suffix))
+            return;
         ++counts["targeted"];
         targets.insert(group->targetVersion);
         if (!unreachable && node.version == group->targetVersion &&
-            node.state != NodeUpdate::State::Verifying)
+            node.state != NodeUpdate::State::Verifying && node.newVersion != node.version)
             ++counts["updated"];
     });
 
@@ -245,7 +248,8 @@ QString UpdatesModel::nodeNames(const QStringList &groups) const
 {
     QStringList names;
     m_nodes.forEach([&](const NodeUpdate &node) {
-        if (followsClusterServer(node) && groups.contains(node.group))
+        const bool awaitsPackages = node.server.isEmpty() && node.lastCheck.isValid();
+        if ((followsClusterServer(node) || awaitsPackages) && groups.contains(node.group))
             names.append(nodeLabel(node));
     });
     names.sort();

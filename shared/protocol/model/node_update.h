@@ -72,7 +72,7 @@ public:
         Failed,
         ServerUnreachable,
         Stopped,  ///< update-engine.service is stopped
-        Packages, ///< the node has no slots; its package manager updates it
+        Packages, ///< the node has no slots, and no package release applies to it
     };
     Q_ENUM(State)
 
@@ -83,7 +83,7 @@ public:
     State state = State::Idle;
     QString reason;     ///< why the node is in this state, or why it has not updated yet
     QString version;    ///< of the running system
-    QString board;      ///< the kind of release that the node can install; empty: it has no slots
+    QString board;      ///< the kind of release that the node follows; empty: none
     QString newVersion; ///< being installed, staged, or rolled back from
     qint64 doneBytes = 0;
     qint64 totalBytes = 0;

@@ -11,6 +11,9 @@ namespace qd {
 /// "amd64-usr+oem-qemu.gz". Older agents therefore store and copy it like any other.
 inline constexpr QChar kExtraFileSeparator = u'+';
 
+/// The board of a package release, and of the nodes that install it with apt.
+inline constexpr QLatin1String kPackageBoard("quarterdeck-apt");
+
 /// A published release. Collection `releases`, key `id`.
 struct Release {
     Q_GADGET
@@ -31,7 +34,7 @@ public:
     QString id; ///< board and version
     QString version;
     QString board;
-    QString format;       ///< "quarterdeck", or "crau" for a payload of Flatcar or CoreOS
+    QString format;       ///< "quarterdeck", "apt", or "crau" for Flatcar and CoreOS
     qint64 sizeBytes = 0; ///< of the file
     QString sha256;       ///< of the file, in hexadecimal
     QDateTime published;

@@ -312,6 +312,25 @@ class UpdateServer(Case):
                           if row["version"] == "1200.0.0"], ["arm64-usr+oem-azure.gz"])
 
     @proves()
+    def test_05d_a_package_version_is_a_release_that_only_package_nodes_install(self):
+        version = "1300.0.0+git1"
+        for bad in ("", "1.0", "1.0.0 vim", "1.0.0-", "1.0.0+" + "a" * 64):
+            with self.assertRaisesRegex(Refused, "Invalid package version"):
+                self.first.call("release.publishPackage", version=bad)
+        with self.assertRaisesRegex(Refused, "Unknown channel"):
+            self.first.call("release.publishPackage", version=version, channel="none")
+        self.first.call("release.publishPackage", version=version)
+        release = self.first.call("release.publishPackage", version=version, channel="later")
+        self.assertEqual((release["board"], release["channels"]), ("quarterdeck-apt", ["later"]))
+        self.assertGreater(len(release["copies"]), 1)
+        check = Flatcar(self.nodes[3].url, "later").check()
+        self.assertEqual((check.get("status"), check.get("_fault")), ("noupdate", None))
+        with self.assertRaisesRegex(Refused, "no system slots"):  # an agent of the build tree follows no package
+            self.first.call("update.check")
+        self.first.call("release.withdraw", version=version)
+        self.first.call("release.remove", version=version)
+
+    @proves()
     def test_06_concurrent_agents_keep_the_quota_and_silence_is_a_failure(self):
         group = self.group(canary=0, maxParallel=5)
         machines = [Flatcar(node.url, group) for node in self.nodes for _ in range(6)]

@@ -9,6 +9,12 @@ namespace {
 Finding readUpdateRecord(const QByteArray &input)
 {
     using namespace update;
+    if (const auto job = client::parseJob(client::PackageJob::Reverted, input)) {
+        client::Record record;
+        client::concludeJob(record, *job, {});
+        const bool isSkipped = record.skippedVersions == QStringList(job->to);
+        return {isSkipped ? "" : "a reverted package version is not skipped", "job"};
+    }
     const auto parsed = client::parseRecord(input);
     if (!parsed)
         return {{}, parsed.error().code.toLatin1()};
@@ -46,7 +52,7 @@ QByteArrayList updateRecordSeeds()
         "3.0.0",
         "r",
         omaha::Event{3, 0, 54, "3.0.0", "reason"}};
-    return {client::encodeRecord({}), client::encodeRecord(full)};
+    return {client::encodeRecord({}), client::encodeRecord(full), "1 1.0.0 1.0.0+git2 645\n"};
 }
 
 } // namespace

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/update/client/engine/record.h"
 
+#include "agent/update/disk/version.h"
+
 #include <QJsonArray>
 #include <QJsonDocument>
 #include <QJsonObject>
@@ -192,6 +194,49 @@ reconcile(Record &record, const DiskView &disk, const QString &runningVersion)
     return updateEvent(
         ClusterEvent::Severity::Info, "update.staged",
         QStringLiteral("Version %1 is installed and needs a reboot").arg(staged));
+}
+
+QString jobFileName(PackageJob::Stage stage)
+{
+    static constexpr const char *kFiles[] = {
+        "job.fetch",   "job.install",   "job.unpack",  "job.trial",     "job.revert",
+        "done.staged", "done.complete", "done.failed", "done.reverted", "done.stuck"};
+    return QLatin1String(kFiles[stage]);
+}
+
+QByteArray encodeJob(const PackageJob &job)
+{
+    return QStringLiteral("1 %1 %2 %3\n").arg(job.from, job.to).arg(job.trialSeconds).toUtf8();
+}
+
+Result<PackageJob> parseJob(PackageJob::Stage stage, const QByteArray &text)
+{
+    const QStringList words = QString::fromLatin1(text.left(kMaxPackageJobBytes)).split(u' ');
+    PackageJob job{stage, words.value(1), words.value(2), words.value(3).toInt()};
+    if (!checkPackageVersion(job.from) || !checkPackageVersion(job.to) || encodeJob(job) != text)
+        return fail(code::corrupt, jobFileName(stage) + " is damaged");
+    return job;
+}
+
+ClusterEvent concludeJob(Record &record, const PackageJob &job, const QString &cause)
+{
+    record = {.goodVersion = job.from, .skippedVersions = record.skippedVersions};
+    if (job.stage == PackageJob::Staged) {
+        record.target = {.version = job.to, .isStaged = true};
+        return {.kind = "update.staged", .message = "Downloaded the packages of version " + job.to};
+    }
+    if (job.stage == PackageJob::Complete) {
+        record.goodVersion = job.to;
+        return {.kind = "update.complete", .message = "Updated from " + job.from + " to " + job.to};
+    }
+    const QString why = cause.isEmpty() ? "see journalctl -u quarterdeck-upgrade" : cause;
+    if (job.stage == PackageJob::Reverted)
+        return noteRollback(record, job.to, ": " + why);
+    const QString text = "Cannot update to " + job.to + ": " + why;
+    record.rolledBackVersion = job.to;
+    record.rollbackReason = text;
+    record.report = {omaha::kEventUpdateComplete, omaha::kResultError, 1, {}, why};
+    return {.severity = ClusterEvent::Severity::Error, .kind = "update.failed", .message = text};
 }
 
 } // namespace qd::update::client

@@ -8,6 +8,7 @@
 namespace qd::update::client {
 
 inline constexpr qsizetype kMaxRecordBytes = 65'536;
+inline constexpr qsizetype kMaxPackageJobBytes = 256;
 inline constexpr qsizetype kMaxSkippedVersions = 32;
 inline constexpr qsizetype kMaxReasonLength = 1'000;
 
@@ -62,5 +63,29 @@ struct DiskView {
 /// confirmed, or a version was left. Returns the event for that, if any. Idempotent.
 std::optional<ClusterEvent>
 reconcile(Record &record, const DiskView &disk, const QString &runningVersion);
+
+/// A request to quarterdeck-upgrade.service. It is one file, whose name is its stage. A rename
+/// works on a full disk, and decides between the agent's confirmation and the service's timeout.
+struct PackageJob {
+    /// A job only moves down this list. The agent creates Fetch and Install, renames Trial to
+    /// Complete, and deletes a job that is over.
+    enum Stage { Fetch, Install, Unpack, Trial, Revert, Staged, Complete, Failed, Reverted, Stuck };
+
+    Stage stage = Fetch;
+    QString from;
+    QString to;
+    int trialSeconds = 0;
+
+    bool isOver() const { return stage >= Staged; }
+    bool operator==(const PackageJob &) const = default;
+};
+
+QString jobFileName(PackageJob::Stage stage);
+QByteArray encodeJob(const PackageJob &job);
+/// Error: code::corrupt.
+Result<PackageJob> parseJob(PackageJob::Stage stage, const QByteArray &text);
+
+/// Enters the outcome of a job that is over, and returns its event. Idempotent.
+ClusterEvent concludeJob(Record &record, const PackageJob &job, const QString &cause);
 
 } // namespace qd::update::client

@@ -9,6 +9,8 @@ namespace qd::update {
 /// One ticket per node, named by its machine ID.
 inline const QString kTicketDirectory = QStringLiteral("/_qd/update/reboots");
 inline constexpr qsizetype kMaxTicketBytes = 65'536;
+/// The `bootId` for a restart of the agent. To the next agent, of any version, it is another boot.
+inline const QString kRestartBootId = QStringLiteral("restart");
 
 /// A node's place in the reboot queue, and all that it must remember across a reboot or a crash.
 struct Ticket {

@@ -118,7 +118,9 @@ Result<GroupRecord> groupNamed(const Catalog &catalog, const QString &name)
 
 Result<void> addRelease(Catalog &catalog, const ReleaseRecord &release, const QString &channel)
 {
-    QD_TRY(parseVersion(release.version));
+    if (release.board != kPackageBoard) { // publishPackage() checks its version
+        QD_TRY(parseVersion(release.version));
+    }
     if (!isToken(release.board))
         return invalid(
             "Invalid board; expected a name such as amd64-usr, of up to 64 characters including "

@@ -139,7 +139,7 @@ Applet raftStatusApplet()
         "  STATE      replication mode: probe (one message at a time), replicate or snapshot\n"
         "  MATCH      last index that the leader knows to be replicated to the follower\n"
         "  NEXT       next index that the leader will send\n"
-        "  IN FLIGHT  number of messages in flight\n"
+        "  IN FLIGHT  number of unacknowledged messages\n"
         "  COMMIT MS  time for a quorum to commit the leader's proposals of the last second\n"
         "  SYNC MS    disk sync time\n"
         "Unreachable nodes show their last known status. Alarms are listed below the table;\n"

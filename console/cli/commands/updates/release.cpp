@@ -32,6 +32,15 @@ void reportPublished(Invocation &run, const Result<Release> &release)
 void publishReleaseFile(Invocation &run)
 {
     const Values &values = run.values();
+    if (values.has("package")) {
+        if (values.has("extra") || values.has("board") || values.has("release-version"))
+            return run.wrongUsage("--package can be combined only with --channel.");
+        const api::PackageRelease package{values.text("FILE"), values.text("channel")};
+        run.then(run.call(api::kReleasePublishPackage, package), [&run](const Release &release) {
+            reportPublished(run, release);
+        });
+        return;
+    }
     QString board = values.text("board");
     if (values.has("extra"))
         board += kExtraFileSeparator + QFileInfo(values.text("FILE")).fileName();
@@ -62,14 +71,17 @@ void publishReleaseFile(Invocation &run)
 Applet releasePublishApplet()
 {
     Applet applet = makeApplet(
-        "release publish", "Upload a signed release, and start its rollout on a channel.",
-        {{"FILE", "a release file, or a payload of Flatcar or CoreOS"}},
+        "release publish",
+        "Publish a signed release or a package version, and start its rollout on a channel.",
+        {{"FILE", "a release file, a payload of Flatcar or CoreOS, or with --package a version"}},
         "quarterdeck-1.1.0.release --channel stable", publishReleaseFile);
     applet.options = {
         singleOption("channel", "NAME", "offer it on this channel (default: only store it)"),
+        {"package", {}, "the nodes install this version of the packages from their apt sources"},
         singleOption("release-version", "VERSION", "the version of a Flatcar or CoreOS payload"),
         singleOption("board", "NAME", "the board of such a payload (default: amd64-usr)"),
         {"extra", {}, "FILE is an OEM or system extension of that version, such as oem-qemu.gz"}};
+    applet.examples.append("qdctl release publish --package 0.2.0 --channel stable");
     return applet;
 }
 

@@ -148,11 +148,13 @@ public:
         , m_updates(session::subscribe(run.client(), api::kNodeUpdates), &NodeUpdate::id)
         , m_groups(session::subscribe(run.client(), api::kUpdateGroups), &UpdateGroup::name)
         , m_locks(session::subscribe(run.client(), api::kRebootQueues), &RebootQueue::key)
+        , m_releases(session::subscribe(run.client(), api::kReleases), &Release::id)
     {
         follow(m_nodes);
         follow(m_updates);
         follow(m_groups);
         follow(m_locks);
+        follow(m_releases);
         if (m_version.isEmpty()) {
             run.onInterrupt([&run] { run.finish(); });
             return;
@@ -212,6 +214,11 @@ private:
             if (group.targetVersion == m_version)
                 targeted.insert(group.name, group);
         }
+        QStringList boards;
+        for (const Release &release : m_releases.values()) {
+            if (release.version == m_version)
+                boards.append(release.board);
+        }
         QStringList pending;
         int updated = 0;
         for (const NodeUpdate &row : rows) {
@@ -219,7 +226,15 @@ private:
             if (!isUnknown &&
                 (!targeted.contains(row.group) || row.board.isEmpty() || !row.server.isEmpty()))
                 continue;
-            if (!row.stale && row.version == m_version && row.state == NodeUpdate::State::UpToDate)
+            const bool usesPackages = row.board == kPackageBoard;
+            const bool isForOthers =
+                !boards.contains(row.board) && (usesPackages || boards.contains(kPackageBoard));
+            if (!isUnknown && !boards.isEmpty() && isForOthers)
+                continue;
+            // Debian's own updates may be waiting for a reboot.
+            const bool isSettled = row.state == NodeUpdate::State::UpToDate ||
+                                   (usesPackages && row.state == NodeUpdate::State::NeedReboot);
+            if (!row.stale && row.version == m_version && isSettled)
                 ++updated;
             else if (const UpdateGroup group = targeted.value(row.group);
                      group.state == UpdateGroup::State::Halted || group.cancelled)
@@ -248,6 +263,7 @@ private:
     LiveRows<NodeUpdate> m_updates;
     LiveRows<UpdateGroup> m_groups;
     LiveRows<RebootQueue> m_locks;
+    LiveRows<Release> m_releases;
     QHash<QString, QString> m_reported;
     QString m_obstacle = QStringLiteral("the cluster has not responded");
 };

@@ -15,6 +15,12 @@ struct ReleasePublish {
     QD_FIELDS(sizeBytes, channel, version, board)
 };
 
+struct PackageRelease {
+    QString version; ///< of quarterdeck-agent in the nodes' apt sources
+    QString channel; ///< empty: only store the release
+    QD_FIELDS(version, channel)
+};
+
 /// A line of release.publish.
 struct ReleaseProgress {
     QString message;
@@ -99,6 +105,9 @@ inline constexpr Method<ReleaseRange, ReleaseChunk> kReleaseRead{
     "release.read", Access::Agent, "Read a part of a release file.", Effect::Read};
 inline constexpr Method<ReleasePublish, JsonLines> kReleasePublish{
     "release.publish", Access::Admin, "Upload a release, and offer it on a channel."};
+inline constexpr Method<PackageRelease, Release> kReleasePublishPackage{
+    "release.publishPackage", Access::Admin,
+    "Offer a package version, which nodes install with apt."};
 inline constexpr Method<NoParameters, Listing<Release>> kReleaseList{
     "release.list", Access::Viewer, "List the releases."};
 inline constexpr Method<ReleaseId, void> kReleaseRemove{

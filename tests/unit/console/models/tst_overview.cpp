@@ -61,6 +61,13 @@ private Q_SLOTS:
         QVERIFY(Attention::operations(healthyCluster()).isEmpty());
     }
 
+    void aPausedGroupWithoutATargetNamesNoVersion()
+    {
+        ClusterState state = healthyCluster();
+        state.updateGroups["beta"] = {.name = "beta", .state = UpdateGroup::State::Paused};
+        QCOMPARE(Attention::operations(state).first().title, "Updates of group beta");
+    }
+
     void errorsComeFirstAndCausesBeforeEffects()
     {
         ClusterState state = healthyCluster();

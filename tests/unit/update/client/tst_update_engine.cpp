@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // The update engine on a real disk image, with a fake server, coordinator and settings.
-#include "agent/update/client/update_engine.h"
+#include "agent/update/client/package_engine.h"
+#include "shared/os/files.h"
 #include "tests/support/proof.h"
 
 #include <QCryptographicHash>
@@ -20,6 +21,7 @@ constexpr qint64 kImageBytes = 1'200'000;
 
 struct FakeServer : UpdateServer {
     bool hasReleases() const override { return !file.isEmpty(); }
+    bool hasPackageReleases() const override { return !offer.version.isEmpty(); }
     bool handleHttp(const http::Request &, const http::Answer &) override { return false; }
 
     Task<omaha::Response> exchange(omaha::Request request) override
@@ -69,6 +71,8 @@ struct FakeServer : UpdateServer {
 
 struct FakeCoordinator : Coordinator {
     void setStagedVersion(const QString &version) override { staged = version; }
+    void setStagedPackages(const QString &version) override { staged = version; }
+    bool mayInstallPackages() const override { return hasTurn && !staged.isEmpty(); }
     void requestReboot(const QString &) override { ++requested; }
     void rebootImmediately(const QString &) override { ++immediate; }
     void setTrialBoot(bool value) override { isTrial = value; }
@@ -84,6 +88,7 @@ struct FakeCoordinator : Coordinator {
     int immediate = 0;
     int probes = 0;
     bool isTrial = false;
+    bool hasTurn = false;
     Result<void> health;
     RebootStatus reboot;
 };
@@ -205,6 +210,59 @@ struct Node {
     FakeServer server;
     std::unique_ptr<FakeCoordinator> coordinator;
     std::unique_ptr<UpdateEngine> engine;
+};
+
+/// A node installed from packages. The test plays quarterdeck-upgrade.service.
+struct PackageNode {
+    PackageNode() { start("1.0.0"); }
+
+    UpdateEngine::Setup setup()
+    {
+        return {{}, "id", "node", directory.path(), world, settings, server, *coordinator, world};
+    }
+
+    void start(const QString &version)
+    {
+        engine.reset();
+        coordinator = std::make_unique<FakeCoordinator>();
+        engine =
+            std::make_unique<PackageEngine>(setup(), version, [this] { return startService(); });
+    }
+
+    Task<> startService() const { co_return service; }
+    NodeUpdate row() const { return engine->describe({.state = State::Packages}); }
+    QString path(const QString &name) const
+    {
+        return directory.filePath("update/packages/" + name);
+    }
+
+    bool advances(const QString &from, const QString &to) const
+    {
+        return test::waitFor([&] { return QFile::exists(path(from)); }) &&
+               QFile::rename(path(from), path(to));
+    }
+
+    bool stages()
+    {
+        server.offer.version = "1.0.0+2";
+        Q_EMIT server.offerChanged("stable");
+        return advances("job.fetch", "done.staged") &&
+               test::waitFor([&] { return coordinator->staged == "1.0.0+2"; });
+    }
+
+    void giveTurn() const
+    {
+        coordinator->hasTurn = true;
+        Q_EMIT coordinator->changed();
+    }
+
+    QTemporaryDir directory;
+    Surroundings world;
+    FakeSettings settings;
+    FakeServer server;
+    Result<void> service;
+    std::unique_ptr<FakeCoordinator> coordinator;
+    std::unique_ptr<PackageEngine> engine;
 };
 
 #define VERIFY_REASON(node, text)                                                                  \
@@ -551,6 +609,107 @@ private Q_SLOTS:
         node.boot = {};
         node.start();
         QCOMPARE(node.row().state, State::Packages);
+    }
+
+    void packagesCostNothingWhileUnused()
+    {
+        PackageNode node;
+        QTRY_VERIFY(node.row().reason.contains("No package version"));
+        QCOMPARE(node.row().state, State::Packages);
+        QCOMPARE(node.server.checks, 0);
+        QVERIFY(QDir(node.directory.path()).isEmpty());
+        QVERIFY(!startPackageEngine(node.setup(), node.directory.path()));
+    }
+
+    void packagesWaitForTheirTurnAndMustStayHealthy()
+    {
+        PackageNode node;
+        node.settings.values.healthDelaySeconds = 45;
+        QVERIFY(node.stages());
+        QVERIFY(!QFile::exists(node.path("job.install")));
+        node.giveTurn();
+        QVERIFY(node.advances("job.install", "job.trial"));
+        QCOMPARE(readOrEmpty(node.path("job.trial")), "1 1.0.0 1.0.0+2 645\n");
+        QCOMPARE(node.server.events.last(), "13/1/0"); // so that the grant can time out
+
+        node.server.holdReason = "Nothing newer";
+        node.start("1.0.0+2");
+        QVERIFY(node.coordinator->isTrial);
+        QTRY_VERIFY(node.row().reason.startsWith("Healthy"));
+        node.world.nowMs += 45'000;
+        node.coordinator->health = fail(code::conflict, "db is down");
+        QTRY_COMPARE(readOrEmpty(node.path("cause")), "db is down");
+        node.coordinator->health = {};
+        const int probes = node.coordinator->probes;
+        QTRY_VERIFY(node.coordinator->probes > probes + 1);
+        QCOMPARE(node.server.last.version, "1.0.0");
+        node.world.nowMs += 45'000;
+        QTRY_COMPARE(node.server.last.version, "1.0.0+2");
+        QVERIFY(!node.coordinator->isTrial);
+        QCOMPARE(node.world.kinds.last(), "update.complete");
+    }
+
+    void packagesOfAHaltedRolloutAreNotInstalled()
+    {
+        PackageNode node;
+        QVERIFY(node.stages());
+        node.server.holdReason = "Halted";
+        node.giveTurn();
+        QTRY_COMPARE(node.row().reason, "Halted");
+        QVERIFY(node.coordinator->staged.isEmpty() && !QFile::exists(node.path("job.install")));
+    }
+
+    void aServiceThatCannotStartIsAFailure()
+    {
+        PackageNode node;
+        node.service = fail(code::io, "The unit is masked");
+        node.server.offer.version = "2.0.0";
+        QTRY_COMPARE(node.row().state, State::Failed);
+        VERIFY_REASON(node, "masked");
+    }
+
+    void aFailedPackageIsReportedBeforeTheLockIsReleased()
+    {
+        const std::tuple<QString, QString, State, QString> cases[] = {
+            {"done.reverted", "1.0.0", State::RolledBack, "3/0/44"},
+            {"done.failed", "1.0.0", State::Failed, "3/0/1"},
+            {"done.stuck", "2.0.0", State::Failed, "3/0/1"}};
+        for (const auto &each : cases) {
+            PackageNode node;
+            QVERIFY(QDir().mkpath(node.path({})));
+            QVERIFY(overwriteFile(node.path(std::get<0>(each)), "1 1.0.0 2.0.0 645\n"));
+            QVERIFY(overwriteFile(node.path("cause"), "it broke\n"));
+            node.server.offer.version = "2.0.0";
+            node.server.holdReason = "Halted";
+            node.server.isDown = true;
+            node.start(std::get<1>(each));
+            QTRY_COMPARE(node.row().state, std::get<State>(each));
+            QVERIFY(node.coordinator->isTrial);
+
+            node.server.isDown = false;
+            node.start(std::get<1>(each));
+            QTRY_VERIFY(node.server.checks > 0);
+            QCOMPARE(node.server.events, QStringList(std::get<3>(each)));
+            QCOMPARE(node.server.last.version, "1.0.0");
+            VERIFY_REASON(node, "it broke");
+            node.engine->reset(true).spawn(node.engine.get(), ignore);
+            QTRY_COMPARE(node.row().state, State::Waiting);
+            QVERIFY(node.row().skippedVersions.isEmpty());
+        }
+    }
+
+    void onlyAWholeJobParses()
+    {
+        SeededRandom random(1);
+        for (int round = 0; round < 200; ++round) {
+            const PackageJob job{
+                PackageJob::Trial, "1.0.0", "1.0.0+git" + QString::number(random.next()),
+                int(random.below(1'000'000))};
+            const QByteArray text = encodeJob(job);
+            QVERIFY(parseJob(job.stage, text).value() == job);
+            QVERIFY(!parseJob(job.stage, text.left(qsizetype(random.below(quint64(text.size()))))));
+            QVERIFY(!parseJob(job.stage, '2' + text.mid(1)));
+        }
     }
 };
 

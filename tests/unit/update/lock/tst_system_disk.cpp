@@ -77,6 +77,17 @@ private Q_SLOTS:
         QVERIFY(isNewer("1000.0.0", "607.0.0"));
         QVERIFY(!isNewer("1.0.0", "1.0.0+build"));
         QVERIFY(!isNewer("0.0.0", "0.0"));
+        const QStringList ascending{
+            "0.1.0",   "0.1.0+git9.235959", "0.1.0+git10.000001", "0.1.0+git10.000001.1", "0.1.1",
+            "0.1.1-2", "0.1.1-10"};
+        for (const QString &a : ascending) {
+            QVERIFY(checkPackageVersion(a));
+            for (const QString &b : ascending)
+                QCOMPARE(isNewer(a, b), ascending.indexOf(a) > ascending.indexOf(b));
+        }
+        for (const char *text :
+             {"", "1.0", "1.0.0-", "1.0.0 vim", "1.0.0\n", "1.0.0*", "1:1.0.0", "1.0.0~1"})
+            QCOMPARE(codeOf(checkPackageVersion(text)), code::badInput);
         for (const char *text :
              {"", "1.0", "1.0.0.0", "01.0.0", "1.0.0\n", "1.0.0-rc1", "9999999999.0.0"})
             QCOMPARE(codeOf(parseVersion(text)), code::badInput);

@@ -395,6 +395,27 @@ private Q_SLOTS:
         QCOMPARE(last.external.size(), kMaxSampleVersions);
         QCOMPARE(last.external.last().count, 43);
     }
+
+    void packageAndImageNodesIgnoreEachOthersReleases()
+    {
+        const QStringList boards{"board", kPackageBoard};
+        for (const QString &published : boards) {
+            Catalog catalog;
+            ReleaseRecord release = releaseOf(published == "board" ? "2.0.0" : "1.0.0+git2");
+            release.board = published;
+            must(addRelease(catalog, release, "stable"));
+            for (const QString &board : boards) {
+                omaha::Request machine = machineNamed("a");
+                machine.board = board;
+                Ledger ledger = currentLedger(catalog.groups.last(), {});
+                const auto response =
+                    decide(catalog, catalog.groups.last(), ledger, checkBy(machine), kMondayMs);
+                QCOMPARE(response.update.has_value(), board == published);
+                QCOMPARE(ledger.grants.isEmpty(), board != published);
+                QVERIFY(!response.isFault);
+            }
+        }
+    }
 };
 
 QD_TEST_MAIN(TestRolloutPolicy)
