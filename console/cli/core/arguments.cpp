@@ -131,6 +131,10 @@ private:
     QList<Option> known() const
     {
         QList<Option> out = m_line.applet ? m_line.applet->options : QList<Option>();
+        // As in Docker, the project's options may precede the subcommand. `ps` has no others.
+        if (m_line.group == QStringList{"compose"})
+            out =
+                std::ranges::find(m_applets, QStringList{"compose", "ps"}, &Applet::words)->options;
         for (const Option &option : commonOptions()) {
             if (option.name != kJson || !m_line.applet || m_line.applet->json)
                 out.append(option);

@@ -3,6 +3,7 @@
 
 namespace qd::fuzz {
 
+Target composeTarget();
 std::vector<Target> targets()
 {
     // clang-format off
@@ -13,6 +14,7 @@ std::vector<Target> targets()
         cloudConfigTarget(),
         clusterDnsTarget(),
         commandLineTarget(),
+        composeTarget(),
         containerRequestTarget(),
         dockerApiTarget(),
         etcdV3Target(),

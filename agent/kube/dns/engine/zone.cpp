@@ -65,8 +65,11 @@ Records recordsOf(const proxy::Service &service)
             !service.externalName.isEmpty() || !seen.insert(endpoint.address).second)
             continue;
         addHost(endpointName(endpoint, domain), endpoint.address);
-        if (isHeadless)
-            add(name, Type::A, packAddress(endpoint.address), {});
+        if (!isHeadless)
+            continue;
+        add(name, Type::A, packAddress(endpoint.address), {});
+        for (const QString &alias : service.aliases)
+            add(below(alias, domain.section(u'.', 1)), Type::A, packAddress(endpoint.address), {});
     }
     for (const proxy::ServicePort &port : service.ports) {
         const char *protocol = port.protocol == proxy::Protocol::Tcp ? "._tcp" : "._udp";

@@ -261,8 +261,9 @@ Result<ContainerPlan> planContainer(
 {
     QD_TRY_ASSIGN(variables, containerVariables(inputs, container));
     const QJsonObject security = effectiveSecurity(inputs.pod, container);
+    const QString namedUser = annotationOf(inputs.pod, "quarterdeck/user");
     const auto user = plannedUser(
-        security, stringAt(image, "User"),
+        security, namedUser.isEmpty() ? stringAt(image, "User") : namedUser,
         QStringLiteral("(pod: \"%1\", container: %2)")
             .arg(describePod(inputs.pod), stringAt(container, "name")));
     QD_TRY(user);

@@ -171,6 +171,8 @@ std::vector<Service> ServiceTracker::takeChanges(const State &state)
             continue;
         readServiceSpec(service, objectAt(object->json, "spec"), state.serviceRange());
         readBalancerAddresses(service, object->json, state.serviceRange());
+        const QString aliases = annotationOf(object->json, "quarterdeck/dns-aliases");
+        service.aliases = aliases.split(u',', Qt::SkipEmptyParts).mid(0, kMaxServiceAliases);
         const auto slices = m_slices.find(key);
         if (slices == m_slices.end())
             continue;

@@ -34,6 +34,8 @@ struct ServicePort {
     std::vector<Backend> backends; ///< sorted, without duplicates
 };
 
+inline constexpr qsizetype kMaxServiceAliases = 32;
+
 /// A Service joined with its EndpointSlices. Invalid addresses, ports and protocols are left out.
 struct Service {
     Key key;
@@ -46,6 +48,7 @@ struct Service {
     std::vector<ServicePort> ports;
     std::vector<Endpoint> endpoints; ///< of all slices, also those without ports
     bool hasDnsAddress = false;      ///< its cluster IP is the name server of pods
+    QStringList aliases = {};        ///< further DNS names in its namespace
 };
 
 /// Indexes EndpointSlices by Service, and collects the Services that have changed.

@@ -1,0 +1,187 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/client/compose/workload.h"
+#include "shared/base/string_utils.h"
+#include "shared/os/text_file.h"
+
+#include <QDir>
+
+namespace qd::compose {
+namespace {
+
+Survey surveyOf(Context &context, const Value &model)
+{
+    Survey survey;
+    QMap<QString, size_t> members; // by network
+    for (const auto &[key, service] : model["services"].map()) {
+        members["default"] += service["networks"] ? 0 : 1;
+        for (const auto &network : service["networks"].map())
+            ++members[network.first];
+        for (const auto &[name, how] : service["depends_on"].map()) {
+            if (how["condition"].accept("service_completed_successfully"))
+                survey.awaited.insert(name);
+        }
+        for (const QString &link : service["links"].texts())
+            survey.linkAliases[link.section(u':', 0, 0)] += link.section(u':', -1);
+        for (const Value &mount : service["volumes"].list()) {
+            ++survey.volumeMounts[mount["source"].text()];
+            if (mount["type"].text() != u"bind" || context.flag(mount["read_only"]))
+                continue;
+            if (projectPath(context, mount["source"]).isEmpty())
+                survey.writesToNode = true;
+            else
+                survey.writablePaths.insert(mount["source"].text());
+        }
+    }
+    if (model["networks"] && !members.values().contains(model["services"].map().size()))
+        context.warn(model["networks"], "Networks are not isolated: all services reach each other");
+    return survey;
+}
+
+/// Adds the Deployment or Job, and returns its kind.
+QString addController(Workload &w, QJsonObject object)
+{
+    const Value &service = w.service;
+    const Value &restart =
+        service["deploy"]["restart_policy"]["condition"].otherwise(service["restart"]);
+    restart.accept(R"(no|none|false|on-failure(:\d{1,6})?)");
+    service["deploy"]["mode"].accept("replicated");
+    const bool isServer = restart.accept("always|unless-stopped|any") || service["ports"] ||
+                          service["expose"] || service["healthcheck"];
+    const bool isAwaited = w.survey.awaited.contains(w.key);
+    const qint64 replicas =
+        w.context.number(service["deploy"]["replicas"].otherwise(service["scale"]), 1);
+    const bool mayEnd = service["command"] || service["entrypoint"] || restart.accept("no");
+    const bool isJob = isAwaited || (mayEnd && !isServer && replicas == 1);
+    QJsonObject spec{{isJob ? "parallelism" : "replicas", replicas}};
+    if (isJob) {
+        const int retries = restart.scalar.section(u':', 1).toInt();
+        spec["backoffLimit"] = restart.scalar == u"on-failure" ? 6 : retries;
+        w.pod["restartPolicy"] = "Never";
+        if (!isAwaited)
+            kube::setEntry(object, "metadata.annotations", kMayKeepRunning, "true");
+    } else {
+        kube::setAt(spec, "selector.matchLabels", w.labels());
+        kube::setAt(spec, "strategy.type", "Recreate"); // two versions must not share a volume
+    }
+    append(w.pod, "containers", w.container);
+    const QJsonObject metadata{{"labels", w.labels()}, {"annotations", w.annotations}};
+    spec["template"] = QJsonObject{{"metadata", metadata}, {"spec", w.pod}};
+    object["spec"] = spec;
+    w.addObject(isJob ? "Job" : "Deployment", w.name, object);
+    return isJob ? "Job" : "Deployment";
+}
+
+/// Converts its dependencies first. Returns KIND/NAME, which is empty while it is in progress.
+QString convertService(Context &context, Survey &survey, const Value &model, const QString &key)
+{
+    if (!survey.converted.try_emplace(key).second || context.error)
+        return survey.converted[key];
+    Workload workload{context, survey, model, model["services"][key], key, objectName(key)};
+    QStringList conditions;
+    for (const auto &[name, how] : workload.service["depends_on"].map()) {
+        const Value &other = model["services"][name];
+        if (context.flag(how["required"], true) && !other)
+            context.reject(
+                how, "The dependency " + name + " is undefined or in an inactive profile");
+        const bool mustBeHealthy = how["condition"].accept("service_healthy");
+        const bool mustStart = !how["condition"] || how["condition"].accept("service_started");
+        how["restart"].accept("false");
+        if (!other)
+            continue;
+        if (mustBeHealthy && !other["healthcheck"]["test"])
+            context.warn(how, name + " has no healthcheck here, and its image's is not run");
+        // Without a health check or an end to wait for, a started service is ready.
+        const bool isEarly = mustStart && (other["healthcheck"] || survey.awaited.contains(name));
+        conditions +=
+            convertService(context, survey, model, name) + (isEarly ? "=started" : "=ready");
+        if (conditions.last().startsWith(u'='))
+            context.reject(how, "Circular dependency between " + key + " and " + name);
+    }
+    if (context.error)
+        return {};
+    convertContainer(workload);
+    convertStorage(workload);
+    convertNetwork(workload);
+    QJsonObject object;
+    if (!conditions.isEmpty())
+        kube::setEntry(object, "metadata.annotations", kDependsOn, conditions.join(u','));
+    return survey.converted[key] = addController(workload, object) + u'/' + workload.name;
+}
+
+} // namespace
+
+void append(QJsonObject &object, std::string_view path, const QJsonValue &value)
+{
+    kube::setAt(object, path, kube::arrayAt(object, path) + value);
+}
+
+void Workload::addObject(const QString &kind, const QString &id, QJsonObject object)
+{
+    if (!survey.taken.insert(kind + u'/' + id).second)
+        context.reject(service, "Two services would share the name " + id + "; rename one");
+    object["apiVersion"] =
+        Variables{{"Deployment", "apps/v1"}, {"Job", "batch/v1"}}.value(kind, "v1");
+    object["kind"] = kind;
+    kube::setAt(object, "metadata.name", id);
+    kube::setAt(object, "metadata.namespace", context.project.name);
+    kube::setAt(object, "metadata.labels", labels());
+    context.project.objects += object;
+}
+
+QString Workload::addSecret(const QString &suffix, const QJsonObject &data)
+{
+    addObject("Secret", name + u'-' + suffix, {{"data", data}});
+    // Short, so that it is of little use for guessing a password.
+    annotations["quarterdeck/checksum-" + suffix] = sha256Hex(kube::toCompactJson(data)).left(6);
+    return name + u'-' + suffix;
+}
+
+const Value &Workload::definition(const QString &section, const Value &reference)
+{
+    if (!model[section].map().contains(reference.text()))
+        context.reject(reference, reference.text() + " is not defined in the top-level " + section);
+    return model[section][reference.text()];
+}
+
+Files localFiles()
+{
+    const auto info = [](const QString &path) {
+        const QFileInfo file(path);
+        return FileInfo{file.isFile(), file.isDir(), file.isExecutable()};
+    };
+    const auto list = [](const QString &path) -> Result<QStringList> {
+        if (!QDir(path).isReadable())
+            return fail(code::io, "Cannot read the directory " + path);
+        return QDir(path).entryList(QDir::AllEntries | QDir::Hidden | QDir::NoDotAndDotDot);
+    };
+    return {info, list, readFileBytes};
+}
+
+Result<Project> convert(const Options &options, const Files &files)
+{
+    if (options.wantsOnlyName && !options.name.isEmpty())
+        return Project{objectName(options.name)};
+    Context context{options, files};
+    const QStringList paths = locateProject(context);
+    const Value model = options.wantsOnlyName ? Value() : loadProject(context, paths);
+    Survey survey = surveyOf(context, model);
+    for (const auto &service : model["services"].map())
+        convertService(context, survey, model, service.first);
+    model["name"].text();
+    for (const char *section : {"networks", "volumes", "secrets", "configs"}) {
+        for (const auto &[name, defined] : model[section].map()) {
+            if (defined.readAs == Value::Kind::Null && name != u"default")
+                defined.isHandled = true; // unused
+            defined["name"].text();
+            defined["driver"].accept("local|bridge|overlay");
+            defined["external"].accept("false");
+        }
+    }
+    context.audit(model, {});
+    if (context.error)
+        return fail(*context.error);
+    context.project.model = model.toJson().toObject();
+    return context.project;
+}
+
+} // namespace qd::compose

@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "shared/base/result.h"
+
+#include <QJsonObject>
+#include <QStringList>
+#include <functional>
+
+/// Converts Compose files to Kubernetes objects. docs/guide/compose.md has the mapping and limits.
+namespace qd::compose {
+
+inline const QString kProjectLabel = QStringLiteral("app.kubernetes.io/instance");
+inline const QString kServiceLabel = QStringLiteral("app.kubernetes.io/component");
+/// On a workload: what must hold before it is applied, as in
+/// "Deployment/db=ready,Deployment/cache=started,Job/migrate=ready". Dependencies come first in
+/// Project::objects.
+inline const QString kDependsOn = QStringLiteral("quarterdeck/depends-on");
+/// "true" on a Job that may run indefinitely: it is also ready while its pod is.
+inline const QString kMayKeepRunning = QStringLiteral("quarterdeck/may-keep-running");
+
+struct FileInfo {
+    bool isFile = false;
+    bool isDirectory = false;
+    bool isExecutable = false;
+};
+
+/// The converter's only access to the outside. Paths are absolute and clean.
+struct Files {
+    std::function<FileInfo(const QString &path)> info;
+    std::function<Result<QStringList>(const QString &directory)> list;
+    std::function<Result<QByteArray>(const QString &path, qsizetype maxBytes)> read;
+};
+
+/// This machine's files.
+Files localFiles();
+
+using Variables = QMap<QString, QString>;
+
+struct Options {
+    QString directory; ///< absolute; the base of the relative paths below
+    QStringList files; ///< empty: the default file and its override, here or in a parent
+    QString name;      ///< empty: COMPOSE_PROJECT_NAME, the file's `name`, or its directory's name
+    QStringList envFiles; ///< empty: .env beside the first file
+    Variables environment;
+    QStringList profiles;
+    bool wantsOnlyName = false; ///< then the services need not be valid
+};
+
+/// Something in the files that the objects do not honour.
+struct Warning {
+    QString file;
+    int line = 0;
+    QString message;
+
+    /// "FILE:LINE: MESSAGE"
+    QString text() const;
+};
+
+struct Project {
+    QString name;               ///< of the application, and of its namespace
+    QList<QJsonObject> objects; ///< without the Namespace itself
+    QList<Warning> warnings;
+    QJsonObject model; ///< the merged files in long syntax, as in `docker compose config`
+};
+
+/// An error's message starts with "FILE:LINE: ", and its details have "file" and "line".
+Result<Project> convert(const Options &options, const Files &files);
+
+} // namespace qd::compose

@@ -1,0 +1,168 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/client/compose/workload.h"
+#include "shared/base/string_utils.h"
+#include "shared/formats/kube/labels.h"
+
+#include <QRegularExpression>
+
+namespace qd::compose {
+namespace {
+
+/// Kubernetes expands $(NAME) and $$ in commands and variables.
+QJsonArray escaped(QStringList words)
+{
+    static const QRegularExpression special(R"(\$(?=[$(]))");
+    return QJsonArray::fromStringList(words.replaceInStrings(special, "$$"));
+}
+
+void convertProcess(Workload &w)
+{
+    const Value &service = w.service;
+    if (service["image"].text().isEmpty())
+        w.context.reject(
+            service["build"].otherwise(service),
+            "The service " + w.key +
+                " has no image; build and import one, and name it in \"image\"");
+    w.context.expect(
+        service["image"], service["image"].accept(R"(\w[\w.:/@-]*(?<=\w))"), "an image");
+    w.container = {{"name", w.name}, {"image", service["image"].text()}};
+    const Value &pull = service["pull_policy"];
+    pull.accept("always|never|missing|if_not_present");
+    w.container["imagePullPolicy"] =
+        Variables{{"always", "Always"}, {"never", "Never"}}.value(pull.scalar, "IfNotPresent");
+    const QStringList entrypoint = service["entrypoint"].texts();
+    const bool isCleared = service["entrypoint"] && entrypoint.value(0).isEmpty();
+    if (!entrypoint.isEmpty() && !isCleared)
+        w.container["command"] = escaped(entrypoint);
+    if (const QStringList command = service["command"].texts(); !command.isEmpty())
+        w.container[isCleared ? "command" : "args"] = escaped(command);
+    else if (isCleared)
+        w.context.reject(service["entrypoint"], "An empty entrypoint needs a command");
+    if (service["working_dir"])
+        w.container["workingDir"] = service["working_dir"].text();
+    w.pod["terminationGracePeriodSeconds"] = w.context.seconds(service["stop_grace_period"], 10);
+}
+
+/// Variables go into a Secret, because viewers may read workloads.
+void convertEnvironment(Workload &w)
+{
+    QJsonObject data;
+    for (const auto &[name, value] : w.service["environment"].map()) {
+        if (value && matchesWhole(name, R"(\w[\w.-]{0,252})"))
+            data[name] = QString::fromLatin1(value.text().toUtf8().toBase64());
+    }
+    if (!data.isEmpty())
+        append(
+            w.container, "envFrom",
+            QJsonObject{{"secretRef", QJsonObject{{"name", w.addSecret("env", data)}}}});
+}
+
+void convertLabels(Workload &w, const Value &labels)
+{
+    for (const auto &[name, value] : labels.map()) {
+        if (name.startsWith(u"traefik."))
+            w.context.warn(labels, "Traefik does not read the labels of pods; use an Ingress");
+        if (kube::isQualifiedName(name))
+            w.annotations[name] = value.text();
+    }
+}
+
+void convertSecurity(Workload &w)
+{
+    static const std::pair<const char *, const char *> switches[] = {
+        {"privileged", "securityContext.privileged"},
+        {"read_only", "securityContext.readOnlyRootFilesystem"},
+        {"stdin_open", "stdin"},
+        {"tty", "tty"}};
+    const Value &service = w.service;
+    for (const auto &[key, path] : switches) {
+        if (w.context.flag(service[key]))
+            kube::setAt(w.container, path, true);
+    }
+    if (const QStringList ids = service["user"].text().split(u':');
+        service["user"].accept(R"(\d{1,9}(:\d{1,9})?)")) {
+        kube::setAt(w.container, "securityContext.runAsUser", ids[0].toInt());
+        if (ids.size() > 1)
+            kube::setAt(w.container, "securityContext.runAsGroup", ids[1].toInt());
+    } else if (service["user"]) {
+        w.annotations["quarterdeck/user"] = service["user"].text();
+    }
+    for (const QString &name : service["cap_add"].texts())
+        append(w.container, "securityContext.capabilities.add", name.toUpper().remove("CAP_"));
+    for (const QString &name : service["cap_drop"].texts())
+        append(w.container, "securityContext.capabilities.drop", name.toUpper().remove("CAP_"));
+    for (const Value &option : service["security_opt"].list()) {
+        option.accept("apparmor[:=]unconfined|label[:=]disable|no-new-privileges[:=]false");
+        if (!w.context.flag(service["privileged"]) && option.accept("no-new-privileges([:=]true)?"))
+            kube::setAt(w.container, "securityContext.allowPrivilegeEscalation", false);
+        if (option.accept("seccomp[:=]unconfined"))
+            kube::setAt(w.container, "securityContext.seccompProfile.type", "Unconfined");
+    }
+    for (const auto &[name, value] : service["sysctls"].map())
+        append(
+            w.pod, "securityContext.sysctls", QJsonObject{{"name", name}, {"value", value.text()}});
+    if (service["pid"].accept("host"))
+        w.pod["hostPID"] = true;
+    else if (w.context.flag(service["init"]))
+        w.pod["shareProcessNamespace"] = true;
+}
+
+void convertLimits(Workload &w)
+{
+    const auto set = [&w](const char *resource, const char *unit, qint64 limit, qint64 request) {
+        if (limit > 0)
+            kube::setEntry(
+                w.container, "resources.limits", resource, QString::number(limit) + unit);
+        // Without a request, Kubernetes would reserve the whole limit.
+        if (limit > 0 || request > 0)
+            kube::setEntry(
+                w.container, "resources.requests", resource, QString::number(request) + unit);
+    };
+    const Value &limits = w.service["deploy"]["resources"]["limits"];
+    const Value &reserved = w.service["deploy"]["resources"]["reservations"];
+    set("cpu", "m", w.context.millicores(limits["cpus"].otherwise(w.service["cpus"])),
+        w.context.millicores(reserved["cpus"]));
+    set("memory", "", w.context.bytes(limits["memory"].otherwise(w.service["mem_limit"])),
+        w.context.bytes(reserved["memory"].otherwise(w.service["mem_reservation"])));
+}
+
+void convertHealthCheck(Workload &w)
+{
+    const Value &check = w.service["healthcheck"];
+    QStringList test = check["test"].texts();
+    if (w.context.flag(check["disable"]) || test.value(0) == u"NONE") {
+        check.isHandled = true;
+        return;
+    }
+    const bool isValid = test.size() > 1 && matchesWhole(test[0], "CMD|CMD-SHELL");
+    if (!w.context.expect(check["test"], isValid, "CMD or CMD-SHELL, and a command"))
+        return;
+    if (test.takeFirst() == u"CMD-SHELL")
+        test = QStringList{"/bin/sh", "-c"} + test;
+    QJsonObject probe{
+        {"exec", QJsonObject{{"command", escaped(test)}}},
+        {"periodSeconds", w.context.seconds(check["interval"], 30)},
+        {"timeoutSeconds", w.context.seconds(check["timeout"], 30)},
+        {"failureThreshold", w.context.number(check["retries"], 3)}};
+    w.container["readinessProbe"] = probe;
+    // Docker never restarts an unhealthy container, so the start period lasts until a success.
+    w.context.seconds(check["start_period"], 0);
+    probe["periodSeconds"] = w.context.seconds(check["start_interval"], 2);
+    probe["failureThreshold"] = std::numeric_limits<int>::max();
+    w.container["startupProbe"] = probe;
+}
+
+} // namespace
+
+void convertContainer(Workload &workload)
+{
+    workload.pod = {{"enableServiceLinks", false}, {"automountServiceAccountToken", false}};
+    convertProcess(workload);
+    convertLabels(workload, workload.service["labels"]);
+    convertEnvironment(workload);
+    convertSecurity(workload);
+    convertLimits(workload);
+    convertHealthCheck(workload);
+}
+
+} // namespace qd::compose

@@ -1,0 +1,285 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/client/compose/loader.h"
+
+#include "shared/base/string_utils.h"
+#include "shared/formats/yaml/yaml_graph.h"
+
+#include <QFileInfo>
+#include <QRegularExpression>
+
+namespace qd::compose {
+namespace {
+
+Value toValue(Context &context, const YamlGraph &graph, size_t index, const Value &start)
+{
+    const YamlGraph::Node &node = graph.nodes[index];
+    Value out{.file = start.file, .line = start.line + node.line, .tag = node.tag};
+    if (!context.spend(out, kValueCost + node.text.size()) || node.tag == "!reset")
+        return out;
+    if (node.kind == YamlNode::Kind::Scalar) {
+        const QString text = QString::fromUtf8(node.text);
+        const bool isNull = node.isPlain && matchesWhole(text, "|~|null|Null|NULL");
+        const bool isFlag = node.isPlain && matchesWhole(text, "True|TRUE|False|FALSE");
+        return isNull ? out : out.make(isFlag ? text.toLower() : text);
+    }
+    out.kind = node.kind == YamlNode::Kind::List ? Value::Kind::List : Value::Kind::Map;
+    Value::Fields inherited;
+    for (size_t i = 0; i < node.children.size(); ++i) {
+        if (out.kind == Value::Kind::List) {
+            out.items.push_back(toValue(context, graph, node.children[i], start));
+            context.expect(out, bool(out.items.back()), "a list without empty entries");
+            continue;
+        }
+        const YamlGraph::Node &keyNode = graph.nodes[node.children[i]];
+        const Value key{out.file, start.line + keyNode.line, {}, QString::fromUtf8(keyNode.text)};
+        Value value = toValue(context, graph, node.children[++i], start);
+        value.line = key.line;
+        if (!context.spend(key, key.scalar.size()) || key.scalar.isEmpty()) {
+            context.reject(key, "A key must be a name");
+        } else if (key.scalar == u"<<") {
+            for (Value &part : value.items.empty() ? std::vector{value} : value.items) {
+                context.expect(part, part.kind == Value::Kind::Map, "a mapping to merge");
+                inherited.merge(part.fields);
+            }
+        } else if (!out.fields.emplace(key.scalar, std::move(value)).second) {
+            context.reject(key, "Duplicate key " + key.scalar);
+        }
+    }
+    out.fields.merge(inherited);
+    return out;
+}
+
+std::vector<Value> readDocuments(Context &context, const Value &path)
+{
+    static const QRegularExpression separator(R"((?<=\n)(?=---\s))");
+    std::vector<Value> documents;
+    Value start{path.text()};
+    for (const QString &text : context.readText(path).split(separator)) {
+        const auto graph =
+            context.spend(path, kFileCost) ? composeYaml(text.toUtf8()) : YamlGraph();
+        if (!graph)
+            context.reject(
+                {start.file, start.line + graph.error().line},
+                "Invalid YAML: " + graph.error().text());
+        else if (!graph->nodes.empty())
+            documents.push_back(toValue(context, *graph, 0, start));
+        start.line += int(text.count(u'\n'));
+    }
+    return documents;
+}
+
+void forEachValue(Value &value, const std::function<void(Value &)> &visit)
+{
+    visit(value);
+    for (Value &item : value.items)
+        forEachValue(item, visit);
+    for (auto &field : value.fields)
+        forEachValue(field.second, visit);
+}
+
+/// An item of an override replaces the one with the same identity.
+QString identityOf(const Value &item)
+{
+    QString identity = item.scalar;
+    for (const char *key : {"target", "published", "host_ip", "protocol", "path"})
+        identity += item.fields.contains(key) ? u'\n' + item.fields.at(key).scalar : "\n";
+    return identity;
+}
+
+void merge(Value &base, const Value &over, const QString &key = {})
+{
+    const bool isReplaced =
+        over.tag == "!reset" || over.tag == "!override" || base.kind == Value::Kind::Text ||
+        (base.kind == Value::Kind::List && matchesWhole(key, "command|entrypoint|test"));
+    if (isReplaced || !base || (over && over.kind != base.kind)) {
+        base = over;
+        return;
+    }
+    for (const auto &[name, field] : over.fields) {
+        merge(base.fields[name], field, name);
+        if (field.tag == "!reset")
+            base.fields.erase(name);
+    }
+    QSet<QString> replaced;
+    for (const Value &item : over.items)
+        replaced.insert(identityOf(item));
+    std::erase_if(
+        base.items, [&](const Value &item) { return replaced.contains(identityOf(item)); });
+    base.items.insert(base.items.end(), over.items.begin(), over.items.end());
+}
+
+/// Interpolated and in long syntax, but with `extends` unresolved.
+Value readModel(Context &context, const Value &path, const QString &directory)
+{
+    Value model{path.text(), 1, Value::Kind::Map};
+    for (Value &document : readDocuments(context, path)) {
+        context.expect(document, document.kind == Value::Kind::Map, "a mapping with services");
+        forEachValue(document, [&](Value &value) {
+            value.scalar = interpolate(context, value, value.scalar);
+        });
+        for (auto &[section, entries] : document.fields) {
+            for (auto &[name, entry] : entries.fields) {
+                if (section == u"services")
+                    expandService(context, entry, directory);
+                else if (matchesWhole(section, "secrets|configs") && entry.fields.contains("file"))
+                    entry.fields["file"].scalar = context.resolve(directory, entry["file"].text());
+            }
+        }
+        merge(model, document);
+    }
+    return model;
+}
+
+Value extended(
+    Context &context, const Value &model, Value service, const QString &directory, int depth)
+{
+    forEachValue(
+        service, [&](Value &value) { context.spend(value, kValueCost + value.scalar.size()); });
+    const Value extends = service["extends"];
+    if (extends && depth >= kMaxNesting)
+        context.reject(extends, "extends is circular or nested too deeply");
+    if (!extends || context.error)
+        return service;
+    const Value path = extends.make(context.resolve(directory, extends["file"].text()));
+    const QString base = extends["file"] ? QFileInfo(path.scalar).path() : directory;
+    const Value other = extends["file"] ? readModel(context, path, base) : Value();
+    const Value &source = other.otherwise(model);
+    const QString name = extends["service"].otherwise(extends).text();
+    if (!source["services"][name])
+        context.reject(extends, "Cannot extend the unknown service " + name);
+    Value result = extended(context, source, source["services"][name], base, depth + 1);
+    service.fields.erase("extends");
+    merge(result, service);
+    return result;
+}
+
+/// Reads these files, or else the directory's .env. Variables that are already set win.
+void addVariables(Context &context, const QStringList &paths, const QString &directory)
+{
+    Variables variables;
+    if (const QString path = context.resolve(directory, ".env");
+        paths.isEmpty() && context.files.info(path).isFile)
+        readEnvFile(context, Value().make(path), variables);
+    for (const QString &path : paths)
+        readEnvFile(context, Value().make(context.resolve(directory, path)), variables);
+    variables.insert(context.variables);
+    context.variables = variables;
+}
+
+QStringList defaultFiles(const Context &context, const QString &directory)
+{
+    QStringList found;
+    for (const char *infix : {"", ".override"}) {
+        for (const char *name :
+             {"compose%1.yaml", "compose%1.yml", "docker-compose%1.yml", "docker-compose%1.yaml"}) {
+            const QString path = context.resolve(directory, QString(name).arg(infix));
+            if (context.files.info(path).isFile) {
+                found += path;
+                break;
+            }
+        }
+        if (found.isEmpty() && directory.size() > 1)
+            return defaultFiles(context, QFileInfo(directory).path());
+    }
+    return found;
+}
+
+void resolveEnvironment(Context &context, Value &service)
+{
+    Variables variables;
+    for (const Value &file : service["env_file"].list()) {
+        if (context.flag(file["required"], true) || context.files.info(file["path"].text()).isFile)
+            readEnvFile(context, file["path"], variables);
+    }
+    context.audit(service["env_file"], "env_file");
+    service.fields.erase("env_file");
+    Value &environment = service.fields["environment"];
+    environment = environment.otherwise(service.makeMap({}));
+    for (auto &[name, value] : environment.fields) {
+        if (!value && context.variables.contains(name))
+            value = value.make(context.variables.value(name));
+        context.spend(value, value.scalar.size());
+    }
+    for (auto entry = variables.cbegin(); entry != variables.cend(); ++entry)
+        environment.fields.try_emplace(entry.key(), service.make(*entry));
+}
+
+} // namespace
+
+QString objectName(const QString &name)
+{
+    static const QRegularExpression invalid("[^a-z0-9]");
+    QString out = name.toLower().replace(invalid, "-");
+    if (out.isEmpty() || !out[0].isLetter())
+        out.prepend(u'x');
+    const bool fits = out.size() <= 48 && !out.endsWith(u'-');
+    return fits ? out : out.left(40) + sha256Hex(name.toUtf8()).left(8);
+}
+
+QStringList locateProject(Context &context)
+{
+    const Options &options = context.options;
+    context.variables = options.environment;
+    QStringList paths = options.files;
+    if (paths.isEmpty() || !options.envFiles.isEmpty())
+        addVariables(context, options.envFiles, options.directory);
+    if (paths.isEmpty())
+        paths = context.variables.value("COMPOSE_FILE").split(u':', Qt::SkipEmptyParts);
+    if (paths.isEmpty())
+        paths = defaultFiles(context, options.directory);
+    if (paths.isEmpty())
+        context.reject(
+            {},
+            "No compose.yaml or docker-compose.yml in " + options.directory + " or its parents");
+    for (QString &path : paths)
+        path = context.resolve(options.directory, path);
+    context.directory = QFileInfo(paths.value(0)).path();
+    if (options.envFiles.isEmpty())
+        addVariables(context, {}, context.directory);
+    QString name =
+        options.name.isEmpty() ? context.variables.value("COMPOSE_PROJECT_NAME") : options.name;
+    for (auto path = paths.crbegin(); name.isEmpty() && path != paths.crend(); ++path) {
+        for (const Value &document : readDocuments(context, Value().make(*path))) {
+            if (const Value &given = document["name"])
+                name = interpolate(context, given, given.text());
+        }
+    }
+    if (name.isEmpty())
+        name = QFileInfo(context.directory).fileName().toLower();
+    context.variables.insert("COMPOSE_PROJECT_NAME", name);
+    context.project.name = objectName(name);
+    return paths;
+}
+
+Value loadProject(Context &context, const QStringList &paths)
+{
+    Value model;
+    for (const QString &path : paths) {
+        const Value written = readModel(context, Value().make(path), context.directory);
+        Value own = written;
+        for (const auto &[name, service] : written["services"].map())
+            own.fields["services"].fields[name] =
+                extended(context, written, service, context.directory, 0);
+        merge(model, own);
+    }
+    QStringList active = context.options.profiles;
+    if (active.isEmpty())
+        active = context.variables.value("COMPOSE_PROFILES").remove(u' ').split(u',');
+    Value::Fields &services = model.fields["services"].fields;
+    std::erase_if(services, [&](const auto &service) {
+        const QStringList profiles = service.second["profiles"].texts();
+        const auto isActive = [&](const QString &name) { return active.contains(name); };
+        return !profiles.isEmpty() && !isActive("*") && std::ranges::none_of(profiles, isActive);
+    });
+    if (services.empty() || std::ssize(services) > kMaxServices)
+        context.reject(
+            model,
+            QStringLiteral("Expected \"services\" with 1 to %1 active services").arg(kMaxServices));
+    for (auto &service : services)
+        resolveEnvironment(context, service.second);
+    model.fields["name"] = model.make(context.project.name);
+    model.fields.erase("version");
+    return model;
+}
+
+} // namespace qd::compose

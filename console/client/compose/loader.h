@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "console/client/compose/value.h"
+
+/// From files to one model in long syntax.
+namespace qd::compose {
+
+/// Expands $NAME and all forms of ${NAME}, from the context's variables or else from `more`.
+QString interpolate(
+    Context &context, const Value &at, QStringView text, const Variables &more = {}, int depth = 0);
+/// Adds the variables of an env file to `into`.
+void readEnvFile(Context &context, const Value &path, Variables &into);
+/// Rewrites short syntax as long syntax with absolute paths. Leaves a value of the wrong type.
+void expandService(Context &context, Value &service, const QString &directory);
+
+/// Finds the Compose files, and sets the context's directory, variables and project name.
+QStringList locateProject(Context &context);
+/// The merged files, with only the services of the active profiles.
+Value loadProject(Context &context, const QStringList &paths);
+/// A valid name for a Service, with room for a suffix.
+QString objectName(const QString &name);
+
+} // namespace qd::compose

@@ -1,0 +1,114 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/client/compose/workload.h"
+#include "shared/base/string_utils.h"
+#include "shared/formats/kube/labels.h"
+
+#include <QRegularExpression>
+
+namespace qd::compose {
+namespace {
+
+void convertPorts(Workload &w)
+{
+    static const QSet<qint64> reserved{22, 753, 2379, 2380, 4001, 6443, 7001, 7443, 8285, 8472};
+    std::map<QString, QJsonArray> byType;
+    for (const Value &port : w.service["ports"].list()) {
+        const qint64 target = w.context.number(port["target"], 0);
+        const QString first = port["published"].text().section(u'-', 0, 0);
+        const qint64 published = first.isEmpty() ? 0 : w.context.number(port.make(first), 0);
+        if (target < 1 || std::max(target, published) > 65'535 ||
+            !port["protocol"].accept("tcp|udp"))
+            return w.context.reject(port, "Expected a TCP or UDP port from 1 to 65535");
+        port["mode"].accept("ingress|host");
+        const QString protocol = port["protocol"].text().toUpper();
+        const QString address =
+            port["host_ip"].accept(R"(0\.0\.0\.0)") ? "" : port["host_ip"].text();
+        const qint64 number = published > 0 ? published : target;
+        const QString name = protocol.toLower() + u'-' + QString::number(number);
+        const QString id = name + u'@' + (published > 0 ? address : w.name);
+        QJsonObject entry{
+            {"name", name}, {"protocol", protocol}, {"port", number}, {"targetPort", target}};
+        if (address.contains(u':') || (!address.isEmpty() && published == 0)) {
+            w.context.warn(port, "Not published: an address must be IPv4 and have a fixed port");
+        } else if (reserved.contains(published) || !w.survey.taken.insert(id).second) {
+            w.context.warn(port, "Not published: the nodes or the project already use this port");
+        } else if (!address.isEmpty()) {
+            const QJsonObject bound{
+                {"containerPort", target},
+                {"protocol", protocol},
+                {"hostIP", address},
+                {"hostPort", published}};
+            append(w.container, "ports", bound);
+        } else if (published == 0 || (published >= 30'000 && published <= 32'767)) {
+            if (published > 0)
+                entry["nodePort"] = published;
+            byType["NodePort"] += entry;
+        } else {
+            byType["LoadBalancer"] += entry;
+        }
+    }
+    for (const auto &[type, ports] : byType) {
+        const QJsonObject spec{{"type", type}, {"selector", w.labels()}, {"ports", ports}};
+        w.addObject(
+            "Service", w.name + (type == u"NodePort" ? "-node-ports" : "-published"),
+            {{"spec", spec}});
+    }
+}
+
+void convertResolver(Workload &w)
+{
+    static const QRegularExpression entry(R"(^([a-z\d.-]+)[=:]\[?([\da-f:.]+)\]?$)");
+    QMap<QString, QJsonArray> hosts;
+    for (const Value &host : w.service["extra_hosts"].list()) {
+        if (const auto match = entry.match(host.text().toLower()); match.hasMatch())
+            hosts[match.captured(2)] += match.captured(1);
+        else
+            w.context.warn(host, host.text() + " is not supported; expected NAME=ADDRESS");
+    }
+    for (auto host = hosts.cbegin(); host != hosts.cend(); ++host)
+        append(w.pod, "hostAliases", QJsonObject{{"ip", host.key()}, {"hostnames", *host}});
+}
+
+} // namespace
+
+void convertNetwork(Workload &w)
+{
+    const Value &mode = w.service["network_mode"];
+    const Value &hostname = w.service["hostname"];
+    w.context.expect(mode, mode.accept("|bridge|default|host"), "the network mode bridge or host");
+    if (mode.text() == u"host") {
+        w.pod["hostNetwork"] = true;
+        w.pod["dnsPolicy"] = "ClusterFirstWithHostNet";
+    } else {
+        convertPorts(w);
+        const QString label =
+            kube::isDnsLabel(hostname.text()) ? hostname.text() : objectName(hostname.text());
+        if (!hostname.text().isEmpty())
+            w.pod["hostname"] = label;
+        if (!hostname.text().isEmpty() && label != hostname.text().toLower())
+            w.context.warn(
+                hostname, "The name resolves, but the container's host name is " + label);
+    }
+    convertResolver(w);
+    w.service["expose"].texts(); // a headless Service leads to every port
+    QStringList aliases{w.key, w.service["container_name"].text(), hostname.scalar};
+    aliases += w.survey.linkAliases.value(w.key);
+    for (const auto &[name, use] : w.service["networks"].map()) {
+        aliases += use["aliases"].texts();
+        if (name != u"default")
+            w.definition("networks", use.make(name)).map();
+    }
+    aliases.removeIf([&w](const QString &name) { return name.isEmpty() || name == w.name; });
+    aliases.removeDuplicates();
+    if (aliases.size() > 32)
+        w.context.reject(w.service, "A service can have at most 32 aliases");
+    const QJsonObject spec{
+        {"clusterIP", "None"}, {"selector", w.labels()}, {"publishNotReadyAddresses", true}};
+    QJsonObject headless{{"spec", spec}};
+    if (!aliases.isEmpty())
+        kube::setEntry(
+            headless, "metadata.annotations", "quarterdeck/dns-aliases", aliases.join(u','));
+    w.addObject("Service", w.name, headless);
+}
+
+} // namespace qd::compose

@@ -1,0 +1,222 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/client/compose/workload.h"
+#include "shared/base/string_utils.h"
+
+#include <QDir>
+
+namespace qd::compose {
+namespace {
+
+const QString kUploads = QStringLiteral("0-uploads");
+constexpr size_t kMaxMounts = 1000;
+/// Holds the project's directories. Pods that must share a node list it, even without mounting it.
+const QString kProjectClaim = QStringLiteral("project-directories");
+
+QString volume(Workload &w, const QString &type, const QJsonObject &source)
+{
+    QString name = source.value("claimName").toString(QString::number(w.volumes.size()));
+    w.volumes[name] = {{"name", name}, {type, source}};
+    return name;
+}
+
+QString claim(Workload &w, const QString &name, bool isExternal = false)
+{
+    QJsonObject object;
+    append(object, "spec.accessModes", "ReadWriteOnce");
+    kube::setAt(object, "spec.resources.requests.storage", "1Gi");
+    if (w.survey.writesToNode)
+        kube::setEntry(object, "metadata.annotations", "quarterdeck/pinned", "true");
+    if (!isExternal && !w.survey.taken.contains("PersistentVolumeClaim/" + name))
+        w.addObject("PersistentVolumeClaim", name, object);
+    return volume(w, "persistentVolumeClaim", {{"claimName", name}});
+}
+
+void mount(
+    Workload &w, const Value &target, const QString &name, bool isReadOnly,
+    const QString &subPath = {})
+{
+    const QString path = w.context.resolve("", target.text());
+    if (path == u"/" || w.mounts.size() >= kMaxMounts)
+        w.context.reject(target.otherwise(w.service), "Invalid mount target, or too many mounts");
+    w.mounts[path] = {{"name", name}, {"mountPath", path}};
+    if (isReadOnly)
+        w.mounts[path]["readOnly"] = true;
+    if (!subPath.isEmpty())
+        w.mounts[path]["subPath"] = subPath;
+}
+
+void upload(
+    Workload &w, const Value &at, const QString &path, const QByteArray &content, qint64 mode)
+{
+    w.uploadedBytes += content.size();
+    if (w.uploadedBytes > kMaxFileBytes)
+        return w.context.reject(at, "A service can upload only 1 MiB; use a path on the node");
+    w.context.spend(at, content.size());
+    const QString key = QString::number(w.uploadItems.size());
+    w.uploads[key] = QString::fromLatin1(content.toBase64());
+    w.uploadItems += QJsonObject{{"key", key}, {"path", path}, {"mode", mode}};
+}
+
+/// Returns what follows `source` in the path of each file.
+QStringList
+uploadTree(Workload &w, const Value &source, const QString &root, const QString &suffix = {})
+{
+    const QString path = source.text() + suffix;
+    if (suffix.count(u'/') > kMaxNesting)
+        w.context.reject(source, path + " is nested too deeply");
+    const FileInfo info =
+        w.context.spend(source, kFileCost) ? w.context.files.info(path) : FileInfo();
+    if (info.isFile) {
+        upload(
+            w, source, root + suffix, w.context.read(source, path),
+            info.isExecutable ? 0755 : 0644);
+        return {suffix};
+    }
+    const auto names = info.isDirectory ? w.context.files.list(path) : QStringList();
+    if (!names)
+        w.context.reject(source, names.error().text());
+    QStringList found;
+    for (const QString &name : names.value_or(QStringList())) {
+        if (!matchesWhole(name, R"(\.(git|gitkeep|gitignore|keep))"))
+            found += uploadTree(w, source, root, suffix + u'/' + name);
+    }
+    return found;
+}
+
+void addVolume(Workload &w, const Value &entry, bool isReadOnly)
+{
+    const Value &source = entry["source"];
+    const Value &defined = source ? w.definition("volumes", source) : source;
+    const QString given = defined["name"].otherwise(source).text();
+    const bool isExternal = w.context.flag(defined["external"]);
+    const QString name =
+        claim(w, objectName(source ? given : w.name + entry["target"].text()), isExternal);
+    if (w.survey.claimOwners.try_emplace(name, given).first->second != given)
+        w.context.reject(entry, "Two volumes would share the claim " + name + "; rename one");
+    if (w.survey.volumeMounts.value(source.text()) > 1 && source)
+        claim(w, kProjectClaim);
+    entry["volume"]["nocopy"].accept("true");
+    mount(w, entry["target"], name, isReadOnly, entry["volume"]["subpath"].text());
+}
+
+void addNodePath(Workload &w, const Value &entry, bool isReadOnly)
+{
+    const QString path = entry["source"].text();
+    QJsonObject source{{"path", path}};
+    if (path.endsWith(u"/docker.sock")) {
+        w.context.warn(
+            entry, "This needs Docker on the node, and Docker does not see the project's pods");
+        source["type"] = "Socket";
+    }
+    if (!isReadOnly)
+        claim(w, kProjectClaim);
+    mount(w, entry["target"], volume(w, "hostPath", source), isReadOnly);
+}
+
+void addLocalPath(Workload &w, const Value &entry, bool isReadOnly)
+{
+    const Value &source = entry["source"];
+    const QString root = QString::number(w.uploadItems.size());
+    const QStringList files = uploadTree(w, source, root);
+    const QString shown = QDir(w.context.directory).relativeFilePath(source.text());
+    w.context.spend(entry, kValueCost * w.survey.writablePaths.size());
+    const bool isWritten = std::ranges::any_of(w.survey.writablePaths, [&](const QString &path) {
+        return isPathWithin(path, source.text()) || isPathWithin(source.text(), path);
+    });
+    if (!isReadOnly && !files.isEmpty())
+        w.context.warn(
+            entry, "Files uploaded from " + shown + " are read-only; add :ro to confirm");
+    if (files.isEmpty() && (!isWritten || matchesWhole(shown, R"(.*\w\.[a-z]{2,4})")))
+        w.context.warn(entry, shown + " is missing or empty; mounting an empty directory");
+    if (isReadOnly && isWritten && !files.value(0).isEmpty())
+        w.context.warn(entry, "This copy of " + shown + " lacks what other mounts write there");
+    if (!files.isEmpty() && (isReadOnly || files[0].isEmpty()))
+        return mount(w, entry["target"], kUploads, true, root);
+    mount(w, entry["target"], claim(w, kProjectClaim), isReadOnly, projectPath(w.context, source));
+    for (const QString &file : files) {
+        if (const QString target = QDir::cleanPath(entry["target"].text() + file);
+            !w.mounts.contains(target))
+            mount(w, entry.make(target), kUploads, true, root + file);
+    }
+}
+
+void addMemory(Workload &w, const Value &target, qint64 bytes)
+{
+    QJsonObject source{{"medium", "Memory"}};
+    if (bytes > 0)
+        source["sizeLimit"] = QString::number(bytes);
+    mount(w, target, volume(w, "emptyDir", source), false);
+}
+
+void addMount(Workload &w, const Value &entry)
+{
+    if (w.context.error)
+        return;
+    const bool isReadOnly = w.context.flag(entry["read_only"]);
+    entry["bind"]["create_host_path"].accept("true");
+    if (entry["type"].accept("volume"))
+        addVolume(w, entry, isReadOnly);
+    else if (entry["type"].accept("tmpfs"))
+        addMemory(w, entry["target"], w.context.bytes(entry["tmpfs"]["size"]));
+    else if (!entry["type"].accept("bind"))
+        w.context.reject(entry, "Expected a mount of the type volume, bind or tmpfs");
+    else if (projectPath(w.context, entry["source"]).isEmpty())
+        addNodePath(w, entry, isReadOnly);
+    else
+        addLocalPath(w, entry, isReadOnly);
+}
+
+void addGrant(Workload &w, const QString &section, const Value &entry)
+{
+    const Value &defined = w.definition(section, entry.make(entry["source"].text()));
+    // Files belong to root, so a mode that is meant for another owner would lock that one out.
+    const qint64 mode =
+        entry["uid"] || entry["gid"] ? 0444 : w.context.number(entry["mode"], 0444, 0) & 0777;
+    const QString path = QString::number(w.uploadItems.size());
+    const QString variable = defined["environment"].text();
+    const Value &file = defined["file"];
+    if (!file && !defined["content"] && !w.context.variables.contains(variable))
+        w.context.reject(defined, "Expected a file, content, or a variable that is set");
+    const QString text = w.context.variables.value(variable, defined["content"].text());
+    upload(w, entry, path, file ? w.context.read(file, file.text()) : text.toUtf8(), mode);
+    mount(w, entry["target"], kUploads, true, path);
+}
+
+} // namespace
+
+QString projectPath(const Context &context, const Value &source)
+{
+    if (!source.isRelative &&
+        (context.directory == u"/" || !isPathWithin(source.text(), context.directory)))
+        return {};
+    const QString path = "project/" + QDir(context.directory).relativeFilePath(source.text());
+    return QDir::cleanPath(QString(path + u'/').replace("../", "_parent/"));
+}
+
+void convertStorage(Workload &w)
+{
+    for (const Value &entry : w.service["volumes"].list())
+        addMount(w, entry);
+    for (const Value &entry : w.service["tmpfs"].list()) {
+        if (entry.text().contains(u':'))
+            w.context.warn(entry, "These tmpfs options are not supported; use the long syntax");
+        addMemory(w, entry.make(entry.text().section(u':', 0, 0)), 0);
+    }
+    if (const Value &size = w.service["shm_size"])
+        addMemory(w, size.make("/dev/shm"), w.context.bytes(size));
+    for (const char *section : {"secrets", "configs"}) {
+        for (const Value &entry : w.service[section].list())
+            addGrant(w, section, entry);
+    }
+    if (!w.uploadItems.isEmpty()) {
+        const QJsonObject source{
+            {"secretName", w.addSecret("files", w.uploads)}, {"items", w.uploadItems}};
+        w.volumes[kUploads] = {{"name", kUploads}, {"secret", source}};
+    }
+    for (const auto &entry : w.volumes)
+        append(w.pod, "volumes", entry.second);
+    for (const auto &entry : w.mounts)
+        append(w.container, "volumeMounts", entry.second);
+}
+
+} // namespace qd::compose

@@ -1,0 +1,252 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "shared/formats/kube/json.h"
+#include "shared/formats/kube/yaml.h"
+#include "tests/support/compose_files.h"
+#include "tests/support/proof.h"
+
+#include <QRandomGenerator>
+
+using namespace qd;
+using qd::test::convertTree;
+
+namespace {
+
+using Converted = Result<compose::Project>;
+
+/// A file with the service `a`, whose further settings start on line 4.
+QByteArray serviceWith(const QByteArray &settings)
+{
+    return "services:\n  a:\n    image: i\n    " + settings + '\n';
+}
+
+Converted convertService(const QByteArray &settings, const QByteArray &env = {})
+{
+    return convertTree({{"compose.yaml", serviceWith(settings)}, {".env", env}, {"conf/x", "1"}});
+}
+
+/// The error, or else the warnings.
+QString problemsOf(const Converted &project)
+{
+    QStringList lines;
+    for (const compose::Warning &warning : project.value_or(compose::Project()).warnings)
+        lines += warning.text();
+    return project ? lines.join(u'\n') : "error " + project.error().text();
+}
+
+/// JSON without quotes.
+QString brief(const QJsonObject &object)
+{
+    return QString::fromUtf8(kube::toCompactJson(object)).remove(u'"');
+}
+
+QString modelAt(const Converted &project, const char *path)
+{
+    if (!project)
+        return problemsOf(project);
+    const QJsonValue value = kube::valueAt(project->model, path);
+    return value.toString(brief(value.toObject()));
+}
+
+QString randomText(QRandomGenerator &random)
+{
+    const QString alphabet = QString::fromUtf8("$$${}()'\"\\ #=:-\n\tab\xc3\xa9");
+    QString text;
+    for (int i = random.bounded(12); i > 0; --i)
+        text += alphabet[random.bounded(int(alphabet.size()))];
+    return text;
+}
+
+} // namespace
+
+class TestCompose : public QObject {
+    Q_OBJECT
+private Q_SLOTS:
+    void interpolatesEveryForm()
+    {
+        const QMap<QByteArray, QString> cases{
+            {"$S/${S}", "s/s"},
+            {"${E:-d}|${E-d}|${U-d}", "d||d"},
+            {"${S:+r}|${E:+r}|${E+r}|${U+r}", "r||r|"},
+            {"${S:?m}${E?m}", "s"},
+            {"${U:-${V:-$S}}", "s"},
+            {"${S:-${U:?unused}}", "s"},
+            {"$$S $(x) $1 $", "$S $(x) $1 $"},
+            {"${U:-{a}}", "{a}"},
+            {"$COMPOSE_PROJECT_NAME", "shop"}};
+        for (auto each = cases.begin(); each != cases.end(); ++each) {
+            const auto project = convertService("user: '" + each.key() + "'", "S=s\nE=");
+            QCOMPARE(modelAt(project, "services.a.user"), *each);
+            QCOMPARE(problemsOf(project), "");
+        }
+    }
+
+    void readsEnvFiles()
+    {
+        const auto project = convertService(
+            "env_file: [.env, {path: none, required: false}]\n    environment: [F=own, U]",
+            "\xef\xbb\xbf# c\r\nexport\tA = 1 # c\r\nB='$A\r\n' # c\r\nC=\"$A\\$\"\r\nD: "
+            "a#b\r\nF=file\r\nE=");
+        QCOMPARE(
+            modelAt(project, "services.a.environment"), "{A:1,B:$A\\n,C:1$,D:a#b,E:,F:own,U:null}");
+        QCOMPARE(
+            problemsOf(convertService("", "A='\n'\nB=\"secret")),
+            "error .env:3: The closing quote is missing");
+    }
+
+    void findsAndMergesFiles()
+    {
+        const test::ComposeTree tree{
+            {"lib/base.yml", "services: {b: {image: b, volumes: ['./d:/d', '/e:/e'], user: u}}"},
+            {".env", "T=file"},
+            {"docker-compose.yml",
+             "x-c: &c {command: a b, tty: true}\nname: My_Shop\nservices:\n  p: {image: p, "
+             "profiles: [x]}\n"
+             "  a: {<<: *c, tty: false, expose: [1], extends: {file: lib/base.yml, service: b}}"},
+            {"docker-compose.override.yml",
+             "services: {a: {command: [$T], user: !reset x, volumes: ['/f:/e']}}\n---\n"
+             "services: {a: {expose: !override [2]}}"}};
+        const auto project =
+            convertTree(tree, {.directory = "/lib", .environment = {{"T", "shell"}}});
+        QCOMPARE(problemsOf(project), "");
+        QCOMPARE(project->name, "my-shop");
+        QCOMPARE(
+            modelAt(project, "services"),
+            "{a:{command:[shell],environment:{},expose:[2],image:b,tty:false,volumes:["
+            "{source:/shop/lib/d,target:/d,type:bind},{source:/f,target:/e,type:bind}]}}");
+        const auto named = convertTree(tree, {.files = {"docker-compose.yml"}, .profiles = {"x"}});
+        QCOMPARE(modelAt(named, "services.a.user"), "u");
+        QCOMPARE(modelAt(named, "services.p.image"), "p");
+    }
+
+    void mapsSettings()
+    {
+        const QMap<QByteArray, QString> cases{
+            {"command: a '' 'b $$(c)' d\\ e", "args:[a,,b $$(c),d e]"},
+            {"command: a", "kind:Job"},
+            {"command: a\n    restart: always", "kind:Deployment"},
+            {"entrypoint: []\n    command: a", "command:[a]"},
+            {"ports: ['80-81:90-91/udp']", "{name:udp-81,port:81,protocol:UDP,targetPort:91}"},
+            {"ports: ['127.0.0.1:80:90']", "containerPort:90,hostIP:127.0.0.1,hostPort:80"},
+            {"ports: ['30080:80']", "nodePort:30080"},
+            {"ports: [80]", "type:NodePort"},
+            {"container_name: my_a", "dns-aliases:my_a"},
+            {"extra_hosts: {h: 10.0.0.1}", "hostAliases:[{hostnames:[h],ip:10.0.0.1}]"},
+            {"mem_limit: 1.5k\n    cpus: .5",
+             "limits:{cpu:500m,memory:1536},requests:{cpu:0m,memory:0}"},
+            {"healthcheck: {test: x, interval: 1m1s}",
+             "[/bin/sh,-c,x]},failureThreshold:3,periodSeconds:61"},
+            {"user: '1:2'", "runAsGroup:2,runAsUser:1"},
+            {"environment: {A: 1}", "data:{A:MQ==},kind:Secret"},
+            {"volumes: ['./conf:/c:ro']", "items:[{key:0,mode:420,path:0/x}]"},
+            {"volumes: ['../d:/d']", "subPath:project/_parent/d}"},
+            {"volumes: ['/srv:/d']", "quarterdeck/pinned:true"},
+            {"secrets: [s]\nsecrets: {s: {file: conf/x}, unused: {environment: X}}",
+             "mountPath:/run/secrets/s"},
+            {"depends_on: {b: {condition: service_completed_successfully}, c: }\n  b: {image: i}\n "
+             " c: {image: i}",
+             "depends-on:Job/b=ready,Deployment/c=ready"}};
+        for (auto each = cases.begin(); each != cases.end(); ++each) {
+            const auto project = convertService(each.key());
+            QCOMPARE(problemsOf(project), "");
+            QString all;
+            for (const QJsonObject &object : project->objects)
+                all += brief(object);
+            QVERIFY2(all.contains(*each), qPrintable(*each + " is not in " + all));
+        }
+    }
+
+    void warnsWithTheLine()
+    {
+        for (const char *setting :
+             {"ulimits: {nofile: 1}", "build: .", "restart: sometimes", "ports: ['22:22']",
+              "user: $U", "deploy: {mode: global}", "volumes: ['./conf:/c']",
+              "volumes: ['./none.conf:/c']", "command: a && b", "extra_hosts: ['h:host-gateway']",
+              "security_opt: ['seccomp:x']"}) {
+            const QString problems = problemsOf(convertService(setting));
+            QVERIFY2(problems.startsWith("compose.yaml:4: "), qPrintable(setting + problems));
+        }
+    }
+
+    void rejectsWithTheLine()
+    {
+        const QMap<QByteArray, QString> cases{
+            {"image: j", "Duplicate key"},
+            {"ports: 80", "must be a list"},
+            {"ports: [70000]", "65535"},
+            {"ports: ['1-2:1-3']", "PUBLISHED"},
+            {"environment: {A: [1]}", "a single value"},
+            {"user: ${U:?set it}", "U is required: set it"},
+            {"user: ${U", "expression"},
+            {"user: a: b", "Invalid YAML"},
+            {"user: \xff", "UTF-8"},
+            {"command: a 'b", "quote"},
+            {"depends_on: [a]", "Circular"},
+            {"depends_on: [b]", "undefined"},
+            {"extends: a", "circular"},
+            {"volumes: ['v:/v']", "not defined"},
+            {"env_file: none", "Cannot read"},
+            {"mem_limit: lots", "a size"},
+            {"network_mode: none", "network mode"},
+            {"volumes: ['a_b:/a', 'a-b:/b']\nvolumes: {a_b: , a-b: }", "share the claim"},
+            {"ports: [1-65535]", "limit"},
+            {"user: " + QByteArray("${U-").repeated(99) + QByteArray(99, '}'), "too deeply"}};
+        for (auto each = cases.begin(); each != cases.end(); ++each) {
+            const QString error = problemsOf(convertService(each.key()));
+            QVERIFY2(
+                error.startsWith("error compose.yaml:4: ") && error.contains(*each),
+                qPrintable(*each + ": " + error));
+        }
+    }
+
+    void limitsExponentialVariables()
+    {
+        const QByteArray env = "A=a\n" + QByteArray("A=$A$A\n").repeated(64);
+        QVERIFY(problemsOf(convertService("", env)).contains("exceeds the limit"));
+    }
+
+    void quotedTextSurvivesEnvFilesAndCommands()
+    {
+        for (quint32 seed = 0; seed < 300; ++seed) {
+            QRandomGenerator random(seed);
+            const QString text = randomText(random);
+            const QByteArray quoted =
+                text.toUtf8().replace("\\", "\\\\").replace("\"", "\\\"").replace("$", "\\$");
+            const auto project = convertService("command: [$A]", "A=\"" + quoted + "\"");
+            QCOMPARE(problemsOf(project), "");
+            const auto containers =
+                kube::objectsAt(project->objects.last(), "spec.template.spec.containers");
+            QString argument = kube::stringsAt(containers.value(0), "args").value(0);
+            QVERIFY(!argument.replace("$$", "@").contains("$(")); // the kubelet expands nothing
+            QCOMPARE(argument.replace("@", "$"), text);
+        }
+    }
+
+    void modelIsAFixedPointAndNoUnknownKeyIsDropped()
+    {
+        const QByteArrayList settings{
+            "ports: [{@target: 1}, '2:3']", "healthcheck: {@test: x}",
+            "deploy: {resources: {limits: {@cpus: 1}}}",
+            "volumes: [{@type: tmpfs, target: /t}, './d:/d']",
+            "networks: {default: {@aliases: [b]}}"};
+        for (quint32 seed = 0; seed < 100; ++seed) {
+            QRandomGenerator random(seed);
+            QByteArrayList lines = settings;
+            std::shuffle(lines.begin(), lines.end(), random);
+            lines.resize(random.bounded(1, 6));
+            const int odd = random.bounded(int(lines.size()));
+            lines[odd].replace("@", "odd: 1, ");
+            const auto project = convertService(lines.join("\n    ").replace("@", ""));
+            QVERIFY2(
+                problemsOf(project).endsWith(".odd is not supported"),
+                qPrintable(problemsOf(project)));
+            QCOMPARE(project->warnings.first().line, 4 + odd);
+            const QByteArray printed = kube::toYaml(project->model).toUtf8();
+            const auto again =
+                convertTree({{"compose.yaml", printed}, {"compose.override.yaml", printed}});
+            QVERIFY(again && again->objects == project->objects);
+        }
+    }
+};
+
+QD_TEST_MAIN(TestCompose)
+#include "tst_compose.moc"
