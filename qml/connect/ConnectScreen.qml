@@ -12,6 +12,12 @@ FocusScope {
     readonly property bool pairing: !screen.hosting && (
                                         screen.session.profiles.length === 0 || screen.wantsPairing)
     property bool wantsPairing: false
+    readonly property var choices: [
+        ["start.local", qsTr("Start local cluster"), () => Launcher.open(screen.session, true)],
+        ["start.kubeconfig", qsTr("Open kubeconfig"), () => screen.kubeconfigWanted()],
+        ["start.capture", qsTr("Open capture"), () => captureFiles.choose(false)],
+        ["start.demo", qsTr("See the demo"), () => Launcher.open(screen.session, false)]
+    ]
 
     signal kubeconfigWanted
 
@@ -21,7 +27,7 @@ FocusScope {
 
     Rectangle {
         anchors.centerIn: parent
-        width: 480
+        width: 620
         height: content.implicitHeight + Theme.xl * 2
         radius: Theme.radius + 4
         color: Theme.surface
@@ -54,6 +60,32 @@ FocusScope {
                 lineHeight: 1.3
                 Accessible.role: Accessible.AlertMessage
             }
+            Flow {
+                width: parent.width
+                visible: !screen.hosting
+                spacing: Theme.sm
+
+                UiButton {
+                    objectName: "start.create"
+                    width: parent.width
+                    primary: true
+                    text: qsTr("Create a cluster")
+                    onClicked: wizard.get().begin("create", "")
+                }
+                Repeater {
+                    model: screen.choices.length
+
+                    UiButton {
+                        required property int index
+
+                        objectName: screen.choices[index][0]
+                        width: (content.width - Theme.sm * 3) / 4
+                        text: screen.choices[index][1]
+                        onClicked: screen.choices[index][2]()
+                    }
+                }
+            }
+            SectionTitle { width: parent.width; visible: !screen.hosting; text: qsTr("Connect") }
             ProfileList {
                 width: parent.width
                 visible: !screen.pairing && !screen.hosting
@@ -80,25 +112,10 @@ FocusScope {
         text: qsTr("Back to open clusters")
         onClicked: Clusters.cycle(0)
     }
-    Row {
-        anchors.right: parent.right
-        anchors.top: parent.top
-        anchors.margins: Theme.lg
-        visible: !screen.hosting
-        spacing: Theme.sm
+    OnDemand {
+        id: wizard
 
-        UiButton {
-            glyph: "open"
-            text: qsTr("Open capture")
-            hint: qsTr("View a recording of a cluster offline")
-            onClicked: captureFiles.choose(false)
-        }
-        UiButton {
-            glyph: "folder"
-            text: qsTr("Open kubeconfig")
-            hint: qsTr("Show the pods of any Kubernetes cluster")
-            onClicked: screen.kubeconfigWanted()
-        }
+        sourceComponent: ProvisionDialog { parent: screen; session: screen.session }
     }
     CaptureFiles {
         id: captureFiles

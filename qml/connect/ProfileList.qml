@@ -28,7 +28,7 @@ FocusScope {
 
             objectName: "profileList"
             width: parent.width
-            height: Math.min(6, count) * 58
+            height: Math.min(Window.height < 760 ? 4 : 6, count) * 58
             focus: true
             clip: true
             model: profiles.session.profiles

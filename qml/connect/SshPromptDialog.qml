@@ -17,7 +17,10 @@ UiDialog {
         dialog.respond(dialog.prompts.passphrase ? passphrase.text : "yes");
     }
 
-    title: dialog.prompts.passphrase ? qsTr("Unlock SSH key") : qsTr("Trust this jump host?")
+    z: 1 // above the dialog whose action prompts
+    title: dialog.prompts.sudo ? qsTr("Password for sudo")
+           : dialog.prompts.machine ? qsTr("Trust this machine?")
+           : dialog.prompts.passphrase ? qsTr("Unlock SSH key") : qsTr("Trust this jump host?")
     width: 520
     closePolicy: UiDialog.NoAutoClose
 
@@ -29,7 +32,8 @@ UiDialog {
             text: dialog.title
         }
         MutedParagraph {
-            text: dialog.prompts.passphrase
+            text: dialog.prompts.sudo ? qsTr("The password is also tried on the next machines.")
+                  : dialog.prompts.passphrase
                   ? qsTr("Enter the passphrase for this key. It is remembered until the console "
                          + "exits.")
                   : qsTr("The host key of %1 is unknown. Compare its fingerprint with the one that "
@@ -65,14 +69,15 @@ UiDialog {
             objectName: "sshPassphrase"
             width: parent.width
             visible: dialog.prompts.passphrase
-            label: qsTr("Passphrase")
+            label: dialog.prompts.sudo ? qsTr("Password") : qsTr("Passphrase")
             echoMode: TextInput.Password
             wrong: dialog.prompts.retry
             onAccepted: dialog.submit()
         }
         UiText {
             visible: dialog.prompts.retry
-            text: qsTr("Wrong passphrase. Try again.")
+            text: dialog.prompts.sudo ? qsTr("Wrong password. Try again.")
+                                      : qsTr("Wrong passphrase. Try again.")
             color: Theme.bad
         }
         DialogButtons {

@@ -93,7 +93,7 @@ Item {
             bulk: false
             permitted: actions.session.mayAdminister
             enabled: actions.mayChangeRole && actions.isWorker
-            onTriggered: keys => actions.promote(keys[0])
+            onTriggered: keys => promoteDialog.askMany([keys[0]])
         },
         RowAction {
             objectName: "demote"
@@ -102,7 +102,7 @@ Item {
             danger: true
             permitted: actions.session.mayAdminister
             enabled: actions.mayChangeRole && actions.isVoter && actions.nodes.voterCount > 1
-            onTriggered: keys => actions.demote(keys[0])
+            onTriggered: keys => demoteDialog.askMany([keys[0]])
         },
         RowAction {
             objectName: "removeWorker"
@@ -113,8 +113,17 @@ Item {
             // Voters are removed in the Raft workspace, which shows the resulting quorum.
             onTriggered: keys => removeDialog.askMany(
                 Array.from(keys).filter(key => actions.nodes.record(key).worker))
-        }
+        },
+        OverSsh { objectName: "upgrade"; text: qsTr("Upgrade…") },
+        OverSsh { objectName: "replace"; text: qsTr("Replace…"); bulk: false },
+        OverSsh { objectName: "reset"; text: qsTr("Reset…"); danger: true }
     ]
+
+    component OverSsh: RowAction {
+        permitted: actions.session.mayAdminister
+        enabled: actions.mayAdminister
+        onTriggered: keys => actions.session.showObject("provision", objectName, keys.join(" "))
+    }
 
     // Cordoning a node that is being drained would end its drain, so such nodes are skipped.
     function act(verb: string, keys: var): void {
@@ -132,12 +141,6 @@ Item {
     }
     function reboot(keys: var): void {
         rebootDialog.askMany(keys);
-    }
-    function promote(key: string): void {
-        promoteDialog.askMany([key]);
-    }
-    function demote(key: string): void {
-        demoteDialog.askMany([key]);
     }
     function show(kind: string, key: string): void {
         actions.session.showObject(kind, "", actions.nodes.nameOfNode(key));
@@ -199,16 +202,9 @@ Item {
         onConfirmedMany: keys => keys.forEach(
             key => actions.session.removeNode(key, actions.nodes.nameOfNode(key)))
     }
-    ConfirmDialog {
+    RebootDialog {
         id: rebootDialog
 
-        title: qsTr("Reboot this node?")
-        manyTitle: qsTr("Reboot these nodes?")
-        text: qsTr("Evicted pods lose their emptyDir data.") + " "
-              + qsTr("The reboot is queued, and starts when the node gets the reboot lock.")
-        manyText: qsTr("Evicted pods lose their emptyDir data.") + " "
-                  + qsTr("The reboots are queued. Each starts when its node gets the reboot lock.")
-        actText: qsTr("Reboot")
         nameOf: key => actions.nodes.nameOfNode(key)
         onConfirmedMany: keys => keys.forEach(key => controller.reboot(key))
     }

@@ -2,73 +2,37 @@
 import QtQuick
 import Quarterdeck
 
-// The buttons for the current node.
+// The buttons for the current node. Each triggers the row action that `verb` names.
 Flow {
     id: verbs
 
     required property NodeActions actions
     readonly property var node: verbs.actions.nodes.current
     readonly property string cordon: verbs.node.cordon ?? "None"
-    readonly property bool open: verbs.cordon === "None"
+
+    component Verb: UiButton {
+        required property string verb
+        readonly property RowAction source: Array.from(verbs.actions.all).find(
+                                                one => one.objectName === verb)
+
+        objectName: "node" + verb[0].toUpperCase() + verb.slice(1)
+        text: source.text.replace("…", "")
+        hint: source.text + (source.shortcut ? ` (${source.shortcut})` : "")
+        enabled: source.enabled
+        onClicked: source.triggered([verbs.node.id])
+    }
 
     spacing: Theme.sm
 
-    UiButton {
-        objectName: "nodeCordon"
-        visible: verbs.open
-        enabled: verbs.actions.mayOperate
-        text: qsTr("Cordon")
-        hint: qsTr("Schedule no new workloads on this node (C)")
-        onClicked: verbs.actions.act("cordon", [verbs.node.id])
-    }
-    UiButton {
-        objectName: "nodeUncordon"
-        visible: !verbs.open
-        enabled: verbs.actions.mayOperate
-        text: qsTr("Uncordon")
-        hint: qsTr("Make this node schedulable, and end its drain (U)")
-        onClicked: verbs.actions.act("uncordon", [verbs.node.id])
-    }
-    UiButton {
-        objectName: "nodeDrain"
-        visible: verbs.open || verbs.cordon === "Cordoned"
-        enabled: verbs.actions.mayOperate
-        text: qsTr("Drain")
-        hint: qsTr("Move the workloads to other nodes (D)")
-        onClicked: verbs.actions.drain([verbs.node.id])
-    }
-    UiButton {
-        objectName: "nodeShell"
-        glyph: "terminal"
-        text: qsTr("Shell")
-        hint: qsTr("Open a shell on this node (S)")
-        onClicked: verbs.actions.session.showObject("shell", "", verbs.node.id)
-    }
-    UiButton {
-        objectName: "nodeLogs"
-        text: qsTr("Logs")
-        hint: qsTr("Show this node's journal (L)")
-        onClicked: verbs.actions.show("journal", verbs.node.id)
-    }
-    UiButton {
-        objectName: "nodeEvents"
-        text: qsTr("Events")
-        hint: qsTr("Show this node's events (E)")
-        onClicked: verbs.actions.show("events", verbs.node.id)
-    }
-    UiButton {
-        objectName: "nodePromote"
-        visible: verbs.actions.mayChangeRole && verbs.actions.isWorker
-        text: qsTr("Promote")
-        hint: qsTr("Make this worker a voter")
-        onClicked: verbs.actions.promote(verbs.node.id)
-    }
-    UiButton {
-        objectName: "nodeDemote"
-        visible: verbs.actions.mayChangeRole && verbs.actions.isVoter
-                 && verbs.actions.nodes.voterCount > 1
-        text: qsTr("Demote")
-        hint: qsTr("Make this voter a worker")
-        onClicked: verbs.actions.demote(verbs.node.id)
-    }
+    Verb { verb: "cordon"; visible: verbs.cordon === "None" }
+    Verb { verb: "uncordon"; visible: verbs.cordon !== "None" }
+    Verb { verb: "drain"; visible: verbs.cordon === "None" || verbs.cordon === "Cordoned" }
+    Verb { verb: "shell"; text: qsTr("Shell") }
+    Verb { verb: "logs"; text: qsTr("Logs") }
+    Verb { verb: "events"; text: qsTr("Events") }
+    Verb { verb: "promote"; text: qsTr("Promote"); visible: source.enabled }
+    Verb { verb: "demote"; text: qsTr("Demote"); visible: source.enabled }
+    Verb { verb: "reboot"; visible: source.permitted }
+    Verb { verb: "replace"; visible: source.permitted }
+    Verb { verb: "reset"; visible: source.permitted }
 }

@@ -19,14 +19,14 @@ Workspace {
             "column": NodesModel.Address,
             "width": 120,
             "kind": "mono",
-            "from": 820
+            "from": 890
         },
         {
             "title": qsTr("Role"),
             "column": NodesModel.RaftRole,
             "width": 84,
             "kind": "text",
-            "from": 690
+            "from": 760
         },
         {"title": qsTr("CPU"), "column": NodesModel.Cpu, "width": 84, "kind": place.meter},
         {"title": qsTr("Memory"), "column": NodesModel.Memory, "width": 84, "kind": place.meter},
@@ -44,13 +44,15 @@ Workspace {
             "kind": "number",
             "from": 600
         },
+        {"title": qsTr("Pods"), "column": NodesModel.Pods, "width": 68, "kind": "number",
+         "from": 670},
         {
             "title": qsTr("Metadata"),
             "column": NodesModel.Metadata,
             "width": 0,
             "kind": "text",
             "quiet": true,
-            "from": 960
+            "from": 1030
         },
         {
             "title": qsTr("Last seen"),
@@ -58,7 +60,7 @@ Workspace {
             "width": 96,
             "kind": "mono",
             "quiet": true,
-            "from": 1050
+            "from": 1120
         },
         {
             "title": qsTr("Version"),
@@ -78,6 +80,11 @@ Workspace {
         return true;
     }
     function reveal(kind: string, key: string, node: string): void {
+        if (kind === "provision") {
+            const names = node.split(" ").map(id => place.nodes.nameOfNode(id) || id);
+            wizard.get().begin(key, names.join(" "));
+            return;
+        }
         place.wanted = key || node;
         place.selectWanted();
     }
@@ -91,6 +98,11 @@ Workspace {
         place.nodes.filter = "";
         place.nodes.clearSelection();
         table.choose(place.nodes.rowOf(id));
+    }
+
+    component AdminButton: UiButton {
+        visible: place.session.mayAdminister
+        enabled: actions.mayAdminister
     }
 
     title: qsTr("Nodes")
@@ -129,10 +141,19 @@ Workspace {
             return qsTr("%1 of %2 ready").arg(place.nodes.readyCount).arg(place.nodes.total);
         }
 
-        UiButton {
+        AdminButton {
+            objectName: "nodes.add"
+            primary: true
+            text: qsTr("Add nodes")
+            onClicked: wizard.get().begin("add", "")
+        }
+        AdminButton {
+            objectName: "nodes.upgrade"
+            text: qsTr("Upgrade nodes")
+            onClicked: wizard.get().begin("upgrade", "")
+        }
+        AdminButton {
             objectName: "addWorkers"
-            visible: place.session.mayAdminister
-            enabled: actions.mayAdminister
             text: qsTr("Add workers")
             hint: qsTr("Issue a reusable join token for nodes without a vote")
             onClicked: addDialog.begin()
@@ -147,6 +168,11 @@ Workspace {
             model: place.nodes
             onDismissed: table.forceActiveFocus()
         }
+    }
+    OnDemand {
+        id: wizard
+
+        sourceComponent: ProvisionDialog { parent: place; session: place.session }
     }
     AddMemberDialog {
         id: addDialog

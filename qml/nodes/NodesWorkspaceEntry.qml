@@ -14,7 +14,7 @@ WorkspaceEntry {
     glyph: "nodes"
     shortcut: "Ctrl+1"
     letter: "n"
-    kinds: ["node"]
+    kinds: ["node", "provision"]
     badge: entry.session.staleness.stale
            ? 0 : entry.session.nodes.total - entry.session.nodes.readyCount
 }

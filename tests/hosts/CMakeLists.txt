@@ -7,6 +7,7 @@ qd_hosts_test(cluster 900)
 qd_hosts_test(production 400)
 qd_hosts_test(operations 1800)
 qd_hosts_test(upgrade 1800) # the first run compiles the previous release
+qd_hosts_test(lifecycle 1800)
 qd_hosts_test(docker28 400)
 qd_hosts_test(debian13 3600)
 qd_hosts_test(tour 3600)

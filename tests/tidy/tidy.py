@@ -20,7 +20,7 @@ PURE = (*(f"agent/store/{module}/" for module in ("raft", "v2", "v3", "replica")
         "shared/formats/unitfile/", "shared/formats/codec/", "agent/node/events/engine/", "agent/containers/images/engine/", "agent/network/overlay/engine/",
         "agent/network/balancer/engine/", "shared/formats/kube/", "agent/kube/schema/", "agent/kube/admission/",
         "agent/containers/rkt/engine/", "agent/node/health/engine/", "shared/protocol/health/",
-        "agent/store/encryption/engine/", "agent/cluster/membership/engine/",
+        "agent/store/encryption/engine/", "agent/cluster/membership/engine/", "console/client/provision/plan.",
         *(f"agent/operations/{module}/engine/"
           for module in ("addresses", "autonomy", "backup", "certificates", "ingress", "monitoring", "volumes")),
         "agent/update/omaha/", *(f"agent/update/{module}/engine/" for module in ("client", "server", "reboot")),
@@ -52,6 +52,7 @@ MECHANISMS = {
     r"\bQProcess\b": ("os::run(), unless the program streams, is interactive or is detached", (
         "agent/containers/service/machines.", "agent/containers/tracing/probe.", "agent/fleet/leases/guard_process.",
         "console/cli/commands/help/completion_command.", "console/cli/core/editor.", "console/cli/fleetctl/remote_run.",
+        "console/models/provision/launcher.",
         "console/client/ssh/prompt.", "console/scripting/script_supervisor.", "console/ui/window/local_nodes.")),
     r"\bQNetworkAccessManager\b": ("http::fetch(), unless the server is outside the cluster", (
         "shared/net/http/", "agent/cluster/membership/discovery.", "agent/containers/images/registry_probe.",

@@ -219,6 +219,8 @@ RemoteClient::call(const QString &method, const QCborMap &params, const CallOpti
 {
     if (!m_connection)
         return finishedCall(fail(code::unreachable, QStringLiteral("Not connected to a cluster.")));
+    if (method == u"node.remove") // that node's address may be the only one known so far
+        learnAddresses();
     const auto promise = std::make_shared<QPromise<Result<QCborMap>>>();
     promise->start();
     const QFuture<Result<QCborMap>> future = promise->future();

@@ -271,6 +271,9 @@ Result<Target> ClientConfig::target() const
     else if (QStringList{"accept-new", "no", "off", "false"}.contains(checking))
         target.newHostKeys = Target::NewHostKeys::Accept;
 
+    const QStringList proxy = m_settings.value("proxy");
+    if (proxy.value(0) == u"proxyjump" && proxy[1] != u"none" && !proxy[1].contains(u','))
+        target.proxyJump = expandTokens(proxy[1], target).remove("ssh://");
     return proxyCommand(target).map([&target](const QString &command) {
         target.proxyCommand = command;
         return target;

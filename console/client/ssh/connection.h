@@ -41,6 +41,7 @@ struct Target {
     bool identitiesOnly = false;
     std::optional<QString> agentSocket; ///< default: SSH_AUTH_SOCK; empty: no agent
     QString proxyCommand;
+    QString proxyJump; ///< set if proxyCommand stands for a ProxyJump of one hop
 };
 
 /// "~/x" is below the home of whoever runs this.

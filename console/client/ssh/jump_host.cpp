@@ -75,7 +75,19 @@ JumpHost::JumpHost(Target target)
 {
 }
 
+JumpHost::JumpHost(Target target, std::shared_ptr<JumpHost> via)
+    : m_target(std::move(target))
+    , m_isMachine(true)
+    , m_via(std::move(via))
+{
+}
+
 JumpHost::~JumpHost() = default;
+
+std::unique_ptr<Channel> JumpHost::run(const QString &command)
+{
+    return m_isReady ? m_connection->run(command) : nullptr;
+}
 
 QString JumpHost::name() const
 {
@@ -117,14 +129,19 @@ void JumpHost::connectSocket()
     connect(socket, &QTcpSocket::errorOccurred, timeout, [failed, socket] {
         failed(socket->errorString());
     });
-    connect(socket, &QTcpSocket::connected, timeout, [this, socket, stop, failed] {
+    const auto connected = [this, socket, stop, failed] {
         socket->setSocketOption(QAbstractSocket::LowDelayOption, 1);
         const int descriptor = ::fcntl(int(socket->socketDescriptor()), F_DUPFD_CLOEXEC, 0);
         if (descriptor < 0)
             return failed(qt_error_string());
         stop();
         startSession(descriptor);
-    });
+    };
+    if (m_via)
+        return m_via->forward(m_target.host, m_target.port, socket, [=](const Result<void> &open) {
+            open ? connected() : failed(open.error().text());
+        });
+    connect(socket, &QTcpSocket::connected, timeout, connected);
     timeout->start(m_target.timeoutMs);
     socket->setProxy(QNetworkProxy::NoProxy);
     socket->connectToHost(m_target.host, m_target.port);
@@ -150,8 +167,8 @@ void JumpHost::checkHostKey(const HostKey &key)
 {
     const QString fingerprint = key.algorithm + u' ' + key.sha256;
     const auto reject = [this, fingerprint](const QString &why) {
-        const QString text = QStringLiteral("The host key of the jump host %1 (%2) %3")
-                                 .arg(name(), fingerprint, why);
+        const QString text =
+            QStringLiteral("The host key of %1 (%2) %3").arg(title(), fingerprint, why);
         closeSession({codeHostKey, text, {}, nullptr});
     };
     const auto accept = [this, connection = m_connection] {
@@ -180,17 +197,18 @@ void JumpHost::checkHostKey(const HostKey &key)
         else
             reject("was not accepted");
     };
-    m_target.prompter({Prompt::Kind::HostKey, key.host, fingerprint}, m_connection, answered);
+    const auto kind = m_isMachine ? Prompt::Kind::MachineKey : Prompt::Kind::HostKey;
+    m_target.prompter({kind, key.host, fingerprint}, m_connection, answered);
 }
 
 Error JumpHost::explain(const Error &error) const
 {
     if (error.code != code::denied && error.code != codePrivateKey)
-        return error.during(QStringLiteral("Cannot connect to the jump host %1").arg(name()));
+        return error.during(QStringLiteral("Cannot connect to %1").arg(title()));
     Error refusal = error;
     if (error.code == code::denied)
         refusal.message += "; add a key with ssh-add, or set IdentityFile in ~/.ssh/config";
-    return refusal.during(QStringLiteral("Cannot log in to the jump host %1").arg(name()));
+    return refusal.during(QStringLiteral("Cannot log in to %1").arg(title()));
 }
 
 void JumpHost::closeSession(const Error &error)

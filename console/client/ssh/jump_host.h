@@ -23,12 +23,16 @@ public:
     static Result<std::shared_ptr<JumpHost>>
     create(const QString &destination, const Prompter &prompter);
     explicit JumpHost(Target target);
+    /// A session for run(), whose messages call the server a machine. `via` may be null.
+    JumpHost(Target target, std::shared_ptr<JumpHost> via);
     ~JumpHost() override;
 
     /// Opens the session unless it is open.
     void logIn(QObject *context, const Done &done);
     /// Connects `socket`, which is also the context, to a port that the server can reach.
     void forward(const QString &host, quint16 port, QAbstractSocket *socket, const Done &done);
+    /// Starts a command on the server. Null unless the session is open.
+    std::unique_ptr<Channel> run(const QString &command);
 
 private:
     struct Waiter {
@@ -44,8 +48,11 @@ private:
     void closeSession(const Error &error);
     void notifyWaiters(const Result<void> &result);
     QString name() const;
+    QString title() const { return (m_isMachine ? "the machine " : "the jump host ") + name(); }
 
     const Target m_target;
+    const bool m_isMachine = false;
+    const std::shared_ptr<JumpHost> m_via;
     /// Parent of the session and its channels. Null while there is neither a session nor a login.
     std::unique_ptr<QObject> m_scope;
     Connection *m_connection = nullptr;

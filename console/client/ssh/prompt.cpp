@@ -50,7 +50,10 @@ void disableEcho(int terminal)
 
 QString promptText(const Prompt &prompt)
 {
-    if (prompt.kind == Prompt::Kind::HostKey)
+    if (prompt.kind == Prompt::Kind::SudoPassword)
+        return QStringLiteral("%1[sudo] password for %2: ")
+            .arg(prompt.isRetry ? "Sorry, try again.\n" : "", prompt.subject);
+    if (!prompt.isSecret())
         return QStringLiteral("The authenticity of host '%1' can't be established.\n"
                               "Its key fingerprint is %2.\n"
                               "Are you sure you want to continue connecting (yes/no)? ")
@@ -69,7 +72,7 @@ public:
         , m_notifier(terminal, QSocketNotifier::Read)
         , m_done(std::move(done))
     {
-        if (prompt.kind == Prompt::Kind::Passphrase)
+        if (prompt.isSecret())
             disableEcho(terminal);
         const QByteArray text = promptText(prompt).toLocal8Bit();
         [[maybe_unused]] const ssize_t written = ::write(terminal, text.constData(), text.size());

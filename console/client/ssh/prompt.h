@@ -10,11 +10,13 @@ namespace qd::ssh {
 
 /// A question for the user during login.
 struct Prompt {
-    enum class Kind { Passphrase, HostKey };
+    /// HostKey is a jump host's, MachineKey that of a machine on which commands will run.
+    enum class Kind { Passphrase, HostKey, MachineKey, SudoPassword };
     Kind kind = Kind::Passphrase;
     QString subject;     ///< the key file, or the host
     QString fingerprint; ///< of the host key, with its algorithm
     bool isRetry = false;
+    bool isSecret() const { return kind == Kind::Passphrase || kind == Kind::SudoPassword; }
     bool operator==(const Prompt &) const = default;
 };
 

@@ -38,6 +38,8 @@ public:
     /// Both apply to clusters that are connected afterwards.
     void setRecording(bool recording) { m_recording = recording; }
     void lockReadOnly() { m_readOnlyLocked = true; }
+    bool isReadOnlyLocked() const { return m_readOnlyLocked; }
+    const Connector &connector() const { return m_connector; }
 
     ConsoleSession *current() const { return m_current; }
     void setCurrent(ConsoleSession *session);

@@ -7,6 +7,10 @@
 #include <functional>
 #include <memory>
 
+namespace qd::provision {
+struct Environment;
+}
+
 namespace qd::models {
 
 struct ProfileEntry {
@@ -41,6 +45,8 @@ public:
     virtual void confirmPairing(
         const QString &profileName, std::function<void(const Result<QString> &)> done) = 0;
     virtual void cancelPairing() = 0;
+    /// Replaces the demo's stand-ins with SSH and the user's profiles.
+    virtual void enableProvisioning(provision::Environment & /*environment*/) const {}
 
     /// What runs scripts against the profile's cluster; null when there is nothing that could.
     virtual std::unique_ptr<ScriptRunner> scriptRunner(const QString &profile) = 0;

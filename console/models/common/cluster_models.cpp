@@ -42,7 +42,9 @@ std::vector<Column<NodeRow>> nodeColumns()
         {[](const NodeRow &n) { return n.version; }},
         usageColumn<0>(),
         usageColumn<1>(),
-        usageColumn<2>()};
+        usageColumn<2>(),
+        {[](const NodeRow &n) { return n.podCount < 0 ? QString() : QString::number(n.podCount); },
+         compareBy<&NodeRow::podCount>, false}};
 }
 
 std::vector<Column<Unit>> unitColumns()
@@ -102,11 +104,13 @@ void NodesModel::attach(std::unique_ptr<session::Subscription> source)
 {
     m_subscription = source.get();
     m_usage.clear();
+    m_pods.reset();
     LiveTable::attach(std::move(source));
 }
 
-void NodesModel::setUsage(const QMap<QString, NodeUsage> &byMachineId)
+void NodesModel::setUsage(const QMap<QString, NodeUsage> &byMachineId, const PodCounts &pods)
 {
+    m_pods = pods;
     const auto percent = [](qint64 used, qint64 capacity) {
         return used < 0 || capacity <= 0 ? -1 : qRound(100 * double(used) / double(capacity));
     };
@@ -122,7 +126,8 @@ void NodesModel::setUsage(const QMap<QString, NodeUsage> &byMachineId)
     flush();
     QList<QCborMap> changed;
     forEach([this, &changed](const NodeRow &row) {
-        if (row.usage != m_usage.value(row.id, NodeRow().usage))
+        if (row.usage != m_usage.value(row.id, NodeRow().usage) ||
+            row.podCount != podCountOf(row.id))
             changed.append(codec::toCbor<Node>(row));
     });
     if (m_subscription && !changed.isEmpty())
@@ -135,6 +140,7 @@ LiveTable::Put NodesModel::put(const QCborMap &row, int sortColumn)
     if (done.ok) {
         const NodeRow *const node = find(keyOf(done.slot));
         node->usage = m_usage.value(node->id, node->usage);
+        node->podCount = podCountOf(node->id);
         done.sortFieldChanged = !done.added && (done.sortFieldChanged || sortColumn >= Cpu);
     }
     return done;

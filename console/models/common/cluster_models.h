@@ -22,6 +22,7 @@ struct NodeRow : Node {
     {
     }
     mutable Percentages usage{-1, -1, -1};
+    mutable int podCount = -1;
 };
 
 /// Collection `nodes`, with the columns below.
@@ -43,7 +44,8 @@ public:
         Version,
         Cpu,
         Memory,
-        Disk
+        Disk,
+        Pods
     };
     Q_ENUM(Columns)
     explicit NodesModel(QObject *parent = nullptr);
@@ -51,8 +53,10 @@ public:
     int readyCount() const;
     int voterCount() const;
     void attach(std::unique_ptr<session::Subscription> source);
+    /// By machine ID; no value while they are unknown.
+    using PodCounts = std::optional<QHash<QString, int>>;
     /// Fills the usage columns. A stale sample leaves them empty.
-    void setUsage(const QMap<QString, NodeUsage> &byMachineId);
+    void setUsage(const QMap<QString, NodeUsage> &byMachineId, const PodCounts &pods = {});
     /// The machine ID of the node with this ID or name; empty if there is none.
     Q_INVOKABLE QString idOf(const QString &node) const;
     /// Its host name, or the begin of its id; empty when there is no such machine.
@@ -66,6 +70,9 @@ protected:
     Put put(const QCborMap &row, int sortColumn) override;
 
 private:
+    int podCountOf(const QString &id) const { return m_pods ? m_pods->value(id) : -1; }
+
+    PodCounts m_pods;
     QPointer<session::Subscription> m_subscription;
     QHash<QString, NodeRow::Percentages> m_usage;
 };

@@ -97,13 +97,18 @@ void NodesController::follow(session::Client *client)
 {
     m_throttleMs = 500;
     m_usage.follow(client, api::kNodeUsage, invalidator());
+    m_groups.follow(client, api::kPodGroups, invalidator());
     if (!client && session())
         refresh();
 }
 
 void NodesController::refresh()
 {
-    session()->nodes()->setUsage(m_usage.rows);
+    QHash<QString, int> pods;
+    for (const PodGroup &group : std::as_const(m_groups.rows))
+        pods[group.node] += podCount(group);
+    const bool isKnown = m_groups.isSettled && m_groups.error.isEmpty();
+    session()->nodes()->setUsage(m_usage.rows, isKnown ? std::optional(pods) : std::nullopt);
 }
 
 void NodePods::follow(session::Client *client)

@@ -59,6 +59,7 @@ private:
     void refresh() override;
 
     CollectionMirror<NodeUsage> m_usage;
+    CollectionMirror<PodGroup> m_groups;
 };
 
 /// The pods of one node.

@@ -16,6 +16,8 @@ class SshPrompts : public QObject {
     QML_UNCREATABLE("owned by Shells")
     Q_PROPERTY(bool pending READ isPending NOTIFY changed)
     Q_PROPERTY(bool passphrase READ isPassphrase NOTIFY changed)
+    Q_PROPERTY(bool sudo READ isSudo NOTIFY changed)
+    Q_PROPERTY(bool machine READ isMachine NOTIFY changed)
     Q_PROPERTY(bool retry READ isRetry NOTIFY changed)
     Q_PROPERTY(QString subject READ subject NOTIFY changed)
     Q_PROPERTY(QString fingerprint READ fingerprint NOTIFY changed)
@@ -24,7 +26,9 @@ public:
     ssh::Prompter prompter();
 
     bool isPending() const { return !m_queue.isEmpty(); }
-    bool isPassphrase() const { return current().kind == ssh::Prompt::Kind::Passphrase; }
+    bool isPassphrase() const { return current().isSecret(); }
+    bool isSudo() const { return current().kind == ssh::Prompt::Kind::SudoPassword; }
+    bool isMachine() const { return current().kind == ssh::Prompt::Kind::MachineKey; }
     bool isRetry() const { return current().isRetry; }
     QString subject() const { return current().subject; }
     QString fingerprint() const { return current().fingerprint; }

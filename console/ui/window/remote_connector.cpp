@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/ui/window/remote_connector.h"
 
+#include "console/client/provision/shell.h"
 #include "console/client/session/remote_client.h"
 #include "console/client/session/renewal.h"
 #include "console/ui/window/hosted_runner.h"
@@ -88,6 +89,11 @@ Result<std::unique_ptr<session::Client>> RemoteConnector::open(const QString &pr
     session::Renewal::attach(*client, m_profiles, chosen->name);
     client->connectToCluster();
     return std::unique_ptr<session::Client>(std::move(client));
+}
+
+void RemoteConnector::enableProvisioning(provision::Environment &environment) const
+{
+    environment = {m_profiles, m_prompter, provision::sshLogin(m_prompter, {})};
 }
 
 void RemoteConnector::forget(const QString &profile)

@@ -27,6 +27,7 @@ public:
     void confirmPairing(
         const QString &profileName, std::function<void(const Result<QString> &)> done) override;
     void cancelPairing() override { m_pairing.reset(); }
+    void enableProvisioning(provision::Environment &environment) const override;
     std::unique_ptr<models::ScriptRunner> scriptRunner(const QString &profile) override;
 
 private:

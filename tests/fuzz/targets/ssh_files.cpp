@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/client/provision/plan.h"
 #include "console/client/ssh/client_config.h"
 #include "console/client/ssh/known_hosts.h"
 #include "tests/fuzz/target.h"
@@ -38,6 +39,12 @@ Finding parseClientConfig(const QByteArray &input)
 
 Finding parseSshFiles(const QByteArray &input)
 {
+    const auto facts = provision::Facts::parse(input, 0);
+    if (facts && (facts->machineId.size() != 32 || facts->hostName.contains(u'\x1b')))
+        return {"a machine's facts are not sanitized", {}};
+    const auto machine = provision::Machine::parse(QString::fromUtf8(input));
+    if (machine && (machine->destination.startsWith(u'-') || machine->destination.contains(u' ')))
+        return {"a destination is not one word", {}};
     const Finding hosts = parseKnownHosts(input);
     const Finding config = parseClientConfig(input);
     return {hosts.complaint + config.complaint, hosts.way + ' ' + config.way};
@@ -48,6 +55,8 @@ QByteArrayList sshFileSeeds()
     return {
         "[jump]:2222,!other ssh-ed25519 " + kKey + " comment\n|1|c2FsdA==|aGFzaA== ssh-rsa AAAA\n",
         "@cert-authority *.example ssh-ed25519 " + kKey + "\n# comment\nju?p ssh-ed25519 " + kKey,
+        "ann@[fd00::1]:22=10.0.0.1",
+        "name=a\ntime=1\nvoter={\"clusterId\": \"c\"}\nid=" + QByteArray(32, 'a'),
         "Host j* !x\n HostName=%h.example\n IdentityFile \"~/a b\"\n ProxyJump a,u@b:2\n",
         "Match !user bob host jump\n Port 22\n IdentityAgent none\nHost no\n Include more\n"};
 }

@@ -16,7 +16,7 @@ namespace {
 
 /// Between two acts, so that the window has drawn what the last one did.
 constexpr int kTurnMs = 40;
-constexpr qint64 kDeadlineMs = 60'000;
+const qint64 kDeadlineMs = 1000LL * qMax(60, qEnvironmentVariableIntValue("QD_DRIVE_TIMEOUT"));
 /// An act that has waited this long is also read as one of an earlier release.
 constexpr qint64 kFormerAfterMs = 600;
 

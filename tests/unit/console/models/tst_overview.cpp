@@ -221,6 +221,11 @@ private Q_SLOTS:
         nodes.setUsage({{id, usage}});
         nodes.flush();
         QCOMPARE(nodes.cellsOf(id).at(NodesModel::Memory), QString());
+        QCOMPARE(nodes.cellsOf(id).at(NodesModel::Pods), QString());
+        nodes.setUsage({}, QHash<QString, int>{{id, 7}});
+        nodes.flush();
+        QCOMPARE(nodes.cellsOf(id).at(NodesModel::Pods), "7");
+        QCOMPARE(nodes.cellsOf(nodes.idOf("node-1")).at(NodesModel::Pods), "0");
     }
 
     void raftLanesIncludePastElections()

@@ -1,0 +1,205 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/client/provision/cluster_steps.h"
+
+#include "console/client/api/membership_waits.h"
+#include "console/client/api/snapshot.h"
+#include "console/client/session/calls.h"
+#include "console/client/session/pairing.h"
+#include "console/client/session/remote_client.h"
+#include "console/client/session/user_profiles.h"
+#include "shared/base/invalid.h"
+#include "shared/protocol/api/methods/fleet.h"
+#include "shared/protocol/api/methods/health.h"
+#include "shared/protocol/api/methods/store.h"
+#include "shared/protocol/api/methods/versions.h"
+#include "shared/protocol/api/methods/volumes.h"
+#include "shared/protocol/model/etcd_error.h"
+
+#include <QDeadlineTimer>
+#include <QJsonDocument>
+#include <QSysInfo>
+
+namespace qd::provision {
+namespace {
+
+using session::Client;
+
+constexpr std::chrono::milliseconds kPoll{250};
+constexpr std::chrono::seconds kReconnectTimeout{30}, kBlockedTimeout{15};
+constexpr std::chrono::seconds kHealthTimeout{120}, kMinHealthy{5};
+constexpr qint64 kTokenSeconds = 900;
+
+bool isTransient(const Error &error)
+{
+    return QStringList{code::unreachable, code::deadline, code::noLeader, code::unknownOutcome}
+        .contains(error.code);
+}
+
+/// For requests that are safe to repeat.
+template <class Parameters, class Reply, class... Given>
+Task<Reply> send(Client &client, api::Method<Parameters, Reply> method, Given... parameters)
+{
+    for (const QDeadlineTimer deadline(kReconnectTimeout);;) {
+        auto calling = fromFuture(session::call(client, method, parameters...));
+        const auto reply = co_await calling;
+        if (reply || !isTransient(reply.error()) || deadline.hasExpired())
+            co_return reply;
+        co_await sleepFor(kPoll);
+    }
+}
+
+} // namespace
+
+Task<> survey(Client &client, Plan &plan)
+{
+    QD_CO_TRY_ASSIGN(nodes, co_await send(client, api::kNodeList));
+    plan.nodes = nodes->items;
+    plan.nodes.removeIf([](const Node &node) { return node.role == Node::Role::Proxy; });
+    plan.clusterId =
+        client.welcome().value(QLatin1String("cluster"))[QLatin1String("id")].toString();
+    if (plan.request.action == Action::Replace || plan.request.action == Action::Reset) {
+        QD_CO_TRY_ASSIGN(volumes, co_await send(client, api::kVolumeList));
+        plan.volumes = volumes->items;
+    }
+    co_return {};
+}
+
+Task<QString> invite(Client &client, QList<Node> nodes, bool asWorker)
+{
+    QStringList items;
+    for (const Node &node : std::as_const(nodes)) {
+        if (node.isVoter() && node.state == Node::State::Ready)
+            items << node.address;
+    }
+    const QStringList rangeKeys{"/coreos.com/network/config", "/registry/ranges/services"};
+    for (const QString &key : rangeKeys) {
+        const api::StoreGet request{.key = key};
+        const auto stored = co_await send(client, api::kStoreGet, request);
+        if (isKeyNotFound(stored))
+            continue;
+        QD_CO_TRY(stored);
+        const QByteArray value = stored->entry.value;
+        items << QJsonDocument::fromJson(value)["Network"].toString(QString::fromUtf8(value));
+    }
+    const auto request = asWorker ? api::TokenRequest{"worker", {}, kTokenSeconds, "node add"}
+                                  : api::TokenRequest{"node", {}};
+    QD_CO_TRY_ASSIGN(issued, co_await send(client, api::kClusterToken, request));
+    co_return QString(issued->token + u'@' + items.join(u','));
+}
+
+Task<> drain(Client &client, QString nodeId, bool force)
+{
+    const api::Drain request{.nodeId = nodeId, .force = force};
+    auto task = co_await send(client, api::kNodeDrain, request);
+    QD_CO_TRY(task);
+    for (QDeadlineTimer patience(kBlockedTimeout);;) {
+        co_await sleepFor(kPoll);
+        QD_CO_TRY_ASSIGN(nodes, co_await send(client, api::kNodeList));
+        const auto node = std::ranges::find(nodes->items, nodeId, &Node::id);
+        if (node == nodes->items.end() || node->state == Node::State::Lost)
+            co_return {};
+        auto reading = fromFuture(session::snapshot(client, api::kFleetTasks.name));
+        const auto rows = co_await reading;
+        QD_CO_TRY_ASSIGN(tasks, session::decodeSnapshot<FleetTask>(rows));
+        const auto found = std::ranges::find(tasks->items, nodeId, &FleetTask::id);
+        if (found != tasks->items.end() && found->since >= task->since)
+            task = *found;
+        if (task->kind != FleetTask::Kind::Drain || !task->cordonsNode())
+            co_return fail(code::cancelled, "The drain was cancelled");
+        QStringList left;
+        bool isBlocked = false, isMoving = false;
+        for (const UnitMove &move : std::as_const(task->moves)) {
+            isBlocked |= move.state == UnitMove::State::Blocked;
+            isMoving |= move.state == UnitMove::State::Moving;
+            if (move.state != UnitMove::State::Moved)
+                left << move.unit + ": " + move.reason;
+        }
+        if (isMoving || !isBlocked)
+            patience.setRemainingTime(kBlockedTimeout);
+        if (task->stage != FleetTask::Stage::Running || patience.hasExpired())
+            co_return require(
+                left.isEmpty() || force,
+                "It stays cordoned, because these have not moved:\n" + left.join(u'\n'));
+    }
+}
+
+Task<> removeNode(Client &client, Node node)
+{
+    const api::NodeId request{node.id};
+    const auto removed = co_await send(client, api::kNodeRemove, request);
+    if (!removed && removed.error().code != code::notFound) // the first response may have been lost
+        co_return removed;
+    co_return co_await fromFuture(session::awaitDisconnection(client, node));
+}
+
+Task<QList<HealthProblem>> readProblems(Client &client)
+{
+    const auto report = co_await send(client, api::kClusterHealth);
+    if (!report)
+        co_return fail(report.error().during("Cannot check the cluster's health"));
+    co_return report->problems;
+}
+
+Task<> requireVersion(Client &client, QString nodeId, QString version)
+{
+    QD_CO_TRY_ASSIGN(all, co_await send(client, api::kNodeVersions));
+    const auto own = std::ranges::find(all->items, nodeId, &api::NodeVersions::nodeId);
+    co_return require(
+        own != all->items.end() && own->agent == version && !own->isUnitEngineOutdated(),
+        "It does not run " + version);
+}
+
+Task<> awaitHealthy(Client &client, QString nodeId, QString version, QList<HealthProblem> before)
+{
+    const QDeadlineTimer deadline(kHealthTimeout);
+    for (QDeadlineTimer proven(kMinHealthy); !proven.hasExpired();) {
+        co_await sleepFor(2 * kPoll);
+        const auto running = co_await requireVersion(client, nodeId, version);
+        const auto problems = co_await readProblems(client);
+        const auto healthy =
+            running ? problems.and_then(std::bind_front(healthGate, before)) : running;
+        if (!healthy && deadline.hasExpired())
+            co_return healthy;
+        if (!healthy)
+            proven.setRemainingTime(kMinHealthy);
+    }
+    co_return {};
+}
+
+Task<QString>
+pair(Environment environment, QString name, QString token, QString address, QString via)
+{
+    QD_CO_TRY_ASSIGN(parsed, security::JoinToken::parse(token));
+    QD_CO_TRY_ASSIGN(route, session::Route::create(via, environment.prompter));
+    const QScopedPointer<session::Pairing, QScopedPointerDeleteLater> pairing(
+        new session::Pairing(*parsed, address));
+    pairing->setRoute(*route);
+    auto verifying = fromCallback<QString>([&](const auto &done) { pairing->begin(done); });
+    QD_CO_TRY(co_await verifying);
+    const QString user =
+        qEnvironmentVariable("USER", "someone") + u'@' + QSysInfo::machineHostName();
+    auto confirming = fromCallback<session::Paired>(
+        [&](const auto &done) { pairing->confirm(name, user, done); });
+    QD_CO_TRY_ASSIGN(paired, co_await confirming);
+    auto saving = fromCallback<QString>([&](const auto &done) {
+        environment.profiles->add(paired->profile, paired->keyPem, done);
+    });
+    co_return co_await saving;
+}
+
+Task<std::shared_ptr<Client>> openProfile(Environment environment, QString name)
+{
+    session::UserProfiles &profiles = *environment.profiles;
+    QD_CO_TRY_ASSIGN(profile, profiles.store().load(name));
+    auto unlocking =
+        fromCallback<void>([&](const auto &done) { profiles.keys().unlock(name, done); });
+    QD_CO_TRY(co_await unlocking);
+    QD_CO_TRY_ASSIGN(credentials, profiles.store().credentials(*profile));
+    QD_CO_TRY_ASSIGN(route, session::Route::create(profile->via, environment.prompter));
+    const auto client = std::make_shared<session::RemoteClient>(session::RemoteClient::Setup{
+        .addresses = profile->addresses, .credentials = *credentials, .tunnel = route->tunnel()});
+    client->connectToCluster();
+    co_return client;
+}
+
+} // namespace qd::provision

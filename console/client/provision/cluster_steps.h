@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "console/client/provision/plan.h"
+#include "console/client/provision/shell.h"
+#include "console/client/session/client.h"
+
+/// The steps that use the control protocol. They wait while the client changes to another node.
+namespace qd::provision {
+
+/// Updates the plan's cluster ID, nodes and volumes.
+Task<> survey(session::Client &client, Plan &plan);
+/// A short-lived token with the voters' addresses and the ranges, for `quarterdeckd join`.
+Task<QString> invite(session::Client &client, QList<Node> nodes, bool asWorker);
+/// Returns when the node is drained or lost. With `force`, also when the rest cannot move.
+Task<> drain(session::Client &client, QString nodeId, bool force);
+Task<> removeNode(session::Client &client, Node node);
+Task<QList<HealthProblem>> readProblems(session::Client &client);
+Task<> requireVersion(session::Client &client, QString nodeId, QString version);
+/// Waits until the node runs `version` and healthGate() has passed for some seconds.
+Task<>
+awaitHealthy(session::Client &client, QString nodeId, QString version, QList<HealthProblem> before);
+
+/// Pairs and saves the profile `name`. Returns a warning or an empty string.
+Task<QString>
+pair(Environment environment, QString name, QString token, QString address, QString via);
+Task<std::shared_ptr<session::Client>> openProfile(Environment environment, QString name);
+
+} // namespace qd::provision

@@ -1,0 +1,280 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/client/provision/plan.h"
+
+#include "console/client/ssh/client_config.h"
+#include "shared/base/invalid.h"
+#include "shared/base/visible.h"
+
+#include <QHostAddress>
+#include <QJsonDocument>
+#include <QRegularExpression>
+#include <algorithm>
+
+namespace qd::provision {
+namespace {
+
+constexpr qint64 kMinFreeKiB = 1 << 20;
+constexpr qint64 kMinMemoryKiB = 900 << 10;
+constexpr qint64 kMaxSkewSeconds = 60;
+constexpr qsizetype kMaxLineChars = 1000;
+
+bool matches(const QString &text, const QString &pattern)
+{
+    return text.contains(QRegularExpression(QRegularExpression::anchoredPattern(pattern)));
+}
+
+bool collides(const Facts &facts, const Node &node)
+{
+    return node.id == facts.machineId || node.name == facts.hostName ||
+           facts.addresses.contains(node.address);
+}
+
+Result<QStringList> reviewNewcomer(const Plan &plan, const Machine &machine)
+{
+    const Facts &facts = *machine.facts;
+    const Machine &last = plan.machines.back();
+    if (!facts.clusterId.isEmpty()) {
+        if (facts.isRemoved || (!plan.nodes.isEmpty() && !machine.node))
+            return invalid(
+                "It was removed from the cluster but still has its data; reset it first");
+        if (last.isReplaced && last.node->id == facts.machineId)
+            return invalid("It is the node that would be replaced");
+        if (facts.isWorker != machine.isWorker)
+            return invalid(
+                facts.isWorker ? "It has already joined as a worker"
+                               : "It has already joined as a voter");
+        return QStringList();
+    }
+    for (const Node &node : plan.nodes) {
+        const bool takesOver = last.isReplaced && last.node->id == node.id && plan.removesFirst();
+        if (collides(facts, node) && !takesOver)
+            return invalid(
+                QString("The node %1 has the same name, address or machine ID").arg(node.name));
+    }
+    if (!machine.address.isEmpty() && !facts.addresses.contains(machine.address))
+        return invalid(
+            machine.address + " is not one of its addresses: " + facts.addresses.join(", "));
+    QD_TRY(require(facts.freeKiB >= kMinFreeKiB, "Less than 1 GiB is free in /var/lib"));
+    QStringList warnings;
+    if (!matches(facts.system, "debian 1[23]"))
+        warnings << "The packages are tested only on Debian 12 and 13";
+    if (facts.memoryKiB < kMinMemoryKiB)
+        warnings << "It has less than 1 GiB of memory";
+    if (qAbs(facts.clockSkewSeconds) > kMaxSkewSeconds)
+        warnings << QString("Its clock differs from this computer's by %1 s")
+                        .arg(facts.clockSkewSeconds);
+    return warnings;
+}
+
+Result<QStringList> reviewDeparture(const Plan &plan, const Machine &machine)
+{
+    if (plan.deletesCluster()) {
+        QD_TRY(require(
+            plan.request.force, "Resetting every node deletes the cluster and must be forced"));
+        return QStringList{"The whole cluster and all its volumes will be deleted"};
+    }
+    const QString name = machine.node ? machine.node->name : machine.facts->nodeName;
+    // The name of a removed node may have passed to its replacement.
+    if (machine.node ? machine.node->state == Node::State::Lost : !plan.findNode(name))
+        QD_TRY(plan.requireNoVolumes(name));
+    int voters = machine.isReplaced && !machine.isWorker && !plan.removesFirst() ? 1 : 0;
+    int ready = voters;
+    for (const Node &node : plan.nodes) {
+        const auto isIt = [&](const Machine &each) {
+            return each.node && each.node->id == node.id;
+        };
+        if (node.isVoter() && std::ranges::none_of(plan.machines, isIt)) {
+            ++voters;
+            ready += node.state == Node::State::Ready ? 1 : 0;
+        }
+    }
+    if (!machine.node || !machine.node->isVoter())
+        return QStringList();
+    if (ready <= voters / 2)
+        return invalid(QString("Quorum would be lost: %1 of the %2 remaining voters are ready")
+                           .arg(ready)
+                           .arg(voters));
+    return voters < 3 ? QStringList{"The remaining voters cannot tolerate a failure"}
+                      : QStringList();
+}
+
+} // namespace
+
+Result<Facts> Facts::parse(const QByteArray &output, qint64 nowSeconds)
+{
+    QD_TRY(require(output.size() <= kMaxOutputBytes, "The machine's response is too long"));
+    QMap<QString, QString> values;
+    for (const QString &line : QString::fromUtf8(output).split(u'\n'))
+        values.insert(line.section(u'=', 0, 0), visible(line.section(u'=', 1).simplified()));
+    QD_TRY(require(matches(values["id"], "[0-9a-f]{32}"), "It has no valid /etc/machine-id"));
+    const bool isWorker = !values["worker"].isEmpty();
+    const QString text = values[isWorker ? "worker" : "voter"];
+    const auto identity = QJsonDocument::fromJson(text.toUtf8());
+    if (!text.isEmpty() && identity["clusterId"].toString().isEmpty())
+        return invalid("Its identity in /var/lib/quarterdeck is damaged");
+    return Facts{
+        .hostName = values["name"],
+        .machineId = values["id"],
+        .system = values["system"],
+        .architecture = values["architecture"],
+        .addresses = values["addresses"].split(u' ', Qt::SkipEmptyParts),
+        .version = values["agent"] == values["cli"] ? values["agent"] : QString(),
+        .hasSystemd = values["systemd"] == u"yes",
+        .cpus = values["cpus"].toUInt(),
+        .memoryKiB = values["memory"].toLongLong(),
+        .freeKiB = values["free"].toLongLong(),
+        .clockSkewSeconds = values["time"].toUInt() - nowSeconds,
+        .clusterId = identity["clusterId"].toString(),
+        .clusterName = identity["clusterName"].toString(),
+        .nodeName = (isWorker ? identity["name"] : identity["self"]["name"]).toString(),
+        .nodeAddress = identity["self"]["address"].toString(),
+        .isFounder = identity["founder"].toBool(),
+        .isWorker = isWorker,
+        .isRemoved = identity["removed"].toBool()};
+}
+
+Result<Machine> Machine::parse(const QString &text)
+{
+    Machine machine{.destination = text.section(u'=', 0, 0), .address = text.section(u'=', 1)};
+    if (text.size() > kMaxLineChars || !ssh::Destination::parse(machine.destination) ||
+        (text.contains(u'=') && QHostAddress(machine.address).isNull()))
+        return invalid(QString("Invalid machine \"%1\"; expected [USER@]HOST[:PORT][=ADDRESS]")
+                           .arg(text.left(kMaxLineChars)));
+    return machine;
+}
+
+std::optional<Node> Plan::findNode(const QString &nameOrId) const
+{
+    const auto found = std::ranges::find_if(
+        nodes, [&](const Node &node) { return node.name == nameOrId || node.id == nameOrId; });
+    return found == nodes.end() ? std::nullopt : std::optional(*found);
+}
+
+qsizetype Plan::voterCount() const
+{
+    return std::ranges::count_if(nodes, &Node::isVoter);
+}
+
+bool Plan::deletesCluster() const
+{
+    const auto isNode = [](const Machine &machine) { return machine.node.has_value(); };
+    return request.action == Action::Reset &&
+           std::ranges::count_if(machines, isNode) == nodes.size();
+}
+
+bool Plan::removesFirst() const
+{
+    const Machine &old = machines.back();
+    const auto &facts = machines.front().facts;
+    return old.isReplaced && old.node->state == Node::State::Lost && facts &&
+           collides(*facts, *old.node);
+}
+
+Result<void> Plan::requireNoVolumes(const QString &nodeName) const
+{
+    QStringList names;
+    for (const LocalVolume &volume : volumes) {
+        if (volume.nodeName == nodeName && !nodeName.isEmpty())
+            names << (volume.claim.isEmpty() ? volume.name : volume.claim);
+    }
+    const QString text = "These volumes exist only on it: %1. Move them or restore them from a "
+                         "backup first, or force the action to give them up";
+    return require(names.isEmpty() || request.force, text.arg(names.join(", ")));
+}
+
+Result<QStringList> Plan::review(const Machine &machine) const
+{
+    if (machine.isReplaced)
+        return reviewDeparture(*this, machine);
+    const Facts &facts = *machine.facts;
+    QD_TRY(require(facts.hasSystemd && !facts.architecture.isEmpty(), "It needs systemd and apt"));
+    for (const Machine &other : machines) {
+        if (&other == &machine || !other.facts)
+            continue;
+        if (other.facts->machineId == facts.machineId)
+            return invalid(
+                other.name() + " is the same machine, or has a copy of its /etc/machine-id");
+        if (other.facts->hostName == facts.hostName && request.joins())
+            return invalid(other.name() + " has the same host name; change one with hostnamectl");
+    }
+    if (!facts.clusterId.isEmpty() && facts.clusterId != clusterId)
+        return invalid(QString("It belongs to another cluster, \"%1\"; reset it first")
+                           .arg(facts.clusterName));
+    if (request.joins())
+        return reviewNewcomer(*this, machine);
+    if (machine.node && (machine.node->id != facts.machineId || facts.clusterId.isEmpty()))
+        return invalid("The machine at this address does not have the node's identity");
+    if (request.action == Action::Reset)
+        return reviewDeparture(*this, machine);
+    QD_TRY(require(machine.node.has_value(), "It is not a node of this cluster"));
+    const bool interrupts = machine.node->isVoter() && voterCount() < 3;
+    return interrupts ? QStringList{"The store is unavailable while it restarts"} : QStringList();
+}
+
+Result<void> healthGate(const QList<HealthProblem> &before, const QList<HealthProblem> &now)
+{
+    for (const HealthProblem &problem : now) {
+        const auto old = std::ranges::find(before, problem.id, &HealthProblem::id);
+        const bool isExpected =
+            problem.rule == u"node.oldAgent" || problem.rule == u"node.oldEngine";
+        if (!isExpected && (old == before.end() || old->severity < problem.severity))
+            return fail(code::conflict, problem.summary + ": " + problem.cause);
+    }
+    return {};
+}
+
+Result<QString> choosePackage(
+    const QStringList &files, const QString &name, const QString &version,
+    const QString &architecture)
+{
+    const QString glob =
+        QString("%1_%2_%3.deb").arg(name, version.isEmpty() ? "*" : version, architecture);
+    const QStringList found = files.filter(QRegularExpression::fromWildcard(glob));
+    QD_TRY(require(!found.isEmpty(), "The package directory has no " + glob));
+    QD_TRY(require(found.size() == 1, "Specify a version to choose among " + found.join(", ")));
+    return found.first();
+}
+
+Result<void> validate(const Request &request)
+{
+    const qsizetype count = request.machines.size() + request.workers.size();
+    const bool isUrl = isRepository(request.packages);
+    const std::initializer_list<std::pair<bool, QString>> rules{
+        {count > 0 || request.action == Action::Upgrade, "Specify at least one machine"},
+        {count <= kMaxMachines, QString("Specify at most %1 machines").arg(kMaxMachines)},
+        {count == 1 || request.action != Action::Replace, "Specify exactly one new machine"},
+        {request.action != Action::Create || matches(request.name, R"(\w[\w.-]{0,62})"),
+         "Invalid cluster name; expected up to 63 letters, digits, dots and dashes"},
+        {matches(request.user, R"((\w[\w.@-]*)?)"), "Invalid SSH user name"},
+        {matches(request.version, R"((\d[\w.+~:-]*)?)"), "Invalid package version"},
+        {!isUrl || matches(request.packages, R"((https?://|file:/)[\w.:/%+~-]+)"),
+         "Invalid repository; expected an http, https or file URL without credentials"},
+        {isUrl != request.keyFile.isEmpty(), "Specify a repository's URL and its key together"}};
+    for (const auto &[holds, message] : rules)
+        QD_TRY(require(holds, message));
+    for (const QString &text : request.machines + request.workers) {
+        QD_TRY_ASSIGN(machine, Machine::parse(text));
+        QD_TRY(
+            require(request.joins() || machine->address.isEmpty(), "Only new nodes take =ADDRESS"));
+    }
+    return {};
+}
+
+bool isRepository(const QString &packages)
+{
+    return packages.contains(u"://") || packages.startsWith(u"file:");
+}
+
+QString shellQuote(const QString &word)
+{
+    return u'\'' + QString(word).replace(u'\'', "'\\''") + u'\'';
+}
+
+QString printableLine(const QByteArray &line)
+{
+    static const QRegularExpression token(R"(qd1\.\S+)");
+    return visible(
+        QString::fromUtf8(line).remove(u'\r').replace(token, "TOKEN").left(kMaxLineChars));
+}
+
+} // namespace qd::provision

@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "shared/base/result.h"
+#include "shared/protocol/model/health_problem.h"
+#include "shared/protocol/model/node.h"
+#include "shared/protocol/model/volume.h"
+
+/// What provisioning knows about machines, and the pure checks that precede any change.
+namespace qd::provision {
+
+inline constexpr qsizetype kMaxMachines = 256;
+inline constexpr qsizetype kMaxOutputBytes = 64 << 10;
+
+enum class Action { Create, Add, Replace, Upgrade, Reset };
+
+struct Request {
+    Action action = Action::Create;
+    QStringList machines; ///< "[USER@]HOST[:PORT][=ADDRESS]"; Upgrade and Reset also take nodes
+    QStringList workers;
+    QString name;     ///< of the new cluster, or of the node to replace
+    QString packages; ///< a directory, an apt repository's URL, or empty for the machine's sources
+    QString keyFile;  ///< the repository's public key
+    QString version;
+    QString user; ///< for machines that name none
+    QString via;
+    bool minimal = false; ///< without the programs for ingress, certificates and backups
+    bool force = false;   ///< accept the loss of data, or upgrade a degraded cluster
+
+    bool joins() const { return action != Action::Upgrade && action != Action::Reset; }
+};
+
+/// The output of kProbeScript.
+struct Facts {
+    QString hostName, machineId, system, architecture;
+    QStringList addresses;
+    QString version; ///< of the packages, if both are installed
+    bool hasSystemd = false;
+    qint64 cpus = 0, memoryKiB = 0, freeKiB = 0, clockSkewSeconds = 0;
+    QString clusterId, clusterName, nodeName, nodeAddress; ///< empty on a blank machine
+    bool isFounder = false, isWorker = false, isRemoved = false;
+
+    static Result<Facts> parse(const QByteArray &output, qint64 nowSeconds);
+};
+
+struct Machine {
+    enum class State { Waiting, Running, Done, Failed };
+
+    QString destination;
+    QString address; ///< for cluster traffic; empty: the agent chooses
+    bool isWorker = false;
+    bool isReplaced = false; ///< it is handled through the cluster, without SSH
+    std::optional<Facts> facts;
+    std::optional<Node> node;
+    State state = State::Waiting;
+    QString step, error;
+    QStringList warnings, log;
+
+    static Result<Machine> parse(const QString &text);
+    QString name() const { return node ? node->name : destination; }
+};
+
+struct Plan {
+    Request request;
+    std::vector<Machine> machines;
+    QString clusterId; ///< for Create, set only if an earlier run has created the cluster
+    QList<Node> nodes;
+    QList<LocalVolume> volumes;
+
+    std::optional<Node> findNode(const QString &nameOrId) const;
+    qsizetype voterCount() const;
+    /// Every node is reset, so that nothing can be drained.
+    bool deletesCluster() const;
+    /// The new machine has the name, address or ID of the lost node that it replaces.
+    bool removesFirst() const;
+    /// Returns the warnings for one of `machines`, or the reason why it must not be changed.
+    Result<QStringList> review(const Machine &machine) const;
+    /// Fails if volumes are on the node, unless the request is forced.
+    Result<void> requireNoVolumes(const QString &nodeName) const;
+};
+
+/// Fails for a problem that an upgrade may have caused.
+Result<void> healthGate(const QList<HealthProblem> &before, const QList<HealthProblem> &now);
+/// The one file of this package among `files`. `version` may be empty.
+Result<QString> choosePackage(
+    const QStringList &files, const QString &name, const QString &version,
+    const QString &architecture);
+Result<void> validate(const Request &request);
+bool isRepository(const QString &packages);
+QString shellQuote(const QString &word);
+/// A line of a machine's output without tokens and control characters.
+QString printableLine(const QByteArray &line);
+
+} // namespace qd::provision

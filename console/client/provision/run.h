@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "console/client/provision/cluster_steps.h"
+
+#include <map>
+
+namespace qd::provision {
+
+/// Carries out one request. It stores no progress: check() reads the state of the machines, and
+/// apply() skips or repeats what is done. Cancel its tasks before it or the client is destroyed.
+class Run : public QObject {
+    Q_OBJECT
+public:
+    /// `client` is null for Action::Create.
+    Run(const Request &request, Environment environment, session::Client *client);
+
+    const Plan &plan() const { return m_plan; }
+    /// Takes effect with the next check().
+    void setWorker(size_t index, bool isWorker) { m_plan.machines.at(index).isWorker = isWorker; }
+    /// Logs in and checks every machine, without changing any.
+    Task<> check();
+    /// Calls check(), then makes the changes. The error names each failed machine and its step.
+    Task<> apply();
+
+Q_SIGNALS:
+    /// Its state or step has changed.
+    void changed(const qd::provision::Machine &machine);
+    void logged(const qd::provision::Machine &machine, const QString &line);
+
+private:
+    using Step = Task<> (Run::*)(Machine &);
+    using Machines = QList<Machine *>;
+
+    Machines select(const std::function<bool(const Machine &)> &wanted);
+    void report(Machine &machine, Machine::State state, const QString &step);
+    Result<void> failures() const;
+    Task<> perform(Machine &machine, Step step);
+    Task<> performQueue(Machines &queue, Step step);
+    Task<> performAll(Machines machines, Step step, int parallel);
+    Task<> execute(Machine &machine, Script script);
+    Task<> upload(Machine &machine, QString path, QByteArray bytes);
+    Result<QStringList> packageFiles(const Machine &machine) const;
+    Result<void> listMachines();
+    Task<> checkCluster();
+    Task<> grow();
+
+    Task<> logIn(Machine &machine);
+    Task<> probe(Machine &machine);
+    Task<> review(Machine &machine);
+    Task<> install(Machine &machine);
+    Task<> found(Machine &machine);
+    Task<> join(Machine &machine);
+    Task<> upgrade(Machine &machine);
+    Task<> retire(Machine &machine);
+
+    Plan m_plan;
+    const Request &m_request = m_plan.request;
+    const Environment m_environment;
+    std::shared_ptr<session::Client> m_newClient;
+    session::Client *m_client;
+    std::map<const Machine *, Shell> m_shells;
+    Machine *m_founder = nullptr;
+    QByteArray m_repositoryKey;
+    QList<HealthProblem> m_problems; ///< before an upgrade
+};
+
+} // namespace qd::provision

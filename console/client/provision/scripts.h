@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+/// The bash scripts that run as root on a machine. Values arrive as arguments, and secrets on
+/// standard input. Each script can be repeated after an interruption.
+namespace qd::provision {
+
+inline constexpr const char *kProbeScript = R"sh(
+exec 2>/dev/null
+version() { dpkg-query -Wf '${Status} ${Version}' "$1" | sed -n 's/.* ok installed //p'; }
+echo "
+name=$(uname -n)
+id=$(cat /etc/machine-id)
+system=$(. /etc/os-release; echo "$ID $VERSION_ID")
+architecture=$(hash apt-get && dpkg --print-architecture)
+addresses=$(hostname -I)
+agent=$(version quarterdeck-agent)
+cli=$(version quarterdeck-cli)
+systemd=$(test -d /run/systemd/system && echo yes)
+cpus=$(nproc)
+memory=$(grep MemTotal /proc/meminfo | tr -cd 0-9)
+free=$(df -k --output=avail /var/lib | tail -1)
+time=$(date +%s)
+voter=$(tr -d '\n' </var/lib/quarterdeck/identity.json)
+worker=$(tr -d '\n' </var/lib/quarterdeck/worker/worker.json)")sh";
+
+inline constexpr const char *kUploadDirectory = "/var/cache/quarterdeck-install/";
+
+/// Arguments: the path and the size.
+inline constexpr const char *kUploadScript = R"sh(
+mkdir -p "${1%/*}"
+cat >"$1.part"
+test "$(stat -c %s "$1.part")" = "$2"
+mv "$1.part" "$1")sh";
+
+/// Arguments: "cached" if old package lists will do, kUploadDirectory, and the packages.
+inline constexpr const char *kInstallScript = R"sh(
+trap '' PIPE
+export DEBIAN_FRONTEND=noninteractive NEEDRESTART_SUSPEND=1
+apt-get -q update --error-on=any || test "$1" = cached
+dpkg --force-confold --configure -a || true
+apt-get -qy -o DPkg::Lock::Timeout=300 -o Dpkg::Use-Pty=0 -o Dpkg::Options::=--force-confold \
+    install --no-install-recommends --no-remove "${@:3}"
+rm -rf "$2")sh";
+
+/// The instructions for joining by hand are left out.
+inline constexpr const char *kInitScript =
+    R"(quarterdeckd init --start "$@" | sed -u '/^Within an hour/,$d')";
+inline constexpr const char *kJoinScript = R"(quarterdeckd join --start "$@" -)";
+inline constexpr const char *kTokenScript = "quarterdeckd token --kind console --role admin";
+inline constexpr const char *kReloadScript =
+    "! systemctl -q is-active quarterdeck-unitd || systemctl reload quarterdeck-unitd";
+inline constexpr const char *kRestartScript = "systemctl restart quarterdeckd";
+inline constexpr const char *kResetScript = "quarterdeckd reset --delete-data --force";
+
+} // namespace qd::provision

@@ -1,0 +1,103 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+import QtQuick
+import Quarterdeck
+import Quarterdeck.Models
+
+// The wizard: a form, then each machine's checks, then its progress and output.
+UiDialog {
+    id: dialog
+
+    required property ConsoleSession session
+    property string action: "create"
+    property string node
+    readonly property bool editing: wizard.phase === ProvisionModel.Editing
+    readonly property bool applying: wizard.phase === ProvisionModel.Applying
+    readonly property bool finished: wizard.phase === ProvisionModel.Finished
+    readonly property var texts: ({
+        "create": [qsTr("Create a cluster"), qsTr("Create"),
+                   qsTr("Sets up Debian machines over SSH. Three voters tolerate one failure.")],
+        "add": [qsTr("Add nodes"), qsTr("Add"), qsTr("Sets up Debian machines over SSH.")],
+        "replace": [qsTr("Replace %1").arg(dialog.node), qsTr("Replace node"),
+                    qsTr("A new machine takes the role. The old node is drained and removed.")],
+        "upgrade": [qsTr("Upgrade nodes"), qsTr("Upgrade"),
+                    qsTr("Upgrades one node at a time, and stops at a new health problem.")],
+        "reset": [qsTr("Reset nodes"), qsTr("Delete data"),
+                  qsTr("Drains and removes the nodes, then deletes their keys and data.")]
+    })[dialog.action]
+
+    function begin(action: string, nodes: string): void {
+        if (!dialog.applying) {
+            dialog.action = action;
+            dialog.node = nodes;
+            wizard.edit();
+        }
+        dialog.open();
+        form.begin(action === "replace" ? "" : nodes);
+    }
+    function proceed(): void {
+        if (dialog.editing)
+            wizard.begin(Object.assign({"name": dialog.node}, form.submit()));
+        else
+            wizard.proceed();
+    }
+
+    title: dialog.texts[0]
+    width: 720
+    closePolicy: dialog.applying ? UiDialog.NoAutoClose : UiDialog.CloseOnEscape
+    onClosed: dialog.applying || wizard.edit()
+
+    ProvisionModel {
+        id: wizard
+
+        session: dialog.session
+        onChanged: dialog.finished && dialog.action === "create" && Qt.callLater(dialog.close)
+    }
+    readonly property UnfinishedWork work: UnfinishedWork {
+        parent: dialog.parent
+        describe: () => dialog.applying ? dialog.title : ""
+    }
+
+    contentItem: Column {
+        spacing: Theme.md
+
+        ClusterBadge { visible: name !== "" && dialog.action !== "create" }
+        DialogTitle { text: dialog.title }
+        MutedParagraph { text: dialog.finished ? qsTr("All steps are complete.") : dialog.texts[2] }
+        ProvisionForm {
+            id: form
+
+            visible: dialog.editing
+            action: dialog.action
+            onAccepted: dialog.proceed()
+        }
+        ProvisionProgress {
+            visible: !dialog.editing
+            wizard: wizard
+            hasRoles: form.grows
+        }
+        ErrorText { text: wizard.error; maximumLineCount: 3 }
+        DialogButtons {
+            UiButton {
+                objectName: "provision.back"
+                visible: !dialog.editing && !dialog.finished
+                text: dialog.applying ? qsTr("Stop") : qsTr("Back")
+                onClicked: wizard.stop()
+            }
+            UiButton {
+                objectName: "provision.close"
+                visible: !dialog.applying
+                text: qsTr("Close")
+                onClicked: dialog.close()
+            }
+            UiButton {
+                objectName: "provision.next"
+                visible: text !== ""
+                danger: dialog.action === "reset" && wizard.phase >= ProvisionModel.Checked
+                primary: !danger
+                text: [qsTr("Check machines"), "", qsTr("Check again"), dialog.texts[1], "",
+                       qsTr("Resume"), ""][wizard.phase]
+                onClicked: dialog.proceed()
+            }
+        }
+    }
+}

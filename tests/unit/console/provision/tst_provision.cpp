@@ -1,0 +1,219 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/client/provision/run.h"
+#include "console/client/provision/scripts.h"
+#include "shared/os/process.h"
+#include "tests/support/proof.h"
+
+#include <QRandomGenerator>
+
+using namespace qd;
+using namespace qd::provision;
+
+namespace {
+
+template <class T>
+QString errorOf(const Result<T> &result)
+{
+    return result ? QString() : result.error().text();
+}
+
+QByteArray probeOutput(int number)
+{
+    return QString("Welcome\r\nname=node-%1\r\nid=%2\nsystem=debian "
+                   "12\narchitecture=amd64\naddresses=10.0.0.%1 "
+                   "\nsystemd=yes\nmemory=4000000\nfree= 9000000\ntime=5\n")
+        .arg(number)
+        .arg(number, 32, 10, QChar(u'0'))
+        .toUtf8();
+}
+
+Machine blank(int number)
+{
+    return {.destination = QString::number(number), .facts = *Facts::parse(probeOutput(number), 5)};
+}
+
+Machine member(int number)
+{
+    Machine machine = blank(number);
+    Facts &facts = *machine.facts;
+    facts.clusterId = "c";
+    facts.nodeName = facts.hostName;
+    machine.node = Node{facts.machineId, facts.hostName, facts.addresses[0], Node::State::Ready};
+    return machine;
+}
+
+Plan threeVoters(Action action, const std::vector<Machine> &machines)
+{
+    return {{action}, machines, "c", {*member(1).node, *member(2).node, *member(3).node}};
+}
+
+QString refusal(const Plan &plan, size_t index = 0)
+{
+    return errorOf(plan.review(plan.machines[index]));
+}
+
+/// Machine 2 cannot install, and machine 9 cannot be reached.
+struct FakeMachines {
+    QStringList changes;
+
+    Task<QByteArray> run(QString host, Script script)
+    {
+        if (script.text == QLatin1String(kProbeScript))
+            co_return probeOutput(host.toInt());
+        changes << "begin " + host;
+        co_await yield();
+        changes << "end " + host;
+        if (host == u"2")
+            co_return fail(code::io, "E: Unable to locate package");
+        co_return QByteArray();
+    }
+    Task<Shell> logIn(QString host, QString /*via*/)
+    {
+        if (host == u"9")
+            co_return fail(code::unreachable, "Connection refused");
+        co_return Shell{std::bind_front(&FakeMachines::run, this, host)};
+    }
+    Environment environment() { return {.login = std::bind_front(&FakeMachines::logIn, this)}; }
+};
+
+} // namespace
+
+class TestProvision : public QObject {
+    Q_OBJECT
+private Q_SLOTS:
+    void factsIncludeTheIdentity()
+    {
+        const auto facts = Facts::parse(
+            probeOutput(1) + R"(worker={"clusterId": "c", "name": "w", "removed": true})", 2);
+        QVERIFY(facts && facts->isWorker && facts->isRemoved);
+        QCOMPARE(facts->hostName, "node-1");
+        QCOMPARE(facts->nodeName, "w");
+        QCOMPARE(facts->clockSkewSeconds, 3);
+        QVERIFY(errorOf(Facts::parse(probeOutput(1) + "voter={", 0)).contains("damaged"));
+        QVERIFY(errorOf(Facts::parse("id=", 0)).contains("machine-id"));
+        QVERIFY(
+            errorOf(Facts::parse(QByteArray(kMaxOutputBytes + 1, 'x'), 0)).contains("too long"));
+    }
+
+    void invalidRequestsAreRefused()
+    {
+        const Request valid{.machines = {"ann@[fd00::1]:22=10.0.0.1"}, .name = "lab"};
+        QCOMPARE(errorOf(validate(valid)), "");
+        for (const auto field :
+             {&Request::name, &Request::user, &Request::version, &Request::packages,
+              &Request::keyFile}) {
+            Request request = valid;
+            request.*field = "http://a b";
+            QVERIFY(!validate(request));
+        }
+        for (const char *text : {"", "-o", "a b", "a:0", "a=", "a=b", "a\n"})
+            QVERIFY2(!Machine::parse(text), text);
+        QVERIFY(!validate({Action::Reset}));
+        QVERIFY(validate({Action::Upgrade}));
+    }
+
+    void randomTextStaysText()
+    {
+        QRandomGenerator random(1);
+        const QString alphabet = "'\"\\$ \t\n*=x\x1b";
+        QString command = "printf '%s,'", expected;
+        for (int round = 0; round < 300; ++round) {
+            QString word;
+            while (random.bounded(8) > 0)
+                word += alphabet[random.bounded(alphabet.size())];
+            command += u' ' + shellQuote(word);
+            expected += word + u',';
+            const QString line = printableLine(word.toUtf8() + "qd1.secret");
+            QVERIFY(!line.contains("secret") && !line.contains(u'\x1b'));
+            QCOMPARE(Facts::parse(word.toUtf8() + probeOutput(1), 0)->hostName, "node-1");
+        }
+        QCOMPARE(os::runBlocking({{"sh", "-c", command}})->output, expected.toUtf8());
+    }
+
+    void aPackageIsNeverGuessed()
+    {
+        const QStringList files{"a_1+g_amd64.deb", "a_2_amd64.deb", "a_2_arm64.deb"};
+        QCOMPARE(*choosePackage(files, "a", "1+g", "amd64"), files[0]);
+        QCOMPARE(*choosePackage(files, "a", {}, "arm64"), files[2]);
+        QVERIFY(errorOf(choosePackage(files, "a", {}, "amd64")).contains("Specify a version"));
+        QVERIFY(errorOf(choosePackage(files, "a", {}, "i386")).contains("a_*_i386.deb"));
+    }
+
+    void newMachinesMustBeDistinct()
+    {
+        QCOMPARE(refusal(threeVoters(Action::Add, {blank(4)})), "");
+        QCOMPARE(refusal(threeVoters(Action::Add, {member(3)})), "");
+        QVERIFY(refusal(threeVoters(Action::Add, {blank(3)})).contains("same name"));
+        QVERIFY(refusal(threeVoters(Action::Add, {blank(4), blank(4)})).contains("same machine"));
+    }
+
+    void evenForceSparesOtherMachines()
+    {
+        Plan plan = threeVoters(Action::Reset, {member(1)});
+        plan.request.force = true;
+        plan.machines[0].facts = member(2).facts;
+        QVERIFY(refusal(plan).contains("node's identity"));
+        plan.machines[0].facts->clusterId = "other";
+        QVERIFY(refusal(plan).contains("another cluster"));
+    }
+
+    void aResetKeepsTheQuorum()
+    {
+        Plan plan = threeVoters(Action::Reset, {member(1)});
+        QCOMPARE(refusal(plan), "");
+        plan.nodes[1].state = Node::State::Lost;
+        plan.request.force = true;
+        QVERIFY(refusal(plan).contains("Quorum would be lost"));
+        QVERIFY(refusal(threeVoters(Action::Reset, {member(1), member(2), member(3)}))
+                    .contains("must be forced"));
+    }
+
+    void aLostNodeKeepsItsVolumesUnlessForced()
+    {
+        Plan plan =
+            threeVoters(Action::Replace, {blank(3), {.isReplaced = true, .node = member(3).node}});
+        plan.volumes = {{.claim = "default/db", .nodeName = "node-3"}};
+        QCOMPARE(refusal(plan, 1), "");
+        QVERIFY(refusal(plan, 0).contains("same name"));
+        plan.machines[1].node->state = Node::State::Lost;
+        QVERIFY(plan.removesFirst());
+        QCOMPARE(refusal(plan, 0), "");
+        QVERIFY(refusal(plan, 1).contains("default/db"));
+        plan.request.force = true;
+        QCOMPARE(refusal(plan, 1), "");
+    }
+
+    void onlyNewOrWorseProblemsHaltAnUpgrade()
+    {
+        const HealthProblem warning{"a", HealthProblem::Severity::Warning};
+        QVERIFY(healthGate({warning}, {warning, {.id = "b", .rule = "node.oldAgent"}}));
+        QVERIFY(!healthGate({}, {warning}));
+        QVERIFY(!healthGate({warning}, {{"a", HealthProblem::Severity::Error}}));
+        QVERIFY(!healthGate({}, {{"a", HealthProblem::Severity::Unknown}}));
+    }
+
+    void oneFailedCheckPreventsAllChanges()
+    {
+        FakeMachines fake;
+        Run run({.machines = {"9", "1"}, .name = "lab"}, fake.environment(), nullptr);
+        QString error;
+        run.apply().spawn(&run, [&](const auto &result) { error = errorOf(result); });
+        QTRY_COMPARE(error, "Failed on 9 (Logging in)");
+        QCOMPARE(run.plan().machines[1].step, "Checks passed");
+        QCOMPARE(fake.changes, QStringList());
+    }
+
+    void machinesInstallInParallel()
+    {
+        FakeMachines fake;
+        Run run({.machines = {"1", "2"}, .name = "lab"}, fake.environment(), nullptr);
+        QString error;
+        run.apply().spawn(&run, [&](const auto &result) { error = errorOf(result); });
+        QTRY_COMPARE(error, "Failed on 2 (Installing packages)");
+        QCOMPARE(run.plan().machines[1].error, "E: Unable to locate package");
+        QCOMPARE(fake.changes.join(u','), "begin 1,begin 2,end 1,end 2");
+    }
+};
+
+QD_TEST_MAIN(TestProvision)
+#include "tst_provision.moc"
