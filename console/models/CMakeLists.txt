@@ -8,4 +8,5 @@ file(GLOB scripts CONFIGURE_DEPENDS ${examples}/*.js)
 qt_add_resources(qd_models examples PREFIX /quarterdeck/examples BASE ${examples} FILES ${scripts})
 qt_add_resources(qd_models typings PREFIX /quarterdeck BASE ${CMAKE_SOURCE_DIR}/resources/scripts
     FILES ${CMAKE_SOURCE_DIR}/resources/scripts/quarterdeck.d.ts)
+target_link_libraries(qd_models PUBLIC qd_container_files)
 qd_qml_module(qd_models Models DEPENDENCIES QtQml)

@@ -13,33 +13,25 @@ DetailPane {
     // The container's state is only the last known one.
     readonly property bool stale: details.ageText !== ""
     readonly property var tabs: [
-        {
-            "value": "overview",
-            "text": qsTr("Overview")
-        },
-        {
-            "value": "logs",
-            "text": qsTr("Logs")
-        },
-        {
-            "value": "usage",
-            "text": qsTr("Usage")
-        },
-        {
-            "value": "inspect",
-            "text": qsTr("Inspect")
-        },
-        {
-            "value": "shell",
-            "text": qsTr("Shell")
-        },
-        {
-            "value": "trace",
-            "text": qsTr("Trace")
-        }
+        { "value": "overview", "text": qsTr("Overview") },
+        { "value": "logs", "text": qsTr("Logs") },
+        { "value": "usage", "text": qsTr("Usage") },
+        { "value": "inspect", "text": qsTr("Inspect") },
+        { "value": "shell", "text": qsTr("Shell") },
+        { "value": "trace", "text": qsTr("Trace") },
+        { "value": "files", "text": qsTr("Files") }
     ]
     property string tab: "overview"
-    property bool expanded: false
+    readonly property bool stacked: details.tall && details.tab === "overview"
+    readonly property string obstacle: {
+        if (details.model.session.readOnly)
+            return qsTr("Shells are not available in read-only mode.");
+        if (!details.model.session.mayOperate)
+            return qsTr("A shell requires the operator role.");
+        if (!details.model.mayChange || details.container.stale)
+            return qsTr("The container's node is unreachable.");
+        return details.container.state === "Running" ? "" : qsTr("The container is not running.");
+    }
     readonly property alias actions: actions
 
     function showTab(tab: string): void {
@@ -47,11 +39,14 @@ DetailPane {
         if (pages.activeFocus)
             tabBar.forceActiveFocus();
         details.tab = tab;
+        details.expanded = tab !== "overview";
     }
     function openTab(tab: string): void {
         details.showTab(tab);
         if (tab === "shell")
             shells.open();
+        else if (tab === "files")
+            files.forceActiveFocus();
     }
     function showUnit(): void {
         const unit = details.container.unit ?? "";
@@ -69,7 +64,7 @@ DetailPane {
         }
         if (modifiers !== Qt.NoModifier)
             return false;
-        if (key >= Qt.Key_1 && key <= Qt.Key_6)
+        if (key >= Qt.Key_1 && key <= Qt.Key_7)
             details.openTab(details.tabs[key - Qt.Key_1].value);
         else if (key === Qt.Key_F)
             details.expanded = !details.expanded;
@@ -82,6 +77,7 @@ DetailPane {
         return true;
     }
 
+    expandable: true
     title: details.container.name ?? ""
     subtitle: qsTr("%1 on %2").arg(details.container.image ?? "")
                               .arg(details.cells[ContainerTable.NodeName] ?? "")
@@ -109,16 +105,6 @@ DetailPane {
         value: details.tab
         onChosen: value => details.openTab(value)
     }
-    UiButton {
-        anchors.right: parent.right
-        anchors.rightMargin: Theme.sm
-        anchors.verticalCenter: tabBar.verticalCenter
-        ghost: true
-        glyph: details.expanded ? "M13.5 6.5 h-4 v-4 M2.5 9.5 h4 v4"
-                                : "M9 3 h4 v4 M7 13 h-4 v-4 M13 3 L9.5 6.5 M3 13 L6.5 9.5"
-        hint: details.expanded ? qsTr("Restore the list (F)") : qsTr("Expand the details (F)")
-        onClicked: details.expanded = !details.expanded
-    }
     FocusScope {
         id: pages
 
@@ -129,6 +115,7 @@ DetailPane {
 
         DetailBody {
             anchors.fill: parent
+            anchors.bottomMargin: details.stacked ? pages.height * 0.6 + Theme.md : 0
             visible: details.tab === "overview"
             least: facts.height + Theme.lg
 
@@ -149,62 +136,22 @@ DetailPane {
                 FieldGrid {
                     width: parent.width
                     labelWidth: 80
+                    // label, value, whether it is monospaced
                     fields: [
-                        {
-                            "label": qsTr("ID"),
-                            "value": details.container.id ?? "",
-                            "mono": true
-                        },
-                        {
-                            "label": qsTr("Image"),
-                            "value": details.container.image ?? ""
-                        },
-                        {
-                            "label": qsTr("Command"),
-                            "value": details.container.command ?? "",
-                            "mono": true
-                        },
-                        {
-                            "label": qsTr("Node"),
-                            "value": details.cells[ContainerTable.NodeName] ?? ""
-                        },
-                        {
-                            "label": qsTr("Runtime"),
-                            "value": details.container.runtime ?? ""
-                        },
-                        {
-                            "label": qsTr("Address"),
-                            "value": details.container.address ?? "",
-                            "mono": true
-                        },
-                        {
-                            "label": qsTr("Ports"),
-                            "value": Array.from(details.container.ports ?? []).join("\n"),
-                            "mono": true
-                        },
-                        {
-                            "label": qsTr("PID"),
-                            "value": details.container.pid > 0 ? String(details.container.pid) : "",
-                            "mono": true
-                        },
-                        {
-                            "label": qsTr("Created"),
-                            "value": Format.moment(details.container.created)
-                        },
-                        {
-                            "label": qsTr("Started"),
-                            "value": Format.moment(details.container.started)
-                        },
-                        {
-                            "label": qsTr("Finished"),
-                            "value": details.container.state === "Exited"
-                                     ? Format.moment(details.container.finished) : ""
-                        },
-                        {
-                            "label": qsTr("Unit"),
-                            "value": details.container.unit ?? ""
-                        }
-                    ]
+                        [qsTr("ID"), details.container.id, true],
+                        [qsTr("Image"), details.container.image],
+                        [qsTr("Command"), details.container.command, true],
+                        [qsTr("Node"), details.cells[ContainerTable.NodeName]],
+                        [qsTr("Runtime"), details.container.runtime],
+                        [qsTr("Address"), details.container.address, true],
+                        [qsTr("Ports"), Array.from(details.container.ports ?? []).join("\n"), true],
+                        [qsTr("PID"), String(details.container.pid || ""), true],
+                        [qsTr("Created"), Format.moment(details.container.created)],
+                        [qsTr("Started"), Format.moment(details.container.started)],
+                        [qsTr("Finished"), details.container.state === "Exited"
+                                           ? Format.moment(details.container.finished) : ""],
+                        [qsTr("Unit"), details.container.unit]
+                    ].map(row => ({ "label": row[0], "value": row[1] ?? "", "mono": !!row[2] }))
                 }
                 UiButton {
                     objectName: "containerUnit"
@@ -217,10 +164,16 @@ DetailPane {
             }
         }
         ContainerLogPane {
+            id: output
+
             anchors.fill: parent
-            visible: details.tab === "logs"
-            session: details.model.session as ConsoleSession
-            container: details.container
+            anchors.topMargin: details.stacked ? pages.height * 0.4 : 0
+            visible: details.tab === "logs" || details.stacked
+            errorText: output.log.errorText
+            log: ContainerLog {
+                session: details.model.session
+                container: output.visible ? details.container : ({})
+            }
         }
         ContainerUsagePane {
             anchors.fill: parent
@@ -242,12 +195,23 @@ DetailPane {
             container: details.container
             stale: details.stale
         }
+        FileBrowser {
+            id: files
+
+            anchors.fill: parent
+            visible: details.tab === "files"
+            session: details.model.session
+            target: details.container.node + "/" + details.container.id
+            obstacle: details.obstacle
+        }
         ContainerShells {
             id: shells
 
             anchors.fill: parent
             visible: details.tab === "shell"
-            model: details.model
+            session: details.model.session
+            current: files.target
+            obstacle: details.obstacle
             onFocusReleased: tabBar.forceActiveFocus()
         }
     }

@@ -2,31 +2,34 @@
 import QtQuick
 import Quarterdeck
 import Quarterdeck.Items
-import Quarterdeck.Models
 
-// A container's output. It is followed only while this pane is visible.
+// The output of containers, with a filter.
 Item {
     id: pane
 
-    required property ConsoleSession session
-    required property var container
+    // A ContainerLog or a PodLogs.
+    required property var log
+    property string errorText
+    property alias problems: interruption.lines
+    property alias tools: tools.data
 
-    ContainerLog {
-        id: log
+    Component.onCompleted: pane.log.cleared.connect(view.followEnd)
 
-        session: pane.session
-        container: pane.visible ? pane.container : ({})
-        onCleared: view.follow = true
-    }
     UiField {
         id: filter
 
         objectName: "containerLogFilter"
         x: Theme.lg
-        width: copy.x - x - Theme.sm
+        width: tools.x - x - Theme.sm
         label: qsTr("Filter lines")
         placeholderText: filter.label
-        onTextChanged: log.lines.filter = filter.text
+        onTextChanged: pane.log.lines.filter = filter.text
+    }
+    Row {
+        id: tools
+
+        x: copy.x - (width > 0 ? width + Theme.sm : 0)
+        spacing: Theme.sm
     }
     UiButton {
         id: copy
@@ -36,16 +39,16 @@ Item {
         anchors.rightMargin: Theme.lg
         text: qsTr("Copy")
         hint: qsTr("Copy the lines that match the filter")
-        enabled: log.lines.count > 0
-        onClicked: PlainText.copy(log.text())
+        enabled: pane.log.lines.count > 0
+        onClicked: PlainText.copy(pane.log.text())
     }
     NoticeStrip {
         id: interruption
 
         y: filter.height + Theme.sm
         width: parent.width
-        lines: log.errorText !== "" && log.lines.count > 0
-               ? [qsTr("The log was interrupted: %1").arg(log.errorText)] : []
+        lines: pane.errorText !== "" && pane.log.lines.count > 0
+               ? [qsTr("The log was interrupted: %1").arg(pane.errorText)] : []
     }
     LogView {
         id: view
@@ -53,24 +56,25 @@ Item {
         anchors.top: interruption.bottom
         anchors.bottom: parent.bottom
         width: parent.width
-        log: log.lines
-        unit: log.lines.unit
+        log: pane.log.lines
+        unit: pane.log.lines.unit
         showsState: false
     }
     StateView {
         anchors.fill: view
-        visible: log.lines.count === 0
-        kind: log.errorText !== "" ? "error" : log.loading ? "loading" : "empty"
+        visible: pane.log.lines.count === 0
+        kind: pane.errorText !== "" ? "error" : pane.log.loading ? "loading" : "empty"
         glyph: "file"
         title: {
             if (kind === "error")
                 return qsTr("Cannot read the log");
             if (kind === "loading")
                 return qsTr("Loading the log");
-            return log.lines.total > 0 ? qsTr("No matching lines") : qsTr("No output received");
+            return pane.log.lines.total > 0 ? qsTr("No matching lines")
+                                            : qsTr("No output received");
         }
-        text: log.errorText
+        text: pane.errorText
         actionText: kind === "error" ? qsTr("Retry") : ""
-        onAction: log.reload()
+        onAction: pane.log.reload()
     }
 }

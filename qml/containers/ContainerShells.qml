@@ -7,73 +7,87 @@ import Quarterdeck.Models
 Item {
     id: shells
 
-    required property ContainersModel model
-    readonly property var container: shells.model.table.current
-    readonly property string currentId: shells.model.table.currentKey
-    // The ContainerShell items, by container ID.
+    required property var session
+    property PodsModel pods
+    // The selected container, as ContainerProcess.start() takes it.
+    required property string current
+    // Why no shell can be opened, if so.
+    required property string obstacle
+    // The terminals, by container.
     property var items: ({})
-    readonly property string obstacle: {
-        if (shells.model.session.readOnly)
-            return qsTr("Shells are not available in read-only mode.");
-        if (!shells.model.session.mayOperate)
-            return qsTr("A shell requires the operator role.");
-        if (!shells.model.mayChange || shells.container.stale)
-            return qsTr("The container's node is unreachable.");
-        return shells.container.state === "Running" ? "" : qsTr("The container is not running.");
-    }
 
     // The shell that had the keyboard is gone.
     signal focusReleased
 
     // Focuses the selected container's shell, and starts it first if there is none.
     function open(): void {
-        const id = shells.currentId;
-        if (!(id in shells.items)) {
+        if (!(shells.current in shells.items)) {
             if (shells.obstacle !== "")
                 return;
-            const item = shellComponent.createObject(shells, {
-                "containerId": id,
-                "nodeId": shells.container.node
-            });
             shells.items = Object.assign({
-                [id]: item
+                [shells.current]: shellComponent.createObject(shells, {
+                    "target": shells.current
+                })
             }, shells.items);
         }
-        shells.items[id].forceActiveFocus();
+        shells.items[shells.current].forceActiveFocus();
     }
-    function close(id: string): void {
+    function close(target: string): void {
         const rest = Object.assign({}, shells.items);
-        if (rest[id]?.activeFocus)
+        if (rest[target]?.activeFocus)
             shells.focusReleased();
-        rest[id]?.destroy();
-        delete rest[id];
+        rest[target]?.destroy();
+        delete rest[target];
         shells.items = rest;
     }
 
     Component {
         id: shellComponent
 
-        ContainerShell {
+        ProcessTerminal {
             id: shell
 
-            readonly property bool selected: shell.containerId === shells.currentId
+            property string target
+            readonly property bool selected: shell.target === shells.current
             readonly property bool abandoned: shell.ended && !shell.selected
 
             anchors.fill: parent
             visible: shell.selected
-            session: shells.model.session
-            onCloseWanted: shells.close(shell.containerId)
-            onAbandonedChanged: shells.close(shell.containerId)
+            terminalName: shells.pods ? "podTerminal" : "containerTerminal"
+            running: process.running
+            outcome: process.outcome
+            onStartWanted: (command, columns, rows) => process.start(
+                               shells.pods, shell.target, command, columns, rows)
+            onResized: (columns, rows) => process.resize(columns, rows)
+            onInput: bytes => process.write(bytes)
+            onCloseWanted: shells.close(shell.target)
+            onAbandonedChanged: shells.close(shell.target)
+            // The keys that were meant for it must not become actions on the object.
+            onSelectedChanged: {
+                if (!shell.selected && shell.activeFocus)
+                    keySink.forceActiveFocus();
+            }
+
+            ContainerProcess {
+                id: process
+
+                session: shells.session
+                onOutput: bytes => shell.write(bytes)
+            }
         }
     }
     StateView {
+        id: keySink
+
         anchors.fill: parent
-        visible: !(shells.currentId in shells.items)
+        visible: !(shells.current in shells.items)
         glyph: "command"
         showsClusterState: false
         title: shells.obstacle === "" ? qsTr("No shell is open") : qsTr("Cannot open a shell")
-        text: shells.obstacle || qsTr("The shell uses the console's connection and needs no SSH.")
+        text: shells.obstacle
         actionText: shells.obstacle === "" ? qsTr("Open a shell") : ""
         onAction: shells.open()
+        Keys.onPressed: event => event.accepted = event.text !== "" && event.key !== Qt.Key_Tab
+                                 && event.key !== Qt.Key_Escape
     }
 }

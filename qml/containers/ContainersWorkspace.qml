@@ -127,8 +127,8 @@ Workspace {
     ]
     keyHelp: [
         {
-            "keys": "1 … 6",
-            "what": qsTr("Overview, logs, usage, inspect, shell, trace")
+            "keys": "1 … 7",
+            "what": qsTr("Overview, logs, usage, inspect, shell, trace, files")
         },
         {
             "keys": "Ctrl Shift ← →",
@@ -330,7 +330,7 @@ Workspace {
 
             objectName: "containerDetails"
             visible: workspace.detailed
-            SplitView.preferredWidth: Math.max(430, Math.min(760, workspace.width * 0.46))
+            SplitView.preferredWidth: Math.max(430, workspace.width * 0.46)
             SplitView.minimumWidth: 430
             model: containers
             onClosed: workspace.closeDetails()

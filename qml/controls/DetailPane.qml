@@ -15,9 +15,15 @@ FocusScope {
     property string ageText
     property string closeHint: qsTr("Close details (Esc)")
     readonly property real headHeight: head.height
+    // If it is expandable, the view hides its list while the pane is expanded.
+    property bool expandable: false
+    property bool expanded: false
+    // On a large screen, an overview shares the pane with the log.
+    readonly property bool tall: pane.height >= 1100
 
     signal closed
 
+    onTitleChanged: pane.expanded = pane.expanded && pane.title !== ""
     Accessible.role: Accessible.Pane
     Accessible.name: qsTr("Details of %1").arg(pane.title)
 
@@ -75,6 +81,22 @@ FocusScope {
                 visible: pane.stateText !== ""
                 tone: pane.tone
                 text: pane.stateText
+            }
+            UiButton {
+                objectName: "details.restore"
+                visible: pane.expandable
+                ghost: pane.expanded
+                glyph: "sidebar"
+                hint: qsTr("Restore the list (F)")
+                onClicked: pane.expanded = false
+            }
+            UiButton {
+                objectName: "details.expand"
+                visible: pane.expandable
+                ghost: !pane.expanded
+                glyph: "M9 3 h4 v4 M7 13 h-4 v-4 M13 3 L9.5 6.5 M3 13 L6.5 9.5"
+                hint: qsTr("Expand the details (F)")
+                onClicked: pane.expanded = true
             }
             UiButton {
                 objectName: "copyTitle"

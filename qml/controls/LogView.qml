@@ -100,6 +100,11 @@ Item {
                 view.select(moved(view.anchorRow), moved(view.cursorRow));
         }
     }
+    UiLogSheet {
+        id: common
+
+        model: view.log
+    }
     UiMenu {
         id: menu
 
@@ -115,6 +120,11 @@ Item {
             text: qsTr("Copy all")
             enabled: view.log.count > 0
             onTriggered: view.copy(0, view.log.count - 1)
+        }
+        UiMenuItem {
+            objectName: "log.json"
+            text: common.jsonFields ? qsTr("Show raw JSON") : qsTr("Show JSON as fields")
+            onTriggered: common.jsonFields = !common.jsonFields
         }
     }
     Rectangle {
@@ -167,11 +177,16 @@ Item {
             }
         }
 
-        delegate: LogLine {
+        delegate: SheetRow {
             required property int index
 
             width: lines.width
-            selected: index >= view.firstSelected && index <= view.lastSelected
+            sheet: common
+            row: index
+            current: index >= view.firstSelected && index <= view.lastSelected
+            Accessible.role: Accessible.ListItem
+            Accessible.name: spoken
+            ListView.onReused: read() // the same row may now be another line
         }
 
         MouseArea {

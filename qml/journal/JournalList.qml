@@ -72,25 +72,12 @@ FocusScope {
         anchors.fill: parent
         color: Theme.sunken
     }
-    LogSheet {
+    UiLogSheet {
         id: common
 
         model: view.log
         wrap: view.wrap
         pattern: view.log.filter.pattern
-        look: ({
-                "ground": Theme.sunken,
-                "current": Theme.selected,
-                "text": Theme.text,
-                "quiet": Theme.textMuted,
-                "found": Theme.warnGround,
-                "warn": Theme.warn,
-                "bad": Theme.bad,
-                "sources": Theme.sources,
-                "fontFamily": Theme.fontFamily,
-                "monoFamily": Theme.monoFamily,
-                "fontSize": Theme.small
-            })
     }
     ListView {
         id: lines

@@ -53,6 +53,12 @@ FocusScope {
         }
 
         UiButton {
+            objectName: "manifest.nextError"
+            visible: editor.draft.marks.length > 0
+            text: qsTr("Next error (F8)")
+            onClicked: code.nextError()
+        }
+        UiButton {
             enabled: !(editor.reviewing && editor.draft.busy)
             text: editor.reviewing ? qsTr("Keep editing") : qsTr("Cancel")
             onClicked: editor.leave()
@@ -74,7 +80,7 @@ FocusScope {
             onClicked: editor.reviewing ? editor.draft.apply() : editor.draft.review()
         }
     }
-    CodeEditor {
+    YamlEditor {
         id: code
 
         objectName: "manifestText"
@@ -84,6 +90,7 @@ FocusScope {
         visible: !editor.reviewing
         focus: true
         label: qsTr("Manifest")
+        model: editor.draft.model
         text: editor.draft.text
         marks: editor.draft.marks
         area.placeholderText: qsTr("Paste YAML or JSON. Separate several objects with ---.")

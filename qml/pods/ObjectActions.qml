@@ -4,7 +4,7 @@ import Quarterdeck
 import Quarterdeck.Models
 
 // The actions on the selected object, and their dialogs.
-Flow {
+Row {
     id: actions
 
     required property ObjectDetails details
@@ -13,15 +13,17 @@ Flow {
     readonly property PodsModel model: actions.details.model
     readonly property var object: actions.details.object
     readonly property var verbs: Array.from(actions.object.verbs ?? [])
+    // If the labels do not fit in one row, the buttons that have a glyph show only that.
+    readonly property bool compact: actions.width < actions.verbs.length * Theme.body * 5.8
     // verb: [label, glyph, key, name of the key]
     readonly property var catalog: ({
         "scale": [qsTr("Scale"), "", Qt.Key_S, "S"],
         "restart": [qsTr("Restart"), "", Qt.Key_R, "R"],
         "pause": [qsTr("Pause"), "", Qt.Key_P, "P"],
         "resume": [qsTr("Resume"), "", Qt.Key_P, "P"],
-        "undo": [qsTr("Roll back"), "", Qt.Key_U, "U"],
-        "forward": [qsTr("Forward port"), "", Qt.Key_W, "W"],
-        "edit": [qsTr("Edit"), "", Qt.Key_E, "E"],
+        "undo": [qsTr("Roll back"), "undo", Qt.Key_U, "U"],
+        "forward": [qsTr("Forward port"), "plug", Qt.Key_W, "W"],
+        "edit": [qsTr("Edit"), "edit", Qt.Key_E, "E"],
         "delete": [qsTr("Delete"), "trash", Qt.Key_Delete, "Del"]
     })
     // The object as it was when a dialog opened; the selection may change meanwhile.
@@ -112,9 +114,10 @@ Flow {
             visible: actions.verbs.includes(button.modelData)
             enabled: actions.isAllowed(button.modelData)
             danger: button.modelData === "delete"
-            text: button.danger ? "" : button.entry[0]
-            glyph: button.entry[1]
+            text: button.glyph ? "" : button.entry[0]
+            glyph: button.danger || actions.compact ? button.entry[1] : ""
             hint: `${button.entry[0]} (${button.entry[3]})`
+            Accessible.name: button.danger ? button.hint : button.entry[0]
             onClicked: actions.begin(button.modelData)
         }
     }

@@ -18,27 +18,34 @@ DetailPane {
         ["overview", qsTr("Overview")],
         ["yaml", qsTr("YAML")],
         ["logs", qsTr("Logs")],
-        ["shell", qsTr("Shell")]
+        ["shell", qsTr("Shell")],
+        ["files", qsTr("Files")]
     ]
-    readonly property var tabs: pane.allTabs.slice(0, pane.hasPods ? 4 : 2).map(entry => ({
+    readonly property var tabs: pane.allTabs.slice(0, pane.hasPods ? 5 : 2).map(entry => ({
         "value": entry[0],
         "text": entry[1]
     }))
     property string wantedTab: "overview"
     readonly property string tab: pane.tabs.some(entry => entry.value === pane.wantedTab)
                                   ? pane.wantedTab : "overview"
-    property bool expanded: false
+    readonly property bool stacked: pane.tall && pane.hasPods && pane.tab === "overview"
     property alias actions: objectActions
 
     signal editWanted(string key)
 
-    function openTab(tab: string): void {
+    function showTab(tab: string): void {
         // A hidden item would keep the keyboard, and a hidden shell would receive the keys.
         if (pages.activeFocus)
             tabBar.forceActiveFocus();
         pane.wantedTab = tab;
+        pane.expanded = tab !== "overview";
+    }
+    function openTab(tab: string): void {
+        pane.showTab(tab);
         if (tab === "shell")
             shells.open();
+        else if (tab === "files")
+            files.forceActiveFocus();
     }
     function handleKey(key: int, modifiers: int): bool {
         const isArrow = key === Qt.Key_Left || key === Qt.Key_Right;
@@ -55,6 +62,7 @@ DetailPane {
         return true;
     }
 
+    expandable: true
     title: pane.object.name ?? ""
     subtitle: pane.object.ns ? qsTr("%1 in namespace %2").arg(pane.object.kind).arg(pane.object.ns)
                              : pane.object.kind ?? ""
@@ -86,7 +94,7 @@ DetailPane {
     }
     Row {
         anchors.right: parent.right
-        anchors.rightMargin: Theme.sm
+        anchors.rightMargin: Theme.lg
         anchors.verticalCenter: tabBar.verticalCenter
 
         UiButton {
@@ -97,11 +105,16 @@ DetailPane {
             onClicked: pane.details.revealed = !pane.details.revealed
         }
         UiButton {
-            ghost: true
-            glyph: pane.expanded ? "M13.5 6.5 h-4 v-4 M2.5 9.5 h4 v4"
-                                 : "M9 3 h4 v4 M7 13 h-4 v-4 M13 3 L9.5 6.5 M3 13 L6.5 9.5"
-            hint: pane.expanded ? qsTr("Restore the list (F)") : qsTr("Expand the details (F)")
-            onClicked: pane.expanded = !pane.expanded
+            objectName: "pod.debug"
+            visible: pane.hasPods
+            enabled: shells.mayDebug
+            glyph: "terminal"
+            text: qsTr("Debug")
+            hint: qsTr("Add a container with tools to the pod, and open its shell")
+            onClicked: {
+                pane.showTab("shell");
+                shells.debug();
+            }
         }
     }
     FocusScope {
@@ -114,32 +127,48 @@ DetailPane {
 
         ObjectOverview {
             anchors.fill: parent
+            anchors.bottomMargin: pane.stacked ? pages.height * 0.4 + Theme.md : 0
             visible: pane.tab === "overview"
             details: pane.details
             onLogsWanted: pane.openTab("logs")
         }
-        CodeEditor {
+        YamlEditor {
             id: yaml
 
             anchors.fill: parent
             visible: pane.tab === "yaml"
             label: qsTr("YAML of the object")
             readOnly: true
+            model: pane.details.model
             text: yaml.visible ? PlainText.visible(pane.details.yaml)
                                  || qsTr("# Reveal the values to see this.") : ""
         }
         PodLogPane {
             anchors.fill: parent
-            visible: pane.tab === "logs"
+            anchors.topMargin: pane.stacked ? pages.height * 0.6 : 0
+            visible: pane.tab === "logs" || pane.stacked
             details: pane.details
         }
         PodShells {
             id: shells
 
             anchors.fill: parent
-            visible: pane.tab === "shell"
+            visible: pane.tab === "shell" || files.visible
+            showsShell: pane.tab === "shell"
             details: pane.details
             onFocusReleased: tabBar.forceActiveFocus()
+        }
+        FileBrowser {
+            id: files
+
+            anchors.fill: parent
+            anchors.topMargin: Theme.controlHeight + Theme.sm
+            visible: pane.tab === "files"
+            session: pane.details.model.session
+            pods: pane.details.model
+            target: shells.current
+            obstacle: shells.obstacle
+            advice: qsTr("Click Debug, and open /proc/1/root in the debug container.")
         }
     }
 }

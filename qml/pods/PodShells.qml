@@ -3,20 +3,22 @@ import QtQuick
 import Quarterdeck
 import Quarterdeck.Models
 
-// One shell for each container. A shell keeps running while another object is selected.
+// The choice of a pod's container, its shell, and debug containers.
 Item {
     id: shells
 
     required property ObjectDetails details
     readonly property var object: shells.details.object
-    readonly property var containers: Array.from(shells.object.containers ?? [])
+    // False: only the choice of the container is shown.
+    property bool showsShell: true
+    readonly property var ownContainers: Array.from(shells.object.containers ?? [])
+    readonly property var containers: shells.ownContainers.concat(Array.from(debugging.running))
+    readonly property bool mayDebug: shells.obstacle === "" && debugging.starting === ""
     property string wantedContainer
     readonly property string container: shells.containers.includes(shells.wantedContainer)
                                         ? shells.wantedContainer : shells.containers[0] ?? ""
     readonly property string current: [shells.object.ns, shells.object.shellPod,
         shells.container].join("/")
-    // The terminals, by "namespace/pod/container".
-    property var items: ({})
     readonly property string obstacle: {
         if (!shells.details.model.mayChange)
             return qsTr("A shell requires write access and a live connection.");
@@ -26,33 +28,42 @@ Item {
     // The shell that had the keyboard is gone.
     signal focusReleased
 
-    // Focuses the selected container's shell, and starts it first if there is none.
     function open(): void {
-        if (!(shells.current in shells.items)) {
-            if (shells.obstacle !== "")
-                return;
-            shells.items = Object.assign({
-                [shells.current]: shellComponent.createObject(shells, {
-                    "target": shells.current
-                })
-            }, shells.items);
-        }
-        shells.items[shells.current].forceActiveFocus();
+        terminals.open();
     }
-    function close(target: string): void {
-        const rest = Object.assign({}, shells.items);
-        if (rest[target]?.activeFocus)
-            shells.focusReleased();
-        rest[target]?.destroy();
-        delete rest[target];
-        shells.items = rest;
+    function debug(): void {
+        const own = shells.ownContainers;
+        waiting.forceActiveFocus();
+        debugging.start(own.includes(shells.container) ? shells.container : own[0],
+                        image.text.trim() || "busybox");
     }
 
+    PodDebugger {
+        id: debugging
+
+        details: shells.details
+        onStarted: name => {
+            if (shells.visible && shells.showsShell)
+                choice.chosen(name);
+        }
+    }
+    UiField {
+        id: image
+
+        objectName: "pod.debugImage"
+        x: parent.width - width - Theme.lg
+        width: Math.max(170, parent.width / 4)
+        visible: choice.visible
+        label: qsTr("Debug image")
+        placeholderText: qsTr("Debug image: busybox")
+        text: Preferences.value("debugImage", "")
+        onTextEdited: Preferences.setValue("debugImage", image.text)
+    }
     FormChoice {
         id: choice
 
         x: Theme.lg
-        width: parent.width - Theme.lg * 2
+        width: image.x - x - Theme.sm
         visible: Boolean(shells.object.shellPod)
         label: qsTr("Container")
         showsLabel: false
@@ -64,56 +75,30 @@ Item {
         value: shells.container
         onChosen: value => {
             shells.wantedContainer = value;
-            shells.open();
+            if (shells.showsShell)
+                shells.open();
         }
     }
-    Component {
-        id: shellComponent
-
-        ProcessTerminal {
-            id: shell
-
-            property string target
-            readonly property bool selected: shell.target === shells.current
-            readonly property bool abandoned: shell.ended && !shell.selected
-
-            anchors.fill: parent
-            anchors.topMargin: choice.height + Theme.sm
-            visible: shell.selected
-            terminalName: "podTerminal"
-            running: process.running
-            outcome: process.outcome
-            onStartWanted: (command, columns, rows) => process.start(
-                               shells.details.model, shell.target, command, columns, rows)
-            onResized: (columns, rows) => process.resize(columns, rows)
-            onInput: bytes => process.write(bytes)
-            onCloseWanted: shells.close(shell.target)
-            onAbandonedChanged: shells.close(shell.target)
-            // The keys that were meant for it must not become actions on the object.
-            onSelectedChanged: {
-                if (!shell.selected && shell.activeFocus)
-                    keySink.forceActiveFocus();
-            }
-
-            PodProcess {
-                id: process
-
-                onOutput: bytes => shell.write(bytes)
-            }
-        }
-    }
-    StateView {
-        id: keySink
+    ContainerShells {
+        id: terminals
 
         anchors.fill: parent
-        visible: !(shells.current in shells.items)
-        glyph: "command"
-        showsClusterState: false
-        title: shells.obstacle === "" ? qsTr("No shell is open") : qsTr("Cannot open a shell")
-        text: shells.obstacle
-        actionText: shells.obstacle === "" ? qsTr("Open a shell") : ""
-        onAction: shells.open()
-        Keys.onPressed: event => event.accepted = event.text !== "" && event.key !== Qt.Key_Tab
-                                 && event.key !== Qt.Key_Escape
+        anchors.topMargin: choice.height + Theme.sm
+        visible: shells.showsShell && !waiting.visible
+        session: shells.details.model.session
+        pods: shells.details.model
+        current: shells.current
+        obstacle: shells.obstacle
+        onFocusReleased: shells.focusReleased()
+    }
+    StateView {
+        id: waiting
+
+        anchors.fill: terminals
+        visible: shells.showsShell && debugging.starting !== ""
+        kind: "loading"
+        title: qsTr("Starting the debug container")
+        // Keys that are typed ahead must not become actions on the object.
+        Keys.onPressed: event => event.accepted = waiting.visible && event.text >= " "
     }
 }

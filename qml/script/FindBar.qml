@@ -110,6 +110,7 @@ Rectangle {
             id: replacement
 
             objectName: "replaceField"
+            visible: !bar.area.readOnly
             Layout.fillWidth: true
             Layout.preferredWidth: 100
             label: qsTr("Replace with")
@@ -119,11 +120,13 @@ Rectangle {
         }
         UiButton {
             text: qsTr("Replace")
+            visible: !bar.area.readOnly
             enabled: bar.matches.length > 0
             onClicked: bar.replaceOne()
         }
         UiButton {
             objectName: "replaceAll"
+            visible: !bar.area.readOnly
             text: qsTr("All")
             hint: qsTr("Replace all matches")
             enabled: bar.matches.length > 0

@@ -2,7 +2,6 @@
 import QtQuick
 import QtQuick.Controls.Basic
 import Quarterdeck
-import Quarterdeck.Models
 
 // What may be written at the cursor of a unit file. The text keeps the keyboard: take() gets its
 // keys first.
@@ -10,7 +9,7 @@ Popup {
     id: popup
 
     required property TextArea area
-    required property UnitDraft draft
+    required property var draft // a UnitDraft or a ManifestAssist
     property var found: ({}) // as draft.suggest() gives it
     property int from: 0
     property int behind: 0 // letters after the cursor that belong to the word

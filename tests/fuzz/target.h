@@ -31,6 +31,7 @@ Target walTarget();
 Target replInputTarget();
 Target tableRowsTarget();
 Target releaseHeaderTarget();
+Target consoleTextTarget();
 Target omahaTarget();
 Target monitoringTarget();
 Target balancerTarget();

@@ -29,3 +29,4 @@ qd_test(tst_pods_window AREA pods SOURCES tst_pods_window.cpp desk.h LINKS ${win
 qd_test(tst_overview_window SOURCES tst_overview_window.cpp desk.h LINKS ${window} qd_charts LABEL gui TIMEOUT 240)
 qd_test(tst_language_window SOURCES tst_language_window.cpp desk.h LINKS ${window} LABEL gui TIMEOUT 240)
 qd_test(tst_unfinished_work SOURCES tst_unfinished_work.cpp desk.h LINKS ${window} LABEL gui TIMEOUT 240)
+qd_test(tst_workload_tools_window AREA pods SOURCES tst_workload_tools_window.cpp desk.h LINKS ${window} LABEL gui TIMEOUT 240)

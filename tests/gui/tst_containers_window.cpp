@@ -284,14 +284,15 @@ private Q_SLOTS:
         desk.press(Qt::Key_5);
         QVERIFY(desk.says("nginx.conf"));
         QVERIFY(desk.sent("container.exec", "terminal").toBool());
-        const qint64 columns = desk.sent("container.exec", "columns").toInteger();
+        QTRY_VERIFY(desk.item("containerTerminal")->width() > 1000);
         desk.type("cat /t?\n"); // also the keys that are shortcuts elsewhere
         QCOMPARE(desk.shellInput().data, QByteArray("cat /t?\r"));
 
+        desk.click("details.restore");
+        QTRY_VERIFY(desk.shellInput().columns > 0 && desk.shellInput().columns < 70);
         desk.press(Qt::Key_Left, Qt::ControlModifier | Qt::ShiftModifier);
-        desk.press(Qt::Key_F);
         desk.press(Qt::Key_5);
-        QTRY_VERIFY(desk.shellInput().columns > columns);
+        QTRY_VERIFY(desk.shellInput().columns > 100);
         QCOMPARE(desk.shellInput().data, QByteArray("cat /t?\r"));
 
         QVERIFY(desk.open("nodes", "3 of 3 ready"));

@@ -30,7 +30,9 @@ public:
     {
         if (request.wantsTable)
             m_columns = client.dataSet().rows("kube.columns." + m_selection.plural).toJsonArray();
-        if (m_selection.isRead)
+        if (request.path.startsWith("/openapi/"))
+            m_selection.subresource = "openapi";
+        if (m_selection.isRead && m_selection.subresource.isEmpty())
             read(client);
         else
             relay(client, request);
@@ -99,6 +101,8 @@ private:
 
     void refuse(const Error &error)
     {
+        if (m_selection.subresource == u"exec" && error.code.isEmpty())
+            Q_EMIT received("\3{\"status\": \"Success\"}");
         Q_EMIT ended(
             error.code == code::denied ? kube::statusError(403, "Forbidden", error.text()) : error);
     }

@@ -2,6 +2,7 @@
 #include "log_window.h"
 
 #include "console/client/logs/log_lines.h"
+#include "console/client/logs/log_styles.h"
 
 namespace qd::models {
 namespace {
@@ -183,7 +184,9 @@ bool LogWindow::accepts(const JournalLine &line) const
 {
     return m_filter.isEmpty() || line.message.contains(m_filter, Qt::CaseInsensitive) ||
            line.identifier.contains(m_filter, Qt::CaseInsensitive) ||
-           line.nodeName.contains(m_filter, Qt::CaseInsensitive);
+           line.nodeName.contains(m_filter, Qt::CaseInsensitive) ||
+           (logs::mayBeStyled(line.message) &&
+            logs::styledText(line.message, true).contains(m_filter, Qt::CaseInsensitive));
 }
 
 void LogWindow::setFilter(const QString &filter)
@@ -210,7 +213,7 @@ const JournalLine &LogWindow::lineAt(int row) const
 
 QString LogWindow::textOf(int row) const
 {
-    return row >= 0 && row < count() ? lineAt(row).message : QString();
+    return row >= 0 && row < count() ? logs::styledText(lineAt(row).message, false) : QString();
 }
 
 int LogWindow::rowCount(const QModelIndex &parent) const

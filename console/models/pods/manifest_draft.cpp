@@ -6,8 +6,6 @@
 #include "shared/formats/kube/yaml.h"
 #include "shared/os/text_file.h"
 
-#include <QRegularExpression>
-
 namespace qd::models {
 namespace {
 
@@ -23,26 +21,6 @@ QString manifestName(const QJsonObject &object)
 bool isOwnershipConflict(const Error &error)
 {
     return kube::hasReason(error, "Conflict") && error.text().contains("Apply failed");
-}
-
-/// The lines that an error names: by number, or in a single document by field.
-QVariantList marksOf(const Error &error, const QString &text)
-{
-    QVariantList marks;
-    const auto mark = [&marks](int line, const QString &message) {
-        if (line > 0)
-            marks.append(QVariantMap{{"line", line}, {"severity", "Error"}, {"message", message}});
-    };
-    mark(std::min(error.detail.value("line").toInt(), int(text.count(u'\n')) + 1), error.text());
-    if (text.contains("\n---"))
-        return marks;
-    for (const QJsonObject &cause : kube::objectsAt(kube::toStatus(error), "details.causes"))
-        mark(lineOfField(text, cause["field"].toString()), cause["message"].toString());
-    static const QRegularExpression unknown(
-        QStringLiteral(R"re(unknown field "([^"]+)"|(\.\S+): field not declared)re"));
-    for (const QRegularExpressionMatch &match : unknown.globalMatch(error.text()))
-        mark(lineOfField(text, match.captured(1) + match.captured(2)), match.captured());
-    return marks;
 }
 
 } // namespace
@@ -112,6 +90,8 @@ void ManifestDraft::setText(const QString &text)
     if (m_busy || m_stage == Reviewing)
         keepEditing();
     m_syntaxTimer.start();
+    if (!std::exchange(m_marks, {}).isEmpty()) // their lines may have moved
+        Q_EMIT changed();
     Q_EMIT textChanged();
 }
 
@@ -203,6 +183,7 @@ Task<> ManifestDraft::submit(kubeclient::Client client, QList<QJsonObject> manif
     QStringList newNamespaces;
     for (qsizetype index = 0; index < manifests.size(); ++index) {
         const QJsonObject &manifest = manifests.at(index);
+        m_submitted = manifest;
         auto written = co_await write(client, manifest, stored.at(index), dryRun);
         if (!written && dryRun && kube::hasReason(written.error(), "NotFound") &&
             newNamespaces.contains(kube::stringAt(manifest, "metadata.namespace"))) {
@@ -252,7 +233,7 @@ void ManifestDraft::setStage(Stage stage, const Error &error)
     m_stage = stage;
     m_busy = false;
     m_error = error.text();
-    m_marks = error.code.isEmpty() ? QVariantList() : marksOf(error, m_text);
+    m_marks = error.code.isEmpty() ? QVariantList() : errorMarks(error, m_text, m_submitted);
     m_conflict = isOwnershipConflict(error);
     m_task.cancel();
     Q_EMIT changed();

@@ -63,6 +63,7 @@ private:
     Stage m_stage = Closed;
     QJsonObject m_original;        ///< the editable part of the object as it was opened
     QList<QJsonObject> m_reviewed; ///< the stored state of each manifest at the review
+    QJsonObject m_submitted;       ///< the manifest that was sent last
     TaskHandle m_task;
     QTimer m_syntaxTimer;
     QString m_namespace;

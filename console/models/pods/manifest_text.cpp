@@ -1,12 +1,16 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/models/pods/manifest_text.h"
 
+#include "shared/formats/kube/status.h"
 #include "shared/formats/kube/yaml.h"
+#include "shared/formats/yaml/yaml_graph.h"
 
 #include <QRegularExpression>
 
 namespace qd::models {
 namespace {
+
+constexpr qsizetype kMaxErrorMarks = 20;
 
 QString comparableText(const QJsonObject &object, const QJsonObject &other, const QString &side)
 {
@@ -26,12 +30,38 @@ QString comparableText(const QJsonObject &object, const QJsonObject &other, cons
     return kube::toYaml(shown).trimmed();
 }
 
-/// The column of a line's key, after any list markers; -1 for a blank line or a comment.
-qsizetype keyColumn(const QString &line)
+/// Whether a map has this entry.
+bool hasYamlEntry(const YamlGraph &graph, size_t map, const QString &key, const QString &value)
 {
-    static const QRegularExpression content(QStringLiteral("[^ -]"));
-    const qsizetype column = line.indexOf(content);
-    return column < 0 || line[column] == u'#' ? -1 : column;
+    const std::vector<size_t> &children = graph.nodes[map].children;
+    for (size_t at = 0; at + 1 < children.size(); at += 2) {
+        if (graph.nodes[children[at]].text == key.toUtf8())
+            return graph.nodes[children[at + 1]].text == value.toUtf8();
+    }
+    return false;
+}
+
+/// `field` is a series of `.key`, `[key]`, `[1]` and `[name="web"]`. A key may contain dots.
+// NOLINTNEXTLINE(misc-no-recursion): the YAML parser limits the depth
+int lineBelow(const YamlGraph &graph, size_t parent, const QString &field)
+{
+    static const QRegularExpression brackets(R"(^\[([^=\]]*)(?:="?([^",\]]*))?[^\]]*\])");
+    const auto step = brackets.match(field);
+    const std::vector<size_t> &children = graph.nodes[parent].children;
+    const bool isMap = graph.nodes[parent].kind == YamlNode::Kind::Map;
+    for (size_t at = 0; at < children.size(); at += 1 + isMap) {
+        const YamlGraph::Node &child = graph.nodes[children[at]];
+        const QString name = isMap ? QString::fromUtf8(child.text) : QString::number(at);
+        const QString rest = field.mid(step.hasMatch() ? step.capturedEnd() : name.size() + 1);
+        const bool matches =
+            step.hasMatch()
+                ? name == step.captured(1) ||
+                      hasYamlEntry(graph, children[at], step.captured(1), step.captured(2))
+                : field.startsWith(u'.' + name) && QStringLiteral(".[").contains(rest.left(1));
+        if (matches)
+            return std::max(child.line, lineBelow(graph, children[at + isMap], rest));
+    }
+    return 0;
 }
 
 } // namespace
@@ -80,36 +110,45 @@ QList<DiffLine> diffObjects(const QJsonObject &before, const QJsonObject &after)
 
 int lineOfField(const QString &yaml, const QString &field)
 {
-    static const QRegularExpression separator(QStringLiteral(R"([.\[\]])"));
-    const QStringList lines = yaml.split(u'\n');
-    qsizetype found = -1;  // the line of the last step that matched
-    qsizetype from = 0;    // the first line of its children
-    qsizetype parent = -1; // its column
-    for (const QString &step : field.split(separator, Qt::SkipEmptyParts)) {
-        bool isIndex = false;
-        int itemsToSkip = step.toInt(&isIndex);
-        qsizetype childColumn = -1;
-        qsizetype at = from;
-        for (; at < lines.size(); ++at) {
-            const qsizetype column = keyColumn(lines[at]);
-            const bool isItem = lines[at].trimmed().startsWith(u'-');
-            const bool isNextItem = from == found && at > from && isItem && column == parent + 1;
-            if ((column >= 0 && column <= parent) || isNextItem)
-                return int(found + 1);
-            if (childColumn < 0)
-                childColumn = column;
-            if (column >= 0 && column == childColumn &&
-                (isIndex ? isItem && itemsToSkip-- == 0
-                         : lines[at].mid(column).startsWith(step + u':')))
-                break;
+    const auto graph = composeYaml(yaml.toUtf8());
+    if (!graph || graph->nodes.empty())
+        return 0;
+    return lineBelow(*graph, 0, field.startsWith(u'.') ? field : u'.' + field);
+}
+
+QVariantList errorMarks(const Error &error, const QString &text, const QJsonObject &object)
+{
+    QVariantList marks;
+    const auto mark = [&marks](qsizetype line, const QString &message) {
+        marks.append(QVariantMap{{"line", int(line)}, {"severity", "Error"}, {"message", message}});
+    };
+    if (const qsizetype line = error.detail.value("line").toInt(); line > 0)
+        mark(std::min(line, text.count(u'\n') + 1), error.text());
+    QList<std::pair<QString, QString>> causes;
+    for (const QJsonObject &cause : kube::objectsAt(kube::toStatus(error), "details.causes"))
+        causes.emplaceBack(cause["field"].toString(), cause["message"].toString());
+    static const QRegularExpression named(
+        R"re(unknown field "([^"]+)"|)re"
+        R"re((\S+): (?:field not declared|expected|cannot unmarshal)[\w ]*)re");
+    for (const QRegularExpressionMatch &match : named.globalMatch(error.text()))
+        causes.emplaceBack(match.captured(1) + match.captured(2), match.captured());
+    static const QRegularExpression separator(QStringLiteral(R"((?<=\n)(?=---\s))"));
+    qsizetype linesBefore = 0;
+    for (const QString &part : causes.isEmpty() ? QStringList() : text.split(separator)) {
+        const QJsonObject document =
+            kube::parseYamlDocuments(part.toUtf8()).value_or(QList<QJsonObject>()).value(0);
+        const qsizetype item = kube::objectsAt(document, "items").indexOf(object);
+        const QString list = item < 0 ? QString() : QStringLiteral("items[%1].").arg(item);
+        for (const auto &[field, message] : causes.mid(0, kMaxErrorMarks)) {
+            if (document == object || item >= 0)
+                mark(
+                    linesBefore +
+                        std::max(1, lineOfField(part, list + field.mid(field.startsWith(u'.')))),
+                    message);
         }
-        if (at == lines.size())
-            break;
-        found = at;
-        from = isIndex ? at : at + 1;
-        parent = isIndex ? childColumn - 1 : childColumn;
+        linesBefore += part.count(u'\n');
     }
-    return int(found + 1);
+    return marks;
 }
 
 } // namespace qd::models

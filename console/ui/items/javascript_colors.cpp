@@ -2,7 +2,6 @@
 #include "javascript_colors.h"
 
 #include <QRegularExpression>
-#include <QTextCursor>
 #include <array>
 
 namespace qd::charts {
@@ -80,18 +79,6 @@ QString JavaScriptColors::mask(const QString &text) const
     for (QString &line : lines)
         line = maskJsLine(line, state);
     return lines.join(u'\n');
-}
-
-void JavaScriptColors::replace(int from, int to, const QString &text)
-{
-    if (!document())
-        return;
-    QTextCursor cursor(document());
-    cursor.beginEditBlock();
-    cursor.setPosition(from);
-    cursor.setPosition(to, QTextCursor::KeepAnchor);
-    cursor.insertText(text);
-    cursor.endEditBlock();
 }
 
 void JavaScriptColors::highlightBlock(const QString &text)

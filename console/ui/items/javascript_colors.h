@@ -18,8 +18,6 @@ public:
     /// The text with each character of a comment replaced by `#`, and of a string, template or
     /// regular expression by `"`. Line breaks and the length stay the same.
     Q_INVOKABLE QString mask(const QString &text) const;
-    /// Replaces a range of the document as one undo step.
-    Q_INVOKABLE void replace(int from, int to, const QString &text);
 
 Q_SIGNALS:
     void callColorChanged();

@@ -34,6 +34,8 @@ void LogSheet::setLook(const QVariantMap &look)
     const QVariantList sources = look.value(QStringLiteral("sources")).toList();
     for (const QVariant &source : sources)
         m_style.sources.append(source.value<QColor>());
+    for (const QVariant &named : look.value(QStringLiteral("named")).toList())
+        m_style.named.append(named.value<QColor>());
     m_texts.clear();
     Q_EMIT lookChanged();
 }

@@ -35,6 +35,7 @@ class LogSheet : public QObject {
     Q_PROPERTY(QVariantMap look READ look WRITE setLook NOTIFY lookChanged)
     Q_PROPERTY(bool wrap MEMBER m_wrap NOTIFY formChanged)
     Q_PROPERTY(QString pattern READ pattern WRITE setPattern NOTIFY formChanged)
+    Q_PROPERTY(bool jsonFields MEMBER m_jsonFields NOTIFY formChanged)
 public:
     using QObject::QObject;
 
@@ -43,12 +44,13 @@ public:
         QList<QColor> sources;
         QFont mono;
         QFont heading;
+        QList<QColor> named; ///< the 16 ANSI colours
     };
 
     QAbstractItemModel *model() const { return m_model; }
     void setModel(QAbstractItemModel *model);
-    /// ground, current, text, quiet, found, warn, bad, sources (colours), fontFamily, monoFamily,
-    /// fontSize.
+    /// ground, current, text, quiet, found, warn, bad, sources and named (colours), fontFamily,
+    /// monoFamily, fontSize.
     QVariantMap look() const { return m_look; }
     void setLook(const QVariantMap &look);
     /// Long messages take several lines.
@@ -58,6 +60,9 @@ public:
     QString pattern() const { return m_pattern.pattern(); }
     void setPattern(const QString &pattern);
 
+    bool showsJsonFields() const { return m_jsonFields; }
+    /// Otherwise it is the log of one unit or container, and has fewer columns.
+    bool hasNodes() const { return m_roles[Node] >= 0; }
     const Style &style() const { return m_style; }
     const QRegularExpression &marked() const { return m_pattern; }
     CellTexts &texts() { return m_texts; }
@@ -76,6 +81,7 @@ private:
     int m_roles[RoleCount] = {};
     QVariantMap m_look;
     bool m_wrap = true;
+    bool m_jsonFields = true;
     QRegularExpression m_pattern;
     Style m_style;
     CellTexts m_texts;

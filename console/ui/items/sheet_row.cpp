@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "sheet_row.h"
 
+#include "console/client/logs/log_styles.h"
+#include "console/ui/terminal/colours.h"
 #include "plain_text.h"
 #include "state_mark.h"
 
@@ -21,6 +23,32 @@ constexpr qsizetype kMostLines = 20;
 constexpr int kMostMarks = 50;
 constexpr int kWarn = 3; ///< models::Tone
 constexpr int kBad = 4;
+
+terminal::Colour terminalColor(int color)
+{
+    using Kind = terminal::Colour::Kind;
+    if (color < logs::TextStyle::kRgb)
+        return {color < 0 ? Kind::Usual : Kind::Palette, quint8(color)};
+    return {Kind::Exact, quint8(color >> 16), quint8(color >> 8), quint8(color)};
+}
+
+QTextCharFormat charFormat(const logs::TextStyle &style, const LogSheet::Style &sheet)
+{
+    // Unlike a terminal, a log never hides text whose two colours are equal.
+    const terminal::Inks inks = terminal::inksOf(
+        {.ink = terminalColor(style.foreground == style.background ? -1 : style.foreground),
+         .ground = terminalColor(style.background),
+         .reversed = style.reversed},
+        {sheet.text, sheet.ground, sheet.named});
+    QTextCharFormat format;
+    format.setForeground(inks.ink);
+    if (inks.ground.isValid())
+        format.setBackground(inks.ground);
+    format.setFontWeight(style.bold ? QFont::Bold : QFont::Normal);
+    format.setFontItalic(style.italic);
+    format.setFontUnderline(style.underlined);
+    return format;
+}
 
 } // namespace
 
@@ -66,8 +94,9 @@ void SheetRow::setCurrent(bool current)
 
 QString SheetRow::spoken() const
 {
-    return m_line.time + u' ' + m_line.node + u' ' + m_line.source + QStringLiteral(": ") +
-           m_line.message;
+    const QString origin =
+        m_sheet && m_sheet->hasNodes() ? m_line.node + u' ' + m_line.source + ": " : QString();
+    return m_line.time + u' ' + origin + logs::styledText(m_line.message, false);
 }
 
 void SheetRow::componentComplete()
@@ -90,6 +119,8 @@ double SheetRow::top() const
 
 double SheetRow::messageLeft() const
 {
+    if (!m_sheet->hasNodes())
+        return m_line.time.isEmpty() ? kMargin : width() < kNarrow ? 120 : 248;
     return width() < kNarrow ? 190 : width() < kUnitAndSource ? 372 : 512;
 }
 
@@ -140,7 +171,16 @@ void SheetRow::layOut()
     if (!isComponentComplete() || !m_sheet || width() <= 0)
         return;
     const qsizetype most = m_sheet->wraps() ? kMostLines : 1;
-    QString text = PlainText::visible(m_line.message);
+    QString text;
+    QList<QTextLayout::FormatRange> formats;
+    for (const logs::TextRun &run : logs::styledRuns(m_line.message, m_sheet->showsJsonFields())) {
+        const QString shown = PlainText::visible(run.text);
+        if (run.style != logs::TextStyle())
+            formats.append(
+                {int(text.size()), int(shown.size()), charFormat(run.style, m_sheet->style())});
+        text += shown;
+    }
+    m_message.setFormats(formats);
     text.replace(u'\n', m_sheet->wraps() ? QChar(QChar::LineSeparator) : QChar(u' '));
     text.replace(u'\t', u' ');
     qsizetype cut = -1;
@@ -190,7 +230,8 @@ void SheetRow::paint(QPainter *painter)
     painter->fillRect(box, style.ground);
     if (m_current)
         painter->fillRect(body, style.current);
-    painter->fillRect(QRectF(0, top(), 3, body.height()), source);
+    if (m_sheet->hasNodes())
+        painter->fillRect(QRectF(0, top(), 3, body.height()), source);
     painter->setRenderHint(QPainter::Antialiasing);
     if (isLoud)
         paintMark(
@@ -202,8 +243,10 @@ void SheetRow::paint(QPainter *painter)
     }
     const bool isNarrow = width() < kNarrow;
     paintCell(*painter, 24, 92, m_line.time);
-    const bool isWide = width() >= kUnitAndSource;
-    if (!isNarrow)
+    const bool isWide = m_sheet->hasNodes() && width() >= kUnitAndSource;
+    if (!isNarrow && !m_sheet->hasNodes())
+        paintCell(*painter, 120, 120, m_line.source);
+    else if (!isNarrow)
         paintCell(
             *painter, 214, 150, isWide || !m_line.unit.isEmpty() ? m_line.unit : m_line.source);
     if (isWide)

@@ -28,6 +28,7 @@ public:
     void setCurrent(bool current);
     /// For those who hear it.
     QString spoken() const;
+    Q_INVOKABLE void read();
 
     void paint(QPainter *painter) override;
 
@@ -44,7 +45,6 @@ protected:
 private:
     double top() const; ///< below the heading of a new day
     double messageLeft() const;
-    void read();
     void layOut();
     double breakLines(const QString &text, qsizetype most, qsizetype *cut);
     void paintCell(QPainter &painter, double left, double width, const QString &text);

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "unit_colors.h"
 
+#include <QTextCursor>
+
 namespace qd::charts {
 namespace {
 
@@ -22,6 +24,18 @@ void UnitColors::setTextDocument(QQuickTextDocument *document)
     m_document = document;
     setDocument(document ? document->textDocument() : nullptr);
     Q_EMIT textDocumentChanged();
+}
+
+void UnitColors::replace(int from, int to, const QString &text)
+{
+    if (!document())
+        return;
+    QTextCursor cursor(document());
+    cursor.beginEditBlock();
+    cursor.setPosition(from);
+    cursor.setPosition(to, QTextCursor::KeepAnchor);
+    cursor.insertText(text);
+    cursor.endEditBlock();
 }
 
 void UnitColors::highlightBlock(const QString &text)

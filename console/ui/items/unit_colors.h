@@ -25,6 +25,8 @@ public:
 
     QQuickTextDocument *textDocument() const { return m_document; }
     void setTextDocument(QQuickTextDocument *document);
+    /// Replaces a range of the document as one undo step.
+    Q_INVOKABLE void replace(int from, int to, const QString &text);
 
 Q_SIGNALS:
     void textDocumentChanged();

@@ -5,7 +5,8 @@
 
 namespace qd::charts {
 
-/// Highlights YAML: top-level keys as sections, other keys as names, `$variables` as specifiers.
+/// Highlights YAML: top-level keys as sections, other keys as names, literals and `$variables` as
+/// specifiers.
 class YamlColors : public qd::charts::UnitColors {
     Q_OBJECT
     QML_ELEMENT

@@ -29,6 +29,7 @@ def container_acts(runtime):
         "key 4", "await field: Container configuration", f"picture {runtime}-inspect",
         "key 5", "await / #", "type echo shell $((6 * 9))", "key Return", "await shell 54",
         # The terminal is narrower than 70 columns until the details are expanded.
+        "click button Restore the list",
         "type while [ $(stty size | cut -d' ' -f2) -lt 100 ]; do sleep 1; done; echo wide $((7 * 9))", "key Return",
         "click button Expand the details", "await wide 63",
         "type exit 3", "key Return", "await exited with status 3", "key F",

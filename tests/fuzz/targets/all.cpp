@@ -39,6 +39,7 @@ std::vector<Target> targets()
         networkPolicyTarget(),
         nodeToolsTarget(),
         notificationTarget(),
+        consoleTextTarget(),
         omahaTarget(),
         overlayValuesTarget(),
         addressTableTarget(),

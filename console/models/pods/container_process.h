@@ -2,11 +2,12 @@
 #pragma once
 
 #include "console/client/api/workload_streams.h"
-#include "console/models/common/feature_model.h"
+#include "console/client/kube/exec.h"
+#include "console/models/pods/pods_model.h"
 
 namespace qd::models {
 
-/// An interactive command on a pseudo-terminal in a container.
+/// An interactive command on a pseudo-terminal in a container, in a pod or not.
 class ContainerProcess : public qd::models::FeatureModel {
     Q_OBJECT
     QML_ELEMENT
@@ -16,10 +17,12 @@ class ContainerProcess : public qd::models::FeatureModel {
 public:
     using FeatureModel::FeatureModel;
 
-    bool isRunning() const { return m_stream != nullptr; }
+    bool isRunning() const { return m_stream || m_exec; }
     QString outcome() const { return m_outcome; }
-    Q_INVOKABLE void
-    start(const QString &id, const QString &node, const QString &command, int columns, int rows);
+    /// `target` is "namespace/pod/container" with `pods`, otherwise "node/id".
+    Q_INVOKABLE void start(
+        qd::models::PodsModel *pods, const QString &target, const QString &command, int columns,
+        int rows);
     Q_INVOKABLE void write(const QByteArray &bytes);
     Q_INVOKABLE void resize(int columns, int rows);
 
@@ -33,6 +36,7 @@ private:
 
     session::Client *m_client = nullptr;
     std::unique_ptr<session::ContainerStream> m_stream;
+    std::unique_ptr<kubeclient::Exec> m_exec;
     QString m_outcome;
 };
 

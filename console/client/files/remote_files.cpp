@@ -1,0 +1,194 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/client/files/remote_files.h"
+
+#include "shared/base/invalid.h"
+#include "shared/os/files.h"
+
+#include <QRegularExpression>
+#include <QTemporaryDir>
+#include <QTemporaryFile>
+#include <unistd.h>
+
+namespace qd::files {
+namespace {
+
+constexpr int kExitNameTaken = 73;
+constexpr qint64 kPieceBytes = 128 << 10;
+
+struct Script {
+    const char *tools;
+    const char *text;
+};
+
+// A name has no slash, so "/\n" ends a record. printf adds a record for each directory.
+constexpr Script kList{"stat", R"(cd "$1" || exit
+[ -r . ] || { echo Permission denied >&2; exit 1; }
+stat -c '%A %s %Y %n/' ./. ./.* ./*; [ $? -lt 2 ] && printf '%s\n' ./.*/ ./*/)"};
+constexpr Script kReadFile{
+    "cat", R"([ -f "$1" ] && exec cat "$1"; echo No such regular file >&2; exit 1)"};
+constexpr Script kReadDirectory{"tar", R"(cd "$1" && exec tar -cf - .)"};
+// Arguments: directory, name, "replace" or "keep", and the archive's size. Without a size, it only
+// checks. `head` ends the input, because older API servers cannot close it.
+constexpr Script kWrite{"tar head mkdir cp mv rm", R"(cd "$1" || exit
+if [ "$3" = keep ] && { [ -e "./$2" ] || [ -L "./$2" ]; }; then exit 73; fi
+t=.qd-upload.$$; mkdir $t || exit; trap 'rm -rf $t' EXIT; trap 'exit 1' HUP TERM PIPE
+[ "$4" ] || exit 0
+head -c "$4" | tar -xof - -C $t || exit
+if [ -d "./$2" ]; then cp -af "$t/$2" .; else mv -f "$t/$2" .; fi)"};
+
+Result<void> checkExit(const Result<os::Output> &ended)
+{
+    QD_TRY(ended);
+    if (ended->exitCode == 0)
+        return {};
+    const QString why = QString::fromUtf8(ended->errors).trimmed();
+    return fail(code::io, why.isEmpty() ? QString("Exit status %1").arg(ended->exitCode) : why);
+}
+
+Task<> runScript(Runner run, Script script, RemoteCommand command)
+{
+    const QString check = "for t in %1; do command -v $t >/dev/null || "
+                          "{ echo \"The container's image has no $t\" >&2; exit 1; }; done\n";
+    command.arguments =
+        QStringList{"sh", "-c", check.arg(script.tools) + script.text, "sh"} + command.arguments;
+    const auto ended = co_await run(command);
+    if (ended && ended->exitCode == kExitNameTaken)
+        co_return fail(code::conflict, QStringLiteral("The name is taken"));
+    const auto result = checkExit(ended);
+    // Docker reports a missing program on standard output, with the status 126 or 127.
+    const bool didNotStart =
+        ended && (ended->exitCode == 127 || (ended->exitCode == 126 && ended->errors.isEmpty()));
+    if (!result && (didNotStart || result.error().text().contains("executable file not found")))
+        co_return fail(code::unsupported, QStringLiteral("The container's image has no sh"));
+    co_return result;
+}
+
+/// Runs GNU tar without the user's TAR_OPTIONS, which could turn off its safeguards.
+os::Command localTar(const QStringList &arguments, const QString &directory)
+{
+    return {
+        .arguments = QStringList{"tar", "--no-unquote", "--force-local"} + arguments,
+        .environment = QStringList{"LC_ALL=C.UTF-8"},
+        .directory = directory};
+}
+
+/// In an empty directory, GNU tar writes nothing outside: it refuses "..", strips a leading slash,
+/// and creates outward links last. From standard input, it starts no decompressor.
+Task<> unpack(QString archive, QString directory)
+{
+    QD_CO_TRY(makeSubdirectory(directory));
+    const FileDescriptor input = openFile(archive);
+    auto command = localTar({"-xf", "-", "--no-same-owner", "--no-same-permissions"}, directory);
+    command.childSetup = [file = input.get()] { ::dup2(file, STDIN_FILENO); };
+    const auto unpacked = co_await os::run(command);
+    // Only a writable directory can be moved or cleaned up.
+    const QString scan = "-type d ! -perm -700 -exec chmod u+rwx {} ; -o -type b,c -printf %P\\n";
+    command = {QStringList{"find", directory} + scan.split(u' ')};
+    const auto devices = co_await os::run(command);
+    QD_CO_TRY(checkExit(unpacked));
+    QD_CO_TRY(checkExit(devices));
+    co_return require(
+        devices->output.isEmpty(),
+        "Cannot copy the device " + QString::fromUtf8(devices->output).section(u'\n', 0, 0));
+}
+
+Result<QString> moveToFreeName(const QString &from, const QString &wanted)
+{
+    QString path = wanted;
+    for (int number = 1; QFileInfo::exists(path) || QFileInfo(path).isSymLink(); ++number)
+        path = wanted + u'.' + QString::number(number);
+    if (QFile file(from); !file.rename(path)) // never replaces
+        return fail(code::io, path + ": " + file.errorString());
+    return path;
+}
+
+} // namespace
+
+Result<QList<Entry>> parseListing(const QByteArray &text)
+{
+    static const QRegularExpression record(
+        QStringLiteral(R"(\G(?:(\S{10}) (\d+) (-?\d+) )?\./([^/\0]+)/\n)"));
+    const QString listing = QString::fromUtf8(text);
+    QMultiMap<QString, Entry> found; // names that are not UTF-8 may look the same
+    qsizetype end = 0;
+    for (const QRegularExpressionMatch &match : record.globalMatch(listing)) {
+        const QStringList part = match.capturedTexts();
+        const Entry entry{
+            part[4], part[1], part[2].toLongLong(), part[3].toLongLong(), part[1].startsWith(u'd')};
+        if (!entry.mode.isEmpty())
+            found.insert(entry.name, entry);
+        else if (found.value(entry.name).mode.startsWith(u'l'))
+            found.find(entry.name)->isDirectory = true;
+        end = match.capturedEnd();
+    }
+    found.remove("..");
+    if (end != listing.size() || found.remove(".") == 0)
+        return fail(code::corrupt, QStringLiteral("Unexpected output from the container's stat"));
+    QList<Entry> entries = found.values();
+    std::ranges::stable_sort(entries, std::greater(), &Entry::isDirectory);
+    return entries;
+}
+
+Task<QList<Entry>> list(Runner run, QString directory)
+{
+    QByteArray text;
+    RemoteCommand command{QStringList(directory)};
+    command.output = [&text](const QByteArray &bytes) {
+        text += bytes;
+        return require(text.size() <= kMaxListingBytes, "The directory has too many entries");
+    };
+    QD_CO_TRY(co_await runScript(run, kList, command));
+    co_return parseListing(text);
+}
+
+Task<QString> download(Runner run, Copy copy, bool isDirectory)
+{
+    const QString name = QFileInfo(copy.source).fileName();
+    QD_CO_TRY(require(!name.isEmpty() && name != "." && name != "..", "The path has no name"));
+    const QTemporaryDir staging(copy.directory + "/.qd-download-XXXXXX");
+    if (!staging.isValid())
+        co_return fail(code::io, copy.directory + ": " + staging.errorString());
+    const QString data = staging.filePath("data");
+    QD_CO_TRY(appendToFile(data, ""));
+    RemoteCommand command{QStringList(copy.source)};
+    command.output = [&, size = qint64(0)](const QByteArray &bytes) mutable {
+        copy.progress(size += bytes.size());
+        return appendToFile(data, bytes);
+    };
+    const Script script = isDirectory ? kReadDirectory : kReadFile;
+    QD_CO_TRY(co_await runScript(run, script, command));
+    const QString item = isDirectory ? staging.filePath("tree") : data;
+    if (isDirectory)
+        QD_CO_TRY(co_await unpack(data, item));
+    co_return moveToFreeName(item, QDir(copy.directory).filePath(name));
+}
+
+Task<QString> upload(Runner run, Copy copy, bool replace)
+{
+    const QFileInfo source(QDir::cleanPath(copy.source));
+    const QString name = source.fileName();
+    QD_CO_TRY(require(!name.isEmpty(), "The path has no name"));
+    QD_CO_TRY(require(source.isFile() || source.isDir(), "No such regular file or directory"));
+    RemoteCommand command{QStringList{copy.directory, name, replace ? "replace" : "keep"}};
+    command.output = [](const QByteArray &) { return Result<void>(); };
+    QD_CO_TRY(co_await runScript(run, kWrite, command));
+    QTemporaryFile archive;
+    if (!archive.open())
+        co_return fail(code::io, QDir::tempPath() + ": " + archive.errorString());
+    // A link is followed only if it is the source itself.
+    const QString member = "./" + name + (source.isDir() && source.isSymLink() ? "/." : "");
+    const auto pack =
+        localTar({source.isDir() ? "-cf" : "-chf", archive.fileName(), member}, source.path());
+    const auto packed = co_await os::run(pack);
+    QD_CO_TRY(checkExit(packed));
+    command.arguments.append(QString::number(archive.size()));
+    command.input = [&, sent = qint64(0)]() mutable {
+        auto piece = readRange(archive.fileName(), sent, kPieceBytes);
+        copy.progress(sent += piece ? piece->size() : 0);
+        return piece;
+    };
+    QD_CO_TRY(co_await runScript(run, kWrite, command));
+    co_return QDir(copy.directory).filePath(name);
+}
+
+} // namespace qd::files
