@@ -64,6 +64,7 @@ Workspace {
         return true;
     }
     function reveal(kind: string, key: string, node: string): void {
+        tabs.value = "certificates";
         workspace.entries.filter = "";
         workspace.entries.currentKey = key;
     }
@@ -74,12 +75,34 @@ Workspace {
     }
 
     title: qsTr("Access")
-    mainTable: table
-    commands: Command {
-        text: qsTr("Show access changes in the audit log")
-        glyph: "audit"
-        onTriggered: workspace.session.showObject("audit", "action:access|cluster", "")
-    }
+    mainTable: filter.visible ? table : null
+    commands: [
+        Command {
+            text: qsTr("Show access changes in the audit log")
+            glyph: "audit"
+            onTriggered: workspace.session.showObject("audit", "action:access|cluster", "")
+        },
+        RequestAction {
+            id: invite
+
+            text: qsTr("Invite user")
+            method: "console.invite"
+            enabled: workspace.session.mayAdminister
+            description: qsTr("A viewer reads. An operator or admin of the whole cluster is root "
+                              + "on every node. An operator's namespaces refuse privileged pods.")
+            doneText: qsTr("The invitation is ready")
+            check: values => /^[\s,]+$/.test(values.namespaces) ? qsTr("Enter a namespace.") : ""
+            fields: [
+                {"name": "name", "label": qsTr("Name"), "required": true},
+                {"name": "role", "label": qsTr("Role"), "choices": ["viewer", "operator", "admin"]
+                    .map(id => ({id, "name": Format.role(id)}))},
+                {"name": "namespaces", "label": qsTr("Namespaces (empty: whole cluster)"),
+                 "type": "list"},
+                {"name": "address", "label": qsTr("Node address (empty: as yours)")}
+            ]
+            onTriggered: request.begin(invite, {}, "")
+        }
+    ]
 
     AccessModel {
         id: access
@@ -103,7 +126,8 @@ Workspace {
             id: filter
 
             objectName: "accessFilter"
-            width: 260
+            visible: tabs.value === "certificates"
+            width: 170
             label: qsTr("Filter certificates")
             placeholderText: qsTr("Filter certificates")
             model: workspace.entries
@@ -111,11 +135,33 @@ Workspace {
         }
         UiButton {
             objectName: "revokeButton"
+            visible: filter.visible
             anchors.verticalCenter: parent.verticalCenter
             text: qsTr("Revoke")
             danger: true
             enabled: workspace.mayRevoke
             onClicked: confirm.askMany(table.targetKeys)
+        }
+        Segmented {
+            id: tabs
+
+            objectName: "access.pages"
+            label: workspace.title
+            value: "certificates"
+            choices: [
+                {"value": "certificates", "text": qsTr("Certificates")},
+                {"value": "users", "text": qsTr("Namespace users")},
+                {"value": "tokens", "text": qsTr("Tokens")},
+                {"value": "ca", "text": qsTr("CA")}
+            ]
+            onChosen: value => tabs.value = value
+        }
+        UiButton {
+            objectName: "access.invite"
+            text: invite.text
+            primary: true
+            enabled: invite.enabled
+            onClicked: invite.triggered()
         }
     }
     Rectangle {
@@ -145,7 +191,7 @@ Workspace {
         anchors.bottom: parent.bottom
         width: parent.width
         focus: true
-        visible: !empty.visible
+        visible: filter.visible && !empty.visible
         model: workspace.entries
         label: qsTr("Certificates")
         columns: workspace.allColumns.filter(column => table.fits(column))
@@ -174,12 +220,29 @@ Workspace {
         id: empty
 
         anchors.fill: table
+        opacity: filter.visible ? 1 : 0
         model: workspace.entries
         loadingTitle: qsTr("Loading certificates")
         failedTitle: qsTr("Cannot load certificates")
         emptyTitle: qsTr("No certificates")
         glyph: "key"
         emptyText: qsTr("Nodes and consoles appear here when they connect.")
+    }
+    AccessPages {
+        anchors.fill: table
+        anchors.margins: Theme.lg
+        session: workspace.session
+        dialog: request
+        shown: tabs.value
+    }
+    RequestDialog {
+        id: request
+
+        session: workspace.session
+        onSucceeded: (method, reply) => method === invite.method && (result.invitation = reply)
+    }
+    InvitationDialog {
+        id: result
     }
     ConfirmDialog {
         id: confirm

@@ -20,7 +20,7 @@ FocusScope {
 
     function begin(): void {
         if (token.text !== "" && address.text !== "" && !pair.busy)
-            pair.session.beginPairing(token.text, address.text, via.text);
+            pair.session.beginPairing(token.text.split("@")[0], address.text, via.text);
     }
 
     onConfirmingChanged: {
@@ -70,6 +70,7 @@ FocusScope {
             visible: !pair.confirming
             label: qsTr("Token")
             placeholderText: "qd1.…"
+            onTextChanged: address.text = text.split("@")[1]?.trim() ?? address.text
             mono: true
             enabled: !pair.busy
             wrong: pair.session.pairingTrouble !== "" && via.text === ""

@@ -97,9 +97,12 @@ OperationsPage {
         ]
     }
     CollectionPanel {
+        id: backups
+
         title: qsTr("Backups")
         collection: "backups"
-        emptyText: qsTr("No backups.")
+        emptyText: settings.row?.target ? qsTr("No backups.")
+                                        : qsTr("No backups. Set a backup target first.")
         sortDescending: true
         columns: [
             {"title": qsTr("State"), "field": "state", "kind": "state", "width": 130},
@@ -111,7 +114,9 @@ OperationsPage {
         details: [
             {"title": qsTr("ID"), "field": "id", "kind": "mono"},
             {"title": qsTr("Volumes"), "field": "volumes"},
-            {"title": qsTr("Details"), "field": "message"}
+            {"title": qsTr("Details"), "field": "message"},
+            {"title": qsTr("Restore the cluster"), "value": row => qsTr("On a new machine: %1").arg(
+                `quarterdeckd restore TARGET --backup ${row.id} --password-file FILE --start`)}
         ]
         actions: [
             RequestAction {
@@ -138,6 +143,19 @@ OperationsPage {
                 forOperators: true
                 needsRow: true
                 initial: row => ({"id": row.id})
+            },
+            RequestAction {
+                text: qsTr("Restore volume")
+                method: "backup.restore"
+                description: qsTr("Its pods restart with the data of the backup. Later writes "
+                                  + "remain only in the old copy, which is fenced.")
+                doneText: qsTr("The volume is restored")
+                danger: true
+                needsRow: true
+                applies: row => row.volumes?.length
+                initial: row => ({"id": row.id, "replace": true})
+                fields: [{"name": "name", "label": qsTr("Claim"), "choices": Array.from(
+                    backups.row?.volumes ?? []).map(name => ({"id": name, "name": name}))}]
             }
         ]
     }

@@ -15,7 +15,8 @@ Workspace {
         {"value": "volume", "text": qsTr("Volumes"), "file": "VolumesPage.qml"},
         {"value": "encryption", "text": qsTr("Encryption"), "file": "EncryptionPage.qml"},
         {"value": "autonomy", "text": qsTr("Autonomy"), "file": "AutonomyPage.qml"},
-        {"value": "monitoring", "text": qsTr("Monitoring"), "file": "MonitoringPage.qml"}
+        {"value": "monitoring", "text": qsTr("Monitoring"), "file": "MonitoringPage.qml"},
+        {"value": "doctor", "text": qsTr("Doctor"), "file": "DoctorPage.qml"}
     ]
 
     function show(value: string): void {
@@ -33,7 +34,7 @@ Workspace {
     }
 
     title: qsTr("Operations")
-    keyHelp: [{"keys": "1 … 8", "what": qsTr("Open a page")}]
+    keyHelp: [{"keys": "1 … 9", "what": qsTr("Open a page")}]
     Component.onCompleted: workspace.show("ingress")
     Keys.onPressed: event => {
         const page = workspace.pages[event.key - Qt.Key_1];

@@ -5,7 +5,8 @@ WorkspaceEntry {
     name: "operations"
     title: qsTr("Operations")
     file: "OperationsWorkspace.qml"
-    kinds: ["ingress", "route", "tlsCertificate", "address", "backup", "volume", "encryption"]
+    kinds: ["ingress", "route", "tlsCertificate", "address", "backup", "volume", "encryption",
+            "autonomy", "monitoring", "doctor"]
     group: "cluster"
     glyph: "M8 2 l5 2 v4 q0 4 -5 6 q-5 -2 -5 -6 v-4 z M6 8 l1.5 1.5 l2.5 -3"
     letter: "b"

@@ -19,6 +19,8 @@ FormDialog {
     property string progress
     readonly property var shown: dialog.entries.filter(entry => entry.when?.(dialog.values) ?? true)
 
+    signal succeeded(string method, var reply)
+
     function begin(action: RequestAction, row: var, subject: string): void {
         dialog.action = action;
         dialog.subject = subject;
@@ -76,7 +78,8 @@ FormDialog {
             return problem;
         // The action's page may be gone by the end.
         const request = {"title": dialog.title, "doneText": dialog.action.doneText,
-                         "output": output, "shortfall": dialog.action.shortfall};
+                         "output": output, "shortfall": dialog.action.shortfall,
+                         "method": dialog.action.method};
         dialog.pending = request;
         dialog.progress = qsTr("Working…");
         requests.send(dialog.action.method, parameters, files, line => {
@@ -98,6 +101,8 @@ FormDialog {
         } else if (problem) {
             requests.failed(qsTr("Failed: %1").arg(request.title), problem);
         }
+        if (!problem)
+            dialog.succeeded(request.method, reply);
     }
 
     title: dialog.action?.text ?? ""
@@ -121,6 +126,7 @@ FormDialog {
             id: requests
 
             session: dialog.session
+            onAbandoned: dialog.close()
         },
         ClusterBadge {},
         UiText {
@@ -147,6 +153,7 @@ FormDialog {
                 visible: dialog.shown.includes(slot.field)
 
                 FormChoice {
+                    objectName: "request." + slot.field.name
                     width: parent.width
                     visible: slot.field.choices !== undefined
                     label: slot.field.label
@@ -156,6 +163,7 @@ FormDialog {
                     onChosen: value => dialog.setValue(slot.field.name, value)
                 }
                 FormField {
+                    objectName: "request." + slot.field.name
                     width: parent.width
                     visible: slot.field.choices === undefined
                     label: slot.field.label

@@ -10,23 +10,24 @@ QtObject {
         [Tone.Good]: {
             "active": qsTr("active"), "complete": qsTr("complete"), "on": qsTr("on"),
             "forwarding": qsTr("forwarding"), "native": qsTr("in the journal"), "up": qsTr("up"),
-            "ready": qsTr("ready"), "serving": qsTr("serving"), "valid": qsTr("valid")
+            "ready": qsTr("ready"), "serving": qsTr("serving"), "valid": qsTr("valid"),
+            "done": qsTr("done"), "passed": qsTr("passed")
         },
         [Tone.Busy]: {
             "copying": qsTr("copying"), "encrypting": qsTr("encrypting"), "saving": qsTr("saving"),
             "pending": qsTr("pending"), "starting": qsTr("starting"), "waiting": qsTr("waiting"),
-            "switching": qsTr("switching")
+            "switching": qsTr("switching"), "staged": qsTr("has the new key")
         },
         [Tone.Warn]: {
             "alone": qsTr("alone"), "degraded": qsTr("degraded"), "expiring": qsTr("expiring"),
-            "incomplete": qsTr("incomplete"), "unknown": qsTr("unknown")
+            "incomplete": qsTr("incomplete"), "unknown": qsTr("unknown"), "warning": qsTr("warning")
         },
         [Tone.Bad]: {
             "blocked": qsTr("blocked"), "damaged": qsTr("damaged"), "down": qsTr("down"),
             "expired": qsTr("expired"), "failed": qsTr("failed"), "rejected": qsTr("rejected"),
             "unavailable": qsTr("unavailable")
         },
-        [Tone.Neutral]: {"off": qsTr("off")}
+        [Tone.Neutral]: {"off": qsTr("off"), "skipped": qsTr("skipped")}
     })
 
     function tone(state: string): int {

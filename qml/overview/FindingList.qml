@@ -12,6 +12,8 @@ Panel {
     required property var rows
     required property string emptyText
     property int rowHeight: 44
+    property bool wraps: false
+    property ProblemFixes fixes
     property alias view: list
 
     function open(index: int): void {
@@ -28,7 +30,7 @@ Panel {
             slots.remove(panel.rows.length, slots.count - panel.rows.length);
     }
 
-    implicitHeight: panel.headHeight + Theme.md + Math.max(1, panel.rows.length) * panel.rowHeight
+    implicitHeight: panel.headHeight + Theme.md + Math.max(panel.rowHeight, list.contentHeight)
     onRowsChanged: panel.resize()
     Component.onCompleted: panel.resize()
 
@@ -46,6 +48,7 @@ Panel {
         Accessible.name: panel.title
         Keys.onReturnPressed: panel.open(list.currentIndex)
         Keys.onEnterPressed: panel.open(list.currentIndex)
+        Keys.onSpacePressed: list.currentItem && panel.fixes?.apply(panel.rows[list.currentIndex])
 
         delegate: Rectangle {
             id: item
@@ -55,9 +58,11 @@ Panel {
             readonly property var texts: [title.text, detail.text, aside.text]
             readonly property string remedy: item.row.remedy ?? ""
             readonly property bool hasProgress: item.row.total > 0
+            readonly property real textEnd: fix.visible ? fix.x - Theme.xs : item.width
 
             width: list.width - 6
-            height: panel.rowHeight
+            height: panel.wraps ? detail.y + (detail.text ? detail.height : 0) + Theme.md
+                                : panel.rowHeight
             radius: Theme.radiusSmall
             color: pointer.hovered ? Theme.hover : "transparent"
             Accessible.role: Accessible.Link
@@ -67,7 +72,7 @@ Panel {
 
             StateMark {
                 x: Theme.sm
-                anchors.verticalCenter: title.verticalCenter
+                y: title.y + 9 - height / 2
                 tone: item.row.tone
             }
             UiText {
@@ -76,7 +81,9 @@ Panel {
                 x: 26
                 y: panel.rowHeight > 30 ? Theme.xs : (panel.rowHeight - height) / 2
                 width: aside.x - x - (aside.text === "" ? 0 : Theme.sm)
-                height: 18
+                height: Math.max(18, implicitHeight)
+                wrapMode: panel.wraps ? Text.Wrap : Text.NoWrap
+                elide: panel.wraps ? Text.ElideNone : Text.ElideRight
                 text: Format.oneLine(item.row.title)
                 color: pointer.hovered ? Theme.accent : Theme.text
                 font.pixelSize: panel.rowHeight > 30 ? Theme.body : Theme.small
@@ -86,7 +93,7 @@ Panel {
             NoteText {
                 id: aside
 
-                x: item.width - width - Theme.sm
+                x: item.textEnd - width - Theme.sm
                 anchors.verticalCenter: title.verticalCenter
                 text: item.hasProgress ? qsTr("%1 of %2").arg(item.row.done).arg(item.row.total)
                                        : item.row.aside ?? ""
@@ -97,11 +104,21 @@ Panel {
 
                 x: title.x
                 anchors.top: title.bottom
-                width: Math.min(implicitWidth, item.width - x - (item.hasProgress ? 90 : Theme.sm))
-                height: 18
+                width: item.textEnd - x - (item.hasProgress ? 130 : Theme.sm)
+                wrapMode: title.wrapMode
                 visible: text !== ""
-                text: Format.oneLine(item.row.detail ?? "")
+                text: panel.wraps ? item.row.detail ?? "" : Format.oneLine(item.row.detail ?? "")
                 Accessible.ignored: true
+            }
+            UiButton {
+                id: fix
+
+                objectName: "overview.fix." + (item.row.rule ?? "")
+                x: item.width - width - Theme.sm
+                y: Theme.xs
+                visible: panel.fixes !== null
+                text: panel.fixes?.entryOf(item.row)[0] ?? ""
+                onClicked: panel.fixes.apply(item.row)
             }
             Rectangle {
                 x: detail.visible ? detail.x + detail.width + Theme.sm : title.x
@@ -125,7 +142,7 @@ Panel {
                 cursorShape: item.row.kind ? Qt.PointingHandCursor : Qt.ArrowCursor
             }
             TapHandler {
-                onTapped: panel.open(item.index)
+                onTapped: point => point.position.x < item.textEnd && panel.open(item.index)
             }
             FocusRing {
                 shown: item.activeFocus

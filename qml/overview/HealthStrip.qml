@@ -23,7 +23,9 @@ Row {
     readonly property real tileWidth: Math.floor((width - spacing * 4) / 5.2)
     readonly property var noteFormats: [
         [Tone.Bad, qsTr("%1 failing")], [Tone.Warn, qsTr("%1 pending")],
-        [Tone.Busy, qsTr("%1 changing")], [Tone.Neutral, qsTr("%1 other")]
+        [Tone.Busy, qsTr("%1 changing")],
+        [Tone.Neutral, strip.nodes.readyCount < strip.nodes.total || strip.summary.silentNodes > 0
+                       ? qsTr("%1 inactive or unknown") : qsTr("%1 inactive")]
     ]
     // [tone, headline, explanation]
     readonly property var verdict: {

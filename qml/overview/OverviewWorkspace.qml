@@ -81,7 +81,7 @@ Workspace {
     ]
     keyHelp: [
         {"keys": "← ↑ ↓ →", "what": qsTr("Move in a list, a chart or the map")},
-        {"keys": "Space", "what": qsTr("Enter or leave a node on the map")},
+        {"keys": "Space", "what": qsTr("Fix a problem, or enter or leave a node on the map")},
         {"keys": "Enter", "what": qsTr("Open the selected object")}
     ]
 
@@ -135,16 +135,17 @@ Workspace {
             FindingList {
                 id: problems
 
-                // The space that the operations and a few events leave.
-                readonly property real space: page.height - y - usage.height - workspace.gap
-                    - (operations.visible ? operations.height + workspace.gap : 0)
-
                 objectName: "attentionList"
                 anchors.top: health.bottom
                 anchors.topMargin: workspace.gap
-                width: page.sideWidth
-                height: Math.min(implicitHeight, headHeight + Theme.md + rowHeight * Math.max(
-                    2, Math.floor((space - headHeight - Theme.md) / rowHeight)))
+                width: rows.length > 0 ? Math.round(Math.min(900, page.width * 0.54))
+                                       : page.sideWidth
+                height: rows.length > 0 ? usage.y - y - workspace.gap : implicitHeight
+                wraps: true
+                fixes: ProblemFixes {
+                    parent: workspace
+                    session: workspace.session
+                }
                 session: workspace.session
                 title: qsTr("Needs attention")
                 note: workspace.problemCount > workspace.problems.length
@@ -164,9 +165,9 @@ Workspace {
                 id: operations
 
                 objectName: "operationList"
-                anchors.top: problems.bottom
-                anchors.topMargin: workspace.gap
-                width: page.sideWidth
+                anchors.top: problems.top
+                anchors.right: parent.right
+                width: mapPanel.width
                 height: Math.min(implicitHeight,
                                  headHeight + Theme.md + rowHeight * (page.height > 900 ? 5 : 2))
                 visible: rows.length > 0
@@ -180,7 +181,7 @@ Workspace {
                 id: eventList
 
                 objectName: "recentEvents"
-                anchors.top: operations.visible ? operations.bottom : problems.bottom
+                anchors.top: problems.bottom
                 anchors.topMargin: workspace.gap
                 anchors.bottom: parent.bottom
                 width: page.sideWidth
@@ -202,11 +203,12 @@ Workspace {
             MapPanel {
                 id: mapPanel
 
-                anchors.top: problems.top
+                anchors.top: operations.visible ? operations.bottom : health.bottom
+                anchors.topMargin: workspace.gap
                 anchors.right: parent.right
                 anchors.bottom: usage.top
                 anchors.bottomMargin: workspace.gap
-                width: page.mainWidth
+                width: page.width - problems.width - workspace.gap
                 session: workspace.session
                 model: overview
             }

@@ -91,7 +91,7 @@ Item {
         if (!(value >= 0))
             return "–";
         if (chart.resource === "cpu")
-            return value < 1000 ? value.toFixed(0) + "m"
+            return value < 1000 ? value.toFixed(0) + "m" : value < 1050 ? qsTr("1 core")
                                 : qsTr("%1 cores").arg(Number((value / 1000).toFixed(1)));
         const bytes = Format.bytes(value).replace(".0 ", " ");
         return chart.resource === "network" ? qsTr("%1/s").arg(bytes) : bytes;
@@ -233,7 +233,8 @@ Item {
         UiText {
             visible: chart.peak >= 0
             anchors.bottom: parent.top // above the grid line that it labels, clear of the series
-            text: chart.amount(chart.ceiling)
+            anchors.right: parent.right
+            text: qsTr("scale 0–%1").arg(chart.amount(chart.ceiling))
             color: Theme.textMuted
             font.pixelSize: Theme.caption
             Accessible.ignored: true

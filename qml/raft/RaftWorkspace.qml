@@ -124,6 +124,11 @@ Workspace {
             width: flick.width - Theme.lg * 2
             spacing: Theme.md
 
+            RecoveryPanel {
+                width: parent.width
+                visible: busy || output !== "" || (session.staleness.noQuorum && !workspace.onEtcd)
+                session: workspace.session
+            }
             AlarmList {
                 objectName: "alarmList"
                 width: parent.width

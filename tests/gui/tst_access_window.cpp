@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "desk.h"
 
+#include <QClipboard>
+#include <QTemporaryDir>
+
 using qd::test::Desk;
 
 class TestAccessWindow : public QObject {
@@ -47,6 +50,64 @@ private Q_SLOTS:
             QVERIFY(desk.says(isOwn ? "Revoke your own access?" : "Revoke access?"));
             QVERIFY(desk.says("admin@workstation " + id));
         }
+    }
+
+    void anInvitationIsOneLineToCopy()
+    {
+        Desk desk;
+        QVERIFY(desk.connected("access"));
+        desk.click("access.invite");
+        desk.type("ann\n");
+        QVERIFY(desk.says("Copy invitation"));
+        QCOMPARE(desk.client().lastRequest("access.invite").value("role").toString(), "viewer");
+        desk.click("submitButton");
+        QVERIFY(QGuiApplication::clipboard()->text().contains(QRegularExpression("^qd1.+@local")));
+        desk.press(Qt::Key_Escape);
+        QTRY_VERIFY(!desk.accessible().contains("qd1."));
+        desk.session().setReadOnly(true);
+        QVERIFY(!desk.item("access.invite")->isEnabled());
+    }
+
+    void namespacesNeverBecomeTheWholeCluster()
+    {
+        Desk desk;
+        QVERIFY(desk.connected("access"));
+        desk.click("access.invite");
+        desk.type("ann\t\t,\n");
+        QVERIFY(desk.says("Enter a namespace."));
+        desk.client().failNext("access.tokens", {qd::code::notFound, "Unknown method"});
+        desk.type("shop\n");
+        QVERIFY(desk.says("must be running and up to date"));
+        QVERIFY(!desk.client().calls().contains("access.invite"));
+    }
+
+    void aKubeconfigIsSavedPrivately()
+    {
+        const QTemporaryDir directory;
+        Desk desk;
+        QVERIFY(desk.connected("access"));
+        auto *const dialog = desk.item("access")->findChild<QObject *>("access.result");
+        dialog->setProperty("invitation", QVariantMap{{"text", "token: sesame\n"}});
+        QVERIFY(desk.says("Save kubeconfig"));
+        QVERIFY(!desk.accessible().contains("sesame"));
+        QFile file(directory.filePath("ann"));
+        QMetaObject::invokeMethod(
+            desk.item("access.file"), "chosen", Q_ARG(QUrl, QUrl::fromLocalFile(file.fileName())));
+        QVERIFY(file.open(QIODevice::ReadOnly));
+        QCOMPARE(file.readAll(), "token: sesame\n");
+        QVERIFY(!(file.permissions() & (QFile::ReadGroup | QFile::ReadOther)));
+    }
+
+    void aPolledListShowsAFailureAndRecovers()
+    {
+        Desk desk;
+        QVERIFY(desk.connected("access"));
+        desk.item("access.pages")->setProperty("value", "tokens");
+        QVERIFY(desk.says("autoscaler"));
+        QVERIFY(!desk.client().calls().contains("access.rotation"));
+        desk.client().failNext("access.tokens", {qd::code::deadline, "No leader"});
+        QVERIFY(desk.says("Cannot read the list: No leader"));
+        QVERIFY(desk.says("autoscaler"));
     }
 
     void reportsARefusal()

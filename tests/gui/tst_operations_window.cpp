@@ -77,6 +77,34 @@ private Q_SLOTS:
         QTRY_VERIFY(!desk.client().isSubscribed("backups"));
     }
 
+    void theDoctorReportsAndSavesABundle()
+    {
+        const QTemporaryDir directory;
+        const QString path = directory.filePath("bundle.tar");
+        Desk desk;
+        QVERIFY(open(desk, 9));
+        desk.client().failNext("doctor.clock", {qd::code::unreachable, "No route to the node"});
+        desk.click("doctor.run");
+        QVERIFY(desk.says("No route to the node"));
+        QMetaObject::invokeMethod(
+            desk.item("doctor.file"), "chosen", Q_ARG(QUrl, QUrl::fromLocalFile(path)));
+        QTRY_VERIFY(QFileInfo(path).size() > 0);
+    }
+
+    void restoresAVolumeOfTheSelectedBackup()
+    {
+        Desk desk;
+        QVERIFY(open(desk, 4));
+        desk.item("backups")->forceActiveFocus();
+        desk.press(Qt::Key_Down);
+        desk.click("backup.restore");
+        desk.click("submitButton");
+        QTRY_VERIFY(sent(desk, "backup.restore").contains("'name':'shop/"));
+        QVERIFY(desk.says(
+            "--backup " + desk.client().lastRequest("backup.restore").value("id").toString() +
+            " --"));
+    }
+
     void aRefusedFormKeepsItsValues()
     {
         Desk desk;

@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/models/overview/health_summary.h"
+#include "console/models/overview/map_tiles.h"
 #include "console/models/overview/usage_models.h"
+#include "console/ui/charts/cluster_map.h"
 #include "console/ui/charts/treemap.h"
 #include "desk.h"
 #include "shared/protocol/health/problems.h"
 
+#include <QQmlProperty>
 #include <QRandomGenerator>
 #include <QSignalSpy>
 
@@ -64,6 +67,61 @@ private Q_SLOTS:
         desk.press(Qt::Key_Return);
         QTRY_VERIFY(desk.isShown("nodeDetails"));
         QVERIFY(desk.session().nodes()->current().value("name") != "node-1");
+    }
+
+    void everyRuleHasAButtonThatLeadsToItsFix()
+    {
+        QTest::failOnWarning(QRegularExpression("No workspace shows.*|qrc:.*"));
+        Desk desk(QStringLiteral("empty"));
+        QVERIFY(desk.connected("overview"));
+        QVERIFY(desk.says("Cluster health: Healthy"));
+        QQuickItem *const list = desk.item("attentionList");
+        for (const health::Rule &rule : health::kRules) {
+            const QString id = QString::fromUtf8(rule.id);
+            const QVariantMap row{{"rule", id}, {"tone", 4},  {"title", id},   {"kind", rule.kind},
+                                  {"key", "b"}, {"node", ""}, {"machine", "b"}};
+            QQmlProperty::write(list, "rows", QVariantList{row});
+            QQuickItem *const button = desk.item(qPrintable("overview.fix." + id));
+            QVERIFY2(button && button->property("text") != "Show details", qPrintable(id));
+            const QSignalSpy shown(&desk.session(), &models::ConsoleSession::showObject);
+            QMetaObject::invokeMethod(button, "clicked");
+            QVERIFY2(shown.size() == 1 || desk.isShown("submitButton"), qPrintable(id));
+            desk.press(Qt::Key_Escape);
+            desk.stage.go("overview");
+        }
+    }
+
+    void aCordonedNodeIsFixedInPlace()
+    {
+        Desk desk(QStringLiteral("empty"));
+        QVERIFY(desk.connected("overview"));
+        QVERIFY(desk.says("Cluster health: Healthy"));
+        const auto problem = health::problemOf(
+            "node.cordoned", health::Severity::Warning, {"b", "node-2"},
+            QString("A long reason. ").repeated(30));
+        desk.client().publish("health", {codec::toCbor(problem)}, {});
+        QTRY_VERIFY(desk.item("overview.fix.node.cordoned")->parentItem()->height() > 90);
+        desk.click("overview.fix.node.cordoned");
+        desk.click("submitButton");
+        QTRY_COMPARE(desk.client().lastRequest("node.uncordon").value("nodeId").toString(), "b");
+    }
+
+    void aWorkloadFillsOnlyItsShareOfTheNode()
+    {
+        const auto share = [](qint64 used) {
+            models::ClusterState state;
+            state.nodes = {{.id = "a", .state = Node::State::Ready}};
+            state.units = {{.name = "u", .machineId = "a"}};
+            state.usage["a"].memoryCapacityBytes = 24'000;
+            state.usage["a"].workloads = {{.name = "u", .memoryBytes = used}};
+            charts::ClusterMap map;
+            map.setSize({1000, 1000});
+            map.setMap(QVariant::fromValue(models::buildClusterMap(state, true)));
+            const QRectF tile = map.cell(1).value("rect").toRectF();
+            return tile.width() * tile.height() / 1e6;
+        };
+        QVERIFY(share(10) > 0 && share(10) < 0.01);
+        QVERIFY(share(12'000) > 0.45 && share(12'000) < 0.5);
     }
 
     void staleOrUncheckedStateIsNotHealthy()

@@ -17,6 +17,8 @@ namespace {
 constexpr int kVoterSetPollMs = 500;
 constexpr qsizetype kTokenIdDigits = 12;
 constexpr qsizetype kMaxTokenNameChars = 64;
+constexpr qint64 kDefaultInvitationSeconds = 86'400;
+constexpr qint64 kMaxInvitationSeconds = 7 * kDefaultInvitationSeconds;
 constexpr qint64 kMaxWorkerTokenSeconds = qint64(security::kAuthorityDays) * 86'400;
 
 QString tokenIdOf(const store::Node &node)
@@ -89,6 +91,12 @@ WorkerAccess::WorkerAccess(
     rpc::serve(methods, api::kTokenRevoke, [this](const auto &call) {
         revokeToken(call->id).spawn(this, call);
     });
+    rpc::serve(methods, api::kAccessInvite, [this](const auto &call) {
+        invite(call.request()).spawn(this, call);
+    });
+    rpc::serve(methods, api::kAccessTokens, [this](const auto &call) {
+        listAllTokens().spawn(this, call);
+    });
     const auto noteCa = [this] { m_caId = security::keyId(m_ca.credentials().authority); };
     noteCa();
     connect(&m_ca, &LocalCa::loaded, this, noteCa);
@@ -108,17 +116,36 @@ Task<api::IssuedToken> WorkerAccess::createToken(api::TokenRequest request)
         co_return fail(
             code::limit, QStringLiteral("There are %1 reusable tokens. Revoke one first.")
                              .arg(kMaxWorkerTokens));
+    const QJsonObject record{{"name", name}};
+    co_return co_await storeToken(control::kWorkerTokens, record, ttl);
+}
+
+Task<api::IssuedToken> WorkerAccess::invite(api::InviteRequest request)
+{
+    static const QRegularExpression name(R"(\A[\p{L}\p{N}][\p{L}\p{M}\p{N} .@_+'-]*\z)");
+    QD_CO_TRY(require(
+        request.name.size() <= kMaxTokenNameChars && name.match(request.name).hasMatch(),
+        "Invalid user name; expected 1 to 64 letters, digits, spaces or .@_+'-"));
+    if (!security::roleFromName(request.role))
+        co_return invalid("Invalid role; expected viewer, operator or admin.");
+    if (request.ttl < 0 || request.ttl > kMaxInvitationSeconds)
+        co_return invalid("An invitation lasts at most 7 days.");
+    const QJsonObject record{
+        {"kind", control::kInvitationKind}, {"name", request.name}, {"role", request.role}};
+    const qint64 ttl = request.ttl > 0 ? request.ttl : kDefaultInvitationSeconds;
+    co_return co_await storeToken(control::kTokens, record, ttl);
+}
+
+Task<api::IssuedToken> WorkerAccess::storeToken(QString directory, QJsonObject record, qint64 ttl)
+{
     QD_CO_TRY_ASSIGN(issuer, m_ca.issuer());
     const QSslCertificate root(issuer->certificatePem());
     const auto token = security::JoinToken::make(security::keyFingerprint(root));
     const QDateTime now = QDateTime::currentDateTimeUtc();
-    const QJsonObject record{
-        {"version", kRecordVersion},
-        {"name", name},
-        {"ca", security::keyId(root)},
-        {"created", now.toSecsSinceEpoch()}};
-    const QString key =
-        control::kWorkerTokens + u'/' + security::JoinToken::secretName(token.secret);
+    record.insert("version", kRecordVersion);
+    record.insert("ca", security::keyId(root));
+    record.insert("created", now.toSecsSinceEpoch());
+    const QString key = directory + u'/' + security::JoinToken::secretName(token.secret);
     const auto put = store::putRequest(key, compactJson(record), ttl);
     if (const auto stored = co_await store::write(m_store, put); !stored)
         co_return fail(stored.error().during(QStringLiteral("Cannot store the token")));
@@ -126,7 +153,7 @@ Task<api::IssuedToken> WorkerAccess::createToken(api::TokenRequest request)
     co_return issued;
 }
 
-Task<QList<store::Node>> WorkerAccess::readReusableTokens()
+Task<QList<store::Node>> WorkerAccess::readTokens()
 {
     QList<store::Node> tokens;
     const QStringList directories{control::kWorkerTokens, control::kTokens};
@@ -135,28 +162,44 @@ Task<QList<store::Node>> WorkerAccess::readReusableTokens()
         if (isKeyNotFound(stored))
             continue;
         QD_CO_TRY(stored);
-        for (const store::Node &node : stored->node.children) {
-            if (directory == control::kWorkerTokens ||
-                QJsonDocument::fromJson(node.value)[u"reusable"].toBool())
-                tokens.append(node);
-        }
+        for (const store::Node &node : stored->node.children)
+            tokens.append(node);
     }
     co_return tokens;
 }
 
 Task<api::Items<api::WorkerToken>> WorkerAccess::listTokens()
 {
-    QD_CO_TRY_ASSIGN(stored, co_await readReusableTokens());
+    QD_CO_TRY_ASSIGN(stored, co_await readTokens());
     api::Items<api::WorkerToken> tokens;
-    for (const store::Node &node : *stored)
-        tokens.items.append(tokenOf(node, m_registry.state().currentCa));
+    for (const store::Node &node : *stored) {
+        if (node.key.startsWith(control::kWorkerTokens) ||
+            QJsonDocument::fromJson(node.value)[u"reusable"].toBool())
+            tokens.items.append(tokenOf(node, m_registry.state().currentCa));
+    }
     std::ranges::sort(tokens.items, {}, &api::WorkerToken::created);
+    co_return tokens;
+}
+
+Task<api::Items<api::PendingToken>> WorkerAccess::listAllTokens()
+{
+    QD_CO_TRY_ASSIGN(stored, co_await readTokens());
+    const State &state = m_registry.state();
+    api::Items<api::PendingToken> tokens;
+    for (const store::Node &node : *stored) {
+        const QJsonObject json = QJsonDocument::fromJson(node.value).object();
+        const api::WorkerToken token = tokenOf(node, state.currentCa);
+        tokens.items.append(
+            {token.id, json[u"kind"].toString("worker"), token.name, json[u"role"].toString(),
+             token.expires,
+             json.contains(u"ca") ? json[u"ca"] == state.currentCa : !state.caReplaced});
+    }
     co_return tokens;
 }
 
 Task<> WorkerAccess::revokeToken(QString id)
 {
-    QD_CO_TRY_ASSIGN(stored, co_await readReusableTokens());
+    QD_CO_TRY_ASSIGN(stored, co_await readTokens());
     store::WriteRequest removal = store::deleteRequest({});
     for (const store::Node &node : *stored) {
         if (tokenIdOf(node) == id)
@@ -165,7 +208,7 @@ Task<> WorkerAccess::revokeToken(QString id)
     if (removal.key.isEmpty())
         co_return fail(
             code::notFound,
-            QStringLiteral("No reusable token has this ID. `qdctl token list` shows the IDs."));
+            QStringLiteral("No token has this ID. `qdctl access tokens` shows the IDs."));
     QD_CO_TRY(co_await store::write(m_store, removal));
     co_return {};
 }

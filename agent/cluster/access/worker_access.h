@@ -5,6 +5,7 @@
 #include "agent/cluster/control/worker_directory.h"
 #include "shared/net/rpc/serve.h"
 #include "shared/protocol/api/methods/cluster.h"
+#include "shared/protocol/api/methods/invitations.h"
 #include "shared/protocol/api/methods/worker_membership.h"
 
 namespace qd::control {
@@ -37,8 +38,10 @@ public:
 private:
     using FollowCall = rpc::CallOf<api::kWorkerFollow>;
 
-    /// Those for workers, and those of `--print-join-command` for voters.
-    Task<QList<store::Node>> readReusableTokens();
+    Task<api::IssuedToken> invite(api::InviteRequest request);
+    Task<api::IssuedToken> storeToken(QString directory, QJsonObject record, qint64 ttl);
+    Task<QList<store::Node>> readTokens();
+    Task<api::Items<api::PendingToken>> listAllTokens();
     Task<api::Items<api::WorkerToken>> listTokens();
     Task<> revokeToken(QString id);
     Task<api::WorkerJoinReply> join(api::WorkerJoinRequest request);

@@ -171,9 +171,10 @@ void Admission::take(
             }
             const QByteArray value = found->node.value;
             const QJsonObject json = QJsonDocument::fromJson(value).object();
+            const bool isInvitation = json[u"kind"] == kInvitationKind && json[u"version"] == 1;
             const Grant grant{
-                json.value(QLatin1String("kind")).toString(),
-                json.value(QLatin1String("role")).toString()};
+                isInvitation ? kConsole : json[u"kind"].toString(), json[u"role"].toString(),
+                json[u"name"].toString()};
             if (grant.kind != kind) {
                 done(fail(
                     code::denied,
@@ -272,8 +273,9 @@ void Admission::pair(const CallOf<api::kClusterPair> &call)
                 return;
             }
             const Role role = security::roleFromName(grant->role).value_or(Role::None);
+            const QString user = grant->name.isEmpty() ? name : grant->name;
             const auto certificate =
-                m_authority.issueForRequest(csr, {{Identity::Kind::Person, {}, role, name}, {}});
+                m_authority.issueForRequest(csr, {{Identity::Kind::Person, {}, role, user}, {}});
             if (!certificate) {
                 refuse(call, certificate.error());
                 return;
@@ -282,10 +284,10 @@ void Admission::pair(const CallOf<api::kClusterPair> &call)
                 QString::fromLatin1(*certificate),
                 QString::fromLatin1(m_authority.certificatePem()), m_about.clusterId,
                 m_about.clusterName, grant->role};
-            const auto recorded = [call, reply](const Result<void> &result) {
+            const auto recorded = [call, reply, user](const Result<void> &result) {
                 if (!result)
                     return refuse(call, result.error());
-                qCInfo(lcControl).noquote() << "paired" << call->name << "as" << reply.role;
+                qCInfo(lcControl).noquote() << "paired" << user << "as" << reply.role;
                 call.reply(reply);
             };
             if (m_hooks.record)

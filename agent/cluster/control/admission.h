@@ -49,6 +49,7 @@ private:
     struct Grant {
         QString kind;
         QString role;
+        QString name; ///< fixed by an invitation
     };
     void
     take(const QByteArray &secret, const QString &kind, std::function<void(Result<Grant>)> done);
@@ -64,6 +65,8 @@ private:
     Membership &m_membership;
 };
 
+/// A kind of its own, so that an older agent, which would not enforce the name, refuses it.
+inline const QString kInvitationKind = QStringLiteral("invitation");
 inline constexpr int kTokenSeconds = 900;
 inline constexpr int kReusableTokenSeconds = 3600;
 /// The tokens of voters and consoles.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/models/operations/collection_model.h"
 
+#include "console/models/operations/procedures.h"
 #include "shared/protocol/api/catalog.h"
 
 #include <QJSEngine>
@@ -68,11 +69,13 @@ void CollectionModel::subscribe()
     m_source.reset();
     m_table->attach(nullptr);
     m_rows.clear();
+    m_reply = {};
     Q_EMIT rowsChanged();
     if (m_client == nullptr || !m_active || !session())
         return;
-    m_keyField = keyFieldOf(m_collection);
-    m_source = m_client->subscribe(m_collection);
+    m_keyField = m_poll.value("key", keyFieldOf(m_collection)).toString();
+    m_source =
+        m_poll.isEmpty() ? m_client->subscribe(m_collection) : std::make_unique<Subscription>();
     auto presented = std::make_unique<Subscription>();
     Subscription *const out = presented.get();
     connect(m_source.get(), &Subscription::failed, out, &Subscription::failed);
@@ -92,6 +95,24 @@ void CollectionModel::subscribe()
     connect(staleness, &StalenessModel::changed, out, markStale);
     m_table->attach(std::move(presented));
     markStale();
+    if (!m_poll.isEmpty())
+        poll();
+}
+
+void CollectionModel::poll()
+{
+    const auto publish = [this](const Result<QCborMap> &reply) {
+        QTimer::singleShot(kPollMs, m_source.get(), [this] { poll(); });
+        const auto before = std::exchange(m_reply, reply.value_or(QCborMap()).toJsonObject());
+        if (!reply)
+            return Q_EMIT m_source->failed(reply.error());
+        QList<QCborMap> rows;
+        for (const auto &row : reply->value(m_poll.value("list").toString()).toArray())
+            rows.append(row.toMap());
+        if (before != m_reply)
+            Q_EMIT m_source->reset(rows);
+    };
+    callProcedure(*m_client, m_poll.value("method").toString(), {}).spawn(m_source.get(), publish);
 }
 
 QList<QCborMap> CollectionModel::take(const QList<QCborMap> &rows)

@@ -5,6 +5,7 @@
 #include "console/models/common/live_table_model.h"
 
 #include <QJSValue>
+#include <QJsonObject>
 
 namespace qd::models {
 
@@ -30,6 +31,9 @@ class CollectionModel : public qd::models::FeatureModel {
     Q_OBJECT
     QML_ELEMENT
     Q_PROPERTY(QString collection MEMBER m_collection NOTIFY sourceChanged)
+    /// {method, list, key}: polls a method instead. `list` is the field of its reply with the rows.
+    Q_PROPERTY(QVariantMap poll MEMBER m_poll NOTIFY sourceChanged)
+    Q_PROPERTY(QJsonObject reply MEMBER m_reply NOTIFY rowsChanged)
     /// The collection is subscribed to only while this is true.
     Q_PROPERTY(bool active MEMBER m_active NOTIFY sourceChanged)
     /// A function from a row to the fields of a PresentedRow, with at most kMaxColumns cells.
@@ -39,6 +43,7 @@ class CollectionModel : public qd::models::FeatureModel {
     Q_PROPERTY(QVariantMap rows MEMBER m_rows NOTIFY rowsChanged)
 public:
     static constexpr int kMaxColumns = 8;
+    static constexpr int kPollMs = 1'000;
 
     explicit CollectionModel(QObject *parent = nullptr);
 
@@ -53,10 +58,13 @@ Q_SIGNALS:
 private:
     void setClient(qd::session::Client *client) override;
     void subscribe();
+    void poll();
     QList<QCborMap> take(const QList<QCborMap> &rows);
 
     session::Client *m_client = nullptr;
     QString m_collection;
+    QVariantMap m_poll;
+    QJsonObject m_reply;
     QString m_keyField;
     bool m_active = false;
     QJSValue m_present;

@@ -2,7 +2,7 @@
 #include "console/models/operations/request_model.h"
 
 #include "console/client/api/workload_streams.h"
-#include "console/models/common/while_alive.h"
+#include "console/models/operations/procedures.h"
 #include "shared/os/home_directory.h"
 #include "shared/os/replace_file.h"
 #include "shared/os/text_file.h"
@@ -48,6 +48,7 @@ void RequestModel::setClient(session::Client *client)
 {
     m_client = client;
     m_streams = std::make_unique<QObject>();
+    Q_EMIT abandoned();
 }
 
 void RequestModel::send(
@@ -72,7 +73,7 @@ void RequestModel::send(
     }
     const session::CallOptions options{.deadlineMs = session::kWorkloadDeadlineMs};
     if (!returnsJsonLines(method)) {
-        m_client->call(method, request, options).then(whileAlive(this, finish));
+        callProcedure(*m_client, method, request, options).spawn(m_streams.get(), finish);
         return;
     }
     auto *const stream = new ScriptedStream(m_client->open(method, request, options));

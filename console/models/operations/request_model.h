@@ -21,11 +21,15 @@ public:
     /// Returns the error, or the empty string.
     Q_INVOKABLE static QString saveFiles(const QString &directory, const QVariantMap &files);
 
+Q_SIGNALS:
+    /// The client has changed, so the pending requests will not end.
+    void abandoned();
+
 private:
     void setClient(qd::session::Client *client) override;
 
     session::Client *m_client = nullptr;
-    /// The parent of the open streams.
+    /// The parent of the open streams and calls.
     std::unique_ptr<QObject> m_streams;
 };
 

@@ -66,7 +66,9 @@ QList<Finding> Attention::findings(const ClusterState &state, const health::Prob
              .kind = problem.kind,
              .key = problem.object,
              .node = problem.kind == u"nodeUnit" ? problem.node : QString(),
-             .remedy = problem.remedy});
+             .remedy = problem.remedy,
+             .rule = problem.rule,
+             .machine = problem.node});
     }
     return findings;
 }

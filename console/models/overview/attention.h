@@ -19,6 +19,8 @@ struct Finding {
     int done = 0; ///< of an operation's `total` steps
     int total = 0;
     QString remedy = {};
+    QString rule = {};
+    QString machine = {}; ///< the node that has the problem
 };
 
 /// What the Overview lists. Pure.

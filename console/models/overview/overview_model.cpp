@@ -23,6 +23,8 @@ QVariantList findingRows(const QList<Finding> &findings)
             {"title", each.title},
             {"detail", each.detail},
             {"remedy", each.remedy},
+            {"rule", each.rule},
+            {"machine", each.machine},
             {"kind", each.kind},
             {"key", each.key},
             {"node", each.node},

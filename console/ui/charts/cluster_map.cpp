@@ -29,6 +29,16 @@ QRectF withGap(const QRectF &rect, double gap)
         QPointF(rect.bottomRight().toPoint()) - QPointF(gap, gap)};
 }
 
+/// The rest stays empty, as free capacity. Tiny workloads get the space for a label.
+QRectF usedPart(const QRectF &body, const MapNode &node)
+{
+    const double whole = body.width() * body.height();
+    const double legible = std::min(whole / 5, 1600.0 * double(node.children.size()));
+    const double area = std::max(whole * node.filled, legible);
+    const double height = std::min(body.height(), std::max(area / body.width(), 20.0));
+    return body.isEmpty() ? body : QRectF(body.topLeft(), QSizeF(area / height, height));
+}
+
 template <class Tile>
 QList<double> mapWeights(const QList<Tile> &tiles)
 {
@@ -84,7 +94,7 @@ void ClusterMap::layOut(MapData map)
         if (header == 0)
             continue;
         const QList<MapTile> &children = nodes[index].children;
-        const QRectF body = rect.adjusted(6, header, -4, -4);
+        const QRectF body = usedPart(rect.adjusted(6, header, -4, -4), nodes[index]);
         const double inner = body.width() * body.height() > 400.0 * double(children.size()) ? 2 : 1;
         const QList<QRectF> parts = layOutTreemap(mapWeights(children), body, 2);
         for (qsizetype child = 0; child < children.size(); ++child)

@@ -50,6 +50,9 @@ Result<void> requireFree(Attempt &attempt, const QString &name)
 void report(Invocation &run, const Attempt &attempt, const session::Paired &paired)
 {
     const session::Profile &profile = paired.profile;
+    const QString user = security::claimedIdentity(QSslCertificate(profile.certificate)).name;
+    if (run.values().has("user") && run.values().text("user") != user)
+        run.out().note("The cluster issued the certificate to " + visible(user));
     if (run.json())
         run.out().json(
             {{QStringLiteral("profile"), profile.name},
@@ -99,12 +102,15 @@ void pair(Invocation &run)
     const auto text = argument == u"-" ? readStdinText(kMaxConfigFileBytes) : argument.toUtf8();
     if (!text)
         return run.fail(text.error());
-    const auto token = security::JoinToken::parse(QString::fromUtf8(*text));
+    const QString invitation = QString::fromUtf8(*text).trimmed();
+    const QString address =
+        values.has("address") ? values.text("address") : invitation.section(u'@', 1);
+    const auto token = security::JoinToken::parse(invitation.section(u'@', 0, 0));
     if (!token) {
         run.wrongUsage(explain(token.error()));
         return;
     }
-    if (!values.has(QStringLiteral("address"))) {
+    if (!values.has("address") && address.isEmpty()) {
         run.wrongUsage(
             QStringLiteral("--address ADDRESS is required: the address of a cluster node."));
         return;
@@ -117,8 +123,8 @@ void pair(Invocation &run)
         return run.fail(route.error());
     if (values.has(QStringLiteral("via")) && route->via().isEmpty())
         return run.wrongUsage(QStringLiteral("--via needs a jump host: [USER@]HOST[:PORT]"));
-    Attempt &attempt = *run.keep(std::make_unique<Attempt>(
-        values.text(QStringLiteral("config")), *token, values.text(QStringLiteral("address"))));
+    Attempt &attempt = *run.keep(
+        std::make_unique<Attempt>(values.text(QStringLiteral("config")), *token, address));
     attempt.pairing.setRoute(*route);
     attempt.profileName = values.text(QStringLiteral("name"));
     if (!attempt.profileName.isEmpty()) {
@@ -152,11 +158,12 @@ Applet pairApplet()
         "sent. The private key is generated locally and never leaves this machine. It is\n"
         "stored in the desktop's keychain if there is one, and otherwise in a file.";
     applet.arguments = {
-        {"TOKEN", "token from `qdctl cluster token`, or - to read it from standard input"}};
+        {"TOKEN", "invitation, token from `qdctl cluster token`, or - for standard input"}};
     applet.options = {
         {"address", "ADDRESS", "address of a cluster node, as host or host:port"},
         {"name", "NAME", "profile name (default: the cluster's name)"},
-        {"user", "USER", "user name in the certificate (default: user@host)"},
+        {"user", "USER",
+         "user name in the certificate (default: user@host); an invitation fixes it"},
         {"via", "HOST", "SSH jump host, as [user@]host[:port] or an alias from ~/.ssh/config"}};
     applet.examples = QStringList{
         "qdctl pair qd1.8a0c...f2 --address 10.0.0.11",

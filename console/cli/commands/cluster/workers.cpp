@@ -94,9 +94,9 @@ QList<Applet> workerApplets()
 
     Applet revoke;
     revoke.words = QStringList{"token", "revoke"};
-    revoke.summary = "Revoke a reusable join token.";
+    revoke.summary = "Revoke a token or an unused invitation.";
     revoke.details = "Nodes that have joined with it stay in the cluster.";
-    revoke.arguments = {{"ID", "token ID, as shown by `qdctl token list`"}};
+    revoke.arguments = {{"ID", "token ID, as shown by `qdctl access tokens`"}};
     revoke.examples = QStringList{"qdctl token revoke 3f9a1c07b2d4"};
     revoke.run = [](Invocation &run) {
         const QString id = run.values().text("ID");

@@ -2,6 +2,7 @@
 #include "console/cli/core/invocation.h"
 #include "console/client/session/kube_access.h"
 #include "console/client/session/user_profiles.h"
+#include "console/client/users/users.h"
 #include "shared/base/host_port.h"
 #include "shared/formats/kube/yaml.h"
 
@@ -31,20 +32,6 @@ QJsonObject credentialPlugin(const QString &config, const QString &profile)
     return {{"exec", exec}};
 }
 
-QJsonObject kubeconfigOf(const QString &name, const QJsonObject &cluster, const QJsonObject &user)
-{
-    const auto named = [&name](const char *field, const QJsonObject &value) {
-        return QJsonArray{QJsonObject{{"name", name}, {field, value}}};
-    };
-    return {
-        {"apiVersion", "v1"},
-        {"kind", "Config"},
-        {"clusters", named("cluster", cluster)},
-        {"users", named("user", user)},
-        {"contexts", named("context", {{"cluster", name}, {"user", name}})},
-        {"current-context", name}};
-}
-
 void printKubeconfig(Invocation &run, const session::KubeAccess &access)
 {
     const QString config = run.values().text("config");
@@ -69,7 +56,7 @@ void printKubeconfig(Invocation &run, const session::KubeAccess &access)
         embeds ? QJsonObject{{"client-certificate-data", base64Of(access.certificatePem)},
                              {"client-key-data", base64Of(access.keyPem)}}
                : credentialPlugin(config, profile->name);
-    const QJsonObject document = kubeconfigOf(profile->name, cluster, user);
+    const QJsonObject document = users::kubeconfigOf(profile->name, cluster, user);
     if (run.json())
         run.out().json(document);
     else

@@ -1,0 +1,226 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/client/users/users.h"
+
+#include "console/client/kube/client.h"
+#include "console/client/session/calls.h"
+#include "console/client/session/remote_client.h"
+#include "shared/base/host_port.h"
+#include "shared/base/invalid.h"
+#include "shared/formats/kube/json.h"
+#include "shared/formats/kube/labels.h"
+#include "shared/formats/kube/status.h"
+#include "shared/formats/kube/yaml.h"
+#include "shared/protocol/api/methods/access.h"
+#include "shared/protocol/api/methods/invitations.h"
+#include "shared/protocol/api/methods/kube.h"
+
+namespace qd::users {
+namespace {
+
+using kube::stringAt;
+using Kube = kubeclient::Client;
+using Object = QJsonObject;
+
+constexpr qint64 kDaySeconds = 86'400;
+constexpr qsizetype kMaxNamespaces = 100;
+const QString kHome = "quarterdeck-users";
+const QString kUserLabel = "quarterdeck/user";
+const QString kEnforceLabel = "pod-security.kubernetes.io/enforce";
+const QMap<QString, QString> kClusterRoles{{"viewer", "view"}, {"operator", "edit"}};
+const kube::Resource kNamespaces{{}, "Namespace", {}, "namespaces"};
+const kube::Resource kAccounts{{}, "ServiceAccount",          {}, "serviceaccounts",
+                               {}, kube::Resource::Namespaced};
+const kube::Resource kBindings{
+    {}, "RoleBinding", "rbac.authorization.k8s.io", "rolebindings", {}, kube::Resource::Namespaced};
+
+Task<kubeclient::Written> post(const Kube &server, const QString &path, const Object &body)
+{
+    return server.send({"POST", path, {}, "application/json", kube::toCompactJson(body)});
+}
+
+Result<void> checkConfined(const Request &request)
+{
+    if (!kube::isDnsLabel(request.name))
+        return invalid("With namespaces, a name has 1 to 63 lowercase letters, digits or dashes.");
+    if (!kClusterRoles.contains(request.role))
+        return invalid("With namespaces, the role is viewer or operator.");
+    if (request.ttl < 600 || request.ttl > 365 * kDaySeconds)
+        return invalid("Access to namespaces lasts from 10 minutes to 365 days.");
+    for (const QString &ns : request.namespaces) {
+        if (!kube::isDnsLabel(ns) || ns == kHome || ns.startsWith(u"kube-"))
+            return invalid(QStringLiteral("The namespace \"%1\" is invalid or reserved.").arg(ns));
+    }
+    return require(request.namespaces.size() <= kMaxNamespaces, "More than 100 namespaces");
+}
+
+/// The controllers of an older voter would create pods without Pod Security.
+Task<> requireCurrentVoters(session::Client &client)
+{
+    QD_CO_TRY_ASSIGN(nodes, co_await fromFuture(session::call(client, api::kNodeList)));
+    for (const Node &node : nodes->items) {
+        if (node.worker || node.role == Node::Role::Proxy)
+            continue;
+        auto call = fromFuture(session::call(client, api::kAccessTokens, {}, {.node = node.id}));
+        const auto reply = co_await call;
+        if (!reply && reply.error().code != code::denied)
+            co_return fail(reply.error().during(node.name + " must be running and up to date"));
+        QD_CO_TRY(reply);
+    }
+    co_return {};
+}
+
+/// Creates the namespace if it is missing. `enforces`: its pods must not get root on the nodes.
+Task<> prepareNamespace(Kube server, QString ns, bool enforces, bool dryRun)
+{
+    const auto stored = co_await server.get(kNamespaces, QString(), ns);
+    if (!stored && !kube::hasReason(stored.error(), "NotFound"))
+        co_return fail(stored.error());
+    Object object = stored.value_or(Object{{"apiVersion", "v1"}, {"kind", "Namespace"}});
+    const QString level = kube::objectAt(object, "metadata.labels").value(kEnforceLabel).toString();
+    if (enforces && level == u"privileged")
+        co_return invalid(ns + " allows privileged pods, so its users would be root on the nodes.");
+    if (stored && (!enforces || !level.isEmpty()))
+        co_return {};
+    Object labels = kube::objectAt(object, "metadata.labels");
+    labels.insert(kEnforceLabel, "baseline");
+    kube::setAt(object, "metadata.labels", labels);
+    kube::setAt(object, "metadata.name", ns);
+    const kubeclient::WriteOptions options{.dryRun = dryRun};
+    auto write = stored ? server.replace(object, options) : server.create(object, options);
+    QD_CO_TRY_ASSIGN(written, co_await write);
+    co_return require(written->warnings.isEmpty(), written->warnings.join("; "));
+}
+
+Task<> removeBindings(Kube server, QString user)
+{
+    const kubeclient::Query query{{}, kUserLabel + u'=' + user};
+    QD_CO_TRY_ASSIGN(bindings, co_await server.list(kBindings, query));
+    for (const Object &each : bindings->items) {
+        const QString ns = stringAt(each, "metadata.namespace");
+        QD_CO_TRY(co_await server.remove(kBindings, ns, stringAt(each, "metadata.name")));
+    }
+    co_return {};
+}
+
+/// Returns the token.
+Task<QString> grant(Kube server, Request request)
+{
+    QD_CO_TRY(co_await removeBindings(server, request.name)); // of an earlier user of this name
+    const Object subject{{"kind", "ServiceAccount"}, {"namespace", kHome}, {"name", request.name}};
+    const Object labels{{kUserLabel, request.name}};
+    const Object binding{
+        {"metadata", Object{{"name", "quarterdeck-user-" + request.name}, {"labels", labels}}},
+        {"roleRef", Object{{"kind", "ClusterRole"}, {"name", kClusterRoles[request.role]}}},
+        {"subjects", QJsonArray{subject}}};
+    for (const QString &ns : std::as_const(request.namespaces)) {
+        QD_CO_TRY(co_await prepareNamespace(server, ns, request.role != u"viewer", false));
+        QD_CO_TRY(co_await post(server, kBindings.path(ns), binding));
+    }
+    const Object lifetime{{"spec", Object{{"expirationSeconds", request.ttl}}}};
+    const QString path = kAccounts.path(kHome, request.name) + "/token";
+    QD_CO_TRY_ASSIGN(issued, co_await post(server, path, lifetime));
+    co_return stringAt(issued->object, "status.token");
+}
+
+Task<Invitation> inviteConfined(session::Client &client, Request request, QString host)
+{
+    request.ttl = request.ttl == 0 ? 90 * kDaySeconds : request.ttl;
+    request.namespaces.removeDuplicates();
+    QD_CO_TRY(checkConfined(request));
+    QD_CO_TRY(co_await requireCurrentVoters(client));
+    QD_CO_TRY_ASSIGN(endpoint, co_await fromFuture(session::call(client, api::kKubeEndpoint)));
+    QD_CO_TRY_ASSIGN(ca, co_await fromFuture(session::call(client, api::kAccessRotation)));
+    const Kube server(kubeclient::sessionTransport(client));
+    for (const QString &ns : std::as_const(request.namespaces))
+        QD_CO_TRY(co_await prepareNamespace(server, ns, request.role != u"viewer", true));
+    QD_CO_TRY(co_await prepareNamespace(server, kHome, false, false));
+    const QDateTime expires = QDateTime::currentDateTimeUtc().addSecs(request.ttl);
+    const Object notes{
+        {"quarterdeck/role", request.role},
+        {"quarterdeck/namespaces", request.namespaces.join(u',')},
+        {"quarterdeck/expires", expires.toString(Qt::ISODate)},
+        {"quarterdeck/ca", ca->fingerprint}};
+    Object account{{"metadata", Object{{"name", request.name}, {"annotations", notes}}}};
+    kube::setAt(account, "metadata.labels", Object{{kUserLabel, request.name}});
+    const auto created = co_await post(server, kAccounts.path(kHome), account);
+    if (!created && kube::hasReason(created.error(), "AlreadyExists"))
+        co_return fail(code::conflict, request.name + " exists already. Revoke that user first.");
+    QD_CO_TRY(created);
+    const auto token = co_await grant(server, request);
+    if (!token) {
+        const auto undone = co_await revokeConfined(client, request.name);
+        co_return fail(undone ? token.error() : token.error().during("Revoke the incomplete user"));
+    }
+    const Object cluster{
+        {"server", "https://" + formatHostPort(host, quint16(endpoint->port))},
+        {"tls-server-name", endpoint->serverName},
+        {"certificate-authority-data", QString(endpoint->authority.toLatin1().toBase64())}};
+    const Object file = kubeconfigOf(
+        request.name + u'@' + host, cluster, {{"token", *token}}, request.namespaces.first());
+    co_return Invitation{kube::toYaml(file), expires};
+}
+
+} // namespace
+
+Object
+kubeconfigOf(const QString &name, const Object &cluster, const Object &user, const QString &ns)
+{
+    const auto named = [&name](const char *field, const Object &value) {
+        return QJsonArray{Object{{"name", name}, {field, value}}};
+    };
+    Object context{{"cluster", name}, {"user", name}};
+    if (!ns.isEmpty())
+        context.insert("namespace", ns);
+    return {
+        {"apiVersion", "v1"},
+        {"kind", "Config"},
+        {"clusters", named("cluster", cluster)},
+        {"users", named("user", user)},
+        {"contexts", named("context", context)},
+        {"current-context", name}};
+}
+
+QString addressOf(const session::Client &client)
+{
+    const auto *const remote = qobject_cast<const session::RemoteClient *>(&client);
+    return remote ? remote->connectedTo() : QStringLiteral("localhost");
+}
+
+Task<Invitation> invite(session::Client &client, Request request)
+{
+    QD_CO_TRY_ASSIGN(node, parseHostPort(request.address, rpc::kControlPort));
+    if (!request.namespaces.isEmpty())
+        co_return co_await inviteConfined(client, request, node->host);
+    auto call =
+        session::call(client, api::kAccessInvite, {request.name, request.role, request.ttl});
+    QD_CO_TRY_ASSIGN(issued, co_await fromFuture(call));
+    co_return Invitation{issued->token + u'@' + request.address.trimmed(), issued->expires};
+}
+
+Task<api::Items<ConfinedUser>> listConfined(session::Client &client)
+{
+    QD_CO_TRY_ASSIGN(ca, co_await fromFuture(session::call(client, api::kAccessRotation)));
+    const Kube server(kubeclient::sessionTransport(client));
+    const kubeclient::Query query{kHome, kUserLabel};
+    QD_CO_TRY_ASSIGN(accounts, co_await server.list(kAccounts, query));
+    api::Items<ConfinedUser> users;
+    for (const Object &account : accounts->items) {
+        const auto notes = kube::stringMapAt(account, "metadata.annotations");
+        const auto expires = QDateTime::fromString(notes["quarterdeck/expires"], Qt::ISODate);
+        users.items.append(
+            {stringAt(account, "metadata.name"), notes["quarterdeck/role"],
+             notes["quarterdeck/namespaces"].split(u','), expires,
+             notes["quarterdeck/ca"] == ca->fingerprint && expires > QDateTime::currentDateTime()});
+    }
+    co_return users;
+}
+
+Task<> revokeConfined(session::Client &client, QString name)
+{
+    QD_CO_TRY(require(kube::isDnsLabel(name), "Invalid user name"));
+    const Kube server(kubeclient::sessionTransport(client));
+    QD_CO_TRY(co_await server.remove(kAccounts, kHome, name));
+    co_return co_await removeBindings(server, name);
+}
+
+} // namespace qd::users

@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/models/operations/procedures.h"
+
+#include "console/client/doctor/bundle.h"
+#include "console/client/doctor/examine.h"
+#include "console/client/users/users.h"
+#include "console/models/common/guarded_client.h"
+#include "shared/os/home_directory.h"
+
+namespace qd::models {
+namespace {
+
+Task<QCborMap> inviteUser(session::Client &client, QCborMap parameters)
+{
+    auto request = api::fromCbor<users::Request>(parameters);
+    QD_CO_TRY(request);
+    const auto *const guarded = qobject_cast<GuardedClient *>(&client);
+    if (request->address.isEmpty())
+        request->address = users::addressOf(guarded ? guarded->inner() : client);
+    QD_CO_TRY_ASSIGN(invitation, co_await users::invite(client, *request));
+    co_return api::toMap(*invitation);
+}
+
+Task<QCborMap> listUsers(session::Client &client)
+{
+    QD_CO_TRY_ASSIGN(listing, co_await users::listConfined(client));
+    co_return api::toMap(*listing);
+}
+
+Task<QCborMap> revokeUser(session::Client &client, QString name)
+{
+    QD_CO_TRY(co_await users::revokeConfined(client, name));
+    co_return QCborMap();
+}
+
+Task<QCborMap> runDoctor(session::Client &client, QString bundle)
+{
+    QD_CO_TRY_ASSIGN(report, co_await doctor::examineCluster(client, doctor::Scope()));
+    QCborMap reply = QCborMap::fromJsonObject(report->toJson());
+    if (!bundle.isEmpty()) {
+        QD_CO_TRY_ASSIGN(gaps, co_await doctor::writeBundle(client, *report, expandHome(bundle)));
+        reply.insert(QLatin1String("missing"), gaps->join("; "));
+    }
+    co_return reply;
+}
+
+} // namespace
+
+Task<QCborMap> callProcedure(
+    session::Client &client, const QString &name, const QCborMap &parameters,
+    const session::CallOptions &options)
+{
+    if (name == u"console.invite")
+        return inviteUser(client, parameters);
+    if (name == u"console.users")
+        return listUsers(client);
+    if (name == u"console.revokeUser")
+        return revokeUser(client, parameters.value("name").toString());
+    if (name == u"console.doctor")
+        return runDoctor(client, parameters.value("bundle").toString());
+    return fromFuture(client.call(name, parameters, options));
+}
+
+} // namespace qd::models

@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+import Quarterdeck
+
+// The tokens, the namespace users, or the CA. Only the visible panel sends requests.
+OperationsPage {
+    id: page
+
+    required property string shown
+    readonly property var commonColumns: [
+        {"title": qsTr("State"), "value": row => row.valid ? "valid" : "expired", "kind": "state",
+         "width": 120},
+        {"title": qsTr("Name"), "field": "name"},
+        {"title": qsTr("Role"), "value": row => Format.role(row.role ?? ""), "width": 100},
+        {"title": qsTr("Expires"), "field": "expires", "kind": "time", "width": 190}
+    ]
+
+    CollectionPanel {
+        visible: page.shown === "tokens"
+        title: qsTr("Tokens and unused invitations")
+        poll: ({"method": "access.tokens", "list": "items", "key": "id"})
+        emptyText: qsTr("No tokens.")
+        nameOf: row => `${row.id} ${row.name}`
+        columns: page.commonColumns.concat([
+            {"title": qsTr("Kind"), "field": "kind", "width": 110},
+            {"title": qsTr("ID"), "field": "id", "kind": "mono", "width": 140}])
+        actions: RequestAction {
+            text: qsTr("Revoke token")
+            method: "token.revoke"
+            description: qsTr("Nodes that have joined with it stay in the cluster.")
+            doneText: qsTr("The token is revoked")
+            danger: true
+            needsRow: true
+            initial: row => ({"id": row.id})
+        }
+    }
+    CollectionPanel {
+        visible: page.shown === "users"
+        title: qsTr("Users confined to namespaces")
+        poll: ({"method": "console.users", "list": "items", "key": "name"})
+        emptyText: qsTr("No users. Invite one, and enter their namespaces.")
+        columns: page.commonColumns.concat([{"title": qsTr("Namespaces"), "field": "namespaces"}])
+        actions: RequestAction {
+            text: qsTr("Revoke user")
+            method: "console.revokeUser"
+            description: qsTr("The kubeconfig stops working. What the user has created stays.")
+            doneText: qsTr("The user is revoked")
+            danger: true
+            needsRow: true
+            initial: row => ({"name": row.name})
+        }
+    }
+    CollectionPanel {
+        visible: page.shown === "ca"
+        title: qsTr("Certificate authority")
+        poll: ({"method": "access.rotation", "list": "nodes", "key": "name"})
+        note: ({
+            "none": qsTr("It has never been replaced"),
+            "distributing": qsTr("Step 1 of 2: the voters fetch the new key"),
+            "reissuing": qsTr("Step 2 of 2: each node reissues its certificate"),
+            "complete": qsTr("Replaced. Take a new backup, and invite namespace users again.")
+        })[reply.phase] ?? ""
+        problem: Array.from(reply.mustPairAgain ?? [])
+            .map(entry => qsTr("%1 must pair again.").arg(entry.name)).join(" ")
+        columns: [
+            {"title": qsTr("State"), "field": "state", "kind": "state", "width": 170},
+            {"title": qsTr("Node"), "field": "name", "width": 200},
+            {"title": qsTr("Details"), "value": row => row.state === "done" ? reply.fingerprint
+                : row.reachable ? "" : qsTr("Unreachable. It switches when it returns.")}
+        ]
+        actions: RequestAction {
+            text: qsTr("Replace the CA")
+            method: "access.rotateCa"
+            description: qsTr("The voters fetch a new key, then each node reissues its certificate. "
+                              + "The cluster keeps serving. Unused tokens, service account tokens "
+                              + "and the kubeconfigs of namespace users stop working.")
+            doneText: qsTr("The rotation has started")
+            danger: true
+        }
+    }
+}

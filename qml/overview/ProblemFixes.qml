@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+import QtQuick
+import Quarterdeck
+import Quarterdeck.Models
+
+// What the button of each problem does.
+RequestDialog {
+    id: fixes
+
+    // [label, rules, target]. A target is a request, or a kind of object to show. The key is the
+    // problem's if the kinds agree, or else the entry's fourth element.
+    readonly property var table: [
+        [qsTr("Restore quorum"), "cluster.quorum site.alone", "member"],
+        [qsTr("Manage members"), "cluster.alarm", "member"],
+        [qsTr("Manage nodes"), "cluster.voters node.memory node.pressure disk.space", "node"],
+        [qsTr("Replace node"), "node.lost", "provision", "replace"],
+        [qsTr("Open shell"), "node.engine node.oldEngine node.oldAgent service.range "
+         + "dns.unreachable", "shell"],
+        [qsTr("Uncordon"), "node.cordoned node.drained", fixes.uncordon],
+        [qsTr("Enable network"), "overlay.missing overlay.off", fixes.enableNetwork],
+        [qsTr("Diagnose"), "node.silent overlay.unreachable overlay.link service.rules dns.down "
+         + "check.node check.failed", "doctor"],
+        [qsTr("Open network"), "overlay.down overlay.warning overlay.firewall overlay.unencrypted",
+         "overlayNode"],
+        [qsTr("Open settings"), "site.checkpoint", "autonomy"],
+        [qsTr("Open settings"), "encryption.key encryption.pending", "encryption"],
+        [qsTr("Open settings"), "address.down address.pending", "address"],
+        [qsTr("Open settings"), "ingress.down ingress.stale ingress.route", "ingress"],
+        [qsTr("Open settings"), "tls.failed tls.expiring", "tlsCertificate"],
+        [qsTr("Open settings"), "logs.export metrics.failed", "monitoring"],
+        [qsTr("Manage volumes"), "volume.lost volume.move volume.fenced", "volume"],
+        [qsTr("Manage backups"), "backup.failed backup.missed", "backup"],
+        [qsTr("Review task"), "rollout.halted rollout.timedOut rollout.blocked rollout.rolledBack "
+         + "rollout.canary", "task"],
+        [qsTr("Review update"), "update.halted", "updateGroup"],
+        [qsTr("Review update"), "update.failed update.rolledBack", "nodeUpdate"],
+        [qsTr("Troubleshoot"), "unit.crashLoop unit.failed", "unit"],
+        [qsTr("Troubleshoot"), "unit.local", "nodeUnit"],
+        [qsTr("Troubleshoot"), "unit.unscheduled", "placement"],
+        [qsTr("Troubleshoot"), "pod.failing pod.unschedulable object.failing workload.stalled "
+         + "workload.unavailable service.endpoints", "kube", "pods"],
+        [qsTr("Manage access"), "certificate.expired certificate.expiring", "certificate"]
+    ]
+    readonly property RequestAction uncordon: RequestAction {
+        text: qsTr("Uncordon")
+        method: "node.uncordon"
+        description: qsTr("The node accepts new workloads again.")
+        doneText: qsTr("The node is schedulable")
+        initial: row => ({"nodeId": row.key})
+    }
+    readonly property RequestAction enableNetwork: RequestAction {
+        text: qsTr("Enable network")
+        method: "network.enable"
+        description: qsTr("Starts the pod network on all nodes, now and at every boot.")
+        doneText: qsTr("The pod network is enabled")
+        shortfall: reply => Array.from(reply.warnings ?? []).join(" ")
+    }
+
+    // Alerts, and the rules of a newer agent, open their object.
+    function entryOf(row: var): var {
+        return fixes.table.find(entry => entry[1].split(" ").includes(row.rule))
+               ?? [qsTr("Show details"), "", row.kind || "doctor"];
+    }
+    function apply(row: var): void {
+        const [, , target, key] = fixes.entryOf(row);
+        if (row.key === "*" && [fixes.uncordon, "provision", "shell"].includes(target))
+            fixes.session.showObject("node", "", ""); // the row stands for several nodes
+        else if (typeof target !== "string")
+            fixes.begin(target, row, row.title);
+        else if (target === row.kind)
+            fixes.session.showObject(target, row.key, row.node);
+        else
+            fixes.session.showObject(target, key ?? "", row.machine ?? "");
+    }
+}

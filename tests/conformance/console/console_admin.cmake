@@ -1,0 +1,1 @@
+qd_python_test(gui_console_admin SCRIPT console_admin.py TIMEOUT 400 LABEL gui AREA console FULL)
