@@ -84,9 +84,7 @@ Row {
             forwardDialog.open();
             remotePort.edit();
         } else if (verb === "undo") {
-            revision.choices = Array.from(actions.details.revisions);
-            revision.value = revision.choices[0].id;
-            undoDialog.open();
+            undoDialog.get().begin("history", target.key.replace("Deployment/", ""), "deployment");
         } else if (verb === "restart") {
             restartDialog.begin(target.name);
         } else if (verb === "delete") {
@@ -126,7 +124,7 @@ Row {
         target: actions.model
 
         function onConnectionChanged(): void {
-            for (const dialog of [scaleDialog, forwardDialog, undoDialog, restartDialog,
+            for (const dialog of [scaleDialog, forwardDialog, restartDialog,
                                   restartManyDialog, deleteDialog])
                 dialog.close();
         }
@@ -183,25 +181,10 @@ Row {
                 forwardDialog.close();
         }
     }
-    FormDialog {
+    OnDemand {
         id: undoDialog
 
-        width: 460
-        title: qsTr("Roll back to an earlier revision?")
-        text: actions.targetText
-        actText: qsTr("Roll back")
-        allowed: actions.model.mayChange
-        fields: FormChoice {
-            id: revision
-
-            width: undoDialog.availableWidth
-            label: qsTr("Revision")
-            choices: []
-        }
-        onSubmitted: {
-            undoDialog.close();
-            actions.model.undo(actions.target.key, revision.value);
-        }
+        sourceComponent: DeployDialog { session: actions.model.session }
     }
     AskDialog {
         id: restartDialog

@@ -38,6 +38,7 @@ WorkspaceStack {
     OperationsWorkspaceEntry {}
     NetworkWorkspaceEntry {}
     AllClustersWorkspaceEntry {}
+    ApplicationsWorkspaceEntry {}
     PodsWorkspaceEntry {
         session: stack.session
     }

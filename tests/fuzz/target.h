@@ -33,6 +33,7 @@ Target tableRowsTarget();
 Target releaseHeaderTarget();
 Target consoleTextTarget();
 Target omahaTarget();
+Target deployFormTarget();
 Target monitoringTarget();
 Target balancerTarget();
 Target updateRecordTarget();

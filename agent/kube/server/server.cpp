@@ -112,7 +112,8 @@ Server::Server(
                        .map([this](const security::Authority &authority) {
                            return api::KubeEndpoint{
                                m_setup.port, kServerName,
-                               QString::fromLatin1(authority.certificatePem())};
+                               QString::fromLatin1(authority.certificatePem()),
+                               m_context.cache.isActive()};
                        }));
     });
 }

@@ -16,6 +16,7 @@ std::vector<Target> targets()
         commandLineTarget(),
         composeTarget(),
         containerRequestTarget(),
+        deployFormTarget(),
         dockerApiTarget(),
         etcdV3Target(),
         externalLogTarget(),

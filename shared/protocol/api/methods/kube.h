@@ -7,10 +7,11 @@ namespace qd::api {
 
 /// The API server accepts the client certificate of the control connection, with the same role.
 struct KubeEndpoint {
-    int port = 0;       ///< on the same host as the control port
-    QString serverName; ///< a name in the server's certificate
-    QString authority;  ///< PEM of the CA that signed the server's certificate
-    QD_FIELDS(port, serverName, authority)
+    int port = 0;        ///< on the same host as the control port
+    QString serverName;  ///< a name in the server's certificate
+    QString authority;   ///< PEM of the CA that signed the server's certificate
+    bool active = false; ///< the API has been used, so a request starts nothing new
+    QD_FIELDS(port, serverName, authority, active)
 };
 
 inline constexpr Method<NoParameters, KubeEndpoint> kKubeEndpoint{

@@ -1,0 +1,217 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/client/deploy/revisions.h"
+#include "shared/base/invalid.h"
+#include "shared/formats/kube/labels.h"
+#include "shared/formats/kube/status.h"
+
+#include <QSet>
+
+namespace qd::deploy {
+namespace {
+
+using kube::hasReason;
+using kube::stringAt;
+using kubeclient::Client;
+
+const QString kOwnerAnnotation = QStringLiteral("quarterdeck/application");
+
+/// Puts an object after the kinds that it may need.
+qsizetype applyRank(const QJsonObject &object)
+{
+    static const QString kinds = "Namespace CustomResourceDefinition ServiceAccount ClusterRole "
+                                 "Role Secret ConfigMap PersistentVolumeClaim RoleBinding Service";
+    static const QStringList first = kinds.split(u' ');
+    return std::ranges::find(first, stringAt(object, "kind")) - first.begin();
+}
+
+Result<void> prepare(Application &app)
+{
+    for (const QString &name : {app.name, app.ns}) {
+        if (!kube::isDnsLabel(name))
+            return invalid("Invalid name \"" + name + "\"; expected a-z, 0-9 and -, up to 63");
+    }
+    if (app.objects.isEmpty() || app.objects.size() > kMaxObjects)
+        return invalid(QStringLiteral("An application needs 1 to %1 objects").arg(kMaxObjects));
+    QSet<QString> seen;
+    for (QJsonObject &object : app.objects) {
+        for (const char *key : {"apiVersion", "kind", "metadata.name"})
+            QD_TRY(require(!stringAt(object, key).isEmpty(), nameOf(object) + " has no " + key));
+        const QString identity = identityOf(object, app.ns);
+        QD_TRY(require(!seen.contains(identity), nameOf(object) + " is defined twice"));
+        seen.insert(identity);
+        if (applyRank(object) == 0)
+            continue; // applications may share a namespace
+        if (!kube::objectAt(object, "metadata.labels").contains(kInstanceLabel))
+            kube::setEntry(object, "metadata.labels", kInstanceLabel, app.name);
+        const QString owner = app.ns + u'/' + app.name;
+        kube::setEntry(object, "metadata.annotations", kOwnerAnnotation, owner);
+        kube::setEntry(object, "metadata.annotations", kSourceAnnotation, app.source);
+    }
+    std::ranges::stable_sort(app.objects, {}, applyRank);
+    return {};
+}
+
+QJsonObject desiredPart(QJsonObject object)
+{
+    for (const char *path :
+         {"status", "metadata.managedFields", "metadata.resourceVersion", "metadata.generation"})
+        kube::removeAt(object, path);
+    return object;
+}
+
+/// Whether the plan creates a `kind` with this value at `path`.
+bool creates(const Plan &plan, QStringView kind, const char *path, const QString &value)
+{
+    return std::ranges::any_of(plan.changes, [&](const Change &change) {
+        return change.action == Change::Create && stringAt(change.object, "kind") == kind &&
+               stringAt(change.object, path) == value;
+    });
+}
+
+Task<Change> planObject(Client client, Plan &plan, QJsonObject object)
+{
+    const Application &app = plan.application;
+    const QString kind = stringAt(object, "kind");
+    Change change{Change::Create, object, {}, object};
+    if (creates(plan, u"CustomResourceDefinition", "spec.names.kind", kind)) {
+        plan.warnings += nameOf(object) + " is not validated, because its kind is new";
+        co_return change;
+    }
+    const auto stored = co_await client.getStored(object, app.ns);
+    if (!stored && !hasReason(stored.error(), "NotFound"))
+        co_return fail(stored.error());
+    kubeclient::WriteOptions options{app.ns, true, true};
+    const QString ns = kube::valueAt(object, "metadata.namespace").toString(app.ns);
+    if (!stored && creates(plan, u"Namespace", "metadata.name", ns)) {
+        kube::removeAt(object, "metadata.namespace"); // a dry run needs an existing one
+        options.ns = "default";
+        const auto trial = co_await client.create(object, options);
+        if (trial)
+            plan.warnings += trial->warnings;
+        else if (hasReason(trial.error(), "Forbidden") || hasReason(trial.error(), "NotFound"))
+            plan.warnings += nameOf(object) + " is not validated, because its namespace is new";
+        else if (!hasReason(trial.error(), "AlreadyExists"))
+            co_return fail(trial.error());
+        co_return change;
+    }
+    change.before = stored.value_or(QJsonObject());
+    if (const QString owner = ownerOf(change.before); stored && kind != u"Namespace") {
+        if (owner.isEmpty())
+            plan.warnings += nameOf(object) + " already exists, and becomes part of " + app.name;
+        else if (kube::annotationOf(*stored, kOwnerAnnotation) != ownerOf(object))
+            co_return fail(code::conflict, "It belongs to the application or release " + owner);
+    }
+    const auto trial = co_await client.apply(object, options);
+    if (stored && (kind == u"Job" || kind == u"Pod") &&
+        (trial ? statusOf(*stored).state == Status::Failed : hasReason(trial.error(), "Invalid"))) {
+        const auto fresh = co_await client.create(object, options);
+        if (!fresh && !hasReason(fresh.error(), "AlreadyExists"))
+            co_return fail(fresh.error());
+        change.action = Change::Replace;
+        co_return change;
+    }
+    QD_CO_TRY(trial);
+    plan.warnings += trial->warnings;
+    if (stored) {
+        change.after = trial->object;
+        const bool isSame = desiredPart(*stored) == desiredPart(change.after);
+        change.action = isSame ? Change::Unchanged : Change::Update;
+    }
+    co_return change;
+}
+
+void addRemoval(Plan &plan, const QJsonObject &stored, bool withVolumes)
+{
+    const QString kind = stringAt(stored, "kind");
+    const bool isKept = kind.startsWith(u"PersistentVolume")
+                            ? !withVolumes
+                            : kind == u"Namespace" || kind == u"CustomResourceDefinition" ||
+                                  kube::annotationOf(stored, "helm.sh/resource-policy") == u"keep";
+    const auto isPlanned = [id = identityOf(stored)](const Change &change) {
+        return identityOf(change.before) == id;
+    };
+    if (std::ranges::none_of(plan.changes, isPlanned))
+        plan.changes.append({isKept ? Change::Keep : Change::Delete, stored, stored});
+}
+
+/// Removes what earlier revisions have deployed, if it still belongs to the application.
+Task<> planPruning(Client client, Plan &plan, QList<Revision> history, bool withVolumes)
+{
+    const Application &app = plan.application;
+    QMap<QString, QJsonObject> candidates;
+    for (auto revision = history.crbegin(); revision != history.crend(); ++revision) {
+        for (const QJsonObject &object : revision->application.objects)
+            candidates.insert(identityOf(object, app.ns), object);
+    }
+    for (const QJsonObject &object : app.objects)
+        candidates.remove(identityOf(object, app.ns));
+    for (const QJsonObject &object : std::as_const(candidates)) {
+        const auto stored = co_await client.getStored(object, app.ns);
+        if (stored && ownerOf(*stored) == app.ns + u'/' + app.name)
+            addRemoval(plan, *stored, withVolumes);
+        else if (!stored && stored.error().code == code::badInput) // its kind is no longer served
+            plan.warnings += nameOf(object) + ": " + stored.error().text();
+        else if (!stored && !hasReason(stored.error(), "NotFound"))
+            co_return fail(stored.error().during(nameOf(object)));
+    }
+    co_return {};
+}
+
+} // namespace
+
+QString nameOf(const QJsonObject &object)
+{
+    return stringAt(object, "kind") + u'/' + stringAt(object, "metadata.name");
+}
+
+QString ownerOf(const QJsonObject &object)
+{
+    const QString release = kube::annotationOf(object, "meta.helm.sh/release-name");
+    if (release.isEmpty())
+        return kube::annotationOf(object, kOwnerAnnotation);
+    return kube::annotationOf(object, "meta.helm.sh/release-namespace") + u'/' + release;
+}
+
+Task<Plan> plan(Client client, Application application)
+{
+    QD_CO_TRY(prepare(application));
+    QD_CO_TRY_ASSIGN(history, co_await revisions(client, application));
+    Plan result{application, {}, {}, history->value(0).number};
+    QJsonObject home{{"apiVersion", "v1"}, {"kind", "Namespace"}};
+    kube::setAt(home, "metadata.name", application.ns);
+    const auto stored = co_await client.getStored(home, application.ns); // may be forbidden
+    if (!stored && hasReason(stored.error(), "NotFound") &&
+        std::ranges::count(application.objects, nameOf(home), nameOf) == 0)
+        result.changes.append({Change::Create, home, {}, home});
+    for (const QJsonObject &object : std::as_const(application.objects)) {
+        const auto change = co_await planObject(client, result, object);
+        if (!change)
+            co_return fail(change.error().during(nameOf(object)));
+        result.changes.append(*change);
+    }
+    QD_CO_TRY(co_await planPruning(client, result, *history, false));
+    co_return result;
+}
+
+Task<Plan> planRemoval(Client client, Application application, bool withVolumes)
+{
+    QList<QJsonObject> further = std::exchange(application.objects, {});
+    QD_CO_TRY_ASSIGN(history, co_await revisions(client, application));
+    Plan result{application, {}};
+    QD_CO_TRY(co_await planPruning(client, result, *history, withVolumes));
+    const auto scope = kube::Resource::Namespaced;
+    const kube::Resource type{{}, "PersistentVolumeClaim", {}, "persistentvolumeclaims", {}, scope};
+    auto listing = client.list(type, {.ns = application.ns});
+    QD_CO_TRY_ASSIGN(claims, co_await listing);
+    for (const QJsonObject &claim : claims->items) { // those that an earlier removal has kept
+        if (ownerOf(claim) == application.ns + u'/' + application.name)
+            further.append(claim);
+    }
+    for (const Revision &revision : *history) // last, so that a failed removal can be repeated
+        further.append(revision.record);
+    for (const QJsonObject &object : std::as_const(further))
+        addRemoval(result, object, withVolumes);
+    co_return result;
+}
+
+} // namespace qd::deploy

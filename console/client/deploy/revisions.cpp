@@ -1,0 +1,187 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/client/deploy/revisions.h"
+
+#include "shared/base/invalid.h"
+#include "shared/formats/kube/labels.h"
+#include "shared/formats/kube/yaml.h"
+#include "shared/os/text_file.h"
+
+#include <QScopeGuard>
+#include <array>
+#include <zlib.h>
+
+namespace qd::deploy {
+namespace {
+
+using kube::stringAt;
+
+Result<QByteArray> decompress(QByteArray packed)
+{
+    z_stream stream{};
+    stream.next_in = reinterpret_cast<Bytef *>(packed.data());
+    stream.avail_in = uInt(packed.size());
+    int state = inflateInit2(&stream, 32 + MAX_WBITS); // gzip or zlib
+    const auto end = qScopeGuard([&stream] { inflateEnd(&stream); });
+    QByteArray bytes;
+    std::array<char, 16'384> chunk{};
+    while (state == Z_OK) {
+        stream.next_out = reinterpret_cast<Bytef *>(chunk.data());
+        stream.avail_out = uInt(chunk.size());
+        state = inflate(&stream, Z_NO_FLUSH);
+        bytes.append(chunk.data(), qsizetype(chunk.size() - stream.avail_out));
+        if (bytes.size() > kMaxRevisionBytes)
+            return fail(sizeLimitError(kMaxRevisionBytes));
+    }
+    QD_TRY(require(state == Z_STREAM_END, "The compressed data is damaged"));
+    return bytes;
+}
+
+Result<Application> decodeOwn(const QJsonObject &record)
+{
+    QD_TRY(require(kube::integerAt(record, "version") == 1, "Unknown format; update this client"));
+    Application app{{}, {}, stringAt(record, "source"), kube::objectsAt(record, "objects")};
+    app.input = kube::objectAt(record, "input");
+    app.note = stringAt(record, "note");
+    return app;
+}
+
+Revision revisionIn(const QJsonObject &record, const QString &number, const Application &content)
+{
+    const QString created = stringAt(record, "metadata.creationTimestamp");
+    return {number.toInt(), QDateTime::fromString(created, Qt::ISODate), content, record};
+}
+
+Revision templateRevision(const QJsonObject &replicaSet, Application content)
+{
+    QJsonObject object{{"apiVersion", "apps/v1"}, {"kind", "Deployment"}};
+    kube::setAt(object, "metadata.name", content.name);
+    kube::setAt(object, "spec.template", kube::objectAt(replicaSet, "spec.template"));
+    kube::removeAt(object, "spec.template.metadata.labels.pod-template-hash");
+    content.objects = QList<QJsonObject>{object};
+    content.note = kube::annotationOf(replicaSet, "kubernetes.io/change-cause");
+    return revisionIn(
+        replicaSet, kube::annotationOf(replicaSet, "deployment.kubernetes.io/revision"), content);
+}
+
+} // namespace
+
+Result<QList<QJsonObject>> parseManifests(const QByteArray &text)
+{
+    QD_TRY_ASSIGN(documents, kube::parseYamlDocuments(text));
+    QList<QJsonObject> objects;
+    for (const QJsonObject &document : *documents) {
+        const bool isList = stringAt(document, "kind") == u"List";
+        objects += isList ? kube::objectsAt(document, "items") : QList<QJsonObject>{document};
+    }
+    return objects;
+}
+
+QJsonObject encodeRevision(const Application &application, int number)
+{
+    const auto &[ns, name, source, objects, input, note] = application;
+    QJsonArray list;
+    for (const QJsonObject &object : objects)
+        list.append(object);
+    const QJsonObject record{
+        {"version", 1}, {"source", source}, {"objects", list}, {"input", input}, {"note", note}};
+    const QString version = QString::number(number);
+    const QString id = "quarterdeck." + name + ".v" + version;
+    const QJsonObject labels{{"owner", "quarterdeck"}, {"name", name}, {"version", version}};
+    QJsonObject secret{{"apiVersion", "v1"}, {"kind", "Secret"}, {"type", "quarterdeck/revision"}};
+    secret["metadata"] = QJsonObject{{"name", id}, {"namespace", ns}, {"labels", labels}};
+    const QByteArray packed = qCompress(kube::toCompactJson(record)).mid(4); // without Qt's header
+    kube::setAt(secret, "data.release", QString::fromLatin1(packed.toBase64()));
+    return secret;
+}
+
+Result<Application> decodeRelease(const QJsonObject &release)
+{
+    QD_TRY_ASSIGN(objects, parseManifests(stringAt(release, "manifest").toUtf8()));
+    const QJsonObject values = kube::objectAt(release, "config");
+    const QString chart = stringAt(release, "chart.metadata.name");
+    const QString version = stringAt(release, "chart.metadata.version");
+    const QString note = chart + u' ' + version + ": " + stringAt(release, "info.description");
+    const QString yaml = values.isEmpty() ? QString() : kube::toYaml(values);
+    return Application{{}, {}, "helm", *objects, {{"version", version}, {"values", yaml}}, note};
+}
+
+Result<Revision> decodeRevision(const QJsonObject &secret)
+{
+    const bool isHelm = stringAt(secret, "metadata.labels.owner") == u"helm";
+    const QByteArray data = QByteArray::fromBase64(stringAt(secret, "data.release").toLatin1());
+    auto content = decompress(isHelm ? QByteArray::fromBase64(data) : data)
+                       .and_then(kube::parseJsonObject)
+                       .and_then(isHelm ? decodeRelease : decodeOwn);
+    if (!content)
+        return fail(content.error().during("Cannot read the revision in " + nameOf(secret)));
+    content->ns = stringAt(secret, "metadata.namespace");
+    content->name = stringAt(secret, "metadata.labels.name");
+    return revisionIn(secret, stringAt(secret, "metadata.labels.version"), *content);
+}
+
+Task<QList<Revision>> revisions(kubeclient::Client client, Application application)
+{
+    using kube::Kind;
+    QList<Revision> found;
+    kubeclient::Query query{.ns = application.ns};
+    if (application.source == u"deployment") {
+        const kube::Resource type = kube::resourceOf(Kind::Deployment);
+        QD_CO_TRY_ASSIGN(owner, co_await client.get(type, application.ns, application.name));
+        query.labelSelector = kube::podSelectorOf(*owner).value_or(kube::Selector()).toString();
+        auto listing = client.list(kube::resourceOf(Kind::ReplicaSet), query);
+        QD_CO_TRY_ASSIGN(sets, co_await listing);
+        for (const QJsonObject &set : sets->items) {
+            const QJsonObject parent = kube::objectsAt(set, "metadata.ownerReferences").value(0);
+            if (stringAt(parent, "name") == application.name)
+                found.append(templateRevision(set, application));
+        }
+    } else if (kube::isLabelValue(application.name)) {
+        const QString owner = application.source == u"helm" ? "helm" : "quarterdeck";
+        query.labelSelector = "name=" + application.name + ",owner=" + owner;
+        auto listing = client.list(kube::resourceOf(Kind::Secret), query);
+        QD_CO_TRY_ASSIGN(secrets, co_await listing);
+        for (const QJsonObject &secret : secrets->items) {
+            QD_CO_TRY_ASSIGN(revision, decodeRevision(secret));
+            found.append(*revision);
+        }
+    }
+    std::ranges::sort(found, std::greater(), &Revision::number);
+    co_return found;
+}
+
+QString identityOf(const QJsonObject &manifest, const QString &defaultNs)
+{
+    return stringAt(manifest, "apiVersion").section(u'/', -2, -2) + u'/' + nameOf(manifest) + u'/' +
+           kube::valueAt(manifest, "metadata.namespace").toString(defaultNs);
+}
+
+QList<Change> compare(const QList<QJsonObject> &before, const QList<QJsonObject> &after)
+{
+    QMap<QString, QJsonObject> remaining;
+    for (const QJsonObject &object : before)
+        remaining.insert(identityOf(object), object);
+    QList<Change> changes;
+    for (const QJsonObject &object : after) {
+        const QJsonObject old = remaining.take(identityOf(object));
+        const auto action = old == object ? Change::Unchanged : Change::Update;
+        changes.append({old.isEmpty() ? Change::Create : action, object, old, object});
+    }
+    for (const QJsonObject &object : std::as_const(remaining)) {
+        const bool isKept = kube::annotationOf(object, "helm.sh/resource-policy") == u"keep";
+        changes.append({isKept ? Change::Keep : Change::Delete, object, object});
+    }
+    return changes;
+}
+
+QString imagesOf(const QList<QJsonObject> &objects)
+{
+    QStringList images;
+    for (const QJsonObject &object : objects) {
+        for (const auto &container : kube::objectsAt(object, "spec.template.spec.containers"))
+            images.append(stringAt(container, "image"));
+    }
+    images.removeDuplicates();
+    return images.join(", ");
+}
+
+} // namespace qd::deploy

@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "console/client/deploy/deploy.h"
+
+#include <QDateTime>
+
+namespace qd::deploy {
+
+inline constexpr qsizetype kMaxRevisions = 10;
+inline constexpr qsizetype kMaxRevisionBytes = 32 << 20; ///< uncompressed
+
+struct Revision {
+    int number = 0;
+    QDateTime time;
+    Application application;
+    QJsonObject record; ///< the Secret or ReplicaSet that holds it
+};
+
+/// The objects of YAML or JSON documents, with each List expanded.
+Result<QList<QJsonObject>> parseManifests(const QByteArray &text);
+QJsonObject encodeRevision(const Application &application, int number);
+/// Reads such a Secret, or one of Helm's.
+Result<Revision> decodeRevision(const QJsonObject &secret);
+/// Reads a release as Helm stores and prints it.
+Result<Application> decodeRelease(const QJsonObject &release);
+
+/// Newest first. They are Helm's if that is the source, and for the source "deployment" the pod
+/// templates of the Deployment with the application's name.
+Task<QList<Revision>> revisions(kubeclient::Client client, Application application);
+/// The changes between two lists of manifests.
+QList<Change> compare(const QList<QJsonObject> &before, const QList<QJsonObject> &after);
+/// Distinguishes the manifests of one application.
+QString identityOf(const QJsonObject &manifest, const QString &defaultNs = {});
+QString imagesOf(const QList<QJsonObject> &objects);
+
+} // namespace qd::deploy

@@ -1,0 +1,205 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/models/applications/applications_model.h"
+
+#include "console/client/kube/open_context.h"
+#include "shared/formats/kube/status.h"
+#include "shared/protocol/api/methods/certificates.h"
+#include "shared/protocol/api/methods/ingress.h"
+#include "shared/protocol/api/methods/kube.h"
+#include "shared/protocol/api/methods/metrics.h"
+
+namespace qd::models {
+namespace {
+
+using kubeclient::Informer;
+
+constexpr qsizetype kMaxDiagnosed = 20;
+
+struct ApplicationTable final : LiveTableModel<ObjectRow> {
+    using LiveTableModel::LiveTableModel;
+    Tone::Value toneOfRow(const ObjectRow &row) const override { return Tone::Value(row.tone); }
+};
+
+} // namespace
+
+ApplicationsModel::ApplicationsModel(QObject *parent)
+    : VisibleModel(parent)
+{
+    const std::vector<Column<ObjectRow>> columns{
+        {fieldText<&ObjectRow::state>},   {fieldText<&ObjectRow::name>},
+        {fieldText<&ObjectRow::ns>},      {fieldText<&ObjectRow::kind>},
+        {fieldText<&ObjectRow::address>}, {fieldText<&ObjectRow::contents>}};
+    m_table =
+        std::make_unique<ApplicationTable>(&ObjectRow::key, QLatin1String("key"), columns, this);
+    m_table->sortBy(1, false);
+    m_throttleMs = 500;
+    connect(table(), &LiveTable::currentChanged, this, &ApplicationsModel::describeCurrent);
+}
+
+void ApplicationsModel::follow(session::Client *client)
+{
+    m_informers.clear();
+    m_pods.follow(client, api::kPodGroups, invalidator());
+    m_ingress.follow(client, api::kIngressSettings, invalidator());
+    m_routes.follow(client, api::kIngressRoutes, invalidator());
+    m_certificates.follow(client, api::kTlsCertificates, invalidator());
+    const QString selected = m_table->currentKey();
+    auto rows = client ? std::make_unique<session::Subscription>() : nullptr;
+    m_rows = rows.get();
+    m_table->attach(std::move(rows));
+    m_table->setCurrentKey(selected);
+    if (!client)
+        return;
+    connect(session()->units(), &LiveTable::applied, m_rows, invalidator());
+    connect(session()->staleness(), &StalenessModel::changed, m_rows, invalidator());
+    if (kubeclient::openContextOf(*client))
+        return watchKubernetes();
+    // If the agent cannot tell, the first pod does.
+    fromFuture(session::call(*client, api::kKubeEndpoint)).spawn(m_rows, [this](const auto &reply) {
+        if (reply && reply->active)
+            watchKubernetes();
+    });
+}
+
+void ApplicationsModel::watchKubernetes()
+{
+    if (!m_rows || !m_informers.empty())
+        return;
+    const kubeclient::Client client(kubeclient::sessionTransport(*session()->client()));
+    const auto context = kubeclient::openContextOf(*session()->client());
+    for (const QString name :
+         {"Deployment/apps", "StatefulSet/apps", "DaemonSet/apps", "Job/batch", "CronJob/batch",
+          "ReplicationController", "Service", "Ingress/networking.k8s.io", "PersistentVolumeClaim",
+          "Secret"}) {
+        kube::Resource type{.kindName = name.section(u'/', 0, 0), .group = name.section(u'/', 1)};
+        type.plural = type.kindName.toLower() + (type.kindName.endsWith(u's') ? "es" : "s");
+        type.traits = kube::Resource::Namespaced;
+        kubeclient::Query query{.ns = context ? context->ns : QString()};
+        if (name == u"Secret")
+            query.labelSelector = "owner in (helm,quarterdeck),status!=superseded";
+        m_informers.push_back(std::make_unique<Informer>(client, type, query));
+        connect(m_informers.back().get(), &Informer::changed, this, invalidator());
+        connect(m_informers.back().get(), &Informer::stateChanged, this, invalidator());
+    }
+    diagnose(client).spawn(m_rows, ignore); // it never ends
+}
+
+/// A workload does not change when its pods fail in another way, so this polls.
+Task<> ApplicationsModel::diagnose(kubeclient::Client client)
+{
+    for (int pauseMs = 300;; pauseMs = std::min(pauseMs * 2, 3000)) {
+        co_await sleepFor(std::chrono::milliseconds(pauseMs));
+        QHash<QString, deploy::Status> found;
+        const QList<QJsonObject> unready = m_unready.mid(0, kMaxDiagnosed);
+        for (const QJsonObject &workload : unready) {
+            QD_CO_TRY_ASSIGN(status, co_await deploy::diagnose(client, workload));
+            if (*status != deploy::statusOf(workload))
+                found.insert(deploy::identityOf(workload), *status);
+        }
+        if (std::exchange(m_diagnoses, found) != found)
+            invalidate();
+    }
+}
+
+void ApplicationsModel::regroup()
+{
+    ApplicationGrouping grouping;
+    grouping.diagnoses = m_diagnoses;
+    grouping.ingress = m_ingress.rows.value("ingress");
+    grouping.routes = m_routes.rows.values();
+    grouping.certificates = m_certificates.rows;
+    session()->nodes()->forEach([&](const Node &node) { grouping.nodeAddress = node.address; });
+    m_unready.clear();
+    QMap<QString, QMap<int, QJsonObject>> records;
+    for (const auto &informer : m_informers) {
+        QStringList keys = informer->objects().keys();
+        keys.sort();
+        for (const QString &key : std::as_const(keys)) {
+            const QJsonObject object = informer->objects().value(key);
+            const auto labels = kube::stringMapAt(object, "metadata.labels");
+            const QString ns = kube::stringAt(object, "metadata.namespace");
+            if (informer == m_informers.back())
+                records[ns + u'/' + labels["name"]][labels["version"].toInt()] = object;
+            else
+                grouping.addObject(object);
+            if (deploy::statusOf(object).state != deploy::Status::Done)
+                m_unready.append(object);
+        }
+    }
+    const auto known = std::exchange(m_decoded, {});
+    for (const auto &[key, secrets] : records.asKeyValueRange()) {
+        const QString id = key + u'/' + kube::stringAt(secrets.last(), "metadata.resourceVersion");
+        const auto &revision = m_decoded[id] =
+            known.contains(id) ? known.at(id) : deploy::decodeRevision(secrets.last());
+        if (revision)
+            grouping.addRevision(*revision);
+        else
+            grouping.groups[key].addPart(tr("Revision"), {}, Tone::Warn, revision.error().text());
+    }
+    const UnitsModel &all = *session()->units();
+    const bool isLive = !session()->staleness()->value().isTotal();
+    all.forEach([&](const Unit &unit) { grouping.addUnit(unit, isLive && all.isStale(unit)); });
+    m_groups = grouping.groups;
+}
+
+void ApplicationsModel::refresh()
+{
+    if (!m_pods.rows.isEmpty())
+        watchKubernetes();
+    m_failures.clear();
+    for (const auto &informer : m_informers) {
+        if (informer->state() == Informer::State::Loading)
+            return;
+        // A viewer cannot read Secrets, and an old server lacks some kinds.
+        const char *const harmless = informer == m_informers.back() ? "Forbidden" : "NotFound";
+        if (informer->state() != Informer::State::Live &&
+            !kube::hasReason(informer->error(), harmless))
+            m_failures.append(informer->error().text());
+    }
+    m_failures.removeDuplicates();
+    if (!m_rows || !m_pods.isSettled)
+        return;
+    QStringList removed = m_groups.keys();
+    regroup();
+    removed.removeIf([this](const QString &key) { return m_groups.contains(key); });
+    const QStringList states{
+        tr("Idle"), tr("Healthy"), tr("Progressing"), tr("Degraded"), tr("Failing")};
+    const kube::StringMap sources{
+        {"form", tr("Form")}, {"compose", "Compose"}, {"helm", "Helm"}, {"units", tr("Units")}};
+    QList<QCborMap> rows;
+    for (const auto &[key, group] : m_groups.asKeyValueRange()) {
+        const bool isKnown = m_failures.isEmpty() || group.source == u"units";
+        group.urls.removeDuplicates();
+        if (group.summary.isEmpty())
+            group.summary = deploy::imagesOf(group.objects);
+        const QString source = sources.value(group.source, tr("Manifests"));
+        ObjectRow row{key, source, key.section(u'/', 0, 0), key.section(u'/', 1)};
+        row.state = isKnown ? states[group.tone] : tr("Unknown");
+        row.tone = isKnown ? group.tone : Tone::Neutral;
+        row.address = group.urls.value(0);
+        row.contents = group.cause.isEmpty() ? group.summary : group.cause;
+        rows += codec::toCbor(row);
+    }
+    m_table->setStaleness(session()->staleness()->value());
+    Q_EMIT m_table->phase() == LiveTable::Ready ? m_rows->changed(rows, removed)
+                                                : m_rows->reset(rows);
+    describeCurrent();
+    Q_EMIT changed();
+}
+
+void ApplicationsModel::describeCurrent()
+{
+    const ApplicationGroup group = m_groups.value(m_table->currentKey());
+    QVariantList parts = group.parts.values();
+    for (const QString &url : group.urls)
+        parts.prepend(QVariantMap{{"name", url}, {"note", tr("Open")}, {"tone", 0}, {"path", url}});
+    QVariantMap current{{"source", group.source}, {"summary", group.summary}, {"parts", parts}};
+    if (!group.source.isEmpty())
+        current["historyKey"] = m_table->currentKey();
+    else if (deploy::nameOf(group.objects.value(0)).startsWith(u"Deployment/"))
+        current["historyKey"] = kubeclient::keyOf(group.objects.first());
+    if (std::exchange(m_current, current) != current)
+        Q_EMIT currentChanged();
+}
+
+} // namespace qd::models

@@ -1,0 +1,271 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/models/applications/deploy_flow.h"
+
+#include "console/client/compose/compose.h"
+#include "console/client/deploy/sources.h"
+#include "console/client/kube/open_context.h"
+#include "console/models/pods/manifest_text.h"
+#include "shared/base/invalid.h"
+#include "shared/formats/kube/yaml.h"
+#include "shared/os/text_file.h"
+#include "shared/protocol/api/methods/certificates.h"
+#include "shared/protocol/api/methods/ingress.h"
+
+#include <QDir>
+#include <QProcessEnvironment>
+
+namespace qd::models {
+namespace {
+
+using deploy::Change;
+using kube::stringAt;
+
+QVariant stepOf(const QString &name, Tone::Value tone, const QString &note)
+{
+    return QVariantMap{{"name", name}, {"tone", int(tone)}, {"note", note}};
+}
+
+auto callAgent(session::Client &client, const auto &method)
+{
+    return fromFuture(session::call(client, method, {}, {.deadlineMs = 60'000}));
+}
+
+Result<compose::Project> composeProject(const QJsonObject &input)
+{
+    const QFileInfo file(stringAt(input, "file"));
+    QD_TRY(require(file.exists(), DeployFlow::tr("Choose an existing Compose file.")));
+    compose::Options options{.directory = file.absoluteFilePath(), .name = stringAt(input, "name")};
+    if (!file.isDir())
+        options.files += std::exchange(options.directory, file.absolutePath());
+    options.profiles = stringAt(input, "profiles").replace(",", " ").split(" ", Qt::SkipEmptyParts);
+    for (const QString &variable : QProcessEnvironment::systemEnvironment().toStringList())
+        options.environment.insert(variable.section(u'=', 0, 0), variable.section(u'=', 1));
+    return compose::convert(options, compose::localFiles());
+}
+
+} // namespace
+
+void DeployFlow::setClient(session::Client *client)
+{
+    m_kube = kubeclient::Client(client ? kubeclient::sessionTransport(*client) : nullptr);
+    reset();
+}
+
+void DeployFlow::reset()
+{
+    m_task.cancel();
+    m_stage = Editing;
+    m_error.clear();
+    m_warnings = m_helm = QStringList();
+    m_needsIngress = m_needsIssuer = false;
+    m_steps.clear();
+    Q_EMIT changed();
+}
+
+void DeployFlow::run(Task<> task, Stage during, Stage after)
+{
+    if (!session() || !session()->client())
+        return;
+    if (during == Loading)
+        reset();
+    m_stage = during;
+    Q_EMIT changed();
+    m_task = std::move(task).spawn(this, [this, after](const Result<void> &result) {
+        m_stage = result || after == Finished ? after : Editing;
+        for (const QString &warning : m_stage == Review ? m_warnings : QStringList())
+            m_steps.prepend(stepOf(tr("Note"), Tone::Warn, warning));
+        m_error = result ? QString() : result.error().text();
+        Q_EMIT changed();
+    });
+}
+
+void DeployFlow::setStep(const QString &name, Tone::Value tone, const QString &note)
+{
+    for (QVariant &step : m_steps) {
+        if (step.toMap().value("name") == name)
+            step = stepOf(name, tone, note);
+    }
+    Q_EMIT changed();
+}
+
+void DeployFlow::plan(const QString &source, const QVariantMap &fields)
+{
+    deploy::Application app{fields["namespace"].toString(), fields["name"].toString(), source};
+    app.input = QJsonObject::fromVariantMap(fields);
+    run(review(planSource(app)), Loading, Review);
+}
+
+Task<deploy::Plan> DeployFlow::planSource(deploy::Application app)
+{
+    const auto context = kubeclient::openContextOf(*session()->client());
+    if (app.ns.isEmpty())
+        app.ns = context && !context->ns.isEmpty() ? context->ns : "default";
+    if (app.source == u"helm") {
+        QD_CO_TRY_ASSIGN(planned, co_await deploy::planHelm(*session()->client(), app));
+        m_helm = deploy::helmUpgrade(planned->application);
+        co_return planned;
+    }
+    if (app.source == u"form") {
+        QD_CO_TRY(deploy::addFormObjects(app));
+    } else if (app.source == u"compose") {
+        QD_CO_TRY_ASSIGN(project, composeProject(app.input));
+        app.ns = app.name = project->name;
+        app.objects = project->objects;
+        for (const compose::Warning &warning : project->warnings)
+            m_warnings += warning.text();
+    } else {
+        const QString path = stringAt(app.input, "file");
+        auto text = path.isEmpty() ? QByteArray() : readTextFile(path, kube::kMaxManifestBytes);
+        QD_CO_TRY_ASSIGN(read, text.and_then(deploy::parseManifests));
+        QD_CO_TRY_ASSIGN(typed, deploy::parseManifests(stringAt(app.input, "manifests").toUtf8()));
+        app.objects = *read + *typed;
+    }
+    if (!stringAt(app.input, "domain").isEmpty()) {
+        QD_CO_TRY_ASSIGN(warnings, deploy::addDomain(app));
+        m_warnings += *warnings;
+    }
+    co_return co_await deploy::plan(m_kube, app);
+}
+
+void DeployFlow::planRemoval(ApplicationsModel *list, const QString &key, bool withVolumes)
+{
+    const ApplicationGroup group = list->group(key);
+    const deploy::Application app{
+        key.section(u'/', 0, 0), key.section(u'/', 1), group.source, group.objects};
+    run(review(deploy::planRemoval(m_kube, app, withVolumes)), Loading, Review);
+}
+
+Task<> DeployFlow::review(Task<deploy::Plan> planning)
+{
+    QD_CO_TRY_ASSIGN(planned, co_await planning);
+    m_plan = *planned;
+    m_warnings += m_plan.warnings;
+    const QStringList verbs{tr("Create"),    tr("Change"), tr("Replace"),
+                            tr("Unchanged"), tr("Delete"), tr("Keep")};
+    const QList tones{Tone::Busy, Tone::Busy, Tone::Warn, Tone::Neutral, Tone::Bad, Tone::Neutral};
+    bool keepsOwned = false;
+    for (const auto &[action, object, before, after] : std::as_const(m_plan.changes)) {
+        m_steps += stepOf(deploy::nameOf(object), tones[action], verbs[action]);
+        keepsOwned |= action == Change::Keep && deploy::ownerOf(object) == key();
+    }
+    if (m_plan.application.source == u"helm" && m_helm.isEmpty()) { // a removal
+        if (keepsOwned)
+            m_warnings += tr("To keep its data, the release is removed without helm's hooks.");
+        else
+            m_helm = QStringList{"uninstall", "--ignore-not-found", m_plan.application.name};
+    }
+    session::Client &client = *session()->client();
+    if (stringAt(m_plan.application.input, "domain").isEmpty())
+        co_return {};
+    if (kubeclient::openContextOf(client)) {
+        m_warnings += tr("The domain needs this cluster's ingress controller and a certificate.");
+        co_return {};
+    }
+    QD_CO_TRY_ASSIGN(ingress, co_await callAgent(client, api::kIngressStatus));
+    QD_CO_TRY_ASSIGN(issuer, co_await callAgent(client, api::kCertificateGetIssuer));
+    m_needsIngress = !ingress->settings.enabled;
+    m_needsIssuer = issuer->kind == u"none";
+    if ((m_needsIngress || m_needsIssuer) && !session()->mayAdminister())
+        co_return invalid(tr("For a domain, an admin must enable the ingress and an issuer."));
+    if (m_needsIngress)
+        m_steps += stepOf(tr("Ingress"), Tone::Busy, tr("Enable on all voters"));
+    if (m_needsIssuer)
+        m_steps += stepOf(tr("Issuer"), Tone::Busy, tr("Use the cluster's own"));
+    if (issuer->kind != u"acme")
+        m_warnings += tr("The cluster signs the certificate. Browsers need its CA to trust it.");
+    co_return {};
+}
+
+void DeployFlow::apply()
+{
+    if (m_stage == Review)
+        run(execute(), Running, Finished);
+}
+
+Task<> DeployFlow::execute()
+{
+    QD_CO_TRY(require(session()->mayOperate(), tr("Your role or read-only mode forbids changes.")));
+    session::Client &client = *session()->client();
+    const QDeadlineTimer deadline(std::chrono::minutes(15));
+    const deploy::Progress progress = [this](const QString &name, const deploy::Status &status) {
+        setStep(name, QList{Tone::Good, Tone::Busy}.value(status.state, Tone::Bad), status.text);
+    };
+    if (m_needsIngress) {
+        QD_CO_TRY(co_await callAgent(client, api::kIngressEnable));
+        setStep(tr("Ingress"), Tone::Good, tr("Ready"));
+    }
+    if (m_needsIssuer) {
+        auto setting = session::call(client, api::kCertificateSetIssuer, {.kind = "cluster"});
+        QD_CO_TRY(co_await fromFuture(setting));
+        setStep(tr("Issuer"), Tone::Good, tr("Ready"));
+    }
+    if (!m_helm.isEmpty())
+        QD_CO_TRY(co_await deploy::runHelm(client, m_plan.application, m_helm));
+    if (m_helm.isEmpty() || m_helm.first() == u"uninstall")
+        QD_CO_TRY(co_await deploy::apply(m_kube, m_plan, progress, deadline));
+    co_return co_await deploy::waitUntilReady(m_kube, m_plan, progress, deadline);
+}
+
+void DeployFlow::loadHistory(const QString &key, const QString &source)
+{
+    run(readHistory({key.section(u'/', 0, 0), key.section(u'/', 1), source}), Loading, History);
+}
+
+Task<> DeployFlow::readHistory(deploy::Application application)
+{
+    QD_CO_TRY_ASSIGN(history, co_await deploy::revisions(m_kube, application));
+    QD_CO_TRY(require(!history->isEmpty(), tr("%1 has no revisions.").arg(application.name)));
+    m_history = *history;
+    for (const auto &[number, time, app, record] : *history) {
+        const QString what = app.note.isEmpty() ? deploy::imagesOf(app.objects) : app.note;
+        const QString date = QLocale::c().toString(time.toLocalTime(), tr("d MMM yyyy, HH:mm:ss"));
+        const QString note = m_steps.isEmpty() ? tr("%1 (current)").arg(date) : date;
+        m_steps += stepOf(tr("Revision %1: %2").arg(number).arg(what), Tone::Neutral, note);
+    }
+    co_return {};
+}
+
+void DeployFlow::rollBack(int step)
+{
+    if (m_stage != History)
+        return;
+    const deploy::Revision revision = m_history.value(step);
+    const deploy::Application &app = revision.application;
+    if (app.source != u"deployment")
+        return run(review(planRollback(revision, m_history.value(0))), Loading, Review);
+    const kube::Resource &type = kube::resourceOf(kube::Kind::Deployment);
+    const QByteArray patch = ObjectSummary::undoPatch(revision.record);
+    auto patching = m_kube.patch(type, app.ns, app.name, kube::PatchType::Json, patch);
+    std::move(patching).spawn(this, [this, name = app.name](const auto &patched) {
+        Q_EMIT patched ? done(tr("Rolling back %1").arg(name))
+                       : failed(tr("Cannot roll back %1").arg(name), patched.error().text());
+    });
+}
+
+Task<deploy::Plan> DeployFlow::planRollback(deploy::Revision revision, deploy::Revision newest)
+{
+    deploy::Application &app = revision.application;
+    app.note = "Rollback to " + QString::number(revision.number);
+    if (app.source != u"helm")
+        co_return co_await deploy::plan(m_kube, app);
+    m_helm << "rollback" << app.name << QString::number(revision.number);
+    co_return deploy::Plan{app, deploy::compare(newest.application.objects, app.objects)};
+}
+
+QVariantList DeployFlow::diffOf(int step) const
+{
+    const auto objects = [this](int at) { return m_history.value(at).application.objects; };
+    const qsizetype index = step - m_warnings.size();
+    QList<Change> changes = index < 0 ? m_plan.changes : m_plan.changes.mid(index, 1);
+    if (m_stage == History)
+        changes = deploy::compare(objects(step == 0 ? 1 : 0), objects(step));
+    QList<DiffLine> lines;
+    for (const Change &change : std::as_const(changes)) {
+        if (change.action != Change::Unchanged && change.action != Change::Keep)
+            lines << DiffLine{.text = "# " + deploy::nameOf(change.object)}
+                  << folded(diffObjects(change.before, change.after));
+    }
+    return toRows(lines);
+}
+
+} // namespace qd::models

@@ -1,0 +1,12 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+import Quarterdeck
+
+WorkspaceEntry {
+    name: "applications"
+    title: qsTr("Applications")
+    file: "ApplicationsWorkspace.qml"
+    group: "workloads"
+    glyph: "container"
+    letter: "y"
+    kinds: ["application", "deploy"]
+}

@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+import QtQuick
+import Quarterdeck
+import Quarterdeck.Models
+
+// Leads from the fields, a revision or a removal through the plan to its progress.
+FormDialog {
+    id: dialog
+
+    property alias session: flow.session
+    property ApplicationsModel applications
+    // "deploy", "edit" (while it loads the fields), "history" or "remove"
+    property string mode
+    property string key
+    readonly property int stage: flow.stage
+    readonly property bool showsFields: mode === "deploy" && stage <= DeployFlow.Loading
+
+    // For a removal, `source` is "keep" or "delete", for the volumes.
+    function begin(mode: string, key: string, source: string): void {
+        flow.reset();
+        dialog.mode = mode;
+        dialog.key = key;
+        form.source = source;
+        dialog.open();
+        if (mode === "remove")
+            flow.planRemoval(dialog.applications, key, source === "delete");
+        else if (mode !== "deploy")
+            flow.loadHistory(key, source);
+    }
+
+    objectName: "deploy"
+    width: 900
+    title: ({"history": qsTr("Revisions of %1"), "remove": qsTr("Remove %1")}[mode]
+            ?? qsTr("Deploy %1")).arg(dialog.key)
+    text: ["", qsTr("Working…"), qsTr("Select a revision to compare it with the current one."),
+           qsTr("Review the plan. Nothing has changed yet."),
+           qsTr("Applying the plan. If you cancel, the finished steps remain."),
+           flow.error ? "" : qsTr("All steps are complete.")][stage]
+    errorText: flow.error
+    actText: showsFields ? qsTr("Show plan")
+             : ["", "", qsTr("Roll back"), danger ? qsTr("Remove") : qsTr("Apply"), "", ""][stage]
+    closeText: stage === DeployFlow.Finished ? qsTr("Close") : qsTr("Cancel")
+    danger: mode === "remove"
+    allowed: !!flow.session?.mayOperate && (stage !== DeployFlow.History || list.selected > 0)
+    onClosed: flow.reset()
+    onStageChanged: {
+        list.selected = stage === DeployFlow.History ? Math.min(1, flow.steps.length - 1) : -1;
+        if (stage === DeployFlow.History && mode === "edit") {
+            const [namespace, name] = dialog.key.split("/");
+            form.values = Object.assign({}, flow.lastFields(), {namespace, name});
+            Qt.callLater(dialog.begin, "deploy", "", form.source);
+        } else if (stage === DeployFlow.Finished && !flow.error) {
+            form.values = {};
+            flow.session.showObject("application", flow.key, "");
+        }
+    }
+    onSubmitted: {
+        if (showsFields) {
+            const fields = {};
+            form.entries.forEach(([name]) => fields[name] = form.values[name] ?? "");
+            flow.plan(form.source, fields);
+        } else if (stage === DeployFlow.Review) {
+            dialog.applications.watchKubernetes();
+            flow.apply();
+        } else {
+            flow.rollBack(list.selected);
+            if (form.source === "deployment")
+                dialog.close();
+        }
+    }
+
+    fields: [
+        DeployFlow { id: flow },
+        UnfinishedWork { describe: () => dialog.stage === DeployFlow.Running ? dialog.title : "" },
+        Segmented {
+            objectName: "deploy.choice"
+            visible: dialog.showsFields || (dialog.danger && dialog.stage < DeployFlow.Running)
+            label: dialog.danger ? qsTr("Volumes") : qsTr("Source")
+            value: form.source
+            choices: Object.entries(dialog.danger
+                ? {"keep": qsTr("Keep volumes"), "delete": qsTr("Delete volumes and their data")}
+                : {"form": qsTr("Form"), "compose": "Compose", "manifests": qsTr("Manifests"),
+                   "helm": "Helm"}).map(([value, text]) => ({value, text}))
+            onChosen: value => dialog.begin(dialog.mode, dialog.key, value)
+        },
+        UiButton {
+            objectName: "deploy.back"
+            visible: dialog.mode === "deploy" && !dialog.showsFields
+                     && (flow.error !== "" || dialog.stage < DeployFlow.Finished)
+            text: qsTr("Back to the fields")
+            onClicked: flow.reset()
+        },
+        ClusterBadge {},
+        DeployFields {
+            id: form
+
+            width: dialog.availableWidth
+            visible: dialog.showsFields
+        },
+        Row {
+            visible: !dialog.showsFields
+            spacing: Theme.md
+
+            StepList {
+                id: list
+
+                width: diff.visible ? 350 : dialog.availableWidth
+                height: 380
+                steps: flow.steps
+                onChosen: index => list.selected = index
+            }
+            DiffView {
+                id: diff
+
+                width: dialog.availableWidth - list.width - Theme.md
+                height: list.height
+                visible: dialog.stage === DeployFlow.History || dialog.stage === DeployFlow.Review
+                label: qsTr("Changes")
+                rows: visible && dialog.stage ? flow.diffOf(list.selected) : []
+            }
+        }
+    ]
+}

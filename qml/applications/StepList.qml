@@ -1,0 +1,39 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+import QtQuick
+import Quarterdeck
+
+// steps: {name, note, tone}. A long note goes below its name.
+UiList {
+    id: list
+
+    property var steps: []
+    property int selected: -1
+
+    signal chosen(int index)
+
+    model: list.steps.length
+    delegate: Column {
+        id: row
+
+        required property int index
+        readonly property var step: list.steps[row.index] ?? {"name": "", "note": "", "tone": 0}
+        readonly property bool isLong: row.step.note.length > 15
+
+        width: list.width
+
+        LinkRow {
+            width: row.width
+            text: row.step.name
+            tone: row.step.tone
+            note: row.isLong ? "" : row.step.note
+            checked: row.index === list.selected
+            onClicked: list.chosen(row.index)
+        }
+        MutedParagraph {
+            visible: row.isLong
+            leftPadding: 22
+            text: row.step.note
+            font.pixelSize: Theme.small
+        }
+    }
+}

@@ -1,0 +1,154 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The Applications workspace, on the demo's data and against a real agent."""
+import json
+import os
+import pathlib
+import ssl
+from unittest import mock
+
+from console import ConsoleCase
+from ingress_case import IngressCase
+from kube_case import HTTPD, IMAGE, container, manifest, service, workload
+from local_cluster import LocalCluster
+from qdtest import main, proves
+from real_kubernetes import tool
+
+OPEN = ["await text: live", "key G", "key Y", "await Filter applications"]
+PLAN = ["click button Show plan", "await Review the plan"]
+DONE = ["await All steps are complete", "picture done", "click button Close"]
+APPLY = ["click button Apply", *DONE]
+REMOVE = ["click button Remove…", "await Review the plan"]
+ROLL_BACK = ["click button Revisions…", "await Revision 2", "picture revisions", "click button Roll back",
+             "await Review the plan", *APPLY]
+
+
+def fill(**fields: object) -> list[str]:
+    return [act for name, text in fields.items() for act in (f"click #deploy.{name}", "key Ctrl+A", f"type {text}")]
+
+
+def deploy(source: str, **fields: object) -> list[str]:
+    return ["click button Deploy…", f"click tab {source}", *fill(**fields)]
+
+
+def select(name: str) -> list[str]:
+    return [f"await , {name},", "key /", f"type name={name}", "key Return", "key Home", f"await Details of {name}"]
+
+
+class ApplicationsCase(ConsoleCase):
+    def drive(self, acts: list[str], *options: str) -> None:
+        console = self.console([*OPEN, *acts], *options)
+        console.finish()
+        self.assertNotIn("qrc:", console.said())
+
+
+class Demo(ApplicationsCase):
+    @proves()
+    def test_health_causes_revisions_and_links(self) -> None:
+        self.drive([
+            "await Failing, billing", "await worker exited with code 1", "await https://shop.example.org",
+            "picture list", *deploy("Form", name="x", image="y", ports="http"), "click button Show plan",
+            'await Invalid port "http"', "key Escape", *select("api"), "picture details",
+            "click button Revisions…", "await Revision 1: shop/api:3.1", "await added:", "click button Roll back",
+            "await Cannot roll back api", "click link Service/api, 8080/TCP", "await Service in namespace shop",
+        ], "--demo")
+
+
+class Unused(ApplicationsCase):
+    @proves()
+    def test_opening_the_workspace_does_not_activate_pods(self) -> None:
+        self.cluster = cluster = LocalCluster(1, "127.0.0.71").start()
+        self.addCleanup(cluster.stop)
+        options = ["--config", os.path.join(cluster.dir, "console"), "--profile", "local"]
+        self.drive(["await No applications"], *options)
+        self.assertNotIn("registry", cluster.ctl("store", "ls", "/").stdout)
+        self.drive([*deploy("Form", name="idle", image=IMAGE, replicas=0), *PLAN, *APPLY], *options)
+        self.assertIn("registry", cluster.ctl("store", "ls", "/").stdout)
+        self.drive(["await Idle, idle"], *options)
+
+
+class Live(IngressCase, ApplicationsCase):
+    NETWORK = "own"
+
+    def play(self, *acts: str, role: str = "admin") -> None:
+        self.drive(list(acts), "--config", self.config_directory(role), "--profile", "local")
+
+    def file(self, name: str, *documents: dict) -> pathlib.Path:
+        path = pathlib.Path(self.cluster.dir, name)
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_text("\n---\n".join(map(json.dumps, documents)))
+        return path
+
+    def serves(self, host: str, text: str) -> None:
+        tls = ssl.create_default_context(cadata=self.cluster.ctl("certificate", "ca").stdout)
+        self.eventually(lambda: self.fetch(host, tls=tls), lambda reply: reply and text in reply.text, text)
+
+    @proves()
+    def test_a_form_is_served_over_https_edited_rolled_back_and_removed(self) -> None:
+        script = "echo $WORD $KEY >/tmp/index.html; trap exit TERM; httpd -f -p 8080 -h /tmp & wait"
+        self.play(*deploy("Form", name="site", image=IMAGE, ports=8080, domain="site.test", secrets="KEY=sesame",
+                          variables="WORD=one", command=f'sh -c "{script}"'), "picture form",
+                  *PLAN, "await Enable on all voters", "gone sesame", "picture plan", *APPLY,
+                  "await Healthy, site", "await https://site.test", "picture site")
+        self.serves("site.test", "one sesame")
+        self.play(*select("site"), "click button Edit…", *fill(variables="WORD=two", volume="/data"), *PLAN, *APPLY)
+        self.serves("site.test", "two sesame")
+        self.play(*select("site"), *ROLL_BACK)
+        self.serves("site.test", "one sesame")
+        self.play(*select("site"), "await Healthy, site", "await Remove… [disabled]", role="viewer")
+        self.play(*select("site"), *REMOVE, "picture remove", "click button Remove", *DONE)
+        self.assertIsNone(self.api.get("Deployment", "site"))
+        self.assertIsNotNone(self.api.get("PersistentVolumeClaim", "site"))
+        self.play(*select("site"), *REMOVE, "click tab Delete volumes and their data",
+                  "await PersistentVolumeClaim/site, Delete", "click button Remove", *DONE)
+        self.assertIsNone(self.api.get("PersistentVolumeClaim", "site"))
+
+    @proves()
+    def test_compose_with_a_domain(self) -> None:
+        server = {"image": IMAGE, "command": ["sh", "-c", HTTPD]}
+        path = self.file("blog/compose.yaml", {"services": {
+            "db": {**server, "ports": ["9000:8080"], "healthcheck": {"test": ["CMD", "true"], "interval": "1s"}},
+            "web": {**server, "ports": ["80:8080"], "depends_on": {"db": {"condition": "service_healthy"}}}}})
+        self.play(*deploy("Compose", file=path, domain="blog.test"), "click button Show plan",
+                  "await Choose the service for the domain: db, web", "picture compose", *fill(service="web"),
+                  *PLAN, *APPLY, "await Healthy, blog")
+        self.serves("blog.test", "web-")
+
+    @proves()
+    def test_manifests_are_pruned_and_cannot_take_the_objects_of_another_application(self) -> None:
+        first = self.file("first.yaml", manifest("ConfigMap", "old"), workload("Job", "once", container(script="true")))
+        second = self.file("second.yaml", workload("Job", "once", container(script="exit 7"), backoffLimit=0))
+        self.play(*deploy("Manifests", name="batch", file=first), *PLAN, *APPLY,
+                  *deploy("Manifests", name="other", file=first), "click button Show plan", "await It belongs to",
+                  *fill(name="batch", file=second), *PLAN, "await Job/once, Replace", "await ConfigMap/old, Delete",
+                  "click button Apply", "await Job/once: main exited with code 7", "click button Close",
+                  "await Failing, batch")
+        self.assertIsNone(self.api.get("ConfigMap", "old"))
+
+    @proves()
+    def test_helm_installs_upgrades_rolls_back_and_uninstalls(self) -> None:
+        self.enterContext(mock.patch.dict(os.environ, PATH=os.path.dirname(tool("helm")) + ":" + os.environ["PATH"]))
+        chart = self.file("chart/Chart.yaml", {"apiVersion": "v2", "name": "greeter", "version": "1.2.3"}).parent
+        self.file("chart/templates/all.yaml", workload("Deployment", "greeter"),
+                  manifest("ConfigMap", "word", data={"word": "{{ .Values.word }}"}))
+        self.play(*deploy("Helm", name="hello", namespace="charts", chart=chart, values="word: one"), *PLAN, *APPLY,
+                  "await Healthy, hello", "await greeter 1.2.3", "click button Edit…",
+                  *fill(chart=chart, values="word: two"), *PLAN, "await added: word: two", *APPLY)
+        self.assertEqual(self.api.get("ConfigMap", "word", "charts")["data"], {"word": "two"})
+        self.play(*select("hello"), *ROLL_BACK)
+        self.assertEqual(self.api.get("ConfigMap", "word", "charts")["data"], {"word": "one"})
+        self.play(*select("hello"), *REMOVE, "click button Remove", *DONE, "gone , hello,")
+        self.assertIsNone(self.api.get("Deployment", "greeter", "charts"))
+
+    @proves()
+    def test_plain_objects_are_grouped_rolled_back_and_removed(self) -> None:
+        self.api.create(workload("Deployment", "plain"))
+        self.api.create(service("plain"))
+        self.wait_pods("app=plain", 1)
+        self.api.patch("Deployment", "plain", {"spec": {"template": {"spec": {"nodeSelector": {"no": "node"}}}}})
+        self.play(*select("plain"), "await Failing, plain", "click button Revisions…", "await removed: nodeSelector",
+                  "click button Roll back", "await Healthy, plain", *REMOVE, "click button Remove", *DONE)
+        self.assertIsNone(self.api.get("Service", "plain"))
+
+
+if __name__ == "__main__":
+    main()

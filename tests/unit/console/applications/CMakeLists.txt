@@ -1,0 +1,1 @@
+qd_test(tst_applications AREA pods console SOURCES tst_applications.cpp LINKS qd_models qd_deploy)
