@@ -80,13 +80,7 @@ FocusScope {
     function handleKey(key: int, modifiers: int): bool {
         if (modifiers !== Qt.NoModifier)
             return view.detailed && pane.handleKey(key, modifiers);
-        if (key === Qt.Key_N && pods.mayChange)
-            draft.open("");
-        else if (key === Qt.Key_A)
-            view.chooseKind();
-        else if (key === Qt.Key_O)
-            view.chooseKubeconfig();
-        else if (key === Qt.Key_BracketLeft || key === Qt.Key_BracketRight)
+        if (key === Qt.Key_BracketLeft || key === Qt.Key_BracketRight)
             toolbar.step(key === Qt.Key_BracketLeft ? -1 : 1);
         else
             return view.detailed && pane.handleKey(key, modifiers);

@@ -4,8 +4,6 @@
 #include "console/client/kube/transport.h"
 #include "console/client/session/client.h"
 
-#include <optional>
-
 namespace qd::kubeclient {
 
 /// The kubeconfig context behind a Kubernetes-only session. Such a session has no control protocol;

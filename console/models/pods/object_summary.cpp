@@ -148,10 +148,7 @@ qint64 ObjectSummary::eventTime(const QJsonObject &event)
 
 QString ObjectSummary::labelLines(const kube::StringMap &labels)
 {
-    QStringList lines;
-    for (auto label = labels.begin(); label != labels.end(); ++label)
-        lines.append(label.key() + u'=' + label.value());
-    return lines.join(u'\n');
+    return kube::Selector::fromMap(labels).toString().replace(u',', u'\n');
 }
 
 ObjectRow ObjectSummary::eventRowOf(const QJsonObject &event)

@@ -206,11 +206,7 @@ void PodsModel::startPodRows()
     auto nodes = std::make_unique<Informer>(
         *m_client, kube::resourceOf(kube::Kind::Node),
         kubeclient::Query{.asTable = true, .metadataOnly = true});
-    connect(
-        nodes.get(), &Informer::changed, this,
-        [this](const auto &added, const auto &modified, const auto &) {
-            takeNodes(added + modified);
-        });
+    connect(nodes.get(), &Informer::changed, this, &PodsModel::takeNodes);
     for (const Informer *informer : {static_cast<Informer *>(rows.get()), nodes.get()}) {
         connect(informer, &Informer::stateChanged, this, [this, informer] {
             m_mayUsePodRows = informer->state() != Informer::State::Failed;
@@ -223,11 +219,11 @@ void PodsModel::startPodRows()
     m_informers.erase("Pod");
 }
 
-void PodsModel::takeNodes(const QList<QJsonObject> &nodes)
+void PodsModel::takeNodes(const QList<QJsonObject> &added, const QList<QJsonObject> &modified)
 {
     QSet<QString> &unready = m_table.unreadyNodes();
     const QSet<QString> before = unready;
-    for (const QJsonObject &node : nodes) {
+    for (const QJsonObject &node : added + modified) {
         const QString name = kube::stringAt(node, "metadata.name");
         const bool isReady = node[kubeclient::kCellsField][1].toString().startsWith(u"Ready");
         isReady ? void(unready.remove(name)) : void(unready.insert(name));

@@ -107,7 +107,7 @@ private:
     void startInformers();
     void startInformer(const QString &kind, const kubeclient::Query &query);
     void startPodRows();
-    void takeNodes(const QList<QJsonObject> &nodes);
+    void takeNodes(const QList<QJsonObject> &added, const QList<QJsonObject> &modified);
     void sendPodRow(const ListedRow &row);
     void startTableInformer();
     QJsonObject findIn(const QString &informerName, const QString &key) const;

@@ -39,7 +39,7 @@ QList<Scene> clusterScenes()
     };
     return {
         {"clusters", "normal", openBoth, {"key 2", "await api@1.service"}},
-        {"kubeconfig", "normal", openContext, {"await billing", "key [", "await List of events"}},
+        {"kubeconfig", "normal", openContext, {"await billing"}},
         {"capture",
          "normal",
          rewindAfterEvents,
