@@ -195,7 +195,7 @@ DetailPane {
             container: details.container
             stale: details.stale
         }
-        FileBrowser {
+        ContainerFilesPane {
             id: files
 
             anchors.fill: parent

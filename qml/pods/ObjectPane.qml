@@ -158,7 +158,7 @@ DetailPane {
             details: pane.details
             onFocusReleased: tabBar.forceActiveFocus()
         }
-        FileBrowser {
+        ContainerFilesPane {
             id: files
 
             anchors.fill: parent
