@@ -70,7 +70,7 @@ OperationsPage {
         actions: RequestAction {
             text: qsTr("Replace the CA")
             method: "access.rotateCa"
-            description: qsTr("The voters fetch a new key, then each node reissues its certificate. "
+            description: qsTr("The voters fetch a new key, then all nodes get new certificates. "
                               + "The cluster keeps serving. Unused tokens, service account tokens "
                               + "and the kubeconfigs of namespace users stop working.")
             doneText: qsTr("The rotation has started")

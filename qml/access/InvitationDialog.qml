@@ -36,6 +36,8 @@ FormDialog {
             id: picker
 
             objectName: "access.file"
+            title: dialog.actText
+            defaultName: "user.kubeconfig"
             saving: true
             onChosen: file => {
                 const [, directory, name] = /(.*\/)(.*)/.exec(LocalFiles.path(file));

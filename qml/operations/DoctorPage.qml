@@ -64,6 +64,8 @@ OperationsPage {
 
         objectName: "doctor.file"
         saving: true
+        title: qsTr("Save support bundle…")
+        defaultName: "support-bundle"
         suffix: "tar"
         onChosen: file => page.run(LocalFiles.path(file))
     }

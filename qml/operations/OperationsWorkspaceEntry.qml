@@ -19,6 +19,7 @@ WorkspaceEntry {
         page("backup", qsTr("Backups"), "backups", "save"),
         page("autonomy", qsTr("Autonomy"), "cluster", "unlink"),
         page("encryption", qsTr("Encryption"), "security", "lock"),
+        page("doctor", qsTr("Doctor"), "observe", "search"),
         page("monitoring", qsTr("Monitoring"), "observe", "pulse")
     ]
 }

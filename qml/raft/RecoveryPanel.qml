@@ -15,7 +15,6 @@ Panel {
     readonly property bool isApproved: machine.text !== "" && panel.approved === machine.text
     readonly property RequestModel requests: RequestModel {
         session: panel.session
-        onAbandoned: panel.busy = false
     }
 
     function run(target: string, confirmed: bool): void {
@@ -34,8 +33,8 @@ Panel {
         spacing: Theme.md
 
         MutedParagraph {
-            text: [qsTr("1. Start the voters that are down, or repair their network. Nothing is lost."),
-                   qsTr("2. If they are gone for good, turn them off, and check a surviving voter."),
+            text: [qsTr("1. Start the voters that are down, or repair their network."),
+                   qsTr("2. If they are gone for good, turn them off, and check a survivor."),
                    qsTr("3. Recover on that voter, then add new nodes.")].join("\n")
         }
         FormField {

@@ -2,6 +2,8 @@
 #include "console/models/operations/request_model.h"
 
 #include "console/client/api/workload_streams.h"
+#include "console/client/provision/shell.h"
+#include "console/models/clusters/clusters.h"
 #include "console/models/operations/procedures.h"
 #include "shared/os/home_directory.h"
 #include "shared/os/replace_file.h"
@@ -42,6 +44,16 @@ bool returnsJsonLines(const QString &method)
     });
 }
 
+Task<QByteArray> runRecover(provision::Login login, QString machine, bool confirmed)
+{
+    if (!login)
+        co_return fail(code::denied, RequestModel::tr("This session cannot change machines."));
+    QD_CO_TRY_ASSIGN(shell, co_await login(machine, QString()));
+    const provision::Script script{
+        confirmed ? "quarterdeckd recover --yes" : "quarterdeckd recover 2>&1 || true"};
+    co_return co_await shell->run(script);
+}
+
 } // namespace
 
 void RequestModel::setClient(session::Client *client)
@@ -80,6 +92,19 @@ void RequestModel::send(
     stream->setParent(m_streams.get());
     stream->onLine = [toScript, onLine](const QCborMap &line) { onLine.call({toScript(line)}); };
     stream->onEnd = finish;
+}
+
+void RequestModel::recoverQuorum(const QString &machine, bool confirmed, const QJSValue &onEnd)
+{
+    provision::Environment environment;
+    const auto *const clusters = qobject_cast<Clusters *>(session()->parent());
+    if (clusters != nullptr && !session()->isReadOnly())
+        clusters->connector().enableProvisioning(environment);
+    runRecover(environment.login, machine, confirmed).spawn(this, [onEnd](const auto &output) {
+        const QString text = output ? QString::fromUtf8(*output) : output.error().text();
+        const qsizetype question = text.indexOf(u"quarterdeckd: nothing was changed; add --yes");
+        onEnd.call({text.left(question).trimmed(), question >= 0});
+    });
 }
 
 QString RequestModel::saveFiles(const QString &directory, const QVariantMap &files)
