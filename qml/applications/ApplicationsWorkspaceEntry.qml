@@ -5,8 +5,9 @@ WorkspaceEntry {
     name: "applications"
     title: qsTr("Applications")
     file: "ApplicationsWorkspace.qml"
-    group: "workloads"
+    group: "applications"
     glyph: "container"
     letter: "y"
+    needsAgent: false
     kinds: ["application", "deploy"]
 }

@@ -13,6 +13,7 @@ FilePicker {
     }
 
     title: picker.saving ? qsTr("Save capture") : qsTr("Open capture")
+    defaultName: "capture-" + Qt.formatDate(new Date(), Qt.ISODate)
     suffix: "qdcapture"
     nameFilters: [qsTr("Captures (*.qdcapture)")]
     onChosen: file => picker.saving ? Clusters.saveCapture(file) : Clusters.openCapture(file)

@@ -20,6 +20,7 @@ WorkspaceEntry {
         page("autonomy", qsTr("Autonomy"), "cluster", "unlink"),
         page("encryption", qsTr("Encryption"), "security", "lock"),
         page("doctor", qsTr("Doctor"), "observe", "search"),
-        page("monitoring", qsTr("Monitoring"), "observe", "pulse")
+        page("monitoring", qsTr("Monitoring"), "observe", "pulse"),
+        page("doctor", qsTr("Doctor"), "observe", "check")
     ]
 }

@@ -100,7 +100,7 @@ FocusScope {
     }
     // Opens the current, the remembered or the first workspace.
     function restore(): void {
-        const remembered = Preferences.value("layout/workspace", "");
+        const remembered = stack.hasAgent ? Preferences.value("layout/workspace", "") : "pods";
         if (stack.online)
             stack.go([stack.view?.name ?? "", remembered, stack.names[0]].find(n => stack.has(n)));
     }

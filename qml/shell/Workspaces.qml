@@ -11,7 +11,7 @@ WorkspaceStack {
     groups: [
         {"name": "overview"},
         {"name": "applications"},
-        {"name": "workloads", "title": qsTr("Workloads"), "glyph": "container"},
+        {"name": "workloads", "title": qsTr("Workloads"), "glyph": "pod"},
         {"name": "network", "title": qsTr("Ingress and network"), "glyph": "network"},
         {"name": "data", "title": qsTr("Storage"), "glyph": "store"},
         {"name": "backups"},

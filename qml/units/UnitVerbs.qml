@@ -94,7 +94,7 @@ Flow {
     UiButton {
         objectName: "unitView"
         visible: !verbs.session.mayOperate
-        text: qsTr("View")
+        text: qsTr("View file")
         hint: qsTr("View the unit file (E)")
         onClicked: verbs.editWanted()
     }
