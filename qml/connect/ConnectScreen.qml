@@ -27,7 +27,7 @@ FocusScope {
 
     Rectangle {
         anchors.centerIn: parent
-        width: 620
+        width: 688
         height: content.implicitHeight + Theme.xl * 2
         radius: Theme.radius + 4
         color: Theme.surface
@@ -67,7 +67,6 @@ FocusScope {
 
                 UiButton {
                     objectName: "start.create"
-                    width: parent.width
                     primary: true
                     text: qsTr("Create a cluster")
                     onClicked: wizard.get().begin("create", "")
@@ -79,13 +78,13 @@ FocusScope {
                         required property int index
 
                         objectName: screen.choices[index][0]
-                        width: (content.width - Theme.sm * 3) / 4
                         text: screen.choices[index][1]
                         onClicked: screen.choices[index][2]()
                     }
                 }
             }
-            SectionTitle { width: parent.width; visible: !screen.hosting; text: qsTr("Connect") }
+            Divider { width: parent.width; visible: !screen.hosting }
+            SectionTitle { width: parent.width; visible: screen.pairing; text: qsTr("Connect") }
             ProfileList {
                 width: parent.width
                 visible: !screen.pairing && !screen.hosting

@@ -18,7 +18,8 @@ Flow {
         objectName: "node" + verb[0].toUpperCase() + verb.slice(1)
         text: source.text.replace("…", "")
         hint: source.text + (source.shortcut ? ` (${source.shortcut})` : "")
-        enabled: source.enabled
+        // These three row actions depend on the table's selection, not on the current node.
+        enabled: /cordon|drain/.test(verb) ? verbs.actions.mayOperate : source.enabled
         onClicked: source.triggered([verbs.node.id])
     }
 

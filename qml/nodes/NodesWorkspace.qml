@@ -45,7 +45,7 @@ Workspace {
             "from": 600
         },
         {"title": qsTr("Pods"), "column": NodesModel.Pods, "width": 68, "kind": "number",
-         "from": 670},
+         "from": 650},
         {
             "title": qsTr("Metadata"),
             "column": NodesModel.Metadata,

@@ -32,11 +32,14 @@ UiDialog {
             wizard.edit();
         }
         dialog.open();
-        form.begin(action === "replace" ? "" : nodes);
+        const profile = dialog.session.profiles.find(one => one.name === dialog.session.profile);
+        form.begin(action === "replace" ? "" : nodes, profile?.via ?? "");
     }
     function proceed(): void {
         if (dialog.editing)
             wizard.begin(Object.assign({"name": dialog.node}, form.submit()));
+        else if (dialog.action === "reset" && wizard.phase === ProvisionModel.Checked)
+            confirm.askMany(wizard.machines.map(machine => machine.name));
         else
             wizard.proceed();
     }
@@ -51,6 +54,13 @@ UiDialog {
 
         session: dialog.session
         onChanged: dialog.finished && dialog.action === "create" && Qt.callLater(dialog.close)
+    }
+    ConfirmDialog {
+        id: confirm
+
+        title: dialog.title
+        text: dialog.texts[2]
+        onConfirmedMany: wizard.proceed()
     }
     readonly property UnfinishedWork work: UnfinishedWork {
         parent: dialog.parent
@@ -68,7 +78,7 @@ UiDialog {
 
             visible: dialog.editing
             action: dialog.action
-            onAccepted: dialog.proceed()
+            onAccepted: dialog.editing && dialog.proceed()
         }
         ProvisionProgress {
             visible: !dialog.editing

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 import QtQuick
 import Quarterdeck
+import Quarterdeck.Items
 import Quarterdeck.Models
 
-// The wizard's first page. It remembers the package source and the SSH settings.
+// The wizard's first page. It remembers the package source and the SSH user.
 Flow {
     id: form
 
@@ -13,7 +14,8 @@ Flow {
 
     signal accepted
 
-    function begin(nodes: string): void {
+    function begin(nodes: string, jumpHost: string): void {
+        via.text = jumpHost;
         machines.text = nodes;
         machines.edit();
         force.value = "";
@@ -22,7 +24,7 @@ Flow {
         const values = {"action": form.action, "minimal": minimal.value, "force": force.value};
         for (const field of Array.from(form.children).filter(item => item.visible && item.key)) {
             values[field.key] = field.text;
-            if (["packages", "keyFile", "user", "via"].includes(field.key))
+            if (["packages", "keyFile", "user"].includes(field.key))
                 Preferences.setValue(field.objectName, field.text);
         }
         return values;
@@ -33,7 +35,7 @@ Flow {
 
         objectName: "provision." + key
         width: (form.width - form.spacing) / 2
-        text: Preferences.value(objectName, "")
+        text: Preferences.value(objectName, key === "name" ? "quarterdeck" : "")
         onAccepted: form.accepted()
     }
 
@@ -50,7 +52,7 @@ Flow {
                  : "10.0.0.11" + (form.grows ? " 10.0.0.12 admin@host:2222" : "")
     }
     Field { key: "user"; label: qsTr("SSH user"); example: qsTr("root, or a user with sudo") }
-    Field { key: "via"; label: qsTr("SSH jump host (optional)"); example: "user@bastion:22" }
+    Field { id: via; key: "via"; label: qsTr("SSH jump host (optional)") }
     Field {
         id: packages
 
@@ -58,6 +60,28 @@ Flow {
         visible: form.installs
         label: qsTr("Package directory or apt repository URL")
         example: qsTr("Default: the machine's apt sources")
+        width: via.width - browse.width - form.spacing
+    }
+    Item {
+        visible: form.installs
+        width: browse.width
+        height: packages.height
+
+        UiButton {
+            id: browse
+
+            objectName: "provision.browse"
+            anchors.bottom: parent.bottom
+            glyph: "folder"
+            hint: picker.title
+            onClicked: picker.open()
+        }
+        FilePicker {
+            id: picker
+
+            title: qsTr("Choose one of the packages")
+            onChosen: file => packages.text = LocalFiles.path(file).replace(/[^\/]*$/, "")
+        }
     }
     Field { key: "version"; visible: form.installs; label: qsTr("Package version (optional)") }
     Field {
@@ -71,7 +95,7 @@ Flow {
 
         objectName: "provision.minimal"
         visible: form.installs && form.action !== "upgrade"
-        width: packages.width
+        width: via.width
         label: qsTr("Programs for ingress, certificates and backups")
         choices: [{"id": "", "name": qsTr("Install")}, {"id": "true", "name": qsTr("Omit")}]
     }
@@ -80,7 +104,7 @@ Flow {
 
         objectName: "provision.force"
         visible: !form.grows
-        width: packages.width
+        width: via.width
         label: form.action === "upgrade" ? qsTr("If the cluster is degraded")
                                          : qsTr("If volumes or workloads would be lost")
         choices: [{"id": "", "name": qsTr("Stop")}, {"id": "true", "name": qsTr("Force")}]

@@ -27,7 +27,7 @@ Column {
             required property int index
             readonly property var machine: progress.machines[row.index] ?? ({})
 
-            width: progress.width
+            width: progress.width - Theme.md
             spacing: Theme.xs
 
             LinkRow {

@@ -159,8 +159,8 @@ class Commands(Lifecycle):
         self.assert_nodes([4])
 
 
-def fill(label: str, text: str) -> list[str]:
-    return [f"click field {label}", "key Ctrl+A", f"type {text}"]
+def fill(control: str, text: str) -> list[str]:
+    return [f"click #{control}", "key Ctrl+A", f"type {text}"]
 
 
 def trust(address: str) -> list[str]:
@@ -168,23 +168,22 @@ def trust(address: str) -> list[str]:
 
 
 SUDO = ["await Password for sudo", f"type {PASSWORD}", "key Return"]
-SOURCE_FIELD = "Package directory or apt repository URL"
-FINISH = ["await All steps are complete", "picture complete", "click button Close"]
+NEXT = "click #provision.next"
+START = ["await Checks passed", "picture checks", NEXT]
+FINISH = ["await All steps are complete", "picture complete", "click #provision.close"]
 # One run of the console, in this order. Each stage after the first opens its own workspace.
 STAGES = {
     "create": [
-        "picture start", "click button Create a cluster",
-        *fill("Machines", "10.0.0.11 10.0.0.12 10.0.0.13"), *fill("SSH user", "admin"), *fill(SOURCE_FIELD, "~/dist"),
-        *fill("Cluster name", "lab"), "click button Check machines", *trust("10.0.0.11"), *SUDO, *trust("10.0.0.12"),
-        *trust("10.0.0.13"), "await Checks passed", "picture checks", "click button Create", "await Joining",
-        "picture joining", "gone Create a cluster", "key Ctrl+1", "await 3 of 3 ready"],
+        "exact", "picture start", "click #start.create", *fill("provision.machines", "10.0.0.11 10.0.0.12 10.0.0.13"),
+        *fill("provision.user", "admin"), *fill("provision.packages", "~/dist"), *fill("provision.name", "lab"), NEXT,
+        *trust("10.0.0.11"), *SUDO, *trust("10.0.0.12"), *trust("10.0.0.13"), *START, "await Joining",
+        "picture joining", "go nodes", "await 3 of 3 ready"],
     "replace": [
-        "key Ctrl+1", *fill("Filter nodes", "node-1"), "key Return", "key Down", "click button Replace",
-        *fill("New machine", "10.0.0.14"), "click button Check machines", *trust("10.0.0.14"), *SUDO,
-        "await Checks passed", "click button Replace node", *FINISH],
-    "upgrade": [
-        "key Ctrl+1", "click button Upgrade nodes", *fill(SOURCE_FIELD, "~/next"), "click button Check machines",
-        *SUDO, "await Checks passed", "click button Upgrade", *FINISH],
+        "go nodes", *fill("nodeFilter", "node-1"), "key Return", "key Down", "click #nodeReplace",
+        *fill("provision.machines", "10.0.0.14"), NEXT, *trust("10.0.0.14"), *SUDO, *START, *FINISH,
+        "click #nodeFilter", "key Ctrl+A", "key Backspace"],
+    "upgrade": ["go nodes", "click #nodes.upgrade", *fill("provision.packages", "~/next"), NEXT, *SUDO, *START,
+                *FINISH],
 }
 
 
