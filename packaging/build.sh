@@ -56,7 +56,7 @@ CONTROL
         [ ! -f "$packaging/$name/$script" ] || install -m 755 "$packaging/$name/$script" "$root/DEBIAN"
     done
     (cd "$root" && find usr -type f -print0 | sort -z | xargs -0 md5sum >DEBIAN/md5sums)
-    dpkg-deb --root-owner-group -Zxz -z3 --build "$root" "$work/packages" >/dev/null
+    dpkg-deb --root-owner-group -Z"${QD_DEB_COMPRESSION:-xz}" -z3 --build "$root" "$work/packages" >/dev/null
 }
 
 for component in agent cli console; do

@@ -24,7 +24,8 @@ def current() -> Path:
         return Path(os.environ["QD_HOSTS_PACKAGES"]).resolve(strict=True)
     build = Path(BUILD or f"{SOURCE}/build/dev")
     directory = build / "host-packages"
-    subprocess.run([f"{SOURCE}/packaging/build.sh", build, directory], check=True)
+    environment = {**os.environ, "QD_DEB_COMPRESSION": "zstd"}  # xz takes a minute for a debug build
+    subprocess.run([f"{SOURCE}/packaging/build.sh", build, directory], check=True, env=environment)
     return directory
 
 
