@@ -72,7 +72,7 @@ UiSplit {
     }
     NodeUpdateDetails {
         visible: page.rows.currentCells.length > 0
-        SplitView.preferredWidth: 420
+        SplitView.preferredWidth: Math.max(420, page.width * 0.3)
         SplitView.minimumWidth: 400
         actions: page.actions
         onClosed: page.closeDetails()

@@ -111,7 +111,7 @@ UiSplit {
         id: details
 
         visible: page.release.id !== undefined
-        SplitView.preferredWidth: 380
+        SplitView.preferredWidth: Math.max(380, page.width * 0.3)
         SplitView.minimumWidth: 320
         title: page.release.version ?? ""
         subtitle: page.release.board ?? ""

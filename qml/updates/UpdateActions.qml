@@ -74,8 +74,8 @@ Item {
     function publishPackage(): void {
         actions.edit({
             "title": qsTr("Publish a package version"), "actText": qsTr("Publish"),
-            "text": qsTr("Nodes that follow the channel install it from their apt sources, a canary "
-                         + "first. Their agents restart; their workloads keep running."),
+            "text": qsTr("Nodes that follow the channel install it from their apt sources, a "
+                         + "canary first. Their agents restart; their workloads keep running."),
             "fields": [
                 { "key": "version", "label": qsTr("Version"), "wide": true,
                   "example": "0.2.0+git20261226.101500" },
