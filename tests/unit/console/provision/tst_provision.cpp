@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/client/provision/run.h"
-#include "console/client/provision/scripts.h"
 #include "shared/os/process.h"
 #include "tests/support/proof.h"
 
@@ -58,7 +57,7 @@ struct FakeMachines {
 
     Task<QByteArray> run(QString host, Script script)
     {
-        if (script.text == QLatin1String(kProbeScript))
+        if (script.text.contains("/etc/machine-id"))
             co_return probeOutput(host.toInt());
         changes << "begin " + host;
         co_await yield();
