@@ -56,8 +56,7 @@ Rectangle {
                         keys: ""
                         alerts: group.open ? 0 : group.views.reduce((sum, v) => sum + v.badge, 0)
                         emphasized: group.open
-                        // Qt 6.4 overwrites a declared role.
-                        Component.onCompleted: Accessible.role = Accessible.Link
+                        Accessible.role: Accessible.Link
                         onClicked: rail.stack.go(group.views[0].name)
                     }
                     Repeater {

@@ -210,7 +210,7 @@ QList<HelpSection> helpSections(const QList<Applet> &applets)
 
 QString overviewOf(const QList<Applet> &applets)
 {
-    QString out = "Manage a Quarterdeck cluster. For details, run qdctl help COMMAND.\n\n";
+    QString out = "Manage a Quarterdeck cluster. For details, run qdctl help COMMAND.\n";
     for (const HelpSection &section : helpSections(applets)) {
         out += section.title + ":\n";
         for (const Pair &command : section.commands)

@@ -101,6 +101,9 @@ void walk(QAccessibleInterface *item, const QRect &view, int depth, QList<Item> 
     // Qt 6.4 does not say it by itself.
     if (const auto *quick = qobject_cast<QQuickItem *>(item->object()))
         found.state.disabled = !quick->isEnabled();
+    // Qt 6.4 ignores a button's role, and `click button Logs` must not hit a sidebar group.
+    if (item->object() && item->object()->objectName().startsWith("group."))
+        found.role = roleName(QAccessible::Link);
     if (item->role() == QAccessible::EditableText)
         found.value = oneLine(item->text(QAccessible::Value));
     if (found.value.isEmpty() && item->textInterface())
