@@ -27,7 +27,7 @@ FocusScope {
 
     Rectangle {
         anchors.centerIn: parent
-        width: 688
+        width: 700
         height: content.implicitHeight + Theme.xl * 2
         radius: Theme.radius + 4
         color: Theme.surface

@@ -15,7 +15,7 @@ Flow {
         readonly property RowAction source: Array.from(verbs.actions.all).find(
                                                 one => one.objectName === verb)
 
-        objectName: "node" + verb[0].toUpperCase() + verb.slice(1)
+        objectName: "node" + String(verb[0]).toUpperCase() + verb.slice(1)
         text: source.text.replace("…", "")
         hint: source.text + (source.shortcut ? ` (${source.shortcut})` : "")
         // These three row actions depend on the table's selection, not on the current node.

@@ -32,14 +32,15 @@ UiDialog {
             wizard.edit();
         }
         dialog.open();
-        const profile = dialog.session.profiles.find(one => one.name === dialog.session.profile);
+        const profile = Array.from(dialog.session.profiles).find(
+            one => one.name === dialog.session.profile);
         form.begin(action === "replace" ? "" : nodes, profile?.via ?? "");
     }
     function proceed(): void {
         if (dialog.editing)
             wizard.begin(Object.assign({"name": dialog.node}, form.submit()));
         else if (dialog.action === "reset" && wizard.phase === ProvisionModel.Checked)
-            confirm.askMany(wizard.machines.map(machine => machine.name));
+            confirm.askMany(Array.from(wizard.machines).map(machine => machine.name));
         else
             wizard.proceed();
     }
@@ -58,6 +59,7 @@ UiDialog {
     ConfirmDialog {
         id: confirm
 
+        parent: dialog.parent
         title: dialog.title
         text: dialog.texts[2]
         onConfirmedMany: wizard.proceed()
