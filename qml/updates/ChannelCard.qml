@@ -45,7 +45,7 @@ Panel {
         height: Theme.controlHeight
         text: Format.oneLine(card.channel.version || qsTr("No release"))
         color: card.channel.version ? Theme.text : Theme.textMuted
-        font.pixelSize: Theme.title
+        font.pixelSize: text.length > 16 ? Theme.small : Theme.title
         font.weight: Font.DemiBold
     }
     UiButton {

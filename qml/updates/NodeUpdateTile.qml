@@ -54,7 +54,7 @@ AbstractButton {
             height: 28
             text: Format.oneLine((tile.node.version || qsTr("unknown"))
                                  + (tile.changing ? " → " + tile.node.newVersion : ""))
-            font.pixelSize: Theme.heading
+            font.pixelSize: version.text.length > 20 ? Theme.caption : Theme.heading
         }
         ProgressLine {
             x: version.width + Theme.md

@@ -9,6 +9,7 @@ Item {
 
     required property UpdatesModel model
     readonly property var groups: actions.model.groups
+    readonly property int versionWidth: model.versions.some(each => each.length > 10) ? 204 : 80
 
     function edit(spec: var): void {
         dialogs.active = true;

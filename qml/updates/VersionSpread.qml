@@ -40,7 +40,7 @@ Panel {
         id: legend
 
         y: Theme.xs
-        width: 260
+        width: panel.spread.versions.some(each => each.length > 10) ? 384 : 260
 
         Repeater {
             model: panel.spread.versions.length
@@ -55,7 +55,7 @@ Panel {
                 spacing: Theme.sm
 
                 UiText {
-                    width: 72
+                    width: legend.width - 188
                     height: entry.height
                     text: Format.oneLine(panel.spread.versions[entry.index] || qsTr("unknown"))
                     mono: true
