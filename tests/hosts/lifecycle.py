@@ -184,6 +184,10 @@ STAGES = {
         "click #nodeFilter", "key Ctrl+A", "key Backspace"],
     "upgrade": ["go nodes", "click #nodes.upgrade", *fill("provision.packages", "~/next"), NEXT, *SUDO, *START,
                 *FINISH],
+    "reset": [  # the machine that was replaced
+        "go nodes", "click #nodeFilter", "key Return", "key Down", "click #nodeReset",
+        *fill("provision.machines", "root@10.0.0.11"), NEXT, *START, "type root@10.0.0.11", "picture confirm",
+        "key Return", *FINISH],
 }
 
 
@@ -194,6 +198,7 @@ class Console(Lifecycle):
         self.assert_key_in_keychain()
         self.assert_nodes([2, 3, 4])
         self.assertEqual(self.upgraded(), ["node-2", "node-3", "node-4"])
+        self.assertFalse((self.hosts[1].root / "var/lib/quarterdeck").exists())
         with time_bound():
             self.assertLess(seconds["create"], 120)
 

@@ -24,7 +24,7 @@ class Workstation:
             "PATH": f"{Path(program('qdctl')).parent}:{os.environ['PATH']}", "HOME": str(self.home), "USER": "ann",
             "LANG": "C.UTF-8", "XDG_RUNTIME_DIR": f"{self.home}/run", "SSH_AUTH_SOCK": f"{self.home}/run/agent",
             "DBUS_SESSION_BUS_ADDRESS": f"unix:path={self.home}/run/bus", "SSH_ASKPASS": f"{self.home}/askpass",
-            "QT_QPA_PLATFORM": "xcb", "QT_QUICK_BACKEND": "software", "QD_DRIVE_TIMEOUT": "300"}
+            "QT_QPA_PLATFORM": "xcb", "QT_QUICK_BACKEND": "software", "QD_DRIVE_TIMEOUT": str(COMMAND_TIMEOUT)}
         (self.home / "password").write_text(PASSWORD + "\n")
         (self.home / "askpass").write_text(
             '#!/bin/sh\necho "$1" >>~/prompts\ncase $1 in *sudo*) cat ~/password;; *) echo yes;; esac\n')
