@@ -31,12 +31,11 @@ Workspace {
             onTriggered: dialog.get().begin("edit", table.shownKey, workspace.source)
         },
         Command {
-            readonly property string key: workspace.app.historyKey ?? ""
-
             objectName: "revisions"
             text: qsTr("Revisions…")
-            enabled: workspace.isKube && key !== ""
-            onTriggered: dialog.get().begin("history", key, workspace.source || "deployment")
+            enabled: workspace.isKube && workspace.app.historyKey !== undefined
+            onTriggered: dialog.get().begin("history", workspace.app.historyKey,
+                                            workspace.source || "deployment")
         },
         Command {
             objectName: "remove"
@@ -114,8 +113,8 @@ Workspace {
         focus: true
         model: apps.table
         label: workspace.title
-        columns: [[qsTr("Health"), 130, "state"], [qsTr("Name"), 160], [qsTr("Namespace"), 110],
-                  [qsTr("Source"), 100], [qsTr("URL"), 220], [qsTr("Details"), 0]].map(
+        columns: [[qsTr("Health"), 115, "state"], [qsTr("Name"), 130], [qsTr("Namespace"), 100],
+                  [qsTr("Source"), 90], [qsTr("URL"), 190], [qsTr("Details"), 0]].map(
             ([title, width, kind], column) => ({title, column, width, "kind": kind ?? "text"}))
     }
     CollectionState {
@@ -145,10 +144,13 @@ Workspace {
             steps: workspace.app.parts ?? []
             onChosen: index => {
                 const path = steps[index].path;
+                const pages = {"ingresses": "route", "persistentvolumeclaims": "volume"};
+                const page = !workspace.session.kubernetesOnly && pages[path.split("/")[0]];
                 if (/^https?:\/\//.test(path))
                     Qt.openUrlExternally(path);
                 else if (path)
-                    workspace.session.showObject(workspace.isKube ? "kube" : "unit", path, "");
+                    workspace.session.showObject(workspace.isKube ? page || "kube" : "unit",
+                                                 path, "");
             }
         }
     }

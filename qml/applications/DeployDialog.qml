@@ -28,7 +28,6 @@ FormDialog {
             flow.loadHistory(key, source);
     }
 
-    objectName: "deploy"
     width: 900
     title: ({"history": qsTr("Revisions of %1"), "remove": qsTr("Remove %1")}[mode]
             ?? qsTr("Deploy %1")).arg(dialog.key)
@@ -87,10 +86,11 @@ FormDialog {
             objectName: "deploy.back"
             visible: dialog.mode === "deploy" && !dialog.showsFields
                      && (flow.error !== "" || dialog.stage < DeployFlow.Finished)
+            height: 26
             text: qsTr("Back to the fields")
             onClicked: flow.reset()
         },
-        ClusterBadge {},
+        ClusterBadge { height: 26 },
         DeployFields {
             id: form
 

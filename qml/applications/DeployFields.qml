@@ -12,7 +12,7 @@ Flow {
     // [name, width in quarters, label, example or the height of an editor, sources]
     readonly property var entries: [
         ["file", 4, qsTr("File"), "", "compose manifests"],
-        ["name", 1, qsTr("Name"), "shop", "form compose manifests helm"],
+        ["name", 1, qsTr("Name"), "", "form compose manifests helm"],
         ["namespace", 1, qsTr("Namespace"), "default", "form manifests helm"],
         ["profiles", 3, qsTr("Profiles (optional)"), "", "compose"],
         ["image", 2, qsTr("Image"), "nginx:1.27", "form"],
@@ -70,7 +70,12 @@ Flow {
                 visible: slot.isEditor
                 label: slot.modelData[2]
                 text: form.values[slot.name] ?? ""
-                area.opacity: slot.name !== "secrets" || area.activeFocus ? 1 : 0
+                area.color: slot.name !== "secrets" || area.activeFocus ? Theme.text : "transparent"
+                onKeyed: event => {
+                    event.accepted = event.key === Qt.Key_Tab;
+                    if (event.accepted)
+                        area.nextItemInFocusChain().forceActiveFocus(Qt.TabFocusReason);
+                }
                 onEdited: text => area.activeFocus && (form.values[slot.name] = text)
             }
         }

@@ -67,7 +67,7 @@ FocusScope {
                 horizontalAlignment: Text.AlignRight
                 mono: true
                 color: Theme.textMuted
-                text: row.kind === "gap" ? "" : row.modelData.after || row.modelData.before
+                text: row.kind === "gap" ? "" : row.modelData.after || row.modelData.before || ""
                 Accessible.ignored: true
             }
             UiText {

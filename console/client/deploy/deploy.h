@@ -9,7 +9,7 @@
 namespace qd::deploy {
 
 inline const QString kInstanceLabel = QStringLiteral("app.kubernetes.io/instance");
-inline const QString kSourceAnnotation = QStringLiteral("quarterdeck/source");
+inline const QString kSourceAnnotation = QStringLiteral("app.quarterdeck/source");
 inline constexpr qsizetype kMaxObjects = 1000;
 
 struct Application {

@@ -13,7 +13,7 @@ using kube::hasReason;
 using kube::stringAt;
 using kubeclient::Client;
 
-const QString kOwnerAnnotation = QStringLiteral("quarterdeck/application");
+const QString kOwnerAnnotation = QStringLiteral("app.quarterdeck/owner");
 
 /// Puts an object after the kinds that it may need.
 qsizetype applyRank(const QJsonObject &object)

@@ -184,7 +184,6 @@ void ApplicationsModel::refresh()
     Q_EMIT m_table->phase() == LiveTable::Ready ? m_rows->changed(rows, removed)
                                                 : m_rows->reset(rows);
     describeCurrent();
-    Q_EMIT changed();
 }
 
 void ApplicationsModel::describeCurrent()
@@ -193,13 +192,12 @@ void ApplicationsModel::describeCurrent()
     QVariantList parts = group.parts.values();
     for (const QString &url : group.urls)
         parts.prepend(QVariantMap{{"name", url}, {"note", tr("Open")}, {"tone", 0}, {"path", url}});
-    QVariantMap current{{"source", group.source}, {"summary", group.summary}, {"parts", parts}};
+    m_current = {{"source", group.source}, {"summary", group.summary}, {"parts", parts}};
     if (!group.source.isEmpty())
-        current["historyKey"] = m_table->currentKey();
+        m_current["historyKey"] = m_table->currentKey();
     else if (deploy::nameOf(group.objects.value(0)).startsWith(u"Deployment/"))
-        current["historyKey"] = kubeclient::keyOf(group.objects.first());
-    if (std::exchange(m_current, current) != current)
-        Q_EMIT currentChanged();
+        m_current["historyKey"] = kubeclient::keyOf(group.objects.first());
+    Q_EMIT changed();
 }
 
 } // namespace qd::models

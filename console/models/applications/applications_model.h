@@ -16,7 +16,7 @@ class ApplicationsModel : public qd::models::VisibleModel {
     /// Columns: health, name, namespace, source, URL, and the cause or summary.
     Q_PROPERTY(qd::models::LiveTable *table READ table CONSTANT)
     /// {source, summary, parts, historyKey} of the selected application.
-    Q_PROPERTY(QVariantMap current MEMBER m_current NOTIFY currentChanged)
+    Q_PROPERTY(QVariantMap current MEMBER m_current NOTIFY changed)
     Q_PROPERTY(QStringList failures MEMBER m_failures NOTIFY changed)
 public:
     explicit ApplicationsModel(QObject *parent = nullptr);
@@ -27,7 +27,6 @@ public:
 
 Q_SIGNALS:
     void changed();
-    void currentChanged();
 
 private:
     void follow(session::Client *client) override;

@@ -4,6 +4,7 @@
 #include "console/client/compose/compose.h"
 #include "console/client/deploy/sources.h"
 #include "console/client/kube/open_context.h"
+#include "console/models/common/guarded_client.h"
 #include "console/models/pods/manifest_text.h"
 #include "shared/base/invalid.h"
 #include "shared/formats/kube/yaml.h"
@@ -11,7 +12,7 @@
 #include "shared/protocol/api/methods/certificates.h"
 #include "shared/protocol/api/methods/ingress.h"
 
-#include <QDir>
+#include <QFileInfo>
 #include <QProcessEnvironment>
 
 namespace qd::models {
@@ -47,6 +48,8 @@ Result<compose::Project> composeProject(const QJsonObject &input)
 
 void DeployFlow::setClient(session::Client *client)
 {
+    const auto *const guard = qobject_cast<GuardedClient *>(client);
+    m_direct = guard ? &guard->inner() : client;
     m_kube = kubeclient::Client(client ? kubeclient::sessionTransport(*client) : nullptr);
     reset();
 }
@@ -64,7 +67,7 @@ void DeployFlow::reset()
 
 void DeployFlow::run(Task<> task, Stage during, Stage after)
 {
-    if (!session() || !session()->client())
+    if (!m_direct)
         return;
     if (during == Loading)
         reset();
@@ -101,7 +104,7 @@ Task<deploy::Plan> DeployFlow::planSource(deploy::Application app)
     if (app.ns.isEmpty())
         app.ns = context && !context->ns.isEmpty() ? context->ns : "default";
     if (app.source == u"helm") {
-        QD_CO_TRY_ASSIGN(planned, co_await deploy::planHelm(*session()->client(), app));
+        QD_CO_TRY_ASSIGN(planned, co_await deploy::planHelm(*m_direct, app));
         m_helm = deploy::helmUpgrade(planned->application);
         co_return planned;
     }
@@ -200,7 +203,7 @@ Task<> DeployFlow::execute()
         setStep(tr("Issuer"), Tone::Good, tr("Ready"));
     }
     if (!m_helm.isEmpty())
-        QD_CO_TRY(co_await deploy::runHelm(client, m_plan.application, m_helm));
+        QD_CO_TRY(co_await deploy::runHelm(*m_direct, m_plan.application, m_helm));
     if (m_helm.isEmpty() || m_helm.first() == u"uninstall")
         QD_CO_TRY(co_await deploy::apply(m_kube, m_plan, progress, deadline));
     co_return co_await deploy::waitUntilReady(m_kube, m_plan, progress, deadline);
@@ -234,7 +237,9 @@ void DeployFlow::rollBack(int step)
     if (app.source != u"deployment")
         return run(review(planRollback(revision, m_history.value(0))), Loading, Review);
     const kube::Resource &type = kube::resourceOf(kube::Kind::Deployment);
-    const QByteArray patch = ObjectSummary::undoPatch(revision.record);
+    const QByteArray patch = R"([{"op":"replace","path":"/spec/template","value":)" +
+                             kube::toCompactJson(kube::objectAt(app.objects[0], "spec.template")) +
+                             "}]";
     auto patching = m_kube.patch(type, app.ns, app.name, kube::PatchType::Json, patch);
     std::move(patching).spawn(this, [this, name = app.name](const auto &patched) {
         Q_EMIT patched ? done(tr("Rolling back %1").arg(name))

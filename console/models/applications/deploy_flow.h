@@ -48,6 +48,7 @@ private:
     Task<> execute();
 
     kubeclient::Client m_kube{std::shared_ptr<kubeclient::Transport>()};
+    session::Client *m_direct = nullptr; ///< has the credentials for helm
     Stage m_stage = Editing;
     QString m_error;
     QStringList m_warnings;

@@ -15,7 +15,7 @@ public:
     explicit GuardedClient(std::unique_ptr<session::Client> inner);
     ~GuardedClient() override;
 
-    const session::Client &inner() const { return *m_inner; }
+    session::Client &inner() const { return *m_inner; }
     bool isReadOnly() const { return m_readOnly; }
     /// Turning it on also ends the open streams that it would refuse, such as shells.
     void setReadOnly(bool readOnly);

@@ -27,7 +27,7 @@ def fill(**fields: object) -> list[str]:
 
 
 def deploy(source: str, **fields: object) -> list[str]:
-    return ["click button Deploy…", f"click tab {source}", *fill(**fields)]
+    return ["click button Deploy…", f"click button {source}", *fill(**fields)]
 
 
 def select(name: str) -> list[str]:
@@ -45,12 +45,13 @@ class Demo(ApplicationsCase):
     @proves()
     def test_health_causes_revisions_and_links(self) -> None:
         self.drive([
-            "await Failing, billing", "await worker exited with code 1", "await https://shop.example.org",
-            "picture list", *deploy("Form", name="x", image="y", ports="http"), "click button Show plan",
-            'await Invalid port "http"', "key Escape", *select("api"), "picture details",
+            "await Failing, billing", "await worker exited with code 1", "picture list",
+            "key End", "await https://shop.example.org", "key Home",
+            *deploy("Form", name="x", image="y", ports="http"), "click button Show plan",
+            'await Invalid port "http"', "key Escape", *select("api"), "key End", "picture details",
             "click button Revisions…", "await Revision 1: shop/api:3.1", "await added:", "click button Roll back",
             "await Cannot roll back api", "click link Service/api, 8080/TCP", "await Service in namespace shop",
-        ], "--demo")
+        ], "--demo", "--profile", "harbour")
 
 
 class Unused(ApplicationsCase):
@@ -98,7 +99,7 @@ class Live(IngressCase, ApplicationsCase):
         self.play(*select("site"), *REMOVE, "picture remove", "click button Remove", *DONE)
         self.assertIsNone(self.api.get("Deployment", "site"))
         self.assertIsNotNone(self.api.get("PersistentVolumeClaim", "site"))
-        self.play(*select("site"), *REMOVE, "click tab Delete volumes and their data",
+        self.play(*select("site"), *REMOVE, "click button Delete volumes and their data",
                   "await PersistentVolumeClaim/site, Delete", "click button Remove", *DONE)
         self.assertIsNone(self.api.get("PersistentVolumeClaim", "site"))
 
@@ -124,12 +125,16 @@ class Live(IngressCase, ApplicationsCase):
                   "await Failing, batch")
         self.assertIsNone(self.api.get("ConfigMap", "old"))
 
-    @proves()
-    def test_helm_installs_upgrades_rolls_back_and_uninstalls(self) -> None:
+    def chart(self) -> pathlib.Path:
         self.enterContext(mock.patch.dict(os.environ, PATH=os.path.dirname(tool("helm")) + ":" + os.environ["PATH"]))
         chart = self.file("chart/Chart.yaml", {"apiVersion": "v2", "name": "greeter", "version": "1.2.3"}).parent
         self.file("chart/templates/all.yaml", workload("Deployment", "greeter"),
                   manifest("ConfigMap", "word", data={"word": "{{ .Values.word }}"}))
+        return chart
+
+    @proves()
+    def test_helm_installs_upgrades_rolls_back_and_uninstalls(self) -> None:
+        chart = self.chart()
         self.play(*deploy("Helm", name="hello", namespace="charts", chart=chart, values="word: one"), *PLAN, *APPLY,
                   "await Healthy, hello", "await greeter 1.2.3", "click button Edit…",
                   *fill(chart=chart, values="word: two"), *PLAN, "await added: word: two", *APPLY)
@@ -138,6 +143,14 @@ class Live(IngressCase, ApplicationsCase):
         self.assertEqual(self.api.get("ConfigMap", "word", "charts")["data"], {"word": "one"})
         self.play(*select("hello"), *REMOVE, "click button Remove", *DONE, "gone , hello,")
         self.assertIsNone(self.api.get("Deployment", "greeter", "charts"))
+
+    @proves()
+    def test_helm_in_the_tab_of_a_kubeconfig(self) -> None:
+        self.play("key Ctrl+Shift+P", "await Section", "key O", "await Open a kubeconfig", f"type {self.kubeconfig()}",
+                  "key Return", "await Context: test", "click button Connect", "gone Users and security",
+                  "click button Applications", *deploy("Helm", name="guest", chart=self.chart()), *PLAN, *APPLY,
+                  "await Healthy, guest")
+        self.assertIsNotNone(self.api.get("Deployment", "greeter"))
 
     @proves()
     def test_plain_objects_are_grouped_rolled_back_and_removed(self) -> None:
