@@ -81,6 +81,7 @@ Target logMessageTarget();
 Target notificationTarget();
 Target busCallTarget();
 Target commandLineTarget();
+Target composeTarget();
 Target userTextTarget();
 Target dockerApiTarget();
 

@@ -81,8 +81,7 @@ QString convertService(Context &context, Survey &survey, const Value &model, con
     for (const auto &[name, how] : workload.service["depends_on"].map()) {
         const Value &other = model["services"][name];
         if (context.flag(how["required"], true) && !other)
-            context.reject(
-                how, "The dependency " + name + " is undefined or in an inactive profile");
+            context.reject(how, name + " is undefined or in an inactive profile");
         const bool mustBeHealthy = how["condition"].accept("service_healthy");
         const bool mustStart = !how["condition"] || how["condition"].accept("service_started");
         how["restart"].accept("false");

@@ -19,10 +19,7 @@ void convertProcess(Workload &w)
 {
     const Value &service = w.service;
     if (service["image"].text().isEmpty())
-        w.context.reject(
-            service["build"].otherwise(service),
-            "The service " + w.key +
-                " has no image; build and import one, and name it in \"image\"");
+        w.context.reject(service, w.key + " has no \"image\"; build and import one, and name it");
     w.context.expect(
         service["image"], service["image"].accept(R"(\w[\w.:/@-]*(?<=\w))"), "an image");
     w.container = {{"name", w.name}, {"image", service["image"].text()}};
@@ -79,8 +76,8 @@ void convertSecurity(Workload &w)
         if (w.context.flag(service[key]))
             kube::setAt(w.container, path, true);
     }
-    if (const QStringList ids = service["user"].text().split(u':');
-        service["user"].accept(R"(\d{1,9}(:\d{1,9})?)")) {
+    if (service["user"].accept(R"(\d{1,9}(:\d{1,9})?)")) {
+        const QStringList ids = service["user"].text().split(u':');
         kube::setAt(w.container, "securityContext.runAsUser", ids[0].toInt());
         if (ids.size() > 1)
             kube::setAt(w.container, "securityContext.runAsGroup", ids[1].toInt());

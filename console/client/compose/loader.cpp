@@ -52,17 +52,21 @@ Value toValue(Context &context, const YamlGraph &graph, size_t index, const Valu
 std::vector<Value> readDocuments(Context &context, const Value &path)
 {
     static const QRegularExpression separator(R"((?<=\n)(?=---\s))");
+    static const QRegularExpression oddSpace(R"([\t\xa0])");
     std::vector<Value> documents;
     Value start{path.text()};
     for (const QString &text : context.readText(path).split(separator)) {
         const auto graph =
             context.spend(path, kFileCost) ? composeYaml(text.toUtf8()) : YamlGraph();
-        if (!graph)
+        if (!graph) {
+            const int line = graph.error().line;
+            const bool isOdd = text.section(u'\n', qMax(line - 2, 0), line - 1).contains(oddSpace);
+            const QString hint = isOdd ? "; replace tabs and no-break spaces with spaces" : "";
             context.reject(
-                {start.file, start.line + graph.error().line},
-                "Invalid YAML: " + graph.error().text());
-        else if (!graph->nodes.empty())
+                {start.file, start.line + line}, "Invalid YAML: " + graph.error().text() + hint);
+        } else if (!graph->nodes.empty()) {
             documents.push_back(toValue(context, *graph, 0, start));
+        }
         start.line += int(text.count(u'\n'));
     }
     return documents;
@@ -228,9 +232,7 @@ QStringList locateProject(Context &context)
     if (paths.isEmpty())
         paths = defaultFiles(context, options.directory);
     if (paths.isEmpty())
-        context.reject(
-            {},
-            "No compose.yaml or docker-compose.yml in " + options.directory + " or its parents");
+        context.reject({}, "No compose.yaml in " + options.directory + " or its parents");
     for (QString &path : paths)
         path = context.resolve(options.directory, path);
     context.directory = QFileInfo(paths.value(0)).path();
@@ -272,9 +274,7 @@ Value loadProject(Context &context, const QStringList &paths)
         return !profiles.isEmpty() && !isActive("*") && std::ranges::none_of(profiles, isActive);
     });
     if (services.empty() || std::ssize(services) > kMaxServices)
-        context.reject(
-            model,
-            QStringLiteral("Expected \"services\" with 1 to %1 active services").arg(kMaxServices));
+        context.reject(model, QStringLiteral("Expected 1 to %1 active services").arg(kMaxServices));
     for (auto &service : services)
         resolveEnvironment(context, service.second);
     model.fields["name"] = model.make(context.project.name);

@@ -86,8 +86,7 @@ void convertNetwork(Workload &w)
         if (!hostname.text().isEmpty())
             w.pod["hostname"] = label;
         if (!hostname.text().isEmpty() && label != hostname.text().toLower())
-            w.context.warn(
-                hostname, "The name resolves, but the container's host name is " + label);
+            w.context.warn(hostname, "This name resolves, but the host name is " + label);
     }
     convertResolver(w);
     w.service["expose"].texts(); // a headless Service leads to every port

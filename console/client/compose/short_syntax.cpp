@@ -10,20 +10,22 @@ namespace {
 /// Splits at unquoted white space, without a shell's expansions.
 Value splitCommand(Context &context, const Value &command)
 {
+    static const QMap<QChar, QChar> escapes{{u'n', u'\n'}, {u't', u'\t'}};
     Value words = command.make(Value::Kind::List);
     const QString &text = command.scalar;
     QChar quote;
     bool isInWord = false;
-    for (qsizetype i = 0; i < text.size() && !context.error; ++i) {
+    for (qsizetype i = 0; i < text.size() && context.spend(command, isInWord ? 1 : kValueCost);
+         ++i) {
         const bool isSeparator = quote.isNull() && QStringView(u" \t\r\n").contains(text[i]);
-        if (!std::exchange(isInWord, !isSeparator) && isInWord) {
-            context.spend(command, kValueCost);
+        if (!std::exchange(isInWord, !isSeparator) && isInWord)
             words.items.push_back(command.make(QString()));
-        }
         if (quote.isNull() && QStringView(u";&|<>").contains(text[i]))
             context.warn(command, "The command has a shell operator, but no shell; use sh -c");
-        if (text[i] == u'\\' && quote != u'\'' && i + 1 < text.size())
-            words.items.back().scalar += text[++i];
+        const bool isEscape = text[i] == u'\\' && quote != u'\'' && i + 1 < text.size();
+        i += int(isEscape);
+        if (isEscape)
+            words.items.back().scalar += escapes.value(text[i], text[i]);
         else if (quote.isNull() ? text[i] == u'"' || text[i] == u'\'' : text[i] == quote)
             quote = quote.isNull() ? text[i] : QChar();
         else if (isInWord)
@@ -143,6 +145,11 @@ void expandService(Context &context, Value &service, const QString &directory)
         for (Value &item : value.items)
             expandItem(context, key, item, directory);
         value.tag = tag;
+    }
+    for (const Value &link : service["links"].list()) {
+        Value &needs = service.fields["depends_on"];
+        needs = needs.otherwise(link.makeMap({}));
+        needs.fields.try_emplace(link.text().section(u':', 0, 0), link.makeMap({}));
     }
 }
 

@@ -104,8 +104,7 @@ void addNodePath(Workload &w, const Value &entry, bool isReadOnly)
     const QString path = entry["source"].text();
     QJsonObject source{{"path", path}};
     if (path.endsWith(u"/docker.sock")) {
-        w.context.warn(
-            entry, "This needs Docker on the node, and Docker does not see the project's pods");
+        w.context.warn(entry, "This needs Docker on the node, which does not see pods");
         source["type"] = "Socket";
     }
     if (!isReadOnly)

@@ -124,8 +124,6 @@ void Context::audit(const Value &value, const QString &path)
 {
     static const QStringList kinds{"", "a single value", "a list", "a mapping"};
     static const Variables hints{
-        {"build", "; the image is pulled instead"},
-        {"devices", "; a privileged service has all of the node's devices"},
         {"driver_opts", "; the default driver and options apply"},
         {"external", "; other projects' services are at SERVICE.PROJECT"},
         {"logging", "; the output goes to the node's journal"}};

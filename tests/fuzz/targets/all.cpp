@@ -3,7 +3,6 @@
 
 namespace qd::fuzz {
 
-Target composeTarget();
 std::vector<Target> targets()
 {
     // clang-format off

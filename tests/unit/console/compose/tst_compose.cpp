@@ -123,6 +123,8 @@ private Q_SLOTS:
         const QMap<QByteArray, QString> cases{
             {"command: a '' 'b $$(c)' d\\ e", "args:[a,,b $$(c),d e]"},
             {"command: a", "kind:Job"},
+            {"links: ['b:c']\n  b: {image: i}", "depends-on:Deployment/b=ready"},
+            {R"(command: a\tb 'c\t')", R"(args:[a\tb,c\\t])"},
             {"command: a\n    restart: always", "kind:Deployment"},
             {"entrypoint: []\n    command: a", "command:[a]"},
             {"ports: ['80-81:90-91/udp']", "{name:udp-81,port:81,protocol:UDP,targetPort:91}"},
@@ -171,6 +173,7 @@ private Q_SLOTS:
     {
         const QMap<QByteArray, QString> cases{
             {"image: j", "Duplicate key"},
+            {"user:\t@", "replace tabs"},
             {"ports: 80", "must be a list"},
             {"ports: [70000]", "65535"},
             {"ports: ['1-2:1-3']", "PUBLISHED"},
