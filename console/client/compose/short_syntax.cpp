@@ -39,7 +39,8 @@ Value splitCommand(Context &context, const Value &command)
 void expandPorts(Context &context, Value &ports)
 {
     static const QRegularExpression syntax(
-        R"(^(?:(?:\[?([\da-f:.]{0,45})\]?:)?((\d{1,5})(?:-(\d{1,5}))?)?:)?(\d{1,5})(?:-(\d{1,5}))?(?:/(\w*))?$)");
+        R"(^(?:(?:\[?([\da-f:.]{0,45})\]?:)?((\d{1,5})(?:-(\d{1,5}))?)?:)?)"
+        R"((\d{1,5})(?:-(\d{1,5}))?(?:/(\w*))?$)");
     for (const Value &port : std::exchange(ports.items, {})) {
         if (port.kind != Value::Kind::Text) {
             ports.items.push_back(port);
