@@ -146,6 +146,7 @@ Workspace {
             id: tabs
 
             objectName: "access.pages"
+            anchors.verticalCenter: parent.verticalCenter
             label: workspace.title
             value: "certificates"
             choices: [

@@ -10,7 +10,7 @@ Panel {
 
     property alias collection: source.collection
     property alias poll: source.poll
-    readonly property var reply: source.reply
+    readonly property alias reply: source.reply
     // {title, field or value(row), width (none: flexible), kind}. A kind is one of DataTable's,
     // "time", "bytes" or "word" (a state without its mark).
     property var columns: []

@@ -20,7 +20,7 @@ OperationsPage {
         page.busy = true;
         page.requests.send("console.doctor", {bundle}, {}, null, (error, reply) => {
             page.busy = false;
-            page.report = Object.assign({error, "time": Format.moment(Date.now())}, reply);
+            page.report = Object.assign({error}, reply);
             if (reply.missing)
                 page.requests.failed(qsTr("The bundle is incomplete"), reply.missing);
             else if (bundle && !error)
@@ -32,9 +32,9 @@ OperationsPage {
         width: parent.width
         session: page.session
         wraps: true
-        title: qsTr("Doctor")
-        note: !page.report.checks ? "" : qsTr("Probed %1 of %2 nodes on %3")
-            .arg(page.report.checkedNodes).arg(page.report.nodes).arg(page.report.time)
+        title: qsTr("Checks")
+        note: !page.report.checks ? "" : qsTr("Probed %1 of %2 nodes")
+            .arg(page.report.checkedNodes).arg(page.report.nodes)
         emptyText: page.busy ? qsTr("Checking…") : page.report.error
                    || qsTr("Tests ports, clocks, disks, the pod network, Services and DNS.")
         rows: Array.from(page.report.checks ?? []).map(check => ({

@@ -19,7 +19,6 @@ WorkspaceEntry {
         page("backup", qsTr("Backups"), "backups", "save"),
         page("autonomy", qsTr("Autonomy"), "cluster", "unlink"),
         page("encryption", qsTr("Encryption"), "security", "lock"),
-        page("doctor", qsTr("Doctor"), "observe", "search"),
         page("monitoring", qsTr("Monitoring"), "observe", "pulse"),
         page("doctor", qsTr("Doctor"), "observe", "check")
     ]

@@ -149,12 +149,17 @@ Panel {
                 anchors.margins: 0
             }
             Loader {
+                id: tip
+
+                readonly property bool wanted: item.visible && (pointer.hovered || item.activeFocus)
+                    && (title.truncated || detail.truncated || item.remedy !== "")
+
                 anchors.fill: parent
-                active: (pointer.hovered || item.activeFocus)
-                        && (title.truncated || detail.truncated || item.remedy !== "")
+                active: false
+                onWantedChanged: tip.active = tip.active || tip.wanted
                 sourceComponent: Item {
                     UiToolTip {
-                        visible: true
+                        visible: tip.wanted
                         text: [title.text, detail.text, item.remedy].filter(line => line).join("\n")
                     }
                 }

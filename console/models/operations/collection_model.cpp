@@ -102,7 +102,8 @@ void CollectionModel::subscribe()
 void CollectionModel::poll()
 {
     const auto publish = [this](const Result<QCborMap> &reply) {
-        QTimer::singleShot(kPollMs, m_source.get(), [this] { poll(); });
+        if (reply || reply.error().code != code::denied)
+            QTimer::singleShot(kPollMs, m_source.get(), [this] { poll(); });
         const auto before = std::exchange(m_reply, reply.value_or(QCborMap()).toJsonObject());
         if (!reply)
             return Q_EMIT m_source->failed(reply.error());

@@ -25,7 +25,11 @@ def run(*words: str) -> subprocess.CompletedProcess:
 def invite(name: str, namespaces: str = "") -> list[str]:
     scope = ["key Tab", "key Tab", f"type {namespaces}"] if namespaces else []
     return ["click button Invite user", "await field: Name", f"type {name}", *scope, "key Return",
-            "await dialog: Invitation", f"picture {name}", "key Escape"]
+            "await dialog: Invitation", *([] if namespaces else [f"picture {name}", "key Escape"])]
+
+
+def save(path: str) -> list[str]:
+    return ["click button Save", "await field: File name", f"type {path}", "key Return", "gone dialog:"]
 
 
 def confirm(action: str) -> list[str]:
@@ -113,22 +117,30 @@ class Administration(ConsoleCase):
 
     @proves()
     def test_4_the_console_invites_revokes_and_replaces_the_ca(self) -> None:
-        zoe = self.invitation("zoe", "--namespace", "shop")
-        first_row = ["click column header Role", "key Down"]
+        kim = self.invitation("kim", "--namespace", "shop")
+        saved, bundle = f"{self.cluster.dir}/zoe.kubeconfig", f"{self.cluster.dir}/bundle.tar"
         console = self.drive(
-            *ACCESS, *invite("bob"), "click tab Tokens", "await bob", *first_row, *confirm("Revoke token"),
-            "await No tokens", *invite("ann"), *invite("kim", "shop"), "click tab Namespace users", "await kim",
-            *first_row, *confirm("Revoke user"), "gone kim")
+            *ACCESS, *invite("bob"), "click button Tokens", "click row valid, bob", *confirm("Revoke token"),
+            "await No tokens", *invite("ann"), *invite("zoe", "shop"), *save(saved), "click button Namespace users",
+            "click row valid, kim", *confirm("Revoke user"), "gone kim")
         ann, bob = (re.search(r"qd1\.\S+", console.text(name)).group() for name in ("ann", "bob"))
         self.refused(self.qdctl("bob", "pair", bob), "Unknown token")
         self.console(["click field Token", f"type {ann}", "key Return", "click button Trust and pair", *ACCESS,
                       "await ann (you)"], "--config", f"{self.cluster.dir}/ann").finish()
         self.refused(self.qdctl("ann", "store", "set", "/a", "b"), "operator")
-        self.allowed(self.kubectl(zoe, "get", "pods"))
+        self.refused(self.kubectl(kim, "get", "pods"), "logged in")
+        zoe = Path(saved).read_text(encoding="utf-8")
+        self.refused(self.kubectl(zoe, "get", "pods", "-A"), "forbidden")
+        self.allowed(self.kubectl(self.cluster.ctl("kubeconfig").stdout, "-n", "shop", "run", "till",
+                                  "--image=localhost/none", '--overrides={"spec":{"nodeSelector":{"a":"b"}}}'))
+        self.console(["click button Open kubeconfig", "await Open a kubeconfig", f"type {saved}", "key Return",
+                      "await Context: zoe", "click button Connect", "click button Pods", "await , till"],
+                     "--config", f"{self.cluster.dir}/zoe").finish()
 
-        self.drive(*ACCESS, "click tab CA", "await never been replaced", *confirm("Replace the CA"),
-                   "await Replaced. Take", "click tab Namespace users", "await expired", "key G", "key B", "key 9",
-                   "click button Run checks", "await Every agent responds")
+        self.drive(*ACCESS, "click button CA", "await never been replaced", *confirm("Replace the CA"),
+                   "await Replaced. Take", "click button Namespace users", "await expired", "key G", "key B", "key 9",
+                   *save(bundle), "await Every agent responds")
+        self.allowed(run("tar", "tf", bundle))
         rotation = json.loads(self.qdctl("ann", "access", "rotate-ca", "--status", "--json").stdout)
         self.assertNotIn(rotation["fingerprint"], ann)
         wait_for(lambda: self.kubectl(zoe, "get", "pods").returncode, 20, "the end of the kubeconfig")
