@@ -17,6 +17,7 @@ Survey surveyOf(Context &context, const Value &model)
         for (const auto &network : service["networks"].map())
             ++members[network.first];
         for (const auto &[name, how] : service["depends_on"].map()) {
+            survey.needed.insert(name);
             if (how["condition"].accept("service_completed_successfully"))
                 survey.awaited.insert(name);
         }
@@ -50,7 +51,10 @@ QString addController(Workload &w, QJsonObject object)
     const bool isAwaited = w.survey.awaited.contains(w.key);
     const qint64 replicas =
         w.context.number(service["deploy"]["replicas"].otherwise(service["scale"]), 1);
-    const bool mayEnd = service["command"] || service["entrypoint"] || restart.accept("no");
+    // A database often has only a command and a volume, and a Job would not survive a drain.
+    const bool isAlone = !service["volumes"] && !w.survey.needed.contains(w.key);
+    const bool mayEnd =
+        (isAlone && (service["command"] || service["entrypoint"])) || restart.accept("no");
     const bool isJob = isAwaited || (mayEnd && !isServer && replicas == 1);
     QJsonObject spec{{isJob ? "parallelism" : "replicas", replicas}};
     if (isJob) {

@@ -76,7 +76,9 @@ Value expandMount(Context &context, const Value &mount)
     for (const QString &option : parts.value(2).split(u',', Qt::SkipEmptyParts)) {
         if (option == u"ro")
             out.fields["read_only"] = mount.make("true");
-        else if (!matchesWhole(option, "rw|z|Z|nocopy|r?private|cached|delegated|consistent"))
+        else if (option == u"nocopy")
+            out.fields["volume"] = mount.makeMap({{"nocopy", "true"}});
+        else if (!matchesWhole(option, "rw|z|Z|r?private|cached|delegated|consistent"))
             context.warn(mount, "The mount option " + option + " is not supported");
     }
     return out;

@@ -93,9 +93,14 @@ void addVolume(Workload &w, const Value &entry, bool isReadOnly)
         claim(w, objectName(source ? given : w.name + entry["target"].text()), isExternal);
     if (w.survey.claimOwners.try_emplace(name, given).first->second != given)
         w.context.reject(entry, "Two volumes would share the claim " + name + "; rename one");
-    if (w.survey.volumeMounts.value(source.text()) > 1 && source)
+    const bool copiesNothing = entry["volume"]["nocopy"].accept("true");
+    if (w.survey.volumeMounts.value(source.text()) > 1 && source) {
         claim(w, kProjectClaim);
-    entry["volume"]["nocopy"].accept("true");
+        if (!copiesNothing && !isReadOnly && !isExternal)
+            w.context.warn(
+                entry, "The shared volume " + source.text() +
+                           " does not receive the image's files; add :nocopy to confirm");
+    }
     mount(w, entry["target"], name, isReadOnly, entry["volume"]["subpath"].text());
 }
 

@@ -12,6 +12,7 @@ namespace qd::compose {
 /// What the conversion of one service needs to know about the others.
 struct Survey {
     QSet<QString> awaited; ///< services that another one waits for to complete
+    QSet<QString> needed;  ///< services that another one depends on in any way
     QMap<QString, QStringList> linkAliases;
     QMap<QString, int> volumeMounts;
     QSet<QString> writablePaths;

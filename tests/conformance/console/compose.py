@@ -19,12 +19,12 @@ services:
     container_name: the_database
     networks: {default: {aliases: [db.internal]}}
     command: sh -c 'echo $COMPOSE_PROJECT_NAME >/data/name; sleep 2; exec httpd -f -p 5432 -h /data'
-    volumes: [db_data:/data]
+    volumes: [db_data:/data:nocopy]
     healthcheck: {test: 'wget -qO- http://127.0.0.1:5432/name', interval: 5s}
   migrate:
     <<: *base
     command: sh -ec 'wget -qO- http://shop_db:5432/name >>/data/migrations; printf migrated'
-    volumes: [db_data:/data]
+    volumes: [db_data:/data:nocopy]
     depends_on: {shop_db: {condition: service_healthy}}
   web:
     <<: *base
@@ -110,7 +110,8 @@ class Compose(KubeCase):
         self.assertRegex(self.compose("-p", "other", "--with-profile", "extra", "up", PORT="8082"),
                          r"docker-compose.yml:\d+: Files uploaded from site are read-only")
         self.assertLessEqual({"worker", "once"}, set(self.pods("other")))
-        worker = self.kubectl("-n", "other", "exec", "job/worker", "--", "sh", "-ec", "echo ! >/site/new; cat /site/*")
+        worker = self.kubectl("-n", "other", "exec", "deploy/worker", "--",
+                              "sh", "-ec", "echo ! >/site/new; cat /site/*")
         self.assertEqual(worker.stdout, "second!\n")
         self.wait_published("other", 8082, "second")
         for project in ("shop", "other"):

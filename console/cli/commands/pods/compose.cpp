@@ -5,6 +5,7 @@
 #include "console/cli/core/workload_output.h"
 #include "console/client/compose/loader.h"
 #include "console/client/deploy/deploy.h"
+#include "console/client/deploy/sources.h"
 #include "shared/async/run_all.h"
 #include "shared/formats/kube/pod.h"
 #include "shared/formats/kube/yaml.h"
@@ -43,14 +44,32 @@ Task<> failWithEvents(kubeclient::Client client, QString ns, QString text)
     co_return fail("deploy.failed", text);
 }
 
+/// Adds the domain that the console gave the last revision, which is not in the files.
+Task<QStringList> keepDomain(kubeclient::Client client, deploy::Application *application)
+{
+    QD_CO_TRY_ASSIGN(history, co_await deploy::revisions(client, *application));
+    application->input = history->value(0).application.input;
+    const QString domain = kube::stringAt(application->input, "domain");
+    if (domain.isEmpty())
+        co_return QStringList();
+    const auto added = deploy::addDomain(*application);
+    if (!added)
+        co_return fail(added.error().during("Cannot keep " + domain + "; edit it in the console"));
+    co_return added;
+}
+
 /// Both `up` and `down`: a project without objects is removed.
 Task<> composeApply(Invocation *run, compose::Project project)
 {
     const kubeclient::Client client(kubeclient::sessionTransport(run->client()));
-    const deploy::Application application{project.name, project.name, "compose", project.objects};
+    deploy::Application application{project.name, project.name, "compose", project.objects};
     const QDeadlineTimer deadline(
         qMin<qint64>(run->values().number("wait-timeout", 600), INT_MAX) * 1000);
     const bool isUp = !project.objects.isEmpty();
+    if (isUp) {
+        QD_CO_TRY_ASSIGN(warnings, co_await keepDomain(client, &application));
+        printWarnings(run->out(), *warnings);
+    }
     const auto planning =
         isUp ? deploy::plan(client, application)
              : deploy::planRemoval(client, application, run->values().has("volumes"));

@@ -123,6 +123,10 @@ private Q_SLOTS:
         const QMap<QByteArray, QString> cases{
             {"command: a '' 'b $$(c)' d\\ e", "args:[a,,b $$(c),d e]"},
             {"command: a", "kind:Job"},
+            {"command: a\n    volumes: [/data]", "kind:Deployment"},
+            {"restart: 'no'\n    volumes: [/data]", "kind:Job"},
+            {"depends_on: [b]\n  b: {image: i, command: a}", "depends-on:Deployment/b=ready"},
+            {"volumes: ['v:/a:nocopy', 'v:/b:ro']\nvolumes: {v: }", "claimName:v"},
             {"links: ['b:c']\n  b: {image: i}", "depends-on:Deployment/b=ready"},
             {R"(command: a\tb 'c\t')", R"(args:[a\tb,c\\t])"},
             {"command: a\n    restart: always", "kind:Deployment"},
@@ -163,7 +167,7 @@ private Q_SLOTS:
              {"ulimits: {nofile: 1}", "build: .", "restart: sometimes", "ports: ['22:22']",
               "user: $U", "deploy: {mode: global}", "volumes: ['./conf:/c']",
               "volumes: ['./none.conf:/c']", "command: a && b", "extra_hosts: ['h:host-gateway']",
-              "security_opt: ['seccomp:x']"}) {
+              "security_opt: ['seccomp:x']", "volumes: ['v:/a', 'v:/b']\nvolumes: {v: }"}) {
             const QString problems = problemsOf(convertService(setting));
             QVERIFY2(problems.startsWith("compose.yaml:4: "), qPrintable(setting + problems));
         }
