@@ -3,6 +3,7 @@
 
 #include "console/client/api/workload_streams.h"
 #include "console/client/provision/shell.h"
+#include "console/client/session/user_profiles.h"
 #include "console/models/clusters/clusters.h"
 #include "console/models/operations/procedures.h"
 #include "shared/os/home_directory.h"
@@ -12,6 +13,7 @@
 
 #include <QDir>
 #include <QJSEngine>
+#include <QJsonDocument>
 
 namespace qd::models {
 namespace {
@@ -44,11 +46,16 @@ bool returnsJsonLines(const QString &method)
     });
 }
 
-Task<QByteArray> runRecover(provision::Login login, QString machine, bool confirmed)
+Task<QByteArray> runRecover(provision::Environment ssh, QString name, QString host, bool confirmed)
 {
-    if (!login)
+    if (!ssh.login || !ssh.profiles)
         co_return fail(code::denied, RequestModel::tr("This session cannot change machines."));
-    QD_CO_TRY_ASSIGN(shell, co_await login(machine, QString()));
+    QD_CO_TRY_ASSIGN(profile, ssh.profiles->store().load(name));
+    QD_CO_TRY_ASSIGN(shell, co_await ssh.login(host, profile->via));
+    const provision::Script identify{"cat /var/lib/quarterdeck/identity.json || true"};
+    QD_CO_TRY_ASSIGN(identity, co_await shell->run(identify));
+    if (QJsonDocument::fromJson(*identity)["clusterId"] != profile->clusterId)
+        co_return fail(code::denied, RequestModel::tr("It is not a voter of this cluster."));
     const provision::Script script{
         confirmed ? "quarterdeckd recover --yes" : "quarterdeckd recover 2>&1 || true"};
     co_return co_await shell->run(script);
@@ -100,7 +107,8 @@ void RequestModel::recoverQuorum(const QString &machine, bool confirmed, const Q
     const auto *const clusters = qobject_cast<Clusters *>(session()->parent());
     if (clusters != nullptr && !session()->isReadOnly())
         clusters->connector().enableProvisioning(environment);
-    runRecover(environment.login, machine, confirmed).spawn(this, [onEnd](const auto &output) {
+    const QString profile = session()->profile();
+    runRecover(environment, profile, machine, confirmed).spawn(this, [onEnd](const auto &output) {
         const QString text = output ? QString::fromUtf8(*output) : output.error().text();
         const qsizetype question = text.indexOf(u"quarterdeckd: nothing was changed; add --yes");
         onEnd.call({text.left(question).trimmed(), question >= 0});

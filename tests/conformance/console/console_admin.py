@@ -152,7 +152,8 @@ class LostQuorum(ClientCase):
         keys = self.home / ".ssh"
         keys.mkdir()
         run("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", f"{keys}/key")
-        (keys / "config").write_text(f"IdentityFile {keys}/key\n")
+        (keys / "config").write_text(  # only a jump host replaces the ProxyCommand
+            f"IdentityFile {keys}/key\nHost survivor\nHostName {HOST}\nPort {PORT}\nProxyCommand false\n")
         (keys / "known_hosts").write_text(f"[{HOST}]:{PORT} " + (keys / "key.pub").read_text())
         (keys / "quarterdeckd").write_text(
             f"#!/bin/sh\nflock -n {agent.dir}/state/lock true || kill {agent.process.pid}\n"
@@ -162,7 +163,9 @@ class LostQuorum(ClientCase):
             f"ListenAddress {HOST}:{PORT}\nHostKey {keys}/key\nAuthorizedKeysFile {keys}/key.pub\nStrictModes no\n"
             f"PidFile none\nPermitUserRC no\nSetEnv HOME={keys} PATH={keys}:/usr/bin:/bin\n")
         Path("/run/sshd").mkdir(exist_ok=True)
-        self.spawn("/usr/sbin/sshd", "-D", "-f", keys / "sshd")
+        (self.home / "lib/quarterdeck").mkdir(parents=True)
+        self.spawn("unshare", "--mount", "sh", "-c",
+                   f"mount --bind {self.home}/lib /var/lib && exec /usr/sbin/sshd -D -f {keys}/sshd")
         wait_for(lambda: listens(HOST), 20, "sshd")
 
     @proves()
@@ -173,13 +176,16 @@ class LostQuorum(ClientCase):
         lost.join(survivor.init().start().await_health()).start().await_health()
         await_votes(agents)
         token = survivor.must("token", *survivor.places(), "--kind", "console", "--role", "admin")
-        self.qdctl("pair", f"{token}@{survivor.address}", "--name", "lab")
         self.start_sshd(survivor)
+        self.qdctl("pair", f"{token}@{survivor.address}", "--name", "lab", "--via", VIA)
         lost.kill()
-        self.console([
-            "click button Restore quorum", "click field Surviving voter", f"type {VIA}", "click button Check",
-            "await Members:", "click button Recover", "await Make this the only voter?", f"type {VIA}", "key Return",
-            "await This node is now the only voter"], "--profile", "lab")
+        check = ["click button Restore quorum", "click field Surviving voter", "type survivor", "click button Check"]
+        identity = self.home / "lib/quarterdeck/identity.json"
+        identity.write_text('{"clusterId": "another"}')
+        self.console([*check, "await It is not a voter of this cluster"], "--profile", "lab")
+        identity.write_bytes(Path(survivor.dir, "state/identity.json").read_bytes())
+        self.console([*check, "await Members:", "click button Recover", "await Make this the only voter?",
+                      "type survivor", "key Return", "await This node is now the only voter"], "--profile", "lab")
         survivor.await_end()
         survivor.start().await_health()
         self.assertEqual(self.qdctl("store", "set", "/a", "b").returncode, 0)
