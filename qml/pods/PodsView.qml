@@ -78,12 +78,9 @@ FocusScope {
         view.focusList();
     }
     function handleKey(key: int, modifiers: int): bool {
-        if (modifiers !== Qt.NoModifier)
+        if (modifiers !== Qt.NoModifier || ![Qt.Key_BracketLeft, Qt.Key_BracketRight].includes(key))
             return view.detailed && pane.handleKey(key, modifiers);
-        if (key === Qt.Key_BracketLeft || key === Qt.Key_BracketRight)
-            toolbar.step(key === Qt.Key_BracketLeft ? -1 : 1);
-        else
-            return view.detailed && pane.handleKey(key, modifiers);
+        toolbar.step(key === Qt.Key_BracketLeft ? -1 : 1);
         return true;
     }
 
@@ -123,7 +120,7 @@ FocusScope {
         id: bar
 
         width: parent.width
-        title: qsTr("Pods")
+        title: qsTr("Kubernetes")
         summary: {
             const total = pods.table.total;
             const problems = pods.table.problemCount;

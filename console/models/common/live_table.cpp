@@ -186,8 +186,7 @@ void LiveTable::queue(const QList<QCborMap> &rows, const QStringList &removedKey
     for (const QCborMap &row : rows) {
         const QString key = pendingKey(row);
         m_pendingRemoved.remove(key);
-        if (!m_pendingRows.contains(key))
-            m_pendingOrder.append(key);
+        m_pendingOrder.append(key);
         m_pendingRows.insert(key, row);
     }
     m_frame.schedule();
@@ -358,9 +357,21 @@ void LiveTable::settle()
         return !isAlive(slot);
     });
     sortSlots(m_displaced, m_sortColumn, m_sortDescending);
-    const size_t middle = m_sorted.size();
-    m_sorted.insert(m_sorted.end(), m_displaced.begin(), m_displaced.end());
-    mergeSlots(m_sorted, middle, m_sortColumn, m_sortDescending);
+    // Comparisons miss the cache, so a few rows are placed by binary search instead of a merge.
+    const bool areFew = m_displaced.size() * 8 < m_sorted.size();
+    Order merged;
+    auto from = m_sorted.cbegin();
+    for (const Slot slot : m_displaced) {
+        const auto to =
+            areFew ? placeOf(m_sorted, slot, m_sortColumn, m_sortDescending) : m_sorted.cend();
+        merged.insert(merged.end(), from, std::max(from, to));
+        from = std::max(from, to);
+        merged.push_back(slot);
+    }
+    merged.insert(merged.end(), from, m_sorted.cend());
+    if (!areFew)
+        mergeSlots(merged, m_sorted.size(), m_sortColumn, m_sortDescending);
+    m_sorted = std::move(merged);
     m_displaced.clear();
 }
 

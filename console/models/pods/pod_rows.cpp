@@ -15,10 +15,10 @@ constexpr QLatin1String
     kPodCellNames("Name,Ready,Status,Restarts,Age,IP,Node,Nominated Node,Readiness Gates,");
 enum PodCell { kReadyCell = 1, kStatusCell, kRestartsCell, kIpCell = 5, kNodeCell, kGatesCell = 8 };
 
-QString parsedString(const ParsedJson &json)
+const char *parsedText(const ParsedJson &json)
 {
-    std::string_view text;
-    return json.get(text) || text == "<none>" ? QString() : QString::fromUtf8(QByteArrayView(text));
+    const char *text = "";
+    return json.get(text) || strcmp(text, "<none>") == 0 ? "" : text;
 }
 
 std::string parsedSource(const ParsedJson &json)
@@ -32,7 +32,7 @@ struct PodRows::RowText {
     ParsedJson cells;
     ParsedJson metadata;
 
-    QString cell(PodCell index) const { return parsedString(cells.at(index)); }
+    const char *cell(PodCell index) const { return parsedText(cells.at(index)); }
 };
 
 PodRows::PodRows(const kubeclient::Client &client, const QString &ns, Handler onChange)
@@ -55,15 +55,15 @@ Task<kubeclient::Listing> PodRows::fetch()
         const ParsedJson page = parser.parse(body->constData(), size_t(body->size()));
         QString names;
         for (size_t column = 0; column <= kGatesCell; ++column)
-            names += parsedString(page["columnDefinitions"].at(column)["name"]) + u',';
+            names += QString(parsedText(page["columnDefinitions"].at(column)["name"])) + u',';
         simdjson::dom::array rows;
-        if (names != kPodCellNames || page["rows"].get(rows))
-            co_return fail(
-                code::unsupported, QStringLiteral("The response is not a Table of pods"));
+        const bool isOld = page["rows"].at(0)["cells"].at(kRestartsCell).is_number(); // before 1.22
+        if (names != kPodCellNames || isOld || page["rows"].get(rows))
+            co_return fail(code::unsupported, QStringLiteral("Not a Table of pods"));
         for (const simdjson::dom::element row : rows)
             take({row["cells"], row["object"]["metadata"]}, false);
-        if (std::exchange(next, parsedString(page["metadata"]["continue"])).isEmpty())
-            listing.resourceVersion = parsedString(page["metadata"]["resourceVersion"]);
+        if (std::exchange(next, parsedText(page["metadata"]["continue"])).isEmpty())
+            listing.resourceVersion = parsedText(page["metadata"]["resourceVersion"]);
     } while (!next.isEmpty());
     dropUnlisted();
     co_return listing;
@@ -75,12 +75,14 @@ std::optional<Error> PodRows::applyEvents(const QByteArrayList &lines)
     for (const QByteArray &line : lines) {
         const ParsedJson event = parser.parse(line.constData(), size_t(line.size()));
         const ParsedJson row = event["object"]["rows"].at(0);
-        m_version = parsedString(row["object"]["metadata"]["resourceVersion"]);
+        m_version = parsedText(row["object"]["metadata"]["resourceVersion"]);
         if (m_version.isEmpty()) {
-            const QString message = parsedString(event["object"]["message"]);
+            const QString message = parsedText(event["object"]["message"]);
             return fail(code::io, message.isEmpty() ? "Invalid watch event" : message).value();
         }
-        take({row["cells"], row["object"]["metadata"]}, parsedString(event["type"]) == u"DELETED");
+        take(
+            {row["cells"], row["object"]["metadata"]},
+            parsedText(event["type"]) == QString("DELETED"));
     }
     return std::nullopt;
 }
@@ -103,24 +105,22 @@ void PodRows::dropUnlisted()
 void PodRows::take(const RowText &text, bool isDeleted)
 {
     const auto shared = sharedPart(text);
-    const QString key = u"Pod/" % shared->ns % u'/' % parsedString(text.metadata["name"]);
+    const QString key = u"Pod/" % shared->ns % u'/' % QString(parsedText(text.metadata["name"]));
     if (isDeleted) {
         m_pods.erase(key);
         return m_onChange({.key = key});
     }
-    const QString restarts = text.cell(kRestartsCell); // "3 (5m ago)"; a number before 1.22
+    std::tm created{}; // QDateTime's parser is too slow
+    strptime(parsedText(text.metadata["creationTimestamp"]), "%FT%TZ", &created);
     const auto entry = m_pods.try_emplace(m_pods.end(), key);
     entry->second = {
         {.key = entry->first,
          .shared = shared,
          .node = *m_nodeNames.insert(text.cell(kNodeCell)),
-         .address = text.cell(kIpCell).toStdString(),
-         .created =
-             QDateTime::fromString(parsedString(text.metadata["creationTimestamp"]), Qt::ISODate),
-         .restarts = restarts.isEmpty()
-                         ? QByteArrayView(parsedSource(text.cells.at(kRestartsCell))).toInt()
-                         : restarts.left(restarts.indexOf(u' ')).toInt()},
-        QUuid::fromString(parsedString(text.metadata["uid"])),
+         .address = text.cell(kIpCell),
+         .created = QDateTime::fromSecsSinceEpoch(timegm(&created), Qt::UTC),
+         .restarts = strtol(text.cell(kRestartsCell), nullptr, 10)}, // "3 (5m ago)"
+        QUuid::fromString(QLatin1String(parsedText(text.metadata["uid"]))),
         m_listing};
     m_onChange(entry->second.row);
 }
@@ -131,13 +131,13 @@ std::shared_ptr<const SharedRow> PodRows::sharedPart(const RowText &text)
         std::erase_if(m_shared, [](const auto &entry) { return entry.second.expired(); });
         m_sweepAt = m_shared.size() * 2;
     }
-    const bool isUnscheduled = text.cell(kNodeCell).isEmpty();
+    const bool isUnscheduled = *text.cell(kNodeCell) == '\0';
     const std::string metadata = R"({"labels":)" + parsedSource(text.metadata["labels"]) +
                                  R"(,"ownerReferences":)" +
                                  parsedSource(text.metadata["ownerReferences"]) + '}';
-    std::string source = metadata + parsedSource(text.metadata["namespace"]) + char(isUnscheduled);
+    std::string source = metadata + parsedText(text.metadata["namespace"]) + char(isUnscheduled);
     for (const PodCell index : {kReadyCell, kStatusCell, kGatesCell})
-        source += parsedSource(text.cells.at(index));
+        source.append(text.cell(index)).push_back('\0');
     auto &known = m_shared[source];
     if (!known.expired())
         return known.lock();
@@ -146,7 +146,7 @@ std::shared_ptr<const SharedRow> PodRows::sharedPart(const RowText &text)
     };
     const auto row = std::make_shared<SharedRow>();
     row->kind = QStringLiteral("Pod");
-    row->ns = parsedString(text.metadata["namespace"]);
+    row->ns = parsedText(text.metadata["namespace"]);
     row->state = text.cell(kStatusCell);
     row->ready = text.cell(kReadyCell);
     row->tone = ObjectSummary::podTone(

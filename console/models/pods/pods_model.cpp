@@ -3,15 +3,14 @@
 
 #include "shared/formats/kube/status.h"
 
-#include <QElapsedTimer>
+#include <malloc.h>
 
 namespace qd::models {
 namespace {
 
 using kubeclient::Informer;
 
-constexpr int kRowSliceMs = 8;
-constexpr int kMaxSliceRows = 250;
+constexpr int kMaxSliceRows = 100;
 constexpr int kChangeThrottleMs = 150;
 /// Names the informer of the chosen kind, whose objects carry the cells of the server's Table.
 constexpr const char *kTableInformer = "*";
@@ -213,6 +212,7 @@ void PodsModel::startPodRows()
             m_mayUsePodRows ? updateStatus() : reload();
         });
     }
+    connect(rows.get(), &Informer::listed, [] { QTimer::singleShot(100, [] { malloc_trim(0); }); });
     m_podRows = rows.get();
     m_informers[kPodRowsInformer] = std::move(rows);
     m_informers["Node rows"] = std::move(nodes);
@@ -360,10 +360,7 @@ void PodsModel::publishRows()
         m_nextPodRow = pod == pods.end() ? std::nullopt : std::optional(pod->first);
     }
     QList<QJsonObject> objects;
-    QElapsedTimer slice;
-    slice.start();
-    while (!m_dirtyKeys.empty() && objects.size() < kMaxSliceRows &&
-           slice.elapsed() < kRowSliceMs) {
+    while (!m_dirtyKeys.empty() && objects.size() < kMaxSliceRows) {
         const QString key = m_dirtyKeys.extract(m_dirtyKeys.begin()).value();
         objects.append(chosenKind() ? findIn(kTableInformer, key) : find(key));
     }
@@ -591,18 +588,6 @@ void PodsModel::restart(const QString &key)
     patch(
         key, tr("Restarting %1"), tr("Cannot restart %1"), kube::PatchType::Merge,
         kube::toCompactJson(change));
-}
-
-void PodsModel::undo(const QString &key, const QString &replicaSetKey)
-{
-    const QJsonObject replicaSet = find(replicaSetKey);
-    const QString failure = tr("Cannot roll back %1");
-    if (replicaSet.isEmpty())
-        return Q_EMIT failed(
-            failure.arg(key.section(u'/', -1)), tr("The revision no longer exists."));
-    patch(
-        key, tr("Rolling %2 back to revision %1").arg(ObjectSummary::revisionOf(replicaSet)),
-        failure, kube::PatchType::Json, ObjectSummary::undoPatch(replicaSet));
 }
 
 } // namespace qd::models

@@ -120,8 +120,11 @@ class RealCluster(ConsoleCase):
             "click field Namespace", "type team", "click button Connect", "await shop, Deployment",
             "await text: live", "picture team", "key ]", "await row: Pending, shop-",
             *choose("ServiceAccount", "v1"), "await row: dev",
-            "key ]", "await row: FailedScheduling", "picture events", "click button Close", "gone (kubeconfig)"])
-        self.assertNotIn("forbidden", console.await_text("team").lower())
+            "key ]", "await row: FailedScheduling", "key Ctrl+Shift+T", "picture events",
+            "click button Applications", "await pane: Applications", "await shop", "picture applications",
+            "key Ctrl+Shift+P", "click button Close", "gone (kubeconfig)"])
+        for picture in ("team", "applications"):
+            self.assertNotRegex(console.await_text(picture), "[Ff]orbidden|: Overview|: Nodes")
         console.finish()
         self.assertNotIn("qrc:", console.said())
 
