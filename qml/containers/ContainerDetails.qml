@@ -39,7 +39,7 @@ DetailPane {
         if (pages.activeFocus)
             tabBar.forceActiveFocus();
         details.tab = tab;
-        details.expanded = tab !== "overview";
+        details.expanded = tab !== "overview" && tab !== "usage";
     }
     function openTab(tab: string): void {
         details.showTab(tab);

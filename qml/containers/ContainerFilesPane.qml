@@ -103,6 +103,7 @@ FocusScope {
         anchors.topMargin: tools.height + Theme.sm
         focus: true
         activeFocusOnTab: true
+        layer.enabled: true // the software renderer does not clip icons
         model: files.entries
         Accessible.name: qsTr("Files")
         Keys.onReturnPressed: browser.activate()
@@ -202,7 +203,7 @@ FocusScope {
                 anchors.bottom: parent.bottom
                 glyph: "folder"
                 hint: qsTr("Choose a directory")
-                onClicked: picker.openDirectory()
+                onClicked: picker.load("DirectoryPickerDialog.qml")
             }
         }
         onSubmitted: {

@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-import QtQuick
-import QtQuick.Dialogs
 import Quarterdeck
 
-// The dialog of a FilePicker that chooses a directory. Use FilePicker instead.
-FolderDialog {
+// The dialog of a FilePicker that chooses a directory. Pass it to FilePicker.load().
+FileBrowser {
     id: dialog
 
-    required property FilePicker picker
-
-    title: dialog.picker.title
-    onAccepted: dialog.picker.select(dialog.selectedFolder)
-    onRejected: dialog.picker.finished()
-    Component.onCompleted: dialog.open()
+    allowed: true
+    // FileBrowser's own handler has entered the typed directory, if any.
+    onSubmitted: {
+        if (dialog.visible && dialog.errorText === "") {
+            dialog.close();
+            dialog.picker.select(dialog.directory);
+        }
+    }
 }

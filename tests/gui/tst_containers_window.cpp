@@ -75,7 +75,7 @@ private Q_SLOTS:
         WorkloadDesk desk("normal", {960, 600});
         QVERIFY(desk.connected());
         QVERIFY(!desk.client().isSubscribed("containers"));
-        QVERIFY(desk.says("button: Access")); // the last entry of the sidebar is in view
+        QVERIFY(desk.says("link: Tools")); // the last entry of the sidebar is in view
         desk.press(Qt::Key_0, Qt::ControlModifier);
         QVERIFY(desk.says("5 of 8 running"));
         QVERIFY(desk.says("exited (1)"));
@@ -217,6 +217,7 @@ private Q_SLOTS:
         Q_EMIT desk.session().showObject("container", "billing-worker", {});
         QVERIFY(desk.says("Exit code: 1"));
         QTRY_VERIFY(desk.client().stream("container.logs"));
+        QVERIFY(desk.says("GET /healthz")); // the backlog comes first
         desk.send("container.logs", api::ContainerOutput{{}, "no such table\n", {}});
         QVERIFY(desk.says("no such table"));
         desk.click("openFailureLog");

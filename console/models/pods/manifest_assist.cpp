@@ -62,8 +62,10 @@ QVariantMap ManifestAssist::help(int position, const QString &key)
     ManifestCursor cursor = manifestCursorAt(m_text, position);
     if (cursor.place == ManifestCursor::InKey && !key.isEmpty())
         cursor.key = key;
-    const QVariantMap found = manifestHelp(cursor, schemasOf(cursor.apiVersion));
-    return found.isEmpty() ? QVariantMap{{"text", m_error}} : found;
+    QVariantMap found = manifestHelp(cursor, schemasOf(cursor.apiVersion));
+    if (found.value("text").toString().isEmpty())
+        found.insert("text", m_error);
+    return found;
 }
 
 } // namespace qd::models

@@ -49,6 +49,8 @@ int lineBelow(const YamlGraph &graph, size_t parent, const QString &field)
     const auto step = brackets.match(field);
     const std::vector<size_t> &children = graph.nodes[parent].children;
     const bool isMap = graph.nodes[parent].kind == YamlNode::Kind::Map;
+    int line = 0;
+    qsizetype longest = -1;
     for (size_t at = 0; at < children.size(); at += 1 + isMap) {
         const YamlGraph::Node &child = graph.nodes[children[at]];
         const QString name = isMap ? QString::fromUtf8(child.text) : QString::number(at);
@@ -58,10 +60,12 @@ int lineBelow(const YamlGraph &graph, size_t parent, const QString &field)
                 ? name == step.captured(1) ||
                       hasYamlEntry(graph, children[at], step.captured(1), step.captured(2))
                 : field.startsWith(u'.' + name) && QStringLiteral(".[").contains(rest.left(1));
-        if (matches)
-            return std::max(child.line, lineBelow(graph, children[at + isMap], rest));
+        if (matches && name.size() > longest) {
+            longest = name.size();
+            line = std::max(child.line, lineBelow(graph, children[at + isMap], rest));
+        }
     }
-    return 0;
+    return line;
 }
 
 } // namespace

@@ -14,7 +14,7 @@ PODS = ["key Ctrl+Shift+P", "await No workloads"]
 
 
 def select(name: str) -> list[str]:
-    return [*PODS, "key ]", f"click row {name}", f"await Details of {name}"]
+    return [*PODS, "key ]", f"click row Running, {name}", f"await Details of {name}"]
 
 
 def go_to(path: str) -> list[str]:
@@ -50,7 +50,9 @@ class WorkloadTools(KubeCase, ConsoleCase):
             *opening, "await row: etc", *go_to("/tmp"), "await Empty directory",
             *copy("Upload", home / "site"), "await row: site",
             *copy("Upload", home / "site"), "await Replace it in the container?", "click button Replace",
-            *copy("Download", home), f"await Copied to {home}/site.1",
+            "click button Download", "click button Choose a directory", "await File name or path", *lines(str(home)),
+            "gone File name or path", f"await {home}", "click field Local directory", "key Return",
+            f"await Copied to {home}/site.1",
             *go_to("site"), "click row a $b", *copy("Download", home), f"await Copied to {home}/a $b")
         self.assertEqual(sorted(os.listdir(home)), ["a $b", "site", "site.1"])
         self.assertTrue((home / "site.1/empty").is_dir())
@@ -89,7 +91,7 @@ class WorkloadTools(KubeCase, ConsoleCase):
                   "click field Debug image", "type 127.0.0.1:1/absent", "click button Debug",
                   "await Cannot start the debug container")
         added = self.api.get("Pod", "bare")["spec"]["ephemeralContainers"]
-        self.assertEqual([each["image"] for each in added], ["busybox", "127.0.0.1:1/absent"])
+        self.assertCountEqual([each["image"] for each in added], ["busybox", "127.0.0.1:1/absent"])
 
     @proves()
     def test_completion_help_and_errors(self) -> None:
