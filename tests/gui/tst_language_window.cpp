@@ -25,10 +25,10 @@ private Q_SLOTS:
         Desk desk;
         desk.stage.translate({});
         QVERIFY(desk.connected("nodes"));
-        QVERIFY(desk.says("Audit log"));
+        QVERIFY(desk.says("All clusters"));
         models::Preferences::instance().setValue("language", "zh_CN");
-        QVERIFY(desk.says("审计日志"));
-        QVERIFY(!desk.accessible().contains("Audit log"));
+        QVERIFY(desk.says("所有集群"));
+        QVERIFY(!desk.accessible().contains("All clusters"));
         QVERIFY(desk.says("就绪"));
         QVERIFY(desk.says("跟随者"));
         // The Raft view still recognizes the leader, and shows no role in English.
@@ -40,7 +40,7 @@ private Q_SLOTS:
         QVERIFY(desk.says("退出码 1"));
         QVERIFY(desk.says("年"));
         models::Preferences::instance().setValue("language", "en");
-        QVERIFY(desk.says("Audit log"));
+        QVERIFY(desk.says("All clusters"));
     }
 };
 
