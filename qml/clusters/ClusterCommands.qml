@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 import QtQuick
-import QtQuick.Window
 import Quarterdeck
 import Quarterdeck.Models
 
@@ -12,7 +11,6 @@ Item {
     readonly property var mainWindow: root.Window.window
     readonly property bool online: root.session.link !== ConsoleSession.Offline
     readonly property bool capturable: root.online && !root.session.kubernetesOnly
-    readonly property bool live: root.capturable && !root.session.recorded
     readonly property bool hasOthers: Clusters.sessions.length > (root.online ? 1 : 0)
 
     CaptureFiles {
@@ -59,7 +57,7 @@ Item {
         Command {
             text: qsTr("Rewind this cluster")
             glyph: "clock"
-            enabled: root.live
+            enabled: root.capturable && !root.session.recorded
             onTriggered: Clusters.rewind()
         }
     }

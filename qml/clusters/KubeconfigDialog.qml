@@ -15,7 +15,8 @@ FormDialog {
     readonly property var context: dialog.contexts[choice.index] ?? ({})
     readonly property string plugin: dialog.context.plugin ?? ""
 
-    function begin(): void {
+    function begin(resource: string): void {
+        dialog.resource = resource;
         path.text = path.text || Clusters.defaultKubeconfig();
         dialog.contexts = [];
         dialog.errorText = ns.text = "";

@@ -115,8 +115,7 @@ FocusScope {
         id: empty
 
         anchors.fill: parent
-        visible: list.rows.count === 0 && !failure.visible && list.model.connected
-                 && !list.needsKind
+        visible: list.rows.count === 0 && !failure.visible && !list.needsKind
         model: list.rows
         glyph: "pod"
         emptyTitle: list.model.selector !== "" ? qsTr("Nothing matches the selector")
@@ -127,7 +126,7 @@ FocusScope {
     }
     StateView {
         anchors.fill: parent
-        visible: list.needsKind && list.model.connected
+        visible: list.needsKind
         kind: "empty"
         glyph: "search"
         title: qsTr("No kind chosen")

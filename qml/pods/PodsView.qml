@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 import QtQuick
 import QtQuick.Controls.Basic
-import QtQuick.Window
 import Quarterdeck
 import Quarterdeck.Models
 
@@ -12,7 +11,6 @@ FocusScope {
     required property ConsoleSession session
     readonly property bool editing: draft.stage !== ManifestDraft.Closed
     readonly property bool detailed: pane.title !== "" && pods.section !== "graph"
-    readonly property string clusterName: pods.context || view.session.clusterName
     readonly property var mainWindow: view.Window.window
     readonly property bool mayCreate: pods.mayChange && !view.editing
     readonly property DataTable table: list.table
@@ -60,8 +58,7 @@ FocusScope {
         view.mainWindow.chooseKubeconfig(Object.keys(view.resources).find(isShown) ?? "");
     }
     function chooseKind(): void {
-        if (pods.connected)
-            kindDialog.begin();
+        kindDialog.begin();
     }
     function focusFilter(): bool {
         pane.expanded = false;
@@ -281,7 +278,7 @@ FocusScope {
                 SplitView.minimumWidth: 440
                 details: details
                 forwards: forwards
-                clusterName: view.clusterName
+                clusterName: view.session.clusterName
                 onEditWanted: key => draft.open(key)
                 onClosed: view.closeDetails()
                 onExpandedChanged: {
@@ -297,7 +294,7 @@ FocusScope {
         anchors.fill: browser
         visible: view.editing
         draft: draft
-        clusterName: view.clusterName
+        clusterName: view.session.clusterName
     }
     PortForwardList {
         id: forwardList

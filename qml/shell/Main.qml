@@ -19,8 +19,7 @@ Window {
         guard.closeCluster(session);
     }
     function chooseKubeconfig(resource: string): void {
-        kubeconfig.get().resource = resource;
-        kubeconfig.get().begin();
+        kubeconfig.get().begin(resource);
     }
 
     width: 1280
