@@ -42,10 +42,6 @@ Item {
             picker.chosen(file);
         });
     }
-    function openDirectory(): void {
-        dialog.source = "";
-        dialog.setSource(Qt.resolvedUrl("DirectoryPickerDialog.qml"), {"picker": picker});
-    }
     // Calls `proceed`, unless saving would replace the file at `path` and the user declines.
     function confirm(path: string, proceed: var): void {
         if (picker.saving && LocalFiles.exists(path)) {

@@ -267,7 +267,7 @@ Workspace {
 
             objectName: "imageDetails"
             visible: workspace.rows.currentCells.length > 0
-            SplitView.preferredWidth: 380
+            SplitView.preferredWidth: Math.max(380, workspace.width * 0.3)
             SplitView.minimumWidth: 360
             model: images
             onClosed: workspace.closeDetails()
