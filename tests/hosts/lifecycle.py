@@ -84,6 +84,7 @@ class Commands(Lifecycle):
         self.assertIn("incorrect password", self.desk.run(
             "echo wrong | SSH_ASKPASS= qdctl cluster create admin@10.0.0.11 --sudo-password-file -", 1))
         self.assertIn("Failed on admin@10.0.0.14:23 (Logging in)", self.desk.run(f"{create} 10.0.0.14:23", 1))
+        self.assertIn("Specify a package directory", self.desk.run("qdctl cluster create root@10.0.0.11", 1))
         self.assertFalse((self.hosts[1].root / "usr/bin/quarterdeckd").exists())
 
     def test_2_creation_resumes_after_a_failure(self) -> None:
@@ -135,7 +136,7 @@ class Commands(Lifecycle):
         for number in (2, 4):
             self.assertFalse((self.hosts[number].root / "var/lib/quarterdeck").exists())
         self.cluster.kubectl("annotate pvc data-notes-0 quarterdeck/pinned=true")
-        self.assertIn("default/data-notes-0", self.desk.run("qdctl node reset --ssh-user root node-5", 1))
+        self.assertIn("default/data-notes-0", self.desk.run("qdctl node reset --ssh-user root node-5 --force", 1))
         self.desk.run("qdctl node uncordon node-5")
         self.assert_nodes([1, 3, 5])
         self.assertEqual(self.in_notes("cat /data/note"), "kept")

@@ -29,27 +29,33 @@ bool collides(const Facts &facts, const Node &node)
            facts.addresses.contains(node.address);
 }
 
+QString volumesOn(const Plan &plan, const QString &nodeName)
+{
+    QStringList names;
+    for (const LocalVolume &volume : plan.volumes) {
+        if (volume.nodeName == nodeName && !nodeName.isEmpty())
+            names << (volume.claim.isEmpty() ? volume.name : volume.claim);
+    }
+    return names.join(", ");
+}
+
 Result<QStringList> reviewNewcomer(const Plan &plan, const Machine &machine)
 {
     const Facts &facts = *machine.facts;
     const Machine &last = plan.machines.back();
     if (!facts.clusterId.isEmpty()) {
         if (facts.isRemoved || (!plan.nodes.isEmpty() && !machine.node))
-            return invalid(
-                "It was removed from the cluster but still has its data; reset it first");
+            return invalid("It still has the data of a removed node; reset it first");
         if (last.isReplaced && last.node->id == facts.machineId)
             return invalid("It is the node that would be replaced");
         if (facts.isWorker != machine.isWorker)
-            return invalid(
-                facts.isWorker ? "It has already joined as a worker"
-                               : "It has already joined as a voter");
+            return invalid(facts.isWorker ? "It is already a worker" : "It is already a voter");
         return QStringList();
     }
     for (const Node &node : plan.nodes) {
         const bool takesOver = last.isReplaced && last.node->id == node.id && plan.removesFirst();
         if (collides(facts, node) && !takesOver)
-            return invalid(
-                QString("The node %1 has the same name, address or machine ID").arg(node.name));
+            return invalid("The node " + node.name + " has the same name, address or machine ID");
     }
     if (!machine.address.isEmpty() && !facts.addresses.contains(machine.address))
         return invalid(
@@ -61,22 +67,24 @@ Result<QStringList> reviewNewcomer(const Plan &plan, const Machine &machine)
     if (facts.memoryKiB < kMinMemoryKiB)
         warnings << "It has less than 1 GiB of memory";
     if (qAbs(facts.clockSkewSeconds) > kMaxSkewSeconds)
-        warnings << QString("Its clock differs from this computer's by %1 s")
-                        .arg(facts.clockSkewSeconds);
+        warnings << "Its clock differs from this computer's by more than a minute";
     return warnings;
 }
 
 Result<QStringList> reviewDeparture(const Plan &plan, const Machine &machine)
 {
     if (plan.deletesCluster()) {
-        QD_TRY(require(
-            plan.request.force, "Resetting every node deletes the cluster and must be forced"));
+        QD_TRY(require(plan.request.force, "Deleting the whole cluster must be forced"));
         return QStringList{"The whole cluster and all its volumes will be deleted"};
     }
     const QString name = machine.node ? machine.node->name : machine.facts->nodeName;
+    QStringList warnings;
     // The name of a removed node may have passed to its replacement.
-    if (machine.node ? machine.node->state == Node::State::Lost : !plan.findNode(name))
+    if (machine.node ? machine.node->state == Node::State::Lost : !plan.findNode(name)) {
         QD_TRY(plan.requireNoVolumes(name));
+        if (const QString lost = volumesOn(plan, name); !lost.isEmpty())
+            warnings << "These volumes will be lost: " + lost;
+    }
     int voters = machine.isReplaced && !machine.isWorker && !plan.removesFirst() ? 1 : 0;
     int ready = voters;
     for (const Node &node : plan.nodes) {
@@ -89,13 +97,9 @@ Result<QStringList> reviewDeparture(const Plan &plan, const Machine &machine)
         }
     }
     if (!machine.node || !machine.node->isVoter())
-        return QStringList();
-    if (ready <= voters / 2)
-        return invalid(QString("Quorum would be lost: %1 of the %2 remaining voters are ready")
-                           .arg(ready)
-                           .arg(voters));
-    return voters < 3 ? QStringList{"The remaining voters cannot tolerate a failure"}
-                      : QStringList();
+        return warnings;
+    QD_TRY(require(ready > voters / 2, "Quorum would be lost: too few other voters are ready"));
+    return voters < 3 ? warnings << "The remaining voters cannot tolerate a failure" : warnings;
 }
 
 } // namespace
@@ -172,14 +176,13 @@ bool Plan::removesFirst() const
 
 Result<void> Plan::requireNoVolumes(const QString &nodeName) const
 {
-    QStringList names;
-    for (const LocalVolume &volume : volumes) {
-        if (volume.nodeName == nodeName && !nodeName.isEmpty())
-            names << (volume.claim.isEmpty() ? volume.name : volume.claim);
-    }
-    const QString text = "These volumes exist only on it: %1. Move them or restore them from a "
-                         "backup first, or force the action to give them up";
-    return require(names.isEmpty() || request.force, text.arg(names.join(", ")));
+    const auto node = findNode(nodeName);
+    const bool isLive = node && node->state != Node::State::Lost; // force does not apply then
+    const QString names = volumesOn(*this, nodeName);
+    const char *advice = isLive ? ". Move or delete them" : ". Restore them, or force their loss";
+    return require(
+        names.isEmpty() || (request.force && !isLive),
+        "It still has the volumes " + names + advice);
 }
 
 Result<QStringList> Plan::review(const Machine &machine) const
@@ -192,14 +195,12 @@ Result<QStringList> Plan::review(const Machine &machine) const
         if (&other == &machine || !other.facts)
             continue;
         if (other.facts->machineId == facts.machineId)
-            return invalid(
-                other.name() + " is the same machine, or has a copy of its /etc/machine-id");
+            return invalid(other.name() + " has the same machine ID in /etc/machine-id");
         if (other.facts->hostName == facts.hostName && request.joins())
             return invalid(other.name() + " has the same host name; change one with hostnamectl");
     }
     if (!facts.clusterId.isEmpty() && facts.clusterId != clusterId)
-        return invalid(QString("It belongs to another cluster, \"%1\"; reset it first")
-                           .arg(facts.clusterName));
+        return invalid("It belongs to another cluster, " + facts.clusterName + "; reset it first");
     if (request.joins())
         return reviewNewcomer(*this, machine);
     if (machine.node && (machine.node->id != facts.machineId || facts.clusterId.isEmpty()))

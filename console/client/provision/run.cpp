@@ -152,9 +152,7 @@ Result<void> Run::listMachines()
     if (m_request.action == Action::Replace) {
         const auto old = m_plan.findNode(m_request.name);
         if (!old)
-            return invalid(
-                QString("Unknown node \"%1\". If it has been removed, add the new machine instead")
-                    .arg(m_request.name));
+            return invalid("Unknown node " + m_request.name + "; if it was removed, add a node");
         machines.front().isWorker = old->worker;
         machines.push_back({.isWorker = old->worker, .isReplaced = true, .node = old});
     }
@@ -198,7 +196,8 @@ Task<> Run::checkCluster()
 {
     if (m_request.action == Action::Upgrade) {
         QD_CO_TRY_ASSIGN(problems, co_await readProblems(*m_client));
-        m_problems = *problems;
+        if (select([](const Machine &each) { return !each.log.isEmpty(); }).isEmpty())
+            m_problems = *problems; // only until the first command has run
         for (const HealthProblem &problem : *problems) {
             if (problem.severity == HealthProblem::Severity::Error && !m_request.force)
                 co_return invalid("Repair the cluster or force the upgrade: " + problem.summary);
@@ -215,9 +214,7 @@ Task<> Run::checkCluster()
         const auto profile = m_environment.profiles->store().load(m_request.name);
         if (profile ? profile->clusterId != m_plan.clusterId
                     : profile.error().code != code::notFound)
-            co_return invalid(
-                QString("The profile \"%1\" belongs to another cluster; choose another name")
-                    .arg(m_request.name));
+            co_return invalid("A profile of another cluster has this name; choose another one");
     }
     co_return require(m_founder != nullptr, "A cluster needs at least one voter");
 }
@@ -296,6 +293,12 @@ Task<> Run::review(Machine &machine)
     machine.step = tr("Checking");
     QD_CO_TRY_ASSIGN(warnings, m_plan.review(machine));
     QD_CO_TRY(packageFiles(machine));
+    if (m_request.packages.isEmpty() && m_request.joins() && !machine.node) {
+        const Script lookUp{"apt-cache show quarterdeck-agent"};
+        const auto known = co_await m_shells.at(&machine).run(lookUp);
+        if (!known)
+            co_return fail(known.error().during("Specify a package directory or repository"));
+    }
     machine.warnings = *warnings;
     report(machine, Waiting, tr("Checks passed"));
     co_return {};
@@ -354,8 +357,7 @@ Task<> Run::found(Machine &machine)
         auto warning = co_await pair(m_environment, m_request.name, token, address, shell.via);
         if (!warning &&
             (warning.error().code == code::unreachable || warning.error().code == code::deadline)) {
-            machine.warnings
-                << "Its port 7443 is unreachable, so the profile uses it as a jump host";
+            machine.warnings << "Port 7443 is unreachable, so the profile uses it as a jump host";
             warning =
                 co_await pair(m_environment, m_request.name, token, address, machine.destination);
         }
@@ -403,9 +405,9 @@ Task<> Run::upgrade(Machine &machine)
             isNeeded ? fromFuture(session::runRestart(*m_client, options, [](const QString &) {}))
                      : execute(machine, restart);
         QD_CO_TRY(co_await restarting);
-        report(machine, Running, tr("Checking health"));
-        QD_CO_TRY(co_await awaitHealthy(*m_client, node.id, version, m_problems));
     }
+    report(machine, Running, tr("Checking health"));
+    QD_CO_TRY(co_await awaitHealthy(*m_client, node.id, version, m_problems));
     report(machine, Done, (isCurrent ? tr("Already runs %1") : tr("Upgraded to %1")).arg(version));
     co_return {};
 }
@@ -423,6 +425,7 @@ Task<> Run::retire(Machine &machine)
         }
         report(machine, Running, tr("Removing"));
         Plan current{m_request};
+        current.request.force &= machine.node->state == Node::State::Lost; // as the checks showed
         QD_CO_TRY(co_await survey(*m_client, current));
         QD_CO_TRY(current.requireNoVolumes(machine.node->name));
         QD_CO_TRY(co_await removeNode(*m_client, *machine.node));

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/models/provision/provision_model.h"
 
-#include "console/client/provision/scripts.h"
 #include "console/models/clusters/clusters.h"
 
 #include <QCryptographicHash>
@@ -13,7 +12,7 @@ namespace {
 /// A machine of the demo passes its checks and refuses every change.
 Task<QByteArray> runInDemo(QString host, provision::Script script)
 {
-    if (script.text != QLatin1String(provision::kProbeScript))
+    if (script.log) // only changes are logged
         co_return fail(code::unsupported, ProvisionModel::tr("The demo changes no machine."));
     const QByteArray id = QCryptographicHash::hash(host.toUtf8(), QCryptographicHash::Md5).toHex();
     co_return QByteArray(

@@ -109,7 +109,7 @@ QList<Option> provisionOptions(Action action)
          {"force",
           {},
           action == Action::Upgrade ? "also upgrade a degraded cluster"
-                                    : "give up volumes and workloads that cannot move"}},
+                                    : "give up stuck workloads and a dead node's volumes"}},
         {!installs, {"yes", {}, "do not ask for confirmation"}},
         {true, {"ssh-user", "USER", "root, or a user with sudo (default: as ssh chooses)"}},
         {true, {"via", "HOST", "SSH jump host, as [user@]host[:port]"}},

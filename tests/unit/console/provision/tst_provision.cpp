@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/client/provision/run.h"
 #include "shared/os/process.h"
+#include "shared/protocol/api/methods/cluster.h"
+#include "shared/protocol/api/methods/health.h"
+#include "shared/protocol/api/methods/versions.h"
 #include "tests/support/proof.h"
 
 #include <QRandomGenerator>
@@ -51,14 +54,18 @@ QString refusal(const Plan &plan, size_t index = 0)
     return errorOf(plan.review(plan.machines[index]));
 }
 
-/// Machine 2 cannot install, and machine 9 cannot be reached.
+/// Machine 2 cannot install, machine 3 has no package source, and machine 9 cannot be reached.
 struct FakeMachines {
     QStringList changes;
+    QByteArray identity;
 
     Task<QByteArray> run(QString host, Script script)
     {
         if (script.text.contains("/etc/machine-id"))
-            co_return probeOutput(host.toInt());
+            co_return probeOutput(host.toInt()) + identity;
+        if (script.text.startsWith("apt-cache"))
+            co_return host == u"3" ? fail(code::io, "No packages found") : Result<QByteArray>();
+        script.log("Reading package lists...");
         changes << "begin " + host;
         co_await yield();
         changes << "end " + host;
@@ -73,6 +80,39 @@ struct FakeMachines {
         co_return Shell{std::bind_front(&FakeMachines::run, this, host)};
     }
     Environment environment() { return {.login = std::bind_front(&FakeMachines::logIn, this)}; }
+};
+
+/// One node, which runs the installed version.
+struct FakeCluster : session::Client {
+    api::HealthReport health;
+    int healthChecks = 0;
+
+    State state() const override { return State::Connected; }
+    QCborMap welcome() const override
+    {
+        return {{QString("role"), "admin"}, {QString("cluster"), QCborMap{{QString("id"), "c"}}}};
+    }
+    QFuture<Result<QCborMap>>
+    call(const QString &method, const QCborMap &, const session::CallOptions &) override
+    {
+        const Node node = *member(1).node;
+        healthChecks += method == u"cluster.health" ? 1 : 0;
+        const QMap<QString, QCborMap> replies{
+            {"node.list", api::toMap(api::Listing<Node>{1, {node}})},
+            {"node.versions",
+             api::toMap(api::Items<api::NodeVersions>{{api::NodeVersions{node.id}}})},
+            {"cluster.health", api::toMap(health)}};
+        return QtFuture::makeReadyFuture(Result<QCborMap>(replies.value(method)));
+    }
+    std::unique_ptr<session::Subscription> subscribe(const QString &, const QCborMap &) override
+    {
+        return {};
+    }
+    std::unique_ptr<session::ByteStream>
+    open(const QString &, const QCborMap &, const session::CallOptions &) override
+    {
+        return {};
+    }
 };
 
 } // namespace
@@ -174,12 +214,15 @@ private Q_SLOTS:
         plan.volumes = {{.claim = "default/db", .nodeName = "node-3"}};
         QCOMPARE(refusal(plan, 1), "");
         QVERIFY(refusal(plan, 0).contains("same name"));
-        plan.machines[1].node->state = Node::State::Lost;
+        plan.nodes[2].state = plan.machines[1].node->state = Node::State::Lost;
         QVERIFY(plan.removesFirst());
         QCOMPARE(refusal(plan, 0), "");
         QVERIFY(refusal(plan, 1).contains("default/db"));
         plan.request.force = true;
         QCOMPARE(refusal(plan, 1), "");
+        QCOMPARE(plan.review(plan.machines[1])->first(), "These volumes will be lost: default/db");
+        plan.nodes[2].state = Node::State::Ready;
+        QVERIFY(!plan.requireNoVolumes("node-3"));
     }
 
     void onlyNewOrWorseProblemsHaltAnUpgrade()
@@ -194,12 +237,29 @@ private Q_SLOTS:
     void oneFailedCheckPreventsAllChanges()
     {
         FakeMachines fake;
-        Run run({.machines = {"9", "1"}, .name = "lab"}, fake.environment(), nullptr);
+        Run run({.machines = {"9", "1", "3"}, .name = "lab"}, fake.environment(), nullptr);
         QString error;
         run.apply().spawn(&run, [&](const auto &result) { error = errorOf(result); });
-        QTRY_COMPARE(error, "Failed on 9 (Logging in)");
+        QTRY_COMPARE(error, "Failed on 9 (Logging in), 3 (Checking)");
         QCOMPARE(run.plan().machines[1].step, "Checks passed");
         QCOMPARE(fake.changes, QStringList());
+    }
+
+    void aResumedUpgradeWaitsForTheProblemThatStoppedIt()
+    {
+        FakeMachines fake{.identity = "voter={\"clusterId\": \"c\"}"};
+        FakeCluster cluster;
+        Run run({Action::Upgrade, {"1"}}, fake.environment(), &cluster);
+        const TaskHandle first = run.apply().spawn(&run, ignore);
+        QTRY_VERIFY(cluster.healthChecks > 1);
+        first.cancel();
+        cluster.health.problems = {HealthProblem{"new", HealthProblem::Severity::Warning}};
+        cluster.healthChecks = 0;
+        const TaskHandle resumed = run.apply().spawn(&run, ignore);
+        // A healthy node passes within 12 checks.
+        QTRY_VERIFY_WITH_TIMEOUT(cluster.healthChecks > 13 || !resumed.isRunning(), 60000);
+        QCOMPARE(run.plan().machines[0].step, "Checking health");
+        resumed.cancel();
     }
 
     void machinesInstallInParallel()
