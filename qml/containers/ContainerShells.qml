@@ -64,7 +64,7 @@ Item {
             onAbandonedChanged: shells.close(shell.target)
             // The keys that were meant for it must not become actions on the object.
             onSelectedChanged: {
-                if (!shell.selected && shell.activeFocus)
+                if (!shell.selected && shell.activeFocus && !shell.ended)
                     keySink.forceActiveFocus();
             }
 

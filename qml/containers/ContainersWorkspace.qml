@@ -143,6 +143,10 @@ Workspace {
             "what": qsTr("Close details")
         }
     ]
+    onDetailedChanged: {
+        if (!workspace.detailed && details.activeFocus)
+            table.forceActiveFocus();
+    }
     Keys.onEscapePressed: workspace.closeDetails()
     Keys.onPressed: event => {
         event.accepted = workspace.detailed && details.handleKey(event.key, event.modifiers);

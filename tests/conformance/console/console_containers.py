@@ -51,9 +51,10 @@ class ConsoleWithContainers(ConsoleCase):
         archive = sample_images.save(os.path.join(cluster.dir, "tool.tar"), image)
         console = self.console([
             "await text: live",
+            "click link Ingress and network", "gone pane: Overview",
             "click button Network", "await 2 of 2 nodes ready",
             "click button Test reachability", "await 2 of 2 paths reachable", "picture network",
-            "click button Images", "await No images",
+            "click link Workloads", "click button Images", "await No images",
             "key I", "await field: File", f"type {archive}", "key Return",
             "await Imported tool:1", "await 1 image, 2 copies", "picture images",
             "key Ctrl+0", "await No containers",
