@@ -116,6 +116,7 @@ Workspace {
         columns: [[qsTr("Health"), 115, "state"], [qsTr("Name"), 130], [qsTr("Namespace"), 100],
                   [qsTr("Source"), 90], [qsTr("URL"), 190], [qsTr("Details"), 0]].map(
             ([title, width, kind], column) => ({title, column, width, "kind": kind ?? "text"}))
+            .filter(entry => entry.column !== 4 || !pane.visible)
     }
     CollectionState {
         anchors.fill: table

@@ -58,6 +58,8 @@ FormDialog {
             const fields = {};
             form.entries.forEach(([name]) => fields[name] = form.values[name] ?? "");
             flow.plan(form.source, fields);
+        } else if (stage === DeployFlow.Review && consent.step) {
+            consent.ask(flow.key);
         } else if (stage === DeployFlow.Review) {
             dialog.applications.watchKubernetes();
             flow.apply();
@@ -70,6 +72,17 @@ FormDialog {
 
     fields: [
         DeployFlow { id: flow },
+        ConfirmDialog {
+            id: consent
+
+            readonly property var step: Array.from(flow.steps).find(each => each.name === title)
+
+            title: qsTr("Outside the namespace")
+            text: qsTr("Any operator of the namespace can rewrite this revision. It affects: %1")
+                  .arg(consent.step?.note ?? "")
+            actText: qsTr("Apply")
+            onConfirmed: flow.apply()
+        },
         UnfinishedWork { describe: () => dialog.stage === DeployFlow.Running ? dialog.title : "" },
         Segmented {
             objectName: "deploy.choice"

@@ -18,7 +18,7 @@ Flow {
         ["image", 2, qsTr("Image"), "nginx:1.27", "form"],
         ["version", 2, qsTr("Chart version (empty: the latest)"), "", "helm"],
         ["chart", 4, qsTr("Chart: REPOSITORY/NAME, a URL or a path"), "", "helm"],
-        ["ports", 2, qsTr("Ports (8080:80 also publishes port 80 as 8080)"), "80", "form"],
+        ["ports", 2, qsTr("Ports (a domain uses the first; 8080:80 publishes 80 as 8080)"), "80", "form"],
         ["domain", 2, qsTr("Domain for HTTPS (optional)"), "shop.example.com", "form compose"],
         ["service", 2, qsTr("Its service (empty: the one with a port)"), "web:80", "compose"],
         ["volume", 1, qsTr("Volume path (optional)"), "/data", "form"],

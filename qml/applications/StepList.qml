@@ -32,6 +32,7 @@ UiList {
         MutedParagraph {
             visible: row.isLong
             leftPadding: 22
+            bottomPadding: Theme.sm
             text: row.step.note
             font.pixelSize: Theme.small
         }

@@ -39,6 +39,9 @@ UiDialog {
         confirm.open();
         typed.forceActiveFocus();
     }
+    function prefill(): void {
+        typed.text = confirm.subject;
+    }
     function act(): void {
         if (!confirm.matches)
             return;

@@ -13,11 +13,11 @@ Workspace {
         view.reveal(key);
     }
 
-    title: qsTr("Pods")
+    title: qsTr("Kubernetes")
     mainTable: view.table
     keyHelp: [
         { "keys": "[, ]", "what": qsTr("Previous or next section") },
-        { "keys": "1 … 4", "what": qsTr("Overview, YAML, logs, shell") },
+        { "keys": "1 … 5", "what": qsTr("Overview, YAML, logs, shell, files") },
         { "keys": "F", "what": qsTr("Expand the details, or restore the list") },
         { "keys": "Ctrl Enter", "what": qsTr("Review the changes in the editor") }
     ]

@@ -13,13 +13,13 @@ Panel {
     // The machine whose check has found that it can recover.
     property string approved
     readonly property bool isApproved: machine.text !== "" && panel.approved === machine.text
-    readonly property RequestModel requests: RequestModel {
+    readonly property ProvisionModel machines: ProvisionModel {
         session: panel.session
     }
 
     function run(target: string, confirmed: bool): void {
         panel.busy = true;
-        panel.requests.recoverQuorum(target, confirmed, (output, canRecover) => {
+        panel.machines.recoverQuorum(target, confirmed, (output, canRecover) => {
             panel.busy = false;
             panel.output = output;
             panel.approved = canRecover ? target : "";

@@ -80,6 +80,11 @@ DetailBody {
                         font.pixelSize: Theme.title
                         font.weight: Font.DemiBold
                     }
+                    MutedParagraph {
+                        text: qsTr("Nodes reboot %1 at a time. That is %2 nodes an hour if a "
+                                   + "reboot takes 5 minutes.")
+                            .arg(panel.lock.max).arg(panel.lock.max * 12)
+                    }
                     NoticeStrip {
                         width: parent.width
                         radius: Theme.radius

@@ -1773,6 +1773,10 @@ interface Api {
         rotateCa(request?: {}, node?: string): {phase: string, fingerprint: string, nodes: {name: string, state: string, reachable: boolean}[], mustPairAgain: AccessEntry[]};
         /** Get the progress of the last CA rotation. Role: viewer. */
         rotation(request?: {}, node?: string): {phase: string, fingerprint: string, nodes: {name: string, state: string, reachable: boolean}[], mustPairAgain: AccessEntry[]};
+        /** Create a pairing token that fixes the user's name. Role: admin. */
+        invite(request?: {name?: string, role?: string, ttl?: number}, node?: string): {token: string, expires: Time};
+        /** List all tokens and unused invitations. Role: admin. */
+        tokens(request?: {}, node?: string): {items: {id: string, kind: string, name: string, role: string, expires: Time, valid: boolean}[]};
     };
     readonly address: {
         /** Create or replace a pool of floating addresses. Role: admin. */
@@ -1960,7 +1964,7 @@ interface Api {
     };
     readonly kube: {
         /** Get the port and the CA of this node's Kubernetes API. Role: viewer. */
-        endpoint(request?: {}, node?: string): {port: number, serverName: string, authority: string};
+        endpoint(request?: {}, node?: string): {port: number, serverName: string, authority: string, active: boolean};
     };
     readonly kv: {
         /** Get the revision and size of the v3 keyspace. Role: viewer. */
@@ -2071,6 +2075,8 @@ interface Api {
     readonly release: {
         /** Upload a release, and offer it on a channel. Role: admin. */
         publish(request: {sizeBytes?: number, channel?: string, version?: string, board?: string}, onLine: (line: any) => void, node?: string): Stoppable;
+        /** Offer a package version, which nodes install with apt. Role: admin. */
+        publishPackage(request?: {version?: string, channel?: string}, node?: string): Release;
         /** List the releases. Role: viewer. */
         list(request?: {}, node?: string): {revision: number, items: Release[]};
         /** Remove a release that no channel or group uses. Role: admin. */

@@ -57,8 +57,8 @@ private Q_SLOTS:
             workspace = workspace->parentItem();
         QVERIFY(workspace);
         workspace->setProperty("page", "lock");
-        QVERIFY(desk.says("reboot timer: 1."));
-        QVERIFY(desk.says("at 5 minutes a reboot: 12."));
+        QVERIFY(desk.says("Nodes reboot 1 at a time."));
+        QVERIFY(desk.says("12 nodes an hour"));
     }
 
     void theJoinCommandOfWorkersIsShown()

@@ -550,8 +550,8 @@ private Q_SLOTS:
         QVERIFY(desk.item("nodeUpdateTable"));
         desk.press(Qt::Key_Down);
         desk.click("updates.reboot");
-        QVERIFY(desk.says("The reboot is queued"));
-        desk.type("node-1\n");
+        QVERIFY(desk.says("Reboot this node?"));
+        desk.click("confirmButton");
         QTRY_COMPARE(desk.client().calls().count("update.reboot"), 1);
         QCOMPARE(desk.sent("update.reboot", "node").toString(), desk.client().data().nodes[0].id);
     }

@@ -38,9 +38,15 @@ def start(site: Site) -> str:
         [f"{sample_images.TOOLS}/usr/bin/docker-registry", "serve", directory / "config.yml"], stdout=log, stderr=log))
     site.callback(registry.kill)
     wait_for(_accepts_connections, 20, "the registry listens")
-    archive = sample_images.save(directory / "busybox.tar", sample_images.image())
+    push(site, sample_images.image(), "busybox:latest")
+    return Path(authority.certificate).read_text()
+
+
+def push(site: Site, image: object, name: str) -> None:
+    """Adds one of sample_images' images to the registry."""
+    directory = site.directory / "hub"
+    archive = sample_images.save(directory / "image.tar", image)
     # The variables keep skopeo's blob cache out of /var/lib/containers.
     subprocess.run(["env", "_CONTAINERS_ROOTLESS_UID=1", f"XDG_DATA_HOME={directory}", f"no_proxy={GATEWAY}", "skopeo",
                     "--insecure-policy", "copy", "--quiet", "--dest-tls-verify=false", f"docker-archive:{archive}",
-                    f"docker://{GATEWAY}/library/busybox:latest"], check=True)
-    return Path(authority.certificate).read_text()
+                    f"docker://{GATEWAY}/library/{name}"], check=True)

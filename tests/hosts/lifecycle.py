@@ -3,17 +3,23 @@
 
 Each scenario of a class continues from the previous one."""
 import json
+import re
 import shutil
+import time
 
+import internet
 import packages
+import sample_images
 from guide import Section
 from host_cluster import INSTALL_GUIDE, HostCase, HostCluster, eventually
+from program_images import APPS, postgresql_layer
 from qdtest import SOURCE, main, time_bound
 from stock_host import Host, log, on_each
 from workstation import PASSWORD, Workstation
 
 PROGRAMS = ("openssh-server", "sudo", "haproxy", "lego", "restic", "wireguard-tools")
 NEWER = "+next"
+DOMAIN = "ledger.example.com"
 NOTES = {"apiVersion": "apps/v1", "kind": "StatefulSet", "metadata": {"name": "notes"}, "spec": {
     "serviceName": "notes", "selector": {"matchLabels": {"app": "notes"}},
     "template": {"metadata": {"labels": {"app": "notes"}}, "spec": {"terminationGracePeriodSeconds": 1, "containers": [
@@ -179,6 +185,18 @@ STAGES = {
         *fill("provision.user", "admin"), *fill("provision.packages", "~/dist"), *fill("provision.name", "lab"), NEXT,
         *trust("10.0.0.11"), *SUDO, *trust("10.0.0.12"), *trust("10.0.0.13"), *START, "await Joining",
         "picture joining", "go nodes", "await 3 of 3 ready"],
+    "deploy": [
+        "go applications", "click button Deploy…", "click button Compose",
+        *fill("deploy.file", f"{SOURCE}/tests/hosts/ledger-compose.yaml"), *fill("deploy.domain", DOMAIN),
+        "click button Show plan", "await Review the plan", "picture plan", "click button Apply",
+        "await All steps are complete", "click button Close", "await Healthy, ledger", f"await https://{DOMAIN}"],
+    "invite": ["go access", "click button Invite user", *fill("request.name", "vera"), "key Return",
+               "await dialog: Invitation", "picture invitation", "key Escape"],
+    "backup": [
+        "go backup", "click #backup.setTarget", *fill("request.target", "/mnt/backup"),
+        *fill("request.password", "sesame"), *fill("request.repeated", "sesame"), "key Return",
+        "await Backup target: /mnt/backup", "click #backup.create", "click #submitButton",
+        "await The backup is complete"],
     "replace": [
         "go nodes", *fill("nodeFilter", "node-1"), "key Return", "key Down", "click #nodeReplace",
         *fill("provision.machines", "10.0.0.14"), NEXT, *trust("10.0.0.14"), *SUDO, *START, *FINISH,
@@ -193,15 +211,32 @@ STAGES = {
 
 
 class Console(Lifecycle):
+    def database_birth(self) -> float:
+        """When the database was created, according to the application over HTTPS."""
+        output = self.desk.run(f"qdctl certificate ca >ca.pem && curl -fsS --max-time 10 --cacert ca.pem --resolve "
+                               f"{DOMAIN}:443:10.0.0.14 https://{DOMAIN}/cgi-bin/birth")
+        self.assertRegex(output, r"^[\d.]+$")
+        return float(output)
+
     def test_the_console_runs_every_stage(self) -> None:
+        config = {"Env": [f"PATH={APPS}/bin:/bin", "PGDATA=/data/pg"], "User": "65534"}
+        layers = [sample_images.base_layer(), postgresql_layer()]
+        internet.push(self.cluster.site, sample_images.from_layers("ledger:1", layers, config), "ledger:1")
+        began = time.time()
         seconds = self.desk.drive(STAGES)
         log(f"Seconds per stage: {seconds}")
+        until_deployed = seconds["create"] + seconds["deploy"]
+        self.assertLess(eventually(self.database_birth, 30, "HTTPS works"), began + until_deployed)
+        self.assertEqual([each["state"] for each in self.desk.items("backup list")], ["complete"])
+        invitation = re.search(r"qd1\.\S+", (self.desk.pictures / "invitation.txt").read_text())[0]
+        viewer = "QD_KEYCHAIN=off qdctl --config vera"
+        self.desk.run(f"{viewer} pair {invitation} && {viewer} node list && ! {viewer} node cordon node-2")
         self.assert_key_in_keychain()
         self.assert_nodes([2, 3, 4])
         self.assertEqual(self.upgraded(), ["node-2", "node-3", "node-4"])
         self.assertFalse((self.hosts[1].root / "var/lib/quarterdeck").exists())
         with time_bound():
-            self.assertLess(seconds["create"], 120)
+            self.assertLess(until_deployed, 120)
 
 
 if __name__ == "__main__":

@@ -18,6 +18,7 @@ class Workstation:
     def __init__(self, site: Site) -> None:
         self._site = site
         self.home = site.directory / "home"
+        self.pictures = Path(os.environ.get("QD_HOSTS_PICTURES", self.home)).resolve()
         for name in (".ssh", "run"):
             (self.home / name).mkdir(parents=True, mode=0o700)
         self.environment = {
@@ -68,7 +69,7 @@ class Workstation:
         if "DISPLAY" not in self.environment:
             server = self._start("Xvfb -displayfd 1 -nolisten unix -screen 0 1280x800x24")
             self.environment["DISPLAY"] = ":" + server.stdout.readline().strip()
-        directory = Path(os.environ.get("QD_HOSTS_PICTURES", self.home)).resolve()
+        directory = self.pictures
         acts = [act for name, stage in stages.items() for act in (*stage, f"picture {name}")]
         (directory / "acts.drive").write_text("\n".join(acts))
         times = [time.time()]

@@ -133,26 +133,36 @@ Result<QStringList> addDomain(Application &app)
 {
     const QString domain = field(app, "domain").toLower();
     QD_TRY(require(kube::isDnsSubdomain(domain), "Invalid domain; expected shop.example.com"));
-    const QStringList wanted = field(app, "service").split(u':');
-    QMap<QString, std::pair<Map, int>> targets; // the selector and port, by service
+    static const QRegularExpression separator("[_.]");
+    const QStringList wanted = field(app, "service").toLower().replace(separator, "-").split(u':');
+    QMap<QString, std::pair<Map, int>> targets; // the selector and port, by SERVICE:PORT
     QStringList warnings;
     for (Map &object : app.objects) {
         const Map labels = kube::objectAt(object, "spec.selector");
         const QString service = labels["app.kubernetes.io/component"].toString(app.name);
-        int port = wanted.value(1).toUShort();
+        const bool isPublished = stringAt(object, "spec.type") == u"LoadBalancer";
+        QList<int> ports;
+        QJsonArray kept;
         for (const Map &entry : kube::objectsAt(object, "spec.ports")) {
-            if (port == 0 && wanted.size() == 1 && stringAt(entry, "protocol") != u"UDP")
-                port = entry["targetPort"].toInt();
-            if (stringAt(object, "spec.type") == u"LoadBalancer" &&
-                (entry["port"].toInt() == 80 || entry["port"].toInt() == 443)) {
-                setAt(object, "spec.type", "NodePort");
-                warnings += nameOf(object) + " gets node ports, as the domain needs 80 and 443";
-            }
+            const int port = stringAt(entry, "protocol") == u"UDP" ? 0 : entry["port"].toInt();
+            ports += port > 0 ? entry["targetPort"].toInt() : 0;
+            if (isPublished && (port == 80 || port == 443))
+                warnings += QStringLiteral("Port %1 is left to the domain's ingress").arg(port);
+            else
+                kept += entry;
         }
-        const bool isWanted = wanted[0].isEmpty() || wanted[0] == service;
-        if (isWanted && port > 0 && stringAt(object, "kind") == u"Service")
-            targets[service] = targets.value(service, {labels, port});
+        for (const int port : wanted.size() > 1 ? QList<int>{wanted[1].toUShort()} : ports) {
+            if ((wanted[0].isEmpty() || wanted[0] == service) && port > 0 &&
+                stringAt(object, "kind") == u"Service" &&
+                (targets.isEmpty() || app.source != u"form"))
+                targets[service + u':' + QString::number(port)] = {labels, port};
+        }
+        if (isPublished && kept.isEmpty())
+            object = Map();
+        else if (isPublished)
+            setAt(object, "spec.ports", kept);
     }
+    app.objects.removeAll(Map());
     QD_TRY(require(!targets.isEmpty(), "The domain needs an existing service and its TCP port"));
     if (targets.size() > 1)
         return invalid("Choose the service for the domain: " + targets.keys().join(", "));

@@ -188,6 +188,12 @@ Task<Plan> plan(Client client, Application application)
         if (!change)
             co_return fail(change.error().during(nameOf(object)));
         result.changes.append(*change);
+        for (const QJsonObject &entry : kube::objectsAt(object, "spec.ports")) {
+            const int port = entry["port"].toInt();
+            if (stringAt(object, "spec.type") == u"LoadBalancer" && (port == 80 || port == 443))
+                result.warnings += nameOf(object) + " takes port " + QString::number(port) +
+                                   " from every domain that is served at the nodes' addresses";
+        }
     }
     QD_CO_TRY(co_await planPruning(client, result, *history, false));
     co_return result;

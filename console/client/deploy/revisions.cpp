@@ -40,6 +40,7 @@ Result<Application> decodeOwn(const QJsonObject &record)
 {
     QD_TRY(require(kube::integerAt(record, "version") == 1, "Unknown format; update this client"));
     Application app{{}, {}, stringAt(record, "source"), kube::objectsAt(record, "objects")};
+    QD_TRY(require(app.source != u"helm" && app.source != u"deployment", "Invalid source"));
     app.input = kube::objectAt(record, "input");
     app.note = stringAt(record, "note");
     return app;
@@ -102,7 +103,11 @@ Result<Application> decodeRelease(const QJsonObject &release)
     const QString version = stringAt(release, "chart.metadata.version");
     const QString note = chart + u' ' + version + ": " + stringAt(release, "info.description");
     const QString yaml = values.isEmpty() ? QString() : kube::toYaml(values);
-    return Application{{}, {}, "helm", *objects, {{"version", version}, {"values", yaml}}, note};
+    QString hooks;
+    for (const QJsonObject &hook : kube::objectsAt(release, "hooks"))
+        hooks += "---\n" + stringAt(hook, "manifest") + u'\n';
+    const QJsonObject input{{"version", version}, {"values", yaml}, {"hooks", hooks}};
+    return Application{{}, {}, "helm", *objects, input, note};
 }
 
 Result<Revision> decodeRevision(const QJsonObject &secret)
@@ -125,9 +130,6 @@ Task<QList<Revision>> revisions(kubeclient::Client client, Application applicati
     QList<Revision> found;
     kubeclient::Query query{.ns = application.ns};
     if (application.source == u"deployment") {
-        const kube::Resource type = kube::resourceOf(Kind::Deployment);
-        QD_CO_TRY_ASSIGN(owner, co_await client.get(type, application.ns, application.name));
-        query.labelSelector = kube::podSelectorOf(*owner).value_or(kube::Selector()).toString();
         auto listing = client.list(kube::resourceOf(Kind::ReplicaSet), query);
         QD_CO_TRY_ASSIGN(sets, co_await listing);
         for (const QJsonObject &set : sets->items) {

@@ -3,8 +3,8 @@
 
 #include "console/client/kube/informer.h"
 #include "console/models/applications/grouping.h"
-#include "console/models/overview/collection_mirror.h"
-#include "console/models/overview/visible_model.h"
+#include "console/models/common/collection_mirror.h"
+#include "console/models/common/visible_model.h"
 #include "shared/protocol/model/usage.h"
 
 namespace qd::models {

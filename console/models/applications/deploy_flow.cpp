@@ -3,9 +3,10 @@
 
 #include "console/client/compose/compose.h"
 #include "console/client/deploy/sources.h"
+#include "console/client/kube/discovery.h"
 #include "console/client/kube/open_context.h"
 #include "console/models/common/guarded_client.h"
-#include "console/models/pods/manifest_text.h"
+#include "console/models/common/manifest_text.h"
 #include "shared/base/invalid.h"
 #include "shared/formats/kube/yaml.h"
 #include "shared/os/text_file.h"
@@ -38,10 +39,66 @@ Result<compose::Project> composeProject(const QJsonObject &input)
     compose::Options options{.directory = file.absoluteFilePath(), .name = stringAt(input, "name")};
     if (!file.isDir())
         options.files += std::exchange(options.directory, file.absolutePath());
+    for (const char *suffix : {".override.yaml", ".override.yml"}) {
+        const QString other = file.absolutePath() + u'/' + file.completeBaseName() + suffix;
+        if (options.files.size() == 1 && QFileInfo::exists(other))
+            options.files += other;
+    }
     options.profiles = stringAt(input, "profiles").replace(",", " ").split(" ", Qt::SkipEmptyParts);
     for (const QString &variable : QProcessEnvironment::systemEnvironment().toStringList())
         options.environment.insert(variable.section(u'=', 0, 0), variable.section(u'=', 1));
     return compose::convert(options, compose::localFiles());
+}
+
+/// The steps that name the hooks of a rollback or uninstallation, and what it touches outside the
+/// namespace. Any operator of the namespace can rewrite a revision, so the latter needs consent.
+Task<QVariantList> auditRevision(kubeclient::Client client, deploy::Plan plan)
+{
+    deploy::Application &app = plan.application;
+    if (app.source == u"helm") {
+        QD_CO_TRY_ASSIGN(history, co_await deploy::revisions(client, app));
+        app.objects += history->value(0).application.objects;
+        if (app.note.isEmpty())
+            app.input = history->value(0).application.input;
+    }
+    QD_CO_TRY_ASSIGN(hooks, deploy::parseManifests(stringAt(app.input, "hooks").toUtf8()));
+    auto discovery = kubeclient::discover(client);
+    QD_CO_TRY_ASSIGN(served, co_await discovery);
+    QVariantList steps;
+    for (const QJsonObject &hook : *hooks)
+        steps += stepOf(deploy::nameOf(hook), Tone::Warn, DeployFlow::tr("Helm hook"));
+    QStringList outside;
+    for (const QJsonObject &object : app.objects + *hooks) {
+        const QString group = stringAt(object, "apiVersion").section(u'/', -2, -2);
+        const auto *const kind = served->find(stringAt(object, "kind") + u'.' + group);
+        if (!kind || !kind->type.has(kube::Resource::Namespaced) ||
+            kube::valueAt(object, "metadata.namespace").toString(app.ns) != app.ns)
+            outside += deploy::nameOf(object);
+    }
+    outside.removeDuplicates();
+    if (!outside.isEmpty())
+        steps += stepOf(DeployFlow::tr("Outside the namespace"), Tone::Bad, outside.join(", "));
+    co_return steps;
+}
+
+/// Of the Ingress and the TLS Secret with this NAMESPACE/NAME.
+Task<deploy::Status> httpsStatus(session::Client &client, QString id)
+{
+    using deploy::Status;
+    QD_CO_TRY_ASSIGN(issued, co_await callAgent(client, api::kCertificateList));
+    QD_CO_TRY_ASSIGN(routes, co_await callAgent(client, api::kIngressRouteList));
+    QD_CO_TRY_ASSIGN(ingress, co_await callAgent(client, api::kIngressStatus));
+    const auto route = std::ranges::find(routes->items, "ingress/" + id, &IngressRoute::source);
+    const auto tls = std::ranges::find(issued->items, id, &TlsCertificate::id);
+    if (tls != issued->items.end() && tls->state == TlsCertificate::State::Failed)
+        co_return Status{Status::Failing, tls->message};
+    if (route != routes->items.end() && route->state != IngressRoute::State::Active)
+        co_return Status{Status::Failing, route->message};
+    if (route == routes->items.end() || tls == issued->items.end() || !ingress->ready ||
+        tls->state != TlsCertificate::State::Valid)
+        co_return Status{Status::Waiting, DeployFlow::tr("Waiting for the route and certificate")};
+    const QString addresses = ingress->settings.addresses.join(", ");
+    co_return Status{Status::Done, DeployFlow::tr("Point the domain at %1").arg(addresses)};
 }
 
 } // namespace
@@ -157,6 +214,10 @@ Task<> DeployFlow::review(Task<deploy::Plan> planning)
         else
             m_helm = QStringList{"uninstall", "--ignore-not-found", m_plan.application.name};
     }
+    if (!m_plan.application.note.isEmpty() || m_helm.value(0) == u"uninstall") { // from a revision
+        QD_CO_TRY_ASSIGN(audit, co_await auditRevision(m_kube, m_plan));
+        m_steps += *audit;
+    }
     session::Client &client = *session()->client();
     if (stringAt(m_plan.application.input, "domain").isEmpty())
         co_return {};
@@ -174,6 +235,7 @@ Task<> DeployFlow::review(Task<deploy::Plan> planning)
         m_steps += stepOf(tr("Ingress"), Tone::Busy, tr("Enable on all voters"));
     if (m_needsIssuer)
         m_steps += stepOf(tr("Issuer"), Tone::Busy, tr("Use the cluster's own"));
+    m_steps += stepOf("HTTPS", Tone::Busy, stringAt(m_plan.application.input, "domain"));
     if (issuer->kind != u"acme")
         m_warnings += tr("The cluster signs the certificate. Browsers need its CA to trust it.");
     co_return {};
@@ -206,7 +268,16 @@ Task<> DeployFlow::execute()
         QD_CO_TRY(co_await deploy::runHelm(*m_direct, m_plan.application, m_helm));
     if (m_helm.isEmpty() || m_helm.first() == u"uninstall")
         QD_CO_TRY(co_await deploy::apply(m_kube, m_plan, progress, deadline));
-    co_return co_await deploy::waitUntilReady(m_kube, m_plan, progress, deadline);
+    QD_CO_TRY(co_await deploy::waitUntilReady(m_kube, m_plan, progress, deadline));
+    while (m_steps.value(m_steps.size() - 1).toMap().value("name").toString() == u"HTTPS") {
+        QD_CO_TRY_ASSIGN(status, co_await httpsStatus(client, key() + "-https"));
+        progress("HTTPS", *status);
+        if (status->state == deploy::Status::Done)
+            break;
+        QD_CO_TRY(require(!deadline.hasExpired(), status->text));
+        co_await sleepFor(std::chrono::milliseconds(500));
+    }
+    co_return {};
 }
 
 void DeployFlow::loadHistory(const QString &key, const QString &source)
@@ -232,10 +303,9 @@ void DeployFlow::rollBack(int step)
 {
     if (m_stage != History)
         return;
-    const deploy::Revision revision = m_history.value(step);
-    const deploy::Application &app = revision.application;
+    const deploy::Application app = m_history.value(step).application;
     if (app.source != u"deployment")
-        return run(review(planRollback(revision, m_history.value(0))), Loading, Review);
+        return run(review(planRollback(m_history.value(step), m_history[0])), Loading, Review);
     const kube::Resource &type = kube::resourceOf(kube::Kind::Deployment);
     const QByteArray patch = R"([{"op":"replace","path":"/spec/template","value":)" +
                              kube::toCompactJson(kube::objectAt(app.objects[0], "spec.template")) +

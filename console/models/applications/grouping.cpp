@@ -178,7 +178,10 @@ void ApplicationGrouping::addRevision(const deploy::Revision &revision)
     for (const QJsonObject &object : app.objects) {
         const QString ns = kube::valueAt(object, "metadata.namespace").toString(app.ns);
         const QString kind = stringAt(object, "kind");
-        if (ObjectSummary::isWorkload(object) && kind != u"Job" && kind != u"ReplicaSet" &&
+        const bool isWatched = kind == u"Service" || kind == u"Ingress" ||
+                               (!podTemplateOf(object).isEmpty() && kind != u"ReplicaSet" &&
+                                !stringAt(object, "apiVersion").contains(u'.'));
+        if (isWatched && !kube::valueAt(object, "spec.ttlSecondsAfterFinished").isDouble() &&
             !m_users.contains(partPath(kind, ns, stringAt(object, "metadata.name"))))
             group.addPart(deploy::nameOf(object), {}, Tone::Warn, ObjectSummary::tr("Missing"));
     }

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "console/client/deploy/revisions.h"
-#include "console/models/pods/object_summary.h"
+#include "console/models/common/object_summary.h"
 #include "shared/protocol/model/ingress.h"
 #include "shared/protocol/model/tls_certificate.h"
 

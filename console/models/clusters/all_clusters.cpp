@@ -2,7 +2,7 @@
 #include "console/models/clusters/all_clusters.h"
 
 #include "console/client/kube/informer.h"
-#include "console/models/pods/object_summary.h"
+#include "console/models/common/object_summary.h"
 #include "shared/protocol/model/cluster_event.h"
 
 namespace qd::models {

@@ -2,9 +2,6 @@
 #include "console/models/operations/request_model.h"
 
 #include "console/client/api/workload_streams.h"
-#include "console/client/provision/shell.h"
-#include "console/client/session/user_profiles.h"
-#include "console/models/clusters/clusters.h"
 #include "console/models/operations/procedures.h"
 #include "shared/os/home_directory.h"
 #include "shared/os/replace_file.h"
@@ -46,21 +43,6 @@ bool returnsJsonLines(const QString &method)
     });
 }
 
-Task<QByteArray> runRecover(provision::Environment ssh, QString name, QString host, bool confirmed)
-{
-    if (!ssh.login || !ssh.profiles)
-        co_return fail(code::denied, RequestModel::tr("This session cannot change machines."));
-    QD_CO_TRY_ASSIGN(profile, ssh.profiles->store().load(name));
-    QD_CO_TRY_ASSIGN(shell, co_await ssh.login(host, profile->via));
-    const provision::Script identify{"cat /var/lib/quarterdeck/identity.json || true"};
-    QD_CO_TRY_ASSIGN(identity, co_await shell->run(identify));
-    if (QJsonDocument::fromJson(*identity)["clusterId"] != profile->clusterId)
-        co_return fail(code::denied, RequestModel::tr("It is not a voter of this cluster."));
-    const provision::Script script{
-        confirmed ? "quarterdeckd recover --yes" : "quarterdeckd recover 2>&1 || true"};
-    co_return co_await shell->run(script);
-}
-
 } // namespace
 
 void RequestModel::setClient(session::Client *client)
@@ -99,20 +81,6 @@ void RequestModel::send(
     stream->setParent(m_streams.get());
     stream->onLine = [toScript, onLine](const QCborMap &line) { onLine.call({toScript(line)}); };
     stream->onEnd = finish;
-}
-
-void RequestModel::recoverQuorum(const QString &machine, bool confirmed, const QJSValue &onEnd)
-{
-    provision::Environment environment;
-    const auto *const clusters = qobject_cast<Clusters *>(session()->parent());
-    if (clusters != nullptr && !session()->isReadOnly())
-        clusters->connector().enableProvisioning(environment);
-    const QString profile = session()->profile();
-    runRecover(environment, profile, machine, confirmed).spawn(this, [onEnd](const auto &output) {
-        const QString text = output ? QString::fromUtf8(*output) : output.error().text();
-        const qsizetype question = text.indexOf(u"quarterdeckd: nothing was changed; add --yes");
-        onEnd.call({text.left(question).trimmed(), question >= 0});
-    });
 }
 
 QString RequestModel::saveFiles(const QString &directory, const QVariantMap &files)

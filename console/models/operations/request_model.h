@@ -20,9 +20,6 @@ public:
     /// Writes files that only the user can read, by name, into a directory, which it creates.
     /// Returns the error, or the empty string.
     Q_INVOKABLE static QString saveFiles(const QString &directory, const QVariantMap &files);
-    /// Runs `quarterdeckd recover` over SSH; unless `confirmed`, it changes nothing. Calls
-    /// `onEnd(output, awaitsConfirmation)`.
-    Q_INVOKABLE void recoverQuorum(const QString &machine, bool confirmed, const QJSValue &onEnd);
 
 Q_SIGNALS:
     /// The client has changed, so the pending requests will not end.

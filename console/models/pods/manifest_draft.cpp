@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/models/pods/manifest_draft.h"
 
-#include "console/models/pods/manifest_text.h"
+#include "console/models/common/manifest_text.h"
 #include "shared/formats/kube/status.h"
 #include "shared/formats/kube/yaml.h"
 #include "shared/os/text_file.h"

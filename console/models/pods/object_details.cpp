@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/models/pods/object_details.h"
 
+#include "console/client/logs/log_styles.h"
 #include "shared/formats/kube/pod.h"
 #include "shared/formats/kube/yaml.h"
 
@@ -195,7 +196,7 @@ void ObjectDetails::updateSummary()
         {"kind", ObjectSummary::kindOf(m_object)},
         {"ns", stringAt(m_object, "metadata.namespace")},
         {"name", stringAt(m_object, "metadata.name")},
-        {"verbs", verbsOf(m_object, !m_revisions.isEmpty(), m_model->chosenKind())},
+        {"verbs", verbsOf(m_object, m_revisions > 1, m_model->chosenKind())},
         {"denied", m_denied},
         {"replicas", kube::integerAt(m_object, "spec.replicas")},
         {"port",
@@ -228,18 +229,9 @@ void ObjectDetails::updateRollout()
             {"revision", ObjectSummary::revisionOf(m_object)}};
     }
     assign(m_rollout, progress, &ObjectDetails::rolloutChanged);
-    QMap<qint64, QVariant> newestFirst;
     const auto replicaSets =
         m_key.startsWith("Deployment/") ? m_model->objectsOf("ReplicaSet") : QList<QJsonObject>();
-    for (const QJsonObject &replicaSet : replicaSets) {
-        if (ObjectSummary::ownerKeyOf(replicaSet) != m_key)
-            continue;
-        const qint64 revision = ObjectSummary::revisionOf(replicaSet);
-        newestFirst[-revision] = QVariantMap{
-            {"id", ObjectSummary::keyOf(replicaSet)},
-            {"name", tr("Revision %1: %2").arg(revision).arg(ObjectSummary::imagesOf(replicaSet))}};
-    }
-    assign(m_revisions, newestFirst.values().mid(1), &ObjectDetails::rolloutChanged);
+    m_revisions = std::ranges::count(replicaSets, m_key, ObjectSummary::ownerKeyOf);
 }
 
 void ObjectDetails::updateRelated()
@@ -351,7 +343,7 @@ void ObjectDetails::readLastLines(const QJsonObject &pod, const PodDiagnosis &di
         const QString text = error.code.isEmpty()
                                  ? QString::fromUtf8(*bytes).remove(u'\r').trimmed()
                                  : tr("Cannot read the log: %1").arg(error.text());
-        assign(m_lastLines, text, &ObjectDetails::diagnosisChanged);
+        assign(m_lastLines, logs::styledText(text, false), &ObjectDetails::diagnosisChanged);
     });
 }
 

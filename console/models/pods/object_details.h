@@ -25,8 +25,6 @@ class ObjectDetails : public QObject {
     Q_PROPERTY(QString lastLines MEMBER m_lastLines NOTIFY diagnosisChanged)
     /// {done, all, text}; empty unless the object is a workload.
     Q_PROPERTY(QVariantMap rollout MEMBER m_rollout NOTIFY rolloutChanged)
-    /// A Deployment's earlier revisions, newest first: {id, name}.
-    Q_PROPERTY(QVariantList revisions MEMBER m_revisions NOTIFY rolloutChanged)
     /// {key, name, note, tone}
     Q_PROPERTY(QVariantList related MEMBER m_related NOTIFY relatedChanged)
     Q_PROPERTY(QString relatedNote MEMBER m_relatedNote NOTIFY relatedChanged)
@@ -96,7 +94,7 @@ private:
     QVariantMap m_rollout;
     QVariantList m_fields;
     QVariantList m_entries;
-    QVariantList m_revisions;
+    qsizetype m_revisions = 0; ///< of a Deployment
     QVariantList m_related;
     QVariantList m_events;
     QString m_relatedNote;

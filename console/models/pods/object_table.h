@@ -2,7 +2,7 @@
 #pragma once
 
 #include "console/models/common/live_table_model.h"
-#include "console/models/pods/object_summary.h"
+#include "console/models/common/object_summary.h"
 
 namespace qd::models {
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "console/models/pods/object_summary.h"
+#include "console/models/common/object_summary.h"
 
 namespace qd::models {
 

@@ -73,7 +73,6 @@ public:
     Q_INVOKABLE void scale(const QString &key, int replicas);
     Q_INVOKABLE void setPaused(const QString &key, bool paused);
     Q_INVOKABLE void restart(const QString &key);
-    Q_INVOKABLE void undo(const QString &key, const QString &replicaSetKey);
 
     const std::optional<kubeclient::Client> &client() const { return m_client; }
     /// Mirrors this pod, or those that this object selects, as whole objects, until the next call.

@@ -19,7 +19,7 @@ DONE = ["await All steps are complete", "picture done", "click button Close"]
 APPLY = ["click button Apply", *DONE]
 REMOVE = ["click button Remove…", "await Review the plan"]
 ROLL_BACK = ["click button Revisions…", "await Revision 2", "picture revisions", "click button Roll back",
-             "await Review the plan", *APPLY]
+             "await Review the plan", "click button Apply"]
 
 
 def fill(**fields: object) -> list[str]:
@@ -46,11 +46,11 @@ class Demo(ApplicationsCase):
     def test_health_causes_revisions_and_links(self) -> None:
         self.drive([
             "await Failing, billing", "await worker exited with code 1", "picture list",
-            "key End", "await https://shop.example.org", "key Home",
+            "key Down", "key End", "await https://shop.example.org", "key Home",
             *deploy("Form", name="x", image="y", ports="http"), "click button Show plan",
             'await Invalid port "http"', "key Escape", *select("api"), "key End", "picture details",
             "click button Revisions…", "await Revision 1: shop/api:3.1", "await added:", "click button Roll back",
-            "await Cannot roll back api", "click link Service/api, 8080/TCP", "await Service in namespace shop",
+            "await Cannot roll back api", "click button Service/api, 80/TCP", "await Service in namespace shop",
         ], "--demo", "--profile", "harbour")
 
 
@@ -93,7 +93,7 @@ class Live(IngressCase, ApplicationsCase):
         self.serves("site.test", "one sesame")
         self.play(*select("site"), "click button Edit…", *fill(variables="WORD=two", volume="/data"), *PLAN, *APPLY)
         self.serves("site.test", "two sesame")
-        self.play(*select("site"), *ROLL_BACK)
+        self.play(*select("site"), *ROLL_BACK, *DONE)
         self.serves("site.test", "one sesame")
         self.play(*select("site"), "await Healthy, site", "await Remove… [disabled]", role="viewer")
         self.play(*select("site"), *REMOVE, "picture remove", "click button Remove", *DONE)
@@ -108,10 +108,14 @@ class Live(IngressCase, ApplicationsCase):
         server = {"image": IMAGE, "command": ["sh", "-c", HTTPD]}
         path = self.file("blog/compose.yaml", {"services": {
             "db": {**server, "ports": ["9000:8080"], "healthcheck": {"test": ["CMD", "true"], "interval": "1s"}},
-            "web": {**server, "ports": ["80:8080"], "depends_on": {"db": {"condition": "service_healthy"}}}}})
-        self.play(*deploy("Compose", file=path, domain="blog.test"), "click button Show plan",
-                  "await Choose the service for the domain: db, web", "picture compose", *fill(service="web"),
-                  *PLAN, *APPLY, "await Healthy, blog")
+            "my_web": {**server, "depends_on": {"db": {"condition": "service_healthy"}}}}})
+        self.file("blog/compose.override.yaml", {"services": {"my_web": {"ports": ["9001:22", "80:8080"]}}})
+        self.play(*deploy("Compose", file=path), *PLAN, "await takes port 80", "click #deploy.back",
+                  *fill(domain="blog.test", service="my_web"), "click button Show plan",
+                  "await for the domain: my-web:22, my-web:8080", *fill(service="my_web:8080"),
+                  *PLAN, "click button Apply", "await Point the domain at", *DONE, "await Healthy, blog",
+                  *deploy("Form", name="late", image=IMAGE, ports=80, replicas=0, domain="blog.test"), *PLAN,
+                  "click button Apply", "await namespace blog", "gone All steps are complete", "click button Cancel")
         self.serves("blog.test", "web-")
 
     @proves()
@@ -135,13 +139,17 @@ class Live(IngressCase, ApplicationsCase):
     @proves()
     def test_helm_installs_upgrades_rolls_back_and_uninstalls(self) -> None:
         chart = self.chart()
+        hook = manifest("ClusterRole", "greeter")
+        hook["metadata"]["annotations"] = {"helm.sh/hook": "pre-rollback"}
+        self.file("chart/templates/hook.yaml", hook)
+        consent = ["await Helm hook", "await It affects: ClusterRole/greeter", "type charts/hello", "key Return", *DONE]
         self.play(*deploy("Helm", name="hello", namespace="charts", chart=chart, values="word: one"), *PLAN, *APPLY,
                   "await Healthy, hello", "await greeter 1.2.3", "click button Edit…",
                   *fill(chart=chart, values="word: two"), *PLAN, "await added: word: two", *APPLY)
         self.assertEqual(self.api.get("ConfigMap", "word", "charts")["data"], {"word": "two"})
-        self.play(*select("hello"), *ROLL_BACK)
+        self.play(*select("hello"), *ROLL_BACK, *consent)
         self.assertEqual(self.api.get("ConfigMap", "word", "charts")["data"], {"word": "one"})
-        self.play(*select("hello"), *REMOVE, "click button Remove", *DONE, "gone , hello,")
+        self.play(*select("hello"), *REMOVE, "click button Remove", *consent, "gone , hello,")
         self.assertIsNone(self.api.get("Deployment", "greeter", "charts"))
 
     @proves()

@@ -5,6 +5,7 @@
 #include "console/cli/core/workload_output.h"
 #include "console/client/compose/loader.h"
 #include "console/client/deploy/deploy.h"
+#include "console/client/deploy/revisions.h"
 #include "console/client/deploy/sources.h"
 #include "shared/async/run_all.h"
 #include "shared/formats/kube/pod.h"

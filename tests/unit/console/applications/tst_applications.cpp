@@ -92,9 +92,11 @@ private Q_SLOTS:
 
     void aDomainTakesOverThePortsOfTheIngress()
     {
-        const auto app = fromForm({{"ports", "53/udp 80:3000"}, {"domain", "Shop.test"}});
+        const auto app = fromForm({{"ports", "53:53/udp 80:3000"}, {"domain", "Shop.test"}});
         QVERIFY(app);
-        QCOMPARE(kube::stringAt(app->objects[1], "spec.type"), "NodePort");
+        QCOMPARE(kube::stringAt(app->objects[1], "spec.type"), "LoadBalancer");
+        const auto published = kube::objectsAt(app->objects[1], "spec.ports");
+        QVERIFY(published.size() == 1 && published[0]["port"].toInt() == 53);
         const QByteArray ingress = kube::toCompactJson(app->objects.last());
         QVERIFY(ingress.contains("\"number\":3000") && ingress.contains("shop.test"));
     }
@@ -124,6 +126,8 @@ private Q_SLOTS:
         QCOMPARE(grouping.groups["shop/web"].cause, "Deployment/web: Missing");
         grouping.addRevision(*helm);
         QCOMPARE(grouping.groups["shop/web"].cause, "Helm: board 1.2.0: Upgrade failed");
+        QCOMPARE(
+            grouping.groups["shop/web"].parts["Service/web"].toMap()["note"].toString(), "Missing");
     }
 
     void revisionsRoundTripAndTruncationIsDetected()

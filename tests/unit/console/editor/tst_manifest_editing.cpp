@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/models/common/manifest_text.h"
 #include "console/models/pods/manifest_schema.h"
-#include "console/models/pods/manifest_text.h"
 #include "console/models/pods/pod_debugger.h"
 #include "shared/formats/kube/status.h"
 #include "shared/formats/kube/yaml.h"

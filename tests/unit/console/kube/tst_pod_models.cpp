@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/models/clusters/console_session.h"
 #include "console/models/clusters/demo_connector.h"
-#include "console/models/pods/manifest_text.h"
+#include "console/models/common/manifest_text.h"
 #include "console/models/pods/object_details.h"
 #include "shared/formats/kube/yaml.h"
 #include "tests/support/proof.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/models/provision/provision_model.h"
+#include "console/models/clusters/provision_model.h"
 
 #include "console/models/clusters/clusters.h"
 
@@ -34,6 +34,21 @@ QString factsText(const provision::Facts &facts)
         .arg(
             facts.hostName, facts.system, facts.architecture, QString::number(facts.cpus),
             size(facts.memoryKiB), size(facts.freeKiB));
+}
+
+Task<QByteArray> runRecover(provision::Environment ssh, QString name, QString host, bool confirmed)
+{
+    if (!ssh.login || !ssh.profiles)
+        co_return fail(code::denied, ProvisionModel::tr("This session cannot change machines."));
+    QD_CO_TRY_ASSIGN(profile, ssh.profiles->store().load(name));
+    QD_CO_TRY_ASSIGN(shell, co_await ssh.login(host, profile->via));
+    const provision::Script identify{"cat /var/lib/quarterdeck/identity.json || true"};
+    QD_CO_TRY_ASSIGN(identity, co_await shell->run(identify));
+    if (QJsonDocument::fromJson(*identity)["clusterId"] != profile->clusterId)
+        co_return fail(code::denied, ProvisionModel::tr("It is not a voter of this cluster."));
+    const provision::Script script{
+        confirmed ? "quarterdeckd recover --yes" : "quarterdeckd recover 2>&1 || true"};
+    co_return co_await shell->run(script);
 }
 
 } // namespace
@@ -156,6 +171,20 @@ void ProvisionModel::finish(const Result<void> &result)
                     Tone::Warn, tr("Cluster created with warnings"), warnings.join(u'\n'), {}, {},
                     {});
         });
+}
+
+void ProvisionModel::recoverQuorum(const QString &machine, bool confirmed, const QJSValue &onEnd)
+{
+    provision::Environment environment;
+    const auto *const clusters = qobject_cast<Clusters *>(session()->parent());
+    if (clusters != nullptr && !session()->isReadOnly())
+        clusters->connector().enableProvisioning(environment);
+    const QString profile = session()->profile();
+    runRecover(environment, profile, machine, confirmed).spawn(this, [onEnd](const auto &output) {
+        const QString text = output ? QString::fromUtf8(*output) : output.error().text();
+        const qsizetype question = text.indexOf(u"quarterdeckd: nothing was changed; add --yes");
+        onEnd.call({text.left(question).trimmed(), question >= 0});
+    });
 }
 
 void ProvisionModel::stop()

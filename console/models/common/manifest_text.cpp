@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/models/pods/manifest_text.h"
+#include "console/models/common/manifest_text.h"
 
 #include "shared/formats/kube/status.h"
 #include "shared/formats/kube/yaml.h"

@@ -4,6 +4,8 @@
 #include "console/client/provision/run.h"
 #include "console/models/common/feature_model.h"
 
+#include <QJSValue>
+
 namespace qd::models {
 
 /// The wizard that creates a cluster, and adds, replaces, upgrades and resets nodes.
@@ -32,6 +34,9 @@ public:
     Q_INVOKABLE void proceed();
     Q_INVOKABLE void stop();
     Q_INVOKABLE void edit();
+    /// Runs `quarterdeckd recover` over SSH; unless `confirmed`, it changes nothing. Calls
+    /// `onEnd(output, awaitsConfirmation)`.
+    Q_INVOKABLE void recoverQuorum(const QString &machine, bool confirmed, const QJSValue &onEnd);
 
 Q_SIGNALS:
     void changed();

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/models/pods/object_summary.h"
+#include "console/models/common/object_summary.h"
 
 #include "console/client/kube/client.h"
 #include "console/models/common/value_text.h"
@@ -308,14 +308,6 @@ qint64 ObjectSummary::revisionOf(const QJsonObject &object)
         .value("deployment.kubernetes.io/revision")
         .toString()
         .toLongLong();
-}
-
-QByteArray ObjectSummary::undoPatch(const QJsonObject &replicaSet)
-{
-    QJsonObject podTemplate = kube::objectAt(replicaSet, "spec.template");
-    kube::removeAt(podTemplate, "metadata.labels.pod-template-hash");
-    const QJsonObject step{{"op", "replace"}, {"path", "/spec/template"}, {"value", podTemplate}};
-    return compactJson(QJsonArray{step});
 }
 
 } // namespace qd::models

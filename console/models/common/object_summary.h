@@ -85,8 +85,6 @@ public:
     static QVariantList entriesOf(const QJsonObject &object, bool reveal);
 
     static qint64 revisionOf(const QJsonObject &object);
-    /// The JSON patch that gives a Deployment the template of one of its ReplicaSets.
-    static QByteArray undoPatch(const QJsonObject &replicaSet);
 };
 
 } // namespace qd::models

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/models/overview/visible_model.h"
+#include "console/models/common/visible_model.h"
 
 namespace qd::models {
 namespace {
