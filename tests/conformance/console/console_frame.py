@@ -33,7 +33,8 @@ class Frame(ConsoleCase):
             "await link: Workloads, problems", "click #group.workloads", "click #view.units", "await #units.table",
             "click #units.filter", "type hello", "await Filter units = hello", "picture open",
             "click #view.backup", "await button: Backups [selected]", "gone #view.units", "picture closed",
-            "click #group.network", "await button: Ingress [selected]", "key Alt+Left", "await button: Backups [selected]",
+            "click #group.network", "await button: Ingress [selected]", "key Alt+Left",
+            "await button: Backups [selected]",
             "click #group.tools", "await #view.terminal", "gone #view.views",
             "go store", "click #store.showV3", "await #kvTable", "click #keyspaceSwitch.tab.v2", "await #storeTree"])
         console.finish()
