@@ -79,7 +79,7 @@ def offer_newer(repository: Path, suffix: str, agent_script: str = "") -> str:
                     (root / "usr/bin/quarterdeckd").write_text(f"#!/bin/sh\n{agent_script}\n")
             subprocess.run(["dpkg-deb", "-Znone", "--build", root, repository], check=True)
     subprocess.run([f"{SOURCE}/packaging/apt_repository.sh", repository], check=True,
-                   env=os.environ | {"XDG_DATA_HOME": str(repository.parent), "QD_APT_KEY": ""})
+                   env=os.environ | {"XDG_DATA_HOME": f"{repository}-keys", "QD_APT_KEY": ""})
     return version
 
 
