@@ -94,8 +94,8 @@ Workspace {
             check: values => /^[\s,]+$/.test(values.namespaces) ? qsTr("Enter a namespace.") : ""
             fields: [
                 {"name": "name", "label": qsTr("Name"), "required": true},
-                {"name": "role", "label": qsTr("Role"), "choices": ["viewer", "operator", "admin"]
-                    .map(id => ({id, "name": Format.role(id)}))},
+                {"name": "role", "label": qsTr("Role"), "choices": Array.from(
+                    ["viewer", "operator", "admin"], id => ({id, "name": Format.role(id)}))},
                 {"name": "namespaces", "label": qsTr("Namespaces (empty: whole cluster)"),
                  "type": "list"},
                 {"name": "address", "label": qsTr("Node address (empty: as yours)")}

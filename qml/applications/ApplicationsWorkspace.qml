@@ -113,8 +113,9 @@ Workspace {
         focus: true
         model: apps.table
         label: workspace.title
-        columns: [[qsTr("Health"), 115, "state"], [qsTr("Name"), 130], [qsTr("Namespace"), 100],
-                  [qsTr("Source"), 90], [qsTr("URL"), 190], [qsTr("Details"), 0]].map(
+        columns: Array.from([
+            [qsTr("Health"), 115, "state"], [qsTr("Name"), 130], [qsTr("Namespace"), 100],
+            [qsTr("Source"), 90], [qsTr("URL"), 190], [qsTr("Details"), 0]]).map(
             ([title, width, kind], column) => ({title, column, width, "kind": kind ?? "text"}))
             .filter(entry => entry.column !== 4 || !pane.visible)
     }
@@ -127,13 +128,15 @@ Workspace {
     DetailPane {
         id: pane
 
+        readonly property var row: apps.table.current
+
         anchors.fill: parent
         anchors.topMargin: table.y
         anchors.leftMargin: table.width
         visible: table.shownKey !== ""
-        title: apps.table.current.name ?? ""
+        title: pane.row.name ?? ""
         subtitle: workspace.app.summary ?? ""
-        stateText: apps.table.current.state ?? ""
+        stateText: pane.row.state ?? ""
         tone: apps.table.currentTone
         ageText: apps.table.currentAge
         onClosed: apps.table.currentKey = ""

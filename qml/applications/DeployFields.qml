@@ -10,7 +10,7 @@ Flow {
     property string source
     property var values: ({})
     // [name, width in quarters, label, example or the height of an editor, sources]
-    readonly property var entries: [
+    readonly property var entries: Array.from([
         ["file", 4, qsTr("File"), "", "compose manifests"],
         ["name", 1, qsTr("Name"), "", "form compose manifests helm"],
         ["namespace", 1, qsTr("Namespace"), "default", "form manifests helm"],
@@ -18,7 +18,8 @@ Flow {
         ["image", 2, qsTr("Image"), "nginx:1.27", "form"],
         ["version", 2, qsTr("Chart version (empty: the latest)"), "", "helm"],
         ["chart", 4, qsTr("Chart: REPOSITORY/NAME, a URL or a path"), "", "helm"],
-        ["ports", 2, qsTr("Ports (a domain uses the first; 8080:80 publishes 80 as 8080)"), "80", "form"],
+        ["ports", 2, qsTr("Ports (a domain uses the first; 8080:80 publishes 80 as 8080)"),
+         "80", "form"],
         ["domain", 2, qsTr("Domain for HTTPS (optional)"), "shop.example.com", "form compose"],
         ["service", 2, qsTr("Its service (empty: the one with a port)"), "web:80", "compose"],
         ["volume", 1, qsTr("Volume path (optional)"), "/data", "form"],
@@ -29,7 +30,7 @@ Flow {
         ["secrets", 2, qsTr("Secrets: NAME=VALUE, shown only while you edit them"), 120, "form"],
         ["manifests", 4, qsTr("Manifests, with or without a file"), 220, "manifests"],
         ["values", 4, qsTr("Values (YAML)"), 220, "helm"]
-    ].filter(entry => entry[4].includes(form.source))
+    ]).filter(entry => entry[4].includes(form.source))
 
     spacing: Theme.md
 

@@ -10,7 +10,7 @@ Panel {
 
     property alias collection: source.collection
     property alias poll: source.poll
-    readonly property alias reply: source.reply
+    readonly property var reply: source.reply
     // {title, field or value(row), width (none: flexible), kind}. A kind is one of DataTable's,
     // "time", "bytes" or "word" (a state without its mark).
     property var columns: []
@@ -108,7 +108,7 @@ Panel {
             maximumLineCount: 6
         }
         DataTable {
-            objectName: source.collection || source.poll.method
+            objectName: source.collection || source.poll["method"]
             x: 1 - Theme.lg
             width: panel.width - 2
             height: (Math.min(12, source.table.count) + 1) * Theme.rowHeight

@@ -10,14 +10,14 @@ Item {
 
     required property PodsModel model
     readonly property var kind: toolbar.model.kind
-    readonly property var titles: [
+    readonly property var titles: Array.from([
         ["workloads", qsTr("Workloads")],
         ["pods", qsTr("Pods")],
         ["services", qsTr("Services")],
         ["config", qsTr("Config")],
         ["graph", qsTr("Graph")],
         ["kinds", qsTr("All kinds")]
-    ].concat(toolbar.model.context ? [["events", qsTr("Events")]] : [])
+    ]).concat(toolbar.model.context ? [["events", qsTr("Events")]] : [])
     readonly property var namespaces: ["", ...Array.from(toolbar.model.namespaces)]
 
     // The keyboard should go to the list.

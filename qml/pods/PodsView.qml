@@ -75,7 +75,8 @@ FocusScope {
         view.focusList();
     }
     function handleKey(key: int, modifiers: int): bool {
-        if (modifiers !== Qt.NoModifier || ![Qt.Key_BracketLeft, Qt.Key_BracketRight].includes(key))
+        const isBracket = key === Qt.Key_BracketLeft || key === Qt.Key_BracketRight;
+        if (modifiers !== Qt.NoModifier || !isBracket)
             return view.detailed && pane.handleKey(key, modifiers);
         toolbar.step(key === Qt.Key_BracketLeft ? -1 : 1);
         return true;

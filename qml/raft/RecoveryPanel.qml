@@ -33,9 +33,9 @@ Panel {
         spacing: Theme.md
 
         MutedParagraph {
-            text: [qsTr("1. Start the voters that are down, or repair their network."),
-                   qsTr("2. If they are gone for good, turn them off, and check a survivor."),
-                   qsTr("3. Recover on that voter, then add new nodes.")].join("\n")
+            text: qsTr("1. Start the voters that are down, or repair their network.") + "\n"
+                  + qsTr("2. If they are gone for good, turn them off, and check a survivor.")
+                  + "\n" + qsTr("3. Recover on that voter, then add new nodes.")
         }
         FormField {
             id: machine

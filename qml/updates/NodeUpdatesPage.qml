@@ -38,7 +38,8 @@ UiSplit {
         columns: Array.of(
             page.column(qsTr("State"), NodeUpdateTable.State, 148 + extraWidth, "state", 0),
             page.column(qsTr("Node"), NodeUpdateTable.Name, 104, "text", 0),
-            page.column(qsTr("Version"), NodeUpdateTable.Version, actions.versionWidth, "mono", 0),
+            page.column(qsTr("Version"), NodeUpdateTable.Version, page.actions.versionWidth,
+                        "mono", 0),
             page.column(qsTr("New version"), NodeUpdateTable.NewVersion, 104, "mono", 832),
             page.column(qsTr("Progress"), NodeUpdateTable.Progress, 80, "text", 640),
             page.column(qsTr("Group"), NodeUpdateTable.Group, 76, "text", 560),

@@ -54,7 +54,8 @@ UiSplit {
             model: page.model.releases
             label: qsTr("Releases")
             columns: page.columnsOf(releases, [
-                [qsTr("Version"), actions.versionWidth + 32, "state"], [qsTr("Board"), 148, "text"],
+                [qsTr("Version"), page.actions.versionWidth + 32, "state"],
+                [qsTr("Board"), 148, "text"],
                 [qsTr("Channels"), 124, "text"], [qsTr("Size"), 88, "number", 820],
                 [qsTr("Copies"), 72, "number", 480], [qsTr("Age"), 72, "number", 700],
                 [qsTr("Notes"), 0, "text", 600]])

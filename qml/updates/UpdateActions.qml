@@ -9,7 +9,8 @@ Item {
 
     required property UpdatesModel model
     readonly property var groups: actions.model.groups
-    readonly property int versionWidth: model.versions.some(each => each.length > 10) ? 204 : 80
+    readonly property int versionWidth:
+        Array.from(actions.model.versions).some(each => each.length > 10) ? 204 : 80
 
     function edit(spec: var): void {
         dialogs.active = true;

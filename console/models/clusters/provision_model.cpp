@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/models/clusters/provision_model.h"
 
+#include "console/client/session/user_profiles.h"
 #include "console/models/clusters/clusters.h"
 
 #include <QCryptographicHash>
+#include <QJsonDocument>
 #include <QRegularExpression>
 
 namespace qd::models {

@@ -33,7 +33,7 @@ class CollectionModel : public qd::models::FeatureModel {
     Q_PROPERTY(QString collection MEMBER m_collection NOTIFY sourceChanged)
     /// {method, list, key}: polls a method instead. `list` is the field of its reply with the rows.
     Q_PROPERTY(QVariantMap poll MEMBER m_poll NOTIFY sourceChanged)
-    Q_PROPERTY(QJsonObject reply MEMBER m_reply NOTIFY rowsChanged)
+    Q_PROPERTY(QVariant reply READ reply NOTIFY rowsChanged)
     /// The collection is subscribed to only while this is true.
     Q_PROPERTY(bool active MEMBER m_active NOTIFY sourceChanged)
     /// A function from a row to the fields of a PresentedRow, with at most kMaxColumns cells.
@@ -48,6 +48,7 @@ public:
     explicit CollectionModel(QObject *parent = nullptr);
 
     LiveTable *table() { return m_table.get(); }
+    QVariant reply() const { return m_reply; }
     QJSValue present() const { return m_present; }
     void setPresent(const QJSValue &function);
 

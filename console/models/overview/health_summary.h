@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "collection_mirror.h"
+#include "console/models/common/collection_mirror.h"
+#include "console/models/common/visible_model.h"
 #include "shared/protocol/model/health_problem.h"
-#include "visible_model.h"
 
 namespace qd::models {
 

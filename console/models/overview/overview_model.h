@@ -2,8 +2,8 @@
 #pragma once
 
 #include "cluster_state.h"
-#include "collection_mirror.h"
-#include "visible_model.h"
+#include "console/models/common/collection_mirror.h"
+#include "console/models/common/visible_model.h"
 
 namespace qd::models {
 

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "collection_mirror.h"
+#include "console/models/common/collection_mirror.h"
+#include "console/models/common/visible_model.h"
 #include "shared/protocol/model/cluster_event.h"
 #include "shared/protocol/model/usage.h"
-#include "visible_model.h"
 
 namespace qd::models {
 

@@ -103,7 +103,7 @@ void ContainerFiles::start(
     if (!runner())
         return Q_EMIT failed(tr("Cannot copy %1").arg(source), tr("Not connected to a cluster."));
     const auto progress = [this](qint64 bytes) {
-        m_copiedBytes = bytes;
+        m_copiedBytes = double(bytes);
         Q_EMIT progressed();
     };
     m_copying = source;

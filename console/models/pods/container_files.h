@@ -20,7 +20,7 @@ class ContainerFiles : public qd::models::FeatureModel {
     Q_PROPERTY(QString error MEMBER m_error NOTIFY listed)
     /// The source of the copy in progress, if any.
     Q_PROPERTY(QString copying MEMBER m_copying NOTIFY progressed)
-    Q_PROPERTY(qint64 copiedBytes MEMBER m_copiedBytes NOTIFY progressed)
+    Q_PROPERTY(double copiedBytes MEMBER m_copiedBytes NOTIFY progressed)
 public:
     explicit ContainerFiles(QObject *parent = nullptr);
 
@@ -57,7 +57,7 @@ private:
     QString m_error;
     QString m_copying;
     QVariantList m_entries;
-    qint64 m_copiedBytes = 0;
+    double m_copiedBytes = 0;
     bool m_loading = false;
 };
 
