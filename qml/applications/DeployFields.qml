@@ -9,6 +9,7 @@ Flow {
 
     property string source
     property var values: ({})
+    readonly property var defaults: ["namespace", "size", "replicas"]
     // [name, width in quarters, label, example or the height of an editor, sources]
     readonly property var entries: Array.from([
         ["file", 4, qsTr("File"), "", "compose manifests"],
@@ -53,7 +54,9 @@ Flow {
                 width: slot.width
                 visible: !slot.isEditor
                 label: slot.modelData[2]
-                placeholderText: slot.modelData[3]
+                // An example must not look like a default.
+                placeholderText: !slot.modelData[3] || form.defaults.includes(slot.modelData[0])
+                                 ? slot.modelData[3] : qsTr("such as %1").arg(slot.modelData[3])
                 text: form.values[slot.name] ?? ""
                 onTextEdited: form.values[slot.name] = text.trim()
 

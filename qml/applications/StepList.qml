@@ -19,7 +19,7 @@ UiList {
         readonly property var step: list.steps[row.index] ?? {"name": "", "note": "", "tone": 0}
         readonly property bool isLong: row.step.note.length > 15
 
-        width: list.width
+        width: list.width - Theme.md // clear of the scroll bar
 
         LinkRow {
             width: row.width

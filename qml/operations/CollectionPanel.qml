@@ -108,7 +108,7 @@ Panel {
             maximumLineCount: 6
         }
         DataTable {
-            objectName: source.collection || source.poll["method"]
+            objectName: source.collection || Object(source.poll).method
             x: 1 - Theme.lg
             width: panel.width - 2
             height: (Math.min(12, source.table.count) + 1) * Theme.rowHeight

@@ -190,7 +190,8 @@ STAGES = {
         *fill("deploy.file", f"{SOURCE}/tests/hosts/ledger-compose.yaml"), *fill("deploy.domain", DOMAIN),
         "click button Show plan", "await Review the plan", "picture plan", "click button Apply",
         "await All steps are complete", "click button Close", "await Healthy, ledger", f"await https://{DOMAIN}"],
-    "invite": ["go access", "click button Invite user", *fill("request.name", "vera"), "key Return",
+    "invite": ["go access", "click button Invite user", *fill("request.name", "vera"),
+               *fill("request.address", "10.0.0.12"), "key Return",  # node-1 is gone by the time that she pairs
                "await dialog: Invitation", "picture invitation", "key Escape"],
     "backup": [
         "go backup", "click #backup.setTarget", *fill("request.target", "/mnt/backup"),

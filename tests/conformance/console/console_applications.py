@@ -117,6 +117,8 @@ class Live(IngressCase, ApplicationsCase):
                   *deploy("Form", name="late", image=IMAGE, ports=80, replicas=0, domain="blog.test"), *PLAN,
                   "click button Apply", "await namespace blog", "gone All steps are complete", "click button Cancel")
         self.serves("blog.test", "web-")
+        files = ("-f", str(path), "-f", str(path.with_name("compose.override.yaml")))
+        self.assertIn("Ingress/blog-https: unchanged", self.cluster.ctl("compose", *files, "up").stdout)
 
     @proves()
     def test_manifests_are_pruned_and_cannot_take_the_objects_of_another_application(self) -> None:
