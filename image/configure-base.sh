@@ -11,6 +11,7 @@ echo "ETCDCTL_API DEFAULT=2" >>/etc/security/pam_env.conf
 echo "PATH DEFAULT=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin:/opt/bin" >>/etc/security/pam_env.conf
 systemctl enable systemd-networkd.service systemd-resolved.service docker.socket
 systemctl disable ssh.service # sshd.socket takes its place
+systemctl disable haproxy.service # the agent runs its own instance
 # docker.socket starts the first two on demand. The others maintain a system that has a package manager.
 systemctl disable docker.service containerd.service
 systemctl mask dpkg-db-backup.timer e2scrub_all.timer e2scrub_reap.service kexec.service kexec-load.service \

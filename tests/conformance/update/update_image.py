@@ -182,6 +182,7 @@ class Node(MachineCase):
         refusals = shell("sudo touch /usr/{bin/x,local/bin/x,lib/systemd/system/sshd.socket} 2>&1; true")
         self.assertEqual(refusals.count("Read-only file system"), 3, refusals)
         shell("type toolbox machinectl systemd-nspawn bpftrace")
+        shell("haproxy -v && lego --version && restic version && wg --version && ! pgrep -x haproxy")
 
     @proves("A1", "A13", "A23", "A25", "U46", "U64", "U70", "U144", "U148", "A100", "U114")
     def test_2_the_system_is_read_only_and_root_fills_the_disk(self):
