@@ -128,8 +128,10 @@ class Upgrade(HostCase):
         stored = self.cluster.first.output("qdctl store ls /load").split()
         self.assertLessEqual(set(load.acknowledged_keys), set(stored))
         self.assertEqual(containers(), before)
-        weights = "".join(host.output("systemctl show -p CPUWeight 'kubepods-pod*'") for host in self.cluster.nodes)
-        self.assertRegex(weights, r"\A(CPUWeight=\d+\s*)+\Z")
+        for pod in self.cluster.pods():  # each requests 10m
+            unit = f"kubepods-pod{pod['metadata']['uid'].replace('-', '_')}.slice"
+            show = f"qdctl systemctl show {unit} --node {pod['spec']['nodeName']} -p CPUWeight --value"
+            eventually(lambda show=show: self.assertEqual(self.cluster.first.output(show), "1"), 10, "the CPU weight")
 
     def test_2_one_command_makes_the_overlay_survive_reboots(self) -> None:
         self.cluster.first.run("qdctl network enable")
