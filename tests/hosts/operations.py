@@ -163,6 +163,8 @@ class Operations(HostCase):
         cluster.first.write("/root/backup.password", password + "\n")
         cluster.follow([restore, setup.step("quarterdeckd join")])
         self.check_rows(120)
+        cluster.first.install("kubernetes-client")
+        cluster.first.run("mkdir -p .kube && qdctl kubeconfig >.kube/config")
         cluster.await_healthy(60)
         self.check_store_files_lack_password()
 
