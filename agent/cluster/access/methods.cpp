@@ -196,4 +196,40 @@ Task<> Service::recordPairing(QByteArray certificatePem)
     co_return co_await m_registry.update(security::keyId(certificate), edit);
 }
 
+// NOLINTBEGIN(performance-unnecessary-value-param): coroutines
+Task<QByteArray>
+Service::certify(security::Identity identity, QByteArray keyPem, QByteArray existing)
+{
+    QD_CO_TRY(co_await m_registry.sync());
+    const QList<QSslCertificate> chain = QSslCertificate::fromData(existing);
+    if (const auto peer = m_gate.identify(chain);
+        peer && m_gate.check(*peer) && peer->issuer == m_registry.state().currentCa &&
+        !security::isRenewalDue(chain.first(), QDateTime::fromSecsSinceEpoch(now(), Qt::UTC)))
+        co_return existing;
+    QD_CO_TRY_ASSIGN(issuer, m_ca.issuer());
+    QD_CO_TRY_ASSIGN(certificate, issuer->issueForKey(keyPem, {identity, {}}));
+    if (m_registry.state().keys.value(security::keyId(QSslCertificate(*certificate))).revoked)
+        co_return fail(
+            code::denied, "The certificate of " + identity.name +
+                              " was revoked; remove the automation and create it again");
+    QD_CO_TRY(co_await recordPairing(*certificate));
+    co_return *certificate;
+}
+
+Task<> Service::revokeNamed(QString name)
+{
+    QD_CO_TRY(co_await m_registry.sync());
+    const Registry::Edit edit = [](KeyRecord &record) {
+        record.revoked = true;
+        return Result<void>();
+    };
+    const auto keys = m_registry.state().keys;
+    for (auto each = keys.begin(); each != keys.end(); ++each) {
+        if (each->kind == kConsoleKind && each->name == name && !each->revoked)
+            QD_CO_TRY(co_await m_registry.update(each.key(), edit));
+    }
+    co_return {};
+}
+// NOLINTEND(performance-unnecessary-value-param)
+
 } // namespace qd::access

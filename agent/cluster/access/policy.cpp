@@ -3,6 +3,7 @@
 
 #include "shared/net/security/access_id.h"
 #include "shared/net/security/verify.h"
+#include "shared/protocol/api/methods/automations.h"
 
 #include <algorithm>
 
@@ -110,7 +111,8 @@ QDateTime dateOf(qint64 seconds)
 
 bool isValidAdmin(const AccessEntry &entry)
 {
-    return entry.state == kValid && entry.role == security::roleName(security::Role::Admin);
+    return entry.state == kValid && entry.role == security::roleName(security::Role::Admin) &&
+           !entry.name.startsWith(automations::kIdentityPrefix);
 }
 
 } // namespace

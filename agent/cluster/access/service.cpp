@@ -3,6 +3,9 @@
 
 #include "agent/cluster/control/control_service.h"
 #include "agent/store/peer/network.h"
+#include "shared/base/invalid.h"
+#include "shared/net/security/verify.h"
+#include "shared/protocol/api/methods/automations.h"
 
 namespace qd::access {
 namespace {
@@ -58,6 +61,9 @@ Result<void> Service::start(control::ControlService &control)
     control.admission().setHooks(
         {[this] { return m_ca.issuer().map([](const auto &) {}); },
          [this](const QByteArray &certificatePem, const auto &done) {
+             const QString name = security::claimedIdentity(QSslCertificate(certificatePem)).name;
+             if (name.startsWith(automations::kIdentityPrefix))
+                 return done(invalid("Names that start with \"automation:\" are reserved"));
              recordPairing(certificatePem).spawn(&m_calls, done);
          },
          [this](const auto &call) {

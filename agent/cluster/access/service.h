@@ -53,6 +53,11 @@ public:
     {
         return membersWithoutEncryption(m_registry.state(), unrecorded);
     }
+    /// Issues and records a console's certificate for a key that the agent holds. Returns
+    /// `existing` instead while that is good. code::denied if the key was revoked.
+    Task<QByteArray> certify(security::Identity identity, QByteArray keyPem, QByteArray existing);
+    /// Revokes every console's key with this name.
+    Task<> revokeNamed(QString name);
     /// Valid between start() and stop().
     WorkerAccess &workers() { return *m_workers; }
 
