@@ -170,6 +170,7 @@ QList<HelpSection> declaredSections()
           {"backup", "Take, schedule and verify backups."},
           {"volume", "List, move and restore persistent volumes."},
           {"encryption", "Encrypt the secrets in the store, and rotate the key."},
+          {"alert", "Send alerts to webhooks or by mail, and silence them."},
           {"autonomy", "Let nodes run their workloads without a quorum."},
           {"monitoring", "Serve Prometheus metrics and forward logs."}}},
         {"updates",

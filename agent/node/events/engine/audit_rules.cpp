@@ -39,8 +39,8 @@ constexpr std::array kWorkloadDetailFields{"verb",    "node",  "runtime",  "user
                                            "network", "force", "terminal", "ports", "volumes"};
 /// Replace both lists for the operations. A request without an object concerns its group's
 /// settings.
-constexpr std::array kOperationGroups{"address",    "autonomy", "backup",    "certificate",
-                                      "encryption", "ingress",  "monitoring"};
+constexpr std::array kOperationGroups{"address",    "autonomy", "backup",     "certificate",
+                                      "encryption", "ingress",  "monitoring", "alert"};
 constexpr std::array kOperationTargetFields{"name", "id"};
 constexpr std::array kOperationDetailFields{"kind",        "address",  "ranges",    "target",
                                             "schedule",    "keepLast", "keepDaily", "keepWeekly",
