@@ -429,10 +429,17 @@ Task<> PodWorker::start(Action action)
     PodInputs known = inputs();
     if (!hasObjects)
         known.apiAddress = lastApiAddress(name);
-    const auto plan =
+    auto plan =
         planContainer(known, action.container, image.config, readNodeFacts(m_usesHostNetwork));
     if (!plan)
         co_return failWithReason(configError, plan.error());
+    const VolumeDirectories kept = keepImageVolumes(m_paths, pod, name, *plan);
+    const QString imageRoot = QFileInfo(image.rootDirectory).absoluteFilePath();
+    if (action.attempt == 0) {
+        const auto filled = co_await fillVolumes(imageRoot, plan->mounts, kept);
+        if (!filled)
+            co_return failWithReason(configError, filled.error());
+    }
     const auto reached = co_await checkNfsServers(m_paths, plan->mounts);
     if (!reached)
         co_return failWithReason(configError, reached.error());
@@ -449,7 +456,7 @@ Task<> PodWorker::start(Action action)
     run.name = m_key.name.left(kUnitPodNameLength) + u'_' + name;
     run.image = stringAt(action.container, "image");
     run.imageDigest = image.digest;
-    run.imageRoot = QFileInfo(image.rootDirectory).absoluteFilePath();
+    run.imageRoot = imageRoot;
     run.created = QDateTime::fromMSecsSinceEpoch(m_node.context.nowMs(), QTimeZone::utc());
     run.launch = plan->launch;
     run.launch.mounts = *mounts;
@@ -473,6 +480,30 @@ Task<> PodWorker::start(Action action)
         else if (seen.id == run.id)
             record({false, "Started", "Started container " + name, name});
     }
+    co_return {};
+}
+
+/// Before a container's first run, copies the image's files to the kept volumes and to the claims.
+Task<> PodWorker::fillVolumes(QString imageRoot, QList<VolumeMount> mounts, VolumeDirectories kept)
+{
+    VolumeDirectories directories = kept;
+    mounts.removeIf([this](const auto &mount) { return !wantsImageFiles(m_machine.pod(), mount); });
+    if (!mounts.isEmpty()) {
+        QD_CO_TRY_ASSIGN(claims, co_await awaitClaims());
+        for (const VolumeMount &mount : std::as_const(mounts)) {
+            const QString path = claims->value(stringAt(mount.volume, "name")).path;
+            if (path.startsWith(managedVolumePath(m_services.layout.stateDirectory, {})))
+                directories.insert(mount.target, path);
+        }
+    }
+    if (directories.isEmpty())
+        co_return {};
+    QD_CO_TRY(co_await inWorker(m_services.workers, copyImageFiles, imageRoot, directories));
+    if (!kept.isEmpty())
+        record(
+            {true, "ImageVolume",
+             "The image's VOLUME " + kept.keys().join(u", ") +
+                 " is deleted when the pod is replaced; mount a volume there to keep it"});
     co_return {};
 }
 

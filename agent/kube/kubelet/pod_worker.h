@@ -6,8 +6,8 @@
 #include "agent/containers/native/native_runtime.h"
 #include "agent/kube/core/context.h"
 #include "agent/kube/kubelet/engine/pod_machine.h"
+#include "agent/kube/kubelet/image_volumes.h"
 #include "agent/kube/kubelet/node_pods.h"
-#include "agent/kube/kubelet/pod_files.h"
 #include "agent/kube/kubelet/token_source.h"
 #include "shared/async/shared_tasks.h"
 #include "shared/base/single_shot_timer.h"
@@ -80,6 +80,7 @@ private:
     Task<> releaseSandbox(bool keepsData);
     Task<> pull(QJsonObject container);
     Task<> start(Action action);
+    Task<> fillVolumes(QString imageRoot, QList<VolumeMount> mounts, VolumeDirectories kept);
     Task<> startPause();
     Task<> removePause();
     Task<QString> pidNamespaceOf(QString container);

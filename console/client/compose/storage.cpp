@@ -93,14 +93,10 @@ void addVolume(Workload &w, const Value &entry, bool isReadOnly)
         claim(w, objectName(source ? given : w.name + entry["target"].text()), isExternal);
     if (w.survey.claimOwners.try_emplace(name, given).first->second != given)
         w.context.reject(entry, "Two volumes would share the claim " + name + "; rename one");
-    const bool copiesNothing = entry["volume"]["nocopy"].accept("true");
-    if (w.survey.volumeMounts.value(source.text()) > 1 && source) {
+    if (w.survey.volumeMounts.value(source.text()) > 1 && source)
         claim(w, kProjectClaim);
-        if (!copiesNothing && !isReadOnly && !isExternal)
-            w.context.warn(
-                entry, "The shared volume " + source.text() +
-                           " does not receive the image's files; add :nocopy to confirm");
-    }
+    if (!w.context.flag(entry["volume"]["nocopy"]))
+        w.filledPaths += w.context.resolve("", entry["target"].text());
     mount(w, entry["target"], name, isReadOnly, entry["volume"]["subpath"].text());
 }
 
@@ -217,6 +213,9 @@ void convertStorage(Workload &w)
             {"secretName", w.addSecret("files", w.uploads)}, {"items", w.uploadItems}};
         w.volumes[kUploads] = {{"name", kUploads}, {"secret", source}};
     }
+    w.annotations["quarterdeck/keep-image-volumes"] = "true";
+    if (!w.filledPaths.isEmpty())
+        w.annotations["quarterdeck/copy-image-files"] = w.filledPaths.join(u':');
     for (const auto &entry : w.volumes)
         append(w.pod, "volumes", entry.second);
     for (const auto &entry : w.mounts)

@@ -35,6 +35,7 @@ struct Workload {
     QJsonObject annotations;                ///< of the pod
     std::map<QString, QJsonObject> volumes; ///< by name
     std::map<QString, QJsonObject> mounts;  ///< by target
+    QStringList filledPaths;                ///< the targets that receive the image's files
     QJsonObject uploads;
     QJsonArray uploadItems;
     qsizetype uploadedBytes = 0;

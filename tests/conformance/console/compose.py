@@ -4,7 +4,9 @@ import json
 import os
 import pathlib
 import subprocess
+import tarfile
 
+import sample_images
 from kube_case import KubeCase
 from qdtest import main, program, proves, wait_for
 
@@ -49,9 +51,8 @@ configs: {motd: {content: 'port $PORT'}}
     "start": "#!/bin/sh\nexec httpd -f -p 8000 -h /site\n"}
 
 
-class Compose(KubeCase):
+class ComposeCase(KubeCase):
     NETWORK = "own"
-    WORKERS = 1
 
     def write(self, files: dict[str, str]) -> None:
         for name, text in files.items():
@@ -69,6 +70,10 @@ class Compose(KubeCase):
 
     def in_web(self, script: str, project: str = "shop") -> str:
         return self.kubectl("-n", project, "exec", "deploy/web", "--", "sh", "-ec", script).stdout
+
+
+class Compose(ComposeCase):
+    WORKERS = 1
 
     def pods(self, project: str = "shop") -> dict[str, str]:
         """The UID of each service's pod."""
@@ -144,6 +149,50 @@ class Compose(KubeCase):
         self.compose("down")
         self.compose("down", "-v")
         self.assertEqual(self.api.list("PersistentVolumeClaim", "shop"), [])
+
+
+class ImageFiles(ComposeCase):
+    SERVICE = {"image": "site", "user": "70:71", "stop_grace_period": "1s",
+               "command": ["sh", "-c", "until [ -e /dev/shm/end ]; do sleep 0.1; done; rm /dev/shm/end"],
+               "volumes": ["html:/html", "plain:/plain:nocopy", "empty:/empty", "new:/new"]}
+
+    @proves()
+    def test_a_new_volume_receives_them_once_and_a_declared_volume_survives_a_restart(self) -> None:
+        entry = sample_images.Entry
+        entries = [entry(name, mode=0o750, kind=tarfile.DIRTYPE, owner=70)
+                   for name in ("html", "html/sub", "plain", "empty", "declared")]
+        entries += [entry(f"{name}/file", b"image\n", 0o640, owner=70) for name in ("html/sub", "plain", "declared")]
+        entries += [entry("html/.hidden", owner=70), entry("html/link", kind=tarfile.SYMTYPE, target="/etc", owner=70)]
+        self.import_images(sample_images.from_layers(
+            "site:latest", [sample_images.base_layer(), sample_images.tar(entries)],
+            {"Volumes": {"/html": {}, "/declared": {}}}))
+        self.write({"compose.json": json.dumps({"services": {"web": self.SERVICE},
+                                                "volumes": dict.fromkeys(("html", "plain", "empty", "new"))})})
+        self.assertRegex(self.compose("-f", "compose.json", "up"),
+                         r"Warning: Pod/web-\S+ The image's VOLUME /declared is")
+        self.assertEqual(self.in_web("stat -c '%u %a' /html /html/sub/file /empty /declared /plain /new"),
+                         "70 750\n70 640\n70 750\n70 750\n0 777\n0 777\n")
+        self.assertEqual(self.in_web("ls -A /html; ls /plain; readlink /html/link; cat /html/sub/file /declared/file"),
+                         ".hidden\nlink\nsub\n/etc\nimage\nimage\n")
+
+        self.in_web("rm /html/link; echo changed | tee /html/sub/file /declared/file; touch /dev/shm/end")
+
+        def has_restarted() -> bool:
+            (status,) = self.api.list("Pod", "shop")[0]["status"]["containerStatuses"]
+            return status["restartCount"] == 1 and status["ready"]
+        wait_for(has_restarted, 60, "the container restarts")
+        self.assertEqual(self.in_web("cat /html/sub/file /declared/file"), "changed\nchanged\n")
+
+        self.compose("-f", "compose.json", "down")
+        volumes = pathlib.Path(self.cluster.dir, "node-1/state/kube/volumes")
+        empty = self.api.get("PersistentVolumeClaim", "empty", "shop")["spec"]["volumeName"]
+        (volumes / empty / "moved").touch()  # as a crash in the middle of the copy leaves it
+        (volumes / ".image-files" / empty).mkdir()
+        (volumes / ".image-files" / empty / "remaining").touch()
+        self.compose("-f", "compose.json", "up")
+        self.assertEqual(self.in_web("ls /html; cat /html/sub/file /declared/file; ls /empty"),
+                         "sub\nchanged\nimage\nmoved\nremaining\n")
+        self.assertEqual(os.listdir(volumes / ".image-files"), [])
 
 
 if __name__ == "__main__":

@@ -45,6 +45,23 @@ Task<> failWithEvents(kubeclient::Client client, QString ns, QString text)
     co_return fail("deploy.failed", text);
 }
 
+/// Only the node knows which paths an image declares as volumes, and reports them in an event.
+Task<QStringList> imageVolumeWarnings(kubeclient::Client client, QString ns)
+{
+    const kubeclient::Query query{ns};
+    QD_CO_TRY_ASSIGN(pods, co_await client.list(kube::resourceOf(kube::Kind::Pod), query));
+    QD_CO_TRY_ASSIGN(events, co_await client.list(kube::resourceOf(kube::Kind::Event), query));
+    QStringList warnings;
+    for (const QJsonObject &event : events->items) {
+        for (const QJsonObject &pod : pods->items) {
+            if (event["reason"] == "ImageVolume" &&
+                kube::stringAt(event, "involvedObject.uid") == kube::stringAt(pod, "metadata.uid"))
+                warnings += deploy::nameOf(pod) + ": " + kube::stringAt(event, "message");
+        }
+    }
+    co_return warnings;
+}
+
 /// Adds the domain that the console gave the last revision, which is not in the files.
 Task<QStringList> keepDomain(kubeclient::Client client, deploy::Application *application)
 {
@@ -89,6 +106,10 @@ Task<> composeApply(Invocation *run, compose::Project project)
         done = co_await deploy::waitUntilReady(client, *plan, progress, deadline);
     if (!done)
         co_return co_await failWithEvents(client, project.name, done.error().text());
+    if (isUp) {
+        const auto warnings = co_await imageVolumeWarnings(client, project.name);
+        printWarnings(run->out(), warnings ? *warnings : QStringList{warnings.error().text()});
+    }
     run->out().line("Project " + project.name + (isUp ? " is ready." : " is down."));
     co_return {};
 }

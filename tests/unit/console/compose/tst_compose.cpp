@@ -127,6 +127,7 @@ private Q_SLOTS:
             {"restart: 'no'\n    volumes: [/data]", "kind:Job"},
             {"depends_on: [b]\n  b: {image: i, command: a}", "depends-on:Deployment/b=ready"},
             {"volumes: ['v:/a:nocopy', 'v:/b:ro']\nvolumes: {v: }", "claimName:v"},
+            {"volumes: ['/a', 'v:/b:nocopy', 'v:/c/']\nvolumes: {v: }", "copy-image-files:/a:/c,"},
             {"links: ['b:c']\n  b: {image: i}", "depends-on:Deployment/b=ready"},
             {R"(command: a\tb 'c\t')", R"(args:[a\tb,c\\t])"},
             {"command: a\n    restart: always", "kind:Deployment"},
@@ -167,7 +168,7 @@ private Q_SLOTS:
              {"ulimits: {nofile: 1}", "build: .", "restart: sometimes", "ports: ['22:22']",
               "user: $U", "deploy: {mode: global}", "volumes: ['./conf:/c']",
               "volumes: ['./none.conf:/c']", "command: a && b", "extra_hosts: ['h:host-gateway']",
-              "security_opt: ['seccomp:x']", "volumes: ['v:/a', 'v:/b']\nvolumes: {v: }"}) {
+              "security_opt: ['seccomp:x']"}) {
             const QString problems = problemsOf(convertService(setting));
             QVERIFY2(problems.startsWith("compose.yaml:4: "), qPrintable(setting + problems));
         }
