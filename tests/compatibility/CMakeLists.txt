@@ -9,3 +9,5 @@ qd_python_test(compatibility_mixed_versions AREA compatibility update SCRIPT mix
                LABEL conformance FULL CPU_BOUND)
 qd_python_test(compatibility_stored_v3 AREA compatibility SCRIPT stored_v3.py TIMEOUT 120 LABEL conformance)
 qd_python_test(compatibility_mixed_v3 AREA compatibility SCRIPT mixed_v3.py TIMEOUT 1800 COST 60 LABEL conformance FULL)
+qd_python_test(compatibility_stored_operations AREA compatibility operations SCRIPT stored_operations.py TIMEOUT 300
+               LABEL conformance)

@@ -7,6 +7,7 @@
 #include "shared/os/replace_file.h"
 #include "tests/support/proof.h"
 
+#include <QProcess>
 #include <QRandomGenerator>
 #include <QTemporaryDir>
 #include <QTest>
@@ -169,6 +170,26 @@ private Q_SLOTS:
         QVERIFY(!CheckpointFile(state.path(), "m2").load());
         QVERIFY(file.save({}));
         QVERIFY(!QFile::exists(state.filePath("autonomy")));
+    }
+
+    void theFixtureOfFormat1Opens()
+    {
+        const QTemporaryDir root;
+        const QString archive = qEnvironmentVariable("QD_SOURCE_DIR") +
+                                "/tests/compatibility/operations-format-1.tar.xz";
+        QCOMPARE(QProcess::execute("tar", {"-xof", archive, "-C", root.path()}), 0);
+        const QString machineId = QString::fromLatin1(readOrEmpty(root.filePath("machine-id")));
+        const auto loaded = CheckpointFile(root.filePath("state"), machineId).load();
+        QVERIFY(loaded && loaded->isEnabled);
+        QCOMPARE(loaded->units.size(), 1);
+        QVERIFY(loaded->units[0].launched && loaded->units[0].text.contains("/bin/sleep 100000"));
+        const auto pod = loaded->objects.find({Kind::Pod, "default", "web"});
+        const auto secret = loaded->objects.find({Kind::Secret, "default", "after"});
+        QVERIFY(pod && secret);
+        QCOMPARE(kube::stringAt(secret->json, "data.word"), "c2VzYW1l");
+        const kube::kubelet::SavedPod saved = loaded->pods.value(pod->uid);
+        QVERIFY(saved.address.startsWith("10.") && !saved.tokens.isEmpty());
+        QCOMPARE(saved.images.size(), 1);
     }
 
     void anyDamageIsReportedAndRepaired()
