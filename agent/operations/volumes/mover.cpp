@@ -122,6 +122,12 @@ void Mover::report(const PlaceWrite &write) const
         event.kind = "volume.moveAbandoned";
         event.message = "Volume " + event.subject + " has not moved: " +
                         (after.note.isEmpty() ? QStringLiteral("cancelled") : after.note);
+    } else if (after.isBlocked && (!before.isBlocked || before.note != after.note)) {
+        const Key claim = kinds::claimKeyOf(*write.volume);
+        event.severity = ClusterEvent::Severity::Warning;
+        event.kind = "volume.blocked";
+        event.message = "Volume " + event.subject + " of the claim " + claim.ns + u'/' +
+                        claim.name + " cannot move: " + after.note;
     } else {
         return;
     }

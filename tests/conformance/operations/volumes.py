@@ -10,7 +10,7 @@ from unittest import mock
 
 import local_cluster
 from kube_case import KubeCase, container, manifest, workload
-from qdtest import main, proves, wait_for
+from qdtest import main, program, proves, wait_for
 
 DATA = "default/data-db-0"
 CLAIM = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}
@@ -184,6 +184,21 @@ class Moves(VolumeCase):
         self.check_records()
         self.wait_no_spare_copies()
         self.assertEqual(self.directory(), old)
+
+    @proves()
+    def test_3_a_drain_names_a_blocked_volume_at_once(self):
+        row = self.volume()
+        for node in self.cluster.nodes():
+            self.addCleanup(self.cluster.ctl, "node", "uncordon", node)
+            self.cluster.ctl("node", "cordon", node)
+        command = [program("qdctl"), "--config", self.config_directory(), "node", "drain", row["nodeName"]]
+        with subprocess.Popen(["timeout", "60", *command], stdout=subprocess.PIPE, text=True) as drain:
+            line = next((line for line in drain.stdout if row["name"] in line), "")
+            drain.terminate()
+        self.assertRegex(line, f"volume/{row['name']} cannot move: .*node")
+        reason = line.partition("cannot move: ")[2].strip()
+        wait_for(lambda: f"of the claim {DATA} cannot move: {reason}" in self.cluster.ctl("events").stdout,
+                 20, "an event")
 
     @proves()
     def test_4_a_full_target_and_bad_requests_do_not_stop_the_pod(self):
