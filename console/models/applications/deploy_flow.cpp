@@ -101,6 +101,22 @@ Task<deploy::Status> httpsStatus(session::Client &client, QString id)
     co_return Status{Status::Done, DeployFlow::tr("Point the domain at %1").arg(addresses)};
 }
 
+/// A revision is recorded before its objects, so an interrupted update leaves one that is not live.
+Task<bool> matchesCluster(kubeclient::Client client, deploy::Revision revision)
+{
+    if (revision.application.source == u"deployment")
+        co_return true;
+    if (revision.application.source == u"helm")
+        co_return kube::stringAt(revision.record, "metadata.labels.status") == u"deployed";
+    QD_CO_TRY_ASSIGN(plan, co_await deploy::plan(client, revision.application));
+    co_return std::ranges::all_of(plan->changes, [](const Change &change) {
+        const bool hasExpired =
+            change.action == Change::Create &&
+            kube::valueAt(change.object, "spec.ttlSecondsAfterFinished").isDouble();
+        return change.action == Change::Unchanged || change.action == Change::Keep || hasExpired;
+    });
+}
+
 } // namespace
 
 void DeployFlow::setClient(session::Client *client)
@@ -290,10 +306,14 @@ Task<> DeployFlow::readHistory(deploy::Application application)
     QD_CO_TRY_ASSIGN(history, co_await deploy::revisions(m_kube, application));
     QD_CO_TRY(require(!history->isEmpty(), tr("%1 has no revisions.").arg(application.name)));
     m_history = *history;
+    const auto isLive = co_await matchesCluster(m_kube, history->first());
+    const QString newest = !isLive   ? tr("%1 (latest)")
+                           : *isLive ? tr("%1 (current)")
+                                     : tr("%1 (not fully applied, or changed since)");
     for (const auto &[number, time, app, record] : *history) {
         const QString what = app.note.isEmpty() ? deploy::imagesOf(app.objects) : app.note;
         const QString date = QLocale::c().toString(time.toLocalTime(), tr("d MMM yyyy, HH:mm:ss"));
-        const QString note = m_steps.isEmpty() ? tr("%1 (current)").arg(date) : date;
+        const QString note = m_steps.isEmpty() ? newest.arg(date) : date;
         m_steps += stepOf(tr("Revision %1: %2").arg(number).arg(what), Tone::Neutral, note);
     }
     co_return {};

@@ -131,6 +131,20 @@ class Live(IngressCase, ApplicationsCase):
                   "await Failing, batch")
         self.assertIsNone(self.api.get("ConfigMap", "old"))
 
+    @proves()
+    def test_an_interrupted_update_is_not_shown_as_current(self) -> None:
+        def up(status: int, **services: dict) -> None:
+            path = self.file("halted/compose.yaml", {"services": services})
+            run = self.cluster.ctl("compose", "-f", str(path), "up", "--wait-timeout", "1" if status else "50",
+                                   check=False)
+            self.assertEqual(run.returncode, status, run.stderr)
+        web = {"image": IMAGE, "restart": "always", "command": ["sh", "-c", HTTPD]}
+        up(0, web=web)
+        self.play(*select("halted"), "click button Revisions…", "await (current)")
+        up(1, db={**web, "healthcheck": {"test": "false"}},
+           web={**web, "environment": ["A=b"], "depends_on": {"db": {"condition": "service_healthy"}}})
+        self.play(*select("halted"), "click button Revisions…", "await (not fully applied", "gone (current)")
+
     def chart(self) -> pathlib.Path:
         self.enterContext(mock.patch.dict(os.environ, PATH=os.path.dirname(tool("helm")) + ":" + os.environ["PATH"]))
         chart = self.file("chart/Chart.yaml", {"apiVersion": "v2", "name": "greeter", "version": "1.2.3"}).parent
