@@ -24,13 +24,13 @@ struct AlertReport {
 
 struct SetAlertReceiver {
     QString name;
-    QString kind;     ///< "webhook", "slack", "ntfy", "alertmanager" or "smtp"
-    QString url;      ///< secret; for SMTP, smtp://HOST[:PORT] or smtps://HOST[:PORT]
-    QString username; ///< for the SMTP login or HTTP basic authentication
-    QString password; ///< secret; over HTTP without a username, a bearer token
-    QString ca;       ///< PEM; empty: the CAs of each voter's system
-    QString from;     ///< SMTP only
-    QStringList to;   ///< SMTP only
+    QString kind;                ///< "webhook", "slack", "ntfy", "alertmanager" or "smtp"
+    QString url;                 ///< secret; for SMTP, smtp://HOST[:PORT] or smtps://HOST[:PORT]
+    QString username;            ///< for the SMTP login or HTTP basic authentication
+    QString password;            ///< secret; over HTTP without a username, a bearer token
+    QString ca;                  ///< PEM; empty: the CAs of each voter's system
+    QString from;                ///< SMTP only
+    QStringList to;              ///< SMTP only
     bool allowPlaintext = false; ///< for smtp://, do not require STARTTLS
     QString minSeverity = QStringLiteral("warning");
     int groupWaitSeconds = 30;  ///< how long changes are collected before they are sent
@@ -61,9 +61,17 @@ struct AlertStatus {
     QD_FIELDS(alerts, receivers, silences)
 };
 
-struct AlertProbeReply {
-    bool isActive = false; ///< this voter has receivers and sends to them when it is its turn
-    QD_FIELDS(isActive)
+struct AlertProbe {
+    bool hasReceivers = false;
+    bool hasQuorum = false;
+    bool isReporting = false; ///< it notifies the receivers of a loss of quorum
+    QD_FIELDS(hasReceivers, hasQuorum, isReporting)
+};
+
+struct AlertNotice {
+    QString source;   ///< if not empty, it has just reported
+    QString receiver; ///< if not empty, it has just passed a test
+    QD_FIELDS(source, receiver)
 };
 
 /// Not audited, because it is repeated. The handler checks the caller.
@@ -82,6 +90,10 @@ inline constexpr Method<AddAlertSilence, AlertSilence> kAlertAddSilence{
     "alert.addSilence", Access::Operator, "Withhold the notifications of matching alerts."};
 inline constexpr Method<AlertSilenceId, void> kAlertRemoveSilence{
     "alert.removeSilence", Access::Operator, "End a silence."};
+inline constexpr Method<NoParameters, AlertProbe> kAlertProbe{
+    "alert.probe", Access::Node, "Find out which voter reports a loss of quorum.", Effect::Read};
+inline constexpr Method<AlertNotice, void> kAlertNotice{
+    "alert.notice", Access::Node, "Pass on what is not worth a store write.", Effect::Read};
 inline constexpr Collection<Alert> kAlerts{"alerts", "id", "The firing alerts."};
 inline constexpr Collection<AlertReceiver> kAlertReceivers{
     "alertReceivers", "name", "The receivers of alerts, without their secrets."};

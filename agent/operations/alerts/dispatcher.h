@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "agent/operations/alerts/transport.h"
+#include "agent/operations/core/feature.h"
+
+#include <map>
+
+namespace qd::alerts {
+
+/// Keeps each receiver informed of a set of alerts. Every receiver has its own attempt in flight.
+class Dispatcher {
+public:
+    using Deliveries = QMap<QString, Delivery>; ///< by receiver
+    /// Makes what a receiver knows survive this object.
+    using Save = std::function<Task<>(const QString &receiver, const Delivery &delivery)>;
+
+    /// `agent` and `records` must outlive it.
+    Dispatcher(
+        const control::FeatureContext &agent, const Records &records, Deliveries known, Save save);
+
+    /// Starts the attempts that are due; call it every second. Alertmanager also gets the notified
+    /// alerts of `keptAlive`, which belong to another dispatcher.
+    void dispatch(const Alerts &firing, const Deliveries &keptAlive = {});
+    /// After a successful test: clears the error, and retries at once.
+    void resume(const QString &receiver);
+
+    /// No receiver awaits a resolution, and nothing is in flight or unsaved.
+    bool isIdle() const;
+    const Deliveries &deliveries() const { return m_deliveries; }
+    QList<HealthProblem> problems() const;
+    QList<operations::Sample> samples() const;
+
+private:
+    struct Channel {
+        Schedule schedule;
+        QByteArray settings; ///< of the last dispatch, encoded
+        bool isBusy = false;
+        QString saveError; ///< not empty: the delivery must be saved again
+        qint64 sent = 0;
+        qint64 failed = 0;
+        QObject tasks; ///< last, so that the task is cancelled first
+    };
+
+    void dispatchTo(const Receiver &receiver, const Alerts &firing, const Alerts &keptAlive);
+    Task<> attempt(api::SetAlertReceiver settings, Plan plan);
+    /// A failure is remembered, not returned: a store that is full must not stop notifications.
+    Task<> remember(QString name, Delivery delivery);
+    void recordOutcome(const QString &name, const QString &error) const;
+
+    const control::FeatureContext &m_agent;
+    const Records &m_records;
+    Deliveries m_deliveries;
+    Save m_save;
+    std::map<QString, Channel> m_channels;
+};
+
+} // namespace qd::alerts

@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/operations/alerts/engine/grouping.h"
+
+namespace qd::alerts {
+namespace {
+
+constexpr qsizetype kMaxUnconfirmed = 250;
+
+/// Only * is special, and the time is linear in the length of the text.
+bool matchesPattern(const QString &pattern, const QString &text)
+{
+    const QStringList parts = pattern.split(u'*');
+    if (parts.size() == 1)
+        return pattern == text;
+    qsizetype at = parts.first().size();
+    for (const QString &part : parts.mid(1, parts.size() - 2)) {
+        at = text.indexOf(part, at);
+        if (at < 0)
+            return false;
+        at += part.size();
+    }
+    return text.startsWith(parts.first()) && text.mid(at).endsWith(parts.last());
+}
+
+} // namespace
+
+Alerts withSilences(Alerts alerts, const QList<AlertSilence> &silences, const QDateTime &now)
+{
+    for (Alert &alert : alerts) {
+        alert.silenced = std::ranges::any_of(silences, [&](const AlertSilence &silence) {
+            return now < silence.until && matchesPattern(silence.rule, alert.rule) &&
+                   matchesPattern(silence.key, alert.key);
+        });
+    }
+    std::ranges::stable_sort(alerts, {}, [](const Alert &each) { return -rankOf(each.severity); });
+    return alerts;
+}
+
+Plan planDelivery(
+    const api::SetAlertReceiver &settings, const Delivery &known, const Alerts &firing)
+{
+    Plan plan{{}, known, {.receiverId = known.receiverId, .lastSent = known.lastSent}};
+    Notification &message = plan.notification;
+    for (const Alert &alert : firing) {
+        const Alert *const told = findAlert(known.notified, alert.id);
+        const Alert *const tried = findAlert(known.unconfirmed, alert.id);
+        if (alert.silenced || rankOf(alert.severity) < rankOf(settings.minSeverity)) {
+            if (told)
+                message.muted += *told;
+            else if (tried)
+                plan.after.unconfirmed += *tried;
+        } else if (told && told->severity == alert.severity && told->key == alert.key) {
+            message.ongoing += alert;
+        } else {
+            message.fresh += alert;
+            if (told)
+                message.superseded += *told;
+            else if (!tried)
+                plan.before.unconfirmed += alert;
+        }
+    }
+    for (const Alert &alert : known.notified + known.unconfirmed) {
+        if (settings.sendResolved && !findAlert(firing, alert.id))
+            message.resolved += alert;
+    }
+    Alerts &unconfirmed = plan.before.unconfirmed;
+    unconfirmed.remove(0, std::max<qsizetype>(0, unconfirmed.size() - kMaxUnconfirmed));
+    plan.after.notified = message.fresh + message.ongoing + message.muted;
+    return plan;
+}
+
+bool Schedule::isDue(
+    const api::SetAlertReceiver &settings, const Plan &plan, const QDateTime &now, qint64 nowMs)
+{
+    const Notification &message = plan.notification;
+    if (message.hasNews())
+        m_newsSinceMs = m_newsSinceMs.value_or(nowMs);
+    else
+        m_newsSinceMs.reset();
+    if (m_retryMs && nowMs < *m_retryMs)
+        return false;
+    if (m_newsSinceMs && nowMs - *m_newsSinceMs >= 1'000LL * settings.groupWaitSeconds)
+        return true;
+    if (settings.kind == u"alertmanager")
+        return !(message.ongoing.isEmpty() && message.muted.isEmpty()) &&
+               (!m_sentMs || nowMs - *m_sentMs >= 1'000LL * kResendSeconds);
+    return settings.repeatSeconds > 0 && !message.ongoing.isEmpty() &&
+           plan.before.lastSent.secsTo(now) >= settings.repeatSeconds;
+}
+
+void Schedule::finish(bool succeeded, qint64 nowMs)
+{
+    if (succeeded) {
+        *this = {};
+        m_sentMs = nowMs;
+    } else {
+        m_retryMs = nowMs + m_backoff.next().count();
+    }
+}
+
+} // namespace qd::alerts

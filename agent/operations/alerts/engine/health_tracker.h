@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "agent/operations/alerts/engine/records.h"
+#include "shared/protocol/health/problems.h"
+
+namespace qd::alerts {
+
+/// The alert for a problem. One of unknown severity has the severity "info".
+Alert alertOf(const HealthProblem &problem);
+
+/// Turns successive health reports into alerts. An alert ends once its problem has been absent for
+/// a while. While the check that would find the problem does not run, the alert stays, as stale.
+class HealthTracker {
+public:
+    static constexpr qint64 kClearMs = 5'000;
+    /// For what only the scheduler's leader reports: a successor needs time to take over.
+    static constexpr qint64 kHandoverClearMs = 45'000;
+    /// Beyond this number, alerts whose problems are absent are dropped.
+    static constexpr qsizetype kMaxAlerts = 2 * health::kMaxProblems;
+
+    explicit HealthTracker(Alerts firing)
+        : m_alerts(std::move(firing))
+    {
+    }
+
+    /// `nowMs` is monotonic. Returns the alerts, sorted by ID.
+    const Alerts &update(const health::Problems &problems, qint64 nowMs);
+
+private:
+    Alerts m_alerts;
+    QMap<QString, qint64> m_absentSinceMs;
+};
+
+} // namespace qd::alerts

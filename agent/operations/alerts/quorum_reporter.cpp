@@ -1,0 +1,128 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/operations/alerts/quorum_reporter.h"
+
+#include "agent/cluster/control/node_links.h"
+#include "agent/operations/alerts/engine/health_tracker.h"
+#include "shared/base/log.h"
+#include "shared/os/replace_file.h"
+#include "shared/os/text_file.h"
+
+#include <QFile>
+
+namespace qd::alerts {
+namespace {
+
+constexpr int kProbeMs = 2'000;
+
+struct SavedOutage {
+    QStringList receivers;
+    QList<Delivery> deliveries; ///< one for each receiver
+    QD_FIELDS(receivers, deliveries)
+};
+
+Alert quorumAlert(const QuorumStatus &status, const QString &node, const QDateTime &since)
+{
+    const QString cause =
+        QStringLiteral("%1 has no leader or cannot reach the store; it reaches %2 of %3 voters")
+            .arg(node, QString::number(status.reachableVoters), QString::number(status.voters));
+    Alert alert = alertOf(health::problemOf("cluster.quorum", health::Severity::Error, {}, cause));
+    alert.since = since;
+    return alert;
+}
+
+} // namespace
+
+QuorumReporter::QuorumReporter(const control::FeatureContext &agent, const Records &records)
+    : m_agent(agent)
+    , m_records(records)
+    , m_path(agent.workloads.stateDirectory + "/quorum_alert.json")
+{
+    if (!QFile::exists(m_path))
+        return;
+    const auto saved = readFileBytes(m_path, kFormat.maxBytes).and_then([](const QByteArray &json) {
+        return kFormat.decode<SavedOutage>(json);
+    });
+    if (!saved) {
+        qCWarning(lcNode).noquote() << saved.error().during("Ignoring " + m_path).text();
+        return;
+    }
+    Dispatcher::Deliveries known;
+    for (qsizetype i = 0; i < saved->receivers.size(); ++i)
+        known.insert(saved->receivers.at(i), saved->deliveries.value(i));
+    startReporting(known);
+}
+
+void QuorumReporter::update(const QuorumStatus &status)
+{
+    const qint64 nowMs = m_agent.clock.monotonicMs();
+    const QDateTime now = currentTime(m_agent);
+    if (status.quorum) {
+        m_lostMs.reset();
+        m_alerts.clear();
+        m_election.cancel();
+    } else {
+        m_lostMs = m_lostMs.value_or(nowMs);
+        if (m_dispatcher || nowMs - *m_lostMs >= kGraceMs) {
+            const QDateTime since =
+                m_alerts.isEmpty() ? now.addMSecs(*m_lostMs - nowMs) : m_alerts.first().since;
+            m_alerts = {quorumAlert(status, m_agent.nodeName, since)};
+        }
+    }
+    if (m_dispatcher) {
+        m_dispatcher->dispatch(
+            withSilences(m_alerts, m_records.silences.values(), now),
+            status.quorum ? Dispatcher::Deliveries() : m_records.deliveries);
+        if (status.quorum && m_dispatcher->isIdle())
+            m_dispatcher.reset();
+    } else if (!m_alerts.isEmpty() && !m_election.isRunning()) {
+        m_election = isChosen().spawn(&m_tasks, [this](const Result<bool> &chosen) {
+            if (chosen.value_or(true))
+                startReporting({});
+        });
+    }
+}
+
+/// A voter that does not respond, or is too old to know the method, does not report either.
+Task<bool> QuorumReporter::isChosen()
+{
+    const QList<control::Member> members = m_agent.membership.members();
+    for (const control::Member &member : members) {
+        if (member.worker || member.nodeId == m_agent.machineId)
+            continue;
+        auto asking = fromCallback<QCborMap>([&](const auto &done) {
+            m_agent.links.call(member.nodeId, api::kAlertProbe.name, {}, kProbeMs, done);
+        });
+        const auto reply = co_await asking;
+        const auto peer = reply ? api::fromCbor<api::AlertProbe>(*reply) : fail(reply.error());
+        if (peer && peer->hasReceivers &&
+            (peer->hasQuorum || peer->isReporting || member.nodeId < m_agent.machineId))
+            co_return false;
+    }
+    co_return true;
+}
+
+void QuorumReporter::startReporting(const Dispatcher::Deliveries &known)
+{
+    m_dispatcher = std::make_unique<Dispatcher>(
+        m_agent, m_records, known,
+        [this](const QString &, const Delivery &) { return saveDeliveries(); });
+}
+
+Task<> QuorumReporter::saveDeliveries()
+{
+    SavedOutage outage;
+    const Dispatcher::Deliveries &all = m_dispatcher->deliveries();
+    for (auto each = all.begin(); each != all.end(); ++each) {
+        if (!each->notified.isEmpty() || !each->unconfirmed.isEmpty()) {
+            outage.receivers += each.key();
+            outage.deliveries += *each;
+        }
+    }
+    if (!outage.receivers.isEmpty())
+        co_return replaceFile(m_path, kFormat.encode(outage));
+    if (QFile file(m_path); file.exists() && !file.remove())
+        co_return fail(code::io, "Cannot remove " + m_path + ": " + file.errorString());
+    co_return {};
+}
+
+} // namespace qd::alerts

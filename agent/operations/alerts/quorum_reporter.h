@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "agent/operations/alerts/dispatcher.h"
+#include "shared/protocol/model/quorum_status.h"
+
+namespace qd::alerts {
+
+/// On every voter: reports the loss of quorum, which no leader can, and later its end. Of the
+/// voters that reach each other, the one with the lowest machine ID reports. It keeps what it has
+/// sent in a local file, because the store accepts no writes.
+class QuorumReporter {
+public:
+    /// Longer than an election or the restart of an agent.
+    static constexpr qint64 kGraceMs = 10'000;
+
+    /// `agent` and `records` must outlive it.
+    QuorumReporter(const control::FeatureContext &agent, const Records &records);
+
+    /// Call it every second.
+    void update(const QuorumStatus &status);
+    /// The alert, once this node has had no quorum for the grace period.
+    const Alerts &alerts() const { return m_alerts; }
+    /// Null unless this node reports a loss or its end.
+    Dispatcher *dispatcher() const { return m_dispatcher.get(); }
+
+private:
+    Task<bool> isChosen();
+    void startReporting(const Dispatcher::Deliveries &known);
+    Task<> saveDeliveries();
+
+    const control::FeatureContext &m_agent;
+    const Records &m_records;
+    QString m_path;
+    std::optional<qint64> m_lostMs;
+    Alerts m_alerts;
+    std::unique_ptr<Dispatcher> m_dispatcher;
+    TaskHandle m_election;
+    QObject m_tasks; ///< last, so that the task is cancelled first
+};
+
+} // namespace qd::alerts

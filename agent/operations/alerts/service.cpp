@@ -1,0 +1,294 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/operations/alerts/service.h"
+
+#include "agent/cluster/control/node_links.h"
+#include "agent/operations/alerts/changes.h"
+#include "agent/operations/alerts/evaluator.h"
+#include "agent/operations/alerts/quorum_reporter.h"
+#include "agent/store/client/key_mirror.h"
+#include "shared/base/single_shot_timer.h"
+#include "shared/net/rpc/serve.h"
+#include "shared/protocol/api/methods/quorum.h"
+#include "shared/protocol/health/problems.h"
+
+namespace qd::alerts {
+namespace {
+
+constexpr std::chrono::seconds kRolePause(1);
+constexpr int kNoticeMs = 5'000;
+constexpr qint64 kMaxStaleCheckMs = 3'600'000;
+
+class AlertService : public operations::Feature {
+public:
+    explicit AlertService(const control::FeatureContext &agent);
+
+    QList<HealthProblem> problems() const override;
+    QList<operations::Sample> samples() const override;
+
+private:
+    store::KeyMirror::Handlers handlers();
+    void serveMethods();
+    void apply();
+    Task<> followRole();
+    Alerts complete(Alerts alerts) const;
+    api::AlertStatus status() const;
+    void publish();
+    Task<> test(QString name);
+    void announce(const api::AlertNotice &notice);
+    void takeNotice(const api::AlertNotice &notice);
+
+    control::FeatureContext m_agent;
+    Records m_records;
+    Changes m_changes{m_agent, m_records};
+    QMap<QString, qint64> m_heardMs; ///< when each source last reported to any voter
+    bool m_hasQuorum = true;
+    rpc::Collection<Alert> m_alertRows{&Alert::id};
+    rpc::Collection<AlertReceiver> m_receiverRows{&AlertReceiver::name};
+    rpc::Collection<AlertSilence> m_silenceRows{&AlertSilence::id};
+    SingleShotTimer m_staleTimer{[this] { publish(); }};
+    std::optional<QuorumReporter> m_quorumReporter; ///< while a receiver exists
+    std::optional<Evaluator> m_evaluator;           ///< likewise, on the leader
+    store::KeyMirror m_receivers;
+    store::KeyMirror m_state;
+    TaskHandle m_role;
+    QObject m_tasks; ///< last, so that the tasks are cancelled first
+};
+
+AlertService::AlertService(const control::FeatureContext &agent)
+    : m_agent(agent)
+    , m_receivers(agent.store, kReceiversKey, handlers())
+    , m_state(agent.store, kStateKey, handlers())
+{
+    serveMethods();
+    m_receivers.start();
+    m_state.start();
+}
+
+store::KeyMirror::Handlers AlertService::handlers()
+{
+    return {
+        [this](const store::Node &node) {
+            if (!node.dir)
+                m_records.put(node.key, node.value);
+        },
+        [this](const QString &key) { m_records.remove(key); }, [this] { apply(); }};
+}
+
+void AlertService::serveMethods()
+{
+    rpc::Methods &methods = m_agent.methods;
+    rpc::serve(methods, api::kAlerts, m_alertRows);
+    rpc::serve(methods, api::kAlertReceivers, m_receiverRows);
+    rpc::serve(methods, api::kAlertSilences, m_silenceRows);
+    rpc::serve(methods, api::kAlertStatus, [this](const auto &call) {
+        if (m_receivers.isReady() && m_state.isReady())
+            call.reply(status());
+        else
+            call.reply(fail(code::io, QStringLiteral("The alerts have not been read yet")));
+    });
+    rpc::serve(methods, api::kAlertSetReceiver, [this](const auto &call) {
+        m_changes.setReceiver(call.request()).spawn(&m_tasks, call);
+    });
+    rpc::serve(methods, api::kAlertRemoveReceiver, [this](const auto &call) {
+        m_changes.removeReceiver(call->name).spawn(&m_tasks, call);
+    });
+    rpc::serve(methods, api::kAlertTestReceiver, [this](const auto &call) {
+        test(call->name).spawn(&m_tasks, call);
+    });
+    rpc::serve(methods, api::kAlertAddSilence, [this](const auto &call) {
+        m_changes.addSilence(call.request(), call.caller().text()).spawn(&m_tasks, call);
+    });
+    rpc::serve(methods, api::kAlertRemoveSilence, [this](const auto &call) {
+        m_changes.removeSilence(call->id).spawn(&m_tasks, call);
+    });
+    rpc::serve(methods, api::kAlertReport, [this](const auto &call) {
+        const auto finish = [this, call](const Result<void> &stored) {
+            if (stored && !call->alerts.isEmpty())
+                announce({.source = call->source});
+            call.reply(stored);
+        };
+        m_changes.report(call.request(), call.caller()).spawn(&m_tasks, finish);
+    });
+    rpc::serve(methods, api::kAlertNotice, [this](const auto &call) {
+        takeNotice(call.request());
+        call.reply({});
+    });
+    rpc::serve(methods, api::kAlertProbe, [this](const auto &call) {
+        call.reply(api::AlertProbe{
+            m_quorumReporter.has_value(), m_hasQuorum,
+            m_quorumReporter && m_quorumReporter->dispatcher() != nullptr});
+    });
+}
+
+void AlertService::apply()
+{
+    QMap<QString, qint64> heardMs;
+    for (const QString &source : m_records.reports.keys())
+        heardMs.insert(source, m_heardMs.value(source, m_agent.clock.monotonicMs()));
+    m_heardMs = heardMs;
+    if (m_records.receivers.isEmpty()) {
+        m_role.cancel();
+        m_evaluator.reset();
+        m_quorumReporter.reset();
+        m_hasQuorum = true;
+    } else if (!m_role.isRunning()) {
+        m_quorumReporter.emplace(m_agent, m_records);
+        m_role = followRole().spawn(&m_tasks, [](const Result<void> &) {});
+    }
+    publish();
+}
+
+Task<> AlertService::followRole()
+{
+    control::LocalRows<QuorumStatus> quorum(m_agent.methods, api::kQuorum);
+    for (;;) {
+        co_await sleepFor(kRolePause);
+        const auto refreshed = co_await quorum.refresh();
+        if (!refreshed || !m_state.isReady()) // health reports an unreadable collection
+            continue;
+        const QuorumStatus own = quorum.rows().value(m_agent.machineId);
+        const bool hadQuorum = std::exchange(m_hasQuorum, own.quorum);
+        if (!m_hasQuorum || !m_agent.store.isLeader())
+            m_evaluator.reset();
+        else if (!m_evaluator)
+            m_evaluator.emplace(m_agent, m_records, std::bind_front(&AlertService::complete, this));
+        m_quorumReporter->update(own);
+        if (!hadQuorum || !m_hasQuorum)
+            publish();
+    }
+}
+
+Alerts AlertService::complete(Alerts alerts) const
+{
+    const qint64 nowMs = m_agent.clock.monotonicMs();
+    for (auto report = m_records.reports.begin(); report != m_records.reports.end(); ++report) {
+        for (Alert alert : report->alerts) {
+            alert.stale = nowMs - m_heardMs.value(report.key()) >= 1'000LL * report->ttlSeconds;
+            alerts += alert;
+        }
+    }
+    return withSilences(alerts, m_records.silences.values(), currentTime(m_agent));
+}
+
+api::AlertStatus AlertService::status() const
+{
+    api::AlertStatus all{.silences = m_records.silences.values()};
+    all.alerts =
+        complete(m_quorumReporter ? m_quorumReporter->alerts() + m_records.health : Alerts());
+    for (Alert &alert : all.alerts)
+        alert.stale |= !m_hasQuorum && alert.id != u"health/cluster.quorum";
+    for (const Receiver &receiver : m_records.receivers) {
+        const api::SetAlertReceiver &settings = receiver.settings;
+        Delivery known = m_records.deliveries.value(settings.name);
+        if (known.receiverId != receiver.id)
+            known = {};
+        all.receivers += AlertReceiver{
+            settings.name,
+            settings.kind,
+            settings.minSeverity,
+            settings.groupWaitSeconds,
+            settings.repeatSeconds,
+            settings.sendResolved,
+            settings.from,
+            settings.to,
+            known.error.isEmpty() ? "ready" : "failed",
+            known.lastSent,
+            known.error};
+    }
+    return all;
+}
+
+void AlertService::publish()
+{
+    const api::AlertStatus all = status();
+    m_alertRows.assign(all.alerts);
+    m_receiverRows.assign(all.receivers);
+    m_silenceRows.assign(all.silences);
+    m_staleTimer.stop();
+    for (auto report = m_records.reports.begin(); report != m_records.reports.end(); ++report) {
+        const qint64 leftMs = std::min(
+            m_heardMs.value(report.key()) + 1'000LL * report->ttlSeconds -
+                m_agent.clock.monotonicMs(),
+            kMaxStaleCheckMs);
+        const bool isShownFresh =
+            !report->alerts.isEmpty() && !findAlert(all.alerts, report->alerts.first().id)->stale;
+        if (isShownFresh && (!m_staleTimer.isActive() || leftMs < m_staleTimer.interval()))
+            m_staleTimer.start(int(std::max<qint64>(leftMs, 0)));
+    }
+}
+
+Task<> AlertService::test(QString name)
+{
+    QD_CO_TRY_ASSIGN(receiver, co_await m_changes.readReceiver(name));
+    const Notification message = testNotification(originOf(m_agent));
+    const auto sent = co_await sendNotification(m_agent, receiver->settings, message);
+    if (!sent)
+        co_return fail(sent.error().during("Cannot send from " + m_agent.nodeName + " to " + name));
+    const api::AlertNotice notice{.receiver = name};
+    announce(notice);
+    co_return {};
+}
+
+/// A voter that misses a notice shows the source as stale, or keeps the receiver's retry delay.
+void AlertService::announce(const api::AlertNotice &notice)
+{
+    takeNotice(notice);
+    for (const control::Member &member : m_agent.membership.members()) {
+        if (!member.worker && member.nodeId != m_agent.machineId)
+            m_agent.links.call(
+                member.nodeId, api::kAlertNotice.name, api::toMap(notice), kNoticeMs,
+                [](const Result<QCborMap> &) {});
+    }
+}
+
+void AlertService::takeNotice(const api::AlertNotice &notice)
+{
+    if (m_heardMs.contains(notice.source)) {
+        m_heardMs.insert(notice.source, m_agent.clock.monotonicMs());
+        publish();
+    }
+    if (m_evaluator && m_evaluator->dispatcher())
+        m_evaluator->dispatcher()->resume(notice.receiver);
+}
+
+QList<HealthProblem> AlertService::problems() const
+{
+    QList<HealthProblem> all = m_evaluator ? m_evaluator->problems() : QList<HealthProblem>();
+    if (m_quorumReporter && m_quorumReporter->dispatcher())
+        all += m_quorumReporter->dispatcher()->problems();
+    for (auto error = m_records.errors.begin(); error != m_records.errors.end(); ++error) {
+        const QString name = error.key().section(u'/', -1);
+        all += store::isAtOrBelow(error.key(), kReceiversKey)
+                   ? health::problemOf(
+                         "alert.delivery", health::Severity::Warning, {name, name}, *error)
+                   : health::failedCheck("alerts", *error);
+    }
+    return all;
+}
+
+QList<operations::Sample> AlertService::samples() const
+{
+    if (!m_evaluator || !m_evaluator->dispatcher())
+        return {};
+    QList<operations::Sample> all = m_evaluator->dispatcher()->samples();
+    const Alerts firing = status().alerts;
+    for (const QString &severity : QStringList{"info", "warning", "error"}) {
+        all += operations::Sample{
+            "quarterdeck_alerts_firing",
+            "Firing alerts, including silenced ones.",
+            double(std::ranges::count(firing, severity, &Alert::severity)),
+            {{"severity", severity}}};
+    }
+    return all;
+}
+
+} // namespace
+
+operations::FeaturePtr start(const operations::Context &context)
+{
+    if (context.agent.isWorker)
+        return nullptr;
+    return std::make_unique<AlertService>(context.agent);
+}
+
+} // namespace qd::alerts
