@@ -167,6 +167,9 @@ void Service::release()
         m_presence.pause();
     m_engine.stop();
     m_agent.startNoJobs();
+    const auto delay = std::make_shared<bool>();
+    m_stopDelay = delay;
+    Q_EMIT stopping(delay);
 }
 
 void Service::leave(std::function<void()> done)

@@ -49,7 +49,7 @@ public:
     /// The agent ends, the machine does not: another engine may lead at once, the units run on.
     /// It should not end while mustStay(), but for a limit of time.
     void release();
-    bool mustStay() const { return m_agent.isAheadOfStore(); }
+    bool mustStay() const { return m_agent.isAheadOfStore() || !m_stopDelay.expired(); }
     /// Leaves the cluster in order (F83): stops the units here, gives back lease and presence; then
     /// `done`, at the latest after `kLeaveMs`. Not for a mere restart of the agent.
     void leave(std::function<void()> done);
@@ -99,6 +99,8 @@ Q_SIGNALS:
     /// The rows of these units may be other ones now.
     void unitsChanged(const QSet<QString> &units);
     void tasksChanged();
+    /// release() has been called. mustStay() is true while a receiver keeps a copy of `delay`.
+    void stopping(const std::shared_ptr<void> &delay);
     /// leave() has been called.
     void leaving();
     /// Any change of state(). While there is a quorum, lease renewals cause one every few seconds.
@@ -129,6 +131,7 @@ private:
     bool m_isRestoring = m_restoreHold.isPending(); ///< until state() includes the held/ keys
     std::unique_ptr<LossWatch> m_losses;
     std::function<void()> m_left;
+    std::weak_ptr<void> m_stopDelay;
     mutable QMap<QString, int> m_loads; ///< by machine id: those asked for since the last change
 };
 

@@ -19,6 +19,8 @@ using AddressState = FloatingAddress::State;
 
 /// A move takes less than this, and is no health problem.
 constexpr qint64 kDownGraceMs = 4'000;
+/// A candidate bids at least twice in this time.
+constexpr qint64 kSuccessorSilenceMs = 1'500;
 constexpr qsizetype kMaxObstacleLength = 200;
 constexpr qsizetype kMaxShownObstacles = 3;
 
@@ -41,6 +43,7 @@ private:
     struct Report {
         Obstacles obstacles;
         qint64 receivedMs = 0;
+        bool isWorker = false;
     };
 
     void serve(rpc::Methods &methods);
@@ -48,6 +51,7 @@ private:
     Task<> catchUp();
     Result<api::AddressLeaseReply>
     vote(const QString &node, bool isWorker, const api::AddressLease &request);
+    bool hasSuccessor(const Allocation &allocation) const;
     Task<FloatingAddress> setApi(QString request);
     QList<AddressPool> poolRows() const;
     QList<FloatingAddress> addressRows() const;
@@ -160,17 +164,30 @@ Addresses::vote(const QString &node, bool isWorker, const api::AddressLease &req
     }
     voters.sort();
     QSet<QString> allowed;
-    Report report{{}, nowMs()};
+    Report report{{}, nowMs(), isWorker};
     for (const Allocation &each : std::as_const(m_table.allocations)) {
         if (!each.allows(node, isWorker))
             continue;
-        allowed.insert(each.address);
+        if (!isVacating(m_context, node) || !hasSuccessor(each))
+            allowed.insert(each.address);
         if (request.obstacles.contains(each.address))
             report.obstacles.insert(
                 each.address, request.obstacles.value(each.address).left(kMaxObstacleLength));
     }
     m_reports.insert(node, report);
     return m_arbiter.vote(node, request, allowed, voters, nowMs());
+}
+
+/// Whether a candidate that is not drained is bidding, and has reported no obstacle.
+bool Addresses::hasSuccessor(const Allocation &allocation) const
+{
+    for (auto it = m_reports.begin(); it != m_reports.end(); ++it) {
+        if (nowMs() <= it->receivedMs + kSuccessorSilenceMs &&
+            allocation.allows(it.key(), it->isWorker) &&
+            !it->obstacles.contains(allocation.address) && !isVacating(m_context, it.key()))
+            return true;
+    }
+    return false;
 }
 
 /// Ends when a node holds the address, or else with its state at the timeout.

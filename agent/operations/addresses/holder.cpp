@@ -3,6 +3,7 @@
 
 #include "agent/cluster/control/event_sink.h"
 #include "agent/cluster/control/node_links.h"
+#include "agent/fleet/service.h"
 #include "agent/network/overlay/node_status.h"
 #include "shared/async/async.h"
 #include "shared/async/timeout.h"
@@ -32,6 +33,12 @@ Task<> connectLocally(quint16 port)
 
 } // namespace
 
+bool isVacating(const operations::Context &context, const QString &machineId)
+{
+    const FleetTask task = context.fleet.state().tasks().value(machineId);
+    return task.kind == FleetTask::Kind::Drain && task.cordonsNode();
+}
+
 Holder::Holder(const operations::Context &context, const Table &table, LocalVote voteHere)
     : m_context(context)
     , m_table(table)
@@ -40,6 +47,11 @@ Holder::Holder(const operations::Context &context, const Table &table, LocalVote
 {
     m_requestTimer.setTimerType(Qt::PreciseTimer);
     m_worker.setMaxThreadCount(1);
+    connect(&context.fleet, &fleet::Service::stopping, this, [this](const auto &delay) {
+        m_isStopping = true;
+        m_stopDelay = m_held.isEmpty() ? nullptr : delay;
+        check();
+    });
 }
 
 Holder::~Holder()
@@ -66,6 +78,12 @@ QString Holder::obstacleTo(const Allocation &allocation) const
     const control::WorkloadSettings &node = m_context.agent.workloads;
     if (node.nodeIp.startsWith(u"127.")) // it shares the machine's network with other nodes
         return "the node has a loopback address";
+    if (m_isStopping)
+        return "the agent is stopping";
+    // The voters have stopped renewing it, so release it before the votes expire.
+    if (m_held.contains(allocation.address) && isVacating(m_context, m_context.agent.machineId) &&
+        nowMs() >= m_claimant.renewableUntilMs(allocation.address))
+        return "the node is drained";
     if (allocation.port != 0 && !m_openPorts.contains(allocation.port))
         return QStringLiteral("port %1 accepts no connections").arg(allocation.port);
     if (!allocation.isService())
@@ -176,12 +194,14 @@ void Holder::requestVotes()
     request.obstacles = m_obstacles;
     const control::FeatureContext &agent = m_context.agent;
     const QCborMap params = api::toMap(request);
+    // A stopping agent stays until the voters have the request that releases its addresses.
+    const auto delay = m_held.isEmpty() ? std::exchange(m_stopDelay, {}) : nullptr;
     for (const control::Member &member : agent.membership.members()) {
         if (member.worker || member.nodeId == agent.machineId)
             continue;
         agent.links.call(
             member.nodeId, api::kAddressLease.name, params, int(kVoteMs),
-            [self = QPointer<Holder>(this), voter = member.nodeId,
+            [self = QPointer<Holder>(this), voter = member.nodeId, delay,
              sequence = request.sequence](const Result<QCborMap> &reply) {
                 if (self && reply)
                     self->noteReply(voter, sequence, api::fromCbor<api::AddressLeaseReply>(*reply));
@@ -194,7 +214,8 @@ void Holder::requestVotes()
 void Holder::noteReply(
     const QString &voter, qint64 sequence, const Result<api::AddressLeaseReply> &reply)
 {
-    if (reply && m_claimant.noteReply(voter, sequence, *reply, nowMs()))
+    const bool isExtended = reply && m_claimant.noteReply(voter, sequence, *reply, nowMs());
+    if (isExtended || (!m_held.isEmpty() && isVacating(m_context, m_context.agent.machineId)))
         requestSync();
     scheduleRequest();
 }

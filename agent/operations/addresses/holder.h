@@ -11,6 +11,9 @@
 
 namespace qd::addresses {
 
+/// From the start of its drain until it is uncordoned, a node is an address's last resort.
+bool isVacating(const operations::Context &context, const QString &machineId);
+
 /// Competes for the addresses of which this node is a candidate, and holds those that it wins.
 class Holder : public QObject {
 public:
@@ -47,6 +50,8 @@ private:
     QSet<QString> m_held;
     bool m_isActive = false;
     bool m_needsSync = false;
+    bool m_isStopping = false;
+    std::shared_ptr<void> m_stopDelay;
     TaskHandle m_syncing;
     TaskHandle m_probing;
     SingleShotTimer m_checkTimer{[this] { check(); }, 1'000};

@@ -7,6 +7,7 @@ import signal
 import socket
 import subprocess
 import time
+from concurrent.futures import ThreadPoolExecutor
 from unittest import mock
 
 from control_client import ControlClient
@@ -197,6 +198,51 @@ class Addresses(AddressCase):
         os.kill(self.cluster.agent_pid(self.holder(API)), signal.SIGKILL)
         wait_for(lambda: not self.holders(API), 20, "the kernel removes the address")
         self.holder(API)
+        self.await_voters()
+
+    def measure_handover(self, what, old, action):
+        """The time without a holder is well below the 2.5 s after which votes expire."""
+        last_seen = [time.monotonic()]
+
+        def has_moved():
+            holders = self.holders(API)
+            if holders == [old]:
+                last_seen[0] = time.monotonic()
+            return holders not in ([], [old])
+        with ThreadPoolExecutor() as pool:
+            acting = pool.submit(action)
+            wait_for(has_moved, 30, "the address moves")
+            seconds = time.monotonic() - last_seen[0]
+            acting.result()
+        print(f"\n{what}: no node had the address for {seconds:.2f} s", flush=True)
+        with self.subTest(what), time_bound():
+            self.assertLess(seconds, 1.2)
+
+    @proves()
+    def test_5_a_drain_hands_the_address_over_unless_no_other_node_can_hold_it(self):
+        for number in range(1, self.NODES + 1):
+            self.addCleanup(self.cluster.ctl, "node", "uncordon", f"node-{number}")
+
+        def drain():
+            self.cluster.ctl("node", "drain", f"node-{drained[-1]}", "--no-wait")
+        drained = []
+        for _ in range(2):
+            drained.append(self.holder(API))
+            self.measure_handover("drain", drained[-1], drain)
+            self.assertNotIn(self.holder(API), drained)
+        drained.append(self.holder(API))
+        self.cluster.ctl("node", "drain", f"node-{drained[-1]}")
+        self.await_voters()
+        self.assertEqual(self.holders(API), drained[-1:])
+        self.cluster.ctl("node", "uncordon", f"node-{drained[0]}")
+        wait_for(lambda: self.holders(API) == drained[:1], 20, "the uncordoned node has the address")
+
+    @proves()
+    def test_5_a_stopping_agent_hands_the_address_over(self):
+        self.await_voters()
+        old = self.holder(API)
+        agent = self.cluster.agent_pid(old)
+        self.measure_handover("stop", old, lambda: os.kill(agent, signal.SIGTERM))
         self.await_voters()
 
     @proves()
