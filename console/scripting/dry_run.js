@@ -6,7 +6,7 @@
 
     const host = global.__host;
     const methods = JSON.parse(host.methods()).methods;
-    const KUBE_READS = ["get", "list", "watch", "logs"];
+    const KUBE_READS = ["get", "list", "watch", "logs", "read"];
 
     /** A method without a declaration counts as a change. */
     function isChange(method, params) {
@@ -58,7 +58,7 @@
         const verb = method === "kube" ? request.verb : undefined;
         announce(verb ? "kube." + verb : method, Object.assign({}, request, { verb: undefined }));
         const end = { dryRun: true, out: "", err: "", exitCode: 0, status: 0, names: [] };
-        const lines = verb === "apply" ? appliedObjects(request.text) : [end];
+        const lines = ["apply", "create", "replace"].includes(verb) ? appliedObjects(request.text) : [end];
         return lines.map(function (line) { return JSON.stringify(line); });
     }
 
@@ -105,7 +105,7 @@
         }
     };
     ("print alert methods snapshot subscribe unsubscribe exportStore startup why checkEdit " +
-        "endStream sleep delay hold release fail stir exit post"
+        "endStream sleep delay hold release fail stir exit post runConcurrently"
     ).split(" ").forEach(function (name) {
         wrapper[name] = function (...values) { return host[name](...values); };
     });

@@ -5,6 +5,7 @@
 //   {}                    rules are evaluated; {actions, views, rules, alerts} is posted on each
 //                         change and as a heartbeat, and {alert, firing} when an alert fires or
 //                         resolves
+//   {automation}          the same without the heartbeat, so that the script can end
 //   {view}                that view's {rows, omitted} or {problem} is posted at its interval
 //   {action, selection}   that action runs, and the script exits
 (function (global) {
@@ -117,22 +118,45 @@
 
     function customSource(read) {
         return {
-            read: () => ({ items: Array.from(read()) }),
+            read() {
+                const toReply = rows => ({ items: Array.from(rows) });
+                const rows = read();
+                return rows instanceof Promise ? rows.then(toReply) : toReply(rows);
+            },
             key: row => String(row.id ?? row.name ?? row.key ?? JSON.stringify(row)),
             name: row => row.name ?? row.id ?? row.key ?? JSON.stringify(row),
             link: () => ["", ""]
         };
     }
 
-    function poll(rule) {
-        rule.nextRead = Date.now() + (rule.intervalSeconds ?? 10) * 1000;
+    /** Passes on the result or error of `work`, at once unless it returns a promise. */
+    function settle(work, onResult, onError) {
         try {
-            const reply = rule.from.read();
-            rule.rows = new Map(reply.items.map(row => [rule.from.key(row), row]));
-            rule.readProblem = (reply.warnings || []).join("; ");
+            const result = work();
+            if (result instanceof Promise)
+                result.then(onResult).catch(onError);
+            else
+                onResult(result);
         } catch (error) {
-            rule.readProblem = String(error);
+            onError(error);
         }
+    }
+
+    /** A promise would count as true, or be shown as text. */
+    function synchronous(name, result) {
+        if (result instanceof Promise)
+            checks.reject(`${name} cannot be async; do the waiting in a source function`);
+        return result;
+    }
+
+    function poll(rule) {
+        const nextRead = Date.now() + (rule.intervalSeconds ?? 10) * 1000;
+        const finish = readProblem => Object.assign(rule, { readProblem, nextRead, isDirty: true });
+        rule.nextRead = Infinity;
+        settle(rule.from.read, function (reply) {
+            rule.rows = new Map(reply.items.map(row => [rule.from.key(row), row]));
+            finish((reply.warnings || []).join("; "));
+        }, error => finish(String(error)));
     }
 
     function subscribe(rule) {
@@ -149,8 +173,8 @@
         const row = rule.rows.get(id);
         const subject = clip((rule.from.name || rule.from.key)(row));
         const [kind, key] = rule.from.link(row);
-        const text = rule.message ? clip(rule.message(row)) : subject;
-        const severity = rule.severity || "warning";
+        const text = rule.message ? clip(synchronous("message", rule.message(row))) : subject;
+        const severity = (rule.severity || "warning").toLowerCase();
         return { title: rule.title, id: clip(id), severity, subject, text, since, kind, key };
     }
 
@@ -163,7 +187,7 @@
             try {
                 if (rule.from.read && row.stale)
                     unknown.add(key);
-                else if (!(oldest && row.time < oldest) && rule.when(row))
+                else if (!(oldest && row.time < oldest) && synchronous("when", rule.when(row)))
                     matching.add(key);
             } catch (error) {
                 unknown.add(key);
@@ -211,10 +235,8 @@
     }
 
     function tick(rule) {
-        if (rule.from.read && Date.now() >= rule.nextRead) {
+        if (rule.from.read && Date.now() >= rule.nextRead)
             poll(rule);
-            rule.isDirty = true;
-        }
         const now = Date.now();
         // A condition may depend on the time, so it is also evaluated without a change.
         if (rule.rows && (rule.isDirty || rule.pending || now - rule.evaluated >= HEARTBEAT_MS)) {
@@ -297,19 +319,22 @@
 
     function refreshView() {
         const view = views.find(candidate => candidate.title === request.view);
-        try {
+        function finish(message) {
+            __host.post(JSON.stringify(message));
+            const seconds = Math.min(3600, Math.max(1, view?.intervalSeconds ?? 5));
+            __host.delay(seconds * 1000, refreshView);
+        }
+        settle(function () {
             if (!view)
                 throw new Error(`The view "${request.view}" is not registered`);
-            const all = view.rows();
+            return view.rows();
+        }, function (all) {
             if (!Array.isArray(all))
                 checks.reject("rows must return a list");
             const counts = new Map();
             const rows = all.slice(0, MAX_ROWS).map((row, i) => viewRow(view, row, i, counts));
-            __host.post(JSON.stringify({ rows, omitted: all.length - rows.length }));
-        } catch (error) {
-            __host.post(JSON.stringify({ problem: clip(error) }));
-        }
-        __host.delay(Math.min(3600, Math.max(1, view?.intervalSeconds ?? 5)) * 1000, refreshView);
+            finish({ rows, omitted: all.length - rows.length });
+        }, error => finish({ problem: clip(error) }));
     }
 
     function runAction() {
@@ -367,7 +392,7 @@
                 title, source: is.either(oneOf(Object.keys(SOURCES)), is.callback),
                 when: is.callback, message: optional(is.callback),
                 onFire: optional(is.callback), onResolve: optional(is.callback),
-                severity: optional(oneOf(["warning", "error"])),
+                severity: optional(oneOf(["warning", "error", "Warning", "Error"])),
                 holdSeconds: seconds, intervalSeconds: seconds, windowSeconds: seconds
             })
         },
@@ -378,14 +403,13 @@
         }
     });
 
-    // A delay ends only after the script's top level has run.
     if (isAction) {
-        __host.delay(0, runAction);
+        __runtime.afterMain(runAction);
     } else if (isView) {
-        __host.delay(0, refreshView);
+        __runtime.afterMain(refreshView);
         repeat(HEARTBEAT_MS, function () { __host.post("{}"); });
-    } else if (request !== null) {
-        __host.delay(0, function () { postStatus(true); });
+    } else if (request !== null && !request.automation) {
+        __runtime.afterMain(function () { postStatus(true); });
         repeat(HEARTBEAT_MS, function () { postStatus(true); });
     }
 })(this);

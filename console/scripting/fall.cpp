@@ -92,8 +92,11 @@ Result<void> limitMemory(int memoryMiB)
     const std::uint64_t more = std::uint64_t(memoryMiB) * kMiB;
     g_limit = now + more;
     g_narrow = more / 4;
-    const rlimit limit{g_limit, g_limit};
-    if (setrlimit(RLIMIT_AS, &limit) != 0)
+    // Only the soft limit, so that esbuild can be started without it.
+    rlimit limit = {};
+    const bool isKnown = getrlimit(RLIMIT_AS, &limit) == 0;
+    limit.rlim_cur = g_limit;
+    if (!isKnown || setrlimit(RLIMIT_AS, &limit) != 0)
         return fail(
             code::io, QStringLiteral("Cannot limit the script's memory: %1")
                           .arg(QString::fromLocal8Bit(strerror(errno))));

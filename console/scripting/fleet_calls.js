@@ -6,23 +6,25 @@ this.__fleetCalls = function (cluster, checks, freeze) {
     const is = checks.types;
     const optional = is.optional;
     const POLL_MS = 250;
+    const poll = __promiseCalls.poll;
 
     function tasks() { return freeze(JSON.parse(__host.snapshot("fleetTasks", "{}"))).items; }
 
-    function waitForEnd(started, untilCanary) {
+    /** Returns what `finish` makes of the task once it has ended. */
+    function waitForEnd(started, untilCanary, finish) {
+        const isRunning = row => row.stage === "Running" && !(row.awaitsPromotion && untilCanary);
         let task = started;
         let wasListed = false; // the connected node's copy can lag behind the reply
-        while (task.stage === "Running" && !(task.awaitsPromotion && untilCanary)) {
-            __host.sleep(POLL_MS);
+        return !isRunning(task) ? finish(task) : poll(POLL_MS, function () {
             const current = tasks().find(function (row) {
                 return row.id === started.id && row.since >= started.since;
             });
             if (current ? current.kind !== started.kind : wasListed)
-                return freeze(Object.assign({}, task, { stage: "Cancelled" }));
+                return finish(freeze(Object.assign({}, task, { stage: "Cancelled" })));
             wasListed = Boolean(current);
             task = current && (current.goesBack || !started.goesBack) ? current : task;
-        }
-        return task;
+            return isRunning(task) ? undefined : finish(task);
+        });
     }
 
     function runTask(method, request, options, description) {
@@ -35,7 +37,11 @@ this.__fleetCalls = function (cluster, checks, freeze) {
         const started = cluster.call(method, fields);
         if (started.dryRun || options.wait === false)
             return started;
-        const task = waitForEnd(started, method === "unit.canary");
+        return waitForEnd(started, method === "unit.canary",
+            task => checkOutcome(task, method, description));
+    }
+
+    function checkOutcome(task, method, description) {
         const failed = task.moves.filter(function (move) { return move.state === "Failed"; });
         // A finished rollback leaves its rollout Stopped.
         const isComplete = method === "unit.rollback" ? task.stage === "Stopped" && task.goesBack
@@ -43,7 +49,9 @@ this.__fleetCalls = function (cluster, checks, freeze) {
         if (task.stage === "Running" || (isComplete && !failed.length))
             return task;
         const reason = (task.kind !== "Drain" && task.reason) ||
-            failed.map(function (move) { return move.unit + " is not running"; }).join(", ");
+            failed.map(function (move) { return move.unit + " is not running"; }).join(", ") ||
+            task.moves.filter(move => move.state === "Blocked")
+                .map(move => `${move.unit} is blocked: ${move.reason}`).join(", ");
         const message = `${description} did not succeed (stage ${task.stage})`;
         throw Object.assign(new Error(reason ? message + ": " + reason : message),
             { code: "conflict", task });

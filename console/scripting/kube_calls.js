@@ -45,6 +45,11 @@ this.__kubeCalls = function (checks, freeze) {
         return Object.freeze({ stop: function () { __host.endStream(stream); } });
     }
 
+    function write(verb, object, options) {
+        const text = checks.encode("cluster.kube." + verb, object);
+        return read({ verb, text, options }).objects[0];
+    }
+
     function revisionOf(replicaSet) {
         return Number(replicaSet.metadata.annotations?.["deployment.kubernetes.io/revision"] ?? 0);
     }
@@ -66,6 +71,22 @@ this.__kubeCalls = function (checks, freeze) {
                 }).join("\n");
             const objects = read({ verb: "apply", text, options }).objects;
             return is.object.accepts(manifest) && manifest.kind !== "List" ? objects[0] : objects;
+        },
+        create: function (object, options) { return write("create", object, options); },
+        replace: function (object, options) { return write("replace", object, options); },
+        request: function (method, path, options) {
+            const body = options?.body ?? "";
+            const text = typeof body === "string" ? body : checks.encode("cluster.kube.request", body);
+            const verb = method.toUpperCase() === "GET" ? "read" : "request";
+            const out = read({
+                verb, method: method.toUpperCase(), path, text,
+                options: { query: options?.query, contentType: options?.contentType }
+            }).out;
+            try {
+                return freeze(JSON.parse(out));
+            } catch (error) {
+                return out;
+            }
         },
         remove: function (kind, name, options) { read({ verb: "remove", kind, name, options }); },
         scale: function (kind, name, replicas, options) {
@@ -112,6 +133,10 @@ this.__kubeCalls = function (checks, freeze) {
         expected: "a whole number that is not negative",
         accepts: function (value) { return value === (value | 0) && value >= 0; }
     };
+    const patchType = {
+        expected: '"merge", "json", "strategic" or "apply"',
+        accepts: value => ["merge", "json", "strategic", "apply"].includes(value)
+    };
     function scoped(fields) { return is.options(Object.assign({ namespace: text }, fields)); }
     const query = scoped({ allNamespaces: flag, labelSelector: text, fieldSelector: text });
     const named = { kind: is.string, name: is.string, options: scoped() };
@@ -121,7 +146,13 @@ this.__kubeCalls = function (checks, freeze) {
         restart: named,
         patch: {
             kind: is.string, name: is.string, patch: is.either(is.object, is.list),
-            options: scoped()
+            options: scoped({ type: optional(patchType), subresource: text, force: flag, dryRun: flag })
+        },
+        create: { object: is.object, options: scoped({ dryRun: flag }) },
+        replace: { object: is.object, options: scoped({ dryRun: flag }) },
+        request: {
+            method: is.string, path: is.string,
+            options: is.options({ body: is.any, contentType: text, query: optional(is.object) })
         },
         rollBack: { deployment: is.string, revision: optional(count), options: scoped() },
         list: { kind: is.string, options: query },

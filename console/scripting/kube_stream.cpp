@@ -77,8 +77,10 @@ private:
         const kube::Resource *type = kubeclient::findBuiltIn(kind);
         if (!kube::isDnsLabel(m_namespace))
             reject(QStringLiteral("Invalid namespace \"%1\"").arg(m_namespace));
-        else if (verb == u"apply")
-            finishWith(apply());
+        else if (verb == u"apply" || verb == u"create" || verb == u"replace")
+            finishWith(writeObjects(verb));
+        else if (verb == u"read" || verb == u"request")
+            finishWith(request(verb == u"read"));
         else if (verb == u"logs")
             readLogs();
         else if (verb == u"exec")
@@ -133,14 +135,8 @@ private:
                     send({{"object", object}});
             });
         }
-        if (verb == u"patch") {
-            const QByteArray body = kube::stringAt(m_request, "text").toUtf8();
-            const auto format =
-                body.startsWith('[') ? kube::PatchType::Json : kube::PatchType::Merge;
-            const auto patched = co_await m_client.patch(type, m_namespace, m_name, format, body);
-            co_return patched.map(
-                [this](const kubeclient::Written &result) { sendWritten(result); });
-        }
+        if (verb == u"patch")
+            co_return co_await patch(type);
         const int replicas = m_request.value(u"replicas").toInt(-1);
         auto change = verb == u"scale" ? m_client.scale(type, m_namespace, m_name, replicas)
                                        : m_client.remove(type, m_namespace, m_name);
@@ -148,7 +144,55 @@ private:
         co_return written.map([this](const kubeclient::Written &result) { sendWritten(result); });
     }
 
-    Task<> apply()
+    Task<> patch(kube::Resource type)
+    {
+        using kube::PatchType;
+        static const QHash<QString, PatchType> formats{
+            {"json", PatchType::Json},
+            {"merge", PatchType::Merge},
+            {"strategic", PatchType::Strategic},
+            {"apply", PatchType::Apply}};
+        const QString part = kube::stringAt(m_options, "subresource");
+        if (m_name.isEmpty() || m_name.contains(u'/') || part.contains(u'/'))
+            co_return fail(code::badInput, QStringLiteral("Invalid name \"%1\"").arg(m_name));
+        kubeclient::Request request;
+        request.method = "PATCH";
+        request.path =
+            type.path(m_namespace) + u'/' + m_name + (part.isEmpty() ? part : u'/' + part);
+        request.body = kube::stringAt(m_request, "text").toUtf8();
+        request.contentType = kube::contentTypeOf(formats.value(
+            kube::stringAt(m_options, "type"),
+            request.body.startsWith('[') ? PatchType::Json : PatchType::Merge));
+        request.add("fieldManager", "quarterdeck");
+        request.add("force", kube::boolAt(m_options, "force") ? "true" : "");
+        request.add("dryRun", kube::boolAt(m_options, "dryRun") ? "All" : "");
+        const auto patched = co_await m_client.send(request);
+        co_return patched.map([this](const kubeclient::Written &result) { sendWritten(result); });
+    }
+
+    /// The verb decides whether it is a read, because read-only mode and dry runs go by the verb.
+    Task<> request(bool isRead)
+    {
+        kubeclient::Request request;
+        request.method = isRead ? "GET" : kube::stringAt(m_request, "method").toLatin1();
+        request.path = kube::stringAt(m_request, "path");
+        if (!QByteArrayList{"GET", "POST", "PUT", "PATCH", "DELETE"}.contains(request.method) ||
+            !request.path.startsWith(u'/') || request.path.contains(u'?'))
+            co_return fail(code::badInput, "Expected an HTTP method, and a path without a query");
+        request.body = kube::stringAt(m_request, "text").toUtf8();
+        if (!request.body.isEmpty())
+            request.contentType = m_options.value(u"contentType")
+                                      .toString("application/json")
+                                      .simplified()
+                                      .toLatin1();
+        const QJsonObject query = kube::objectAt(m_options, "query");
+        for (auto item = query.begin(); item != query.end(); ++item)
+            request.query.emplaceBack(item.key(), item.value().toVariant().toString());
+        const auto body = co_await m_client.read(request);
+        co_return body.map([this](const QByteArray &bytes) { sendText(bytes, false); });
+    }
+
+    Task<> writeObjects(QString verb)
     {
         const auto documents = kube::parseYamlDocuments(kube::stringAt(m_request, "text").toUtf8());
         QD_CO_TRY(documents);
@@ -164,7 +208,10 @@ private:
         const kubeclient::WriteOptions options{
             m_namespace, kube::boolAt(m_options, "dryRun"), kube::boolAt(m_options, "force")};
         for (const QJsonObject &object : std::as_const(objects)) {
-            QD_CO_TRY_ASSIGN(written, co_await m_client.apply(object, options));
+            auto writing = verb == u"create"    ? m_client.create(object, options)
+                           : verb == u"replace" ? m_client.replace(object, options)
+                                                : m_client.apply(object, options);
+            QD_CO_TRY_ASSIGN(written, co_await writing);
             sendWritten(*written);
         }
         co_return {};

@@ -113,16 +113,36 @@
         return new Promise(function (resolve) { __host.delay(Number(milliseconds), resolve); });
     };
 
+    /** waitUntil() for a condition that returns a promise. */
+    function waitAsync(first, condition, end, timeout) {
+        return new Promise(function (resolve, reject) {
+            function check(promise) {
+                promise.then(function (value) {
+                    if (value)
+                        resolve(value);
+                    else if (Date.now() > end)
+                        reject(timeout);
+                    else
+                        __host.delay(100, () => check(Promise.resolve().then(() => condition())));
+                }, reject);
+            }
+            check(first);
+        });
+    }
+
     /** Calls `condition` until it returns something true, for at most `seconds`. */
     global.waitUntil = function (condition, seconds, what) {
         const limit = seconds === undefined ? 30 : seconds;
         const end = Date.now() + limit * 1000;
+        const timeout = new Error("Timed out after " + limit + " s" + (what ? ": " + what : ""));
         for (;;) {
             const value = condition();
+            if (value instanceof Native)
+                return waitAsync(value, condition, end, timeout);
             if (value)
                 return value;
             if (Date.now() > end)
-                throw new Error("Timed out after " + limit + " s" + (what ? ": " + what : ""));
+                throw timeout;
             global.sleep(100);
         }
     };
@@ -728,6 +748,8 @@
         }));
     }
 
+    cluster.kv = global.__kvCalls(cluster, checks, freeze); // kv_calls.js
+    delete global.__kvCalls;
     cluster.kube = global.__kubeCalls(checks, freeze); // kube_calls.js
     delete global.__kubeCalls;
     Object.assign(cluster, global.__fleetCalls(cluster, checks, freeze)); // fleet_calls.js
@@ -738,6 +760,8 @@
     guardCluster();
     guardRebootLock();
     guardStore();
+    global.__promiseCalls.addTo(cluster); // promise_calls.js
+    delete global.__promiseCalls;
     global.cluster = Object.freeze(cluster);
 
     /** Tells a person: the console shows it as a notification. */

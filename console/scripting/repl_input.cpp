@@ -81,8 +81,8 @@ private:
             return Last::Value;
         m_words.insert(word);
         m_isHead = word == u"if" || word == u"for" || (word == u"while" && m_previous != u"}");
-        const bool needsOperand =
-            isListed(word, u"case const do else in instanceof let new return throw typeof var");
+        const bool needsOperand = isListed(
+            word, u"await case const do else in instanceof let new return throw typeof var");
         return needsOperand ? Last::Operator : Last::Value;
     }
 
@@ -151,10 +151,16 @@ bool isCompleteInput(const QString &text)
     return InputScanner(text).isComplete();
 }
 
+bool containsWord(const QString &text, const QString &word)
+{
+    return InputScanner(text).words().contains(word);
+}
+
 QString declarationPrefix(const QString &text)
 {
     constexpr QStringView kReserved =
-        u"arguments break case catch class const continue debugger default delete do else enum "
+        u"arguments await break case catch class const continue debugger default delete do else "
+        u"enum "
         u"eval export extends false finally for function if import in instanceof let new null "
         u"return static super switch this throw true try typeof var void while with yield";
     const InputScanner scanner(text);

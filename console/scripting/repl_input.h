@@ -12,6 +12,9 @@ inline constexpr qsizetype kMaxReplInputBytes = 1 << 20;
 /// after an operator or the head of an `if` or a loop.
 bool isCompleteInput(const QString &text);
 
+/// Whether the text has this identifier or keyword outside of literals and comments.
+bool containsWord(const QString &text, const QString &word);
+
 /// The engine forgets top-level `let`, `const` and `class` declarations after each evaluation.
 /// Returns a one-line statement to put before `text`. It passes accessors for every identifier to
 /// repl_support.js, which keeps those that `text` declares.

@@ -29,6 +29,8 @@
             return "[Function]";
         if (Object(value) !== value || value instanceof Error || value instanceof RegExp)
             return String(value);
+        if (value instanceof __runtime.library.URL)
+            return value.href;
         if (value instanceof Date)
             return value.toJSON() || "Invalid Date";
         if (value instanceof Promise)
@@ -83,6 +85,12 @@
                     get: binding.get, set: setterOf(binding), configurable: true, enumerable: true
                 });
             });
+        },
+        global,
+        /** For a `var` of a lowered input, which runs inside a function. */
+        declareVariable(name) {
+            if (!Object.hasOwn(global, name))
+                global[name] = undefined;
         },
         /** Runs after an input. Withdraws the declarations that it did not reach. */
         settle() {

@@ -111,7 +111,7 @@ QFuture<Result<QCborMap>> markedCall(
 bool isChangeRequest(const QString &method, const QCborMap &params)
 {
     if (method == kKubeStream) {
-        static const QStringList reads{"get", "list", "watch", "logs"};
+        static const QStringList reads{"get", "list", "watch", "logs", "read"};
         return !reads.contains(params.value(QLatin1String("verb")).toString());
     }
     static const api::Catalog catalog = api::catalog();
@@ -183,23 +183,12 @@ struct ScriptBridge::Remote : QObject {
 ScriptBridge::ScriptBridge(ScriptEngine &engine, session::Client &client)
     : m_engine(engine)
     , m_client(client)
+    , m_readings(new QObject, &QObject::deleteLater)
 {
+    m_readings->moveToThread(m_client.thread());
 }
 
 ScriptBridge::~ScriptBridge() = default;
-
-QJSValue ScriptBridge::errorObject(const Error &error)
-{
-    QJSValue object =
-        m_engine.m_engine.newErrorObject(QJSValue::GenericError, session::errorText(error));
-    object.setProperty(QStringLiteral("code"), error.code);
-    return object;
-}
-
-void ScriptBridge::raise(const Error &error)
-{
-    m_engine.m_engine.throwError(errorObject(error));
-}
 
 bool ScriptBridge::refuseChange(const QString &method, const QCborMap &params)
 {
@@ -222,12 +211,14 @@ void ScriptBridge::stir()
 
 void ScriptBridge::print(const QString &line)
 {
-    m_engine.say(line, OutputKind::Print);
+    if (!isRepeating())
+        m_engine.say(line, OutputKind::Print);
 }
 
 void ScriptBridge::alert(const QString &line)
 {
-    m_engine.say(line, OutputKind::Alert);
+    if (!isRepeating())
+        m_engine.say(line, OutputKind::Alert);
 }
 
 QString ScriptBridge::methods() const
@@ -254,9 +245,51 @@ QCborMap ScriptBridge::parsed(const QString &params)
     return QCborMap::fromJsonObject(QJsonDocument::fromJson(params.toUtf8()).object());
 }
 
+void ScriptBridge::runConcurrently(const QJSValue &attempt)
+{
+    const int id = m_nextId++;
+    m_callbacks.insert(id, attempt);
+    runAttempt({id, {}});
+}
+
+void ScriptBridge::runAttempt(Attempt attempt)
+{
+    const QJSValue function = m_callbacks.value(attempt.id);
+    Attempt *const outer = std::exchange(m_attempt, &attempt);
+    m_engine.enter([&](QStringList *) { return function.call(); });
+    m_attempt = outer;
+    if (attempt.used <= attempt.results.size()) // it is not suspended
+        forget(attempt.id);
+}
+
+template <class T>
+Result<T> ScriptBridge::suspend(const std::function<QFuture<Result<T>>()> &start)
+{
+    const qsizetype index = m_attempt->used++;
+    if (index < m_attempt->results.size()) {
+        const auto *const recorded = std::any_cast<Result<T>>(&m_attempt->results.at(index));
+        return recorded ? *recorded : qd::fail(code::conflict, "The call's arguments have changed");
+    }
+    const auto resume = [this, id = m_attempt->id,
+                         earlier = m_attempt->results](const Result<T> &result) {
+        QMetaObject::invokeMethod(this, [this, id, earlier, result] {
+            if (m_callbacks.contains(id))
+                runAttempt({id, QList<std::any>(earlier) << std::any(result)});
+        });
+    };
+    if (index == m_attempt->results.size())
+        QMetaObject::invokeMethod(&m_client, [this, start, resume] {
+            const auto kept = std::make_shared<std::function<QFuture<Result<T>>()>>(start);
+            (*kept)().then(&m_client, [kept, resume](const Result<T> &result) { resume(result); });
+        });
+    return qd::fail(QStringLiteral("suspended"), {});
+}
+
 template <class T>
 Result<T> ScriptBridge::halt(const std::function<QFuture<Result<T>>()> &start)
 {
+    if (m_attempt != nullptr)
+        return suspend(start).or_else([this](const Error &error) { raise(error); });
     const auto owed = std::make_shared<Handover<Result<T>>>();
     // The operation outlives an interrupted caller, so `start` must capture by value.
     const auto kept = std::make_shared<std::function<QFuture<Result<T>>()>>(start);
@@ -320,7 +353,7 @@ void ScriptBridge::begin(
                     const QJSValue callback = m_callbacks.take(id);
                     m_engine.enter([&](QStringList *) {
                         return result ? callback.call({QJSValue(), toScriptJson(*result)})
-                                      : callback.call({errorObject(result.error())});
+                                      : callback.call({m_engine.errorObject(result.error())});
                     });
                     m_engine.endWhenIdle();
                 });
@@ -418,46 +451,43 @@ int ScriptBridge::openStream(const QString &method, const QCborMap &params, cons
     return id;
 }
 
+/// Runs in the client's thread. Destroying `owner` cancels it.
+QFuture<Result<QStringList>>
+ScriptBridge::collectLines(QObject *owner, const QString &method, const QCborMap &params)
+{
+    const auto promise = std::make_shared<QPromise<Result<QStringList>>>();
+    const auto lines = std::make_shared<QStringList>();
+    const session::Staleness staleness = session::stalenessOf(m_client);
+    auto *const remote = new Remote;
+    remote->setParent(owner);
+    remote->stream = opened(method, params);
+    promise->start();
+    QObject::connect(
+        remote->stream.get(), &session::ByteStream::received, remote,
+        [remote, lines](const QByteArray &bytes) { *lines += remote->take(bytes); });
+    QObject::connect(
+        remote->stream.get(), &session::ByteStream::ended, remote, [=](const Error &error) {
+            if (staleness.isTotal() && method.startsWith(QLatin1String("store."))) {
+                for (QString &line : *lines)
+                    line = textOf(session::markStale(parsed(line), staleness).toJsonObject());
+            }
+            promise->addResult(
+                error.code.isEmpty() ? Result<QStringList>(*lines) : qd::fail(error));
+            promise->finish();
+            remote->deleteLater();
+        });
+    return promise->future();
+}
+
 QStringList ScriptBridge::readStream(const QString &method, const QString &params)
 {
     const QCborMap map = parsed(params);
     if (refuseChange(method, map))
         return {};
-    struct Reading {
-        Remote remote;
-        QStringList lines;
-        session::Staleness staleness;
-        Handover<Error> ended; ///< its code is empty when the stream ended in order
+    const auto start = [this, owner = m_readings, method, map] {
+        return collectLines(owner.get(), method, map);
     };
-    const QSharedPointer<Reading> reading(new Reading);
-    reading->remote.moveToThread(m_client.thread());
-    QMetaObject::invokeMethod(&m_client, [this, method, map, reading] {
-        reading->staleness = session::stalenessOf(m_client);
-        reading->remote.stream = opened(method, map);
-        session::ByteStream *stream = reading->remote.stream.get();
-        QObject::connect(
-            stream, &session::ByteStream::received, &reading->remote,
-            [reading = reading.get()](const QByteArray &bytes) {
-                reading->lines += reading->remote.take(bytes);
-            });
-        QObject::connect(
-            stream, &session::ByteStream::ended, &reading->remote,
-            [reading = reading.get()](const Error &error) { reading->ended.give(error); });
-    });
-    m_engine.m_turn.startedMs.store(0);
-    const std::optional<Error> end = reading->ended.take(m_engine.m_interrupted);
-    m_engine.m_turn.startedMs.store(SystemClock().monotonicMs());
-    const Error error = end.value_or(interruptedError());
-    // After an interrupt, the client's thread may still be writing to `reading`.
-    QStringList lines = end ? reading->lines : QStringList();
-    if (end && reading->staleness.isTotal() && method.startsWith(QLatin1String("store."))) {
-        for (QString &line : lines)
-            line = textOf(session::markStale(parsed(line), reading->staleness).toJsonObject());
-    }
-    QMetaObject::invokeMethod(&m_client, [reading] { reading->remote.stream.reset(); });
-    if (!error.code.isEmpty())
-        raise(error);
-    return lines;
+    return halt<QStringList>(start).value_or(QStringList());
 }
 
 QString ScriptBridge::publishRelease(const QString &path, const QString &params)
@@ -588,6 +618,10 @@ void ScriptBridge::cancelAll()
     m_callbacks.clear();
     m_remotes.clear();
     m_holds = 0;
+    QMetaObject::invokeMethod(&m_client, [owner = m_readings] {
+        for (QObject *const reading : owner->children())
+            reading->deleteLater();
+    });
 }
 
 void ScriptBridge::forget(int id)
@@ -595,8 +629,7 @@ void ScriptBridge::forget(int id)
     m_callbacks.remove(id);
     m_remotes.remove(id);
     // The script may be in the middle of a callback: look again when it is out of it.
-    QMetaObject::invokeMethod(
-        this, [this] { m_engine.endWhenIdle(); }, Qt::QueuedConnection);
+    m_engine.checkIdleLater();
 }
 
 void ScriptBridge::deliver(int id, const QString &text)
@@ -644,8 +677,7 @@ void ScriptBridge::delay(double milliseconds, const QJSValue &done)
 void ScriptBridge::release()
 {
     --m_holds;
-    QMetaObject::invokeMethod(
-        this, [this] { m_engine.endWhenIdle(); }, Qt::QueuedConnection);
+    m_engine.checkIdleLater();
 }
 
 void ScriptBridge::fail(const QJSValue &error)

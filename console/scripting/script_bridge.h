@@ -5,6 +5,7 @@
 
 #include <QHash>
 #include <QSharedPointer>
+#include <any>
 
 namespace qd::scripting {
 
@@ -36,6 +37,10 @@ public:
     /// Answers later: done(error) or done(undefined, text).
     Q_INVOKABLE void
     begin(const QString &method, const QString &params, const QString &node, const QJSValue &done);
+    /// Makes blocking calls concurrent. In `attempt`, a call that would block starts its operation
+    /// and throws "suspended". When the result arrives, `attempt` runs again from its start, and
+    /// the calls so far return their recorded results. What it prints is not repeated.
+    Q_INVOKABLE void runConcurrently(const QJSValue &attempt);
     Q_INVOKABLE int
     subscribe(const QString &collection, const QString &params, const QJSValue &onChange);
     Q_INVOKABLE void unsubscribe(int id);
@@ -76,15 +81,24 @@ public:
 
 private:
     struct Remote; // what lives in the client's thread for one subscription or stream
+    struct Attempt {
+        int id = 0; ///< of its function in m_callbacks
+        QList<std::any> results;
+        qsizetype used = 0;
+    };
+    void runAttempt(Attempt attempt);
+    bool isRepeating() const { return m_attempt && m_attempt->used < m_attempt->results.size(); }
+    template <class T>
+    Result<T> suspend(const std::function<QFuture<Result<T>>()> &start);
+    QFuture<Result<QStringList>>
+    collectLines(QObject *owner, const QString &method, const QCborMap &params);
     static QCborMap parsed(const QString &params);
     /// Halts the script until `start`, run in the client's thread, has handed over its result.
     template <class T>
     Result<T> halt(const std::function<QFuture<Result<T>>()> &start);
     void deliver(int id, const QString &text);
     void streamEnded(int id, const Error &error);
-    /// An Error with the message for a person and, as `code`, the one for programs.
-    QJSValue errorObject(const Error &error);
-    void raise(const Error &error);
+    void raise(const Error &error) { m_engine.raise(error); }
     /// Throws if the script is read-only and the request is a change.
     bool refuseChange(const QString &method, const QCborMap &params = {});
     void forget(int id);
@@ -96,6 +110,8 @@ private:
     bool m_stirred = false;
     QHash<int, QJSValue> m_callbacks;
     QHash<int, QSharedPointer<Remote>> m_remotes;
+    QSharedPointer<QObject> m_readings; ///< in the client's thread: owns what collectLines() reads
+    Attempt *m_attempt = nullptr;       ///< while one runs
     int m_nextId = 1;
     int m_holds = 0;
 };

@@ -1,8 +1,12 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/scripting/script_engine.h"
 
+#include "console/client/session/error_text.h"
+#include "console/scripting/lowering.h"
 #include "console/scripting/repl_input.h"
 #include "console/scripting/script_bridge.h"
+#include "console/scripting/script_runtime.h"
+#include "console/scripting/script_system.h"
 #include "shared/base/clock.h"
 
 #include <QCoreApplication>
@@ -21,11 +25,16 @@ constexpr qsizetype kMaxTraceFrames = 20;
 
 QStringList builtInFiles(const ScriptOptions &options)
 {
-    QStringList files{"standard_library.js", "argument_checks.js", "formatting.js", "kube_calls.js",
-                      "fleet_calls.js",      "admin_calls.js",     "extensions.js"};
+    QStringList files{"standard_library.js", "runtime.js",      "recent_library.js",
+                      "encodings.js",        "url.js",          "argument_checks.js",
+                      "formatting.js",       "system_calls.js", "promise_calls.js",
+                      "kube_calls.js",       "kv_calls.js",     "fleet_calls.js",
+                      "admin_calls.js",      "extensions.js"};
     if (options.dryRun)
         files.append("dry_run.js");
-    files.append("prelude.js");
+    files << "prelude.js"
+          << "async_library.js"
+          << "fetch.js";
     if (options.mode == ScriptMode::Repl)
         files.append("repl_support.js");
     return files;
@@ -37,19 +46,15 @@ struct StackFrame {
     int line = 0;
 };
 
-/// The frames in the script's own files, innermost first. `stack` is the engine's trace of a throw,
-/// which is all there is for a value that is not an Error.
-QList<StackFrame> scriptFrames(const QJSValue &error, const QStringList &stack)
+QList<StackFrame> parseFrames(const QStringList &lines, bool isOfError)
 {
     static const QRegularExpression ofError(
         QStringLiteral("^(?<function>[^@]*)@(?<file>.*):(?<line>-?\\d+)$"));
     static const QRegularExpression ofThrow(
         QStringLiteral("^(?<function>[^:]*):(?<line>-?\\d+):-?\\d+:(?<file>.*)$"));
-    const QStringList lines =
-        error.isError() ? error.property(QStringLiteral("stack")).toString().split(u'\n') : stack;
     QList<StackFrame> frames;
     for (const QString &line : lines) {
-        const auto match = (error.isError() ? ofError : ofThrow).match(line);
+        const auto match = (isOfError ? ofError : ofThrow).match(line);
         if (match.hasMatch() && !match.captured(u"file").startsWith(u"qrc:"))
             frames.append(
                 {match.captured(u"function"), match.captured(u"file"),
@@ -58,15 +63,29 @@ QList<StackFrame> scriptFrames(const QJSValue &error, const QStringList &stack)
     return frames;
 }
 
-/// The engine knows ES2016 plus ?. and ??: a sentence for the mistake that newcomers make first.
-QString languageHint(const QString &text)
+/// The frames in the script's own files, innermost first. `stack` is the engine's trace of a throw,
+/// which is all there is for a value that is not an Error.
+QList<StackFrame> scriptFrames(const QJSValue &error, const QStringList &stack)
 {
-    static const QRegularExpression waits(QStringLiteral("\\b(async\\s+function|await\\s)"));
-    if (waits.match(text).hasMatch())
-        return QStringLiteral(
-            " (async/await is not supported: calls are synchronous; for concurrent calls, "
-            "use task(function* () { yield cluster.async(...) }))");
-    return {};
+    return error.isError()
+               ? parseFrames(error.property(QStringLiteral("stack")).toString().split(u'\n'), true)
+               : parseFrames(stack, false);
+}
+
+QString formatFrames(const QList<StackFrame> &frames)
+{
+    QStringList lines;
+    for (const StackFrame &frame : frames)
+        lines.append(frame.function + u'@' + frame.file + u':' + QString::number(frame.line));
+    return lines.join(u'\n');
+}
+
+/// Whether a module was rejected before any of it ran.
+bool isLoadError(const QJSValue &error)
+{
+    return error.isError() && std::ranges::all_of(scriptFrames(error, {}), [](const auto &frame) {
+               return frame.function.isEmpty();
+           });
 }
 
 } // namespace
@@ -75,6 +94,8 @@ ScriptEngine::ScriptEngine(
     session::Client &client, Turn &turn, const QStringList &arguments, const ScriptOptions &options)
     : m_turn(turn)
     , m_bridge(std::make_unique<ScriptBridge>(*this, client))
+    , m_runtime(std::make_unique<ScriptRuntime>(*this))
+    , m_system(std::make_unique<ScriptSystem>(*this, options.permissions))
     , m_options(options)
 {
     loadPrelude(arguments);
@@ -84,9 +105,13 @@ ScriptEngine::~ScriptEngine() = default;
 
 bool ScriptEngine::loadPrelude(const QStringList &arguments)
 {
-    QJSValue host = m_engine.newQObject(m_bridge.get());
-    QJSEngine::setObjectOwnership(m_bridge.get(), QJSEngine::CppOwnership);
-    m_engine.globalObject().setProperty(QStringLiteral("__host"), host);
+    const auto expose = [this](const QString &name, QObject *object) {
+        QJSEngine::setObjectOwnership(object, QJSEngine::CppOwnership);
+        m_engine.globalObject().setProperty(name, m_engine.newQObject(object));
+    };
+    expose(QStringLiteral("__host"), m_bridge.get());
+    expose(QStringLiteral("__native"), m_runtime.get());
+    expose(QStringLiteral("__system"), m_system.get());
     m_engine.globalObject().setProperty(QStringLiteral("args"), m_engine.toScriptValue(arguments));
     const QStringList files = builtInFiles(m_options);
     for (const QString &name : files) {
@@ -111,18 +136,77 @@ void ScriptEngine::run(const QString &text, const QString &fileName)
         return;
     }
     m_started = true;
-    enter([&](QStringList *stack) {
-        return m_options.mode == ScriptMode::Module ? importModule(stack)
-                                                    : m_engine.evaluate(text, fileName, 1, stack);
-    });
+    const Source source{text, fileName, m_options.directory};
+    bool needsEsbuild = false;
+    if (isBundle(text)) {
+        runBundle(text);
+    } else if (m_options.mode == ScriptMode::Module) {
+        if ((isModern(source) && hasEsbuild()) || !runModule())
+            runBundle(lowerScript(source));
+    } else {
+        needsEsbuild = syntaxErrorOf(m_engine, text).isError() || isModern(source);
+        if (needsEsbuild && hasEsbuild())
+            runBundle(lowerScript(source));
+        else
+            enter([&](QStringList *stack) { return m_engine.evaluate(text, fileName, 1, stack); });
+    }
     if (m_status != 0 && !m_finished) {
-        const QString hint = languageHint(text);
-        if (!hint.isEmpty())
-            say(hint.trimmed(), OutputKind::Error);
+        if (needsEsbuild && !hasEsbuild())
+            say(esbuildHint(), OutputKind::Error);
         finish(m_status);
         return;
     }
     endWhenIdle();
+}
+
+bool ScriptEngine::runModule()
+{
+    bool isRejected = false;
+    const bool canLower = hasEsbuild();
+    enter([&](QStringList *stack) {
+        const QJSValue result = importModule(stack);
+        isRejected = stack->isEmpty() && isLoadError(result);
+        return isRejected && canLower ? QJSValue() : result;
+    });
+    if (isRejected && !canLower)
+        say(esbuildHint(), OutputKind::Error);
+    return !(isRejected && canLower);
+}
+
+void ScriptEngine::runBundle(const Result<QString> &bundle)
+{
+    if (!bundle) {
+        m_status = 1;
+        say(bundle.error().text(), OutputKind::Error);
+        return;
+    }
+    m_isLowered = true;
+    enter([&](QStringList *stack) {
+        const QString name = callRuntime(QStringLiteral("addBundle"), {*bundle}).toString();
+        return m_engine.evaluate(*bundle, name, 1, stack);
+    });
+}
+
+void ScriptEngine::endMain(bool hasFailed, const QJSValue &value)
+{
+    m_awaitedMain = 0;
+    if (hasFailed)
+        report(value, {QString()});
+    if (hasFailed && m_options.mode != ScriptMode::Repl) {
+        finish(1);
+        m_engine.setInterrupted(true); // as after exit()
+    } else if (!hasFailed && m_options.mode == ScriptMode::Repl) {
+        enter([&](QStringList *) { return callRepl(QStringLiteral("show"), {value}); });
+    }
+    checkIdleLater();
+}
+
+QJSValue ScriptEngine::callRuntime(const QString &function, const QJSValueList &arguments)
+{
+    return m_engine.globalObject()
+        .property(QStringLiteral("__runtime"))
+        .property(function)
+        .call(arguments);
 }
 
 QJSValue ScriptEngine::importModule(QStringList *stack)
@@ -145,14 +229,33 @@ QJSValue ScriptEngine::callRepl(const QString &function, const QJSValueList &arg
 
 void ScriptEngine::evaluate(const QString &input)
 {
-    enter([&](QStringList *stack) {
-        const bool isObject = input.trimmed().startsWith(u'{') &&
-                              callRepl(QStringLiteral("isExpression"), {input}).toBool();
-        const QString code = isObject ? u'(' + input + u')' : declarationPrefix(input) + input;
-        const QJSValue result = m_engine.evaluate(code, m_fileName, 1, stack);
-        const bool failed = result.isError() || !stack->isEmpty();
-        return failed ? result : callRepl(QStringLiteral("show"), {result});
-    });
+    const Source source{input, m_fileName, m_options.directory};
+    const bool isObject = input.trimmed().startsWith(u'{') &&
+                          callRepl(QStringLiteral("isExpression"), {input}).toBool();
+    const bool needsEsbuild =
+        isModern(source) || (!isObject && syntaxErrorOf(m_engine, input).isError());
+    m_hasInput = true;
+    if (needsEsbuild && hasEsbuild()) {
+        runBundle(lowerReplInput(source));
+    } else {
+        enter([&](QStringList *stack) {
+            const QString code = isObject ? u'(' + input + u')' : declarationPrefix(input) + input;
+            const QJSValue result = m_engine.evaluate(code, m_fileName, 1, stack);
+            const bool failed = result.isError() || !stack->isEmpty();
+            return failed ? result : callRepl(QStringLiteral("show"), {result});
+        });
+        if (needsEsbuild && !m_finished)
+            say(esbuildHint(), OutputKind::Trace);
+    }
+    if (m_awaitedMain == 0)
+        finishInput();
+    else
+        endWhenIdle();
+}
+
+void ScriptEngine::finishInput()
+{
+    m_hasInput = false;
     enter([&](QStringList *) { return callRepl(QStringLiteral("settle")); });
     if (!m_finished)
         settlePromises();
@@ -183,10 +286,46 @@ void ScriptEngine::interrupt(const QString &reason)
         [this] {
             if (m_settling)
                 return;
+            if (m_awaitedMain != 0 && isInterrupted())
+                reportInterrupt();
             resume();
             endWhenIdle();
         },
         Qt::QueuedConnection);
+}
+
+std::optional<bool> ScriptEngine::askPermission(const QString &kind, const QString &subject)
+{
+    const auto answer = std::make_shared<Handover<bool>>();
+    {
+        const std::lock_guard lock(m_interruptMutex);
+        m_question = QStringList{kind, subject};
+        m_answer = answer;
+    }
+    Q_EMIT permissionWanted(kind, subject);
+    m_turn.startedMs.store(0);
+    const std::optional<bool> isGranted = answer->take(m_interrupted);
+    m_turn.startedMs.store(SystemClock().monotonicMs());
+    return isGranted;
+}
+
+void ScriptEngine::answerPermission(const QString &kind, const QString &subject, bool isGranted)
+{
+    const std::lock_guard lock(m_interruptMutex);
+    if (m_answer && m_question == QStringList{kind, subject})
+        std::exchange(m_answer, nullptr)->give(isGranted);
+}
+
+QJSValue ScriptEngine::errorObject(const Error &error)
+{
+    QJSValue object = m_engine.newErrorObject(QJSValue::GenericError, session::errorText(error));
+    object.setProperty(QStringLiteral("code"), error.code);
+    return object;
+}
+
+void ScriptEngine::raise(const Error &error)
+{
+    m_engine.throwError(errorObject(error));
 }
 
 bool ScriptEngine::isInterrupted()
@@ -215,6 +354,16 @@ void ScriptEngine::resume()
     if (m_engine.hasError())
         m_engine.catchError();
     m_bridge->cancelAll();
+    m_runtime->cancelAll();
+    m_system->cancelAll();
+    m_awaitedMain = 0;
+    checkIdleLater();
+}
+
+void ScriptEngine::callBack(const QJSValue &function, const QJSValueList &arguments)
+{
+    enter([&](QStringList *) { return function.call(arguments); });
+    endWhenIdle();
 }
 
 void ScriptEngine::enter(const std::function<QJSValue(QStringList *)> &code)
@@ -241,14 +390,19 @@ void ScriptEngine::report(const QJSValue &error, const QStringList &stack)
     if (m_finished)
         return;
     // An error of the host is thrown inside the prelude: name the script's own line instead.
-    const QList<StackFrame> frames = scriptFrames(error, stack);
+    QList<StackFrame> frames = scriptFrames(error, stack);
+    if (m_isLowered) {
+        const QJSValue mapped = callRuntime(QStringLiteral("mapStack"), {formatFrames(frames)});
+        frames = parseFrames(mapped.toString().split(u'\n'), true);
+    }
     const auto location = [this](const QString &file, int line) {
         return QStringLiteral("%1:%2").arg(shownFile(file), QString::number(line));
     };
     QString place;
     if (!frames.isEmpty())
         place = location(frames.first().file, frames.first().line) + QStringLiteral(": ");
-    else if (error.isError() && error.property(QStringLiteral("fileName")).isString())
+    else if (
+        !m_isLowered && error.isError() && error.property(QStringLiteral("fileName")).isString())
         place = location(
                     error.property(QStringLiteral("fileName")).toString(),
                     error.property(QStringLiteral("lineNumber")).toInt()) +
@@ -257,6 +411,10 @@ void ScriptEngine::report(const QJSValue &error, const QStringList &stack)
         place = m_fileName + QStringLiteral(": ");
     m_status = 1;
     say(place + error.toString(), OutputKind::Error);
+    if (m_isLowered && error.toString() == u"TypeError: Type error") // all that the engine says
+        say(QStringLiteral("    (results of calls are frozen; to change one, copy it with "
+                           "structuredClone)"),
+            OutputKind::Trace);
     if (frames.size() < 2)
         return;
     for (const StackFrame &frame : frames.mid(0, kMaxTraceFrames)) {
@@ -291,7 +449,17 @@ void ScriptEngine::say(const QString &line, OutputKind kind)
 
 bool ScriptEngine::isIdle() const
 {
-    return m_started && !m_finished && m_depth == 0 && m_bridge->isIdle();
+    return m_started && !m_finished && m_depth == 0 && !hasPendingWork();
+}
+
+bool ScriptEngine::hasPendingWork() const
+{
+    return !m_bridge->isIdle() || !m_runtime->isIdle() || !m_system->isIdle();
+}
+
+void ScriptEngine::checkIdleLater()
+{
+    QMetaObject::invokeMethod(this, &ScriptEngine::endWhenIdle, Qt::QueuedConnection);
 }
 
 void ScriptEngine::endWhenIdle()
@@ -301,6 +469,15 @@ void ScriptEngine::endWhenIdle()
     if (m_settling || !(isIdle() || isAtPrompt))
         return;
     settlePromises();
+    if (m_awaitedMain != 0 && !m_finished && !hasPendingWork()) {
+        m_awaitedMain = 0;
+        m_status = 1;
+        say(m_fileName +
+                QStringLiteral(": Error: await waits for a promise that nothing can settle"),
+            OutputKind::Error);
+    }
+    if (m_hasInput && m_awaitedMain == 0)
+        finishInput();
     if (isIdle())
         finish(m_status);
 }
@@ -311,10 +488,11 @@ void ScriptEngine::settlePromises()
 {
     m_settling = true;
     const SystemClock clock;
-    const qint64 begun = clock.monotonicMs();
+    qint64 begun = clock.monotonicMs();
     for (int quiet = 0; quiet < kQuietRounds && !m_interrupted.load() && !m_finished; ++quiet) {
         m_turn.startedMs.store(begun);
         QCoreApplication::sendPostedEvents();
+        begun = qMax(begun, m_turn.startedMs.load()); // a reaction may have waited
         if (m_bridge->takeStirred())
             quiet = -1;
     }

@@ -51,6 +51,7 @@ void ScriptHost::run(
             Q_EMIT output(line, kind);
         });
         connect(engine, &ScriptEngine::ready, this, &ScriptHost::ready);
+        connect(engine, &ScriptEngine::permissionWanted, this, &ScriptHost::permissionWanted);
         connect(engine, &ScriptEngine::finished, this, [this](int status) {
             m_watchdog.stop();
             Q_EMIT finished(status);
@@ -79,6 +80,12 @@ void ScriptHost::interrupt()
 {
     if (m_engine != nullptr)
         m_engine->interrupt(QStringLiteral("Interrupted"));
+}
+
+void ScriptHost::answerPermission(const QString &kind, const QString &subject, bool isGranted)
+{
+    if (m_engine != nullptr)
+        m_engine->answerPermission(kind, subject, isGranted);
 }
 
 void ScriptHost::watch()

@@ -30,11 +30,14 @@ public:
     void evaluate(const QString &input);
     void endInput();
     void interrupt();
+    /// See ScriptEngine.
+    void answerPermission(const QString &kind, const QString &subject, bool isGranted);
 
 Q_SIGNALS:
     void output(const QString &line, qd::scripting::OutputKind kind);
     void ready();
     void finished(int status);
+    void permissionWanted(const QString &kind, const QString &subject);
 
 private:
     void watch();

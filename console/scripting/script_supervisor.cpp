@@ -22,6 +22,8 @@ QString withoutName(const QString &complaint)
 
 const QString kText = QStringLiteral("text");
 const QString kKind = QStringLiteral("kind");
+const QString kPermission = QStringLiteral("permission");
+const QString kGranted = QStringLiteral("granted");
 
 } // namespace
 
@@ -31,14 +33,28 @@ QByteArray encodeOutput(const QString &line, OutputKind kind)
     return compactJson(object) + '\n';
 }
 
+QByteArray encodePrompt(const QString &kind, const QString &subject)
+{
+    return compactJson(QJsonObject{{kPermission, kind}, {kText, subject}}) + '\n';
+}
+
+QString textOfCommand(const QByteArray &line)
+{
+    return QJsonDocument::fromJson(line).object().value(kText).toString();
+}
+
 void dispatchReplCommand(ScriptHost &host, const QByteArray &line)
 {
+    const QJsonObject command = QJsonDocument::fromJson(line).object();
     if (line == "interrupt")
         host.interrupt();
     else if (line == "end")
         host.endInput();
+    else if (command.contains(kPermission))
+        host.answerPermission(
+            command[kPermission].toString(), command[kText].toString(), command[kGranted].toBool());
     else
-        host.evaluate(QJsonDocument::fromJson(line).object().value(kText).toString());
+        host.evaluate(command[kText].toString());
 }
 
 ScriptSupervisor::ScriptSupervisor(
@@ -104,9 +120,21 @@ void ScriptSupervisor::interrupt()
     m_process.write("interrupt\n");
 }
 
+void ScriptSupervisor::answerPermission(const QString &kind, const QString &subject, bool isGranted)
+{
+    const QJsonObject answer{{kPermission, kind}, {kText, subject}, {kGranted, isGranted}};
+    if (isRunning())
+        m_process.write(compactJson(answer) + '\n');
+}
+
 void ScriptSupervisor::launch(const QStringList &what, const QByteArray &input)
 {
     spawn(what);
+    if (m_prompts) { // standard input stays open for the answers
+        if (what.first() == u"--stdin")
+            evaluate(QString::fromUtf8(input));
+        return;
+    }
     m_process.write(input);
     m_process.closeWriteChannel();
 }
@@ -125,7 +153,11 @@ void ScriptSupervisor::spawn(const QStringList &what)
         words << QStringLiteral("--read-only");
     if (!m_extension.isEmpty())
         words << QStringLiteral("--extension") << m_extension;
-    m_process.start(m_program, words + what);
+    if (!m_directory.isEmpty())
+        words << QStringLiteral("--directory") << m_directory;
+    if (m_prompts)
+        words << QStringLiteral("--prompt");
+    m_process.start(m_program, words + permissionArguments(m_permissions) + what);
 }
 
 void ScriptSupervisor::stop()
@@ -146,6 +178,10 @@ void ScriptSupervisor::readLines()
             continue;
         }
         const QJsonObject object = QJsonDocument::fromJson(bytes).object();
+        if (object.contains(kPermission)) {
+            Q_EMIT permissionWanted(object[kPermission].toString(), object[kText].toString());
+            continue;
+        }
         const auto kind = OutputKind(object.value(kKind).toInt());
         m_sawError = m_sawError || kind == OutputKind::Error;
         Q_EMIT output(object.value(kText).toString(), kind);

@@ -29,6 +29,12 @@ public:
     void setDryRun(bool dryRun) { m_dryRun = dryRun; }
     void setReadOnly(bool readOnly) { m_readOnly = readOnly; }
     void setExtensionRequest(const QString &json) { m_extension = json; }
+    void setPermissions(const Permissions &permissions) { m_permissions = permissions; }
+    /// Where imports start, if the script's name does not tell.
+    void setDirectory(const QString &directory) { m_directory = directory; }
+    /// A missing permission then emits permissionWanted(), and the script waits for the answer.
+    void setPrompts(bool prompts) { m_prompts = prompts; }
+    void answerPermission(const QString &kind, const QString &subject, bool isGranted);
 
     /// Starts a REPL. After each ready(), call evaluate() or endInput() once. See also
     /// isCompleteInput().
@@ -50,6 +56,8 @@ Q_SIGNALS:
     void ready();
     /// 0 done, 1 failed, 130 stopped by the user, 137 killed.
     void finished(int status);
+    /// `kind` is the name of a PermissionKind.
+    void permissionWanted(const QString &kind, const QString &subject);
 
 private:
     void launch(const QStringList &what, const QByteArray &input);
@@ -63,6 +71,9 @@ private:
     QProcess m_process;
     QTimer m_killTimer;
     QString m_extension;
+    QString m_directory;
+    Permissions m_permissions;
+    bool m_prompts = false;
     bool m_dryRun = false;
     bool m_readOnly = false;
     bool m_stopped = false;
@@ -72,9 +83,12 @@ private:
 /// What the host process writes: a line of JSON for each line of output, so that a line keeps its
 /// kind. Host side.
 QByteArray encodeOutput(const QString &line, OutputKind kind);
+QByteArray encodePrompt(const QString &kind, const QString &subject);
 /// The line with which a REPL's host requests the next input.
 inline constexpr char kReadyLine[] = "{\"ready\":true}\n";
-/// Executes a line that the supervisor of a REPL has written. Host side.
+/// The text in a line of the supervisor: a REPL input or, with prompts, the script. Host side.
+QString textOfCommand(const QByteArray &line);
+/// Executes a line that the supervisor of a REPL, or one that prompts, has written. Host side.
 void dispatchReplCommand(ScriptHost &host, const QByteArray &line);
 
 } // namespace qd::scripting

@@ -14,10 +14,10 @@ namespace {
 /// Collects lines into complete inputs and passes them to the script host, one at a time.
 class Repl {
 public:
-    explicit Repl(Invocation &run)
+    Repl(Invocation &run, const scripting::Permissions &permissions)
         : m_run(run)
         , m_editor(makeEditor())
-        , m_supervisor(*makeScriptSupervisor(run, m_editor.get()))
+        , m_supervisor(*makeScriptSupervisor(run, permissions, m_editor.get()))
         , m_reader(scripting::kMaxReplInputBytes, [this](const Line &line) { take(line); })
     {
         using scripting::ScriptSupervisor;
@@ -140,7 +140,12 @@ Applet replApplet()
         "137 the session exceeded its memory limit or was killed", "N an input called exit(N)"};
     applet.json = false;
     applet.needsCluster = false; // the script host connects
-    applet.run = [](Invocation &run) { run.keep(std::make_unique<Repl>(run)); };
+    applet.run = [](Invocation &run) {
+        const auto permissions = permissionsOf(run.values());
+        if (!permissions)
+            return run.wrongUsage(permissions.error().text());
+        run.keep(std::make_unique<Repl>(run, *permissions));
+    };
     return applet;
 }
 

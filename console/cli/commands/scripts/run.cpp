@@ -39,9 +39,9 @@ void print(Invocation &run, const QString &line, scripting::OutputKind kind)
     }
 }
 
-scripting::ScriptSupervisor *supervise(Invocation &run)
+scripting::ScriptSupervisor *supervise(Invocation &run, const scripting::Permissions &permissions)
 {
-    auto *const supervisor = makeScriptSupervisor(run);
+    auto *const supervisor = makeScriptSupervisor(run, permissions);
     QObject::connect(supervisor, &scripting::ScriptSupervisor::finished, &run, [&run](int status) {
         run.finish(status);
     });
@@ -52,14 +52,18 @@ scripting::ScriptSupervisor *supervise(Invocation &run)
 void start(Invocation &run)
 {
     const Values &values = run.values();
+    const auto permissions = permissionsOf(values);
+    if (!permissions)
+        return run.wrongUsage(permissions.error().text());
     const QStringList arguments = values.all(QStringLiteral("ARGS"));
     if (arguments.contains(u"--dry-run") && !values.has(QStringLiteral("dry-run")))
         run.out().note(QStringLiteral(
             "warning: --dry-run after FILE is passed to the script; qdctl sends its changes"));
     if (values.has(QStringLiteral("eval")))
-        return supervise(run)->startText(
-            values.all(QStringLiteral("eval")).join(u'\n'), QStringLiteral("[eval]"),
-            values.all(QStringLiteral("FILE")) + arguments);
+        return supervise(run, *permissions)
+            ->startText(
+                values.all(QStringLiteral("eval")).join(u'\n'), QStringLiteral("[eval]"),
+                values.all(QStringLiteral("FILE")) + arguments);
 
     const bool hasFile = values.has(QStringLiteral("FILE"));
     const QString file = hasFile ? values.text(QStringLiteral("FILE")) : QStringLiteral("-");
@@ -82,16 +86,16 @@ void start(Invocation &run)
                 "%1:%2: warning: invalid UTF-8 is read as U+FFFD; save the file as UTF-8")
                 .arg(name, QString::number(line)));
     if (file.endsWith(u".mjs"))
-        supervise(run)->startModule(file, arguments);
+        supervise(run, *permissions)->startModule(file, arguments);
     else
-        supervise(run)->startText(QString::fromUtf8(*text), name, arguments);
+        supervise(run, *permissions)->startText(QString::fromUtf8(*text), name, arguments);
 }
 
 } // namespace
 
 QList<Option> scriptOptions()
 {
-    return {
+    const QList<Option> own{
         {"seconds",
          "N",
          "stop the script if it runs for N seconds without yielding (default: 30)",
@@ -101,9 +105,11 @@ QList<Option> scriptOptions()
         {"memory", "MIB", "memory limit of the script (default: 512)", {}, {}, true},
         {"dry-run", {}, "print the calls that would change something instead of sending them"},
         {"read-only", {}, "make every call that would change something fail"}};
+    return own + permissionOptions();
 }
 
-scripting::ScriptSupervisor *makeScriptSupervisor(Invocation &run, LineEditor *editor)
+scripting::ScriptSupervisor *
+makeScriptSupervisor(Invocation &run, const scripting::Permissions &permissions, LineEditor *editor)
 {
     const Values &values = run.values();
     scripting::ScriptLimits limits;
@@ -111,6 +117,7 @@ scripting::ScriptSupervisor *makeScriptSupervisor(Invocation &run, LineEditor *e
     limits.memoryMiB = int(qMin<qint64>(values.number(QStringLiteral("memory"), 512), 1 << 20));
     auto *const supervisor = run.keep(std::make_unique<scripting::ScriptSupervisor>(
         QCoreApplication::applicationFilePath(), sessionOptions(values), limits));
+    supervisor->setPermissions(permissions);
     supervisor->setDryRun(values.has(QStringLiteral("dry-run")));
     supervisor->setReadOnly(values.has(QStringLiteral("read-only")));
     QObject::connect(
@@ -132,15 +139,18 @@ Applet runApplet()
     applet.summary = "Run a script against the cluster.";
     applet.details =
         "The script runs in a separate process. Its globals are `cluster`, `args` (its\n"
-        "arguments), `print`, `table`, `sleep`, `waitUntil`, `task`, `alert` and `exit`.";
+        "arguments), `print`, `table`, `sleep`, `waitUntil`, `task`, `alert` and `exit`.\n"
+        "`fetch`, `files` and `env` need the --allow options. TypeScript and syntax newer\n"
+        "than ES2016 need esbuild.";
     applet.arguments = {
-        {"FILE", "script or ES module (.mjs) to run; - or none: standard input",
+        {"FILE", "script (.js, .mjs or .ts) to run; - or none: standard input",
          Argument::Count::Optional},
         {"ARGS", "arguments passed to the script", Argument::Count::Rest}};
     applet.options = scriptOptions();
     applet.options.prepend({"eval", "CODE", "run CODE instead of a file", u'e'});
     applet.examples = QStringList{
         "qdctl run tour.js", "qdctl run --dry-run rolling-restart.js web@",
+        "qdctl run --allow-net=hooks.example.com report.ts",
         "qdctl run -e 'table(cluster.nodes())'"};
     applet.exits = QStringList{
         "0 the script completed", "1 the script raised an error or exceeded a limit",

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/cli/commands/scripts/script_options.h"
 #include "console/cli/core/invocation.h"
 #include "console/cli/core/stale_output.h"
 #include "console/scripting/fall.h"
@@ -20,9 +21,15 @@ void belongToSupervisor()
     std::signal(SIGTERM, SIG_DFL);
 }
 
+/// With --prompt, standard input carries commands, of which the first is then the script.
+bool isTextInCommand(const Values &values)
+{
+    return values.has(QStringLiteral("prompt")) && values.has(QStringLiteral("stdin"));
+}
+
 Result<QString> textOf(const Values &values)
 {
-    if (values.has(QStringLiteral("repl")))
+    if (values.has(QStringLiteral("repl")) || isTextInCommand(values))
         return QString();
     const auto text = values.has(QStringLiteral("stdin"))
                           ? readStdinText(kMaxScriptBytes)
@@ -32,36 +39,66 @@ Result<QString> textOf(const Values &values)
     return QString::fromUtf8(*text);
 }
 
-/// Passes the commands on standard input to a REPL.
+/// Passes the commands on standard input to a REPL, or to a script that prompts.
 class ReplCommands {
 public:
-    ReplCommands(Invocation &run, scripting::ScriptHost &script)
-        : m_reader(kMaxScriptBytes, [this, &run, &script](const scripting::LineReader::Line &line) {
+    using Start = std::function<void(const QString &text)>;
+    /// `start`, if set, takes the first command.
+    ReplCommands(Invocation &run, scripting::ScriptHost &script, Start start)
+        : m_start(std::move(start))
+        , m_reader(kMaxScriptBytes, [this, &run, &script](const scripting::LineReader::Line &line) {
             if (!line)
                 return run.fail(line.error());
             if (!*line)
                 return script.endInput();
-            scripting::dispatchReplCommand(script, **line);
+            if (m_start)
+                std::exchange(m_start, {})(scripting::textOfCommand(**line));
+            else
+                scripting::dispatchReplCommand(script, **line);
             m_reader.request();
         })
     {
         QObject::connect(&script, &scripting::ScriptHost::ready, &run, [&run] {
             run.out().bytes(scripting::kReadyLine);
         });
+        QObject::connect(
+            &script, &scripting::ScriptHost::permissionWanted, &run,
+            [&run](const QString &kind, const QString &subject) {
+                run.out().bytes(scripting::encodePrompt(kind, subject));
+            });
         m_reader.request();
     }
 
 private:
+    Start m_start;
     scripting::LineReader m_reader;
 };
+
+Result<scripting::ScriptOptions> hostOptions(const Values &values)
+{
+    QD_TRY_ASSIGN(permissions, permissionsOf(values));
+    scripting::ScriptOptions options;
+    options.dryRun = values.has(QStringLiteral("dry-run"));
+    options.readOnly = values.has(QStringLiteral("read-only"));
+    options.extension = values.text(QStringLiteral("extension"));
+    options.directory = values.text(QStringLiteral("directory"));
+    options.permissions = *permissions;
+    options.prompts = values.has(QStringLiteral("prompt"));
+    if (values.has(QStringLiteral("module")))
+        options.mode = scripting::ScriptMode::Module;
+    if (values.has(QStringLiteral("repl")))
+        options.mode = scripting::ScriptMode::Repl;
+    return options;
+}
 
 void host(Invocation &run)
 {
     belongToSupervisor();
     const Values &values = run.values();
     const auto text = textOf(values);
-    if (!text) {
-        run.fail(text.error());
+    const auto options = hostOptions(values);
+    if (!text || !options) {
+        run.fail(text ? options.error() : text.error());
         return;
     }
     scripting::ScriptLimits limits;
@@ -82,18 +119,16 @@ void host(Invocation &run)
         run.fail(limited.error());
         return;
     }
-    scripting::ScriptOptions options;
-    options.dryRun = values.has(QStringLiteral("dry-run"));
-    options.readOnly = values.has(QStringLiteral("read-only"));
-    options.extension = values.text(QStringLiteral("extension"));
-    if (values.has(QStringLiteral("module")))
-        options.mode = scripting::ScriptMode::Module;
-    if (values.has(QStringLiteral("repl"))) {
-        options.mode = scripting::ScriptMode::Repl;
-        run.keep(std::make_unique<ReplCommands>(run, *script));
-    }
-    script->run(
-        *text, values.text(QStringLiteral("FILE")), values.all(QStringLiteral("ARGS")), options);
+    const ReplCommands::Start start = [script, values, options](const QString &source) {
+        script->run(
+            source, values.text(QStringLiteral("FILE")), values.all(QStringLiteral("ARGS")),
+            *options);
+    };
+    if (options->mode == scripting::ScriptMode::Repl || options->prompts)
+        run.keep(std::make_unique<ReplCommands>(
+            run, *script, isTextInCommand(values) ? start : nullptr));
+    if (!isTextInCommand(values))
+        start(*text);
 }
 
 } // namespace
@@ -118,9 +153,12 @@ Applet scriptHostApplet()
         {"dry-run", {}, "print changes instead of sending them"},
         {"read-only", {}, "refuse changes"},
         {"extension", "JSON", "run FILE as an extension of the console"},
+        {"directory", "DIR", "where imports start"},
+        {"prompt", {}, "request missing permissions; standard input carries commands"},
         {"module", {}, "load FILE as an ES module"},
         {"repl", {}, "read REPL commands from standard input"},
         {"stdin", {}, "read the script from standard input"}};
+    applet.options += permissionOptions();
     applet.examples = QStringList{"qdctl script-host tour.js"};
     applet.hidden = true;
     applet.json = false;

@@ -5,13 +5,19 @@
 #include "console/cli/core/line_editor.h"
 #include "console/scripting/script_supervisor.h"
 
-/// What `qdctl run` and `qdctl repl` share. Defined in run.cpp.
+/// What `qdctl run` and `qdctl repl` share.
 namespace qd::cli {
 
-/// --seconds, --memory, --dry-run and --read-only.
+/// --allow-net, --allow-read, --allow-write and --allow-env.
+QList<Option> permissionOptions();
+/// What those options grant. Relative directories become absolute; none has to exist.
+Result<scripting::Permissions> permissionsOf(const Values &values);
+
+/// --seconds, --memory, --dry-run, --read-only and the permissions.
 QList<Option> scriptOptions();
 
 /// A supervisor that applies those options and prints the script's output. `run` owns it.
-scripting::ScriptSupervisor *makeScriptSupervisor(Invocation &run, LineEditor *editor = nullptr);
+scripting::ScriptSupervisor *makeScriptSupervisor(
+    Invocation &run, const scripting::Permissions &permissions, LineEditor *editor = nullptr);
 
 } // namespace qd::cli

@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "shared/base/result.h"
+
+#include <QJsonArray>
+
+/// The file operations of scripts. Each takes a result of resolvePath() and follows no symbolic
+/// link, so a link that appears after the permission check cannot redirect it.
+namespace qd::scripting::files {
+
+inline constexpr qsizetype kMaxFileBytes = 64 << 20;
+inline constexpr qsizetype kMaxDirectoryEntries = 100'000;
+
+Result<QByteArray> read(const QString &path);
+/// Replaces the file atomically, and keeps its mode.
+Result<void> write(const QString &path, const QByteArray &bytes);
+Result<void> append(const QString &path, const QByteArray &bytes);
+/// {name, isDirectory, isFile, isSymbolicLink, size, modified}
+Result<QJsonValue> describe(const QString &path);
+/// Each entry as describe() returns it, sorted by name.
+Result<QJsonValue> list(const QString &path);
+/// The parent must exist. An existing directory is no error.
+Result<void> makeDirectory(const QString &path);
+/// Removes a file, a link or an empty directory.
+Result<void> remove(const QString &path);
+
+} // namespace qd::scripting::files
