@@ -25,19 +25,6 @@ tl::unexpected<Error> unknownReceiver(const QString &name)
     return fail(code::notFound, "Unknown receiver \"" + name + "\"; see qdctl alert receiver list");
 }
 
-Result<void> checkReporter(const rpc::Caller &caller, const QString &source)
-{
-    // The text is "ROLE NAME", also for a call that another node has routed here.
-    const QString name = caller.text().section(u' ', 1);
-    if (name.startsWith(u"automation:")) {
-        if (name != source)
-            return fail(code::denied, "This automation can report only the source " + name);
-    } else if (caller.role < security::Role::Operator) {
-        return fail(code::denied, QStringLiteral("alert.report needs the role operator"));
-    }
-    return {};
-}
-
 } // namespace
 
 Task<> Changes::setReceiver(api::SetAlertReceiver settings) const

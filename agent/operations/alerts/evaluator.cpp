@@ -71,8 +71,10 @@ Task<> Evaluator::run()
     for (;;) {
         const auto refreshed = co_await m_health.refresh();
         health::Problems problems = m_health.rows().values();
-        if (!refreshed)
+        if (!refreshed) {
             problems += health::failedCheck("health", refreshed.error().text());
+            problems.last().since = currentTime(m_agent);
+        }
         const Alerts health = tracker.update(problems, m_agent.clock.monotonicMs());
         saveHealth(health);
         Alerts firing = m_complete(health);

@@ -58,6 +58,15 @@ class OneNode(AlertCase):
             self.alert("receiver", "remove", receiver["name"])
         self.alert("forget", "test")
 
+    def scrape(self) -> str:
+        files = Path(self.cluster.dir, "prometheus")
+        self.cluster.ctl("monitoring", "metrics", "enable", str(files))
+        wait_for(lambda: "serving" in self.cluster.ctl("monitoring", "status").stdout, 20, "metrics are served")
+        context = ssl.create_default_context(cafile=files / "quarterdeck-ca.crt")
+        context.check_hostname = False
+        context.load_cert_chain(files / "quarterdeck.crt", files / "quarterdeck.key")
+        return local_cluster.call(f"https://{self.cluster.addresses[0]}:7445", "GET", "/metrics", context=context)[1]
+
     @proves()
     def test_reports_need_no_receiver_and_go_stale(self) -> None:
         self.report("orders", ttl=2)
@@ -128,6 +137,9 @@ class OneNode(AlertCase):
         self.wait_changes("alert.delivery", ("flaky", "firing"))
         self.assertIn("status 503", self.cluster.ctl("cluster", "health", check=False).stdout)
         self.assertIn("status 503", self.alert("receiver", "list").stdout)
+        metrics = self.scrape()
+        self.assertIn('quarterdeck_alert_receiver_failing{receiver="flaky"} 1', metrics)
+        self.assertEqual(metrics.count("# TYPE quarterdeck_alert_notifications_total counter"), 1)
         del self.hooks.statuses["/flaky"]
         self.wait_changes("queue", ("a", "firing"), path="/flaky")
         self.wait_changes("alert.delivery", ("flaky", "firing"), ("flaky", "resolved"))

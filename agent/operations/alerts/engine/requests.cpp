@@ -119,6 +119,19 @@ Result<AlertSilence> silenceFrom(const api::AddAlertSilence &request, const QDat
         .comment = request.comment};
 }
 
+Result<void> checkReporter(const rpc::Caller &caller, const QString &source)
+{
+    // The text is "ROLE NAME", also for a call that another node has routed here.
+    const QString name = caller.text().section(u' ', 1);
+    if (name.startsWith(u"automation:")) {
+        if (name != source)
+            return fail(code::denied, "This automation can report only the source " + name);
+    } else if (caller.role < security::Role::Operator) {
+        return fail(code::denied, QStringLiteral("alert.report needs the role operator"));
+    }
+    return {};
+}
+
 Result<Report>
 reportFrom(const api::AlertReport &request, const Alerts &previous, const QDateTime &now)
 {

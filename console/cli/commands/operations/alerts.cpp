@@ -177,7 +177,7 @@ Applet addAlertSilenceApplet()
     Applet applet = makeApplet(
         "alert silence add", api::kAlertAddSilence.help,
         {{"RULE", "The rule, as in qdctl alert list; * matches any text"}},
-        "'node.*' --key node-2 --for 1h --comment 'New disk'", addAlertSilence);
+        "node.lost --key node-2 --for 1h --comment maintenance", addAlertSilence);
     applet.options = {
         singleOption("key", "PATTERN", "Only alerts with this key (default: *)"),
         singleOption("for", "DURATION", "How long the silence lasts (default: 2h)"),

@@ -1,0 +1,291 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/operations/alerts/engine/curl.h"
+#include "agent/operations/alerts/engine/health_tracker.h"
+#include "agent/operations/alerts/engine/requests.h"
+#include "tests/support/proof.h"
+
+using namespace qd;
+using namespace qd::alerts;
+using health::Severity;
+
+namespace {
+
+const QDateTime kNow = QDateTime::fromSecsSinceEpoch(1'800'000'000, Qt::UTC);
+const Origin kOrigin{"node-1", kNow, "ab12"};
+
+Alert alert(const QString &key, const QString &severity = "error")
+{
+    return {
+        .id = "s/r/" + key,
+        .source = "s",
+        .rule = "r",
+        .key = key,
+        .severity = severity,
+        .summary = key,
+        .since = kNow};
+}
+
+api::SetAlertReceiver receiver(const QString &kind)
+{
+    api::SetAlertReceiver settings;
+    settings.name = "team";
+    settings.kind = kind;
+    settings.url = kind == u"smtp" ? "smtp://127.0.0.1" : "http://127.0.0.1/";
+    if (kind == u"smtp") {
+        settings.from = "qd@example.org";
+        settings.to = QStringList{"ops@example.org"};
+    }
+    return settings;
+}
+
+QString keys(const Alerts &alerts)
+{
+    QStringList all;
+    for (const Alert &each : alerts)
+        all += each.key + (each.stale ? "?" : "");
+    return all.join(u' ');
+}
+
+HealthProblem ofNode(health::RuleId rule, const QString &node, Severity severity = Severity::Error)
+{
+    return health::problemOf(rule, severity, health::Subject::ofNode(node, node), {});
+}
+
+} // namespace
+
+class AlertEngineTest : public QObject {
+    Q_OBJECT
+private Q_SLOTS:
+    void onlyDifferencesAreNews()
+    {
+        const auto settings = receiver("webhook");
+        const Plan first = planDelivery(settings, {}, {alert("a"), alert("b"), alert("c", "info")});
+        QCOMPARE(keys(first.notification.fresh), "a b");
+        QVERIFY(
+            !planDelivery(settings, first.after, {alert("a"), alert("b")}).notification.hasNews());
+        const Plan next = planDelivery(settings, first.after, {alert("b", "warning"), alert("d")});
+        QCOMPARE(keys(next.notification.fresh), "b d");
+        QCOMPARE(keys(next.notification.resolved), "a");
+        QCOMPARE(next.notification.superseded, Alerts{alert("b")});
+    }
+
+    void anAttemptOfUnknownOutcomeIsRepeatedOrResolved()
+    {
+        const auto settings = receiver("webhook");
+        const Delivery saved = planDelivery(settings, {}, {alert("a")}).before;
+        const Plan again = planDelivery(settings, saved, {alert("a")});
+        QCOMPARE(keys(again.notification.fresh), "a");
+        QCOMPARE(keys(again.before.unconfirmed), "a");
+        QCOMPARE(keys(planDelivery(settings, saved, {}).notification.resolved), "a");
+    }
+
+    void aSilenceNeitherSendsNorResolves()
+    {
+        const auto settings = receiver("webhook");
+        const Delivery known = planDelivery(settings, {}, {alert("db-1")}).after;
+        const Alerts all{alert("db-1"), alert("db-2"), alert("db-"), alert("web-db-1")};
+        const QList<AlertSilence> silences{{.rule = "*", .key = "d*-*", .until = kNow.addSecs(1)}};
+        const Plan plan = planDelivery(settings, known, withSilences(all, silences, kNow));
+        QCOMPARE(keys(plan.notification.fresh), "web-db-1");
+        QCOMPARE(keys(plan.notification.muted), "db-1");
+        QCOMPARE(keys(plan.notification.resolved), "");
+        QVERIFY(!withSilences(all, silences, kNow.addSecs(1)).first().silenced);
+        QVERIFY(!withSilences({alert("a")}, {{{}, "r", "a*a", kNow.addSecs(1)}}, kNow)
+                     .first()
+                     .silenced);
+    }
+
+    void groupWaitRetriesAndReminders()
+    {
+        const auto settings = receiver("slack");
+        const Plan plan = planDelivery(settings, {}, {alert("a")});
+        Schedule schedule;
+        QVERIFY(!schedule.isDue(settings, plan, kNow, 0));
+        QVERIFY(!schedule.isDue(settings, plan, kNow, 29'999));
+        qint64 nowMs = 30'000;
+        for (const int seconds : {2, 4, 8, 16, 32, 60, 60}) {
+            QVERIFY(schedule.isDue(settings, plan, kNow, nowMs));
+            schedule.finish(false, nowMs);
+            nowMs += 1'000LL * seconds;
+            QVERIFY(!schedule.isDue(settings, plan, kNow, nowMs - 1));
+        }
+        schedule.finish(true, nowMs);
+        Delivery known = plan.after;
+        known.lastSent = kNow;
+        const Plan quiet = planDelivery(settings, known, {alert("a")});
+        QVERIFY(!schedule.isDue(settings, quiet, kNow.addSecs(14'399), nowMs));
+        QVERIFY(schedule.isDue(settings, quiet, kNow.addSecs(14'400), nowMs));
+
+        const auto alertmanager = receiver("alertmanager");
+        QVERIFY(!schedule.isDue(alertmanager, quiet, kNow, nowMs + 59'999));
+        QVERIFY(schedule.isDue(alertmanager, quiet, kNow, nowMs + 60'000));
+        QVERIFY(Schedule().isDue(alertmanager, quiet, kNow, 0)); // a new leader
+    }
+
+    void unknownStateResolvesNothing()
+    {
+        const auto disk = ofNode("disk.space", "n2");
+        const QList<HealthProblem> unknowns{
+            ofNode("check.node", "n2", Severity::Unknown),
+            ofNode("node.silent", "n2"),
+            ofNode("node.lost", "n2"),
+            health::failedCheck("collections", {}),
+            health::reportedBy(health::failedCheck("usage", {}), "n2", "n2"),
+            health::problemOf("cluster.quorum", Severity::Error, {}, {}),
+            health::unlistedProblems("disk.space", Severity::Error, 3)};
+        const QString id = alertOf(disk).id;
+        for (const HealthProblem &unknown : unknowns) {
+            HealthTracker tracker({alertOf(disk)});
+            tracker.update({unknown}, 0);
+            const Alert *const held = findAlert(tracker.update({unknown}, 999'000), id);
+            QVERIFY2(held && held->stale, qPrintable(unknown.id));
+            QVERIFY(findAlert(tracker.update({}, 1'000'000), id));
+            QVERIFY(!findAlert(tracker.update({}, 1'000'000 + HealthTracker::kClearMs), id));
+        }
+        HealthTracker tracker({alertOf(disk)});
+        tracker.update({ofNode("node.lost", "n3")}, 0);
+        QCOMPARE(keys(tracker.update({ofNode("node.lost", "n3")}, HealthTracker::kClearMs)), "n3");
+    }
+
+    void anAlertKeepsItsIdentity()
+    {
+        QCOMPARE(alertOf(ofNode("node.silent", "n2")).id, alertOf(ofNode("node.lost", "n2")).id);
+        const auto backup = health::problemOf("backup.failed", Severity::Error, {"b", "b"}, {});
+        const Alert first = alertOf(health::reportedBy(backup, "n1", "n1"));
+        QCOMPARE(alertOf(health::reportedBy(backup, "n2", "n2")), first);
+        HealthTracker tracker({first});
+        tracker.update({}, 0);
+        QCOMPARE(keys(tracker.update({}, HealthTracker::kHandoverClearMs - 1)), "b");
+        QCOMPARE(keys(tracker.update({}, HealthTracker::kHandoverClearMs)), "");
+    }
+
+    void textIsNeverSyntax()
+    {
+        Alert odd = alert("a");
+        odd.summary = "<!channel> & é\r\nBcc: x@example.org =?";
+        odd.details = "one\n.\nRESOLVED: two";
+        const Notification message{.fresh = {odd}};
+        const auto slack =
+            QJsonDocument::fromJson(payloadFor(receiver("slack"), message, kOrigin).body);
+        const QString text = slack[u"text"].toString();
+        QVERIFY(text.contains(u"&lt;!channel&gt; &amp;") && !text.contains(u"\nRESOLVED"));
+        QCOMPARE(slack[u"mrkdwn"], QJsonValue(false));
+        for (const QByteArray &header : payloadFor(receiver("ntfy"), message, kOrigin).headers)
+            QVERIFY(!header.contains('\n') && !header.contains("Bcc"));
+        const QByteArray mail = payloadFor(receiver("smtp"), message, kOrigin).body;
+        QVERIFY(!mail.contains("Bcc") && !mail.contains("\n."));
+        for (const QByteArray &line : mail.split('\n'))
+            QVERIFY2(line.size() <= 77, line.constData());
+    }
+
+    void aLongListIsCut()
+    {
+        Alert wide = alert("a");
+        wide.details = QString(1'000, u'界');
+        const QByteArray body = payloadFor(receiver("ntfy"), {Alerts(50, wide)}, kOrigin).body;
+        QVERIFY(body.size() < 4'096 && body.startsWith("ERROR: a") && body.contains("and 49 more"));
+    }
+
+    void alertmanagerGetsEndTimes()
+    {
+        const Notification message{
+            {alert("a")}, {}, {alert("b")}, {alert("c")}, {alert("a", "info")}};
+        const auto sent =
+            QJsonDocument::fromJson(payloadFor(receiver("alertmanager"), message, kOrigin).body);
+        QStringList ends;
+        for (const QJsonValue each : sent.array())
+            ends += each[u"labels"][u"key"].toString() + each[u"endsAt"].toString().mid(10);
+        QCOMPARE(ends.join(u' '), "aT08:04:00Z cT08:04:00Z bT08:00:00Z aT08:00:00Z");
+    }
+
+    void curlValuesAreQuoted()
+    {
+        auto settings = receiver("alertmanager");
+        settings.password = "a\"b\\";
+        const QByteArray config = curlConfig(settings, {"X: 1\nurl = x"}, {"/body", {}}, "node-1");
+        QVERIFY(config.contains("url = \"http://127.0.0.1/api/v2/alerts\"\n"));
+        QVERIFY(config.contains("header = \"Authorization: Bearer a\\\"b\\\\\"\n"));
+        QCOMPARE(config.count("\nurl"), 1);
+        QVERIFY(curlOutcome(0, 204) && !curlOutcome(0, 302) && !curlOutcome(28, 200));
+    }
+
+    void invalidReceiversAreRefusedWithoutTheirSecrets()
+    {
+        using Settings = api::SetAlertReceiver;
+        const QList<std::function<void(Settings &)>> edits{
+            [](Settings &s) { s.name = "../x"; },
+            [](Settings &s) { s.url = "file://host/hunter2"; },
+            [](Settings &s) { s.url = "smtp://u:hunter2@127.0.0.1"; },
+            [](Settings &s) { s.password = "hunter2\n"; },
+            [](Settings &s) { s.from += "\n"; },
+            [](Settings &s) { s.to = QStringList{"a@b>\r\nDATA"}; },
+            [](Settings &s) { s.allowPlaintext = true; },
+            [](Settings &s) { s.repeatSeconds = 1; }};
+        for (const auto &edit : edits) {
+            Settings settings = receiver("smtp");
+            settings.username = "u";
+            settings.password = "hunter2";
+            QVERIFY(checkReceiver(settings));
+            edit(settings);
+            const auto checked = checkReceiver(settings);
+            QVERIFY(!checked && !checked.error().text().contains(u"hunter2"));
+        }
+    }
+
+    void aRepeatedReportIsTheSameRecord()
+    {
+        const api::ReportedAlert a{"r", "a", "info"};
+        const api::ReportedAlert b{"r", "b", "error"};
+        const auto first = reportFrom({"s", {a, b}}, {}, kNow);
+        QVERIFY(first);
+        const auto second = reportFrom({"s", {b, a}}, first->alerts, kNow.addSecs(30));
+        QCOMPARE(kFormat.encode(second.value_or(Report())), kFormat.encode(*first));
+        QVERIFY(!reportFrom({"s", {a, a}}, {}, kNow));
+        QVERIFY(!reportFrom({"health", {a}}, {}, kNow));
+    }
+
+    void anAutomationReportsOnlyItsOwnSource()
+    {
+        using security::Role;
+        const auto person = [](Role role, const QString &name) {
+            return rpc::Caller{{security::Identity::Kind::Person, {}, role, name}, role};
+        };
+        QVERIFY(checkReporter(person(Role::Operator, "anna"), "automation:a"));
+        QVERIFY(!checkReporter(person(Role::Viewer, "anna"), "anna"));
+        for (const Role role : {Role::Viewer, Role::Admin}) {
+            const rpc::Caller direct = person(role, "automation:a");
+            const rpc::Caller routed{{security::Identity::Kind::Node}, role, {}, direct.text()};
+            for (const rpc::Caller &caller : {direct, routed}) {
+                QVERIFY(checkReporter(caller, "automation:a"));
+                QVERIFY(!checkReporter(caller, "automation:b"));
+            }
+        }
+    }
+
+    void version1IsReadAndANewerOneKeepsTheLastValue()
+    {
+        Records records;
+        records.put(
+            kReceiversKey + "/team", R"({"version":1,"id":"1","settings":{"kind":"ntfy"}})");
+        records.put(
+            kReportsKey + "/s", R"({"version":1,"alerts":[{"key":"a","since":1800000000000}]})");
+        records.put(kDeliveriesKey + "/team", R"({"version":1,"notified":[{"key":"a"}]})");
+        records.put(kSilencesKey + "/1", R"({"version":1,"rule":"r","until":1800000000000})");
+        QCOMPARE(records.errors.values(), QStringList());
+        QCOMPARE(records.receivers.value("team").settings.kind, "ntfy");
+        QCOMPARE(keys(records.deliveries.value("team").notified), "a");
+        QCOMPARE(records.silences.value("1").until, kNow);
+        Records copy;
+        copy.put(kReportsKey + "/s", kFormat.encode(records.reports.value("s")));
+        QCOMPARE(copy.reports.value("s").alerts.value(0).since, kNow);
+        records.put(kReportsKey + "/s", R"({"version":2})");
+        QCOMPARE(records.errors.size(), 1);
+        QCOMPARE(keys(records.reports.value("s").alerts), "a");
+        records.remove(kStateKey);
+        QVERIFY(
+            records.errors.isEmpty() && records.reports.isEmpty() && records.receivers.size() == 1);
+    }
+};
+
+QD_TEST_MAIN(AlertEngineTest)
+#include "tst_alert_engine.moc"
