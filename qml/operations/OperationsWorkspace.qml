@@ -16,7 +16,8 @@ Workspace {
         {"value": "encryption", "text": qsTr("Encryption"), "file": "EncryptionPage.qml"},
         {"value": "autonomy", "text": qsTr("Autonomy"), "file": "AutonomyPage.qml"},
         {"value": "monitoring", "text": qsTr("Monitoring"), "file": "MonitoringPage.qml"},
-        {"value": "doctor", "text": qsTr("Doctor"), "file": "DoctorPage.qml"}
+        {"value": "doctor", "text": qsTr("Doctor"), "file": "DoctorPage.qml"},
+        {"value": "alertReceiver", "text": qsTr("Alerts"), "file": "AlertsPage.qml"}
     ]
 
     function show(value: string): void {
@@ -34,10 +35,11 @@ Workspace {
     }
 
     title: qsTr("Operations")
-    keyHelp: [{"keys": "1 … 9", "what": qsTr("Open a page")}]
+    keyHelp: [{"keys": "1 … 9, 0", "what": qsTr("Open a page")}]
     Component.onCompleted: workspace.show("ingress")
     Keys.onPressed: event => {
-        const page = workspace.pages[event.key - Qt.Key_1];
+        const digit = event.key - Qt.Key_0;
+        const page = digit >= 0 && digit <= 9 ? workspace.pages[(digit + 9) % 10] : undefined;
         event.accepted = page !== undefined && !(event.modifiers & Qt.ControlModifier);
         if (event.accepted) {
             bar.forceActiveFocus();

@@ -11,23 +11,30 @@ QtObject {
             "active": qsTr("active"), "complete": qsTr("complete"), "on": qsTr("on"),
             "forwarding": qsTr("forwarding"), "native": qsTr("in the journal"), "up": qsTr("up"),
             "ready": qsTr("ready"), "serving": qsTr("serving"), "valid": qsTr("valid"),
-            "done": qsTr("done"), "passed": qsTr("passed")
+            "done": qsTr("done"), "passed": qsTr("passed"), "succeeded": qsTr("succeeded"),
+            "running": qsTr("running")
         },
         [Tone.Busy]: {
             "copying": qsTr("copying"), "encrypting": qsTr("encrypting"), "saving": qsTr("saving"),
             "pending": qsTr("pending"), "starting": qsTr("starting"), "waiting": qsTr("waiting"),
-            "switching": qsTr("switching"), "staged": qsTr("has the new key")
+            "switching": qsTr("switching"), "staged": qsTr("has the new key"),
+            "queued": qsTr("queued")
         },
         [Tone.Warn]: {
             "alone": qsTr("alone"), "degraded": qsTr("degraded"), "expiring": qsTr("expiring"),
-            "incomplete": qsTr("incomplete"), "unknown": qsTr("unknown"), "warning": qsTr("warning")
+            "incomplete": qsTr("incomplete"), "unknown": qsTr("unknown"), "warning": qsTr("warning"),
+            "missed": qsTr("missed"), "interrupted": qsTr("interrupted")
         },
         [Tone.Bad]: {
             "blocked": qsTr("blocked"), "damaged": qsTr("damaged"), "down": qsTr("down"),
             "expired": qsTr("expired"), "failed": qsTr("failed"), "rejected": qsTr("rejected"),
-            "unavailable": qsTr("unavailable")
+            "unavailable": qsTr("unavailable"), "error": qsTr("error"), "firing": qsTr("firing")
         },
-        [Tone.Neutral]: {"off": qsTr("off"), "skipped": qsTr("skipped")}
+        [Tone.Neutral]: {
+            "off": qsTr("off"), "skipped": qsTr("skipped"), "info": qsTr("info"),
+            "silenced": qsTr("silenced"), "idle": qsTr("idle"), "paused": qsTr("paused"),
+            "cancelled": qsTr("cancelled")
+        }
     })
 
     function tone(state: string): int {

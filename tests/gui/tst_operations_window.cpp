@@ -49,7 +49,7 @@ private Q_SLOTS:
         const auto methods = catalog().methods;
         Desk desk;
         QVERIFY(open(desk, 1));
-        for (int page = 1; page <= 8; ++page) {
+        for (const int page : {1, 2, 3, 4, 5, 6, 7, 8, 0}) {
             desk.press(Qt::Key(Qt::Key_0 + page));
             QTRY_VERIFY(!desk.accessible().contains("Loading"));
             QVERIFY(!desk.accessible().contains("Cannot read"));
@@ -61,7 +61,7 @@ private Q_SLOTS:
                 QVERIFY2(method != methods.end(), qPrintable(name));
                 QCOMPARE(
                     actions.at(i)->property("forOperators").toBool(),
-                    method->access == Access::Operator);
+                    method->access == Access::Operator || name == u"alert.report"); // checks itself
                 const QVariant fields =
                     actions.at(i)->property("fields").value<QJSValue>().toVariant();
                 for (const QVariant &entry : fields.toList()) {
@@ -162,6 +162,19 @@ private Q_SLOTS:
         QVERIFY(desk.says("Metrics are on"));
         const QFileInfo file(directory.filePath("new/demo.txt"));
         QVERIFY(file.size() > 0 && !file.permission(QFile::ReadOther));
+    }
+
+    void silencesAnAlert()
+    {
+        Desk desk;
+        QVERIFY(open(desk, 0));
+        QVERIFY(desk.says("The exporter is being replaced"));
+        desk.click("alert.addSilence");
+        submit(desk, {"node.*", "node-2", "60", "New disk"});
+        QVERIFY(desk.says("The silence is in effect"));
+        QCOMPARE(
+            sent(desk, "alert.addSilence"),
+            "{'comment':'New disk','key':'node-2','minutes':60,'rule':'node.*'}");
     }
 
     void aStaleRowIsUnknown()
