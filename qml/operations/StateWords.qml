@@ -22,8 +22,8 @@ QtObject {
         },
         [Tone.Warn]: {
             "alone": qsTr("alone"), "degraded": qsTr("degraded"), "expiring": qsTr("expiring"),
-            "incomplete": qsTr("incomplete"), "unknown": qsTr("unknown"), "warning": qsTr("warning"),
-            "missed": qsTr("missed"), "interrupted": qsTr("interrupted")
+            "incomplete": qsTr("incomplete"), "unknown": qsTr("unknown"),
+            "warning": qsTr("warning"), "missed": qsTr("missed"), "interrupted": qsTr("interrupted")
         },
         [Tone.Bad]: {
             "blocked": qsTr("blocked"), "damaged": qsTr("damaged"), "down": qsTr("down"),
