@@ -82,26 +82,37 @@ void ObjectTable::restart(bool isLoading)
 
 void ObjectTable::setRow(const ListedRow &row)
 {
-    row.shared ? void(m_staged.insert(row.key, row)) : void(m_staged.remove(row.key));
+    if (std::exchange(m_isStagedTaken, false))
+        m_staged = std::vector<ListedRow>();
+    if (row.shared)
+        m_staged.push_back(row);
     if (phase() == Ready && row.shared)
-        Q_EMIT m_keys->changed({QCborMap{{QLatin1String("key"), row.key}}}, {});
+        Q_EMIT m_keys->changed({QCborMap{{0, qint64(m_staged.size() - 1)}}}, {});
     else if (phase() == Ready)
         Q_EMIT m_keys->changed({}, {row.key});
+    else if (!row.shared)
+        std::erase_if(m_staged, [&row](const ListedRow &each) { return each.key == row.key; });
 }
 
 void ObjectTable::showFirstRows(bool evenIfEmpty)
 {
-    if (phase() != Loading || (m_staged.isEmpty() && !evenIfEmpty))
+    if (phase() != Loading || (m_staged.empty() && !evenIfEmpty))
         return;
-    QList<QCborMap> keys;
-    for (const ListedRow &row : std::as_const(m_staged))
-        keys.append(QCborMap{{QLatin1String("key"), row.key}});
-    Q_EMIT m_keys->reset(keys);
+    QList<QCborMap> indexes;
+    for (size_t index = 0; index < m_staged.size(); ++index)
+        indexes.append(QCborMap{{0, qint64(index)}});
+    Q_EMIT m_keys->reset(indexes);
 }
 
-LiveTable::Put ObjectTable::put(const QCborMap &key, int sortColumn)
+QString ObjectTable::pendingKey(const QCborMap &index) const
 {
-    return putRow(m_staged.take(pendingKey(key)), sortColumn);
+    return m_staged[size_t(index.cbegin().value().toInteger())].key;
+}
+
+LiveTable::Put ObjectTable::put(const QCborMap &index, int sortColumn)
+{
+    m_isStagedTaken = true;
+    return putRow(std::move(m_staged[size_t(index.cbegin().value().toInteger())]), sortColumn);
 }
 
 const void *ObjectTable::recordAt(Slot slot) const

@@ -79,7 +79,8 @@ Q_SIGNALS:
 
 protected:
     QStringList cells(Slot slot) const override;
-    Put put(const QCborMap &key, int sortColumn) override;
+    QString pendingKey(const QCborMap &index) const override;
+    Put put(const QCborMap &index, int sortColumn) override;
     const QMetaObject &recordType() const override { return ObjectRow::staticMetaObject; }
     /// Valid until the next call.
     const void *recordAt(Slot slot) const override;
@@ -88,7 +89,8 @@ protected:
 
 private:
     session::Subscription *m_keys = nullptr; ///< announces m_staged to the base, which owns it
-    QHash<QString, ListedRow> m_staged;
+    std::vector<ListedRow> m_staged; ///< announced as {0: index}, which is cheaper than by key
+    bool m_isStagedTaken = false;    ///< the base takes all announced rows at once
     mutable ObjectRow m_record;
     QSet<QString> m_unreadyNodes;
     QHash<QString, QString> m_nodeIds;

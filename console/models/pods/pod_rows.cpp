@@ -11,6 +11,7 @@ namespace {
 using ParsedJson = simdjson::simdjson_result<simdjson::dom::element>;
 
 constexpr int kPodRowsPerPage = 1000;
+constexpr size_t kTypicalIdentityBytes = 512;
 constexpr QLatin1String
     kPodCellNames("Name,Ready,Status,Restarts,Age,IP,Node,Nominated Node,Readiness Gates,");
 enum PodCell { kReadyCell = 1, kStatusCell, kRestartsCell, kIpCell = 5, kNodeCell, kGatesCell = 8 };
@@ -24,6 +25,29 @@ const char *parsedText(const ParsedJson &json)
 std::string parsedSource(const ParsedJson &json)
 {
     return json.error() ? "null" : simdjson::minify(json.value_unsafe());
+}
+
+/// Appends bytes that identify the value, in a fraction of the time that formatting it takes.
+void appendIdentity(std::string &out, const ParsedJson &json)
+{
+    std::string_view text;
+    simdjson::dom::object object;
+    simdjson::dom::array array;
+    bool flag = false;
+    if (!json.get(text)) {
+        out.append(text);
+    } else if (!json.get(object)) {
+        for (auto [key, value] : object) {
+            out.append(key).push_back('\0');
+            appendIdentity(out, simdjson::dom::element(value));
+        }
+    } else if (!json.get(array)) {
+        for (const simdjson::dom::element value : array)
+            appendIdentity(out, simdjson::dom::element(value));
+    } else if (!json.get(flag)) {
+        out.push_back(flag ? 't' : 'f');
+    }
+    out.push_back('\0');
 }
 
 } // namespace
@@ -132,10 +156,10 @@ std::shared_ptr<const SharedRow> PodRows::sharedPart(const RowText &text)
         m_sweepAt = m_shared.size() * 2;
     }
     const bool isUnscheduled = *text.cell(kNodeCell) == '\0';
-    const std::string metadata = R"({"labels":)" + parsedSource(text.metadata["labels"]) +
-                                 R"(,"ownerReferences":)" +
-                                 parsedSource(text.metadata["ownerReferences"]) + '}';
-    std::string source = metadata + parsedText(text.metadata["namespace"]) + char(isUnscheduled);
+    std::string source(1, char(isUnscheduled));
+    source.reserve(kTypicalIdentityBytes);
+    for (const char *field : {"labels", "ownerReferences", "namespace"})
+        appendIdentity(source, text.metadata[field]);
     for (const PodCell index : {kReadyCell, kStatusCell, kGatesCell})
         source.append(text.cell(index)).push_back('\0');
     auto &known = m_shared[source];
@@ -151,7 +175,9 @@ std::shared_ptr<const SharedRow> PodRows::sharedPart(const RowText &text)
     row->ready = text.cell(kReadyCell);
     row->tone = ObjectSummary::podTone(
         row->state, isComplete(row->ready) && isComplete(text.cell(kGatesCell)), isUnscheduled);
-    row->metadata = QByteArray::fromStdString(metadata);
+    row->metadata = QByteArray::fromStdString(
+        R"({"labels":)" + parsedSource(text.metadata["labels"]) + R"(,"ownerReferences":)" +
+        parsedSource(text.metadata["ownerReferences"]) + '}');
     row->labelMap =
         kube::stringMapAt(kube::parseJsonObject(row->metadata).value_or(QJsonObject()), "labels");
     row->labels = ObjectSummary::labelLines(row->labelMap);
