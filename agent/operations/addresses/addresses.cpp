@@ -4,6 +4,7 @@
 #include "agent/cluster/control/node_lookup.h"
 #include "agent/operations/addresses/allocator.h"
 #include "agent/operations/addresses/holder.h"
+#include "agent/operations/core/leader.h"
 #include "agent/store/client/operations.h"
 #include "shared/async/retry.h"
 #include "shared/net/rpc/serve.h"
@@ -268,7 +269,7 @@ void Addresses::publish()
 QList<HealthProblem> Addresses::problems() const
 {
     using Severity = HealthProblem::Severity;
-    if (!m_context.leadership.isLeader())
+    if (!operations::isLeader(m_context))
         return {};
     if (!m_readable)
         return {health::failedCheck("floating addresses", m_readable.error().text())};
@@ -295,7 +296,7 @@ QList<operations::Sample> Addresses::samples() const
              "This node holds the floating address.",
              1,
              {{"address", address}}});
-    if (!m_context.leadership.isLeader())
+    if (!operations::isLeader(m_context))
         return all;
     for (const FloatingAddress &row : addressRows())
         all.append(

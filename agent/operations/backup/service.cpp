@@ -2,12 +2,12 @@
 #include "agent/operations/backup/service.h"
 
 #include "agent/cluster/control/progress_stream.h"
-#include "agent/kube/core/leadership.h"
 #include "agent/operations/backup/cluster_files.h"
 #include "agent/operations/backup/creation.h"
 #include "agent/operations/backup/engine/policy.h"
 #include "agent/operations/backup/engine/volume_choice.h"
 #include "agent/operations/backup/volume_restore.h"
+#include "agent/operations/core/leader.h"
 #include "shared/async/retry.h"
 #include "shared/base/log.h"
 #include "shared/base/single_shot_timer.h"
@@ -219,7 +219,7 @@ void Service::refresh()
     if (next == 0)
         return;
     m_tick.start(int(std::clamp(next - nowMs(), kMinTickMs, kMaxTickMs)));
-    if (next > nowMs() || !m_context.leadership.isLeader() || m_background.isRunning() ||
+    if (next > nowMs() || !operations::isLeader(m_context) || m_background.isRunning() ||
         !m_ledger.activity().isEmpty())
         return;
     m_background = runWhatIsDue().spawn(&m_tasks, [](const Result<void> &result) {
@@ -280,7 +280,7 @@ Task<> Service::continueRestore(State state)
 
 QList<HealthProblem> Service::problems() const
 {
-    if (!m_context.leadership.isLeader())
+    if (!operations::isLeader(m_context))
         return {};
     const auto state = m_ledger.state();
     const bool isRunning = !m_ledger.activity().isEmpty();
@@ -298,7 +298,7 @@ QList<HealthProblem> Service::problems() const
 QList<operations::Sample> Service::samples() const
 {
     const auto state = m_ledger.state();
-    if (!m_context.leadership.isLeader() || !state || state->target.isEmpty())
+    if (!operations::isLeader(m_context) || !state || state->target.isEmpty())
         return {};
     const bool isRunning = !m_ledger.activity().isEmpty();
     return {

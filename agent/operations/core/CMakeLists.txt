@@ -1,1 +1,1 @@
-qd_library(qd_operations LINKS qd_control qd_health_rules qd_kube_core)
+qd_library(qd_operations LINKS qd_control qd_fleet qd_health_rules qd_kube_core)
