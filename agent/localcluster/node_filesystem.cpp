@@ -7,6 +7,7 @@
 #include "shared/os/text_file.h"
 
 #include "shared/os/files.h"
+#include "shared/os/process.h"
 #include <QCoreApplication>
 #include <QDir>
 #include <QFile>
@@ -336,6 +337,8 @@ Result<void> mountBootDirectory(const NodeSpec &spec)
         QFile::link(kProgramsMount + "/quarterdeck-balancer", boot + "/bin/" + name);
     QFile::link(kProgramsMount + "/quarterdeck-cloudinit", boot + "/bin/coreos-cloudinit");
     QFile::link(kProgramsMount + "/quarterdeck-toolbox", boot + "/bin/toolbox");
+    if (os::findProgram("qdctl").isEmpty()) // it hosts automations, and no local release has it
+        QFile::link(QCoreApplication::applicationDirPath() + "/qdctl", boot + "/bin/qdctl");
     if (bindPath(QFile::encodeName(boot + "/os-release"), "/etc/os-release"))
         mount(nullptr, "/etc/os-release", nullptr, MS_REMOUNT | MS_BIND | MS_RDONLY, nullptr);
     return {};

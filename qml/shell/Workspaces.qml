@@ -55,6 +55,7 @@ WorkspaceStack {
 
         session: stack.session
     }
+    AutomationsWorkspaceEntry {}
     ExtensionViewsWorkspaceEntry {
         listed: scripts.hasViews || current
     }

@@ -6,6 +6,7 @@ from pathlib import Path
 
 import checkout
 import packages
+from automations import create_the_first_automation
 from guide import Section
 from host_cluster import INSTALL_GUIDE, HostCase, HostCluster, eventually
 from qdtest import SOURCE, main
@@ -63,6 +64,10 @@ class Debian13(HostCase):
         self.cluster.start(self.builder.root / checkout.DIRECTORY.lstrip("/") / "dist")
         self.cluster.follow(Section(INSTALL_GUIDE, "Set up a cluster").steps)
         self.cluster.await_working()
+        self.cluster.first.install("esbuild")
+        self.assertRegex(create_the_first_automation(self.cluster), r"(?s)3 nodes: .*succeeded")
+        self.assertIn("3 nodes", self.cluster.first.output(
+            """qdctl run -e 'const [a] = await Promise.all([cluster.promises.nodes()]); print(a.length, "nodes")'"""))
         self.cluster.reboot(self.cluster.first)
         self.cluster.await_working()
 

@@ -23,7 +23,7 @@ PURE = (*(f"agent/store/{module}/" for module in ("raft", "v2", "v3", "replica")
         "agent/store/encryption/engine/", "agent/cluster/membership/engine/", "console/client/provision/plan.",
         *(f"agent/operations/{module}/engine/"
           for module in ("addresses", "autonomy", "backup", "certificates", "ingress", "monitoring", "volumes")),
-        "agent/operations/alerts/engine/",
+        "agent/operations/alerts/engine/", "agent/operations/automations/engine/",
         "agent/update/omaha/", *(f"agent/update/{module}/engine/" for module in ("client", "server", "reboot")),
         *(f"agent/kube/{module}/engine/"
           for module in ("registry", "controllers", "scheduling", "nodes", "kubelet", "proxy", "dns", "streams")))

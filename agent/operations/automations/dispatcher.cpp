@@ -2,7 +2,7 @@
 #include "agent/operations/automations/dispatcher.h"
 
 #include "agent/cluster/control/event_sink.h"
-#include "agent/kube/core/leadership.h"
+#include "agent/operations/core/leader.h"
 #include "shared/base/log.h"
 #include "shared/base/string_utils.h"
 #include "shared/protocol/api/methods/events.h"
@@ -47,7 +47,7 @@ void Dispatcher::dispatch()
                 sleepMs = std::min(sleepMs, dueMs > nowMs() ? dueMs - nowMs() : kFollowerDelayMs);
             continue;
         }
-        if (progress.notBeforeMs == 0 && !m_context.leadership.isLeader())
+        if (progress.notBeforeMs == 0 && !operations::isLeader(m_context))
             progress.notBeforeMs = monotonicMs + kFollowerDelayMs;
         if (progress.notBeforeMs > monotonicMs) {
             sleepMs = std::min(sleepMs, progress.notBeforeMs - monotonicMs);
@@ -159,7 +159,9 @@ Task<> Dispatcher::start(Record record, quint64 index)
 Task<> Dispatcher::finish(api::AutomationOutcome outcome)
 {
     Notices notices;
+    bool wasCancelled = false;
     auto edit = m_ledger.edit(outcome.name, [&](Record &record) {
+        wasCancelled = record.token == outcome.token && record.isCancelling;
         notices = record.token == outcome.token ? finishRun(record, outcome, nowMs()) : Notices();
         return Result<void>();
     });
@@ -167,6 +169,8 @@ Task<> Dispatcher::finish(api::AutomationOutcome outcome)
     if (!edited && edited.error().code != code::notFound)
         co_return edited;
     report(notices);
+    if (wasCancelled) // the script may have reported again since the cancellation
+        QD_CO_TRY(co_await m_ledger.clearAlerts(outcome.name));
     ignore(co_await m_ledger.release(outcome.name, outcome.token)); // otherwise it expires
     co_return {};
 }

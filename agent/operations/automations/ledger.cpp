@@ -1,21 +1,14 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/operations/automations/ledger.h"
 
-#include "agent/operations/core/keys.h"
+#include "agent/operations/alerts/engine/records.h"
+#include "agent/operations/automations/engine/keys.h"
 #include "agent/store/client/operations.h"
-#include "shared/protocol/api/stored_record.h"
 
 namespace qd::automations {
 namespace {
 
 constexpr qsizetype kKeptRuns = 20;
-constexpr api::RecordFormat kFormat{"an automation", 1, 4 << 20};
-
-const QString kRoot = operations::kVoterRoot + QStringLiteral("/automations");
-const QString kRecords = kRoot + "/records/";
-const QString kLeases = kRoot + "/leases/";
-const QString kHistory = kRoot + "/history/";
-const QString kPayloads = operations::kSecretRoot + QStringLiteral("/automations/");
 
 tl::unexpected<Error> noAutomation(const QString &name)
 {
@@ -141,6 +134,11 @@ Task<> Ledger::clearHistory(const QString &name)
     return write(deleteTree(kHistory + name));
 }
 
+Task<> Ledger::clearAlerts(const QString &name)
+{
+    return write(store::deleteRequest(alerts::kReportsKey + u'/' + kIdentityPrefix + name));
+}
+
 Task<> Ledger::savePayload(const QString &name, const QString &revision, const Payload &payload)
 {
     return write(store::putRequest(kPayloads + name + u'/' + revision, kFormat.encode(payload)));
@@ -191,6 +189,7 @@ Task<> Ledger::archive(AutomationRun run)
 
 Task<> Ledger::remove(QString name)
 {
+    QD_CO_TRY(co_await clearAlerts(name));
     QD_CO_TRY(co_await write(deleteTree(kPayloads + name)));
     QD_CO_TRY(co_await write(store::deleteRequest(kRecords + name)));
     co_return co_await clearHistory(name);

@@ -43,6 +43,8 @@ public:
     /// Adds a finished run to the history, and drops the oldest ones.
     Task<> archive(AutomationRun run);
     Task<> clearHistory(const QString &name);
+    /// Resolves the alerts that the script has reported.
+    Task<> clearAlerts(const QString &name);
     Task<> remove(QString name);
 
     Task<Payload> payload(QString name, QString revision);

@@ -2,8 +2,8 @@
 #include "agent/operations/automations/service.h"
 
 #include "agent/cluster/access/service.h"
-#include "agent/kube/core/leadership.h"
 #include "agent/operations/automations/dispatcher.h"
+#include "agent/operations/core/leader.h"
 #include "shared/base/invalid.h"
 #include "shared/base/string_utils.h"
 #include "shared/net/rpc/serve.h"
@@ -41,6 +41,7 @@ private:
     Task<> change(const rpc::Caller &caller, const QString &name, const Change &apply);
     Task<Automation> create(rpc::Caller caller, Definition request);
     Task<Payload> payloadFor(Definition definition, QString oldRevision);
+    Task<> pause(rpc::Caller caller, QString name, bool paused);
     Task<> remove(rpc::Caller caller, QString name);
     Task<api::AutomationVerdict> renew(api::AutomationLease lease);
     qint64 nowMs() const { return m_context.kubernetes.nowMs(); }
@@ -94,15 +95,12 @@ void Service::serveMethods()
                 call.reply(done.map([&run] { return *run; }));
             });
     });
-    for (const auto *method : {&api::kAutomationPause, &api::kAutomationResume}) {
-        const auto apply = [this, paused = method == &api::kAutomationPause](Record &record) {
-            setPaused(record, paused, nowMs());
-            return Result<void>();
-        };
-        rpc::serve(methods, *method, [this, apply](const auto &call) {
-            change(call.caller(), call->name, apply).spawn(&m_tasks, call);
-        });
-    }
+    rpc::serve(methods, api::kAutomationPause, [this](const auto &call) {
+        pause(call.caller(), call->name, true).spawn(&m_tasks, call);
+    });
+    rpc::serve(methods, api::kAutomationResume, [this](const auto &call) {
+        pause(call.caller(), call->name, false).spawn(&m_tasks, call);
+    });
     rpc::serve(methods, api::kAutomationRemove, [this](const auto &call) {
         remove(call.caller(), call->name).spawn(&m_tasks, call);
     });
@@ -178,6 +176,7 @@ Task<Automation> Service::create(rpc::Caller caller, Definition request)
     };
     if (exists) {
         QD_CO_TRY(co_await change(caller, name, install));
+        QD_CO_TRY(co_await m_ledger.clearAlerts(name));
         ignore(co_await m_ledger.removePayload(name, old->revision)); // or with the automation
     } else {
         QD_CO_TRY(install(record));
@@ -197,6 +196,18 @@ Task<Payload> Service::payloadFor(Definition definition, QString oldRevision)
     auto certify = m_context.access->certify(identityOf(definition), *key, {});
     QD_CO_TRY_ASSIGN(certificate, co_await certify);
     co_return Payload{definition.script, *key, *certificate};
+}
+
+Task<> Service::pause(rpc::Caller caller, QString name, bool paused)
+{
+    const Change apply = [this, paused](Record &record) {
+        setPaused(record, paused, nowMs());
+        return Result<void>();
+    };
+    QD_CO_TRY(co_await change(caller, name, apply));
+    if (paused)
+        QD_CO_TRY(co_await m_ledger.clearAlerts(name));
+    co_return {};
 }
 
 Task<> Service::remove(rpc::Caller caller, QString name)
@@ -227,7 +238,7 @@ Task<api::AutomationVerdict> Service::renew(api::AutomationLease lease)
 QList<HealthProblem> Service::problems() const
 {
     QList<HealthProblem> found;
-    if (!m_context.leadership.isLeader())
+    if (!operations::isLeader(m_context))
         return found;
     for (const auto &[name, entry] : m_ledger.entries().asKeyValueRange()) {
         if (entry.record)
@@ -241,7 +252,7 @@ QList<HealthProblem> Service::problems() const
 QList<operations::Sample> Service::samples() const
 {
     QList<operations::Sample> all;
-    for (const Automation &row : m_context.leadership.isLeader() ? rows() : QList<Automation>())
+    for (const Automation &row : operations::isLeader(m_context) ? rows() : QList<Automation>())
         all.append(
             {"quarterdeck_automation_failing",
              "Whether an automation's last run failed or was missed.",

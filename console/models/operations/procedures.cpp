@@ -5,10 +5,19 @@
 #include "console/client/doctor/examine.h"
 #include "console/client/users/users.h"
 #include "console/models/common/guarded_client.h"
+#include "console/models/common/script_arguments.h"
+#include "shared/base/invalid.h"
 #include "shared/os/home_directory.h"
+#include "shared/os/process.h"
+
+#include <QCborArray>
+#include <QCoreApplication>
+#include <QFileInfo>
 
 namespace qd::models {
 namespace {
+
+constexpr int kBundleTimeoutMs = 60'000;
 
 Task<QCborMap> inviteUser(session::Client &client, QCborMap parameters)
 {
@@ -44,6 +53,26 @@ Task<QCborMap> runDoctor(session::Client &client, QString bundle)
     co_return reply;
 }
 
+/// `arguments` is one line, and `file` a path on this machine, which qdctl turns into the script.
+Task<QCborMap> createAutomation(session::Client &client, QCborMap parameters)
+{
+    const QString file = expandHome(parameters.value("file").toString());
+    const os::Command bundle{
+        {QCoreApplication::applicationDirPath() + "/qdctl", "script-bundle", "--", file},
+        kBundleTimeoutMs};
+    QD_CO_TRY_ASSIGN(script, co_await os::run(bundle));
+    if (script->exitCode != 0)
+        co_return fail(
+            code::badInput, QString::fromUtf8(script->errors).section(": ", 1).trimmed());
+    const auto arguments = splitScriptArguments(parameters.value("arguments").toString());
+    if (!arguments)
+        co_return invalid("Invalid arguments: a quotation mark is not closed.");
+    parameters[QLatin1String("arguments")] = QCborArray::fromStringList(*arguments);
+    parameters[QLatin1String("file")] = QFileInfo(file).fileName();
+    parameters[QLatin1String("script")] = QString::fromUtf8(script->output);
+    co_return co_await fromFuture(client.call("automation.create", parameters));
+}
+
 } // namespace
 
 Task<QCborMap> callProcedure(
@@ -56,6 +85,8 @@ Task<QCborMap> callProcedure(
         return listUsers(client);
     if (name == u"console.revokeUser")
         return revokeUser(client, parameters.value("name").toString());
+    if (name == u"console.createAutomation")
+        return createAutomation(client, parameters);
     if (name == u"console.doctor")
         return runDoctor(client, parameters.value("bundle").toString());
     return fromFuture(client.call(name, parameters, options));

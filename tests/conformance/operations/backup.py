@@ -321,6 +321,7 @@ class TargetsOnExternalEtcd(BackupCase):
         self.refused("access refused", "backup", "target", *target, self.file("wrong", "wrong"))
         self.backup("target", *target, right)
         self.backup("schedule", "yearly")
+        self.ctl("automation", "create", "report", self.file("report.js", "print(1)"), "--schedule", "yearly")
         self.ctl("access", "rotate-ca")
         self.start_unit()
         self.ctl("release", "publish", build_release(self.cluster, "1.0.0"))
@@ -333,6 +334,8 @@ class TargetsOnExternalEtcd(BackupCase):
         self.replace_cluster(*target, right, "--hold")
         self.assertIn("idle.service", self.ctl("store", "ls", "/_coreos.com/fleet/held").stdout)
         self.assertEqual(self.backup("status")["schedule"], "")
+        self.assertEqual([each["state"] for each in self.cluster.items("automation", "list")], ["paused"])
+        self.assertEqual(self.ctl("automation", "run", "report").stdout, "1\n")
         self.assertEqual(self.backup("create")["releases"], 1)
         self.assertEqual(self.states(), ["complete", "complete"])  # the original's has not expired
         self.backup("disable")

@@ -55,17 +55,6 @@ const SavedVolume *Manifest::findVolume(const QString &word) const
     return found == volumes.end() ? nullptr : &*found;
 }
 
-Result<QCborMap> decodeFields(const QByteArray &json)
-{
-    constexpr qsizetype maxBytes = 4 << 20;
-    if (json.size() > maxBytes)
-        return fail(code::limit, "a backup record exceeds 4 MiB");
-    QD_TRY_ASSIGN(object, kube::parseJsonObject(json));
-    if (object->value(u"version").toInt() != kFormat)
-        return fail(code::unsupported, "a backup record has a newer format; upgrade this node");
-    return QCborMap::fromJsonObject(*object);
-}
-
 StoredRow StoredRow::of(const Manifest &manifest)
 {
     StoredRow row{manifest, {}};

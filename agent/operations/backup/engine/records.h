@@ -4,11 +4,12 @@
 #include "agent/operations/core/keys.h"
 #include "shared/base/json_text.h"
 #include "shared/protocol/api/methods/node_backup.h"
+#include "shared/protocol/api/stored_record.h"
 
 /// What backups keep in the store and at the target. Times are milliseconds since 1970.
 namespace qd::backup {
 
-inline constexpr int kFormat = 1;
+inline constexpr api::RecordFormat kFormat{"backups", 1, 4 << 20};
 inline constexpr qsizetype kMaxVolumes = 1'000;
 inline constexpr qsizetype kMaxMessageLength = 2'000;
 
@@ -102,21 +103,14 @@ struct State {
 template <class Record>
 QByteArray encode(const Record &record)
 {
-    QJsonObject json = api::toMap(record).toJsonObject();
-    json.insert(u"version", kFormat);
-    return compactJson(json);
+    return kFormat.encode(record);
 }
-
-Result<QCborMap> decodeFields(const QByteArray &json);
 
 /// An empty value gives the defaults.
 template <class Record>
 Result<Record> decode(const QByteArray &json)
 {
-    if (json.isEmpty())
-        return Record();
-    return decodeFields(json).and_then(
-        [](const QCborMap &map) { return api::fromCbor<Record>(map); });
+    return json.isEmpty() ? Record() : kFormat.decode<Record>(json);
 }
 
 /// A backup's row in the store. A target may be unreachable just when its list is needed.

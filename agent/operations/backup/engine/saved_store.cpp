@@ -9,6 +9,8 @@
 #include "agent/kube/core/storage.h"
 #include "agent/kube/kinds/volume_place.h"
 #include "agent/network/overlay/engine/network_config.h"
+#include "agent/operations/automations/engine/keys.h"
+#include "agent/operations/automations/engine/lifecycle.h"
 #include "agent/operations/backup/engine/volume_choice.h"
 #include "agent/operations/ingress/engine/table.h"
 #include "agent/store/client/key_mirror.h"
@@ -111,6 +113,20 @@ Result<QStringList> adaptFeatures(OfflineStore &offline)
     return notes;
 }
 
+/// A rehearsal must not act on the outside world a second time.
+Result<void> pauseAutomations(OfflineStore &offline, qint64 nowMs)
+{
+    const auto values = offline.below(automations::kRecords.chopped(1));
+    for (auto each = values.begin(); each != values.end(); ++each) {
+        auto record = automations::kFormat.decode<automations::Record>(*each);
+        if (!record) // it cannot run either
+            continue;
+        automations::setPaused(*record, true, nowMs);
+        QD_TRY(offline.put(each.key(), automations::kFormat.encode(*record)));
+    }
+    return {};
+}
+
 kube::State placedObjects(const OfflineStore &offline)
 {
     kube::State objects;
@@ -202,6 +218,8 @@ Result<RebuiltStore> rebuildStore(
     OfflineStore offline;
     QD_TRY(offline.keyspace.restore(image.v2));
     QD_TRY(forgetMachines(offline));
+    if (options.holds)
+        QD_TRY(pauseAutomations(offline, nowMs));
     const kube::State objects = placedObjects(offline);
     QD_TRY(unbindPods(offline, objects));
     QD_TRY_ASSIGN(before, decode<State>(offline.value(kStateKey)));

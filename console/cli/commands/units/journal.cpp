@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/cli/core/invocation.h"
+#include "console/cli/commands/units/journal.h"
+
 #include "console/cli/core/journal_place.h"
 #include "console/cli/core/journal_query.h"
 #include "console/cli/core/use_text.h"
@@ -206,7 +207,9 @@ void listValues(Invocation &run, const QStringList &nodes, const QString &field)
         });
 }
 
-void open(Invocation &run)
+} // namespace
+
+void printJournal(Invocation &run, const QStringList &units)
 {
     const Values &values = run.values();
     auto query = journalQuery(values, SystemClock().wallUs());
@@ -220,6 +223,7 @@ void open(Invocation &run)
         return run.wrongUsage(from.error().message);
     if (!from)
         return run.fail(from.error());
+    query->units += units;
     if (query->follow && !from->isEmpty())
         query->lines = -1; // all that has come since, and what comes
     const auto clearing = journalVacuum(values);
@@ -237,8 +241,6 @@ void open(Invocation &run)
     else
         run.keep(std::make_unique<Journal>(run, *query, *from, *form));
 }
-
-} // namespace
 
 QD_COMMAND(370)
 Applet journalApplet()
@@ -261,7 +263,7 @@ Applet journalApplet()
         "qdctl journal --node node-1 --node node-2 --since -1h -g 'time ?out'",
         "qdctl journal -b -o json _TRANSPORT=kernel + SYSLOG_IDENTIFIER=sshd"};
     applet.exits = QStringList{"0 success, or interrupted by Ctrl+C", "3 no node responded"};
-    applet.run = open;
+    applet.run = [](Invocation &run) { printJournal(run, {}); };
     return applet;
 }
 

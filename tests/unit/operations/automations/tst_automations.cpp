@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/operations/automations/engine/keys.h"
 #include "agent/operations/automations/engine/lifecycle.h"
-#include "shared/protocol/api/stored_record.h"
 #include "tests/support/proof.h"
 
 #include <QRandomGenerator>
@@ -12,7 +12,6 @@ namespace {
 
 constexpr qint64 kStart = 1'800'000'000'000; // a whole hour
 constexpr qint64 kMinute = 60'000;
-constexpr api::RecordFormat kFormat{"a test", 1, 1 << 20};
 
 Record defined(Definition definition)
 {

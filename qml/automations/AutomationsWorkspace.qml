@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+import QtQuick
+import Quarterdeck
+
+// The scripts that run in the cluster.
+Workspace {
+    id: workspace
+
+    // The key ":new" opens the form for the editor's script.
+    function reveal(kind: string, key: string, node: string): void {
+        if (key === ":new")
+            requests.begin(page.commands()[0], {}, "");
+    }
+
+    title: qsTr("Automations")
+    Component.onCompleted: workspace.commands = page.commands()
+
+    WorkspaceBar {
+        id: bar
+
+        width: parent.width
+        title: workspace.title
+        focus: true
+    }
+    DetailBody {
+        anchors.top: bar.bottom
+        anchors.bottom: parent.bottom
+        width: parent.width
+        least: page.height + Theme.lg * 2
+
+        AutomationsPage {
+            id: page
+
+            x: Theme.lg
+            y: Theme.lg
+            width: workspace.width - Theme.lg * 2
+            session: workspace.session
+            dialog: requests
+            scriptFile: workspace.session.script.documents.path
+        }
+    }
+    RequestDialog {
+        id: requests
+
+        session: workspace.session
+    }
+}
