@@ -3,6 +3,8 @@
 
 #include "agent/containers/native/blocking.h"
 #include "agent/containers/native/root_directory.h"
+#include "agent/kube/kubelet/pod_worker.h"
+#include "shared/async/async.h"
 #include "shared/base/string_utils.h"
 #include "shared/os/files.h"
 
@@ -80,6 +82,25 @@ Result<void> fillVolume(const QString &imageRoot, const QString &target, const Q
     return installImageFiles(staged, directory);
 }
 
+/// Whether the pod requests the image's files for this mount of a claim.
+bool wantsImageFiles(const QJsonObject &pod, const VolumeMount &mount)
+{
+    return mount.volume.contains(u"persistentVolumeClaim") && mount.subPath.isEmpty() &&
+           !boolAt(mount.volume, "persistentVolumeClaim.readOnly") &&
+           annotationOf(pod, "quarterdeck/copy-image-files").split(u':').contains(mount.target);
+}
+
+/// Gives each empty or missing directory the image's files, with their owners and modes. It
+/// completes an interrupted copy. It blocks.
+Result<void> copyImageFiles(const QString &imageRoot, const VolumeDirectories &directories)
+{
+    for (auto each = directories.begin(); each != directories.end(); ++each) {
+        if (const auto filled = fillVolume(imageRoot, each.key(), each.value()); !filled)
+            return fail(filled.error().during("Cannot copy the image's files at " + each.key()));
+    }
+    return {};
+}
+
 } // namespace
 
 VolumeDirectories keepImageVolumes(
@@ -99,20 +120,28 @@ VolumeDirectories keepImageVolumes(
     return kept;
 }
 
-bool wantsImageFiles(const QJsonObject &pod, const VolumeMount &mount)
+/// Before a container's first run, copies the image's files to the kept volumes and to the claims.
+Task<> PodWorker::fillVolumes(QString imageRoot, QList<VolumeMount> mounts, VolumeDirectories kept)
 {
-    return mount.volume.contains(u"persistentVolumeClaim") && mount.subPath.isEmpty() &&
-           !boolAt(mount.volume, "persistentVolumeClaim.readOnly") &&
-           annotationOf(pod, "quarterdeck/copy-image-files").split(u':').contains(mount.target);
-}
-
-Result<void> copyImageFiles(const QString &imageRoot, const VolumeDirectories &directories)
-{
-    for (auto each = directories.begin(); each != directories.end(); ++each) {
-        if (const auto filled = fillVolume(imageRoot, each.key(), each.value()); !filled)
-            return fail(filled.error().during("Cannot copy the image's files at " + each.key()));
+    VolumeDirectories directories = kept;
+    mounts.removeIf([this](const auto &mount) { return !wantsImageFiles(m_machine.pod(), mount); });
+    if (!mounts.isEmpty()) {
+        QD_CO_TRY_ASSIGN(claims, co_await awaitClaims());
+        for (const VolumeMount &mount : std::as_const(mounts)) {
+            const QString path = claims->value(stringAt(mount.volume, "name")).path;
+            if (path.startsWith(managedVolumePath(m_services.layout.stateDirectory, {})))
+                directories.insert(mount.target, path);
+        }
     }
-    return {};
+    if (directories.isEmpty())
+        co_return {};
+    QD_CO_TRY(co_await inWorker(m_services.workers, copyImageFiles, imageRoot, directories));
+    if (!kept.isEmpty())
+        record(
+            {true, "ImageVolume",
+             "The image's VOLUME " + kept.keys().join(u", ") +
+                 " is deleted when the pod is replaced; mount a volume there to keep it"});
+    co_return {};
 }
 
 } // namespace qd::kube::kubelet

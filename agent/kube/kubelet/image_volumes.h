@@ -13,11 +13,4 @@ using VolumeDirectories = QMap<QString, QString>;
 VolumeDirectories keepImageVolumes(
     const PodPaths &paths, const QJsonObject &pod, const QString &container, ContainerPlan &plan);
 
-/// Whether the pod requests the image's files for this mount of a claim.
-bool wantsImageFiles(const QJsonObject &pod, const VolumeMount &mount);
-
-/// Gives each empty or missing directory the image's files, with their owners and modes. It
-/// completes an interrupted copy. It blocks.
-Result<void> copyImageFiles(const QString &imageRoot, const VolumeDirectories &directories);
-
 } // namespace qd::kube::kubelet

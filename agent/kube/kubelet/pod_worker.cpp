@@ -483,30 +483,6 @@ Task<> PodWorker::start(Action action)
     co_return {};
 }
 
-/// Before a container's first run, copies the image's files to the kept volumes and to the claims.
-Task<> PodWorker::fillVolumes(QString imageRoot, QList<VolumeMount> mounts, VolumeDirectories kept)
-{
-    VolumeDirectories directories = kept;
-    mounts.removeIf([this](const auto &mount) { return !wantsImageFiles(m_machine.pod(), mount); });
-    if (!mounts.isEmpty()) {
-        QD_CO_TRY_ASSIGN(claims, co_await awaitClaims());
-        for (const VolumeMount &mount : std::as_const(mounts)) {
-            const QString path = claims->value(stringAt(mount.volume, "name")).path;
-            if (path.startsWith(managedVolumePath(m_services.layout.stateDirectory, {})))
-                directories.insert(mount.target, path);
-        }
-    }
-    if (directories.isEmpty())
-        co_return {};
-    QD_CO_TRY(co_await inWorker(m_services.workers, copyImageFiles, imageRoot, directories));
-    if (!kept.isEmpty())
-        record(
-            {true, "ImageVolume",
-             "The image's VOLUME " + kept.keys().join(u", ") +
-                 " is deleted when the pod is replaced; mount a volume there to keep it"});
-    co_return {};
-}
-
 /// It needs no image: its root is empty but for the monitor and the node's libraries.
 Task<> PodWorker::startPause()
 {
