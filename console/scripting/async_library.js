@@ -10,7 +10,13 @@
 
     function startTimer(run, milliseconds, repeats, keepsAlive) {
         const delay = Math.min(Math.max(Math.ceil(Number(milliseconds)) || 0, 0), MAX_DELAY_MS);
-        return __native.startTimer(delay, repeats, keepsAlive, function () { run(); });
+        return __native.startTimer(delay, repeats, keepsAlive, function () {
+            try {
+                run();
+            } catch (error) {
+                __host.fail(error); // the host notices only a thrown Error
+            }
+        });
     }
 
     function timerFunction(name, repeats) {
@@ -47,7 +53,8 @@
         },
         withResolvers() {
             const result = {};
-            result.promise = new Promise((resolve, reject) => Object.assign(result, { resolve, reject }));
+            result.promise =
+                new Promise((resolve, reject) => Object.assign(result, { resolve, reject }));
             return result;
         }
     });

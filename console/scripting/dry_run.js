@@ -58,7 +58,8 @@
         const verb = method === "kube" ? request.verb : undefined;
         announce(verb ? "kube." + verb : method, Object.assign({}, request, { verb: undefined }));
         const end = { dryRun: true, out: "", err: "", exitCode: 0, status: 0, names: [] };
-        const lines = ["apply", "create", "replace"].includes(verb) ? appliedObjects(request.text) : [end];
+        const lines = ["apply", "create", "replace"].includes(verb) ? appliedObjects(request.text)
+            : [end];
         return lines.map(function (line) { return JSON.stringify(line); });
     }
 

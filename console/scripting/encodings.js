@@ -31,7 +31,8 @@
         for (let count = 1; count <= Math.min(3, bytes.length); ++count) {
             const byte = bytes[bytes.length - count];
             if (byte < 0x80 || byte >= 0xc0)
-                return count < [0, 0xc0, 0xe0, 0xf0].filter(lead => byte >= lead).length ? count : 0;
+                return count < [0, 0xc0, 0xe0, 0xf0].filter(lead => byte >= lead).length ? count
+                    : 0;
         }
         return 0;
     }
@@ -41,7 +42,8 @@
             if (!/^\s*utf-?8\s*$/i.test(label))
                 throw new RangeError(`Unsupported encoding "${label}"; expected "utf-8"`);
             Object.assign(this, {
-                encoding: "utf-8", fatal: Boolean(options.fatal), ignoreBOM: Boolean(options.ignoreBOM)
+                encoding: "utf-8", fatal: Boolean(options.fatal),
+                ignoreBOM: Boolean(options.ignoreBOM)
             });
             define(this, { pending: new Uint8Array(0), hasStarted: false });
         }
@@ -96,7 +98,8 @@
         crypto: Object.freeze({
             getRandomValues(array) {
                 if (!ArrayBuffer.isView(array) || array.byteLength > 65536)
-                    throw new TypeError("getRandomValues: expected a typed array of at most 64 KiB");
+                    throw new TypeError(
+                        "getRandomValues: expected a typed array of at most 64 KiB");
                 new Uint8Array(array.buffer, array.byteOffset, array.byteLength)
                     .set(toBytes(__native.randomBytes(array.byteLength)));
                 return array;

@@ -30,16 +30,20 @@
                 throw new TypeError(`Invalid value of the header "${name}"`);
             this.fields.set(headerName(name), text);
         }
-        append(name, value) { this.set(name, this.has(name) ? `${this.get(name)}, ${value}` : value); }
+        append(name, value) {
+            this.set(name, this.has(name) ? `${this.get(name)}, ${value}` : value);
+        }
         delete(name) { this.fields.delete(headerName(name)); }
         keys() { return Array.from(this.fields.keys()).sort().values(); }
         values() { return Array.from(this.keys(), name => this.get(name)).values(); }
         entries() { return Array.from(this.keys(), name => [name, this.get(name)]).values(); }
-        forEach(visit, self) { Array.from(this).forEach(pair => visit.call(self, pair[1], pair[0], this)); }
+        forEach(visit, self) {
+            Array.from(this).forEach(pair => visit.call(self, pair[1], pair[0], this));
+        }
         [Symbol.iterator]() { return this.entries(); }
     }
 
-    /** The headers and body of a request or response. The body is complete, and can be read again. */
+    /** The headers and the whole body of a request or response. */
     class Message {
         constructor(headers, body) {
             this.headers = new Headers(headers);
@@ -50,7 +54,8 @@
                 if (String(body) === "[object Object]")
                     throw new TypeError("The body cannot be an object; use JSON.stringify");
                 this.content = new TextEncoder().encode(body).buffer;
-                const type = body instanceof URLSearchParams ? "application/x-www-form-urlencoded" : "text/plain";
+                const type = body instanceof URLSearchParams ? "application/x-www-form-urlencoded"
+                    : "text/plain";
                 if (!this.headers.has("content-type"))
                     this.headers.set("content-type", type + ";charset=UTF-8");
             }
@@ -59,7 +64,8 @@
         bytes() { return this.arrayBuffer().then(buffer => new Uint8Array(buffer)); }
         text() { return Promise.resolve(new TextDecoder().decode(this.content ?? undefined)); }
         json() {
-            const failure = new SyntaxError("The body is not valid JSON"); // made here for its stack
+            const failure =
+                new SyntaxError("The body is not valid JSON"); // made here for its stack
             return this.text().then(function (text) {
                 try {
                     return JSON.parse(text);
@@ -72,7 +78,8 @@
 
     class Request extends Message {
         constructor(input, init = {}) {
-            const from = input instanceof Request ? input : { url: input, method: "GET", redirect: "follow" };
+            const from = input instanceof Request ? input
+                : { url: input, method: "GET", redirect: "follow" };
             super(init.headers ?? from.headers, init.body ?? from.content);
             this.url = new URL(from.url).href;
             this.method = String(init.method ?? from.method).toUpperCase();
@@ -90,11 +97,15 @@
         constructor(body, init = {}) {
             super(init.headers, body);
             Object.assign(this, {
-                status: init.status ?? 200, statusText: init.statusText ?? "", url: "", redirected: false
+                status: init.status ?? 200, statusText: init.statusText ?? "", url: "",
+                redirected: false
             });
         }
         get ok() { return this.status >= 200 && this.status < 300; }
-        clone() { return Object.assign(new Response(this.content), this, { headers: new Headers(this.headers) }); }
+        clone() {
+            return Object.assign(new Response(this.content), this,
+                { headers: new Headers(this.headers) });
+        }
     }
 
     function redirected(request, response) {
@@ -102,9 +113,11 @@
         next.url = new URL(response.headers.get("location"), request.url).href;
         const dropped = new URL(next.url).origin === new URL(request.url).origin ? []
             : ["authorization", "proxy-authorization", "cookie"];
-        if (response.status === 303 ? request.method !== "HEAD" : response.status < 303 && request.method === "POST") {
+        if (response.status === 303 ? request.method !== "HEAD"
+            : response.status < 303 && request.method === "POST") {
             Object.assign(next, { method: "GET", content: null });
-            dropped.push("content-type", "content-encoding", "content-language", "content-location");
+            dropped.push("content-type", "content-encoding", "content-language",
+                "content-location");
         }
         dropped.forEach(name => next.headers.delete(name));
         return next;
@@ -116,9 +129,11 @@
         function send(request, hops) {
             const headers = Array.from(request.headers).flat();
             const body = request.content ?? new ArrayBuffer(0);
-            id = __system.request(request.method, request.url, headers, body, function (error, ...reply) {
+            id = __system.request(request.method, request.url, headers, body,
+                function (error, ...reply) {
                 try {
-                    return error ? reject(error) : receive(request, hops, JSON.parse(reply[0]), reply[1]);
+                    return error ? reject(error)
+                        : receive(request, hops, JSON.parse(reply[0]), reply[1]);
                 } catch (thrown) {
                     return reject(thrown);
                 }
@@ -126,9 +141,12 @@
         }
         function receive(request, hops, head, body) {
             // Qt joins the values of Set-Cookie with line feeds.
-            head.headers = Object.entries(head.headers ?? {}).map(pair => [pair[0], pair[1].replace(/\n/g, ", ")]);
-            const response = Object.assign(new Response(body, head), { url: request.url, redirected: hops > 0 });
-            if (!REDIRECTS.includes(head.status) || !response.headers.has("location") || request.redirect === "manual")
+            head.headers = Object.entries(head.headers ?? {})
+                .map(pair => [pair[0], pair[1].replace(/\n/g, ", ")]);
+            const response =
+                Object.assign(new Response(body, head), { url: request.url, redirected: hops > 0 });
+            if (!REDIRECTS.includes(head.status) || !response.headers.has("location") ||
+                request.redirect === "manual")
                 return resolve(response);
             if (request.redirect === "error" || hops === MAX_REDIRECTS)
                 throw new TypeError(hops ? "Too many redirects" : "Unexpected redirect");
@@ -141,7 +159,8 @@
     function fetch(input, init) {
         // These are made here, so that their stacks have the caller's line.
         const failure = new TypeError();
-        const timeout = new DOMException(`The fetch timed out after ${DEFAULT_TIMEOUT_MS / 1000} s`, "TimeoutError");
+        const timeout = new DOMException(
+            `The fetch timed out after ${DEFAULT_TIMEOUT_MS / 1000} s`, "TimeoutError");
         timeout.code = "deadline";
         return new Promise(function (resolve, reject) {
             const request = new Request(input, init ?? {});
@@ -150,7 +169,8 @@
             let timer = 0;
             const onAbort = () => end(reject, signal.reason);
             const cancel = transfer(request, response => end(resolve, response),
-                error => end(reject, Object.assign(failure, { message: error.message, code: error.code })));
+                error => end(reject,
+                    Object.assign(failure, { message: error.message, code: error.code })));
             function end(settle, value) {
                 cancel();
                 __native.stopTimer(timer);
@@ -159,7 +179,8 @@
             }
             signal.addEventListener("abort", onAbort);
             if (!signal.hasDeadline)
-                timer = __native.startTimer(DEFAULT_TIMEOUT_MS, false, false, () => end(reject, timeout));
+                timer = __native.startTimer(DEFAULT_TIMEOUT_MS, false, false,
+                    () => end(reject, timeout));
         });
     }
 

@@ -50,8 +50,9 @@ this.__fleetCalls = function (cluster, checks, freeze) {
             return task;
         const reason = (task.kind !== "Drain" && task.reason) ||
             failed.map(function (move) { return move.unit + " is not running"; }).join(", ") ||
-            task.moves.filter(move => move.state === "Blocked")
-                .map(move => `${move.unit} is blocked: ${move.reason}`).join(", ");
+            task.moves.filter(move => task.stage === "DeadlinePassed" && move.state !== "Moved")
+                .map(move => `${move.unit} (${move.reason || move.state.toLowerCase()})`)
+                .join(", ");
         const message = `${description} did not succeed (stage ${task.stage})`;
         throw Object.assign(new Error(reason ? message + ": " + reason : message),
             { code: "conflict", task });

@@ -76,7 +76,8 @@ this.__kubeCalls = function (checks, freeze) {
         replace: function (object, options) { return write("replace", object, options); },
         request: function (method, path, options) {
             const body = options?.body ?? "";
-            const text = typeof body === "string" ? body : checks.encode("cluster.kube.request", body);
+            const text = typeof body === "string" ? body
+                : checks.encode("cluster.kube.request", body);
             const verb = method.toUpperCase() === "GET" ? "read" : "request";
             const out = read({
                 verb, method: method.toUpperCase(), path, text,
@@ -146,7 +147,8 @@ this.__kubeCalls = function (checks, freeze) {
         restart: named,
         patch: {
             kind: is.string, name: is.string, patch: is.either(is.object, is.list),
-            options: scoped({ type: optional(patchType), subresource: text, force: flag, dryRun: flag })
+            options: scoped(
+                { type: optional(patchType), subresource: text, force: flag, dryRun: flag })
         },
         create: { object: is.object, options: scoped({ dryRun: flag }) },
         replace: { object: is.object, options: scoped({ dryRun: flag }) },

@@ -8,7 +8,8 @@ this.__kvCalls = function (cluster, checks, freeze) {
     /** The stream's first line is the revision. Unlike kv.list, it has whole values. */
     function read(key, prefix, options) {
         const request = checks.encode("cluster.kv", Object.assign({ key, prefix }, options));
-        return freeze(Array.from(__host.readStream("kv.read", request), line => JSON.parse(line)).slice(1));
+        return freeze(
+            Array.from(__host.readStream("kv.read", request), line => JSON.parse(line)).slice(1));
     }
 
     const options = is.options({ revision: is.optional(is.number) });

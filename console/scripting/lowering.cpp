@@ -28,7 +28,7 @@ QStringList firstPassOptions()
         "--supported:template-literal=false"};
 }
 
-/// Without template literals, no line of the output starts inside a string.
+/// bundle_fixes.js relies on output without template literals.
 QStringList lastPassOptions()
 {
     return {"--target=es2016", "--supported:template-literal=false"};
@@ -134,27 +134,6 @@ Result<void> checkImports(const Source &source, const QString &code)
     return {};
 }
 
-/// A pattern that matches neither in a string nor after a slash, where a regular expression may be.
-QRegularExpression outsideLiterals(const char *pattern)
-{
-    return QRegularExpression(
-        QLatin1String(R"re((?:"(?:[^"\\\n]|\\.)*+"|'(?:[^'\\\n]|\\.)*+'|/.*)(*SKIP)(*FAIL)|)re") +
-            QLatin1String(pattern),
-        kEachLine);
-}
-
-/// Works around the engine. No line moves, and only lines are looked up in the source map.
-QString adaptedToEngine(QString code)
-{
-    // `stack` cannot be replaced, so it is mapped where it is read.
-    static const QRegularExpression stack = outsideLiterals(
-        R"((?<=[ (\[])(?<!new )([A-Za-z_$][\w$]*+(?:\.[\w$]++)*?)(?=\.stack(?![\w$])))");
-    // A tail call drops the caller's frame, and fails if it calls a generator function.
-    static const QRegularExpression tailCall = outsideLiterals(R"((^ *return |=> (?!\{))(?=.*\())");
-    return code.replace(stack, QStringLiteral("__runtime.withMappedStack(\\1)"))
-        .replace(tailCall, QStringLiteral("\\1__runtime.last.result = "));
-}
-
 /// Names the sources as errors show them.
 Result<QString> finishBundle(const Source &source, Lowered lowered)
 {
@@ -165,7 +144,6 @@ Result<QString> finishBundle(const Source &source, Lowered lowered)
         names.append(shownName(source, file.toString()));
     map.insert(u"sources", names);
     lowered.map = QString::fromLatin1(compactJson(map).toBase64());
-    lowered.code = adaptedToEngine(lowered.code);
     return lowered.joined();
 }
 
@@ -195,7 +173,8 @@ QString asReplFunction(const QString &code)
     static const QRegularExpression binding(R"(^(const|var) )");
     static const QRegularExpression continuation(R"(^($|[\s)\]}]|/[/*]))");
     static const QRegularExpression statement(
-        R"(^([{;]|[\w$]+:|(async function|class|do|for|function|if|let|switch|throw|try|using|while)\b))");
+        R"(^([{;]|[\w$]+:|(async function|class|do|for|function|)"
+        R"(if|let|switch|throw|try|using|while)\b))");
     QStringList lines = code.split(u'\n');
     QString globals;
     qsizetype result = -1;

@@ -6,8 +6,8 @@
 #include <QJSEngine>
 
 /// Translates current JavaScript and TypeScript to the engine's ES2016, with esbuild. The result, a
-/// bundle, calls `__runtime` (runtime.js) and ends with its source map. Automations store bundles,
-/// so later releases must keep those calls.
+/// bundle, calls `__runtime.main` (runtime.js) and ends with its source map. Automations store
+/// bundles, so later releases must keep that call.
 namespace qd::scripting {
 
 struct Source {

@@ -51,18 +51,21 @@
     }
 
     function hasMethods(value) {
-        return Object(value) === value && Object.values(value).some(member => typeof member === "function");
+        return Object(value) === value &&
+            Object.values(value).some(member => typeof member === "function");
     }
 
     /** The methods of a unit, a container or a unit engine return promises too. */
     function promisedResult(value) {
         if (Array.isArray(value))
             return hasMethods(value[0]) ? value.map(promisedResult) : value;
-        return hasMethods(value) && Object.keys(value).join() !== "stop" ? promised(value, false) : value;
+        return hasMethods(value) && Object.keys(value).join() !== "stop" ? promised(value, false)
+            : value;
     }
 
     function promised(target, isNested) {
-        return Object.freeze(Object.fromEntries(Object.entries(target).map(function ([name, member]) {
+        return Object.freeze(
+            Object.fromEntries(Object.entries(target).map(function ([name, member]) {
             if (typeof member === "function")
                 return [name, (...values) => concurrently(() => promisedResult(member(...values)))];
             return [name, isNested ? promised(member, true) : member];
@@ -77,7 +80,10 @@
             delete calls.async;
             let promises = null;
             Object.defineProperty(cluster, "promises", {
-                get() { return promises = promises ?? promised(calls, true); }
+                get() {
+                    promises = promises ?? promised(calls, true);
+                    return promises;
+                }
             });
         }
     };

@@ -27,7 +27,8 @@
     function* allMatches(text, pattern) {
         for (let match = pattern.exec(text); match; match = pattern.exec(text)) {
             if (match[0] === "")
-                pattern.lastIndex += pattern.unicode && text.codePointAt(match.index) > 0xffff ? 2 : 1;
+                pattern.lastIndex += pattern.unicode && text.codePointAt(match.index) > 0xffff ? 2
+                    : 1;
             yield match;
         }
     }
@@ -82,7 +83,9 @@
         union(other) { return new Set([...this, ...other.keys()]); },
         intersection(other) { return new Set([...this].filter(item => other.has(item))); },
         difference(other) { return new Set([...this].filter(item => !other.has(item))); },
-        symmetricDifference(other) { return this.union(other).difference(this.intersection(other)); },
+        symmetricDifference(other) {
+            return this.union(other).difference(this.intersection(other));
+        },
         isSubsetOf(other) { return this.difference(other).size === 0; },
         isSupersetOf(other) { return this.union(other).size === this.size; },
         isDisjointFrom(other) { return this.intersection(other).size === 0; }

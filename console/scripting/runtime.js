@@ -25,7 +25,7 @@
         return numbers;
     }
 
-    /** The origin of each generated line. The engine reports no columns, so the first one counts. */
+    /** The origin of each generated line. The engine reports no columns, so the first counts. */
     function decodeLines(map) {
         let source = 0;
         let line = 0;
@@ -44,14 +44,15 @@
 
     const bundles = new Map(); // by name: {encoded, lines}
 
-    /** {file, line}, or undefined for a line that esbuild has added. */
+    /** {file, line}, or undefined in a helper function of esbuild. */
     function locate(name, line) {
         const bundle = bundles.get(name);
         if (bundle && !bundle.lines) {
             const json = __native.fromBase64(__native.encodeText(bundle.encoded, true));
             bundle.lines = decodeLines(JSON.parse(__native.decodeText(json, false)));
         }
-        return bundle?.lines[line - 1];
+        // The line in an async function that starts its generator counts as the function's head.
+        return bundle?.lines[line - 1] ?? bundle?.lines[line - 2];
     }
 
     /** An async function runs in an anonymous generator, which gets the function's name here. */
@@ -78,12 +79,13 @@
     const library = Object.create(Object.getPrototypeOf(global));
     Object.setPrototypeOf(global, library);
 
+    const adaptBundle = global.__adaptBundle; // bundle_fixes.js
+    delete global.__adaptBundle;
     let main = null;
 
     const runtime = Object.freeze({
         library,
         mapStack,
-        last: { result: undefined }, // an assignment to it keeps a call from being a tail call
         /** Adds members as the standard does: not enumerable. */
         define(target, members) {
             Object.keys(members).forEach(function (name) {
@@ -91,11 +93,11 @@
                     { value: members[name], writable: true, configurable: true });
             });
         },
-        /** Returns the file name under which to evaluate the bundle. */
+        /** Returns the code to evaluate, and the file name for it. */
         addBundle(text) {
             const name = "quarterdeck-bundle-" + bundles.size;
             bundles.set(name, { encoded: text.slice(text.lastIndexOf(",") + 1) });
-            return name;
+            return { name, code: adaptBundle(text) };
         },
         withMappedStack(value) {
             const isError = value instanceof Error && typeof value.stack === "string";

@@ -37,6 +37,7 @@ namespace {
 /// The journals of several nodes as one stream; all others are methods of the control protocol.
 const QString kLog = QStringLiteral("log");
 constexpr double kLongestSleepMs = 3.6e6;
+constexpr int kMaxOperations = 32; // the agent limits the calls in flight on a connection
 constexpr qint64 kExactInDouble = qint64(1) << 53;
 
 QJsonValue toScript(const QCborValue &value)
@@ -249,17 +250,25 @@ void ScriptBridge::runConcurrently(const QJSValue &attempt)
 {
     const int id = m_nextId++;
     m_callbacks.insert(id, attempt);
-    runAttempt({id, {}});
+    runAttempt({id, {}}); // part of the caller's turn
 }
 
-void ScriptBridge::runAttempt(Attempt attempt)
+QJSValue ScriptBridge::runAttempt(Attempt attempt)
 {
     const QJSValue function = m_callbacks.value(attempt.id);
     Attempt *const outer = std::exchange(m_attempt, &attempt);
-    m_engine.enter([&](QStringList *) { return function.call(); });
+    QJSValue outcome = function.call();
     m_attempt = outer;
     if (attempt.used <= attempt.results.size()) // it is not suspended
         forget(attempt.id);
+    return outcome;
+}
+
+void ScriptBridge::startOperations()
+{
+    for (; !m_queuedOperations.isEmpty() && m_startedOperations < kMaxOperations;
+         ++m_startedOperations)
+        QMetaObject::invokeMethod(&m_client, m_queuedOperations.takeFirst());
 }
 
 template <class T>
@@ -272,16 +281,22 @@ Result<T> ScriptBridge::suspend(const std::function<QFuture<Result<T>>()> &start
     }
     const auto resume = [this, id = m_attempt->id,
                          earlier = m_attempt->results](const Result<T> &result) {
-        QMetaObject::invokeMethod(this, [this, id, earlier, result] {
-            if (m_callbacks.contains(id))
-                runAttempt({id, QList<std::any>(earlier) << std::any(result)});
-        });
+        QMetaObject::invokeMethod(
+            this, [this, id, results = QList<std::any>(earlier) << std::any(result)] {
+                if (!m_callbacks.contains(id))
+                    return;
+                --m_startedOperations;
+                startOperations();
+                m_engine.enter([&](QStringList *) { return runAttempt({id, results}); });
+            });
     };
-    if (index == m_attempt->results.size())
-        QMetaObject::invokeMethod(&m_client, [this, start, resume] {
+    if (index == m_attempt->results.size()) {
+        m_queuedOperations.append([this, start, resume] {
             const auto kept = std::make_shared<std::function<QFuture<Result<T>>()>>(start);
             (*kept)().then(&m_client, [kept, resume](const Result<T> &result) { resume(result); });
         });
+        startOperations();
+    }
     return qd::fail(QStringLiteral("suspended"), {});
 }
 
@@ -618,6 +633,8 @@ void ScriptBridge::cancelAll()
     m_callbacks.clear();
     m_remotes.clear();
     m_holds = 0;
+    m_queuedOperations.clear();
+    m_startedOperations = 0;
     QMetaObject::invokeMethod(&m_client, [owner = m_readings] {
         for (QObject *const reading : owner->children())
             reading->deleteLater();

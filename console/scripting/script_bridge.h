@@ -86,7 +86,8 @@ private:
         QList<std::any> results;
         qsizetype used = 0;
     };
-    void runAttempt(Attempt attempt);
+    QJSValue runAttempt(Attempt attempt);
+    void startOperations();
     bool isRepeating() const { return m_attempt && m_attempt->used < m_attempt->results.size(); }
     template <class T>
     Result<T> suspend(const std::function<QFuture<Result<T>>()> &start);
@@ -112,6 +113,8 @@ private:
     QHash<int, QSharedPointer<Remote>> m_remotes;
     QSharedPointer<QObject> m_readings; ///< in the client's thread: owns what collectLines() reads
     Attempt *m_attempt = nullptr;       ///< while one runs
+    QList<std::function<void()>> m_queuedOperations; ///< of suspended attempts
+    int m_startedOperations = 0;
     int m_nextId = 1;
     int m_holds = 0;
 };

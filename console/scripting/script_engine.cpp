@@ -25,11 +25,11 @@ constexpr qsizetype kMaxTraceFrames = 20;
 
 QStringList builtInFiles(const ScriptOptions &options)
 {
-    QStringList files{"standard_library.js", "runtime.js",      "recent_library.js",
-                      "encodings.js",        "url.js",          "argument_checks.js",
-                      "formatting.js",       "system_calls.js", "promise_calls.js",
-                      "kube_calls.js",       "kv_calls.js",     "fleet_calls.js",
-                      "admin_calls.js",      "extensions.js"};
+    QStringList files{"standard_library.js", "bundle_fixes.js", "runtime.js",
+                      "recent_library.js",   "encodings.js",    "url.js",
+                      "argument_checks.js",  "formatting.js",   "system_calls.js",
+                      "promise_calls.js",    "kube_calls.js",   "kv_calls.js",
+                      "fleet_calls.js",      "admin_calls.js",  "extensions.js"};
     if (options.dryRun)
         files.append("dry_run.js");
     files << "prelude.js"
@@ -182,8 +182,12 @@ void ScriptEngine::runBundle(const Result<QString> &bundle)
     }
     m_isLowered = true;
     enter([&](QStringList *stack) {
-        const QString name = callRuntime(QStringLiteral("addBundle"), {*bundle}).toString();
-        return m_engine.evaluate(*bundle, name, 1, stack);
+        const QJSValue added = callRuntime(QStringLiteral("addBundle"), {*bundle});
+        if (added.isError())
+            return added;
+        return m_engine.evaluate(
+            added.property(QStringLiteral("code")).toString(),
+            added.property(QStringLiteral("name")).toString(), 1, stack);
     });
 }
 

@@ -36,7 +36,8 @@
     const text = { path: is.string, text: is.string };
     define(library, {
         env: Object.freeze(checks.guard(
-            { get(name) { return __system.variable(name); } }, "env.", { get: { name: is.string } })),
+            { get(name) { return __system.variable(name); } },
+            "env.", { get: { name: is.string } })),
         files: Object.freeze(checks.guard(files, "files.", {
             readText: path, readBytes: path, list: path, stat: path, exists: path, remove: path,
             makeDirectory: path, writeText: text, appendText: text,

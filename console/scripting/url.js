@@ -8,7 +8,8 @@
     const encoder = new library.TextEncoder();
     const decoder = new library.TextDecoder("utf-8", { ignoreBOM: true });
     const DEFAULT_PORTS = new Map(
-        [["http", "80"], ["https", "443"], ["ws", "80"], ["wss", "443"], ["ftp", "21"], ["file", ""]]);
+        [["http", "80"], ["https", "443"], ["ws", "80"], ["wss", "443"], ["ftp", "21"],
+            ["file", ""]]);
     // What each part percent-encodes.
     const UNSAFE = {
         opaque: /[^ -~]+/g,
@@ -57,12 +58,14 @@
         const host = isName ? decode(parts[1]) : parts[1];
         if (!isAddress && /[\0- #/:<>?@[\\\]^|]/.test(host))
             return null;
-        const hostname = isName || isAddress ? __native.normalizeHost(host) : encode(host, UNSAFE.opaque);
+        const hostname = isName || isAddress ? __native.normalizeHost(host)
+            : encode(host, UNSAFE.opaque);
         if (!hostname && (text || DEFAULT_PORTS.get(scheme)))
             return null;
         const port = parts[2] ? String(Number(parts[2])) : "";
         return {
-            username: encode(username, UNSAFE.user), password: encode(password.join(":"), UNSAFE.user),
+            username: encode(username, UNSAFE.user),
+            password: encode(password.join(":"), UNSAFE.user),
             hostname, port: port === DEFAULT_PORTS.get(scheme) ? "" : port
         };
     }
@@ -78,9 +81,11 @@
         if (!scheme || (isRelative && rest && !base.authority && !base.path.startsWith("/")))
             return null;
         if (rest.startsWith("//") || (!isRelative && DEFAULT_PORTS.get(scheme))) {
-            const parts = (DEFAULT_PORTS.get(scheme) ? /^\/*([^/]*)([^]*)/ : /^\/\/([^/]*)([^]*)/).exec(rest);
+            const parts =
+                (DEFAULT_PORTS.get(scheme) ? /^\/*([^/]*)([^]*)/ : /^\/\/([^/]*)([^]*)/).exec(rest);
             const authority = parseAuthority(scheme, parts[1]);
-            return authority && { scheme, authority, path: normalizePath(parts[2] || (isSpecial ? "/" : "")) };
+            return authority &&
+                { scheme, authority, path: normalizePath(parts[2] || (isSpecial ? "/" : "")) };
         }
         if (isRelative && !rest)
             return Object.assign({}, base);
@@ -89,8 +94,10 @@
             return { scheme, authority: base.authority, path: normalizePath(directory + rest) };
         }
         if (isSpecial)
-            return { scheme, authority: parseAuthority(scheme, ""), path: normalizePath(rest.replace(/^\/?/, "/")) };
-        return { scheme, path: rest[0] === "/" ? normalizePath(rest) : encode(rest, UNSAFE.opaque) };
+            return { scheme, authority: parseAuthority(scheme, ""),
+                path: normalizePath(rest.replace(/^\/?/, "/")) };
+        return { scheme, path: rest[0] === "/" ? normalizePath(rest)
+            : encode(rest, UNSAFE.opaque) };
     }
 
     function encodeQuery(scheme, text) {
@@ -130,13 +137,20 @@
             define(this, { pairs, owner: null });
         }
         get size() { return this.pairs.length; }
-        getAll(name) { return this.pairs.filter(pair => pair[0] === String(name)).map(pair => pair[1]); }
+        getAll(name) {
+            return this.pairs.filter(pair => pair[0] === String(name)).map(pair => pair[1]);
+        }
         get(name) { return this.getAll(name)[0] ?? null; }
-        has(name, value) { return this.getAll(name).some(own => value === undefined || own === String(value)); }
-        append(name, value) { assignPairs(this, this.pairs.concat([[String(name), String(value)]])); }
+        has(name, value) {
+            return this.getAll(name).some(own => value === undefined || own === String(value));
+        }
+        append(name, value) {
+            assignPairs(this, this.pairs.concat([[String(name), String(value)]]));
+        }
         delete(name, value) {
             assignPairs(this, this.pairs.filter(
-                pair => pair[0] !== String(name) || (value !== undefined && pair[1] !== String(value))));
+                pair => pair[0] !== String(name) ||
+                    (value !== undefined && pair[1] !== String(value))));
         }
         set(name, value) {
             const first = this.pairs.findIndex(pair => pair[0] === String(name));
@@ -144,8 +158,12 @@
             others.splice(first < 0 ? others.length : first, 0, [String(name), String(value)]);
             assignPairs(this, others);
         }
-        sort() { assignPairs(this, this.pairs.sort((a, b) => a[0] < b[0] ? -1 : Number(a[0] > b[0]))); }
-        forEach(visit, self) { this.pairs.forEach(pair => visit.call(self, pair[1], pair[0], this)); }
+        sort() {
+            assignPairs(this, this.pairs.sort((a, b) => a[0] < b[0] ? -1 : Number(a[0] > b[0])));
+        }
+        forEach(visit, self) {
+            this.pairs.forEach(pair => visit.call(self, pair[1], pair[0], this));
+        }
         entries() { return this.pairs.map(pair => pair.slice()).values(); }
         keys() { return this.pairs.map(pair => pair[0]).values(); }
         values() { return this.pairs.map(pair => pair[1]).values(); }
@@ -160,7 +178,8 @@
     function changeAuthority(url, changes) {
         if (!url.parts.authority)
             return;
-        const { username, password, hostname, port } = Object.assign({}, url.parts.authority, changes);
+        const { username, password, hostname, port } =
+            Object.assign({}, url.parts.authority, changes);
         const text = `${username}:${password}@${hostname}:${port}`;
         url.parts.authority = parseAuthority(url.parts.scheme, text) ?? url.parts.authority;
     }
@@ -191,11 +210,14 @@
             this.parts = parse(text);
             this.searchParams.pairs = parsePairs(this.parts.query);
         }
-        get origin() { return DEFAULT_PORTS.get(this.parts.scheme) ? this.protocol + "//" + this.host : "null"; }
+        get origin() {
+            return DEFAULT_PORTS.get(this.parts.scheme) ? this.protocol + "//" + this.host : "null";
+        }
         get protocol() { return this.parts.scheme + ":"; }
         set protocol(text) {
             const scheme = String(text).split(":")[0].toLowerCase();
-            if (/^[a-z][a-z0-9+.-]*$/.test(scheme) && DEFAULT_PORTS.has(scheme) === DEFAULT_PORTS.has(this.parts.scheme))
+            const isAlike = DEFAULT_PORTS.has(scheme) === DEFAULT_PORTS.has(this.parts.scheme);
+            if (isAlike && /^[a-z][a-z0-9+.-]*$/.test(scheme))
                 this.parts.scheme = scheme;
             changeAuthority(this, {});
         }
@@ -220,11 +242,15 @@
         }
         get search() { return this.parts.query.length > 1 ? this.parts.query : ""; }
         set search(text) {
-            this.parts.query = text === "" ? "" : encodeQuery(this.parts.scheme, String(text).replace(/^\??/, "?"));
+            this.parts.query = text === "" ? ""
+                : encodeQuery(this.parts.scheme, String(text).replace(/^\??/, "?"));
             this.searchParams.pairs = parsePairs(this.parts.query);
         }
         get hash() { return this.parts.hash.length > 1 ? this.parts.hash : ""; }
-        set hash(text) { this.parts.hash = text === "" ? "" : encode(String(text).replace(/^#?/, "#"), UNSAFE.hash); }
+        set hash(text) {
+            this.parts.hash = text === "" ? ""
+                : encode(String(text).replace(/^#?/, "#"), UNSAFE.hash);
+        }
         toString() { return this.href; }
         toJSON() { return this.href; }
     }

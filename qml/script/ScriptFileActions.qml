@@ -55,7 +55,7 @@ Item {
 
         title: picker.saving ? qsTr("Save script as") : qsTr("Open script")
         suffix: "js"
-        nameFilters: [qsTr("Scripts (*.js *.mjs)")]
+        nameFilters: [qsTr("Scripts (*.js *.mjs *.ts)")]
         onChosen: file => {
             if (picker.saving)
                 actions.report(actions.documents.saveAs(file, true));
@@ -69,7 +69,7 @@ Item {
 
         property string directory
         readonly property string typed: nameField.text.trim()
-        readonly property string fileName: /\.m?js$/.test(typed) ? typed : typed + ".js"
+        readonly property string fileName: /\.(m?js|ts)$/.test(typed) ? typed : typed + ".js"
         readonly property bool taken: Array.from(actions.script.library.entries).some(
                                           entry => entry.key === naming.fileName)
 

@@ -55,6 +55,15 @@ Item {
     function notify(tone: int, title: string, text: string, key: string): void {
         services.session.notify(tone, title, text, "script", key, "");
     }
+    function toggleRecording(): void {
+        const recorder = services.script.recorder;
+        if (!recorder.recording) {
+            recorder.start();
+            return services.session.done(qsTr("Recording your changes as a script"));
+        }
+        recorder.stop();
+        services.session.showObject("script", "", "");
+    }
     function refreshLibrary(): void {
         if (services.ready)
             services.script.library.refresh();
@@ -91,6 +100,31 @@ Item {
             "glyph": "plug",
             "triggered": () => services.session.showObject("extensionView", view.id, "")
         }))
+    }
+    GlobalCommands {
+        menu: "tools"
+        dynamic: [{
+            "text": services.script.recorder.recording ? qsTr("Stop recording the script")
+                                                       : qsTr("Record a script"),
+            "glyph": "script",
+            "triggered": () => services.toggleRecording()
+        }]
+    }
+    Loader {
+        id: prompting
+
+        active: false
+        sourceComponent: PermissionDialog {
+            parent: services
+            prompts: services.script.prompts
+        }
+    }
+    Connections {
+        target: services.script.prompts
+
+        function onChanged(): void {
+            prompting.active = true;
+        }
     }
     Loader {
         id: confirmation

@@ -230,6 +230,30 @@ Workspace {
             onClicked: files.pick(false)
         }
         UiButton {
+            readonly property ScriptRecorder recorder: workspace.script.recorder
+            readonly property string caption: recorder.recording
+                ? qsTr("Stop recording (%1)").arg(recorder.count) : qsTr("Record")
+
+            objectName: "recordScript"
+            glyph: recorder.recording ? "stop" : "audit"
+            text: workspace.width < 960 ? "" : caption
+            hint: text === "" ? caption : ""
+            danger: recorder.recording
+            onClicked: recorder.recording ? recorder.stop() : recorder.start()
+        }
+        UiButton {
+            objectName: "automateScript"
+            glyph: "clock"
+            text: qsTr("Automate")
+            enabled: workspace.session.mayOperate
+            onClicked: { // the cluster gets the file, not the editor's text
+                if (workspace.documents.path === "" || workspace.documents.modified)
+                    files.save();
+                if (workspace.documents.path !== "" && !workspace.documents.modified)
+                    workspace.session.showObject("automation", ":new", "");
+            }
+        }
+        UiButton {
             objectName: "saveScript"
             glyph: "save"
             text: qsTr("Save")

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // Typings for the scripting API, which console/scripting/prelude.js defines.
 // See docs/guide/scripts.md. Do not edit the generated part at the end of this file.
+/// <reference lib="es2022" />
 
 // --- Global functions ---------------------------------------------------------------------------
 
@@ -19,8 +20,10 @@ declare function table(rows: readonly object[], columns?: readonly string[]): vo
 declare function alert(text: unknown): void;
 /** Blocks the script, including its tasks and callbacks. */
 declare function sleep(milliseconds: number): void;
-/** Returns a promise that resolves after the given time: `yield delay(500)`. */
+/** Returns a promise that resolves after the given time: `await delay(500)`. */
 declare function delay(milliseconds: number): Promise<void>;
+/** Like the next form, for an async condition; it does not block. */
+declare function waitUntil<T>(condition: () => Promise<T>, seconds?: number, what?: string): Promise<Truthy<T>>;
 /** Polls until `condition` returns a truthy value and returns it; throws after `seconds` (30). */
 declare function waitUntil<T>(condition: () => T, seconds?: number, what?: string): Truthy<T>;
 /** Starts a generator function as a task, in which `yield` waits for a promise. */
@@ -35,6 +38,159 @@ declare function registerAction(action: ExtensionAction): void;
 declare function registerAlert<Source extends keyof AlertRows>(rule: AlertRule<Source>): void;
 /** Adds a table to the console's Tools menu and palette, if the script is an enabled extension. */
 declare function registerView(view: ExtensionView): void;
+
+// --- Environment, files and network -------------------------------------------------------------
+
+/** Environment variables. Each needs --allow-env. */
+declare const env: Environment;
+/** Local files, with --allow-read or --allow-write. Calls block. */
+declare const files: Files;
+/** Sends an HTTP request; needs --allow-net. It times out after 30 s, unless `signal` has a timeout. */
+declare function fetch(input: string | URL | Request, init?: RequestInit): Promise<Response>;
+
+interface Environment {
+    /** Returns a variable, or undefined if it is not set. */
+    get(name: string): string | undefined;
+}
+
+interface Files {
+    /** Reads a file as UTF-8. */
+    readText(path: string): string;
+    readBytes(path: string): Uint8Array;
+    /** Creates or atomically replaces a file. */
+    writeText(path: string, text: string): void;
+    writeBytes(path: string, bytes: Bytes): void;
+    appendText(path: string, text: string): void;
+    /** Returns a directory's entries, sorted by name. Links in it are not followed. */
+    list(directory: string): FileEntry[];
+    stat(path: string): FileEntry;
+    exists(path: string): boolean;
+    /** Creates a directory unless it exists. Its parent must exist. */
+    makeDirectory(path: string): void;
+    /** Removes a file, a link or an empty directory. */
+    remove(path: string): void;
+}
+
+interface FileEntry {
+    name: string;
+    isDirectory: boolean;
+    isFile: boolean;
+    isSymbolicLink: boolean;
+    size: number;
+    modified: Time;
+}
+
+type Bytes = ArrayBuffer | ArrayBufferView;
+type NamedStrings = Record<string, string> | Iterable<readonly string[]>;
+
+interface RequestInit {
+    method?: string;
+    headers?: NamedStrings;
+    body?: string | Bytes | URLSearchParams | null;
+    redirect?: "follow" | "manual" | "error";
+    signal?: AbortSignal;
+}
+
+interface HttpMessage {
+    readonly headers: Headers;
+    text(): Promise<string>;
+    json(): Promise<any>;
+    bytes(): Promise<Uint8Array>;
+    arrayBuffer(): Promise<ArrayBuffer>;
+    clone(): this;
+}
+
+interface Request extends HttpMessage {
+    readonly url: string;
+    readonly method: string;
+    readonly signal: AbortSignal;
+}
+
+interface Response extends HttpMessage {
+    /** Whether the status is from 200 to 299. */
+    readonly ok: boolean;
+    readonly status: number;
+    readonly statusText: string;
+    readonly url: string;
+    readonly redirected: boolean;
+}
+
+interface Headers extends Iterable<[string, string]> {
+    get(name: string): string | null;
+    has(name: string): boolean;
+    set(name: string, value: string): void;
+    append(name: string, value: string): void;
+    delete(name: string): void;
+    keys(): IterableIterator<string>;
+    values(): IterableIterator<string>;
+    entries(): IterableIterator<[string, string]>;
+    forEach(visit: (value: string, name: string) => void): void;
+}
+
+interface URLSearchParams extends Headers {
+    readonly size: number;
+    getAll(name: string): string[];
+    sort(): void;
+}
+
+interface URL {
+    href: string;
+    readonly origin: string;
+    protocol: string;
+    username: string;
+    password: string;
+    host: string;
+    hostname: string;
+    port: string;
+    pathname: string;
+    search: string;
+    readonly searchParams: URLSearchParams;
+    hash: string;
+}
+
+interface AbortSignal {
+    readonly aborted: boolean;
+    readonly reason: any;
+    onabort: (() => void) | null;
+    addEventListener(type: "abort", listener: () => void, options?: object): void;
+    removeEventListener(type: "abort", listener: () => void): void;
+    throwIfAborted(): void;
+}
+
+declare const Request: {new(input: string | URL | Request, init?: RequestInit): Request};
+declare const Response: {
+    new(body?: RequestInit["body"], init?: {status?: number, statusText?: string, headers?: NamedStrings}): Response};
+declare const Headers: {new(init?: NamedStrings): Headers};
+declare const URLSearchParams: {new(init?: string | NamedStrings): URLSearchParams};
+declare const URL: {
+    new(url: string | URL, base?: string | URL): URL,
+    parse(url: string, base?: string | URL): URL | null,
+    canParse(url: string, base?: string | URL): boolean};
+declare const AbortController: {new(): {readonly signal: AbortSignal, abort(reason?: unknown): void}};
+declare const AbortSignal: {
+    timeout(milliseconds: number): AbortSignal,
+    abort(reason?: unknown): AbortSignal,
+    any(signals: Iterable<AbortSignal>): AbortSignal};
+declare const DOMException: {new(message?: string, name?: string): Error};
+
+// --- Timers and encodings -----------------------------------------------------------------------
+
+declare function setTimeout(run: (...values: any[]) => void, milliseconds?: number, ...values: any[]): number;
+declare function setInterval(run: (...values: any[]) => void, milliseconds?: number, ...values: any[]): number;
+declare function clearTimeout(id: number | undefined): void;
+declare function clearInterval(id: number | undefined): void;
+declare function queueMicrotask(run: () => void): void;
+/** Returns a deep copy that is not frozen. */
+declare function structuredClone<T>(value: T): Writable<T>;
+/** Decodes base64 to one character per byte. */
+declare function atob(base64: string): string;
+/** Encodes Latin-1 text as base64. */
+declare function btoa(text: string): string;
+declare const TextEncoder: {new(): {encode(text?: string): Uint8Array}};
+declare const TextDecoder: {
+    new(label?: "utf-8" | "utf8", options?: {fatal?: boolean, ignoreBOM?: boolean}):
+        {decode(bytes?: Bytes, options?: {stream?: boolean}): string}};
+declare const crypto: {randomUUID(): string, getRandomValues<T extends ArrayBufferView>(array: T): T};
 
 // --- Extensions ---------------------------------------------------------------------------------
 
@@ -60,7 +216,7 @@ interface ActionSelection {
 interface AlertRows {
     nodes: Node;
     units: Unit;
-    pods: KubeObject;
+    pods: KubePod;
     metrics: NodeUsage;
     events: ClusterEvent;
 }
@@ -69,13 +225,13 @@ interface AlertRule<Source extends keyof AlertRows> {
     /** The name of the alert; unique within the script. */
     title: string;
     /** "nodes", "units", "pods", "metrics", "events", or a function that returns rows. */
-    source: Source | (() => readonly any[]);
+    source: Source | (() => readonly any[] | Promise<readonly any[]>);
     /** The condition. Each row that meets it is one alert. */
     when: (row: AlertRows[Source]) => unknown;
     /** How long the condition must hold before the alert fires; 0 by default. */
     holdSeconds?: number;
-    /** "warning" by default. */
-    severity?: "warning" | "error";
+    /** "warning" by default. An event's spelling is accepted too. */
+    severity?: "warning" | "error" | "Warning" | "Error";
     /** Returns the text of the alert; by default, the row's name. */
     message?: (row: AlertRows[Source]) => string;
     /** The time between reads of "pods", "metrics" or a function; 10 by default. */
@@ -108,10 +264,12 @@ interface ExtensionView {
     /** 1 to 12 columns. A numeric column is aligned to the right. */
     columns: readonly (string | { title: string; numeric?: boolean })[];
     /** Returns the rows, of which the first 1,000 are shown. A row may be just its cells. */
-    rows: () => readonly (ViewRow | readonly unknown[])[];
+    rows: () => ViewRows | Promise<ViewRows>;
     /** The time between refreshes while the view is shown, from 1 to 3,600; 5 by default. */
     intervalSeconds?: number;
 }
+
+type ViewRows = readonly (ViewRow | readonly unknown[])[];
 
 interface ViewRow {
     /** One value per column, shown as plain text of at most 200 characters. */
@@ -124,23 +282,60 @@ interface ViewRow {
     link?: { kind: string; key: string; node?: string };
 }
 
-// --- Additions to ECMAScript 2016 ---------------------------------------------------------------
+// --- Additions to ECMAScript 2022 ---------------------------------------------------------------
 
 interface Error {
     /** The error code of a failed call, such as "not_found", "denied" or "etcd.100". */
     code?: string;
 }
 
-interface String {
-    /** Pads the start of the string to the given length. */
-    padStart(length: number, fill?: string): string;
-    /** Pads the end of the string to the given length. */
-    padEnd(length: number, fill?: string): string;
+interface ReadonlyArray<T> {
+    findLast(test: (item: T, index: number) => unknown): T | undefined;
+    findLastIndex(test: (item: T, index: number) => unknown): number;
+    toReversed(): T[];
+    toSorted(compare?: (a: T, b: T) => number): T[];
+    toSpliced(start: number, count?: number, ...items: T[]): T[];
+    with(index: number, value: T): T[];
+}
+
+interface Array<T> {
+    findLast(test: (item: T, index: number) => unknown): T | undefined;
+    findLastIndex(test: (item: T, index: number) => unknown): number;
+    toReversed(): T[];
+    toSorted(compare?: (a: T, b: T) => number): T[];
+    toSpliced(start: number, count?: number, ...items: T[]): T[];
+    with(index: number, value: T): T[];
+}
+
+interface Set<T> {
+    union(other: Set<T>): Set<T>;
+    intersection(other: Set<T>): Set<T>;
+    difference(other: Set<T>): Set<T>;
+    symmetricDifference(other: Set<T>): Set<T>;
+    isSubsetOf(other: Set<T>): boolean;
+    isSupersetOf(other: Set<T>): boolean;
+    isDisjointFrom(other: Set<T>): boolean;
 }
 
 interface ObjectConstructor {
-    /** Returns an object's own enumerable properties as [key, value] pairs. */
-    entries<T = any>(object: Record<string, T> | object): [string, T][];
+    groupBy<T>(items: Iterable<T>, keyOf: (item: T, index: number) => string | number): Record<string, T[]>;
+}
+
+interface MapConstructor {
+    groupBy<Key, T>(items: Iterable<T>, keyOf: (item: T, index: number) => Key): Map<Key, T[]>;
+}
+
+interface PromiseConstructor {
+    withResolvers<T>(): {promise: Promise<T>, resolve(value: T): void, reject(reason?: unknown): void};
+}
+
+interface Uint8ArrayConstructor {
+    fromBase64(base64: string): Uint8Array;
+}
+
+interface Uint8Array {
+    toBase64(): string;
+    toHex(): string;
 }
 
 // --- Common types -------------------------------------------------------------------------------
@@ -149,6 +344,8 @@ interface ObjectConstructor {
 type Time = number | null;
 /** A type without its falsy values. */
 type Truthy<T> = Exclude<T, false | 0 | "" | null | undefined>;
+/** A type without `readonly`, at any depth. */
+type Writable<T> = T extends Date | Function ? T : {-readonly [Field in keyof T]: Writable<T[Field]>};
 /** A string or a list of strings. */
 type Strings = string | readonly string[];
 
@@ -169,30 +366,6 @@ interface CollectionChange<Row> {
 }
 
 // --- Cluster ------------------------------------------------------------------------------------
-
-// Standard functions beyond ECMAScript 2016.
-interface ReadonlyArray<T> {
-    /** Returns the element at an index; a negative index counts from the end. */
-    at(index: number): T | undefined;
-    /** Returns a copy with nested arrays flattened, by default by one level. */
-    flat(depth?: number): any[];
-    /** Maps each element and flattens the result by one level. */
-    flatMap<U>(map: (item: T, index: number, all: T[]) => U | readonly U[], self?: unknown): U[];
-}
-
-interface Array<T> extends Pick<ReadonlyArray<T>, "at" | "flat" | "flatMap"> {}
-
-interface String {
-    /** Returns the character at an index; a negative index counts from the end. */
-    at(index: number): string | undefined;
-    /** Replaces every match of a string or a global regular expression. */
-    replaceAll(pattern: string | RegExp, by: string | ((...match: any[]) => string)): string;
-}
-
-interface ObjectConstructor {
-    /** Builds an object from key-value pairs. */
-    fromEntries(entries: Iterable<readonly any[]>): any;
-}
 
 interface FleetTaskOptions {
     /** How many units of one template change in parallel; 1 by default. */
@@ -249,6 +422,10 @@ interface Cluster {
     readonly api: Api;
     /** The replicated key-value store. */
     readonly store: Store;
+    /** The v3 keys. */
+    readonly kv: Kv;
+    /** The same calls without blocking: `await cluster.promises.kube.list("pods")`. */
+    readonly promises: ClusterPromises;
     /** The lock that limits how many nodes reboot at once. */
     readonly rebootLock: RebootLock;
 
@@ -328,6 +505,9 @@ interface Cluster {
     /** Pulls an image to one node, and returns its names. */
     pullImage(name: string, options?: {node?: string, runtime?: string}): readonly string[];
 
+    /** Takes a backup, and returns it when it has ended. */
+    createBackup(): Backup;
+
     /** Distributes a local image archive to every node, and returns the image's names. */
     importImage(path: string, name?: string): readonly string[];
 
@@ -349,27 +529,72 @@ interface Cluster {
     readonly kube: Kube;
 }
 
+/** An object whose methods return promises. Of a method with overloads, only the last is kept. */
+type Promised<T> = {
+    readonly [Name in keyof T]: T[Name] extends (...values: infer Values) => infer Value
+        ? (...values: Values) => Promise<PromisedResult<Value>> : T[Name]};
+type PromisedResult<T> = 0 extends 1 & T ? any
+    : T extends ClusterUnit | ClusterContainer | UnitEngine ? Promised<T> & PromisedOverloads<T>
+    : T extends (ClusterUnit | ClusterContainer)[] ? PromisedResult<T[number]>[] : T;
+type PromisedOverloads<T> = T extends ClusterUnit ? {journal(lines?: number): Promise<JournalEntry[]>}
+    : T extends ClusterContainer ? {logs(lines?: number): Promise<ContainerOutput>} : unknown;
+type ClusterGroup = "api" | "kube" | "kv" | "rebootLock" | "store";
+
+type ClusterPromises = {
+    readonly api: {readonly [Group in keyof Api]: Promised<Api[Group]>};
+    readonly kube: KubePromises & Promised<Kube>;
+    readonly kv: Promised<Kv>;
+    readonly rebootLock: Promised<RebootLock>;
+    readonly store: Promised<Store>;
+    journal(what?: string | JournalOptions, lines?: number): Promise<JournalEntry[]>;
+} & Promised<Omit<Cluster, ClusterGroup | "async" | "promises">>;
+
+interface KubePromises {
+    get<Kind extends string>(kind: Kind, name: string, options?: KubeScope): Promise<KubeOf<Kind>>;
+    list<Kind extends string>(kind: Kind, options?: KubeQuery): Promise<readonly KubeOf<Kind>[]>;
+    apply(manifest: string | readonly object[], options?: KubeApplyOptions): Promise<readonly KubeObject[]>;
+    logs(pod: string, options?: KubeLogOptions): Promise<string>;
+}
+
+/** In an entry, a key or value that is not UTF-8 is an object: {base64}. */
+interface Kv {
+    /** Returns a key's entry, or undefined; with `revision`, as it was then. */
+    get(key: string, options?: {revision?: number}): KvEntry | undefined;
+    /** Returns all entries with a prefix, at one revision and in the order of their keys. */
+    list(prefix?: string, options?: {revision?: number}): readonly KvEntry[];
+    /** Sets a key. */
+    put(key: string, value: string | number | boolean): void;
+}
+
 /** `kind` is any served kind, plural or short name, such as "Pod", "po" or "jobs.batch". */
 interface Kube {
     /** Returns one object; throws an error with the code "kube.NotFound" if there is none. */
-    get(kind: string, name: string, options?: KubeScope): KubeObject;
+    get<Kind extends string>(kind: Kind, name: string, options?: KubeScope): KubeOf<Kind>;
     /** Returns the matching objects. */
-    list(kind: string, options?: KubeQuery): readonly KubeObject[];
+    list<Kind extends string>(kind: Kind, options?: KubeQuery): readonly KubeOf<Kind>[];
     /** Reports each matching object as added, then each change. */
-    watch(
-        kind: string,
-        onEvent: (event: {type: "ADDED" | "MODIFIED" | "DELETED", object: KubeObject}) => void,
+    watch<Kind extends string>(
+        kind: Kind,
+        onEvent: (event: {type: "ADDED" | "MODIFIED" | "DELETED", object: KubeOf<Kind>}) => void,
         options?: KubeQuery): Stoppable;
     /** Applies YAML text or a list of objects on the server, in order. */
     apply(manifest: string | readonly object[], options?: KubeApplyOptions): readonly KubeObject[];
     /** Applies one object on the server. */
     apply(manifest: object, options?: KubeApplyOptions): KubeObject;
+    /** Creates an object; throws "kube.AlreadyExists" if there is one. */
+    create(object: object, options?: KubeScope & {dryRun?: boolean}): KubeObject;
+    /** Replaces an object; throws "kube.Conflict" if it has a resourceVersion that is out of date. */
+    replace(object: object, options?: KubeScope & {dryRun?: boolean}): KubeObject;
+    /** Sends any request to the API, such as an eviction. Returns the JSON or text of the response. */
+    request(
+        method: "GET" | "POST" | "PUT" | "PATCH" | "DELETE", path: string,
+        options?: {body?: unknown, contentType?: string, query?: Record<string, string | number | boolean>}): any;
     /** Deletes an object and its dependents, without waiting until they are gone. */
     remove(kind: string, name: string, options?: KubeScope): void;
     /** Sets the number of replicas, without waiting for them. */
     scale(kind: string, name: string, replicas: number, options?: KubeScope): void;
-    /** Changes an object with a merge patch (an object) or a JSON patch (a list). */
-    patch(kind: string, name: string, patch: object, options?: KubeScope): KubeObject;
+    /** Changes an object with a patch: by default a merge patch (an object) or a JSON patch (a list). */
+    patch<Kind extends string>(kind: Kind, name: string, patch: object, options?: KubePatchOptions): KubeOf<Kind>;
     /** Starts to replace the pods of a Deployment, DaemonSet or StatefulSet. */
     restart(kind: string, name: string, options?: KubeScope): KubeObject;
     /** Returns a Deployment to a revision; by default, to the previous one. */
@@ -387,8 +612,213 @@ interface Kube {
     ): Readonly<{out: string, err: string, exitCode: number}>;
 }
 
+/** The types below name the common fields; any other field is `any`. */
+type KubeFields = Readonly<Record<string, any>>;
+type KubePart<T> = Readonly<T> & KubeFields;
+type KubeStrings = Readonly<Record<string, string>>;
+/** The type for a kind, a plural or a short name. */
+type KubeOf<Kind> = KubeObject & KubeKinds[Lowercase<Kind & string> & keyof KubeKinds | KubeOther<Kind>];
+type KubeOther<Kind> = Lowercase<Kind & string> extends keyof KubeKinds ? never : "";
+
 /** An object of the Kubernetes API in its JSON form. */
-type KubeObject = Readonly<Record<string, any>>;
+interface KubeObject extends KubeFields {
+    readonly apiVersion: string;
+    readonly kind: string;
+    readonly metadata: KubeMetadata;
+}
+
+interface KubeMetadata extends KubeFields {
+    readonly name: string;
+    readonly namespace?: string;
+    readonly uid: string;
+    readonly resourceVersion: string;
+    readonly generation?: number;
+    readonly creationTimestamp: string;
+    readonly deletionTimestamp?: string;
+    readonly labels?: KubeStrings;
+    readonly annotations?: KubeStrings;
+    readonly finalizers?: string[];
+    readonly ownerReferences?: KubeReference[];
+}
+
+interface KubeReference extends KubeFields {
+    readonly apiVersion?: string;
+    readonly kind: string;
+    readonly name: string;
+    readonly namespace?: string;
+    readonly uid?: string;
+}
+
+interface KubeCondition extends KubeFields {
+    readonly type: string;
+    readonly status: "True" | "False" | "Unknown";
+    readonly reason?: string;
+    readonly message?: string;
+    readonly lastTransitionTime?: string;
+}
+
+interface KubeSelector extends KubeFields {
+    readonly matchLabels?: KubeStrings;
+    readonly matchExpressions?: {key: string, operator: string, values?: string[]}[];
+}
+
+interface KubeResources extends KubeFields {
+    readonly requests?: KubeStrings;
+    readonly limits?: KubeStrings;
+}
+
+interface KubeContainer extends KubeFields {
+    readonly name: string;
+    readonly image: string;
+    readonly command?: string[];
+    readonly args?: string[];
+    readonly env?: {name: string, value?: string, valueFrom?: KubeFields}[];
+    readonly ports?: KubePart<{containerPort: number, name?: string, protocol?: string}>[];
+    readonly resources?: KubeResources;
+    readonly volumeMounts?: KubePart<{name: string, mountPath: string, readOnly?: boolean}>[];
+}
+
+interface KubeContainerStatus extends KubeFields {
+    readonly name: string;
+    readonly image: string;
+    readonly ready: boolean;
+    readonly restartCount: number;
+    readonly state: KubeContainerState;
+    readonly lastState?: KubeContainerState;
+}
+
+interface KubeContainerState extends KubeFields {
+    readonly waiting?: {reason?: string, message?: string};
+    readonly running?: {startedAt: string};
+    readonly terminated?: KubePart<{exitCode: number, reason?: string, message?: string, finishedAt?: string}>;
+}
+
+interface KubePodSpec extends KubeFields {
+    readonly containers: KubeContainer[];
+    readonly initContainers?: KubeContainer[];
+    readonly volumes?: KubePart<{name: string}>[];
+    readonly nodeName?: string;
+    readonly nodeSelector?: KubeStrings;
+    readonly serviceAccountName?: string;
+    readonly restartPolicy?: "Always" | "OnFailure" | "Never";
+}
+
+interface KubePodTemplate extends KubeFields {
+    readonly metadata?: KubeMetadata;
+    readonly spec: KubePodSpec;
+}
+
+interface KubeJobSpec extends KubeFields {
+    readonly template: KubePodTemplate;
+    readonly completions?: number;
+    readonly parallelism?: number;
+    readonly backoffLimit?: number;
+    readonly suspend?: boolean;
+}
+
+interface KubePod extends KubeObject {
+    readonly status: KubePart<{
+        phase: string, reason?: string, message?: string, podIP?: string, hostIP?: string, startTime?: string,
+        conditions?: KubeCondition[], containerStatuses?: KubeContainerStatus[],
+        initContainerStatuses?: KubeContainerStatus[]}>;
+    readonly spec: KubePodSpec;
+}
+
+interface KubeWorkload extends KubeObject {
+    readonly spec: KubePart<{
+        replicas: number, selector: KubeSelector, template: KubePodTemplate, paused?: boolean}>;
+    readonly status: KubePart<{
+        observedGeneration?: number, replicas?: number, readyReplicas?: number, updatedReplicas?: number,
+        availableReplicas?: number, conditions?: KubeCondition[]}>;
+}
+
+interface KubeDaemonSet extends KubeObject {
+    readonly spec: KubePart<{
+        selector: KubeSelector, template: KubePodTemplate}>;
+    readonly status: KubePart<{
+        observedGeneration?: number, desiredNumberScheduled: number, updatedNumberScheduled?: number,
+        numberReady: number, numberAvailable?: number}>;
+}
+
+interface KubeJob extends KubeObject {
+    readonly status: KubePart<{
+        active?: number, succeeded?: number, failed?: number, startTime?: string, completionTime?: string,
+        conditions?: KubeCondition[]}>;
+    readonly spec: KubeJobSpec;
+}
+
+interface KubeCronJob extends KubeObject {
+    readonly spec: KubePart<{
+        schedule: string, suspend?: boolean, jobTemplate: KubePart<{spec: KubeJobSpec}>}>;
+    readonly status: KubePart<{
+        active?: KubeReference[], lastScheduleTime?: string, lastSuccessfulTime?: string}>;
+}
+
+interface KubeService extends KubeObject {
+    readonly spec: KubePart<{
+        type: string, clusterIP?: string, selector?: KubeStrings, ports?: KubePart<{name?: string, port: number,
+        targetPort?: number | string, nodePort?: number}>[]}>;
+    readonly status: KubePart<{
+        loadBalancer?: {ingress?: {ip?: string, hostname?: string}[]}}>;
+}
+
+interface KubeIngress extends KubeObject {
+    readonly spec: KubePart<{
+        ingressClassName?: string, tls?: {hosts?: string[], secretName?: string}[], rules?: {host?: string,
+        http?: {paths: {path?: string, pathType: string, backend: KubeFields}[]}}[]}>;
+}
+
+interface KubeConfigMap extends KubeObject {
+    readonly data?: KubeStrings;
+    readonly binaryData?: KubeStrings;
+}
+
+interface KubeSecret extends KubeObject {
+    readonly type: string;
+    readonly data?: KubeStrings;
+}
+
+interface KubeClaim extends KubeObject {
+    readonly spec: KubePart<{
+        accessModes: string[], resources: KubeResources, storageClassName?: string, volumeName?: string}>;
+    readonly status: KubePart<{
+        phase: string, capacity?: KubeStrings}>;
+}
+
+interface KubeNode extends KubeObject {
+    readonly spec: KubePart<{
+        unschedulable?: boolean, taints?: {key: string, value?: string, effect: string}[]}>;
+    readonly status: KubePart<{
+        capacity: KubeStrings, allocatable: KubeStrings, addresses: {type: string, address: string}[],
+        conditions?: KubeCondition[]}>;
+}
+
+interface KubeEvent extends KubeObject {
+    readonly type: string;
+    readonly reason: string;
+    readonly message: string;
+    readonly count?: number;
+    readonly lastTimestamp?: string;
+    readonly involvedObject: KubeReference;
+}
+
+interface KubeKinds {
+    "": KubeObject;
+    pod: KubePod; pods: KubePod; po: KubePod;
+    deployment: KubeWorkload; deployments: KubeWorkload; deploy: KubeWorkload; statefulset: KubeWorkload;
+    statefulsets: KubeWorkload; sts: KubeWorkload; replicaset: KubeWorkload; replicasets: KubeWorkload;
+    rs: KubeWorkload;
+    daemonset: KubeDaemonSet; daemonsets: KubeDaemonSet; ds: KubeDaemonSet;
+    job: KubeJob; jobs: KubeJob;
+    cronjob: KubeCronJob; cronjobs: KubeCronJob; cj: KubeCronJob;
+    service: KubeService; services: KubeService; svc: KubeService;
+    ingress: KubeIngress; ingresses: KubeIngress; ing: KubeIngress;
+    configmap: KubeConfigMap; configmaps: KubeConfigMap; cm: KubeConfigMap;
+    secret: KubeSecret; secrets: KubeSecret;
+    persistentvolumeclaim: KubeClaim; persistentvolumeclaims: KubeClaim; pvc: KubeClaim;
+    node: KubeNode; nodes: KubeNode; no: KubeNode;
+    event: KubeEvent; events: KubeEvent; ev: KubeEvent;
+}
 
 interface KubeScope {
     /** "default" by default. */
@@ -409,6 +839,13 @@ interface KubeApplyOptions extends KubeScope {
     force?: boolean;
     /** Returns the result without storing it. */
     dryRun?: boolean;
+}
+
+interface KubePatchOptions extends KubeApplyOptions {
+    /** "strategic" merges lists such as `containers` by name. */
+    type?: "merge" | "json" | "strategic" | "apply";
+    /** For example, "status". */
+    subresource?: string;
 }
 
 interface KubeLogOptions extends KubeScope {
@@ -848,6 +1285,43 @@ interface Alarm {
     readonly sentence: string;
 }
 
+interface Alert {
+    readonly id: string;
+    readonly source: string;
+    readonly rule: string;
+    readonly key: string;
+    readonly severity: string;
+    readonly summary: string;
+    readonly details: string;
+    readonly node: string;
+    readonly since: Time;
+    readonly stale: boolean;
+    readonly silenced: boolean;
+}
+
+interface AlertReceiver {
+    readonly name: string;
+    readonly kind: string;
+    readonly minSeverity: string;
+    readonly groupWaitSeconds: number;
+    readonly repeatSeconds: number;
+    readonly sendResolved: boolean;
+    readonly from: string;
+    readonly to: string[];
+    readonly state: string;
+    readonly lastSent: Time;
+    readonly error: string;
+}
+
+interface AlertSilence {
+    readonly id: string;
+    readonly rule: string;
+    readonly key: string;
+    readonly until: Time;
+    readonly comment: string;
+    readonly creator: string;
+}
+
 interface AuditRecord {
     readonly id: string;
     readonly time: Time;
@@ -862,6 +1336,37 @@ interface AuditRecord {
     readonly count: number;
     readonly pending: boolean;
     readonly certificate: string;
+}
+
+interface Automation {
+    readonly name: string;
+    readonly state: string;
+    readonly message: string;
+    readonly paused: boolean;
+    readonly trigger: string;
+    readonly file: string;
+    readonly role: string;
+    readonly creator: string;
+    readonly permissions: string[];
+    readonly secrets: string[];
+    readonly lastRun: Time;
+    readonly nextRun: Time;
+}
+
+interface AutomationRun {
+    readonly id: string;
+    readonly name: string;
+    readonly number: number;
+    readonly attempt: number;
+    readonly state: string;
+    readonly trigger: string;
+    readonly event: string;
+    readonly nodeName: string;
+    readonly due: Time;
+    readonly started: Time;
+    readonly finished: Time;
+    readonly message: string;
+    readonly output: string;
 }
 
 interface AutonomyNode {
@@ -1659,6 +2164,16 @@ interface Collections {
     addressPools: {row: AddressPool, parameters: {}};
     /** The floating addresses and the nodes that hold them. Role: viewer. */
     addresses: {row: FloatingAddress, parameters: {}};
+    /** The firing alerts. Role: viewer. */
+    alerts: {row: Alert, parameters: {}};
+    /** The receivers of alerts, without their secrets. Role: viewer. */
+    alertReceivers: {row: AlertReceiver, parameters: {}};
+    /** The silences that are in effect. Role: viewer. */
+    alertSilences: {row: AlertSilence, parameters: {}};
+    /** The scripts that run in the cluster. Role: viewer. */
+    automations: {row: Automation, parameters: {}};
+    /** The queued, current and recent runs of automations. Role: viewer. */
+    automationRuns: {row: AutomationRun, parameters: {}};
     /** What each node runs without a quorum. Role: viewer. */
     autonomyNodes: {row: AutonomyNode, parameters: {}};
     /** What the connected node runs without a quorum. Role: viewer. */
@@ -1797,6 +2312,42 @@ interface Api {
         about(request?: {}, node?: string): {nodeId: string, started: number, version: string, warnings: string[]};
         /** Restart the agent. Role: admin. */
         restart(request?: {}, node?: string): {};
+    };
+    readonly alert: {
+        /** Replace the alerts of a source. Needs the role operator, except for an automation's own. Role: viewer. */
+        report(request?: {source?: string, alerts?: {rule?: string, key?: string, severity?: string, summary?: string, details?: string}[], ttlSeconds?: number}, node?: string): {};
+        /** Get the firing alerts, the receivers and the silences. Role: viewer. */
+        status(request?: {}, node?: string): {alerts: Alert[], receivers: AlertReceiver[], silences: AlertSilence[]};
+        /** Create a receiver, or replace all its settings. Role: admin. */
+        setReceiver(request?: {name?: string, kind?: string, url?: string, username?: string, password?: string, ca?: string, from?: string, to?: string[], allowPlaintext?: boolean, minSeverity?: string, groupWaitSeconds?: number, repeatSeconds?: number, sendResolved?: boolean}, node?: string): {};
+        /** Remove a receiver. Role: admin. */
+        removeReceiver(request?: {name?: string}, node?: string): {};
+        /** Send a test notification to a receiver. Role: operator. */
+        testReceiver(request?: {name?: string}, node?: string): {};
+        /** Withhold the notifications of matching alerts. Role: operator. */
+        addSilence(request?: {rule?: string, key?: string, minutes?: number, comment?: string}, node?: string): AlertSilence;
+        /** End a silence. Role: operator. */
+        removeSilence(request?: {id?: string}, node?: string): {};
+    };
+    readonly automation: {
+        /** Run a script in the cluster. Role: operator. */
+        create(request?: {name?: string, script?: string, file?: string, arguments?: string[], schedule?: string, events?: string[], always?: boolean, role?: string, allowNet?: string[], allowRead?: string[], allowWrite?: string[], secrets?: string[], git?: string, gitRef?: string, timeoutSeconds?: number, turnSeconds?: number, memoryMiB?: number, retries?: number, replace?: boolean}, node?: string): Automation;
+        /** List the automations. Role: viewer. */
+        list(request?: {}, node?: string): {items: Automation[]};
+        /** List an automation's runs, oldest first. Role: viewer. */
+        history(request?: {name?: string}, node?: string): {items: AutomationRun[]};
+        /** Run an automation now. Role: operator. */
+        run(request?: {name?: string}, node?: string): AutomationRun;
+        /** Cancel an automation's runs, and ignore its triggers. Role: operator. */
+        pause(request?: {name?: string}, node?: string): {};
+        /** Resume a paused automation. Role: operator. */
+        resume(request?: {name?: string}, node?: string): {};
+        /** Remove an automation, and revoke its certificate. Role: operator. */
+        remove(request?: {name?: string}, node?: string): {};
+        /** Renew the lease of a run. Only its process can. Role: viewer. */
+        renew(request?: {name?: string, token?: string}, node?: string): {stop: boolean};
+        /** Report the end of a run. Only its process can. Role: viewer. */
+        finish(request?: {name?: string, token?: string, state?: string, message?: string, output?: string}, node?: string): {};
     };
     readonly autonomy: {
         /** Let nodes run their last known workloads without a quorum. Role: admin. */

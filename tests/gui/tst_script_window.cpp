@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/models/script/extension_view.h"
+#include "console/models/script/recorded_script.h"
 #include "console/models/script/script_documents.h"
 #include "console/models/script/script_extensions.h"
 #include "console/models/script/script_repl.h"
@@ -94,6 +95,70 @@ private Q_SLOTS:
         }
     }
 
+    void kubernetesRequestsAreRecordedAsCalls()
+    {
+        const auto recorded = [](const char *method, const char *path, const char *type,
+                                 const char *body) {
+            RecordedScript script;
+            script.addKube({.method = method, .path = path, .contentType = type, .body = body});
+            return script.text().section(u"\n\n"_qs, -1).trimmed();
+        };
+        QCOMPARE(
+            recorded(
+                "PATCH", "/apis/apps/v1/namespaces/n/deployments/a/scale", "",
+                "{\"spec\":{\"replicas\":3}}"),
+            "cluster.kube.scale(\"deployments.apps\", \"a\", 3, {namespace: \"n\"});");
+        QCOMPARE(
+            recorded("DELETE", "/api/v1/namespaces/n", "", "{}"),
+            "cluster.kube.remove(\"namespaces\", \"n\", {});");
+        QCOMPARE(
+            recorded("PATCH", "/api/v1/nodes/a", "application/strategic-merge-patch+json", "{}"),
+            "cluster.kube.patch(\"nodes\", \"a\", {}, {type: \"strategic\"});");
+        QCOMPARE(
+            recorded("PUT", "/api/v1/namespaces/n/pods/a", "", "{\"metadata\":{\"uid\":\"1\"}}"),
+            "cluster.kube.replace({metadata: {namespace: \"n\"}});");
+        QCOMPARE(
+            recorded("POST", "/api/v1/namespaces/n/pods/a/eviction", "", "{}"),
+            "cluster.kube.request(\"POST\", \"/api/v1/namespaces/n/pods/a/eviction\", {body: "
+            "{}});");
+    }
+
+    void aRecordingHasNoSecrets()
+    {
+        RecordedScript script;
+        const auto call = [&script](const char *method, const QJsonObject &request) {
+            script.addCall(method, QCborMap::fromJsonObject(request), {});
+        };
+        call("image.login", {{"username", "kept"}, {"password", "hidden"}});
+        call("backup.setTarget", {{"sshKey", "hidden"}, {"s3SecretAccessKey", "hidden"}});
+        call("certificate.setIssuer", {{"dnsCredentials", QJsonObject{{"A", "hidden"}}}});
+        call("store.set", {{"key", "/db/password"}, {"value", "hidden"}});
+        call(
+            "unit.submit",
+            {{"text", "Environment=DB_PASSWORD=a hidden\nExecStart=kept x://u:hidden@h"}});
+        call("alert.setReceiver", {{"url", "https://h/hidden"}});
+        call("cloudconfig.set", {{"text", "hidden"}});
+        const QString secrets = "/api/v1/namespaces/n/secrets";
+        script.addKube(
+            {.method = "POST",
+             .path = secrets,
+             .body = "{\"kind\":\"Secret\",\"data\":{\"type\":\"hidden\",\"op\":\"hidden\"},"
+                     "\"metadata\":{\"name\":\"kept\"}}"});
+        script.addKube(
+            {.method = "PATCH",
+             .path = secrets + "/a",
+             .body = "[{\"op\":\"add\",\"path\":\"/data/kept\",\"value\":\"hidden\"}]"});
+        script.addKube(
+            {.method = "POST",
+             .path = "/api/v1/namespaces/n/pods",
+             .body = "{\"env\":[{\"name\":\"API_KEY\",\"value\":\"hidden\"}],\"secret\":{"
+                     "\"secretName\":\"kept\"}}"});
+        const QString text = script.text();
+        QVERIFY2(!text.contains("hidden") && text.count("kept") == 5, qPrintable(text));
+        QCOMPARE(text.count("\ncluster."), 10);
+        QCOMPARE(QJSEngine().evaluate("throw 7;" + text).toInt(), 7); // it has no syntax error
+    }
+
     void theEditorIndentsCompletesAndReplaces()
     {
         Desk desk;
@@ -107,6 +172,8 @@ private Q_SLOTS:
             {"cluster.unit('x').expl", "explain"},
             {"const u = cluster.units()[0]; u.status().unit.machineN", "machineName"},
             {"cluster.nodes().filter(n => n.unitC", "unitCount"},
+            {"cluster.kube.get('pod', 'a').metadata.resourceV", "resourceVersion"},
+            {"files.list('.')[0].isDir", "isDirectory"},
             {"cluster.drain('a', {dea", "deadline"},
             {"registerAlert({source: 'units', when: u => u.activeS", "activeState"}};
         for (const auto &completion : completions) {

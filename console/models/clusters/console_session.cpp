@@ -11,6 +11,7 @@
 #include "console/models/common/while_alive.h"
 #include "console/models/script/script_documents.h"
 #include "console/models/script/script_extensions.h"
+#include "console/models/script/script_recorder.h"
 #include "console/models/script/script_repl.h"
 #include "shared/protocol/api/methods/cluster.h"
 #include "shared/protocol/api/methods/units.h"
@@ -217,7 +218,9 @@ void ConsoleSession::setColorIndex(int index)
 
 void ConsoleSession::adopt(const QString &name, std::unique_ptr<session::Client> client)
 {
-    m_client = std::make_unique<GuardedClient>(std::move(client));
+    auto guarded = std::make_unique<GuardedClient>(std::move(client));
+    m_script.recorder()->watch(*guarded);
+    m_client = std::move(guarded);
     m_profile = name;
     m_clusterName = name;
     m_wasLive = isRecorded();

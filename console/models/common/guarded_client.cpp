@@ -4,6 +4,7 @@
 #include "console/client/session/refusal.h"
 #include "shared/protocol/api/catalog.h"
 
+#include <QFutureWatcher>
 #include <QPointer>
 #include <QSet>
 
@@ -119,7 +120,11 @@ struct GuardedKube final : kubeclient::Transport {
             return std::make_unique<GuardedKubeStream>(nullptr, client);
         if (isUpgrade)
             return std::make_unique<GuardedKubeStream>(inner->open(request), client);
-        return inner->open(request);
+        auto stream = inner->open(request);
+        QObject::connect(stream.get(), &Stream::opened, client, [to = client, request] {
+            Q_EMIT to->kubeChangeMade(request);
+        });
+        return stream;
     }
 };
 
@@ -153,6 +158,14 @@ QFuture<Result<QCborMap>> GuardedClient::call(
     m_changes.removeIf([](const auto &change) { return change.isFinished(); });
     auto change = m_inner->call(method, params, options);
     m_changes.append(change);
+    // A watcher, because a future has only one continuation, which is the caller's.
+    auto *const watcher = new QFutureWatcher<Result<QCborMap>>(this);
+    connect(watcher, &QFutureWatcherBase::finished, this, [=, this, node = options.node] {
+        watcher->deleteLater();
+        if (change.resultCount() > 0 && change.result())
+            Q_EMIT changeMade(method, params, node);
+    });
+    watcher->setFuture(change);
     return change;
 }
 
@@ -176,7 +189,11 @@ std::unique_ptr<ByteStream> GuardedClient::open(
         return m_inner->open(method, params, options);
     if (m_readOnly)
         return session::refusedStream(readOnlyError());
-    return std::make_unique<GuardedStream>(m_inner->open(method, params, options), this);
+    auto stream = std::make_unique<GuardedStream>(m_inner->open(method, params, options), this);
+    connect(stream.get(), &ByteStream::opened, this, [=, this, node = options.node] {
+        Q_EMIT changeOpened(method, params, node);
+    });
+    return stream;
 }
 
 std::shared_ptr<kubeclient::Transport> GuardedClient::kubeTransport()

@@ -36,6 +36,10 @@ public:
 
 Q_SIGNALS:
     void becameReadOnly();
+    /// A change has succeeded, or a stream that makes changes has been accepted.
+    void changeMade(const QString &method, const QCborMap &params, const QString &node);
+    void changeOpened(const QString &method, const QCborMap &params, const QString &node);
+    void kubeChangeMade(const qd::kubeclient::Request &request);
 
 private:
     std::unique_ptr<session::Client> m_inner;

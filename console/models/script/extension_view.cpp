@@ -91,6 +91,7 @@ void ExtensionView::start(ScriptConsole *script, const QString &key, const QStri
     options.extension = QString::fromUtf8(compactJson(QJsonObject{{"view", title}}));
     if (key.endsWith(u".mjs"))
         options.modulePath = ScriptLibrary::pathOf(key);
+    options.directory = ScriptLibrary::importDirectoryOf(key);
     m_runner->setOptions(options);
     m_silence.start(m_silenceMs);
     m_runner->start(file->text, key);

@@ -1,38 +1,20 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "script_console.h"
 
+#include "console/models/common/script_arguments.h"
 #include "script_documents.h"
 #include "script_extensions.h"
 #include "script_library.h"
+#include "script_prompts.h"
+#include "script_recorder.h"
 #include "script_repl.h"
+
+#include <QFileInfo>
 
 namespace qd::models {
 namespace {
 
 constexpr qsizetype kMaxErrorMarks = 100;
-
-/// Splits at spaces outside single and double quotes. Nothing if a quote is not closed.
-std::optional<QStringList> splitScriptArguments(const QString &text)
-{
-    QStringList words;
-    QChar quote;
-    bool inWord = false;
-    for (const QChar c : text) {
-        if (quote.isNull() && c.isSpace()) {
-            inWord = false;
-            continue;
-        }
-        if (!std::exchange(inWord, true))
-            words.append(QString());
-        if (quote.isNull() && (c == u'"' || c == u'\''))
-            quote = c;
-        else if (c == quote)
-            quote = {};
-        else
-            words.last().append(c);
-    }
-    return quote.isNull() ? std::optional(words) : std::nullopt;
-}
 
 } // namespace
 
@@ -42,6 +24,8 @@ ScriptConsole::ScriptConsole(QObject *parent)
     , m_documents(new ScriptDocuments(this))
     , m_repl(new ScriptRepl(*this))
     , m_extensions(new ScriptExtensions(*this))
+    , m_prompts(new ScriptPrompts(this))
+    , m_recorder(new ScriptRecorder(*m_documents, this))
 {
     connect(m_documents, &ScriptDocuments::textChanged, this, [this] {
         clearMarks();
@@ -54,7 +38,9 @@ void ScriptConsole::setRunner(std::unique_ptr<ScriptRunner> runner)
 {
     m_runner = std::move(runner);
     m_running = false;
+    m_prompts->forgetGrants();
     if (m_runner) {
+        m_prompts->watch(*m_runner);
         connect(m_runner.get(), &ScriptRunner::output, this, &ScriptConsole::take);
         connect(m_runner.get(), &ScriptRunner::finished, this, &ScriptConsole::finish);
     }
@@ -64,7 +50,10 @@ void ScriptConsole::setRunner(std::unique_ptr<ScriptRunner> runner)
 
 std::unique_ptr<ScriptRunner> ScriptConsole::newRunner() const
 {
-    return m_runner ? m_runner->clone() : nullptr;
+    auto runner = m_runner ? m_runner->clone() : nullptr;
+    if (runner)
+        m_prompts->watch(*runner);
+    return runner;
 }
 
 QString ScriptConsole::text() const
@@ -117,6 +106,8 @@ void ScriptConsole::run()
     options.dryRun = m_dryRun;
     options.readOnly = isReadOnly();
     options.modulePath = isModule ? m_documents->path() : QString();
+    if (!m_documents->path().isEmpty())
+        options.directory = QFileInfo(m_documents->path()).path();
     m_runner->setOptions(options);
     m_running = true;
     m_status = -1;

@@ -8,6 +8,8 @@
 Q_MOC_INCLUDE("console/models/script/script_documents.h")
 Q_MOC_INCLUDE("console/models/script/script_extensions.h")
 Q_MOC_INCLUDE("console/models/script/script_library.h")
+Q_MOC_INCLUDE("console/models/script/script_prompts.h")
+Q_MOC_INCLUDE("console/models/script/script_recorder.h")
 Q_MOC_INCLUDE("console/models/script/script_repl.h")
 
 namespace qd::models {
@@ -15,6 +17,8 @@ namespace qd::models {
 class ScriptDocuments;
 class ScriptExtensions;
 class ScriptLibrary;
+class ScriptPrompts;
+class ScriptRecorder;
 class ScriptRepl;
 
 /// Runs the editor's current document and holds its output. Owns a session's other script models.
@@ -26,6 +30,8 @@ class ScriptConsole : public qd::models::ScriptOutput {
     Q_PROPERTY(qd::models::ScriptDocuments *documents READ documents CONSTANT)
     Q_PROPERTY(qd::models::ScriptRepl *repl READ repl CONSTANT)
     Q_PROPERTY(qd::models::ScriptExtensions *extensions READ extensions CONSTANT)
+    Q_PROPERTY(qd::models::ScriptPrompts *prompts READ prompts CONSTANT)
+    Q_PROPERTY(qd::models::ScriptRecorder *recorder READ recorder CONSTANT)
     Q_PROPERTY(QString text READ text WRITE setText NOTIFY textChanged)
     Q_PROPERTY(QString arguments MEMBER m_arguments NOTIFY optionsChanged)
     Q_PROPERTY(bool dryRun MEMBER m_dryRun NOTIFY optionsChanged)
@@ -46,6 +52,8 @@ public:
     ScriptDocuments *documents() const { return m_documents; }
     ScriptRepl *repl() const { return m_repl; }
     ScriptExtensions *extensions() const { return m_extensions; }
+    ScriptPrompts *prompts() const { return m_prompts; }
+    ScriptRecorder *recorder() const { return m_recorder; }
 
     QString text() const;
     void setText(const QString &text);
@@ -80,6 +88,8 @@ private:
     ScriptDocuments *m_documents;
     ScriptRepl *m_repl;
     ScriptExtensions *m_extensions;
+    ScriptPrompts *m_prompts;
+    ScriptRecorder *m_recorder;
     QString m_arguments;
     QString m_runName;
     QVariantList m_marks;

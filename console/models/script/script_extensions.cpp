@@ -150,6 +150,7 @@ void ScriptExtensions::launch(
     options.extension = request;
     if (extension.key.endsWith(u".mjs"))
         options.modulePath = ScriptLibrary::pathOf(extension.key);
+    options.directory = ScriptLibrary::importDirectoryOf(extension.key);
     runner.setOptions(options);
     runner.start(extension.text, extension.key);
 }

@@ -28,7 +28,10 @@ QStringList scriptNamesIn(const QString &directory)
 {
     if (directory.isEmpty())
         return {};
-    return QDir(directory).entryList({"*.js", "*.mjs"}, QDir::Files, QDir::Name | QDir::IgnoreCase);
+    QStringList names = QDir(directory).entryList(
+        {"*.js", "*.mjs", "*.ts"}, QDir::Files, QDir::Name | QDir::IgnoreCase);
+    names.removeIf([](const QString &name) { return name.endsWith(u".d.ts"); });
+    return names;
 }
 
 /// The summary is the first sentence of the leading comment, and the usage the arguments of a
@@ -82,6 +85,11 @@ QString ScriptLibrary::pathOf(const QString &key)
         return kScriptResources + key;
     const QString directory = libraryDirectory();
     return directory.isEmpty() || key.contains(u'/') ? QString() : directory + u'/' + key;
+}
+
+QString ScriptLibrary::importDirectoryOf(const QString &key)
+{
+    return key.startsWith(kExamplePrefix) ? QString() : libraryDirectory();
 }
 
 void ScriptLibrary::refresh()

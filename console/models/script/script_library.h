@@ -36,6 +36,8 @@ public:
 
     /// Empty if the key is invalid, or the user has no library.
     static QString pathOf(const QString &key);
+    /// Empty for an example, which is not on disk.
+    static QString importDirectoryOf(const QString &key);
     /// {key, name, example, extension, summary, usage} each. Empty before the first refresh().
     QVariantList entries() const { return m_entries; }
     /// The number of the user's scripts beyond kMaxScripts.

@@ -23,6 +23,14 @@ public:
         bool repl = false;
         QString modulePath; ///< runs this file as an ES module instead of the text
         QString extension;  ///< the JSON request for extensions.js
+        QString directory;  ///< where imports start; empty: the working directory
+    };
+
+    struct PermissionRequest {
+        QString script;
+        QString digest; ///< of the script's text
+        QString kind;   ///< net, read, write or env
+        QString subject;
     };
 
     using QObject::QObject;
@@ -41,10 +49,13 @@ public:
     /// REPL: call it once after each ready().
     virtual void evaluate(const QString & /*input*/) {}
     virtual void interrupt() {}
+    virtual void answerPermission(const PermissionRequest & /*request*/, bool /*isGranted*/) {}
 
 Q_SIGNALS:
     void output(const QString &line, qd::models::ScriptRunner::Kind kind);
     void ready();
+    /// The script waits for answerPermission().
+    void permissionWanted(const qd::models::ScriptRunner::PermissionRequest &request);
     /// 0 done, 1 failed, 3 cluster unreachable, 130 stopped by the user, 137 killed.
     void finished(int status);
 

@@ -84,7 +84,8 @@ QString JavaScriptColors::mask(const QString &text) const
 void JavaScriptColors::highlightBlock(const QString &text)
 {
     static const QRegularExpression token(
-        R"re((#+)|("+)|(?<![\w$.])(?:(break|case|catch|class|const|continue|default|delete|do)re"
+        R"re((#+)|("+)|(?<![\w$.])(?:(as|async|await|enum|implements|interface|private|readonly)re"
+        R"re(|break|case|catch|class|const|continue|default|delete|do)re"
         R"re(|else|export|extends|finally|for|from|function|if|import|in|instanceof|let|new|of)re"
         R"re(|return|static|super|switch|this|throw|try|typeof|var|void|while|yield))re"
         R"re(|(\d[\w.]*|true|false|null|undefined))(?![\w$])|(?<![\w$])([\w$]++)(?=\())re");

@@ -4,6 +4,7 @@
 #include "console/client/ssh/passphrase_cache.h"
 #include "console/scripting/repl_input.h"
 #include "console/scripting/script_supervisor.h"
+#include "shared/base/string_utils.h"
 
 namespace qd::window {
 namespace {
@@ -23,6 +24,12 @@ public:
             [this](const QString &line, OutputKind kind) { Q_EMIT output(line, Kind(kind)); });
         connect(&m_supervisor, &ScriptSupervisor::ready, this, &ScriptRunner::ready);
         connect(&m_supervisor, &ScriptSupervisor::finished, this, &ScriptRunner::finished);
+        connect(
+            &m_supervisor, &ScriptSupervisor::permissionWanted, this,
+            [this](const QString &kind, const QString &subject) {
+                Q_EMIT permissionWanted({m_name, m_digest, kind, subject});
+            });
+        m_supervisor.setPrompts(true);
     }
 
     void start(const QString &text, const QString &fileName) override
@@ -32,6 +39,9 @@ public:
         m_supervisor.setDryRun(options().dryRun);
         m_supervisor.setReadOnly(options().readOnly);
         m_supervisor.setExtensionRequest(options().extension);
+        m_supervisor.setDirectory(options().directory);
+        m_name = fileName;
+        m_digest = sha256Hex(text.toUtf8());
         if (options().repl)
             m_supervisor.startRepl(options().arguments);
         else if (!options().modulePath.isEmpty())
@@ -50,10 +60,16 @@ public:
     }
     void evaluate(const QString &input) override { m_supervisor.evaluate(input); }
     void interrupt() override { m_supervisor.interrupt(); }
+    void answerPermission(const PermissionRequest &request, bool isGranted) override
+    {
+        m_supervisor.answerPermission(request.kind, request.subject, isGranted);
+    }
 
 private:
     QString m_program;
     QStringList m_session;
+    QString m_name;
+    QString m_digest;
     scripting::ScriptSupervisor m_supervisor;
 };
 

@@ -77,6 +77,28 @@ class Scripts(ConsoleCase):
         self.assertEqual(set(flood[:-1]), {"x" * 1000})
         self.assertEqual(printed(console.text("after")), ["3 nodes seen by a window that lives on"])
 
+    @proves()
+    def test_the_window_asks_for_permissions(self):
+        script = "for (const name of ['QD_TEST_NAME', 'HOME']) try { print(name, typeof await env.get(name)); } " \
+                 "catch (error) { print(name, error.code); }"
+        console = self.in_window(
+            *typed(script), "await wants to read this environment variable", "picture prompt", "click #askButton",
+            "await list item: QD_TEST_NAME string", "await #askButton", "key Escape", "await list item: HOME denied",
+            "await text: Done", "click #runScript", "await #askButton", "click #askButton",
+            "await list item: HOME string", "picture second")
+        console.finish()
+        self.assertEqual(printed(console.text("second")), ["QD_TEST_NAME string", "HOME string"])
+
+    @proves()
+    def test_a_recorded_script_repeats_the_clicks(self):
+        console = self.in_window(
+            "click #recordScript", "go store", "click #newKey", "await #draftKey", "click #draftKey", "key Ctrl+A",
+            "type /recorded", "click #draftText", "type by hand", "click #draftSave", "gone #draftSave", "key Ctrl+5",
+            "await Stop recording (1)", "picture recording", "click #recordScript", "await cluster.api.store.set",
+            "click #runScript", "await text: Failed", "picture recorded")
+        console.finish()
+        self.assertRegex(console.text("recorded"), "Key already exists")
+
     def qdctl(self, *words):
         return [program("qdctl"), "--config", os.path.join(self.cluster.dir, "console"), *words]
 

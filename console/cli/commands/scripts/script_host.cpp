@@ -7,6 +7,7 @@
 #include "console/scripting/script_supervisor.h"
 #include "shared/os/text_file.h"
 
+#include <QLoggingCategory>
 #include <csignal>
 #include <sys/prctl.h>
 
@@ -94,6 +95,9 @@ Result<scripting::ScriptOptions> hostOptions(const Values &values)
 void host(Invocation &run)
 {
     belongToSupervisor();
+    // The supervisor would report these warnings as the reason for a nonzero exit status.
+    QLoggingCategory::setFilterRules(QStringLiteral(
+        "qd.*.info=false\nqd.*.debug=false\nqt.qml.compiler=false\nqt.network.*=false"));
     const Values &values = run.values();
     const auto text = textOf(values);
     const auto options = hostOptions(values);

@@ -1,13 +1,17 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/scripting/bundle.h"
 #include "console/scripting/repl_input.h"
 #include "console/scripting/script_bridge.h"
 #include "console/scripting/script_host.h"
 #include "shared/formats/codec/codec.h"
+#include "shared/os/files.h"
 #include "shared/protocol/model/raft_status.h"
 #include "tests/support/proof.h"
 
 #include <QCborArray>
 #include <QPromise>
+#include <QScopeGuard>
+#include <QTemporaryDir>
 
 using namespace qd;
 using namespace qd::scripting;
@@ -110,6 +114,14 @@ private:
         return answer;
     }
 };
+
+/// Until the result is destroyed.
+auto hideEsbuild()
+{
+    const QByteArray path = qgetenv("PATH");
+    qputenv("PATH", "/nonexistent");
+    return qScopeGuard([path] { qputenv("PATH", path); });
+}
 
 } // namespace
 
@@ -231,11 +243,46 @@ private Q_SLOTS:
             ran.errors.value(0).startsWith(QStringLiteral("test.js:2: SyntaxError")),
             qPrintable(ran.errors.value(0)));
     }
-    void awaitIsAnsweredWithWhatToWrite()
+    void withoutEsbuildNewSyntaxSaysWhatToInstall()
     {
+        const auto hidden = hideEsbuild();
         const Ran ran = run(QStringLiteral("async function f() { await cluster.nodes(); }"));
         QCOMPARE(ran.status, 1);
-        QVERIFY(ran.errors.join(QLatin1Char('\n')).contains(QStringLiteral("task(function*")));
+        QVERIFY(ran.errors.join(QLatin1Char('\n')).contains(QStringLiteral("install esbuild")));
+    }
+    void aBundleRunsWithoutEsbuildOrItsFiles()
+    {
+        QTemporaryDir directory;
+        const QString main = directory.filePath("main.ts");
+        const QString library = directory.filePath("library.ts");
+        QVERIFY(overwriteFile(main, "import {f} from './library';\nprint(await 1);\nf(2);"));
+        QVERIFY(overwriteFile(library, "\nlet = = 1;"));
+        QVERIFY(bundleScript(main).error().text().startsWith(library + ":2: SyntaxError"));
+        QVERIFY(overwriteFile(library, "export function f(n: number) {\n\nthrow Error('' + n); }"));
+        const auto bundle = bundleScript(main);
+        QVERIFY(bundle);
+
+        const auto hidden = hideEsbuild();
+        QVERIFY(bundleScript(main).error().text().contains("install esbuild"));
+        QVERIFY(overwriteFile(directory.filePath("old.js"), "print(1);"));
+        QCOMPARE(bundleScript(directory.filePath("old.js")).value_or(""), "print(1);");
+        QVERIFY(directory.remove());
+        const Ran ran = run(*bundle);
+        QCOMPARE(ran.status, 1);
+        QCOMPARE(ran.printed, QStringList{"1"});
+        QCOMPARE(ran.errors, QStringList{library + ":3: Error: 2"});
+        QCOMPARE(ran.trace.value(1), "    at " + main + ":3");
+    }
+    void blockingAfterAnAwaitIsNoEndlessLoop()
+    {
+        ScriptLimits limits;
+        limits.turnMs = 2'000;
+        const Ran ran =
+            run("await 1; sleep(2100); await 1;"
+                "for (const end = Date.now() + 250; Date.now() < end;); print('done');",
+                limits);
+        QCOMPARE(ran.errors, QStringList());
+        QCOMPARE(ran.printed, QStringList{"done"});
     }
     void valuesAreFrozenAndLargeNumbersStayExact()
     {
