@@ -75,7 +75,8 @@
             views: views.map(view => ({ title: view.title, columns: view.columns })),
             rules: rules.map(rule => ({
                 title: rule.title, problem: rule.problem, known: rule.isKnown,
-                pending: rule.pending, firing: rule.firing
+                pending: rule.pending, firing: rule.firing,
+                settled: request.automation ? rule.isSettled : undefined
             })),
             alerts: rules.flatMap(rule => Array.from(rule.alerts.values()))
         });
@@ -243,6 +244,10 @@
             rule.isDirty = false;
             rule.evaluated = now;
             evaluate(rule, now);
+            // From then on, a row without an alert does not meet the condition for long enough.
+            const isCurrent = !clusterProblem && !rule.readProblem;
+            rule.settlesAt = rule.settlesAt ?? now + (rule.holdSeconds ?? 0) * 1000;
+            rule.isSettled = rule.isSettled || (isCurrent && now >= rule.settlesAt);
         }
         const problem = clip(clusterProblem || rule.readProblem || rule.error || "");
         if (problem && problem !== rule.problem && request === null)

@@ -778,6 +778,7 @@
         info: global.print,
         debug: global.print,
         warn: global.print,
-        error: global.print
+        error: global.print,
+        table: global.table
     });
 })(this);

@@ -131,7 +131,31 @@
         return copy;
     }
 
+    // The engine ignores the reviver.
+    const parseJson = JSON.parse;
+    function revive(holder, key, reviver) {
+        const value = holder[key];
+        Object.keys(Object(value) === value ? value : {}).forEach(function (name) {
+            const revived = revive(value, name, reviver);
+            if (revived === undefined)
+                delete value[name];
+            else
+                value[name] = revived;
+        });
+        return [reviver.call(holder, key, value)][0];
+    }
+    define(JSON, {
+        parse(text, reviver) {
+            const value = parseJson(text);
+            return typeof reviver === "function" ? revive({ "": value }, "", reviver) : value;
+        }
+    });
+    // An error has had its stack since its construction.
+    define(Error, { captureStackTrace() {} });
+
+    const timeOrigin = Date.now();
     define(library, {
+        performance: Object.freeze({ timeOrigin, now: () => Date.now() - timeOrigin }),
         AggregateError, DOMException,
         structuredClone(value) { return clone(value, new Map()); }
     });

@@ -35,7 +35,7 @@ declare function formatTime(time: Time | Date): string;
 /** Adds an action to the console's Tools menu and palette, if the script is an enabled extension. */
 declare function registerAction(action: ExtensionAction): void;
 /** Starts to evaluate an alert rule. The script then runs until it is stopped. */
-declare function registerAlert<Source extends keyof AlertRows>(rule: AlertRule<Source>): void;
+declare function registerAlert<Source extends AlertSource>(rule: AlertRule<Source>): void;
 /** Adds a table to the console's Tools menu and palette, if the script is an enabled extension. */
 declare function registerView(view: ExtensionView): void;
 
@@ -221,19 +221,23 @@ interface AlertRows {
     events: ClusterEvent;
 }
 
-interface AlertRule<Source extends keyof AlertRows> {
+/** The rows of a source function have no type. */
+type AlertRow<Source> = Source extends keyof AlertRows ? AlertRows[Source] : any;
+type AlertSource = keyof AlertRows | (() => readonly any[] | Promise<readonly any[]>);
+
+interface AlertRule<Source extends AlertSource> {
     /** The name of the alert; unique within the script. */
     title: string;
     /** "nodes", "units", "pods", "metrics", "events", or a function that returns rows. */
-    source: Source | (() => readonly any[] | Promise<readonly any[]>);
+    source: Source;
     /** The condition. Each row that meets it is one alert. */
-    when: (row: AlertRows[Source]) => unknown;
+    when: (row: AlertRow<Source>) => unknown;
     /** How long the condition must hold before the alert fires; 0 by default. */
     holdSeconds?: number;
     /** "warning" by default. An event's spelling is accepted too. */
     severity?: "warning" | "error" | "Warning" | "Error";
     /** Returns the text of the alert; by default, the row's name. */
-    message?: (row: AlertRows[Source]) => string;
+    message?: (row: AlertRow<Source>) => string;
     /** The time between reads of "pods", "metrics" or a function; 10 by default. */
     intervalSeconds?: number;
     /** How long an event counts; 300 by default. */

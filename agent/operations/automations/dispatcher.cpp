@@ -161,7 +161,8 @@ Task<> Dispatcher::finish(api::AutomationOutcome outcome)
     Notices notices;
     bool wasCancelled = false;
     auto edit = m_ledger.edit(outcome.name, [&](Record &record) {
-        wasCancelled = record.token == outcome.token && record.isCancelling;
+        wasCancelled = record.token == outcome.token && record.isCancelling &&
+                       (record.paused || !record.definition.always);
         notices = record.token == outcome.token ? finishRun(record, outcome, nowMs()) : Notices();
         return Result<void>();
     });

@@ -176,7 +176,8 @@ Task<Automation> Service::create(rpc::Caller caller, Definition request)
     };
     if (exists) {
         QD_CO_TRY(co_await change(caller, name, install));
-        QD_CO_TRY(co_await m_ledger.clearAlerts(name));
+        if (!definition->always) // otherwise the next run takes them over
+            QD_CO_TRY(co_await m_ledger.clearAlerts(name));
         ignore(co_await m_ledger.removePayload(name, old->revision)); // or with the automation
     } else {
         QD_CO_TRY(install(record));

@@ -24,18 +24,44 @@ QString labelOf(const QString &text)
 
 } // namespace
 
-AlertRelay::AlertRelay(session::Client &client, const QString &source, Log log)
+AlertRelay::AlertRelay(session::Client &client, QString source, Log log)
     : m_client(client)
+    , m_source(std::move(source))
     , m_log(std::move(log))
-    , m_report{.source = source}
 {
+}
+
+void AlertRelay::start()
+{
+    const auto inherit = [this](const Result<api::AlertStatus> &stored) {
+        if (!stored)
+            return m_timer.start(kReportRetryMs);
+        m_inherited.emplace();
+        for (const Alert &each : stored->alerts) {
+            if (each.source == m_source)
+                m_inherited->append(
+                    {each.rule, each.key, each.severity, each.summary, each.details});
+        }
+        // If the script registers no rule by then, the first report resolves them.
+        if (!m_status.isEmpty() || !m_inherited->isEmpty())
+            m_timer.start(m_status.isEmpty() ? kReportIntervalMs : 0);
+    };
+    session::call(m_client, api::kAlertStatus).then(this, inherit);
 }
 
 void AlertRelay::take(const QJsonObject &status)
 {
-    api::AlertReport report{.source = m_report.source};
-    bool isSettled = true;
-    const QJsonArray rules = status[u"rules"].toArray();
+    const QCborMap before = api::toMap(report());
+    const bool isFirst = std::exchange(m_status, status).isEmpty();
+    if (m_inherited && (isFirst || api::toMap(report()) != before))
+        m_timer.start(0);
+}
+
+api::AlertReport AlertRelay::report() const
+{
+    api::AlertReport report{.source = m_source};
+    QSet<QString> unsettled;
+    const QJsonArray rules = m_status[u"rules"].toArray();
     for (const QJsonValue rule : rules) {
         const QString title = rule[u"title"].toString();
         const QString problem = rule[u"problem"].toString();
@@ -43,14 +69,22 @@ void AlertRelay::take(const QJsonObject &status)
             report.alerts.append(
                 {"Cannot evaluate a rule", labelOf(title), "warning", "Cannot evaluate " + title,
                  problem});
-        isSettled = isSettled && rule[u"known"].toBool() && rule[u"pending"].toInt() == 0;
+        if (!rule[u"settled"].toBool())
+            unsettled.insert(labelOf(title));
     }
-    const QJsonArray alerts = status[u"alerts"].toArray();
+    const QJsonArray alerts = m_status[u"alerts"].toArray();
     for (const QJsonValue alert : alerts) {
         const QString title = alert[u"title"].toString();
         report.alerts.append(
             {labelOf(title), labelOf(alert[u"id"].toString()), alert[u"severity"].toString(),
              title + ": " + alert[u"subject"].toString(), alert[u"text"].toString()});
+    }
+    for (const api::ReportedAlert &old : m_inherited.value_or(QList<api::ReportedAlert>())) {
+        const auto isSame = [&old](const api::ReportedAlert &each) {
+            return each.rule == old.rule && each.key == old.key;
+        };
+        if (unsettled.contains(old.rule) && std::ranges::none_of(report.alerts, isSame))
+            report.alerts.append(old);
     }
     if (report.alerts.size() > kMaxReportedAlerts) {
         const qsizetype omitted = report.alerts.size() - kMaxReportedAlerts + 1;
@@ -61,17 +95,13 @@ void AlertRelay::take(const QJsonObject &status)
             "error",
             QString::number(omitted) + " more alerts are not listed"};
     }
-    if (rules.isEmpty() || !(m_hasReported || isSettled || m_settling.hasExpired()))
-        return;
-    const bool hasChanged = api::toMap(std::exchange(m_report, report)) != api::toMap(report);
-    if (!std::exchange(m_hasReported, true) || hasChanged)
-        m_timer.start(0);
+    return report;
 }
 
 void AlertRelay::send()
 {
     m_timer.start(kReportIntervalMs);
-    session::call(m_client, api::kAlertReport, m_report)
+    session::call(m_client, api::kAlertReport, report())
         .then(this, [this](const Result<void> &reported) {
             const QString error = reported ? QString() : reported.error().text();
             if (std::exchange(m_error, error) != error && !reported)

@@ -5,30 +5,32 @@
 #include "shared/base/single_shot_timer.h"
 #include "shared/protocol/api/methods/alerts.h"
 
-#include <QDeadlineTimer>
+#include <QJsonObject>
 
 namespace qd::cli {
 
-/// Reports the state of a script's alert rules to the cluster.
+/// Reports the state of a script's alert rules to the cluster. An alert of the previous run stays
+/// until its rule has been evaluated for the rule's hold time, so a restart resolves nothing.
 class AlertRelay : public QObject {
 public:
     using Log = std::function<void(const QString &)>;
-    AlertRelay(session::Client &client, const QString &source, Log log);
+    AlertRelay(session::Client &client, QString source, Log log);
 
+    void start();
     /// Takes a status message of console/scripting/extensions.js.
     void take(const QJsonObject &status);
 
 private:
+    api::AlertReport report() const;
     void send();
 
     session::Client &m_client;
+    QString m_source;
     Log m_log;
-    api::AlertReport m_report;
+    std::optional<QList<api::ReportedAlert>> m_inherited; ///< null until they have been read
+    QJsonObject m_status;
     QString m_error;
-    bool m_hasReported = false;
-    /// A new run must not resolve the alerts of the previous one while its hold times pass.
-    QDeadlineTimer m_settling{std::chrono::minutes(15)};
-    SingleShotTimer m_timer{[this] { send(); }};
+    SingleShotTimer m_timer{[this] { m_inherited ? send() : start(); }};
 };
 
 } // namespace qd::cli

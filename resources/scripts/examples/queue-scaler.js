@@ -5,7 +5,8 @@
 //   qdctl automation create scaler queue-scaler.js --always --allow-net mq.example.org \
 //       DEPLOYMENT URL [PER_POD [MAX [SECONDS]]]
 
-const [name, url, perPod = 100, maximum = 10, seconds = 15] = args;
+const [name, url, ...numbers] = args;
+const [perPod = 100, maximum = 10, seconds = 15] = numbers.map(Number);
 if (!url) {
     print("usage: queue-scaler.js DEPLOYMENT URL [PER_POD [MAX [SECONDS]]]");
     exit(2);
@@ -13,10 +14,10 @@ if (!url) {
 
 async function adjust() {
     const response = await fetch(url, { signal: AbortSignal.timeout(10_000) });
-    const { messages } = response.ok ? await response.json() : {};
+    const messages = response.ok ? (await response.json()).messages : undefined;
     if (!Number.isFinite(messages))
         throw new Error(`${url} gave no queue length (status ${response.status})`);
-    const replicas = Math.min(Number(maximum), Math.max(1, Math.ceil(messages / perPod)));
+    const replicas = Math.min(maximum, Math.max(1, Math.ceil(messages / perPod)));
     if (cluster.kube.get("deployment", name).spec.replicas === replicas)
         return;
     cluster.kube.scale("deployment", name, replicas);

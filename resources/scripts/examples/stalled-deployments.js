@@ -4,8 +4,9 @@
 //
 //   qdctl automation create stalled stalled-deployments.js --always --role viewer [SECONDS]
 
-function progressOf({ metadata, spec, status = {} }) {
-    const { replicas = 0, updatedReplicas: updated = 0, availableReplicas: available = 0 } = status;
+function progressOf({ metadata, spec, status }) {
+    const [replicas, updated, available] =
+        [status?.replicas ?? 0, status?.updatedReplicas ?? 0, status?.availableReplicas ?? 0];
     return {
         name: `${metadata.namespace}/${metadata.name}`,
         isComplete: spec.paused || [replicas, updated, available].every(n => n === spec.replicas),

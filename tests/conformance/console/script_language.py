@@ -123,6 +123,27 @@ class ScriptLanguage(unittest.TestCase):
         self.assertEqual(self.lines("print(await (Promise.resolve(7)))"), ["7"])
 
     @proves()
+    def test_an_arrow_function_has_this_in_a_subclass(self) -> None:
+        self.assertEqual(self.lines("""
+            class Base { x = 1; }
+            class Child extends Base {
+                field = () => this.x;
+                later = async () => ({...this}).x;
+                constructor(n) {
+                    const early = () => this.x;
+                    if (n) super(); else super();
+                    for (const each of [2]) { this.sum = [each].map(v => v + this.x + early())[0]; }
+                    this.other = { x: 7, get() { return this.x; }, old: function () { return this.x; } };
+                    this.inner = new (class extends Base { y = () => this.x + 8; })();
+                }
+            }
+            class Failure extends Error { constructor() { super("no"); this.text = () => this.message; } }
+            const c = new Child(1);
+            print(c.field(), await c.later(), c.sum, c.other.get(), c.other.old(), c.inner.y(), new Failure().text());
+            print(JSON.parse('{"a":[1],"b":2}', (k, v) => k === "b" ? undefined : typeof v === "number" ? v + 1 : v));
+            """), ["1 1 4 7 7 9 no", '{"a":[2]}'])
+
+    @proves()
     def test_returned_expressions_keep_their_meaning(self) -> None:
         """In strict mode, the engine miscompiles tail calls. Sloppy mode has none, and is the reference."""
         generator = random.Random(SEED)

@@ -45,6 +45,24 @@ class Automations(AutomationCase):
         self.assertIn("No automation", self.expect(FAILED, "automation", "run", "hello").stderr)
 
     @proves()
+    def test_overlapping_and_escaped_secrets_are_masked(self):
+        self.secret("db", a="dbuser", b="postgres://dbuser:hunter2@db", c='first "line"\nsecond line')
+        self.create("leak", 'print(env.get("SECRET_B"), {c: env.get("SECRET_C")})', "--secret", "db")
+        self.assertEqual(self.expect(DONE, "automation", "run", "leak").stdout, '*** {"c":"***"}\n')
+
+    @proves()
+    def test_a_restart_keeps_the_alerts_of_a_rule_that_is_pending(self):
+        def rules():
+            return [each["rule"] for each in self.read("alert", "list")]
+        script = """for (const [title, holdSeconds] of %s)
+            registerAlert({title, holdSeconds, source: () => [{name: "a"}], when: () => true});"""
+        self.create("rules", script % '[["Slow", 0], ["Gone", 0]]', "--always")
+        wait_for(lambda: sorted(rules()) == ["Gone", "Slow"], 30, "both alerts")
+        self.create("rules", script % '[["Slow", 9999], ["New", 0]]', "--always", "--replace")
+        wait_for(lambda: "New" in rules(), 30, "the new rule's alert")
+        self.assertCountEqual(rules(), ["New", "Slow"])
+
+    @proves()
     def test_a_role_is_no_higher_than_the_creators(self):
         operator = self.pair("operator", "olga")
         refusal = self.create("mine", "1", "--role", "admin", status=FAILED, config=operator)
@@ -102,6 +120,7 @@ class Automations(AutomationCase):
     def test_schedules_and_events_start_runs(self):
         self.create("clock", "print(env.get('QD_TRIGGER'))", "--schedule", "*:*:0/5")
         self.create("responder", "print(JSON.parse(env.get('QD_EVENT')).subject)", "--on", "automation.failed")
+        self.assertIn("no event unit.faild", self.create("deaf", "1", "--on", "unit.faild").stderr)
         self.create("broken", "exit(7)")
         self.assertIn("status 7", self.expect(FAILED, "automation", "run", "broken").stderr)
         self.await_run("responder", "the event's run", state="succeeded", trigger="event", output="broken\n")

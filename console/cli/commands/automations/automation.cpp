@@ -5,6 +5,7 @@
 #include "console/cli/core/update_output.h"
 #include "console/scripting/bundle.h"
 #include "shared/protocol/api/automation_job.h"
+#include "shared/protocol/api/methods/events.h"
 
 #include <QFileInfo>
 
@@ -22,6 +23,30 @@ Cell automationStateCell(const QString &state)
         {"missed", Tone::Warning},
         {"interrupted", Tone::Bad}};
     return {state, tones.value(state, Tone::Plain)};
+}
+
+/// Kinds are not declared anywhere, so a mistyped one can only be told by its absence.
+void warnAboutEventKinds(
+    Invocation &run, const QStringList &kinds, const std::function<void()> &next)
+{
+    if (kinds.isEmpty())
+        return next();
+    auto *const events = run.keep(session::subscribe(run.client(), api::kEvents));
+    QObject::connect(events, &session::Subscription::failed, &run, &Invocation::fail);
+    const auto check = [&run, kinds, next](const QList<QCborMap> &rows) {
+        QStringList unseen = kinds;
+        for (const QCborMap &row : rows) {
+            const QString kind = row.value("kind").toString();
+            unseen.removeAll(kind);
+            unseen.removeAll(kind.section(u'.', 0, 0));
+        }
+        if (!unseen.isEmpty())
+            run.out().note(visible(
+                "warning: the cluster has had no event " + unseen.join(", ") +
+                " so far; check the spelling in the monitoring guide"));
+        next();
+    };
+    QObject::connect(events, &session::Subscription::reset, &run, check, Qt::SingleShotConnection);
 }
 
 void createAutomation(Invocation &run)
@@ -60,15 +85,17 @@ void createAutomation(Invocation &run)
         .memoryMiB = number("memory", defaults.memoryMiB),
         .retries = number("retries", 0),
         .replace = values.has("replace")};
-    callAndPrint(
-        run, api::kAutomationCreate, definition, [](Invocation &done, const Automation &row) {
-            const QString next = row.nextRun.toUTC().toString(Qt::ISODate);
-            done.out().line(visible(
-                QStringLiteral("Saved %1 (%2, as %3)").arg(row.name, row.trigger, row.role) +
-                (row.paused       ? "; it is paused"
-                 : next.isEmpty() ? ""
-                                  : "; next run at " + next)));
-        });
+    warnAboutEventKinds(run, definition.events, [&run, definition] {
+        callAndPrint(
+            run, api::kAutomationCreate, definition, [](Invocation &done, const Automation &row) {
+                const QString next = row.nextRun.toUTC().toString(Qt::ISODate);
+                done.out().line(visible(
+                    QStringLiteral("Saved %1 (%2, as %3)").arg(row.name, row.trigger, row.role) +
+                    (row.paused       ? "; it is paused"
+                     : next.isEmpty() ? ""
+                                      : "; next run at " + next)));
+            });
+    });
 }
 
 Applet createAutomationApplet()

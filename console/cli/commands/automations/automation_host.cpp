@@ -8,6 +8,7 @@
 #include "console/client/session/user_profiles.h"
 #include "console/scripting/script_supervisor.h"
 #include "shared/async/retry.h"
+#include "shared/base/json_text.h"
 #include "shared/net/security/verify.h"
 #include "shared/os/text_file.h"
 
@@ -26,6 +27,23 @@ constexpr qsizetype kMinMaskedLength = 6;
 /// Leaves time for the stack trace of an error.
 constexpr int kStopAfterErrorMs = 500;
 
+/// The values, their lines, and their forms in JSON. The longest come first, because one may
+/// contain another.
+QStringList maskedTexts(const QMap<QString, QString> &secrets)
+{
+    QStringList texts;
+    for (const QString &value : secrets) {
+        for (const QString &part : value.split(u'\n') << value) {
+            const QString text = part.trimmed();
+            if (text.size() >= kMinMaskedLength)
+                texts << text << QString::fromUtf8(compactJson(text)).mid(1).chopped(1);
+        }
+    }
+    texts.removeDuplicates();
+    std::ranges::stable_sort(texts, std::greater(), &QString::size);
+    return texts;
+}
+
 class AutomationHost : public QObject {
 public:
     AutomationHost(Invocation &run, Job job, const security::Credentials &credentials);
@@ -42,6 +60,7 @@ private:
 
     Invocation &m_run;
     const Job m_job;
+    const QStringList m_masked = maskedTexts(m_job.secrets);
     const QString m_config = QDir::currentPath() + "/config";
     session::RemoteClient m_client;
     RunLease m_lease{m_client, {m_job.definition.name, m_job.token}};
@@ -157,8 +176,10 @@ void AutomationHost::configure(const QString &commit)
         environment.insert(name, value);
     m_script.setEnvironment(environment);
     m_script.setPermissions(permissions);
-    if (definition.always)
+    if (definition.always) {
         m_script.setExtensionRequest(R"({"automation": true})");
+        m_alerts.start();
+    }
 }
 
 void AutomationHost::take(const QString &line, OutputKind kind)
@@ -184,10 +205,8 @@ void AutomationHost::take(const QString &line, OutputKind kind)
 /// Returns the line without the values of Secrets.
 QString AutomationHost::log(QString line)
 {
-    for (const QString &secret : m_job.secrets) {
-        if (const QString value = secret.trimmed(); value.size() >= kMinMaskedLength)
-            line.replace(value, "***");
-    }
+    for (const QString &secret : m_masked)
+        line.replace(secret, "***");
     m_run.out().line(line);
     m_outcome.output = (m_outcome.output + line + u'\n').right(automations::kMaxOutputLength);
     return line;

@@ -214,7 +214,8 @@ private Q_SLOTS:
     {
         const auto record = kFormat.decode<Record>(R"({"version":1,"revision":"0123","runs":7,
             "definition":{"name":"job","schedule":"03:00","role":"viewer"},"slotMs":1800000000000,
-            "queue":[{"id":"job/7","name":"job","number":7,"state":"queued","due":1800000000000}]})");
+            "queue":[{"id":"job/7","name":"job","number":7,"state":"queued",
+            "due":1800000000000}]})");
         QVERIFY(record && canStart(*record, kStart));
         QCOMPARE(rowOf(*record, kStart).trigger, "schedule 03:00");
         QCOMPARE(kFormat.decode<Record>(R"({"version":2})").error().code, code::unsupported);
