@@ -92,7 +92,7 @@ QtObject {
             const callback = types.find(type => type.startsWith("(") && type.includes("=>"));
             const first = callback && completer.typings.parseMember("f" + callback).parameters[0];
             const type = first ? completer.typings.parseMember(first).type : "";
-            return type.startsWith("AlertRows[") ? completer.alertRowType(found.index) : type;
+            return type.startsWith("AlertRow<") ? completer.alertRowType(found.index) : type;
         }
         const start = found.index + found[0].length;
         let end = start;

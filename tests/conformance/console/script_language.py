@@ -131,7 +131,7 @@ class ScriptLanguage(unittest.TestCase):
                 later = async () => ({...this}).x;
                 constructor(n) {
                     const early = () => this.x;
-                    if (n) super(); else super();
+                    super(n);
                     for (const each of [2]) { this.sum = [each].map(v => v + this.x + early())[0]; }
                     this.other = { x: 7, get() { return this.x; }, old: function () { return this.x; } };
                     this.inner = new (class extends Base { y = () => this.x + 8; })();

@@ -33,7 +33,7 @@ QStringList maskedTexts(const QMap<QString, QString> &secrets)
 {
     QStringList texts;
     for (const QString &value : secrets) {
-        for (const QString &part : value.split(u'\n') << value) {
+        for (const QString &part : value.split(u'\n') + QStringList(value)) {
             const QString text = part.trimmed();
             if (text.size() >= kMinMaskedLength)
                 texts << text << QString::fromUtf8(compactJson(text)).mid(1).chopped(1);
