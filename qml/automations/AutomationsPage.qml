@@ -58,8 +58,9 @@ OperationsPage {
                     {"name": "always", "label": qsTr("Runs"), "type": "flag", "choices": [
                         {"id": "false", "name": qsTr("When triggered")},
                         {"id": "true", "name": qsTr("Always")}]},
-                    {"name": "role", "label": qsTr("Role"),
-                     "choices": ["operator", "viewer", "admin"].map(id => ({id, "name": id}))},
+                    {"name": "role", "label": qsTr("Role"), "choices": [
+                        {"id": "operator", "name": "operator"}, {"id": "viewer", "name": "viewer"},
+                        {"id": "admin", "name": "admin"}]},
                     {"name": "schedule", "label": qsTr("Schedule in UTC (empty: none)"),
                      "example": "03:00", "when": values => values.always !== "true"},
                     {"name": "events", "label": qsTr("Events"), "type": "list",

@@ -29,6 +29,8 @@ class Automations(ConsoleCase):
             "picture ran", "click #automationLog", "await Run 1 succeeded", "go automations",
             "await schedule 03:00", "click #automations.automations", "key Home", "click button Remove",
             "click #submitButton", "await No automations",
+            "go script", "click #automateScript", "key Ctrl+A", "type From Editor.js", "key Return", "gone untitled.js",
+            "click #automateScript", "await Allowed hosts", "click #submitButton", "await idle, from-editor, manual",
         ], "--config", os.path.join(cluster.dir, "console"), "--profile", "local")
         console.finish()
         self.assertNotIn("qrc:", console.said())

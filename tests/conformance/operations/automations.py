@@ -107,9 +107,8 @@ class Automations(AutomationCase):
         self.create("noisy", """const rows = Array.from({length: 70}, (_, i) => ({name: `row\\n${i}`}));
             for (const title of ["One", "Two"]) registerAlert({title, source: () => rows, when: () => true});""",
                     "--always", "--role", "viewer")
-        alerts = wait_for(lambda: self.read("alert", "list"), 30, "the alerts")
-        self.assertEqual({each["source"] for each in alerts}, {"automation:noisy"})
-        self.assertIn("41 more alerts are not listed", [each["summary"] for each in alerts])
+        wait_for(lambda: "41 more alerts are not listed" in self.ctl("alert", "list").stdout, 30, "both rules' alerts")
+        self.assertEqual([each["source"] for each in self.read("alert", "list")], ["automation:noisy"] * 100)
         self.expect(DONE, "automation", "pause", "noisy")
         self.await_run("noisy", "its cancellation", state="cancelled")
         wait_for(lambda: "noisy" not in self.expect(DONE, "alert", "list").stdout, 10, "the end of the alerts")
