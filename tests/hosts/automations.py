@@ -55,7 +55,7 @@ class Automations(HostCase):
     def test_3_scaling_continues_after_a_power_failure(self) -> None:
         def await_replicas(messages: int, replicas: str) -> None:
             self.web.routes["queues"] = lambda _: ({}, json.dumps({"messages": messages}).encode())
-            query = "kubectl get deployment worker -o jsonpath={.spec.replicas}"
+            query = """qdctl run -e 'print(cluster.kube.get("deployment", "worker").spec.replicas)' 2>/dev/null"""
             eventually(lambda: self.assertEqual(observer.output(query), replicas), 60, f"{replicas} replicas")
         observer = self.first
         self.first.run("kubectl create deployment worker --image busybox -- sleep 1000")
@@ -63,7 +63,6 @@ class Automations(HostCase):
         await_replicas(250, "3")
         name = self.cluster.qdctl_items("automation history scaler")[-1]["nodeName"]
         victim, observer, _ = sorted(self.cluster.voters, key=lambda host: host.name != name)
-        observer.install("kubernetes-client")
         victim.power_off()
         await_replicas(150, "2")
         victim.boot()
