@@ -76,7 +76,10 @@ void QuorumReporter::update(const QuorumStatus &status)
             m_dispatcher.reset();
     } else if (!m_alerts.isEmpty() && !m_election.isRunning()) {
         m_election = isChosen().spawn(&m_tasks, [this](const Result<bool> &chosen) {
-            if (chosen.value_or(true))
+            const qint64 decidedMs = m_agent.clock.monotonicMs();
+            if (!chosen.value_or(true))
+                m_takeoverMs = decidedMs + kGraceMs;
+            else if (decidedMs >= m_takeoverMs)
                 startReporting({});
         });
     }

@@ -33,6 +33,7 @@ private:
     const Records &m_records;
     QString m_path;
     std::optional<qint64> m_lostMs;
+    qint64 m_takeoverMs = 0; ///< until then, a reporter that is silent may only be restarting
     Alerts m_alerts;
     std::unique_ptr<Dispatcher> m_dispatcher;
     TaskHandle m_election;

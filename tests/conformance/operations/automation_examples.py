@@ -67,7 +67,8 @@ class Examples(AutomationCase):
                      "--secret", "git", "production")
         self.queue(250)
         self.apply(deployment("worker"))
-        self.example("scaler", "queue-scaler.js", "--always", *allow, "worker", f"{self.web.url}/queue", "100", "9", "1")
+        self.example("scaler", "queue-scaler.js", "--always", *allow, "worker", f"{self.web.url}/queue",
+                     "100", "9", "1")
         self.expect(DONE, "alert", "receiver", "set", "ops", "webhook", "--url", f"{self.web.url}/alerts",
                     "--group-wait", "1s")
         self.example("stalled", "stalled-deployments.js", "--always", "--role", "viewer", "2")
