@@ -13,7 +13,8 @@ Workspace {
     }
 
     title: qsTr("Automations")
-    Component.onCompleted: workspace.commands = page.commands()
+    // Without Array.from, qmlcachegen 6.4 generates C++ that does not compile.
+    Component.onCompleted: workspace.commands = Array.from(page.commands())
 
     WorkspaceBar {
         id: bar

@@ -71,7 +71,7 @@ Scene working(
                 });
             plan->ask(isDrain ? QStringLiteral("drain") : QStringLiteral("rollout"), id, {});
         },
-        {unit.isEmpty() ? QStringLiteral("await Moving") : QStringLiteral("await Update")}};
+        {unit.isEmpty() ? QStringLiteral("await Moving") : QStringLiteral("await New version")}};
 }
 
 } // namespace
