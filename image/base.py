@@ -50,9 +50,13 @@ def _bootstrap(packages: list[str], output: Path) -> None:
         stdin=subprocess.DEVNULL, stdout=sys.stderr, check=True)
 
 
-def archive(cache: Path) -> Path:
+def package_names() -> list[str]:
     lines = (HERE / "packages.txt").read_text().splitlines()
-    packages = [name for line in lines if not line.startswith("#") for name in line.split()]
+    return [name for line in lines if not line.startswith("#") for name in line.split()]
+
+
+def archive(cache: Path) -> Path:
+    packages = package_names()
     recipe = "\n".join([*packages, *DPKG_OPTIONS, (HERE / "configure-base.sh").read_text()])
     path = cache / f"base-{hashlib.sha256(recipe.encode()).hexdigest()[:16]}.tar"
     if not path.exists():

@@ -1,7 +1,9 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Builds the node image and the signed release of the same system, and prints their paths in that order."""
+"""Builds the node image and the signed release of the same system. Prints their paths, then those of the deltas and the
+ISO."""
 import argparse
+import json
 import os
 import platform
 import re
@@ -14,6 +16,8 @@ from pathlib import Path
 
 import base
 import disk
+import iso
+import minimal
 import runtime
 import system
 from base import BuildError
@@ -21,6 +25,7 @@ from base import BuildError
 SOURCE = base.HERE.parent
 DEFAULT_KEY = SOURCE / ".qd/image/signing-key.pem"
 CACHE = SOURCE / "build/image/cache"
+BOARDS = {"full": "quarterdeck-amd64", "minimal": "quarterdeck-minimal-amd64"}
 # Shown with the release, from the base's package list.
 COMPONENTS = {"linux-image-amd64": "kernel", "systemd": "systemd", "docker.io": "docker", "runc": "runc"}
 
@@ -29,6 +34,12 @@ def parse_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="./qd image", description=__doc__)
     parser.add_argument("--build-dir", type=Path, default=SOURCE / "build/dev", help=argparse.SUPPRESS)
     parser.add_argument("--version", metavar="V", help="MAJOR.MINOR.PATCH (default: that of the programs)")
+    parser.add_argument("--variant", choices=BOARDS, default="full",
+                        help="minimal leaves out Docker, bpftrace and most drivers (default: full)")
+    parser.add_argument("--delta-from", type=Path, metavar="RELEASE", action="append", default=[],
+                        help="also make a delta from this earlier release; may be repeated")
+    parser.add_argument("--iso", action="store_true", help="also make a bootable ISO that installs the image")
+    parser.add_argument("--cloud-config", type=Path, metavar="FILE", help="the user data that the ISO installs")
     parser.add_argument("--broken", nargs="?", const="mount", choices=["mount", *system.FAULTS],
                         help="make a release that fails to boot in this way (default: mount)")
     parser.add_argument("--key", type=Path, metavar="PEM",
@@ -43,6 +54,13 @@ def parse_arguments() -> argparse.Namespace:
         parser.error(f'invalid version "{options.version}"; expected MAJOR.MINOR.PATCH, such as 1.2.0')
     if options.key and not options.key.is_file():
         parser.error(f"the key {options.key} does not exist")
+    for file in [*options.delta_from, options.cloud_config]:
+        if file and not file.is_file():
+            parser.error(f"{file} does not exist")
+    if options.iso and options.release_only:
+        parser.error("--iso needs the disk image, so it cannot be combined with --release-only")
+    if options.cloud_config and not options.iso:
+        parser.error("--cloud-config needs --iso; for a disk image, use coreos-install -c")
     return options
 
 
@@ -55,6 +73,15 @@ def default_key(tool: Path) -> Path:
     return DEFAULT_KEY
 
 
+def base_version(tool: Path, release: Path, board: str, version: str) -> str:
+    """The version of an earlier release that a delta starts from."""
+    manifest = json.loads(subprocess.check_output([tool, "release", "show", release]))
+    if manifest["board"] != board or manifest["version"] == version:
+        raise BuildError(f"{release} is {manifest['version']} for {manifest['board']}; a delta needs another version "
+                         f"for {board}.")
+    return str(manifest["version"])
+
+
 def build(options: argparse.Namespace, debian: system.Base, scratch: Path) -> list[Path]:
     settings = (options.build_dir / "CMakeCache.txt").read_text()
     version = options.version or re.findall(r"^CMAKE_PROJECT_VERSION:\w+=(.*)", settings, re.MULTILINE)[0]
@@ -63,11 +90,21 @@ def build(options: argparse.Namespace, debian: system.Base, scratch: Path) -> li
                         "--strip"], env={**os.environ, "DESTDIR": str(scratch)}, stdout=subprocess.DEVNULL, check=True)
     usr = scratch / "usr"
     tool = usr / "bin/quarterdeck-update"
+    board = BOARDS[options.variant]
+    bases = {base_version(tool, file, board, version): file for file in options.delta_from}
+    if options.cloud_config:
+        subprocess.run([usr / "bin/quarterdeck-cloudinit", "--validate", "--from-file", options.cloud_config],
+                       stdout=sys.stderr, check=True)
     key = options.key or default_key(tool)
     public_key = subprocess.check_output(["openssl", "pkey", "-pubout", "-in", key])
-    system.add_own_files(debian, usr, version, public_key, scratch)
+    system.add_own_files(debian, usr, version, board, public_key, scratch)
     shutil.copytree(runtime.files(CACHE), usr, dirs_exist_ok=True)
     packages = dict(line.split() for line in debian.read("usr/share/debian-packages.txt").decode().splitlines())
+    omitted: set[str] = set()
+    if options.variant == "minimal":
+        omitted = minimal.reduce(debian, usr, scratch)
+        for name in minimal.omitted_packages(debian):
+            del packages[name]
     packages["runc"] = runtime.version(usr)
     system.write(usr / "share/debian-packages.txt", "".join(f"{name} {packages[name]}\n" for name in packages).encode())
     if options.broken in system.FAULTS:
@@ -77,16 +114,24 @@ def build(options: argparse.Namespace, debian: system.Base, scratch: Path) -> li
     if options.broken == "mount":
         squashfs.write_bytes(bytes(1 << 20))  # no file system, and quick to publish
     else:
-        system.make_squashfs(debian, usr, squashfs)
+        is_optimized = "CMAKE_BUILD_TYPE:STRING=Release" in settings
+        system.make_squashfs(debian, usr, omitted, 19 if is_optimized else 2, squashfs)
 
-    details = [word for package, name in COMPONENTS.items() for word in ("--component", f"{name} {packages[package]}")]
+    details = [word for package, name in COMPONENTS.items() if package in packages
+               for word in ("--component", f"{name} {packages[package]}")]
     if options.broken:
         details += ["--notes", f"Broken on purpose: {options.broken}"]
     release = scratch / "usr.release"
-    subprocess.run([tool, "release", "pack", "--version", version, "--board", system.BOARD, "--key", key, *details,
+    subprocess.run([tool, "release", "pack", "--version", version, "--board", board, "--key", key, *details,
                     squashfs, release], stdout=subprocess.DEVNULL, check=True)
     files = [release] if options.release_only else [disk.make_disk(debian, release, tool, scratch), release]
-    return [file.rename(scratch.parent / f"{system.BOARD}-{version}{file.suffix}") for file in files]
+    names = {file: file.suffix for file in files}
+    for earlier, file in bases.items():
+        subprocess.run([tool, "release", "delta", file, release, scratch / earlier], check=True)
+        names[scratch / earlier] = f"-from-{earlier}.delta"
+    if options.iso:
+        names[iso.make_iso(debian, files[0], options.cloud_config, scratch)] = ".iso"
+    return [file.rename(scratch.parent / f"{board}-{version}{ending}") for file, ending in names.items()]
 
 
 def main() -> int:

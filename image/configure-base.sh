@@ -26,7 +26,7 @@ cp /boot/vmlinuz-"$kernel" /usr/boot/vmlinuz
 cp /usr/bin/busybox /usr/sbin/kexec $initrd
 modprobe --set-version "$kernel" --all --show-depends squashfs ext4 crc32c_generic overlay softdog sd_mod \
     virtio_pci virtio_blk virtio_scsi ahci ata_piix nvme xen-blkfront hv_storvsc vmw_pvscsi mptspi mpt3sas \
-    megaraid_sas smartpqi xhci-pci ehci-pci usb-storage uas |
+    megaraid_sas smartpqi xhci-pci ehci-pci usb-storage uas sr_mod isofs loop |
     awk '$1 == "insmod" { print "/usr" $2 }' | sort -u | xargs cp --parents --target-directory $initrd
 cp /usr/lib/modules/"$kernel"/modules.{order,builtin,builtin.modinfo} $initrd/usr/lib/modules/"$kernel"
 depmod --basedir $initrd/usr "$kernel"
@@ -35,5 +35,12 @@ modules=(part_gpt fat normal linux serial)
 cp /usr/lib/grub/i386-pc/boot.img /usr/boot/grub
 grub-mkimage --format i386-pc --prefix '(,gpt1)/grub' --output /usr/boot/grub/core.img biosdisk "${modules[@]}"
 grub-mkimage --format x86_64-efi --prefix /grub --output /usr/boot/grub/bootx64.efi efi_gop "${modules[@]}"
+# The ISO's GRUB finds its medium by a file, whether that is a CD or a USB stick.
+modules+=(iso9660 part_msdos search configfile)
+printf '%s\n' 'search --no-floppy --set=root --file /quarterdeck/grub.cfg' 'configfile /quarterdeck/grub.cfg' >/tmp/iso.cfg
+iso=(grub-mkimage --config /tmp/iso.cfg --prefix /quarterdeck)
+cp /usr/lib/grub/i386-pc/boot_hybrid.img /usr/boot/grub
+"${iso[@]}" --format i386-pc-eltorito --output /usr/boot/grub/eltorito.img biosdisk "${modules[@]}"
+"${iso[@]}" --format x86_64-efi --output /usr/boot/grub/iso.efi efi_gop "${modules[@]}"
 
 dpkg-query --show --showformat '${Package} ${Version}\n' >/usr/share/debian-packages.txt

@@ -1,16 +1,16 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Builds the /usr of a release, and the initrds. It reads the Debian base as an archive, so it needs no privileges."""
 import copy
+import os
 import re
 import shutil
 import subprocess
 import tarfile
 from pathlib import Path
-from typing import Optional
+from typing import AbstractSet, Optional
 
 from base import HERE, BuildError
 
-BOARD = "quarterdeck-amd64"
 LIBRARIES = "usr/lib/x86_64-linux-gnu"
 UNITS = "lib/systemd/system"
 ENABLED = {
@@ -81,20 +81,27 @@ def make_initrd(base: Base, init: str, programs: list[Path], root: Path) -> byte
     for name, member in base.members.items():
         if name.startswith("usr/boot/initrd/") and member.isfile():
             write(root / name.removeprefix("usr/boot/initrd/"), base.read(name), member.mode)
+    if init != "loader":
+        (root / "kexec").unlink()
     write(root / "blkid", base.read("usr/sbin/blkid"), 0o755)
     shutil.copy(HERE / "boot/common.sh", root)
     shutil.copy(HERE / "boot" / init, root / "init")
-    for program in [root / "blkid", root / "kexec", *(Path(shutil.copy(program, root)) for program in programs)]:
+    for program in [root / "blkid", *root.glob("kexec"), *(Path(shutil.copy(program, root)) for program in programs)]:
         base.copy_libraries(program, root)
     link(root / "lib", "usr/lib")
     write(root / "lib64/ld-linux-x86-64.so.2", base.read(f"{LIBRARIES}/ld-linux-x86-64.so.2"), 0o755)
-    names = "\n".join(str(path.relative_to(root)) for path in sorted(root.rglob("*"))).encode()
-    archive = subprocess.check_output(["cpio", "--create", "--format=newc", "--owner=0:0", "--quiet"], input=names,
-                                      cwd=root)
+    paths = sorted(root.rglob("*"))
+    for path in paths:
+        os.utime(path, (0, 0), follow_symlinks=False)  # the same bytes in every build keep deltas small
+    names = "\n".join(str(path.relative_to(root)) for path in paths).encode()
+    archive = subprocess.check_output(["cpio", "--create", "--format=newc", "--owner=0:0", "--reproducible", "--quiet"],
+                                      input=names, cwd=root)
+    if init == "init":
+        return archive  # the squashfs compresses it
     return subprocess.check_output(["zstd", "--quiet"], input=archive)
 
 
-def add_own_files(base: Base, usr: Path, version: str, public_key: bytes, scratch: Path) -> None:
+def add_own_files(base: Base, usr: Path, version: str, board: str, public_key: bytes, scratch: Path) -> None:
     """Completes `usr`, in which the programs are installed, with everything else that is not Debian's."""
     for program in (usr / "bin").iterdir():
         base.copy_libraries(program, scratch / "libraries")  # fails if the base lacks one
@@ -110,7 +117,7 @@ def add_own_files(base: Base, usr: Path, version: str, public_key: bytes, scratc
             link(usr / UNITS / f"{target}.wants/{service}.service", f"../{service}.service")
     write(usr / "lib/os-release", (
         f'NAME=Quarterdeck\nID=quarterdeck\nID_LIKE="coreos debian"\nVERSION={version}\nVERSION_ID={version}\n'
-        f'BUILD_ID=\nPRETTY_NAME="Quarterdeck {version}"\nANSI_COLOR="1;32"\nQUARTERDECK_BOARD={BOARD}\n').encode())
+        f'BUILD_ID=\nPRETTY_NAME="Quarterdeck {version}"\nANSI_COLOR="1;32"\nQUARTERDECK_BOARD={board}\n').encode())
     write(usr / "share/quarterdeck/update-keys/image.pem", public_key)
     write(usr / "boot/initrd.img", make_initrd(base, "init", [], scratch / "initrd"))
     (usr / "share/oem").mkdir()
@@ -124,30 +131,40 @@ def add_own_files(base: Base, usr: Path, version: str, public_key: bytes, scratc
     link(etc / "resolv.conf", "/run/systemd/resolve/resolv.conf")
 
 
-def make_squashfs(base: Base, usr: Path, output: Path) -> None:
-    """Merges the base and `usr`, whose files take precedence."""
+def _add_own_file(archive: tarfile.TarFile, name: str, path: Path) -> None:
+    entry = archive.gettarinfo(path, name)
+    entry.uid, entry.gid, entry.uname, entry.gname = 0, 0, "", ""
+    entry.mode = 0o755 if entry.mode & 0o100 else 0o644  # whatever the umask of the checkout was
+    if entry.isfile():
+        with path.open("rb") as file:
+            archive.addfile(entry, file)
+    else:
+        archive.addfile(entry)
+
+
+def make_squashfs(base: Base, usr: Path, omitted: AbstractSet[str], level: int, output: Path) -> None:
+    """Merges the base, without the members in `omitted`, and `usr`, whose files take precedence."""
     own = {str(path.relative_to(usr)): path for path in sorted(usr.rglob("*"))}
     command = ["mksquashfs", "-", str(output), "-tar", "-quiet", "-no-progress", "-no-xattrs", "-exit-on-error",
-               "-root-mode", "755", "-root-uid", "0", "-root-gid", "0", "-comp", "zstd", "-Xcompression-level", "2"]
+               "-root-mode", "755", "-root-uid", "0", "-root-gid", "0", "-b", "256K",
+               "-comp", "zstd", "-Xcompression-level", str(level)]
     with subprocess.Popen(command, stdin=subprocess.PIPE) as process:
         with tarfile.open(fileobj=process.stdin, mode="w|", format=tarfile.GNU_FORMAT, bufsize=1 << 16) as merged:
             for name, path in own.items():
-                entry = merged.gettarinfo(path, name)
-                entry.uid, entry.gid, entry.uname, entry.gname = 0, 0, "", ""
-                entry.mode = 0o755 if entry.mode & 0o100 else 0o644  # whatever the umask of the checkout was
-                if entry.isfile():
-                    with path.open("rb") as file:
-                        merged.addfile(entry, file)
-                else:
-                    merged.addfile(entry)
+                if path.is_dir():
+                    _add_own_file(merged, name, path)
             for name, member in base.members.items():
                 destination = base.path_in_usr(name)
-                if destination and destination not in own:
+                if destination and destination not in own and name not in omitted:
                     entry = copy.copy(member)
                     # Without names, mksquashfs cannot look the owners up on this machine.
                     entry.name, entry.uname, entry.gname = destination, "", ""
                     if member.islnk():
                         entry.linkname = base.path_in_usr(member.linkname.removeprefix("./")) or ""
                     merged.addfile(entry, base.archive.extractfile(member) if member.isfile() else None)
+            # Small files share blocks. With ours last, Debian's blocks are the same in every release.
+            for name, path in own.items():
+                if not path.is_dir():
+                    _add_own_file(merged, name, path)
     if process.returncode != 0:
         raise BuildError(f"mksquashfs failed with status {process.returncode}")

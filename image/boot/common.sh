@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# The start of both initrds. Any failure ends process 1, so the kernel panics and reboots.
+# The start of every initrd. Any failure ends process 1, so the kernel panics and reboots.
 set -eu
 /busybox mkdir -p /bin /dev /proc /sys /run /tmp /mnt
 /busybox --install -s /bin
@@ -16,21 +16,24 @@ parameter() { tr ' ' '\n' </proc/cmdline | sed -n "s/^quarterdeck\\.$1=//p" | ta
 # The kernel's name of a partition of the boot disk, such as vda3.
 partition() { basename "$(dirname "$(grep -lx "$1" /sys/class/block/"$disk"/*/partition)")"; }
 
-# Loads drivers until the disk appears: each one can reveal further devices.
-find_disk() {
+load_drivers() { cat /sys/bus/*/devices/*/modalias 2>/dev/null | sort -u | xargs modprobe -qa 2>/dev/null || true; }
+
+# usage: find_device NAME=VALUE. Loads drivers until the device appears: each one can reveal further devices.
+find_device() {
     for _ in $(seq 300); do
-        cat /sys/bus/*/devices/*/modalias 2>/dev/null | sort -u | xargs modprobe -qa 2>/dev/null || true
-        if found=$(/blkid --list-one --output device --match-token "PARTUUID=$(parameter disk)"); then
-            basename "$(dirname "$(readlink -f "/sys/class/block/${found#/dev/}")")"
-            return
-        fi
+        load_drivers
+        ! /blkid --list-one --output device --match-token "$1" || return 0
         sleep 0.2
     done
     return 1
 }
 
-# The kernel reboots after this time unless systemd has taken over the watchdog.
-modprobe softdog soft_margin=300
-echo >/dev/watchdog
-modprobe squashfs
-disk=$(find_disk) || fail "cannot find the boot disk"
+# Sets $disk to the kernel's name of the boot disk.
+start_boot() {
+    # The kernel reboots after this time unless systemd has taken over the watchdog.
+    modprobe softdog soft_margin=300
+    echo >/dev/watchdog
+    modprobe squashfs
+    found=$(find_device "PARTUUID=$(parameter disk)") || fail "cannot find the boot disk"
+    disk=$(basename "$(dirname "$(readlink -f "/sys/class/block/${found#/dev/}")")")
+}

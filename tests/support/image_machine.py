@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A virtual machine that boots a disk of the node image, in QEMU with software emulation.
 
-The guest can reach nothing. Its SSH and control ports are forwarded from loopback.
+The guest can reach nothing. Its SSH, control and Kubernetes ports are forwarded from loopback.
 """
 import subprocess
 import time
@@ -11,11 +11,28 @@ from qdtest import on_test_net, program, wait_for
 ADDRESS = on_test_net("127.0.0.91")
 SSH_PORT = 2222
 CONTROL_PORT = 7443
+KUBERNETES_PORT = 6443
 BOOT_SECONDS = 600  # also covers the writing and verification of a slot before the boot
 OEM_OFFSET = 4464640 * 512
 # With random addresses, QEMU translates the same libraries again for each process.
 KERNEL_PARAMETERS = "norandmaps mitigations=off"
 UEFI_FIRMWARE = "/usr/share/ovmf/OVMF.fd"
+# The end of a cloud-config.
+CREATE_CLUSTER = """hostname: node-1
+write_files:
+  - path: /etc/motd
+    content: from the cloud-config
+coreos:
+  units:
+    - name: create-cluster.service
+      command: start
+      content: |
+        [Unit]
+        ConditionPathExists=!/var/lib/quarterdeck/identity.json
+        [Service]
+        Type=oneshot
+        ExecStart=/usr/bin/quarterdeckd init --address $private_ipv4 --cluster-name lab
+"""
 
 
 def wait_for_guest(condition, what):
@@ -24,32 +41,47 @@ def wait_for_guest(condition, what):
 
 
 class ImageMachine:
-    def __init__(self, disk, key):
+    def __init__(self, disk, key, is_installed=True):
         self.disk = disk
         self.key = key
         self.console = disk.with_suffix(".console")
         self.process = None
         self.started = 0
-        grub = disk.with_suffix(".grub")
+        if is_installed:
+            self.set_kernel_parameters()
+
+    def set_kernel_parameters(self):
+        grub = self.disk.with_suffix(".grub")
         grub.write_text(f'set linux_append="{KERNEL_PARAMETERS}"\n')
-        subprocess.run(["debugfs", "-w", "-R", f"write {grub} grub.cfg", f"{disk}?offset={OEM_OFFSET}"],
+        subprocess.run(["debugfs", "-w", "-R", f"write {grub} grub.cfg", f"{self.disk}?offset={OEM_OFFSET}"],
                        capture_output=True, check=True)
 
     def start(self, *options, drives=()):
-        forwards = f"hostfwd=tcp:{ADDRESS}:{SSH_PORT}-:22,hostfwd=tcp:{ADDRESS}:{CONTROL_PORT}-:{CONTROL_PORT}"
+        ports = {SSH_PORT: 22, CONTROL_PORT: CONTROL_PORT, KUBERNETES_PORT: KUBERNETES_PORT}
+        forwards = ",".join(f"hostfwd=tcp:{ADDRESS}:{outer}-:{inner}" for outer, inner in ports.items())
         self.console.write_text("")
         self.started = time.monotonic()
         self.process = subprocess.Popen(
             ["qemu-system-x86_64", "-machine", "q35,accel=tcg", "-smp", "1", "-m", "1024", "-nodefaults", "-display",
-             "none", "-serial", f"file:{self.console}", "-device", "virtio-rng-pci",
+             "none", "-chardev", f"stdio,id=console,logfile={self.console}", "-serial", "chardev:console",
+             "-device", "virtio-rng-pci",
              "-nic", f"user,model=virtio-net-pci,restrict=on,{forwards}", *options,
              *(word for file in (self.disk, *drives)
-               for word in ("-drive", f"file={file},format=raw,if=virtio,cache=unsafe"))], stdin=subprocess.DEVNULL)
+               for word in ("-drive", f"file={file},format=raw,if=virtio,cache=unsafe"))],
+            stdin=subprocess.PIPE, stdout=subprocess.DEVNULL)
+
+    def type_line(self, line):
+        """On the serial console."""
+        self.process.stdin.write(line.encode() + b"\n")
+        self.process.stdin.flush()
+
+    def wait_for_text(self, text):
+        wait_for_guest(lambda: text in self.console_text(), f'"{text}" on the console')
 
     def cut_power(self):
-        if self.process:
+        if self.process and not self.process.stdin.closed:
             self.process.kill()
-            self.process.wait()
+            self.process.communicate()
 
     def console_text(self):
         return self.console.read_text(errors="replace")

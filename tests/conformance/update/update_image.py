@@ -12,7 +12,7 @@ import time
 import unittest
 from pathlib import Path
 
-from image_machine import ADDRESS, UEFI_FIRMWARE, ImageMachine, wait_for_guest
+from image_machine import ADDRESS, CREATE_CLUSTER, UEFI_FIRMWARE, ImageMachine, wait_for_guest
 from qdtest import SOURCE, Case, main, program, proves
 
 SCRATCH = Path(tempfile.mkdtemp(prefix="qd-image-"))
@@ -21,21 +21,6 @@ SSH_KEY = SCRATCH / "id"
 IMAGE = SCRATCH / "quarterdeck-amd64-1.0.0.img"
 GIB = 1 << 30
 USR_B_OFFSET = 2367488 * 512
-CREATE_CLUSTER = """hostname: node-1
-write_files:
-  - path: /etc/motd
-    content: from the cloud-config
-coreos:
-  units:
-    - name: create-cluster.service
-      command: start
-      content: |
-        [Unit]
-        ConditionPathExists=!/var/lib/quarterdeck/identity.json
-        [Service]
-        Type=oneshot
-        ExecStart=/usr/bin/quarterdeckd init --address $private_ipv4 --cluster-name lab
-"""
 SHORT_DEADLINE = """write_files:
   - path: /etc/coreos/update.conf
     content: |
@@ -84,10 +69,14 @@ def install(*arguments):
                           env={**os.environ, "PATH": f"{Path(program('qdctl')).parent}:{os.environ['PATH']}"})
 
 
-def setUpModule():
+def make_keys():
     unittest.addModuleCleanup(shutil.rmtree, SCRATCH)
     run(program("quarterdeck-update"), "release", "keygen", SIGNING_KEY, SCRATCH / "public.pem")
     run("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", SSH_KEY)
+
+
+def setUpModule():
+    make_keys()
     assert build("1.0.0") == [str(IMAGE), str(IMAGE.with_suffix(".release"))]
 
 
