@@ -13,6 +13,7 @@ FocusScope {
                                         screen.session.profiles.length === 0 || screen.wantsPairing)
     property bool wantsPairing: false
     readonly property var choices: [
+        ["start.restore", qsTr("Restore a cluster"), () => wizard.get().begin("restore", "")],
         ["start.local", qsTr("Start local cluster"), () => Launcher.open(screen.session, true)],
         ["start.kubeconfig", qsTr("Open kubeconfig"), () => screen.kubeconfigWanted()],
         ["start.capture", qsTr("Open capture"), () => captureFiles.choose(false)],
@@ -27,7 +28,7 @@ FocusScope {
 
     Rectangle {
         anchors.centerIn: parent
-        width: 700
+        width: Math.min(840, parent.width - Theme.xl * 2)
         height: content.implicitHeight + Theme.xl * 2
         radius: Theme.radius + 4
         color: Theme.surface

@@ -114,9 +114,7 @@ OperationsPage {
         details: [
             {"title": qsTr("ID"), "field": "id", "kind": "mono"},
             {"title": qsTr("Volumes"), "field": "volumes"},
-            {"title": qsTr("Details"), "field": "message"},
-            {"title": qsTr("Restore the cluster"), "value": row => qsTr("On a new machine: %1").arg(
-                `quarterdeckd restore TARGET --backup ${row.id} --password-file FILE --start`)}
+            {"title": qsTr("Details"), "field": "message"}
         ]
         actions: [
             RequestAction {
@@ -156,6 +154,14 @@ OperationsPage {
                 initial: row => ({"id": row.id, "replace": true})
                 fields: [{"name": "name", "label": qsTr("Claim"), "choices": Array.from(
                     backups.row?.volumes ?? []).map(name => ({"id": name, "name": name}))}]
+            },
+            RequestAction {
+                text: qsTr("Restore the cluster")
+                method: "cluster.restore" // only the button's name: the wizard uses SSH
+                description: ""
+                doneText: ""
+                needsRow: true
+                open: row => page.restoreWanted(settings.row?.target ?? "", row.id)
             }
         ]
     }

@@ -53,6 +53,13 @@ Panel {
             "reporter": row.node ?? ""
         };
     }
+    function begin(action: RequestAction): void {
+        if (action.open)
+            action.open(panel.row);
+        else
+            panel.page.dialog.begin(action, panel.row ?? {},
+                                    action.needsRow ? panel.nameOf(panel.row) : "");
+    }
     function allows(action: RequestAction): bool {
         const session = panel.page?.session;
         if (!session || !panel.ready || (action.needsRow && !panel.row))
@@ -67,8 +74,7 @@ Panel {
         source.table.sortBy(panel.sortColumn, panel.sortDescending);
         Array.from(panel.actions).forEach(action => {
             action.enabled = Qt.binding(() => panel.allows(action));
-            action.triggered.connect(() => panel.page.dialog.begin(
-                action, panel.row ?? {}, action.needsRow ? panel.nameOf(panel.row) : ""));
+            action.triggered.connect(() => panel.begin(action));
         });
     }
 

@@ -10,6 +10,8 @@ Column {
     required property ConsoleSession session
     required property RequestDialog dialog
 
+    signal restoreWanted(string target, string backupId)
+
     function commands(): var {
         return Array.from(page.children).reduce(
             (all, panel) => all.concat(Array.from(panel.actions ?? [])), []);

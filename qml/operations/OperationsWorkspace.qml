@@ -70,6 +70,18 @@ Workspace {
             width: workspace.width - Theme.lg * 2
         }
     }
+    Connections {
+        target: loader.item
+
+        function onRestoreWanted(target: string, backupId: string): void {
+            wizard.get().beginRestore(target, backupId);
+        }
+    }
+    OnDemand {
+        id: wizard
+
+        sourceComponent: ProvisionDialog { parent: workspace; session: workspace.session }
+    }
     RequestDialog {
         id: dialog
 

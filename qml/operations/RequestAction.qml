@@ -8,6 +8,8 @@ Command {
     required property string doneText
     // Whether an operator may call the method, and not only an administrator.
     property bool forOperators: false
+    // Called with the panel's row instead of opening the form. Optional.
+    property var open: null
     // Whether it acts on the selected row, whose name it shows.
     property bool needsRow: false
     // Whether the action applies to the panel's row.

@@ -10,12 +10,15 @@ UiDialog {
     required property ConsoleSession session
     property string action: "create"
     property string node
+    readonly property bool founds: dialog.action === "create" || dialog.action === "restore"
     readonly property bool editing: wizard.phase === ProvisionModel.Editing
     readonly property bool applying: wizard.phase === ProvisionModel.Applying
     readonly property bool finished: wizard.phase === ProvisionModel.Finished
     readonly property var texts: ({
         "create": [qsTr("Create a cluster"), qsTr("Create"),
                    qsTr("Sets up Debian machines over SSH. Three voters tolerate one failure.")],
+        "restore": [qsTr("Restore a cluster"), qsTr("Restore…"),
+                    qsTr("Builds a new cluster from a backup, on blank Debian machines over SSH.")],
         "add": [qsTr("Add nodes"), qsTr("Add"), qsTr("Sets up Debian machines over SSH.")],
         "replace": [qsTr("Replace %1").arg(dialog.node), qsTr("Replace node"),
                     qsTr("A new machine takes the role. The old node is drained and removed.")],
@@ -36,11 +39,17 @@ UiDialog {
             one => one.name === dialog.session.profile);
         form.begin(action === "replace" ? "" : nodes, profile?.via ?? "");
     }
+    function beginRestore(target: string, backupId: string): void {
+        dialog.begin("restore", "");
+        form.chooseBackup(target, backupId);
+    }
     function proceed(): void {
         if (dialog.editing)
             wizard.begin(Object.assign({"name": dialog.node}, form.submit()));
         else if (dialog.action === "reset" && wizard.phase === ProvisionModel.Checked)
             confirm.askMany(Array.from(wizard.machines).map(machine => machine.name));
+        else if (dialog.action === "restore" && wizard.phase === ProvisionModel.Checked)
+            confirm.askMany([form.clusterName]);
         else
             wizard.proceed();
     }
@@ -48,20 +57,29 @@ UiDialog {
     title: dialog.texts[0]
     width: 720
     closePolicy: dialog.applying ? UiDialog.NoAutoClose : UiDialog.CloseOnEscape
-    onClosed: dialog.applying || wizard.edit()
+    onClosed: {
+        if (dialog.applying)
+            return;
+        wizard.edit();
+        form.clearSecrets();
+    }
 
     ProvisionModel {
         id: wizard
 
         session: dialog.session
-        onChanged: dialog.finished && dialog.action === "create" && Qt.callLater(dialog.close)
+        onChanged: dialog.finished && dialog.founds && Qt.callLater(dialog.close)
     }
     ConfirmDialog {
         id: confirm
 
         parent: dialog.parent
         title: dialog.title
-        text: dialog.texts[2]
+        text: dialog.action !== "restore" ? dialog.texts[2]
+              : qsTr("Turn off the original cluster first, or keep it out of reach. The copy has "
+                     + "its CA, floating addresses, alert receivers and backup target. Changes "
+                     + "made after the backup are not in it.")
+        actText: dialog.action === "restore" ? qsTr("Restore") : qsTr("Destroy")
         onConfirmedMany: wizard.proceed()
     }
     readonly property UnfinishedWork work: UnfinishedWork {
@@ -72,7 +90,7 @@ UiDialog {
     contentItem: Column {
         spacing: Theme.md
 
-        ClusterBadge { visible: name !== "" && dialog.action !== "create" }
+        ClusterBadge { visible: name !== "" && !dialog.founds }
         DialogTitle { text: dialog.title }
         MutedParagraph { text: dialog.finished ? qsTr("All steps are complete.") : dialog.texts[2] }
         ProvisionForm {

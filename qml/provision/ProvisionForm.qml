@@ -9,7 +9,12 @@ Flow {
     id: form
 
     required property string action
-    readonly property bool grows: form.action === "create" || form.action === "add"
+    readonly property bool restores: form.action === "restore"
+    readonly property bool founds: form.action === "create" || form.restores
+    readonly property bool grows: form.founds || form.action === "add"
+    readonly property bool isS3: form.restores && /^\s*s3:/.test(target.text)
+    readonly property bool isSftp: form.restores && /^\s*sftp:/.test(target.text)
+    readonly property string clusterName: name.text.trim()
     readonly property bool installs: form.action !== "reset"
 
     signal accepted
@@ -19,9 +24,20 @@ Flow {
         machines.text = nodes;
         machines.edit();
         force.value = "";
+        holds.value = "";
+        name.text = form.restores ? "restored" : "quarterdeck";
+    }
+    function chooseBackup(location: string, id: string): void {
+        target.text = location;
+        backupId.text = id;
+    }
+    function clearSecrets(): void {
+        password.text = "";
+        s3Secret.text = "";
     }
     function submit(): var {
-        const values = {"action": form.action, "minimal": minimal.value, "force": force.value};
+        const values = {"action": form.action, "force": force.value, "holds": holds.value,
+                        "minimal": minimal.visible && minimal.value};
         for (const field of Array.from(form.children).filter(item => item.visible && item.key)) {
             values[field.key] = field.text;
             if (["packages", "keyFile", "user"].includes(field.key))
@@ -35,7 +51,7 @@ Flow {
 
         objectName: "provision." + key
         width: (form.width - form.spacing) / 2
-        text: Preferences.value(objectName, key === "name" ? "quarterdeck" : "")
+        text: Preferences.value(objectName, "")
         onAccepted: form.accepted()
     }
 
@@ -89,12 +105,69 @@ Flow {
         visible: form.installs && /^file:|:\/\//.test(packages.text)
         label: qsTr("Repository key file")
     }
-    Field { key: "name"; visible: form.action === "create"; label: qsTr("Cluster name") }
+    Field {
+        id: name
+
+        key: "name"
+        visible: form.founds
+        label: form.restores ? qsTr("Profile name") : qsTr("Cluster name")
+    }
+    FormChoice {
+        id: holds
+
+        objectName: "provision.holds"
+        visible: form.restores
+        width: via.width
+        label: qsTr("Workloads")
+        choices: [{"id": "", "name": qsTr("Start")},
+                  {"id": "true", "name": qsTr("Hold, for a rehearsal")}]
+    }
+    Field {
+        id: target
+
+        key: "target"
+        visible: form.restores
+        label: qsTr("Backup target")
+        example: "/DIRECTORY, sftp://…, s3:https://…"
+    }
+    Field {
+        id: password
+
+        key: "password"
+        visible: form.restores
+        label: qsTr("Backup password")
+        secret: true
+    }
+    Field { key: "s3AccessKeyId"; visible: form.isS3; label: qsTr("Access key ID") }
+    Field {
+        id: s3Secret
+
+        key: "s3SecretAccessKey"
+        visible: form.isS3
+        label: qsTr("Secret access key")
+        secret: true
+    }
+    Field { key: "s3Region"; visible: form.isS3; label: qsTr("Region (optional)") }
+    Field {
+        key: "caCertificate"
+        visible: form.isS3
+        label: qsTr("The server's CA file (optional)")
+    }
+    Field { key: "sshKey"; visible: form.isSftp; label: qsTr("SSH key file") }
+    Field { key: "sshKnownHosts"; visible: form.isSftp; label: qsTr("Known hosts file") }
+    Field {
+        id: backupId
+
+        key: "backupId"
+        visible: form.restores
+        label: qsTr("Backup ID")
+        example: qsTr("Default: the newest")
+    }
     FormChoice {
         id: minimal
 
         objectName: "provision.minimal"
-        visible: form.installs && form.action !== "upgrade"
+        visible: form.installs && form.action !== "upgrade" && !form.restores
         width: via.width
         label: qsTr("Programs for ingress, certificates and backups")
         choices: [{"id": "", "name": qsTr("Install")}, {"id": "true", "name": qsTr("Omit")}]

@@ -240,5 +240,46 @@ class Console(Lifecycle):
             self.assertLess(until_deployed, 120)
 
 
+class Restore(Lifecycle):
+    HOSTS = 3
+
+    def in_notes(self, number: int, script: str) -> str:
+        host = self.hosts[number]
+        host.install("kubernetes-client")
+        host.run("mkdir -p .kube; qdctl kubeconfig >.kube/config")
+        return eventually(lambda: host.output(f"kubectl exec notes-0 -- sh -c '{script}'"), 60, "the pod runs").strip()
+
+    def test_1_the_console_restores_a_lost_cluster(self) -> None:
+        self.desk.run("qdctl cluster create --name lab --packages dist root@10.0.0.11")
+        self.hosts[1].install("kubernetes-client")
+        self.hosts[1].write("/root/notes.json", json.dumps(NOTES))
+        self.hosts[1].run("mkdir -p .kube; qdctl kubeconfig >.kube/config; kubectl apply -f notes.json")
+        self.in_notes(1, "echo kept >/data/note")
+        self.desk.run("cp password backup.password && qdctl backup target /mnt/backup --password-file backup.password")
+        self.desk.run("qdctl backup create && qdctl profile remove lab")
+        self.hosts[1].power_off()
+        confirm = [*START, "await Turn off the original cluster", "type restored", "picture confirm", "key Return"]
+        self.desk.drive({"restore": [
+            "exact", "click #start.restore", *fill("provision.machines", "10.0.0.12 10.0.0.13"),
+            *fill("provision.user", "admin"), *fill("provision.packages", "~/dist"),
+            *fill("provision.target", "/mnt/backup"), *fill("provision.password", "wrong"), "picture form", NEXT,
+            *trust("10.0.0.12"), *SUDO, *trust("10.0.0.13"), *confirm,
+            "await Failed on admin@10.0.0.12 (Restoring the backup)", "picture failed", "click #provision.back",
+            *fill("provision.password", PASSWORD), NEXT, *SUDO, *confirm, "await Joining", "picture joining",
+            "go nodes", "await 2 of 2 ready"]})
+        self.assertIn("wrong password", (self.desk.pictures / "failed.txt").read_text())
+        self.assert_nodes([2], (3,))
+        self.assertEqual(self.in_notes(2, "cat /data/note"), "kept")
+        self.assertNotIn(PASSWORD, self.hosts[2].output("journalctl"))
+
+    def test_2_qdctl_restores_only_on_blank_machines(self) -> None:
+        restore = "qdctl cluster restore --packages dist --password-file backup.password /mnt/backup root@10.0.0.12"
+        self.assertIn("It belongs to another cluster", self.desk.run(restore, 1))
+        self.desk.run("qdctl node reset --ssh-user root --force node-2 node-3 && qdctl profile remove restored")
+        self.desk.run(restore)
+        self.assert_nodes([2])
+        self.assertEqual(self.in_notes(2, "cat /data/note"), "kept")
+
+
 if __name__ == "__main__":
     main()

@@ -140,6 +140,17 @@ Task<QList<HealthProblem>> readProblems(Client &client)
     co_return report->problems;
 }
 
+Task<QStringList> readPendingVolumes(Client &client)
+{
+    QD_CO_TRY_ASSIGN(status, co_await send(client, api::kBackupGetStatus));
+    if (status->pendingVolumes.isEmpty())
+        co_return QStringList();
+    QStringList warnings{
+        "These volumes still await their data; see the backup status: " +
+        status->pendingVolumes.join(", ")};
+    co_return status->error.isEmpty() ? warnings : warnings << status->error;
+}
+
 Task<> requireVersion(Client &client, QString nodeId, QString version)
 {
     QD_CO_TRY_ASSIGN(all, co_await send(client, api::kNodeVersions));

@@ -16,6 +16,8 @@ Task<QString> invite(session::Client &client, QList<Node> nodes, bool asWorker);
 Task<> drain(session::Client &client, QString nodeId, bool force);
 Task<> removeNode(session::Client &client, Node node);
 Task<QList<HealthProblem>> readProblems(session::Client &client);
+/// Warnings about the volumes that a restored cluster has yet to fill.
+Task<QStringList> readPendingVolumes(session::Client &client);
 Task<> requireVersion(session::Client &client, QString nodeId, QString version);
 /// Waits until the node runs `version` and healthGate() has passed for some seconds.
 Task<>

@@ -4,7 +4,9 @@
 #include "console/client/ssh/client_config.h"
 #include "shared/base/invalid.h"
 #include "shared/base/visible.h"
+#include "shared/protocol/api/backup_target.h"
 
+#include <QCryptographicHash>
 #include <QHostAddress>
 #include <QJsonDocument>
 #include <QRegularExpression>
@@ -104,6 +106,12 @@ Result<QStringList> reviewDeparture(const Plan &plan, const Machine &machine)
 
 } // namespace
 
+QString Request::restoreMark() const
+{
+    const QStringList parts{name, backupTarget.target, backupId, holds ? "hold" : "start"};
+    return QCryptographicHash::hash(parts.join(u'\n').toUtf8(), QCryptographicHash::Sha256).toHex();
+}
+
 Result<Facts> Facts::parse(const QByteArray &output, qint64 nowSeconds)
 {
     QD_TRY(require(output.size() <= kMaxOutputBytes, "The machine's response is too long"));
@@ -134,7 +142,8 @@ Result<Facts> Facts::parse(const QByteArray &output, qint64 nowSeconds)
         .nodeAddress = identity["self"]["address"].toString(),
         .isFounder = identity["founder"].toBool(),
         .isWorker = isWorker,
-        .isRemoved = identity["removed"].toBool()};
+        .isRemoved = identity["removed"].toBool(),
+        .restoreMark = values["restore"]};
 }
 
 Result<Machine> Machine::parse(const QString &text)
@@ -157,6 +166,14 @@ std::optional<Node> Plan::findNode(const QString &nameOrId) const
 qsizetype Plan::voterCount() const
 {
     return std::ranges::count_if(nodes, &Node::isVoter);
+}
+
+bool Plan::wasFoundedOn(const Facts &facts) const
+{
+    // The original of a backup has the same name as its copy.
+    return facts.isFounder &&
+           (request.action == Action::Restore ? facts.restoreMark == request.restoreMark()
+                                              : facts.clusterName == request.name);
 }
 
 bool Plan::deletesCluster() const
@@ -244,15 +261,18 @@ Result<void> validate(const Request &request)
         {count > 0 || request.action == Action::Upgrade, "Specify at least one machine"},
         {count <= kMaxMachines, QString("Specify at most %1 machines").arg(kMaxMachines)},
         {count == 1 || request.action != Action::Replace, "Specify exactly one new machine"},
-        {request.action != Action::Create || matches(request.name, R"(\w[\w.-]{0,62})"),
+        {!request.founds() || matches(request.name, R"(\w[\w.-]{0,62})"),
          "Invalid cluster name; expected up to 63 letters, digits, dots and dashes"},
         {matches(request.user, R"((\w[\w.@-]*)?)"), "Invalid SSH user name"},
+        {matches(request.backupId, R"((\w[\w.-]{0,63})?)"), "Invalid backup ID"},
         {matches(request.version, R"((\d[\w.+~:-]*)?)"), "Invalid package version"},
         {!isUrl || matches(request.packages, R"((https?://|file:/)[\w.:/%+~-]+)"),
          "Invalid repository; expected an http, https or file URL without credentials"},
         {isUrl != request.keyFile.isEmpty(), "Specify a repository's URL and its key together"}};
     for (const auto &[holds, message] : rules)
         QD_TRY(require(holds, message));
+    if (request.action == Action::Restore)
+        QD_TRY(api::checkBackupTarget(request.backupTarget));
     for (const QString &text : request.machines + request.workers) {
         QD_TRY_ASSIGN(machine, Machine::parse(text));
         QD_TRY(

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "shared/base/result.h"
+#include "shared/protocol/api/methods/backup.h"
 #include "shared/protocol/model/health_problem.h"
 #include "shared/protocol/model/node.h"
 #include "shared/protocol/model/volume.h"
@@ -12,13 +13,13 @@ namespace qd::provision {
 inline constexpr qsizetype kMaxMachines = 256;
 inline constexpr qsizetype kMaxOutputBytes = 64 << 10;
 
-enum class Action { Create, Add, Replace, Upgrade, Reset };
+enum class Action { Create, Add, Replace, Upgrade, Reset, Restore };
 
 struct Request {
     Action action = Action::Create;
     QStringList machines; ///< "[USER@]HOST[:PORT][=ADDRESS]"; Upgrade and Reset also take nodes
     QStringList workers;
-    QString name;     ///< of the new cluster, or of the node to replace
+    QString name;     ///< of the new cluster and its profile, or of the node to replace
     QString packages; ///< a directory, an apt repository's URL, or empty for the machine's sources
     QString keyFile;  ///< the repository's public key
     QString version;
@@ -26,8 +27,14 @@ struct Request {
     QString via;
     bool minimal = false; ///< without the programs for ingress, certificates and backups
     bool force = false;   ///< accept the loss of data, or upgrade a degraded cluster
+    api::BackupTarget backupTarget;
+    QString backupId;   ///< empty: the newest
+    bool holds = false; ///< restore for a rehearsal, without starting the workloads
 
+    bool founds() const { return action == Action::Create || action == Action::Restore; }
     bool joins() const { return action != Action::Upgrade && action != Action::Reset; }
+    /// Identifies a restore on its first machine until it is complete.
+    QString restoreMark() const;
 };
 
 /// The output of kProbeScript.
@@ -39,6 +46,7 @@ struct Facts {
     qint64 cpus = 0, memoryKiB = 0, freeKiB = 0, clockSkewSeconds = 0;
     QString clusterId, clusterName, nodeName, nodeAddress; ///< empty on a blank machine
     bool isFounder = false, isWorker = false, isRemoved = false;
+    QString restoreMark; ///< of the unfinished restore that made this node
 
     static Result<Facts> parse(const QByteArray &output, qint64 nowSeconds);
 };
@@ -63,12 +71,14 @@ struct Machine {
 struct Plan {
     Request request;
     std::vector<Machine> machines;
-    QString clusterId; ///< for Create, set only if an earlier run has created the cluster
+    QString clusterId; ///< of a new cluster, only if an earlier run has created it
     QList<Node> nodes;
     QList<LocalVolume> volumes;
 
     std::optional<Node> findNode(const QString &nameOrId) const;
     qsizetype voterCount() const;
+    /// Whether an earlier run of this request has created the cluster on that machine.
+    bool wasFoundedOn(const Facts &facts) const;
     /// Every node is reset, so that nothing can be drained.
     bool deletesCluster() const;
     /// The new machine has the name, address or ID of the lost node that it replaces.

@@ -9,6 +9,7 @@
 #include "shared/base/host_port.h"
 #include "shared/base/invalid.h"
 #include "shared/os/text_file.h"
+#include "shared/protocol/api/backup_target.h"
 
 #include <QDir>
 
@@ -26,6 +27,29 @@ const QStringList kOptionalPackages{"haproxy", "lego", "restic", "wireguard-tool
 bool usesSsh(const Machine &machine)
 {
     return !machine.isReplaced && machine.state != Failed;
+}
+
+Script restoreScript(const Plan &plan)
+{
+    const Request &request = plan.request;
+    Script script{
+        kRestoreScript,
+        {request.restoreMark(), request.backupTarget.target, "--wait-for-nodes",
+         QString::number(plan.machines.size())}};
+    if (!request.backupId.isEmpty())
+        script.arguments << "--backup" << request.backupId;
+    if (request.holds)
+        script.arguments << "--hold";
+    for (const api::BackupTargetOption &option : api::kBackupTargetOptions) {
+        const QString &value = request.backupTarget.*option.field;
+        if (value.isEmpty())
+            continue;
+        if (option.isFile)
+            script.input += QByteArray(option.name) + ' ' + value.toUtf8().toBase64() + '\n';
+        else
+            script.arguments << QString("--") + option.name << value;
+    }
+    return script;
 }
 
 } // namespace
@@ -127,6 +151,11 @@ Result<QStringList> Run::packageFiles(const Machine &machine) const
         version = file->section(u'_', 1, 1);
         paths << directory.filePath(*file);
     }
+    for (const Machine &other : m_plan.machines) { // every architecture gets the same version
+        if (other.facts) {
+            QD_TRY(choosePackage(files, kPackages.first(), version, other.facts->architecture));
+        }
+    }
     return paths;
 }
 
@@ -203,11 +232,10 @@ Task<> Run::checkCluster()
                 co_return invalid("Repair the cluster or force the upgrade: " + problem.summary);
         }
     }
-    if (m_request.action != Action::Create)
+    if (!m_request.founds())
         co_return {};
-    const auto founders = select([this](const Machine &each) {
-        return each.facts && each.facts->isFounder && each.facts->clusterName == m_request.name;
-    });
+    const auto founders = select(
+        [this](const Machine &each) { return each.facts && m_plan.wasFoundedOn(*each.facts); });
     m_plan.clusterId = founders.isEmpty() ? QString() : founders.first()->facts->clusterId;
     m_founder = (founders + select(std::not_fn(&Machine::isWorker))).value(0);
     if (m_environment.profiles) {
@@ -262,7 +290,10 @@ Task<> Run::grow()
         if (node.isVoter() && !profile->addresses.contains(node.address))
             profile->addresses << node.address;
     }
-    co_return m_environment.profiles->store().update(*profile);
+    QD_CO_TRY(m_environment.profiles->store().update(*profile));
+    if (m_request.action == Action::Restore)
+        QD_CO_TRY(co_await perform(*m_founder, &Run::endRestore));
+    co_return {};
 }
 
 Task<> Run::logIn(Machine &machine)
@@ -299,6 +330,12 @@ Task<> Run::review(Machine &machine)
         if (!known)
             co_return fail(known.error().during("Specify a package directory or repository"));
     }
+    if (const QString target = m_request.backupTarget.target; target.startsWith(u'/')) {
+        const Script find{kFindBackupsScript, {target}};
+        const auto found = co_await m_shells.at(&machine).run(find);
+        if (!found)
+            co_return fail(found.error().during("Mount the backups at " + target));
+    }
     machine.warnings = *warnings;
     report(machine, Waiting, tr("Checks passed"));
     co_return {};
@@ -332,6 +369,8 @@ Task<> Run::install(Machine &machine)
     }
     if (m_request.joins() && !m_request.minimal)
         script.arguments << kOptionalPackages;
+    if (m_request.backupTarget.target.startsWith(u"sftp:"))
+        script.arguments << "openssh-client";
     QD_CO_TRY(co_await execute(machine, script));
     QD_CO_TRY(co_await probe(machine));
     report(machine, Waiting, tr("Installed %1").arg(machine.facts->version));
@@ -340,9 +379,11 @@ Task<> Run::install(Machine &machine)
 
 Task<> Run::found(Machine &machine)
 {
-    report(machine, Running, tr("Creating the cluster"));
+    const bool restores = m_request.action == Action::Restore;
+    report(machine, Running, restores ? tr("Restoring the backup") : tr("Creating the cluster"));
     const Shell shell = m_shells.at(&machine);
-    Script init{kInitScript, {"--cluster-name", m_request.name}};
+    Script init =
+        restores ? restoreScript(m_plan) : Script{kInitScript, {"--cluster-name", m_request.name}};
     const QString wanted = machine.address.isEmpty() ? shell.host : machine.address;
     if (machine.facts->addresses.contains(wanted))
         init.arguments << "--address" << wanted;
@@ -369,6 +410,17 @@ Task<> Run::found(Machine &machine)
     m_newClient = *client;
     m_client = client->get();
     QD_CO_TRY(co_await survey(*m_client, m_plan));
+    report(machine, Done, tr("Ready"));
+    co_return {};
+}
+
+Task<> Run::endRestore(Machine &machine)
+{
+    report(machine, Running, tr("Checking the volumes"));
+    QD_CO_TRY_ASSIGN(warnings, co_await readPendingVolumes(*m_client));
+    machine.warnings << *warnings;
+    const Script end{kEndRestoreScript};
+    QD_CO_TRY(co_await execute(machine, end));
     report(machine, Done, tr("Ready"));
     co_return {};
 }

@@ -12,7 +12,7 @@ namespace qd::provision {
 class Run : public QObject {
     Q_OBJECT
 public:
-    /// `client` is null for Action::Create.
+    /// `client` is null if the request founds a cluster.
     Run(const Request &request, Environment environment, session::Client *client);
 
     const Plan &plan() const { return m_plan; }
@@ -50,6 +50,7 @@ private:
     Task<> review(Machine &machine);
     Task<> install(Machine &machine);
     Task<> found(Machine &machine);
+    Task<> endRestore(Machine &machine);
     Task<> join(Machine &machine);
     Task<> upgrade(Machine &machine);
     Task<> retire(Machine &machine);

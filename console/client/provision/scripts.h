@@ -21,6 +21,7 @@ cpus=$(nproc)
 memory=$(grep MemTotal /proc/meminfo | tr -cd 0-9)
 free=$(df -k --output=avail /var/lib | tail -1)
 time=$(date +%s)
+restore=$(cat /var/lib/quarterdeck/provisioned-restore)
 voter=$(tr -d '\n' </var/lib/quarterdeck/identity.json)
 worker=$(tr -d '\n' </var/lib/quarterdeck/worker/worker.json)")sh";
 
@@ -46,6 +47,30 @@ rm -rf "$2")sh";
 /// The instructions for joining by hand are left out.
 inline constexpr const char *kInitScript =
     R"(quarterdeckd init --start "$@" | sed -u '/^Within an hour/,$d')";
+/// Arguments: Request::restoreMark(), then those of `quarterdeckd restore`. Each line of the input
+/// is an option and the Base64 of its file. The mark tells the copy from the backup's original.
+inline constexpr const char *kRestoreScript = R"sh(
+state=/var/lib/quarterdeck mark=$1
+shift
+exec 9>/run/quarterdeck-restore.lock
+flock 9
+if test -e $state/identity.json; then
+    grep -qsxF "$mark" $state/provisioned-restore || { echo "It is already a node"; exit 1; }
+    test -e $state/backup/unstarted || exit 0
+fi
+secrets=$(mktemp -d /run/quarterdeck-restore.XXXXXX)
+trap 'rm -rf "$secrets"
+      test ! -e $state/identity.json || echo "$mark" >$state/provisioned-restore' EXIT
+while read -r option value; do
+    base64 -d <<<"$value" >"$secrets/$option"
+    set -- "$@" "--$option" "$secrets/$option"
+done
+quarterdeckd restore "$@" --list 2>/dev/null | tail -n 100 || true
+quarterdeckd restore "$@" --start | sed -u '/^Within an hour/,$d')sh";
+inline constexpr const char *kEndRestoreScript = "rm -f /var/lib/quarterdeck/provisioned-restore";
+/// Argument: a backup target that is a directory.
+inline constexpr const char *kFindBackupsScript = R"(ls -d "$1/cluster/config")";
+
 inline constexpr const char *kJoinScript = R"(quarterdeckd join --start "$@" -)";
 inline constexpr const char *kTokenScript = "quarterdeckd token --kind console --role admin";
 inline constexpr const char *kReloadScript =

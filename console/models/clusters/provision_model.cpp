@@ -3,6 +3,9 @@
 
 #include "console/client/session/user_profiles.h"
 #include "console/models/clusters/clusters.h"
+#include "shared/os/home_directory.h"
+#include "shared/os/text_file.h"
+#include "shared/protocol/api/backup_target.h"
 
 #include <QCryptographicHash>
 #include <QJsonDocument>
@@ -36,6 +39,24 @@ QString factsText(const provision::Facts &facts)
         .arg(
             facts.hostName, facts.system, facts.architecture, QString::number(facts.cpus),
             size(facts.memoryKiB), size(facts.freeKiB));
+}
+
+Result<api::BackupTarget> backupTargetOf(const QVariantMap &form)
+{
+    const auto text = [&form](const char *key) { return form.value(key).toString().trimmed(); };
+    api::BackupTarget target{
+        text("target").remove(QRegularExpression("/$")), text("password"), text("s3AccessKeyId"),
+        text("s3SecretAccessKey"), text("s3Region")};
+    for (const auto &[key, value] :
+         {std::pair("caCertificate", &target.caCertificate),
+          {"sshKey", &target.sshKey},
+          {"sshKnownHosts", &target.sshKnownHosts}}) {
+        if (text(key).isEmpty())
+            continue;
+        QD_TRY_ASSIGN(bytes, readTextFile(expandHome(text(key)), api::kMaxBackupSecretBytes));
+        *value = QString::fromUtf8(*bytes).trimmed();
+    }
+    return target;
 }
 
 Task<QByteArray> runRecover(provision::Environment ssh, QString name, QString host, bool confirmed)
@@ -88,13 +109,17 @@ void ProvisionModel::begin(const QVariantMap &form)
 {
     edit();
     const auto text = [&form](const char *key) { return form.value(key).toString().trimmed(); };
-    const qsizetype action =
-        QStringList{"create", "add", "replace", "upgrade", "reset"}.indexOf(text("action"));
+    const QStringList actions{"create", "add", "replace", "upgrade", "reset", "restore"};
+    const qsizetype action = actions.indexOf(text("action"));
+    const bool founds = provision::Request{provision::Action(action)}.founds();
     const auto *const clusters = qobject_cast<Clusters *>(session()->parent());
-    session::Client *const client = action == 0 ? nullptr : session()->client();
+    session::Client *const client = founds ? nullptr : session()->client();
     if (action < 0 || !clusters || clusters->isReadOnlyLocked() ||
-        (action > 0 && !(client && session()->mayAdminister())))
+        (!founds && !(client && session()->mayAdminister())))
         return setPhase(Editing, tr("This needs the admin role, with read-only mode off."));
+    const auto target = backupTargetOf(form);
+    if (!target)
+        return setPhase(Editing, target.error().text());
     provision::Request request{
         .action = provision::Action(action),
         .machines = text("machines").split(QRegularExpression("[\\s,]+"), Qt::SkipEmptyParts),
@@ -105,7 +130,10 @@ void ProvisionModel::begin(const QVariantMap &form)
         .user = text("user"),
         .via = text("via"),
         .minimal = form.value("minimal").toBool(),
-        .force = form.value("force").toBool()};
+        .force = form.value("force").toBool(),
+        .backupTarget = *target,
+        .backupId = text("backupId"),
+        .holds = form.value("holds").toBool()};
     if (request.joins()) { // proposes three voters, or one if there cannot be three
         const qsizetype present = client ? session()->nodes()->voterCount() : 0;
         const qsizetype voters =
@@ -156,7 +184,7 @@ void ProvisionModel::finish(const Result<void> &result)
         return setPhase(plan.machines.empty() ? Editing : failed, result.error().text());
     }
     setPhase(m_phase == Applying ? Finished : Checked);
-    if (m_phase != Finished || plan.request.action != provision::Action::Create)
+    if (m_phase != Finished || !plan.request.founds())
         return;
     QStringList warnings;
     for (const provision::Machine &machine : plan.machines) {

@@ -8,7 +8,7 @@
 
 namespace qd::models {
 
-/// The wizard that creates a cluster, and adds, replaces, upgrades and resets nodes.
+/// The wizard that creates or restores a cluster, and adds, replaces, upgrades and resets nodes.
 class ProvisionModel : public qd::models::FeatureModel {
     Q_OBJECT
     QML_ELEMENT
@@ -27,7 +27,8 @@ public:
     QVariantList machines() const;
     QString log() const;
 
-    /// `form` has the fields of provision::Request, with `action` and `machines` as text.
+    /// `form` has the fields of provision::Request, and of its backup target, as text. The
+    /// target's certificate, SSH key and known hosts are paths.
     Q_INVOKABLE void begin(const QVariantMap &form);
     Q_INVOKABLE void setWorker(int index, bool isWorker);
     /// Repeats failed checks, or starts or resumes the changes.

@@ -3,6 +3,7 @@
 #include "console/client/provision/run.h"
 #include "console/client/session/user_profiles.h"
 #include "shared/os/text_file.h"
+#include "shared/protocol/api/backup_target.h"
 
 namespace qd::cli {
 namespace {
@@ -11,7 +12,8 @@ using provision::Action;
 
 provision::Request provisionRequest(Action action, const Values &values)
 {
-    const QString cluster = values.has("name") ? values.text("name") : "quarterdeck";
+    const QString fallback = action == Action::Restore ? "restored" : "quarterdeck";
+    const QString cluster = values.has("name") ? values.text("name") : fallback;
     return {
         .action = action,
         .machines = values.all(values.has("MACHINE") ? "MACHINE" : "NODE"),
@@ -23,7 +25,9 @@ provision::Request provisionRequest(Action action, const Values &values)
         .user = values.text("ssh-user"),
         .via = values.text("via"),
         .minimal = values.has("minimal"),
-        .force = values.has("force")};
+        .force = values.has("force"),
+        .backupId = values.text("backup"),
+        .holds = values.has("hold")};
 }
 
 void reportMachines(Invocation &run, const provision::Plan &plan, const Result<void> &result)
@@ -44,7 +48,7 @@ void reportMachines(Invocation &run, const provision::Plan &plan, const Result<v
     }
     if (run.json())
         run.out().json({{"items", items}});
-    else if (result && plan.request.action == Action::Create && !run.values().has("dry-run"))
+    else if (result && plan.request.founds() && !run.values().has("dry-run"))
         run.out().line(QString("The cluster is ready; profile \"%1\".").arg(plan.request.name));
     result ? run.finish() : run.fail(result.error());
 }
@@ -53,6 +57,14 @@ void provisionMachines(Action action, Invocation &run)
 {
     const Values &values = run.values();
     provision::Request request = provisionRequest(action, values);
+    if (action == Action::Restore) {
+        const auto target = api::readBackupTarget(values.text("TARGET"), [&](const char *name) {
+            return values.has(name) ? std::optional(values.text(name)) : std::nullopt;
+        });
+        if (!target)
+            return run.wrongUsage(target.error().text());
+        request.backupTarget = *target;
+    }
     if (const auto valid = provision::validate(request); !valid)
         return run.wrongUsage(valid.error().text());
     provision::SshOptions options{values.has("accept-new-host-keys")};
@@ -67,8 +79,11 @@ void provisionMachines(Action action, Invocation &run)
     if (action == Action::Reset && !isDry &&
         !confirmAtPrompt(run, "Delete the data of " + request.machines.join(", ") + u'?'))
         return run.finish(exit_status::failed);
+    if (action == Action::Restore && !isDry &&
+        !confirmAtPrompt(run, "The original cluster must be off or unreachable. Restore a copy?"))
+        return run.finish(exit_status::failed);
     const auto profiles = std::make_shared<session::UserProfiles>(values.text("config"));
-    session::Client *const client = action == Action::Create ? nullptr : &run.client();
+    session::Client *const client = request.founds() ? nullptr : &run.client();
     if (const auto profile = profiles->choose(values.text("profile"));
         client && profile && !values.has("via"))
         request.via = profile->via;
@@ -97,20 +112,25 @@ QList<Option> provisionOptions(Action action)
     const bool joins = provision::Request{action}.joins();
     const bool grows = joins && action != Action::Replace;
     const bool installs = action != Action::Reset;
+    const bool restores = action == Action::Restore;
     const std::initializer_list<std::pair<bool, Option>> all{
+        {restores, {"name", "NAME", "the new profile (default: restored)"}},
+        {restores, {"backup", "ID", "the backup to restore (default: the newest)"}},
+        {restores, {"hold", {}, "for a rehearsal: do not start units, pods and automations"}},
         {action == Action::Create, {"name", "NAME", "cluster and profile (default: quarterdeck)"}},
         {grows, {"worker", "MACHINE", "a machine that joins as a worker; may be repeated"}},
         {installs,
          {"packages", "SOURCE", "directory, or apt URL (default: the machine's sources)"}},
         {installs, {"key", "FILE", "public key of the apt repository"}},
         {installs, {"package-version", "VERSION", "the version to install"}},
-        {joins, {"minimal", {}, "do not install haproxy, lego, restic and wireguard-tools"}},
+        {joins && !restores,
+         {"minimal", {}, "do not install haproxy, lego, restic and wireguard-tools"}},
         {!grows,
          {"force",
           {},
           action == Action::Upgrade ? "also upgrade a degraded cluster"
                                     : "give up stuck workloads and a dead node's volumes"}},
-        {!installs, {"yes", {}, "do not ask for confirmation"}},
+        {!installs || restores, {"yes", {}, "do not ask for confirmation"}},
         {true, {"ssh-user", "USER", "root, or a user with sudo (default: as ssh chooses)"}},
         {true, {"via", "HOST", "SSH jump host, as [user@]host[:port]"}},
         {true, {"sudo-password-file", "FILE", "read sudo's password from FILE, or - for stdin"}},
@@ -118,6 +138,14 @@ QList<Option> provisionOptions(Action action)
         {true, {"dry-run", {}, "only log in and check the machines"}},
         {true, {"verbose", {}, "print the machines' output"}}};
     QList<Option> options;
+    for (const api::BackupTargetOption &each : api::kBackupTargetOptions) {
+        if (restores)
+            options << Option{
+                .name = each.name,
+                .value = each.isFile ? "FILE" : "TEXT",
+                .help = each.help,
+                .isGuard = true};
+    }
     for (auto [applies, option] : all) {
         option.isGuard = !option.value.isEmpty() && option.name != u"worker";
         if (applies)
@@ -137,7 +165,7 @@ Applet provisionApplet(
         .arguments = arguments,
         .options = provisionOptions(action),
         .examples = {"qdctl " + example},
-        .needsCluster = action != Action::Create,
+        .needsCluster = !provision::Request{action}.founds(),
         .run = std::bind_front(provisionMachines, action)};
 }
 
@@ -154,6 +182,11 @@ QList<Applet> provisionApplets()
             Action::Create, "cluster create --packages dist 10.0.0.11 10.0.0.12 10.0.0.13",
             "Create a cluster on blank machines over SSH, and pair with it.",
             {{"MACHINE", voter, Many}}),
+        provisionApplet(
+            Action::Restore,
+            "cluster restore --packages dist --password-file password /mnt/backup 10.0.0.21",
+            "Restore a cluster from a backup on blank machines over SSH, and pair with it.",
+            {{"TARGET", "as for `backup target`"}, {"MACHINE", voter, Many}}),
         provisionApplet(
             Action::Add, "node add --packages dist --worker 10.0.0.14",
             "Add blank machines to the cluster over SSH.", {{"MACHINE", voter, Any}}),

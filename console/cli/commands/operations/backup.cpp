@@ -149,7 +149,7 @@ Applet restoreFromBackupApplet(const QString &name)
                  values.has("replace")});
         });
     applet.details = "Turn a lost node off first: its pods are replaced, and its copy is fenced.\n"
-                     "To restore the whole cluster, run `quarterdeckd restore` on a blank machine.";
+                     "To restore the whole cluster, see `qdctl cluster restore`.";
     applet.options = {
         singleOption("backup", "ID", "the backup (default: the newest that has the volume)"),
         singleOption("node", "NODE", "the destination (default: a node that can run its pod)"),
