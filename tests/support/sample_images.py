@@ -43,6 +43,11 @@ def image(name="busybox:latest", files=None, config=None):
     return from_layers(name, [base_layer(), *([tar(entries)] if entries else [])], config)
 
 
+def foreign(one):
+    """The same image, declared to be for an architecture that test machines do not have."""
+    return Image(one.names, json.dumps({**json.loads(one.config), "architecture": "s390x"}).encode(), one.layers)
+
+
 def save(path, *images):
     """Writes the images in the format of `docker save`; returns the path."""
     pathlib.Path(path).write_bytes(docker_archive(images))

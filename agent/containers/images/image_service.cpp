@@ -8,6 +8,7 @@
 #include "agent/containers/images/engine/limits.h"
 #include "agent/containers/images/importer.h"
 #include "agent/containers/images/native_images.h"
+#include "agent/containers/images/platform.h"
 #include "agent/containers/images/skopeo.h"
 #include "shared/async/run_all.h"
 #include "shared/async/shared_tasks.h"
@@ -234,15 +235,18 @@ ImageService::Private::pull(api::ImagePull request, control::ProgressStream *str
                 stream->report(
                     api::ImageProgress{row.message, row.doneBytes, row.totalBytes, {}, {}});
         });
+    QStringList warnings;
     if (runtime == kDockerRuntime) {
         auto shared = m_dockerPulls.run(name, pullWithDocker(name));
         QD_CO_TRY(co_await shared);
     } else if (const auto digest = co_await m_native.obtain(name, PullPolicy::Always); !digest) {
         co_return fail(digest.error());
+    } else if (const auto runnable = m_store.checkRunnable(*digest, name); !runnable) {
+        warnings.append(runnable.error().text());
     }
     const QString message =
         m_catalog.find(name) ? name + " is imported; no registry was contacted" : "Pulled " + name;
-    co_return api::ImageProgress{message, 0, 0, {name}, {}};
+    co_return api::ImageProgress{message, 0, 0, {name}, warnings};
 }
 
 Task<> ImageService::Private::pullWithDocker(QString name)
@@ -282,6 +286,7 @@ Task<> ImageService::Private::syncHere(api::ImageNames request)
     const QStringList names = std::move(request.names);
     QD_CO_TRY(co_await m_catalog.refresh());
     m_replicator.release(names);
+    Result<void> runnable; // the importer shows an error as a warning about this node
     for (const QString &name : names) {
         const auto image = m_catalog.find(name);
         if (!image)
@@ -291,8 +296,11 @@ Task<> ImageService::Private::syncHere(api::ImageNames request)
             ready = co_await m_dockerSync->load(*image);
         QD_CO_TRY(ready);
         m_transfers.forgetFailure(kNativeRuntime, name);
+        runnable = runnable.and_then([&] {
+            return checkLayoutArchitecture(m_store.contentDirectory(image->manifest), *image);
+        });
     }
-    co_return {};
+    co_return runnable;
 }
 
 Result<QStringList> ImageService::Private::selectNodes(const QString &word) const
@@ -495,7 +503,7 @@ Result<UnpackedImage> ImageService::findUnpacked(const QString &digest)
     if (!files.roots().contains(digest))
         return fail(code::notFound, QStringLiteral("The image %1 is not on this node").arg(digest));
     QD_TRY_ASSIGN(config, files.configOf(digest));
-    return UnpackedImage{digest, files.rootDirectory(digest), *config};
+    return UnpackedImage{digest, files.rootDirectory(digest), config->config};
 }
 
 void ImageService::proceedWithoutCatalog()

@@ -3,6 +3,7 @@
 
 #include "agent/containers/images/engine/limits.h"
 #include "agent/containers/images/engine/reference.h"
+#include "agent/containers/images/platform.h"
 #include "agent/containers/images/tool.h"
 #include "shared/base/log.h"
 #include "shared/base/string_utils.h"
@@ -146,13 +147,19 @@ QString ImageStore::contentDirectory(const QString &manifest) const
     return m_directory + "/content/" + digestHex(manifest);
 }
 
-Result<QJsonObject> ImageStore::configOf(const QString &digest)
+Result<Configuration> ImageStore::configOf(const QString &digest)
 {
     if (m_configs.contains(digest))
         return m_configs.value(digest);
     const QString path = unpackedDirectory(digest) + "/config.json";
     QD_TRY_ASSIGN(parsed, readRange(path, 0, kMaxDocumentBytes).and_then(parseConfiguration));
-    return *m_configs.insert(digest, parsed->config);
+    return *m_configs.insert(digest, *parsed);
+}
+
+Result<void> ImageStore::checkRunnable(const QString &digest, const QString &name)
+{
+    QD_TRY_ASSIGN(configuration, configOf(digest));
+    return checkArchitecture(name, configuration->architecture);
 }
 
 Task<> ImageStore::unpack(VerifiedImage image, Pin source)

@@ -32,7 +32,9 @@ public:
     /// Unpacked images, by the digest of their configuration.
     const QSet<QString> &roots() const { return m_roots; }
     QString rootDirectory(const QString &digest) const;
-    Result<QJsonObject> configOf(const QString &digest);
+    Result<Configuration> configOf(const QString &digest);
+    /// Fails if this node cannot run the programs of an unpacked image, which `name` refers to.
+    Result<void> checkRunnable(const QString &digest, const QString &name);
     /// Does nothing if the image is unpacked. `source` keeps `image.layout` in existence.
     Task<> unpack(VerifiedImage image, Pin source);
 
@@ -80,7 +82,7 @@ private:
     QHash<QString, QStringList> m_layersOfRoots; ///< none for a root of an earlier version
     QHash<QString, LayerRecord> m_layers;
     QSet<QString> m_contents;
-    QHash<QString, QJsonObject> m_configs;
+    QHash<QString, Configuration> m_configs;
     QHash<QString, int> m_pins;
     NodeRecord m_record;
     quint64 m_recordGeneration = 0;

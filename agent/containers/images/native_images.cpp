@@ -51,7 +51,8 @@ NativeLibrary::NativeLibrary(
 
 Task<UnpackedImage> NativeLibrary::prepare(QString name, PullPolicy policy, RegistryAuths auths)
 {
-    QD_CO_TRY_ASSIGN(digest, co_await obtain(std::move(name), policy, std::move(auths)));
+    QD_CO_TRY_ASSIGN(digest, co_await obtain(name, policy, std::move(auths)));
+    QD_CO_TRY(m_store.checkRunnable(*digest, name));
     QD_CO_TRY_ASSIGN(config, m_store.configOf(*digest));
     m_reservations.append({*digest, m_clock.monotonicMs() + kReservationMs});
     QTimer::singleShot(kReservationMs + 1'000, Qt::PreciseTimer, &m_tasks, [this] {
@@ -60,7 +61,7 @@ Task<UnpackedImage> NativeLibrary::prepare(QString name, PullPolicy policy, Regi
         scheduleSweep();
     });
     touch(*digest);
-    co_return UnpackedImage{*digest, m_store.rootDirectory(*digest), *config};
+    co_return UnpackedImage{*digest, m_store.rootDirectory(*digest), config->config};
 }
 
 Task<QString> NativeLibrary::obtain(QString name, PullPolicy policy, RegistryAuths auths)

@@ -3,28 +3,19 @@
 
 #include "agent/containers/images/catalog.h"
 #include "agent/containers/images/engine/limits.h"
+#include "agent/containers/images/platform.h"
 #include "agent/store/client/operations.h"
 #include "shared/base/string_utils.h"
 #include "shared/os/text_file.h"
-
-#include <QSysInfo>
 
 namespace qd::images {
 namespace {
 
 const QString kCredentialsKey = QStringLiteral("/_qd/_secrets/registries");
 
-QString goArchitecture()
-{
-    static const QMap<QString, QString> names{
-        {"x86_64", "amd64"}, {"i386", "386"}, {"power64", "ppc64le"}};
-    const QString own = QSysInfo::currentCpuArchitecture();
-    return names.value(own, own);
-}
-
 Error missingPlatformError()
 {
-    return {code::notFound, "there is no image for linux/" + goArchitecture(), {}, nullptr};
+    return {code::notFound, "there is no image for linux/" + nodeArchitecture(), {}, nullptr};
 }
 
 /// The file that `skopeo login` writes.
@@ -105,7 +96,7 @@ Task<std::optional<Manifest>> Skopeo::inspect(Reference reference)
             co_return fail(code::corrupt, "the manifest does not match its digest");
         if (!object.contains(u"manifests"))
             co_return parseManifest(*bytes);
-        current.digest = manifestForPlatform(object, goArchitecture());
+        current.digest = manifestForPlatform(object, nodeArchitecture());
         if (current.digest.isEmpty())
             break;
     }
@@ -124,10 +115,7 @@ Task<QString> Skopeo::downloadBlobs(
         0,
         {*m_staging + u'/' + name, *layout + "/blobs/sha256"},
         std::move(totalBytes)};
-    if (const auto copied = co_await copy(&source, transfer); !copied) {
-        const bool lacksPlatform = copied.error().message.contains(u"no image found in");
-        co_return fail(lacksPlatform ? missingPlatformError() : copied.error());
-    }
+    QD_CO_TRY(co_await copy(&source, transfer));
     const auto digest = readRange(*m_staging + "/digest", 0, kMaxReferenceLength);
     if (digest && !isDigest(*digest))
         co_return fail(code::unsupported, "the manifest has no SHA-256 digest");
@@ -173,6 +161,8 @@ Task<> Skopeo::copy(const Source *source, Transfer *transfer)
     };
     transfer->report(step);
     const auto ran = co_await runTool(tool);
+    if (!ran && ran.error().message.contains(u"no image found in"))
+        co_return fail(missingPlatformError());
     co_return ran.map([](const QByteArray &) {});
 }
 

@@ -116,6 +116,21 @@ class ImageImport(Case):
         self.assertEqual(self.node.upload(oci_archive(small_image(None)), "given")["names"], ["given:latest"])
 
     @proves()
+    def test_a_multi_platform_archive_must_have_the_platform_of_the_node(self):
+        image = small_image(None)
+        files = oci_files(image)
+        index = json.loads(files["index.json"])
+
+        def archive(architecture):
+            entry = {**index["manifests"][0], "platform": {"os": "linux", "architecture": architecture}}
+            raw = json.dumps({**index, "manifests": [entry]}).encode()
+            top = {**index, "manifests": [descriptor("application/vnd.oci.image.index.v1+json", raw)]}
+            return pack({**files, f"blobs/sha256/{sha256(raw)}": raw, "index.json": json.dumps(top).encode()})
+        self.refuses(archive("s390x"), "there is no image for linux/", "multi")
+        self.node.upload(archive(json.loads(image.config)["architecture"]), "multi")
+        self.assertEqual(self.node.ready(), {"multi:latest": image.digest})
+
+    @proves()
     def test_a_bad_request_or_archive_is_refused_with_its_cause(self):
         good = docker_archive([small_image("good")])
         for size, cause in ((0, "empty"), (17 << 30, "larger than 16.0 GiB"), (400 * MIB, "not enough disk space")):

@@ -12,7 +12,7 @@ from pathlib import Path
 from image_nodes import ImageNode, MockRegistry, Refused, is_running, small_image
 from local_cluster import call
 from qdtest import Case, main, proves, wait_for
-from sample_images import HTPASSWD, PASSWORD, Entry, Registry, from_layers, save, tar
+from sample_images import HTPASSWD, PASSWORD, Entry, Registry, foreign, from_layers, save, tar
 
 LARGE = from_layers("large", [tar([Entry("noise", random.Random(1).randbytes(1 << 20))])])
 
@@ -102,6 +102,17 @@ class ImagePull(Case):
         for name in names:
             self.node.pull(name)
         self.assertEqual(self.node.ready(), dict.fromkeys(names, self.web.digest))
+
+    @proves()
+    def test_an_image_of_another_architecture_is_stored_with_a_warning_and_not_run(self):
+        image, name = foreign(small_image("imported:1")), f"{self.mock.host}/a:foreign"
+        self.mock.put("foreign", image)
+        for each, last in ((name, self.node.pull(name)[-1]), ("imported:1", self.node.import_images(image))):
+            cause = f"The image {each} is for linux/s390x, but this node is linux/"
+            self.assertEqual([cause in warning for warning in last["warnings"]], [True])
+            self.assertEqual(self.node.ready()[each], image.digest)
+            with self.assertRaisesRegex(Refused, cause):
+                self.node.call("container.run", image=each, network="none", pull="never")
 
     @proves()
     def test_a_schema_1_manifest_is_converted(self):

@@ -139,7 +139,8 @@ Result<Configuration> parseConfiguration(const QByteArray &bytes)
     Configuration configuration{
         object[u"config"].toObject(),
         {},
-        created.isValid() ? std::max<qint64>(created.toSecsSinceEpoch(), 0) : 0};
+        created.isValid() ? std::max<qint64>(created.toSecsSinceEpoch(), 0) : 0,
+        object[u"architecture"].toString()};
     const QJsonArray diffIds = object[u"rootfs"][u"diff_ids"].toArray();
     for (const QJsonValue diffId : diffIds)
         configuration.diffIds.append(diffId.toString());

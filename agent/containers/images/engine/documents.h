@@ -47,6 +47,7 @@ struct Configuration {
     QJsonObject config;
     QStringList diffIds; ///< the digests of the uncompressed layers
     qint64 createdSeconds = 0;
+    QString architecture = {};
 };
 
 Result<Configuration> parseConfiguration(const QByteArray &bytes);

@@ -4,9 +4,11 @@
 #include "agent/containers/images/engine/limits.h"
 #include "agent/containers/images/engine/reference.h"
 #include "agent/containers/images/engine/registries.h"
+#include "agent/containers/images/platform.h"
 #include "agent/containers/images/tool.h"
 #include "shared/async/notifier.h"
 #include "shared/async/shared_tasks.h"
+#include "shared/os/files.h"
 #include "tests/support/proof.h"
 
 #include <QRandomGenerator>
@@ -272,6 +274,21 @@ private Q_SLOTS:
         });
         QTRY_VERIFY(!output.isEmpty());
         QCOMPARE(output, getpwuid(geteuid())->pw_dir);
+    }
+
+    void anotherArchitectureNeedsAnEnabledEmulator()
+    {
+        const QTemporaryDir handlers;
+        const auto runs = [&](const QString &architecture) {
+            return checkArchitecture("a:1", architecture, handlers.path()).has_value();
+        };
+        const bool isArm = nodeArchitecture() == u"arm64";
+        QVERIFY(runs(nodeArchitecture()) && runs(isArm ? "arm" : "386"));
+        QVERIFY(runs("") && runs("unknown"));
+        QVERIFY(!runs(isArm ? "amd64" : "arm64") && !runs(isArm ? "386" : "arm"));
+        QVERIFY(appendToFile(handlers.filePath(isArm ? "qemu-x86_64" : "qemu-aarch64"), "enabled"));
+        QVERIFY(appendToFile(handlers.filePath("qemu-s390x"), "disabled"));
+        QVERIFY(runs(isArm ? "amd64" : "arm64") && !runs("s390x"));
     }
 
     void aSharedTaskEndsWithItsLastCaller()
