@@ -118,8 +118,7 @@ QString virtualization()
         return QString::fromUtf8(container.readAll()).trimmed();
     if (firstLine(QStringLiteral("/proc/sys/kernel/osrelease")).contains(QLatin1String("WSL")))
         return QStringLiteral("wsl");
-    const bool guest = readOrEmpty(QStringLiteral("/proc/cpuinfo")).contains(" hypervisor");
-    return guest ? QStringLiteral("vm-other") : QString();
+    return isVirtualMachine(QStringLiteral("/")) ? QStringLiteral("vm-other") : QString();
 }
 
 bool isVirtualized(const QString &wanted)

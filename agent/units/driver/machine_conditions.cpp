@@ -262,4 +262,20 @@ const QHash<QString, ConditionTest> &machineConditions()
     return all;
 }
 
+bool isVirtualMachine(const QString &root)
+{
+    const QByteArray cpus = readOrEmpty(root + QStringLiteral("/proc/cpuinfo"));
+    if (cpus.contains("\nflags"))
+        return cpus.contains(" hypervisor");
+    // Only x86 has that flag. Elsewhere, the device tree or SMBIOS describes the platform.
+    const QString tree = root + QStringLiteral("/proc/device-tree/");
+    constexpr qsizetype extensionByte2 = 0x13; // of the BIOS information
+    constexpr char virtualMachineBit = 0x10;
+    const QByteArray bios = readOrEmpty(root + QStringLiteral("/sys/firmware/dmi/entries/0-0/raw"));
+    return QFileInfo::exists(tree + QStringLiteral("hypervisor")) ||
+           readOrEmpty(tree + QStringLiteral("compatible")).contains("dummy-virt") ||
+           (bios.size() > extensionByte2 && uchar(bios[1]) > extensionByte2 &&
+            (bios[extensionByte2] & virtualMachineBit) != 0);
+}
+
 } // namespace qd::units

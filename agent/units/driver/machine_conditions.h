@@ -12,4 +12,7 @@ using ConditionTest = bool (*)(const QString &parameter);
 /// cannot be read as systemd.unit(5) has it does not hold.
 const QHash<QString, ConditionTest> &machineConditions();
 
+/// Whether /proc and /sys below `root` are those of a hypervisor's guest.
+bool isVirtualMachine(const QString &root);
+
 } // namespace qd::units

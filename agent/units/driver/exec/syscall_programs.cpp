@@ -35,7 +35,7 @@ enum class Calls {
     All
 };
 
-/// Other architectures whose calls a 64-bit kernel of this kind takes.
+/// Other architectures whose calls a 64-bit kernel of this kind takes. The last has 32 bits.
 std::vector<uint32_t> others(Calls calls)
 {
     std::vector<uint32_t> out;
@@ -45,7 +45,7 @@ std::vector<uint32_t> others(Calls calls)
     if (calls == Calls::All)
         out.push_back(SCMP_ARCH_X86);
 #elif defined(__aarch64__)
-    if (calls == Calls::All)
+    if (calls != Calls::Native)
         out.push_back(SCMP_ARCH_ARM);
 #endif
     return out;
@@ -121,14 +121,13 @@ Draft Draft::forArchitectures(const QStringList &names)
 
 std::optional<Draft> Draft::for32Bit()
 {
-#ifdef __x86_64__
+    const std::vector<uint32_t> all = others(Calls::All);
+    if (all.empty())
+        return std::nullopt;
     Draft draft(SCMP_ACT_ALLOW, Calls::Native);
-    (void)seccomp_arch_add(draft.m_context.get(), SCMP_ARCH_X86);
+    (void)seccomp_arch_add(draft.m_context.get(), all.back());
     (void)seccomp_arch_remove(draft.m_context.get(), SCMP_ARCH_NATIVE);
     return draft;
-#else
-    return std::nullopt;
-#endif
 }
 
 /// libseccomp 2.5 writes to a descriptor only.

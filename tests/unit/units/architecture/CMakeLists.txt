@@ -1,0 +1,2 @@
+qd_test(tst_syscall_programs SOURCES tst_syscall_programs.cpp LINKS qd_units_driver)
+qd_test(tst_virtual_machine SOURCES tst_virtual_machine.cpp LINKS qd_units_driver)
