@@ -9,6 +9,9 @@ namespace {
 
 using TransportPointer = std::shared_ptr<Transport>;
 
+/// Lets simdjson parse a response without copying it.
+constexpr qsizetype kParserPaddingBytes = 64;
+
 /// Names come from users, and must not lead to another path.
 Result<void> checkPath(const QString &path)
 {
@@ -35,12 +38,14 @@ QString objectPath(const kube::Resource &type, const QString &ns, const QString 
 Task<QByteArray> fetchBody(TransportPointer transport, Request request, QStringList *warnings)
 {
     QD_CO_TRY(checkPath(request.path));
-    QByteArray body;
+    QByteArrayList pieces;
+    qsizetype size = 0;
     const std::unique_ptr<Stream> stream = transport->open(request);
     auto ended = fromCallback<void>([&](const auto &done) {
-        QObject::connect(stream.get(), &Stream::received, [&body, done](const QByteArray &bytes) {
-            body += bytes;
-            if (body.size() > kMaxResponseBytes)
+        QObject::connect(stream.get(), &Stream::received, [&, done](const QByteArray &bytes) {
+            pieces.append(bytes);
+            size += bytes.size();
+            if (size > kMaxResponseBytes)
                 done(fail(sizeLimitError(kMaxResponseBytes).during("Cannot read the response")));
         });
         QObject::connect(stream.get(), &Stream::ended, [done](const Error &error) {
@@ -50,6 +55,10 @@ Task<QByteArray> fetchBody(TransportPointer transport, Request request, QStringL
     QD_CO_TRY(co_await ended);
     if (warnings)
         *warnings = stream->warnings;
+    QByteArray body;
+    body.reserve(size + kParserPaddingBytes);
+    for (const QByteArray &piece : std::as_const(pieces))
+        body += piece;
     co_return body;
 }
 

@@ -116,6 +116,8 @@ void LiveTable::takeReset(const QList<QCborMap> &rows)
     reserveSlots(rows.size());
     for (const QCborMap &row : rows)
         addToSnapshot(put(row, m_sortColumn));
+    for (const Put &done : takeStaged(m_sortColumn).stored)
+        addToSnapshot(done);
     endSnapshot();
 }
 
@@ -192,31 +194,43 @@ void LiveTable::queue(const QList<QCborMap> &rows, const QStringList &removedKey
     m_frame.schedule();
 }
 
-LiveTable::Batch LiveTable::takePending()
+LiveTable::Staged LiveTable::takePending()
 {
-    Batch batch;
+    Staged changes = takeStaged(m_sortColumn);
     for (const QString &key : std::as_const(m_pendingRemoved)) {
-        const Slot slot = slotOf(key);
-        if (slot < 0)
-            continue;
-        batch.removed.push_back(slot);
-        m_selection.remove(slot);
-        displace(slot);
-        if (m_rowOfSlot[size_t(slot)] >= 0)
-            batch.hidden.push_back(m_rowOfSlot[size_t(slot)]);
-        batch.currentTouched = batch.currentTouched || key == m_currentKey;
+        if (const Slot slot = slotOf(key); slot >= 0)
+            changes.removed.push_back(slot);
     }
     for (const QString &key : std::as_const(m_pendingOrder)) {
         // Taken, because a key that went and came again stands in the order twice.
         const auto row = m_pendingRows.find(key);
         if (row == m_pendingRows.end())
             continue;
-        const Put done = put(*row, m_sortColumn);
+        changes.stored.push_back(put(*row, m_sortColumn));
         m_pendingRows.erase(row);
+    }
+    m_pendingRows.clear();
+    m_pendingOrder.clear();
+    m_pendingRemoved.clear();
+    return changes;
+}
+
+LiveTable::Batch LiveTable::batchOf(const Staged &changes)
+{
+    Batch batch{.removed = changes.removed};
+    const Slot current = slotOf(m_currentKey);
+    m_rowOfSlot.resize(size_t(slotCount()), -1);
+    for (const Slot slot : changes.removed) {
+        m_selection.remove(slot);
+        displace(slot);
+        if (m_rowOfSlot[size_t(slot)] >= 0)
+            batch.hidden.push_back(m_rowOfSlot[size_t(slot)]);
+        batch.currentTouched = batch.currentTouched || slot == current;
+    }
+    for (const Put &done : changes.stored) {
         if (!done.ok)
             continue;
         batch.added += done.added ? 1 : 0;
-        m_rowOfSlot.resize(size_t(slotCount()), -1);
         if (done.added || done.sortFieldChanged)
             displace(done.slot);
         const int before = m_rowOfSlot[size_t(done.slot)];
@@ -229,22 +243,20 @@ LiveTable::Batch LiveTable::takePending()
             batch.shown.push_back(done.slot);
         if (before >= 0 && accepted && !moves)
             batch.changed.push_back(before);
-        batch.currentTouched = batch.currentTouched || key == m_currentKey;
+        batch.currentTouched = batch.currentTouched || done.slot == current;
     }
-    m_pendingRows.clear();
-    m_pendingOrder.clear();
-    m_pendingRemoved.clear();
     return batch;
 }
 
 void LiveTable::flush()
 {
     m_frame.stop();
-    if (m_pendingRows.isEmpty() && m_pendingRemoved.isEmpty())
-        return;
     const int rowBefore = currentRow();
+    const Staged changes = takePending();
+    if (changes.stored.empty() && changes.removed.empty())
+        return;
     m_wider.clear();
-    Batch batch = takePending();
+    Batch batch = batchOf(changes);
     const bool structural = !batch.hidden.empty() || !batch.shown.empty();
     if (batch.hidden.size() + batch.shown.size() <= kFewMoves && !m_rowFilter.isTooCostly()) {
         applyFew(batch);
@@ -318,8 +330,8 @@ void LiveTable::insertShown(const std::vector<Slot> &slots_)
 
 bool LiveTable::accepts(Slot slot, const RowFilter &filter) const
 {
-    return filter.matches(
-        haystack(slot), [this, slot](const QString &name) { return fieldValues(slot, name); });
+    const auto fields = [this, slot](const QString &name) { return fieldValues(slot, name); };
+    return filter.isEmpty() || filter.matches(haystack(slot), fields);
 }
 
 QStringList LiveTable::matching(const QString &words, int limit) const

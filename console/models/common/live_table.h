@@ -139,6 +139,17 @@ protected:
         bool ok = false;
     };
 
+    /// Each slot occurs at most once.
+    struct Staged {
+        std::vector<Put> stored;
+        Order removed; ///< not dropped yet
+    };
+
+    /// For a subclass that collects its own changes. Each frame and each reset calls takeStaged(),
+    /// which stores them.
+    void scheduleFrame() { m_frame.schedule(); }
+    virtual Staged takeStaged(int /*sortColumn*/) { return {}; }
+
     const session::Staleness &staleness() const { return m_staleness; }
     /// A condition besides the filter for a row to be shown. Call refilter() when it changes.
     virtual bool admits(Slot) const { return true; }
@@ -198,7 +209,8 @@ private:
     void insertShown(const std::vector<Slot> &slots_);
     void emitChanged(std::vector<int> rows);
     void applyFew(Batch &batch);
-    Batch takePending();
+    Staged takePending();
+    Batch batchOf(const Staged &changes);
 
     std::unique_ptr<session::Subscription> m_source;
     SingleShotTimer m_frame;

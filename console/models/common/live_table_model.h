@@ -5,6 +5,7 @@
 #include "search_texts.h"
 #include "shared/base/log.h"
 #include "shared/formats/codec/row_decoder.h"
+#include "slot_index.h"
 
 #include <array>
 
@@ -45,6 +46,15 @@ Column<Row> ageColumn()
         [](const Row &row) { return ageText(row.*Field, QDateTime::currentDateTimeUtc()); },
         [](const Row &a, const Row &b) { return compareBy<Field>(b, a); }, false};
 }
+
+/// A row that computes its key and its search text, so that the table holds neither. Its operator<
+/// compares the keys.
+template <class G>
+concept PackedRow = requires(const G &row, std::string &text)
+{
+    row.key();
+    row.appendSearchText(text);
+};
 
 /// Rows as plain structs, found by key. `key` is the gadget's key field and its name on the wire.
 template <class G>
@@ -103,7 +113,6 @@ protected:
         m_rows.reserve(size_t(count));
         m_tones.reserve(size_t(count));
         m_texts.reserve(size_t(count));
-        m_slots.reserve(count);
     }
     Put put(const QCborMap &map, int sortColumn) override { return store(map, sortColumn); }
     Put putEncoded(const QByteArray &bytes, int sortColumn) override
@@ -112,32 +121,37 @@ protected:
     }
     Put putRow(G row, int sortColumn)
     {
-        Put done{slotOf(row.*m_key), false, false, true};
+        const QString key = keyOfRow(row);
+        Put done{slotOf(key), false, false, true};
         if (done.slot < 0) {
             done.added = true;
             done.slot = takeSlot();
-            m_slots.insert(row.*m_key, done.slot);
+            m_slots.insert(hashOf(key), done.slot);
         } else {
-            row.*m_key = keyOf(done.slot); // shares the memory of the key in m_slots
             done.sortFieldChanged = compare(m_rows[size_t(done.slot)], row, sortColumn) != 0;
         }
-        m_texts.set(size_t(done.slot), searchText(row));
+        if constexpr (!PackedRow<G>)
+            m_texts.set(size_t(done.slot), searchText(row));
         m_rows[size_t(done.slot)] = std::move(row);
         setTone(done.slot, toneOfRow(m_rows[size_t(done.slot)]));
         return done;
     }
     void drop(Slot slot) override
     {
-        m_slots.remove(m_rows[size_t(slot)].*m_key);
+        m_slots.remove(hashOf(keyOf(slot)), slot);
         m_rows[size_t(slot)] = G();
-        m_texts.set(size_t(slot), {});
+        if constexpr (!PackedRow<G>)
+            m_texts.set(size_t(slot), {});
         setTone(slot, kDead);
         m_free.push_back(slot);
     }
     Slot slotCount() const override { return Slot(m_rows.size()); }
     bool isAlive(Slot slot) const override { return m_tones[size_t(slot)] != kDead; }
-    Slot slotOf(const QString &key) const override { return m_slots.value(key, -1); }
-    QString keyOf(Slot slot) const override { return m_rows[size_t(slot)].*m_key; }
+    Slot slotOf(const QString &key) const override
+    {
+        return m_slots.find(hashOf(key), [&](Slot slot) { return keyOf(slot) == key; });
+    }
+    QString keyOf(Slot slot) const override { return keyOfRow(m_rows[size_t(slot)]); }
     QString pendingKey(const QCborMap &row) const override
     {
         return row.value(m_keyName).toString();
@@ -159,7 +173,17 @@ protected:
     const QMetaObject &recordType() const override { return G::staticMetaObject; }
     const void *recordAt(Slot slot) const override { return &m_rows[size_t(slot)]; }
     Tone::Value tone(Slot slot) const override { return shownTone(m_rows[size_t(slot)]); }
-    QByteArrayView haystack(Slot slot) const override { return m_texts.at(size_t(slot)); }
+    /// Valid until the next call.
+    QByteArrayView haystack(Slot slot) const override
+    {
+        if constexpr (PackedRow<G>) {
+            m_packedText.clear();
+            m_rows[size_t(slot)].appendSearchText(m_packedText);
+            return m_packedText;
+        } else {
+            return m_texts.at(size_t(slot));
+        }
+    }
 
     void sortSlots(Order &order, int column, bool descending) const override
     {
@@ -190,6 +214,14 @@ protected:
 private:
     static constexpr qint8 kDead = -1;
 
+    static size_t hashOf(const QString &key) { return qHash(key, QHashSeed::globalSeed()); }
+    QString keyOfRow(const G &row) const
+    {
+        if constexpr (PackedRow<G>)
+            return row.key();
+        else
+            return row.*m_key;
+    }
     template <class Encoded>
     Put store(const Encoded &encoded, int sortColumn)
     {
@@ -250,7 +282,10 @@ private:
         const int order = compare(left, right, column);
         if (order != 0)
             return descending ? order > 0 : order < 0;
-        return left.*m_key < right.*m_key;
+        if constexpr (PackedRow<G>)
+            return left < right;
+        else
+            return left.*m_key < right.*m_key;
     }
 
     QString G::*m_key;
@@ -261,7 +296,8 @@ private:
     std::array<int, Tone::Bad + 1> m_counts{};
     codec::RowDecoder m_decoder{G::staticMetaObject};
     SearchTexts m_texts;
-    QHash<QString, Slot> m_slots;
+    mutable std::string m_packedText;
+    SlotIndex m_slots;
     std::vector<Slot> m_free;
 };
 

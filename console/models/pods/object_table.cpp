@@ -21,50 +21,58 @@ int compareServerCells(const QString &a, const QString &b)
 template <auto Field>
 QString sharedText(const ListedRow &row)
 {
-    return *row.shared.*Field;
+    return row.shared().*Field;
+}
+
+template <auto Field>
+Column<ListedRow> ownColumn()
+{
+    return {
+        [](const ListedRow &row) { return ListedRow::toText((row.*Field)()); },
+        [](const ListedRow &a, const ListedRow &b) { return (a.*Field)().compare((b.*Field)()); }};
 }
 
 template <int Cell>
 Column<ListedRow> serverColumn()
 {
     return {
-        [](const ListedRow &row) { return row.shared->cells.value(Cell); },
+        [](const ListedRow &row) { return row.shared().cells.value(Cell); },
         [](const ListedRow &a, const ListedRow &b) {
-            return compareServerCells(a.shared->cells.value(Cell), b.shared->cells.value(Cell));
+            return compareServerCells(a.shared().cells.value(Cell), b.shared().cells.value(Cell));
         }};
 }
 
+/// ListedRow::appendSearchText() decides which of them a filter searches.
 template <int... Cells>
 std::vector<Column<ListedRow>> objectColumns(std::integer_sequence<int, Cells...> /*cells*/)
 {
     return {
         {sharedText<&ObjectRow::state>},
-        {[](const ListedRow &row) { return row.name().toString(); },
-         [](const ListedRow &a, const ListedRow &b) { return a.name().compare(b.name()); }},
+        ownColumn<&ListedRow::name>(),
         {sharedText<&ObjectRow::kind>},
         {sharedText<&ObjectRow::ns>},
-        {sharedText<&ObjectRow::ready>, nullptr, false},
-        {[](const ListedRow &row) { return QString::number(row.restarts); },
-         compareBy<&ListedRow::restarts, ListedRow>, false},
-        {fieldText<&ListedRow::node>},
-        {[](const ListedRow &row) { return QString::fromStdString(row.address); }},
+        {sharedText<&ObjectRow::ready>},
+        {[](const ListedRow &row) { return QString::number(row.restarts()); },
+         [](const ListedRow &a, const ListedRow &b) {
+             return compareValues(a.restarts(), b.restarts());
+         }},
+        ownColumn<&ListedRow::node>(),
+        ownColumn<&ListedRow::address>(),
         {sharedText<&ObjectRow::contents>},
-        ageColumn<&ListedRow::created, ListedRow>(),
+        {[](const ListedRow &row) {
+             return ageText(row.created(), QDateTime::currentDateTimeUtc());
+         },
+         [](const ListedRow &a, const ListedRow &b) {
+             return compareValues(b.created(), a.created());
+         }},
         serverColumn<Cells>()...};
 }
 
 } // namespace
 
-ListedRow ListedRow::of(const ObjectRow &row)
-{
-    const auto shared = std::make_shared<SharedRow>(SharedRow{row, {}, {}});
-    return {row.key, shared, row.node, row.address.toStdString(), row.created, row.restarts};
-}
-
 ObjectTable::ObjectTable(QObject *parent)
     : LiveTableModel(
-          &ListedRow::key, QLatin1String("key"),
-          objectColumns(std::make_integer_sequence<int, kMaxCells>()), parent)
+          nullptr, {}, objectColumns(std::make_integer_sequence<int, kMaxCells>()), parent)
 {
     sortBy(Name, false);
 }
@@ -73,8 +81,9 @@ void ObjectTable::restart(bool isLoading)
 {
     const QString current = currentKey();
     auto keys = isLoading ? std::make_unique<session::Subscription>() : nullptr;
-    m_keys = keys.get();
+    m_loading = keys.get();
     m_staged.clear();
+    m_removed.clear();
     attach(nullptr);
     attach(std::move(keys));
     setCurrentKey(isLoading ? current : QString());
@@ -82,63 +91,84 @@ void ObjectTable::restart(bool isLoading)
 
 void ObjectTable::setRow(const ListedRow &row)
 {
-    if (std::exchange(m_isStagedTaken, false))
-        m_staged = std::vector<ListedRow>();
-    if (row.shared)
-        m_staged.push_back(row);
-    if (phase() == Ready && row.shared)
-        Q_EMIT m_keys->changed({QCborMap{{0, qint64(m_staged.size() - 1)}}}, {});
-    else if (phase() == Ready)
-        Q_EMIT m_keys->changed({}, {row.key});
-    else if (!row.shared)
-        std::erase_if(m_staged, [&row](const ListedRow &each) { return each.key == row.key; });
+    m_staged.push_back(row);
+    if (phase() == Ready)
+        scheduleFrame();
+}
+
+void ObjectTable::removeKey(const QString &key)
+{
+    m_removed.insert(key, m_staged.size());
+    if (phase() == Ready)
+        scheduleFrame();
 }
 
 void ObjectTable::showFirstRows(bool evenIfEmpty)
 {
-    if (phase() != Loading || (m_staged.empty() && !evenIfEmpty))
+    if (!m_loading || (m_staged.empty() && !evenIfEmpty))
         return;
-    QList<QCborMap> indexes;
-    for (size_t index = 0; index < m_staged.size(); ++index)
-        indexes.append(QCborMap{{0, qint64(index)}});
-    Q_EMIT m_keys->reset(indexes);
+    Q_EMIT std::exchange(m_loading, nullptr)->reset({});
 }
 
-QString ObjectTable::pendingKey(const QCborMap &index) const
+LiveTable::Staged ObjectTable::takeStaged(int sortColumn)
 {
-    return m_staged[size_t(index.cbegin().value().toInteger())].key;
-}
-
-LiveTable::Put ObjectTable::put(const QCborMap &index, int sortColumn)
-{
-    m_isStagedTaken = true;
-    return putRow(std::move(m_staged[size_t(index.cbegin().value().toInteger())]), sortColumn);
+    Staged changes;
+    if (m_loading)
+        return changes;
+    std::vector<ListedRow> rows = std::exchange(m_staged, {});
+    QHash<QString, size_t> removed = std::exchange(m_removed, {});
+    std::vector<bool> isStored(size_t(slotCount()) + rows.size());
+    for (size_t index = 0; index < rows.size(); ++index) {
+        const auto removal = removed.isEmpty() ? removed.end() : removed.find(rows[index].key());
+        if (removal != removed.end() && index < *removal)
+            continue;
+        if (removal != removed.end())
+            removed.erase(removal);
+        const Put done = putRow(std::move(rows[index]), sortColumn);
+        if (!isStored[size_t(done.slot)])
+            changes.stored.push_back(done);
+        else if (done.sortFieldChanged)
+            std::ranges::find(changes.stored, done.slot, &Put::slot)->sortFieldChanged = true;
+        isStored[size_t(done.slot)] = true;
+    }
+    for (auto key = removed.keyBegin(); key != removed.keyEnd(); ++key) {
+        if (const Slot slot = slotOf(*key); slot >= 0)
+            changes.removed.push_back(slot);
+    }
+    return changes;
 }
 
 const void *ObjectTable::recordAt(Slot slot) const
 {
     const auto *const row = static_cast<const ListedRow *>(LiveTableModel::recordAt(slot));
-    m_record = row->shared ? expanded(*row) : ObjectRow();
+    m_record = row->isNull() ? ObjectRow() : expanded(*row);
     return &m_record;
 }
 
 ObjectRow ObjectTable::expanded(const ListedRow &row) const
 {
-    ObjectRow whole = static_cast<const ObjectRow &>(*row.shared);
-    whole.key = row.key;
-    whole.name = row.name().toString();
+    ObjectRow whole = static_cast<const ObjectRow &>(row.shared());
+    whole.key = row.key();
+    whole.name = ListedRow::toText(row.name());
     whole.tone = shownTone(row);
-    whole.node = row.node;
-    whole.address = QString::fromStdString(row.address);
-    whole.created = row.created;
-    whole.restarts = row.restarts;
+    whole.node = ListedRow::toText(row.node());
+    whole.address = ListedRow::toText(row.address());
+    whole.created = row.created();
+    whole.restarts = row.restarts();
     return whole;
 }
 
 Tone::Value ObjectTable::toneOfRow(const ListedRow &row) const
 {
-    const auto tone = Tone::Value(row.shared->tone);
-    return tone == Tone::Good && m_unreadyNodes.contains(row.node) ? Tone::Warn : tone;
+    const auto tone = Tone::Value(row.shared().tone);
+    const bool isOnUnreadyNode =
+        !m_unreadyNodes.isEmpty() && m_unreadyNodes.contains(ListedRow::toText(row.node()));
+    return tone == Tone::Good && isOnUnreadyNode ? Tone::Warn : tone;
+}
+
+QString ObjectTable::reporterOf(const ListedRow &row) const
+{
+    return m_nodeIds.value(ListedRow::toText(row.node()));
 }
 
 void ObjectTable::setServerColumns(const QJsonArray &definitions)

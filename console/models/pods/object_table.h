@@ -2,33 +2,9 @@
 #pragma once
 
 #include "console/models/common/live_table_model.h"
-#include "console/models/common/object_summary.h"
+#include "console/models/pods/listed_row.h"
 
 namespace qd::models {
-
-/// What the replicas of a workload have in common.
-struct SharedRow : ObjectRow {
-    kube::StringMap labelMap;
-    QByteArray metadata; ///< JSON with the labels and ownerReferences
-};
-
-/// An ObjectRow in less memory.
-struct ListedRow {
-    Q_GADGET
-public:
-    QString key;
-    std::shared_ptr<const SharedRow> shared;
-    QString node;
-    std::string address; ///< needs no allocation for IPv4
-    QDateTime created;
-    qint64 restarts = 0;
-
-    static ListedRow of(const ObjectRow &row);
-    QStringView name() const
-    {
-        return QStringView(key).mid(shared->kind.size() + shared->ns.size() + 2);
-    }
-};
 
 /// The Kubernetes objects of one section of the Pods workspace.
 class ObjectTable : public QD_LIVE_TABLE(ListedRow) {
@@ -59,8 +35,9 @@ public:
 
     /// Removes all rows. The table is then Loading until showFirstRows(), or Idle.
     void restart(bool isLoading);
-    /// Takes effect with the next frame. A row with only its key is removed.
+    /// These take effect with the next frame.
     void setRow(const ListedRow &row);
+    void removeKey(const QString &key);
     void showFirstRows(bool evenIfEmpty);
     ObjectRow expanded(const ListedRow &row) const;
     /// Pods on these nodes are not ready, whatever their containers last reported.
@@ -79,18 +56,17 @@ Q_SIGNALS:
 
 protected:
     QStringList cells(Slot slot) const override;
-    QString pendingKey(const QCborMap &index) const override;
-    Put put(const QCborMap &index, int sortColumn) override;
+    Staged takeStaged(int sortColumn) override;
     const QMetaObject &recordType() const override { return ObjectRow::staticMetaObject; }
     /// Valid until the next call.
     const void *recordAt(Slot slot) const override;
     Tone::Value toneOfRow(const ListedRow &row) const override;
-    QString reporterOf(const ListedRow &row) const override { return m_nodeIds.value(row.node); }
+    QString reporterOf(const ListedRow &row) const override;
 
 private:
-    session::Subscription *m_keys = nullptr; ///< announces m_staged to the base, which owns it
-    std::vector<ListedRow> m_staged; ///< announced as {0: index}, which is cheaper than by key
-    bool m_isStagedTaken = false;    ///< the base takes all announced rows at once
+    session::Subscription *m_loading = nullptr; ///< its reset ends the loading; the base owns it
+    std::vector<ListedRow> m_staged;
+    QHash<QString, size_t> m_removed; ///< by key: how many rows were staged before its removal
     mutable ObjectRow m_record;
     QSet<QString> m_unreadyNodes;
     QHash<QString, QString> m_nodeIds;

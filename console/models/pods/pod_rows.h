@@ -2,9 +2,9 @@
 #pragma once
 
 #include "console/client/kube/informer.h"
-#include "console/models/pods/object_table.h"
+#include "console/models/pods/pod_table_reader.h"
 
-#include <QUuid>
+#include <set>
 
 namespace qd::models {
 
@@ -13,34 +13,40 @@ namespace qd::models {
 class PodRows : public kubeclient::Informer {
 public:
     struct Pod {
-        ListedRow row;
-        QUuid uid;
-        int listing = 0; ///< the last one that had it
+        mutable ListedRow row;   ///< its key does not change
+        mutable int listing = 0; ///< the last one that had it
     };
-    /// Receives each change; a removed row has only its key. It must not destroy the informer.
-    using Handler = std::function<void(const ListedRow &row)>;
+    struct ByKey {
+        using is_transparent = void;
+        static std::string_view of(std::string_view key) { return key; }
+        static std::string_view of(const Pod &pod) { return pod.row.keyBytes(); }
+        bool operator()(const auto &a, const auto &b) const { return of(a) < of(b); }
+    };
+    /// Receives each change. It must not destroy the informer.
+    using Handler = std::function<void(const ListedRow &row, bool isRemoved)>;
 
     PodRows(const kubeclient::Client &client, const QString &ns, Handler onChange);
 
-    const std::map<QString, Pod> &pods() const { return m_pods; }
+    const std::set<Pod, ByKey> &pods() const { return m_pods; }
+    /// Null if there is no such pod.
+    ListedRow row(const QString &key) const;
     /// The pod with only its identity, labels and owners; empty if there is none.
     QJsonObject outline(const QString &key) const;
     static bool isOutline(const QJsonObject &object) { return object.contains(u"$outline"); }
 
 private:
-    struct RowText;
     Task<kubeclient::Listing> fetch() override;
     std::optional<Error> applyEvents(const QByteArrayList &lines) override;
     void clear() override;
     void dropUnlisted();
-    void take(const RowText &text, bool isDeleted);
-    std::shared_ptr<const SharedRow> sharedPart(const RowText &text);
+    void take(const ListedRow &row);
+    Task<QByteArray> requestPage(const QString &token);
 
     Handler m_onChange;
-    std::map<QString, Pod> m_pods;
-    std::unordered_map<std::string, std::weak_ptr<const SharedRow>> m_shared; ///< by source text
-    QSet<QString> m_nodeNames;
-    size_t m_sweepAt = 0; ///< the size of m_shared at which its unused entries are removed
+    std::set<Pod, ByKey> m_pods;
+    /// During a listing, a worker thread uses it.
+    std::shared_ptr<PodTableReader> m_reader = std::make_shared<PodTableReader>();
+    TaskHandle m_pageRequest;
     int m_listing = 0;
 };
 

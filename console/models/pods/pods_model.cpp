@@ -201,7 +201,8 @@ void PodsModel::startInformer(const QString &kind, const kubeclient::Query &quer
 void PodsModel::startPodRows()
 {
     auto rows = std::make_unique<PodRows>(
-        *m_client, m_namespace, [this](const ListedRow &row) { sendPodRow(row); });
+        *m_client, m_namespace,
+        [this](const ListedRow &row, bool isRemoved) { sendPodRow(row, isRemoved); });
     auto nodes = std::make_unique<Informer>(
         *m_client, kube::resourceOf(kube::Kind::Node),
         kubeclient::Query{.asTable = true, .metadataOnly = true});
@@ -230,17 +231,19 @@ void PodsModel::takeNodes(const QList<QJsonObject> &added, const QList<QJsonObje
     }
     if (unready == before)
         return;
-    for (const auto &[key, pod] : m_podRows->pods()) {
-        if (unready.contains(pod.row.node) != before.contains(pod.row.node))
+    for (const PodRows::Pod &pod : m_podRows->pods()) {
+        const QString node = ListedRow::toText(pod.row.node());
+        if (unready.contains(node) != before.contains(node))
             sendPodRow(pod.row);
     }
 }
 
-void PodsModel::sendPodRow(const ListedRow &row)
+void PodsModel::sendPodRow(const ListedRow &row, bool isRemoved)
 {
-    if (m_section == u"pods")
-        m_table.setRow(
-            row.shared && m_selector.matches(row.shared->labelMap) ? row : ListedRow{row.key});
+    if (m_section == u"pods") {
+        const bool isShown = !isRemoved && m_selector.matches(row.shared().labelMap);
+        isShown ? m_table.setRow(row) : m_table.removeKey(row.key());
+    }
     m_publishTimer.schedule();
     m_changeTimer.schedule();
 }
@@ -356,8 +359,10 @@ void PodsModel::publishRows()
         const auto &pods = m_podRows->pods();
         auto pod = pods.lower_bound(*m_nextPodRow);
         for (int count = 0; count < kMaxSlicePodRows && pod != pods.end(); ++count, ++pod)
-            sendPodRow(pod->second.row);
-        m_nextPodRow = pod == pods.end() ? std::nullopt : std::optional(pod->first);
+            sendPodRow(pod->row);
+        m_nextPodRow.reset();
+        if (pod != pods.end())
+            m_nextPodRow = pod->row.keyBytes();
     }
     QList<QJsonObject> objects;
     while (!m_dirtyKeys.empty() && objects.size() < kMaxSliceRows) {
@@ -383,11 +388,13 @@ void PodsModel::sendRows(const QList<QJsonObject> &objects, const QStringList &r
 {
     const auto rowOf = m_section == u"events" ? ObjectSummary::eventRowOf : ObjectSummary::rowOf;
     for (const QString &key : removed)
-        m_table.setRow({key});
-    for (const QJsonObject &object : objects)
-        m_table.setRow(
-            hasRow(object) ? ListedRow::of(rowOf(object))
-                           : ListedRow{ObjectSummary::keyOf(object)});
+        m_table.removeKey(key);
+    for (const QJsonObject &object : objects) {
+        if (hasRow(object))
+            m_table.setRow(ListedRow::of(rowOf(object)));
+        else
+            m_table.removeKey(ObjectSummary::keyOf(object));
+    }
     m_table.showFirstRows(m_dirtyKeys.empty() && !m_nextPodRow && !m_loading);
 }
 
@@ -489,9 +496,9 @@ QStringList PodsModel::selectedPods() const
     if (!m_podRows)
         return podsMatching({}, m_selector);
     QStringList keys;
-    for (const auto &[key, pod] : m_podRows->pods()) {
-        if (m_selector.matches(pod.row.shared->labelMap))
-            keys.append(key);
+    for (const PodRows::Pod &pod : m_podRows->pods()) {
+        if (m_selector.matches(pod.row.shared().labelMap))
+            keys.append(pod.row.key());
     }
     return keys;
 }
@@ -533,7 +540,7 @@ QList<QJsonObject> PodsModel::servicesOf(const QJsonObject &pod) const
 ObjectRow PodsModel::shownRow(const QJsonObject &object) const
 {
     return m_table.expanded(
-        PodRows::isOutline(object) ? m_podRows->pods().at(ObjectSummary::keyOf(object)).row
+        PodRows::isOutline(object) ? m_podRows->row(ObjectSummary::keyOf(object))
                                    : ListedRow::of(ObjectSummary::rowOf(object)));
 }
 

@@ -5,6 +5,7 @@
 #include "console/client/kube/informer.h"
 #include "console/client/kube/open_context.h"
 #include "console/models/common/feature_model.h"
+#include "console/models/pods/object_table.h"
 #include "console/models/pods/pod_rows.h"
 #include "shared/base/single_shot_timer.h"
 #include "shared/formats/kube/labels.h"
@@ -107,7 +108,7 @@ private:
     void startInformer(const QString &kind, const kubeclient::Query &query);
     void startPodRows();
     void takeNodes(const QList<QJsonObject> &added, const QList<QJsonObject> &modified);
-    void sendPodRow(const ListedRow &row);
+    void sendPodRow(const ListedRow &row, bool isRemoved = false);
     void startTableInformer();
     QJsonObject findIn(const QString &informerName, const QString &key) const;
     void takeChanges(const QString &kind, const QList<QJsonObject> &objects, bool removed);
@@ -126,9 +127,9 @@ private:
         const QByteArray &body);
 
     ObjectTable m_table{this};
-    PodRows *m_podRows = nullptr;        ///< in m_informers
-    std::optional<QString> m_nextPodRow; ///< the first that the table has not received yet
-    QString m_loadedPods;                ///< identifies the query of loadPodsOf()
+    PodRows *m_podRows = nullptr;            ///< in m_informers
+    std::optional<std::string> m_nextPodRow; ///< the first that the table has not received yet
+    QString m_loadedPods;                    ///< identifies the query of loadPodsOf()
     bool m_mayUsePodRows = true;
     session::Client *m_sessionClient = nullptr;
     std::optional<kubeclient::Client> m_client;

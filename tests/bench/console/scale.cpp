@@ -61,6 +61,10 @@ int measureTable(
     for (clock.restart(); clock.elapsed() < kChangingMs;)
         costs.append(meter.measure([] {}));
     printf("%s\n", qPrintable(summary(QStringLiteral("  frame, 1,000 changes/s"), costs)));
+    costs.clear();
+    for (const char *text : {"a", "", "7", "77", "", "node-1", "", "nothing", ""})
+        costs.append(meter.measure([&] { table.setFilter(text); }));
+    printf("%s\n", qPrintable(summary(QStringLiteral("  new filter"), costs)));
     printf("  memory: %.0f MiB before, %.0f MiB with the %s\n", bare, residentMiB(), what);
     return batches > 0 ? 0 : 1;
 }

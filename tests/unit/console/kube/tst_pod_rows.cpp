@@ -158,6 +158,61 @@ private Q_SLOTS:
         QCOMPARE(graph.property("description").toString(), "a → one, d → two");
     }
 
+    void aFilterIgnoresCaseInEveryCell()
+    {
+        LargeCluster cluster;
+        Q_EMIT cluster.list()->received(tableEvent("ADDED", "Éa,1/1,Running,0,1d,FD00::1,Three"));
+        QTRY_COMPARE(cluster.table.count(), 5);
+        for (const char *filter : {"éA", "fd00::1", "/^three$/"})
+            QCOMPARE(cluster.table.matching(filter, 9), QStringList{"Pod/n/Éa"});
+        QCOMPARE(cluster.table.matching("/^n$/ /^pod$/", 9).size(), 5);
+    }
+
+    void theLastChangeOfAFrameCounts()
+    {
+        QRandomGenerator random(35);
+        LargeCluster cluster;
+        auto *const watch = cluster.list();
+        QTRY_COMPARE(cluster.table.count(), 4);
+        cluster.table.sortBy(ObjectTable::Restarts, false);
+        QMap<QString, int> restarts{{"a", 0}, {"b", 12}, {"c", 0}, {"d", 0}};
+        for (int frame = 0; frame < 100; ++frame) {
+            for (int change = random.bounded(9); change > 0; --change) {
+                const QString name = QChar('a' + random.bounded(5));
+                const bool isDeleted = random.bounded(3) == 0;
+                restarts[name] = random.bounded(3);
+                Q_EMIT watch->received(tableEvent(
+                    isDeleted ? "DELETED" : "MODIFIED",
+                    name + ",1/1,Running," + QString::number(restarts[name])));
+                if (isDeleted)
+                    restarts.remove(name);
+            }
+            cluster.table.flush();
+            QStringList names = restarts.keys();
+            std::ranges::stable_sort(names, {}, [&](const auto &name) { return restarts[name]; });
+            QCOMPARE(cluster.table.total(), names.size());
+            QCOMPARE(cluster.table.count(), names.size());
+            for (int row = 0; row < names.size(); ++row) {
+                QCOMPARE(cluster.table.keyAt(row), "Pod/n/" + names[row]);
+                QCOMPARE(cluster.table.rowOf("Pod/n/" + names[row]), row);
+            }
+        }
+    }
+
+    void onlyTheParsedTokenContinuesAListing()
+    {
+        LargeCluster cluster;
+        QByteArray page = tablePage({"a,1/1,Running"}, "right");
+        cluster.next("/pods")->respond(page.insert(1, R"("a":{"continue":"wrong"},)"));
+        QTRY_COMPARE(cluster.table.count(), 1);
+        auto *const request = cluster.next("/pods");
+        QCOMPARE(request->parameter("continue"), "right");
+        page = tablePage({"b,1/1,Running"});
+        request->respond(page.insert(1, R"("a":{"continue":"wrong"},)"));
+        QTRY_COMPARE(cluster.table.count(), 2);
+        QCOMPARE(cluster.next("/pods")->parameter("watch"), "true");
+    }
+
     void thePodsOfADeadNodeAreNotHealthy()
     {
         LargeCluster cluster;

@@ -305,6 +305,25 @@ private Q_SLOTS:
         QVERIFY(texts.at(3).isEmpty());
     }
 
+    void theIndexFindsSlotsWhoseHashesCollide()
+    {
+        const auto hashOf = [](qint32 slot) { return ~size_t(slot % 5); }; // also wraps around
+        SlotIndex index;
+        QSet<qint32> held;
+        QRandomGenerator random(33);
+        for (int step = 0; step < 500; ++step) {
+            const qint32 changed = random.bounded(40);
+            if (held.remove(changed))
+                index.remove(hashOf(changed), changed);
+            else
+                index.insert(hashOf(changed), *held.insert(changed));
+            for (qint32 slot = 0; slot < 40; ++slot) {
+                const auto isIt = [slot](qint32 each) { return each == slot; };
+                QCOMPARE(index.find(hashOf(slot), isIt), held.contains(slot) ? slot : -1);
+            }
+        }
+    }
+
     void aHundredThousandRows()
     {
         const QList<Unit> units = many(100'000);
