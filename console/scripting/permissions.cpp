@@ -3,6 +3,7 @@
 
 #include "shared/base/host_port.h"
 #include "shared/base/invalid.h"
+#include "shared/base/string_utils.h"
 #include "shared/os/files.h"
 
 #include <QDir>
@@ -44,7 +45,7 @@ bool allowsHost(const QStringList &allowed, const QString &host, int port)
 bool allowsPath(const QStringList &allowed, const QString &path)
 {
     return std::ranges::any_of(allowed, [&path](const QString &root) {
-        return root == u"/" || path == root || (!root.isEmpty() && path.startsWith(root + u'/'));
+        return !root.isEmpty() && isPathWithin(path, root);
     });
 }
 

@@ -72,7 +72,7 @@ std::optional<Task<>> Dispatcher::plan(const QString &name, const Ledger::Entry 
         return m_ledger.archive(*stored.last);
     Record record = stored;
     const Notices notices = advance(record, m_ledger.lease(name), m_events, nowMs());
-    if (api::toMap(record) != api::toMap(stored))
+    if (hasAdvanced(stored, record))
         return saveAdvanced(record, entry.index, notices);
     if (canStart(record, nowMs()) && m_ledger.lease(name).isEmpty() && m_abstention.hasExpired() &&
         !hostProgram().isEmpty())

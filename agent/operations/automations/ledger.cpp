@@ -29,13 +29,17 @@ store::WriteRequest deleteTree(const QString &key)
 
 } // namespace
 
-Ledger::Ledger(store::StoreClient &store, std::function<void()> changed)
+Ledger::Ledger(store::StoreClient &store, const Changed &changed)
     : m_store(store)
     , m_mirror(
           store, kRoot,
           {.put = [this](const store::Node &node) { load(node); },
            .remove = [this](const QString &key) { unload(key); },
-           .changed = std::move(changed)})
+           .changed =
+               [this, changed] {
+                   if (!m_changed.isEmpty())
+                       changed(std::exchange(m_changed, {}));
+               }})
 {
 }
 
@@ -46,11 +50,15 @@ void Ledger::load(const store::Node &node)
         return;
     if (node.key.startsWith(kRecords)) {
         m_entries.insert(name, {kFormat.decode<Record>(node.value), node.modifiedIndex});
+        m_changed.insert(name);
     } else if (node.key.startsWith(kLeases)) {
-        m_leases.insert(name, QString::fromLatin1(node.value));
+        const QString token = QString::fromLatin1(node.value);
+        if (std::exchange(m_leases[name], token) != token)
+            m_changed.insert(name);
     } else if (node.key.startsWith(kHistory)) {
         const auto run = kFormat.decode<AutomationRun>(node.value);
         const QString owner = node.key.section(u'/', -2, -2);
+        m_changed.insert(owner);
         m_history[owner][name.toLongLong()] = run ? *run
                                                   : AutomationRun{
                                                         .id = owner + u'/' + name,
@@ -63,16 +71,22 @@ void Ledger::load(const store::Node &node)
 
 void Ledger::unload(const QString &key)
 {
-    const auto drop = [&key](auto &map, const QString &directory) {
-        erase_if(
-            map, [&](const auto &each) { return store::isAtOrBelow(directory + each.key(), key); });
+    const auto drop = [&](auto &map, const QString &directory) {
+        erase_if(map, [&](const auto &each) {
+            const bool isGone = store::isAtOrBelow(directory + each.key(), key);
+            if (isGone)
+                m_changed.insert(each.key());
+            return isGone;
+        });
     };
     drop(m_entries, kRecords);
     drop(m_leases, kLeases);
     drop(m_history, kHistory);
     const auto runs = m_history.find(key.section(u'/', -2, -2));
-    if (runs != m_history.end() && key.startsWith(kHistory + runs.key() + u'/'))
+    if (runs != m_history.end() && key.startsWith(kHistory + runs.key() + u'/')) {
         runs->remove(key.section(u'/', -1).toLongLong());
+        m_changed.insert(runs.key());
+    }
 }
 
 Result<Record> Ledger::find(const QString &name) const

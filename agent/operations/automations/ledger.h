@@ -22,7 +22,11 @@ public:
         Result<Record> record;
         quint64 index = 0;
     };
-    Ledger(store::StoreClient &store, std::function<void()> changed);
+    /// Receives the automations whose record, history or lease has changed. The renewal of a lease
+    /// is no change.
+    using Changed = std::function<void(const QSet<QString> &names)>;
+
+    Ledger(store::StoreClient &store, const Changed &changed);
 
     void start() { m_mirror.start(); }
 
@@ -64,6 +68,7 @@ private:
     QMap<QString, Entry> m_entries;
     QMap<QString, QString> m_leases;
     QMap<QString, QMap<qint64, AutomationRun>> m_history;
+    QSet<QString> m_changed; ///< not reported yet
     store::KeyMirror m_mirror;
 };
 

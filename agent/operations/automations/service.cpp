@@ -37,6 +37,8 @@ private:
 
     void serveMethods();
     void refresh();
+    void refreshRuns(const QString &name);
+    Automation rowOfEntry(const QString &name, const Ledger::Entry &entry) const;
     QList<Automation> rows() const;
     Task<> change(const rpc::Caller &caller, const QString &name, const Change &apply);
     Task<Automation> create(rpc::Caller caller, Definition request);
@@ -49,8 +51,11 @@ private:
     operations::Context m_context;
     rpc::Collection<Automation> m_rows{&Automation::name};
     rpc::Collection<AutomationRun> m_runs{&AutomationRun::id};
+    QSet<QString> m_changed;            ///< since the last refresh
+    QHash<QString, QString> m_messages; ///< of m_rows, by name
     SingleShotTimer m_refresh{[this] { refresh(); }};
-    Ledger m_ledger{m_context.agent.store, [this] {
+    Ledger m_ledger{m_context.agent.store, [this](const QSet<QString> &names) {
+                        m_changed += names;
                         m_refresh.start(0);
                         m_dispatcher.wake();
                     }};
@@ -115,28 +120,57 @@ void Service::serveMethods()
     });
 }
 
+Automation Service::rowOfEntry(const QString &name, const Ledger::Entry &entry) const
+{
+    if (entry.record)
+        return rowOf(*entry.record, nowMs());
+    return {.name = name, .state = kFailed, .message = entry.record.error().text()};
+}
+
 QList<Automation> Service::rows() const
 {
     QList<Automation> all;
-    for (const auto &[name, entry] : m_ledger.entries().asKeyValueRange()) {
-        all.append(
-            entry.record
-                ? rowOf(*entry.record, nowMs())
-                : Automation{
-                      .name = name, .state = kFailed, .message = entry.record.error().text()});
-    }
+    for (const auto &[name, entry] : m_ledger.entries().asKeyValueRange())
+        all.append(rowOfEntry(name, entry));
     return all;
 }
 
+/// Encodes only what has changed. Time alone changes a row only through its problem.
 void Service::refresh()
 {
-    QList<AutomationRun> runs;
-    for (const QString &name : m_ledger.entries().keys())
-        runs += m_ledger.runs(name);
-    m_rows.assign(rows());
-    m_runs.assign(runs);
+    const QSet<QString> changed = std::exchange(m_changed, {});
+    for (const QString &name : changed) {
+        refreshRuns(name);
+        if (!m_ledger.entries().contains(name)) {
+            m_rows.remove(name);
+            m_messages.remove(name);
+        }
+    }
+    for (const auto &[name, entry] : m_ledger.entries().asKeyValueRange()) {
+        const bool isOutdated =
+            entry.record && problemsOf(*entry.record, nowMs()).value(0).cause != m_messages[name];
+        if (isOutdated || changed.contains(name)) {
+            const Automation row = rowOfEntry(name, entry);
+            m_rows.set(row);
+            m_messages[name] = row.message;
+        }
+    }
     if (m_rows.size() > 0)
         m_refresh.start(kRefreshMs);
+}
+
+void Service::refreshRuns(const QString &name)
+{
+    QStringList gone = m_runs.keys();
+    gone.removeIf([prefix = name + u'/'](const QString &id) { return !id.startsWith(prefix); });
+    if (m_ledger.entries().contains(name)) {
+        for (const AutomationRun &run : m_ledger.runs(name)) {
+            m_runs.set(run);
+            gone.removeOne(run.id);
+        }
+    }
+    for (const QString &id : std::as_const(gone))
+        m_runs.remove(id);
 }
 
 Task<> Service::change(const rpc::Caller &caller, const QString &name, const Change &apply)

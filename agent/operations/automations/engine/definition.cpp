@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/operations/automations/engine/definition.h"
 
+#include "shared/base/host_port.h"
 #include "shared/base/invalid.h"
 #include "shared/base/string_utils.h"
 #include "shared/formats/unitfile/calendar.h"
@@ -94,6 +95,12 @@ Result<Definition> normalized(Definition definition, qint64 nowMs)
     QD_TRY(checkTriggers(definition, nowMs));
     QD_TRY(checkRepository(definition));
     QD_TRY(checkItems("host", definition.allowNet, "[^\\x00- /,@]+"));
+    for (const QString &host : std::as_const(definition.allowNet)) {
+        QD_TRY(require(
+            parseHostPort(host, 443).has_value(),
+            "Invalid host \"" + host.left(100) +
+                "\"; expected HOST or HOST:PORT, without wildcards"));
+    }
     QD_TRY(checkItems(
         "directory (expected an absolute path)", definition.allowRead + definition.allowWrite,
         "/[^\\x00-\\x1f]*"));

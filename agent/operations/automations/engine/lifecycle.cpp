@@ -204,6 +204,13 @@ advance(Record &record, const QString &lease, const QList<ClusterEvent> &events,
     return notices;
 }
 
+bool hasAdvanced(const Record &before, const Record &after)
+{
+    return before.token != after.token || before.current.has_value() != after.current.has_value() ||
+           before.runs != after.runs || before.slotMs != after.slotMs ||
+           before.eventsSinceMs != after.eventsSinceMs || before.seenEvents != after.seenEvents;
+}
+
 bool canStart(const Record &record, qint64 nowMs)
 {
     return !record.current && !record.queue.isEmpty() &&

@@ -14,6 +14,8 @@ struct SeenEvent {
     QString id;
     qint64 timeMs = 0;
     QD_FIELDS(id, timeMs)
+
+    bool operator==(const SeenEvent &) const = default;
 };
 
 /// It is stored in one key, so each transition is atomic.
@@ -54,6 +56,8 @@ Result<AutomationRun> requestRun(Record &record, qint64 nowMs);
 /// the lease key, read no earlier than the record. `events` are sorted by time.
 Notices
 advance(Record &record, const QString &lease, const QList<ClusterEvent> &events, qint64 nowMs);
+/// Whether advance() has changed the record.
+bool hasAdvanced(const Record &before, const Record &after);
 bool canStart(const Record &record, qint64 nowMs);
 /// Makes the first queued run the current one. The caller holds the lease `token`.
 void startRun(Record &record, const QString &token, const QString &nodeName, qint64 nowMs);

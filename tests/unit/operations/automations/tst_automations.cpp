@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/operations/automations/engine/keys.h"
 #include "agent/operations/automations/engine/lifecycle.h"
+#include "agent/operations/automations/ledger.h"
 #include "tests/support/proof.h"
+#include "tests/support/single_store.h"
 
 #include <QRandomGenerator>
 
@@ -55,6 +57,8 @@ private Q_SLOTS:
             {{.name = "a", .script = "1", .events = {"unit failed"}}, "event kind"},
             {{.name = "a", .script = "1", .role = "none"}, "role"},
             {{.name = "a", .script = "1", .allowNet = {"https://a/b"}}, "host"},
+            {{.name = "a", .script = "1", .allowNet = {"*.example.org"}}, "wildcards"},
+            {{.name = "a", .script = "1", .allowNet = {"a:https"}}, "HOST:PORT"},
             {{.name = "a", .script = "1", .allowWrite = {"tmp"}}, "absolute"},
             {{.name = "a", .script = "1", .secrets = {"a/b/c"}}, "Secret"},
             {{.name = "a", .script = "1", .git = "ext::sh -c id"}, "Git URL"},
@@ -208,6 +212,60 @@ private Q_SLOTS:
             QCOMPARE(record.runs, 150);
             QCOMPARE(handled.size(), 150);
         }
+    }
+
+    void everyAdvanceIsNoticed()
+    {
+        QRandomGenerator random(5);
+        for (const Definition &definition :
+             {Definition{.schedule = "*:0/5"}, Definition{.events = {"unit"}},
+              Definition{.always = true}}) {
+            Record record = defined(definition);
+            QList<ClusterEvent> events;
+            int advances = 0;
+            for (qint64 now = kStart; now < kStart + 200 * kMinute; now += kMinute) {
+                if (random.bounded(2) == 0)
+                    events.append(eventAt(now, "unit.failed"));
+                if (canStart(record, now) && random.bounded(4) == 0)
+                    startRun(record, "token", "node-1", now);
+                const Record before = record;
+                advance(record, random.bounded(9) == 0 ? "" : "token", events, now);
+                QCOMPARE(hasAdvanced(before, record), api::toMap(before) != api::toMap(record));
+                advances += hasAdvanced(before, record);
+            }
+            QVERIFY(advances > 0 && advances < 200);
+        }
+    }
+
+    void theLedgerReportsWhatChangedButNoRenewal()
+    {
+        const QTemporaryDir directory;
+        test::SingleStore node(directory.path());
+        QStringList reported;
+        Ledger ledger(
+            node.store(), [&](const QSet<QString> &names) { reported += names.values(); });
+        ledger.start();
+        const auto await = [&](Task<> write) {
+            std::optional<bool> succeeded;
+            std::move(write).spawn(this, [&](const Result<void> &done) { succeeded = bool(done); });
+            if (!QTest::qWaitFor([&] { return succeeded.has_value(); }, 60'000) || !*succeeded)
+                qFatal("The write failed");
+        };
+        const auto expect = [&](const QStringList &names) {
+            QTRY_COMPARE(reported, names);
+            reported.clear();
+        };
+        await(ledger.save(defined({}), 0));
+        expect({"job"});
+        await(ledger.acquire("job", "token"));
+        expect({"job"});
+        await(ledger.renew("job", "token"));
+        await(ledger.archive({.name = "other", .number = 1}));
+        expect({"other"});
+        await(ledger.release("job", "token"));
+        expect({"job"});
+        await(ledger.clearHistory("other"));
+        expect({"other"});
     }
 
     void aRecordOfVersionOneOpens()
