@@ -4,6 +4,7 @@
 import argparse
 import io
 import os
+import platform
 import re
 import subprocess
 import sys
@@ -12,7 +13,8 @@ import tempfile
 from pathlib import Path
 from typing import Mapping, Union
 
-BOARD = "quarterdeck-local"
+# As boardFor() in agent/update/disk/board.h.
+BOARD = "quarterdeck-local" + {"x86_64": "", "aarch64": "-arm64"}.get(platform.machine(), "-" + platform.machine())
 PROGRAMS = ("quarterdeckd", "quarterdeck-unitd", "quarterdeck-keeper", "quarterdeck-monitor", "quarterdeck-cloudinit",
             "quarterdeck-update", "quarterdeck-balancer")
 BROKEN_AGENT = b"#!/bin/sh\necho 'quarterdeckd: this release is broken on purpose' >&2\nexit 1\n"

@@ -4,6 +4,7 @@
 #include "agent/localcluster/network_namespace.h"
 #include "agent/localcluster/node_filesystem.h"
 #include "agent/localcluster/slot_image.h"
+#include "agent/update/disk/board.h"
 #include "agent/update/settings/settings.h"
 #include "shared/os/text_file.h"
 
@@ -57,7 +58,7 @@ Result<void> verifyAndUnpack(const NodeSpec &spec, const update::Slot &slot)
         slot.partition.number,
         update::loadPublicKeys({publicKeyDirectory(QFileInfo(spec.dir).path())}));
     QD_TRY(manifest);
-    if (manifest->board != update::kLocalBoard || !slot.manifest)
+    if (manifest->board != update::boardFor(update::kLocalBoard) || !slot.manifest)
         return fail(code::corrupt, QStringLiteral("it holds no release for a local node"));
     return unpackSlot(disk, slot, unpackedDirectory(spec, slot));
 }
@@ -112,7 +113,7 @@ Result<QByteArray> BootLoader::selectSlot()
                 .arg(disk.path())));
     m_record.disk = disk.path();
     m_record.partition = slot->partition.number;
-    m_record.board = update::kLocalBoard;
+    m_record.board = update::boardFor(update::kLocalBoard);
     m_isTrial = !slot->partition.flags().successful;
     if (!slot->manifest)
         return kBuiltInOsRelease;

@@ -31,7 +31,7 @@ control::Feature startUpdates(const control::FeatureContext &context, const Core
     auto all = std::make_unique<Updates>();
     all->settings = update::startSettings(context, boot);
     all->server =
-        update::startUpdateServer(context, {core.config.updateListen, boot.keyDirectories});
+        update::startUpdateServer(context, {core.config.updateListen, boot, *all->settings});
     core.etcd.setFallbackHandler([server = QPointer(all->server.get())](
                                      const http::Request &request, const http::Answer &answer) {
         return server && server->handleHttp(request, answer);

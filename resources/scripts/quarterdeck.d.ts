@@ -2110,6 +2110,8 @@ interface UpdateChannel {
     readonly next: string;
     readonly builtIn: boolean;
     readonly failure: string;
+    readonly upstream: string;
+    readonly upstreamError: string;
 }
 
 interface UpdateGroup {
@@ -2395,7 +2397,7 @@ interface Api {
         /** List the update channels. Role: viewer. */
         list(request?: {}, node?: string): {revision: number, items: UpdateChannel[]};
         /** Create a channel, or change its version. Role: admin. */
-        set(request?: {name?: string, version?: string, next?: string}, node?: string): UpdateChannel;
+        set(request?: {name?: string, version?: string, next?: string, upstream?: string}, node?: string): UpdateChannel;
         /** Offer a channel's version on the next channel. Role: admin. */
         promote(request?: {name?: string, to?: string, version?: string, force?: boolean}, node?: string): UpdateChannel;
         /** Remove a custom channel. Role: admin. */

@@ -122,7 +122,8 @@ Task<> UpdateEngine::attempt()
         << QStringLiteral("Checking for an update from %1 (version %2, group %3)")
                .arg(server, m_status.version, settings().group);
 
-    const std::unique_ptr<Source> source = makeSource(settings(), m_setup.server);
+    const std::unique_ptr<Source> source =
+        m_ending.isOwnServer ? makeOwnSource(m_setup.server) : makeHttpSource(settings());
     const auto response = co_await query(*source);
     if (!response) {
         const Error &error = response.error();
@@ -269,35 +270,75 @@ Task<> UpdateEngine::install(Source &source, omaha::Update offer)
     qCInfo(lcUpdateEngine).noquote() << "Downloading version" << m_status.offeredVersion;
     m_status.totalBytes = offer.sizeBytes;
     setPhase(Phase::Available);
-    const Slot slot = m_status.disk->other;
+    m_slot = m_status.disk->other;
+    const Slot running = m_status.disk->running;
     const omaha::Event started = progressEvent(omaha::kEventDownloadStarted);
     ignore(co_await sendEvent(source, started));
 
-    Download download(source, offer, m_setup.settings);
-    QD_CO_TRY_ASSIGN(header, co_await download.readHeader());
-    const auto manifest =
-        co_await inWorker(m_worker, verifyWithKeys, *header, m_setup.boot.keyDirectories);
-    auto done = manifest.and_then(
-        [&](const Manifest &verified) { return checkManifest(m_status, offer, verified); });
-    QD_CO_TRY(done);
-
-    Record::Target target;
-    target.version = offer.version;
-    target.headerSha256 = sha256Hex(*header);
-    if (m_status.record.target.headerSha256 == target.headerSha256)
-        target.syncedBytes = std::min(m_status.record.target.syncedBytes, manifest->imageBytes);
-    for (;; target.syncedBytes = 0) {
-        done = co_await clearSlot(target);
+    const Record::Target &target = m_status.record.target;
+    // Only the whole file has checkpoints, so with one, the delta has already failed.
+    const bool isResuming = target.version == offer.version && target.syncedBytes > 0;
+    if (const auto delta = deltaOffer(offer, m_status.version);
+        delta && running.manifest && !isResuming) {
+        const DeltaBase base{m_disk.path(), running.partition.offsetBytes, *running.manifest};
+        const auto done = co_await installDelta(source, offer, *delta, base);
         if (done)
-            done = co_await copyImage(source, download, slot);
-        QD_CO_TRY(done);
-        const omaha::Event finished = progressEvent(omaha::kEventDownloadFinished);
-        ignore(co_await sendEvent(source, finished));
-        done = co_await finalize(offer, slot, *header);
+            co_return done;
+        m_setup.announce(
+            {.severity = ClusterEvent::Severity::Warning,
+             .kind = "update.deltaFailed",
+             .message = "Downloading all of version " + m_status.offeredVersion +
+                        ", because its delta failed: " + done.error().text()});
+    }
+    co_return co_await installFile(source, offer);
+}
+
+Task<>
+UpdateEngine::installDelta(Source &source, omaha::Update offer, omaha::Update delta, DeltaBase base)
+{
+    qCInfo(lcUpdateEngine).noquote() << QStringLiteral("Using the delta from %1: %2 of %3 bytes")
+                                            .arg(m_status.version)
+                                            .arg(delta.sizeBytes)
+                                            .arg(offer.sizeBytes);
+    DeltaDownload download(source, delta, m_setup.settings, std::move(base));
+    QD_CO_TRY_ASSIGN(header, co_await download.readHeader());
+    QD_CO_TRY_ASSIGN(target, co_await checkHeader(offer, *header));
+    QD_CO_TRY(co_await clearSlot(*target));
+    const ReadImage read = [&download](qint64, qint64 size) { return download.readNext(size); };
+    QD_CO_TRY(co_await copyImage(source, read, false));
+    // The hash rejects a delta to another signed build of the same version.
+    co_return co_await finalize(offer, *header, true);
+}
+
+Task<> UpdateEngine::installFile(Source &source, omaha::Update offer)
+{
+    Download download(source, offer, m_setup.settings);
+    QD_CO_TRY_ASSIGN(header, co_await download.readExactly(0, kHeaderBytes));
+    QD_CO_TRY_ASSIGN(checked, co_await checkHeader(offer, *header));
+    Record::Target target = *checked;
+    if (m_status.record.target.headerSha256 == target.headerSha256)
+        target.syncedBytes =
+            std::min(m_status.record.target.syncedBytes, offer.sizeBytes - kHeaderBytes);
+    const ReadImage read = [&download](qint64 offset, qint64 size) {
+        return download.read(kHeaderBytes + offset, size);
+    };
+    for (;; target.syncedBytes = 0) {
+        QD_CO_TRY(co_await clearSlot(target));
+        QD_CO_TRY(co_await copyImage(source, read, true));
+        // The own server finds its files by their hashes.
+        const auto done = co_await finalize(offer, *header, !m_ending.isOwnServer);
         // The part from an earlier attempt may be what is damaged.
         if (done || done.error().code != code::corrupt || target.syncedBytes == 0)
             co_return done;
     }
+}
+
+Task<Record::Target> UpdateEngine::checkHeader(omaha::Update offer, QByteArray header)
+{
+    QD_CO_TRY_ASSIGN(
+        manifest, co_await inWorker(m_worker, verifyWithKeys, header, m_setup.boot.keyDirectories));
+    QD_CO_TRY(checkManifest(m_status, offer, *manifest));
+    co_return Record::Target{offer.version, sha256Hex(header)};
 }
 
 Task<> UpdateEngine::clearSlot(Record::Target target)
@@ -316,8 +357,9 @@ Task<> UpdateEngine::clearSlot(Record::Target target)
     co_return done;
 }
 
-Task<> UpdateEngine::copyImage(Source &source, Download &download, Slot slot)
+Task<> UpdateEngine::copyImage(Source &source, ReadImage read, bool isResumable)
 {
+    const Slot slot = m_slot;
     qint64 &synced = m_status.record.target.syncedBytes;
     const qint64 size = m_status.totalBytes - kHeaderBytes;
     const qint64 step = std::max(size / kCheckpoints, kMinCheckpointBytes);
@@ -325,11 +367,11 @@ Task<> UpdateEngine::copyImage(Source &source, Download &download, Slot slot)
     if (synced > 0)
         qCInfo(lcUpdateEngine) << "Resuming at byte" << synced;
     for (qint64 offset = synced; offset < size;) {
-        QD_CO_TRY_ASSIGN(bytes, co_await download.read(kHeaderBytes + offset, size - offset));
+        QD_CO_TRY_ASSIGN(bytes, co_await read(offset, size - offset));
         auto done =
             co_await inWorker(m_worker, &SystemDisk::writeImage, m_disk, slot, offset, *bytes);
         offset += bytes->size();
-        if (done && offset - synced >= step) {
+        if (done && isResumable && offset - synced >= step) {
             done = co_await inWorker(m_worker, &SystemDisk::sync, m_disk);
             if (done) {
                 synced = offset;
@@ -348,14 +390,17 @@ Task<> UpdateEngine::copyImage(Source &source, Download &download, Slot slot)
             ignore(co_await sendEvent(source, started));
         }
     }
+    const omaha::Event finished = progressEvent(omaha::kEventDownloadFinished);
+    ignore(co_await sendEvent(source, finished));
     co_return {};
 }
 
-Task<> UpdateEngine::finalize(omaha::Update offer, Slot slot, QByteArray header)
+Task<> UpdateEngine::finalize(omaha::Update offer, QByteArray header, bool checksFileHash)
 {
+    const Slot slot = m_slot;
     setPhase(Phase::Finalizing);
     Result<void> done;
-    if (!m_ending.isOwnServer) // which finds its files by this hash
+    if (checksFileHash)
         done = co_await inWorker(m_worker, checkFileHash, m_disk, slot, header, offer);
     if (done) {
         const auto activated = co_await inWorker(

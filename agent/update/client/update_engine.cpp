@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/update/client/update_engine.h"
 
+#include "agent/update/disk/board.h"
 #include "shared/async/async.h"
 #include "shared/os/proc.h"
 #include "shared/os/replace_file.h"
@@ -40,7 +41,7 @@ UpdateEngine::UpdateEngine(Setup setup)
     if (!boot.hasSlots())
         return;
 
-    m_status.board = boot.board.isEmpty() ? kImageBoard : boot.board;
+    m_status.board = boardFor(boot.board.isEmpty() ? kImageBoard : boot.board);
     m_worker.setMaxThreadCount(1);
     m_checkTimer.setSingleShot(true);
     m_checkTimer.setTimerType(Qt::PreciseTimer);

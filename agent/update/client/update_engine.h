@@ -4,7 +4,8 @@
 #include "agent/cluster/control/event_sink.h"
 #include "agent/update/client/engine/schedule.h"
 #include "agent/update/client/engine/status.h"
-#include "agent/update/client/source.h"
+#include "agent/update/download/delta_download.h"
+#include "agent/update/server/update_server.h"
 
 #include <QLoggingCategory>
 #include <QThreadPool>
@@ -63,6 +64,8 @@ Q_SIGNALS:
 private:
     /// Held while the record and the slots are changed in several steps.
     class Exclusive;
+    /// Between 1 and `maxBytes` bytes of the image.
+    using ReadImage = std::function<Task<QByteArray>(qint64 offset, qint64 maxBytes)>;
 
     // update_engine.cpp
     void load();
@@ -91,15 +94,19 @@ private:
     Task<> handleOffer(Source &source, omaha::Update offer);
     void noteFailure(const Error &cause);
     Task<> install(Source &source, omaha::Update offer);
+    Task<> installDelta(Source &source, omaha::Update offer, omaha::Update delta, DeltaBase base);
+    Task<> installFile(Source &source, omaha::Update offer);
+    Task<Record::Target> checkHeader(omaha::Update offer, QByteArray header);
     Task<> clearSlot(Record::Target target);
-    Task<> copyImage(Source &source, Download &download, Slot slot);
-    Task<> finalize(omaha::Update offer, Slot slot, QByteArray header);
+    Task<> copyImage(Source &source, ReadImage read, bool isResumable);
+    Task<> finalize(omaha::Update offer, QByteArray header, bool checksFileHash);
 
     Setup m_setup;
     SystemDisk m_disk;
     QString m_recordPath;
     QString m_bootId;
     Status m_status;
+    Slot m_slot; ///< that the current installation writes
     Record m_saved;
     Settings m_applied;
     QString m_announcedVersion; ///< what the coordinator knows as staged

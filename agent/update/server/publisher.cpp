@@ -3,7 +3,7 @@
 
 #include "agent/cluster/control/file_digest.h"
 #include "agent/cluster/control/peers.h"
-#include "agent/update/disk/release_file.h"
+#include "agent/update/delta/delta_file.h"
 #include "agent/update/disk/version.h"
 #include "agent/update/server/engine/catalog.h"
 #include "agent/update/server/engine/payload.h"
@@ -89,12 +89,26 @@ Result<ReleaseRecord> describeRelease(
         .components = manifest.components};
 }
 
+/// The rest of a delta can be checked only by applying it. A node that cannot falls back.
+Result<ReleaseRecord>
+describeDelta(const Manifest &manifest, const api::ReleasePublish &request, const QByteArray &start)
+{
+    QD_TRY_ASSIGN(prefix, delta::parsePrefix(start));
+    const QString board =
+        manifest.board + kExtraFileSeparator + delta::fileName(prefix->baseVersion);
+    if ((!request.version.isEmpty() && request.version != manifest.version) ||
+        (!request.board.isEmpty() && request.board != board))
+        return invalid(QStringLiteral("the file is the delta from %1 to %2 for the board %3")
+                           .arg(prefix->baseVersion, manifest.version, manifest.board));
+    return ReleaseRecord{manifest.version, board, kDeltaFormat};
+}
+
 /// Blocks.
 Result<ReleaseRecord> inspectUpload(
     const QString &path, const api::ReleasePublish &request, const QStringList &keyDirectories,
     const CancelFlag &cancelled)
 {
-    const auto header = readRange(path, 0, kHeaderBytes);
+    const auto header = readRange(path, 0, delta::kPrefixBytes);
     const auto digests = digestFile(path, cancelled);
     if (!header || !digests)
         return fail(header ? digests.error() : header.error());
@@ -106,11 +120,12 @@ Result<ReleaseRecord> inspectUpload(
                 return record;
             });
         });
-    else if (isReleaseHeader(*header))
-        release = verifyHeader(*header, loadPublicKeys(keyDirectories))
-                      .and_then([&](const Manifest &manifest) {
-                          return describeRelease(manifest, request, *digests);
-                      });
+    else if (isReleaseHeader(*header) || delta::isDelta(*header))
+        release =
+            verifyStartOfFile(*header, keyDirectories).and_then([&](const Manifest &manifest) {
+                return delta::isDelta(*header) ? describeDelta(manifest, request, *header)
+                                               : describeRelease(manifest, request, *digests);
+            });
     if (release) {
         release->sizeBytes = request.sizeBytes;
         release->sha256 = digests->sha256;
@@ -123,9 +138,10 @@ Result<ReleaseRecord> inspectUpload(
 struct Publisher {
     PublishServices services;
     api::ReleasePublish request;
-    control::ProgressStream *stream; ///< null for a package version
+    control::ProgressStream *stream; ///< null for a package version or a download
 
     Task<ReleaseRecord> run();
+    Task<ReleaseRecord> inspect(std::shared_ptr<const QString> path) const;
     Task<ReleaseRecord> enter(ReleaseRecord release, QString path);
     Task<QStringList> replicate(const ReleaseRecord *release);
     void report(const QString &message, qint64 doneBytes) const
@@ -149,12 +165,16 @@ Task<ReleaseRecord> Publisher::run()
     });
     QD_CO_TRY(co_await upload);
     report("Verifying", request.sizeBytes);
-    auto inspect = onWorker<ReleaseRecord>(
-        [path = *staged, wanted = request, keys = services.keyDirectories](const auto &cancelled) {
-            return inspectUpload(*path, wanted, keys, cancelled);
-        });
-    QD_CO_TRY_ASSIGN(release, co_await inspect);
+    QD_CO_TRY_ASSIGN(release, co_await inspect(*staged));
     co_return co_await enter(*release, **staged);
+}
+
+Task<ReleaseRecord> Publisher::inspect(std::shared_ptr<const QString> path) const
+{
+    return onWorker<ReleaseRecord>([path = std::move(path), wanted = request,
+                                    keys = services.keyDirectories](const auto &cancelled) {
+        return inspectUpload(*path, wanted, keys, cancelled);
+    });
 }
 
 Task<ReleaseRecord> Publisher::enter(ReleaseRecord release, QString path)
@@ -212,6 +232,28 @@ Result<void> checkPublish(const api::ReleasePublish &request)
     if (request.version.isEmpty())
         return {};
     return parseVersion(request.version).map([](const auto &) {});
+}
+
+Result<Manifest> verifyStartOfFile(const QByteArray &start, const QStringList &keyDirectories)
+{
+    const QByteArrayList keys = loadPublicKeys(keyDirectories);
+    if (!delta::isDelta(start))
+        return verifyHeader(start.left(kHeaderBytes), keys);
+    QD_TRY_ASSIGN(prefix, delta::parsePrefix(start));
+    return verifyHeader(prefix->releaseHeader, keys);
+}
+
+Task<> publishDownload(
+    PublishServices services, api::ReleasePublish request, std::shared_ptr<const QString> path,
+    QString sha256)
+{
+    Publisher publisher{std::move(services), std::move(request), nullptr};
+    QD_CO_TRY_ASSIGN(inspected, co_await publisher.inspect(path));
+    if (inspected->sha256 != sha256)
+        co_return fail(code::corrupt, "The file's SHA-256 hash does not match");
+    QD_CO_TRY_ASSIGN(release, co_await publisher.enter(*inspected, *path));
+    publisher.services.published(*release);
+    co_return {};
 }
 
 Task<api::ReleaseProgress> publishRelease(

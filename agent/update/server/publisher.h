@@ -2,6 +2,7 @@
 #pragma once
 
 #include "agent/cluster/control/progress_stream.h"
+#include "agent/update/disk/release_file.h"
 #include "agent/update/server/release_files.h"
 
 namespace qd::update::server {
@@ -19,6 +20,13 @@ struct PublishServices {
 /// Checks what can be checked before the upload.
 Result<void> checkPublish(const api::ReleasePublish &request);
 
+/// Blocks. Checks the signature in the first delta::kPrefixBytes of a release or a delta.
+Result<Manifest> verifyStartOfFile(const QByteArray &start, const QStringList &keyDirectories);
+
+/// Publishes a staged file, if it has this SHA-256 hash.
+Task<> publishDownload(
+    PublishServices services, api::ReleasePublish request, std::shared_ptr<const QString> path,
+    QString sha256);
 /// One call of release.publish: receive, verify, copy to a second node, enter into the catalog.
 Task<api::ReleaseProgress> publishRelease(
     PublishServices services, api::ReleasePublish request, control::ProgressStream *stream);

@@ -40,9 +40,9 @@ public:
     void maintain();
     /// Whether a file may still have to be deleted.
     bool hasFiles() const;
+    QString pathOf(const QString &sha256) const { return m_directory + '/' + sha256; }
 
 private:
-    QString pathOf(const QString &sha256) const { return m_directory + '/' + sha256; }
     const ReleaseRecord *recordOf(const QString &sha256) const;
     QStringList liveCopies(const ReleaseRecord &release) const;
     void keep(const QString &sha256);

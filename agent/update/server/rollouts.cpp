@@ -128,7 +128,7 @@ Task<omaha::Response> Rollouts::exchange(Inquiry inquiry)
     response.isFault = request.hasUpdateCheck;
     const bool hasGroup =
         findBy(m_stored.catalog().groups, &GroupRecord::name, request.track) != nullptr;
-    if (m_stored.catalog().releases.isEmpty())
+    if (!isInUse(m_stored.catalog()))
         co_return refusal(request, "No release has been published");
     if (isExternal && !hasGroup)
         co_return response;

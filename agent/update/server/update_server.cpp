@@ -6,7 +6,7 @@
 #include "agent/update/server/engine/catalog.h"
 #include "agent/update/server/engine/views.h"
 #include "agent/update/server/http_endpoint.h"
-#include "agent/update/server/publisher.h"
+#include "agent/update/server/upstream.h"
 #include "shared/base/host_port.h"
 #include "shared/base/log.h"
 #include "shared/base/single_shot_timer.h"
@@ -26,7 +26,7 @@ class Service final : public UpdateServer {
 public:
     Service(const control::FeatureContext &context, const ServerSettings &settings);
 
-    bool hasReleases() const override { return !m_stored.catalog().releases.isEmpty(); }
+    bool hasReleases() const override { return isInUse(m_stored.catalog()); }
     bool hasPackageReleases() const override
     {
         return findBy(m_stored.catalog().releases, &ReleaseRecord::board, kPackageBoard) != nullptr;
@@ -73,11 +73,13 @@ private:
     control::EventSink &m_events;
     control::NodeLookup m_nodes;
     bool m_isWorker;
+    store::StoreClient &m_store;
     QStringList m_keyDirectories;
     StoredState m_stored;
     ReleaseFiles m_files;
     Rollouts m_rollouts;
     HttpEndpoint m_endpoint;
+    UpstreamFollower m_upstream;
     std::optional<http::Server> m_listener;
     rpc::Collection<Release> m_releases{&Release::id};
     rpc::Collection<UpdateChannel> m_channels{&UpdateChannel::name};
@@ -96,11 +98,14 @@ Service::Service(const control::FeatureContext &context, const ServerSettings &s
     , m_events(context.events)
     , m_nodes(context)
     , m_isWorker(context.isWorker)
-    , m_keyDirectories(settings.keyDirectories)
+    , m_store(context.store)
+    , m_keyDirectories(settings.boot.keyDirectories)
     , m_stored(context.store)
     , m_files(context, m_stored)
     , m_rollouts(context, m_stored)
     , m_endpoint(m_stored, m_files, m_rollouts)
+    , m_upstream(
+          {publishServices({}), context.events, settings.boot, settings.node, makeOwnSource(*this)})
 {
     serveReleases(context.methods);
     serveChannelsAndGroups(context.methods);
@@ -246,7 +251,11 @@ void Service::serveChannelsAndGroups(rpc::Methods &methods)
     serveRows(methods, api::kGroupList, api::kUpdateGroups, m_groups);
     serveTask(methods, api::kChannelSet, [this](const auto &change) {
         return changeChannel([this, change](Catalog &catalog) {
-            return setChannel(catalog, change, nowMs()).map([&change] { return change.name; });
+            auto done = setChannel(catalog, change, nowMs());
+            if (done && change.upstream)
+                done =
+                    followUpstream(catalog, change.name, *change.upstream, m_nodes.self(), nowMs());
+            return done.map([&change] { return change.name; });
         });
     });
     serveTask(methods, api::kChannelPromote, [this](const auto &promotion) {
@@ -446,6 +455,7 @@ void Service::tick()
     if (m_isWorker)
         return;
     m_files.maintain();
+    m_upstream.maintain(m_store.isLeader());
     if (!m_maintenance.isRunning())
         m_maintenance = m_rollouts.maintain().spawn(&m_tasks, ignore);
 }

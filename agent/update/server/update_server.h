@@ -2,7 +2,7 @@
 #pragma once
 
 #include "agent/cluster/control/feature.h"
-#include "agent/update/omaha/omaha.h"
+#include "agent/update/download/source.h"
 #include "shared/async/task.h"
 #include "shared/net/http/server.h"
 
@@ -12,7 +12,8 @@ namespace qd::update {
 class UpdateServer : public QObject {
     Q_OBJECT
 public:
-    /// Whether any release has been published. Until then the server writes nothing.
+    /// Whether any release has been published, or a channel has an upstream server. Until then the
+    /// server writes nothing.
     virtual bool hasReleases() const = 0;
     virtual bool hasPackageReleases() const = 0;
     /// Handles a request of this node, which is trusted to speak for its own machine ID.
@@ -28,9 +29,12 @@ Q_SIGNALS:
     void offerChanged(const QString &group);
 };
 
+std::unique_ptr<Source> makeOwnSource(UpdateServer &server);
+
 struct ServerSettings {
     QString listen;             ///< HOST:PORT of a listener for Omaha alone; empty: none
-    QStringList keyDirectories; ///< a published release must be signed by one of these keys
+    BootRecord boot;            ///< a published release must be signed by one of its keys
+    const SettingsSource &node; ///< the proxy and the rate limit for upstream servers
 };
 
 /// Also serves the methods and collections of shared/protocol/api/methods/releases.h.

@@ -184,7 +184,22 @@ Settings resolveSettings(const QList<ConfValues> &layers, bool hasSlots)
         if (!assigned && (settings.*key.error).isEmpty())
             settings.*key.error = assigned.error().text();
     }
+    for (const QString name : {"http_proxy", "https_proxy", "all_proxy", "no_proxy"}) {
+        if (const QString text = lookUpKeys(layers, {name, name.toUpper()}).text; !text.isEmpty())
+            settings.proxyVariables.insert(name, text);
+    }
     resolveProxy(settings, layers);
+    return settings;
+}
+
+Settings withServer(Settings settings, const QString &server)
+{
+    ConfValues variables;
+    for (const auto &[name, text] : settings.proxyVariables.asKeyValueRange())
+        variables.insert(name, {text, name.toUpper()});
+    settings.server = server;
+    settings.proxy.clear();
+    resolveProxy(settings, {variables});
     return settings;
 }
 

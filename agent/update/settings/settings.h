@@ -33,12 +33,15 @@ struct Settings {
     /// Why a setting is unusable. While these are set, the node does not check or reboot by itself.
     QString engineError;
     QString rebootError;
-    QString machineAlias; ///< MACHINE_ALIAS: the node's name on another server
+    QString machineAlias;                  ///< MACHINE_ALIAS: the node's name on another server
+    QMap<QString, QString> proxyVariables; ///< those that are set, for withServer()
 
     bool operator==(const Settings &) const = default;
 };
 
 QString strategyName(Strategy strategy);
+/// The settings with another SERVER, and the proxy for it.
+Settings withServer(Settings settings, const QString &server);
 
 /// The current settings of this node.
 class SettingsSource : public QObject {

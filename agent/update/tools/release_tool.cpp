@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/update/delta/make_delta.h"
 #include "agent/update/disk/disk_io.h"
 #include "agent/update/disk/system_disk.h"
 #include "agent/update/tools/commands.h"
@@ -73,6 +74,15 @@ Result<void> packRelease(const VerbArguments &arguments)
     return out->write(*header)
         .and_then([&] { return copyRange(image, 0, size, append); })
         .and_then([&] { return out->commit(); });
+}
+
+Result<void> writeDelta(const VerbArguments &arguments)
+{
+    const QStringList &paths = arguments.operands;
+    QD_TRY_ASSIGN(base, readFileBytes(paths[0], kHeaderBytes + kMaxImageBytes));
+    QD_TRY_ASSIGN(release, readFileBytes(paths[1], kHeaderBytes + kMaxImageBytes));
+    QD_TRY_ASSIGN(bytes, delta::makeDelta(*base, *release));
+    return replaceFile(paths[2], *bytes);
 }
 
 Result<QByteArray> readReleaseHeader(const QString &path)
@@ -159,6 +169,7 @@ int runReleaseTool(const QStringList &arguments)
          2,
          2,
          packRelease},
+        {"delta", "OLD.release NEW.release OUT", {}, {}, 3, 3, writeDelta},
         {"show", "FILE", {}, {}, 1, 1, showRelease},
         {"install",
          "--disk DISK --partition N FILE",

@@ -149,6 +149,8 @@ QVariantMap UpdatesModel::rollout() const
     QHash<QString, int> counts;
     QSet<QString> targets;
     std::vector<const NodeUpdate *> shown;
+    QHash<QString, QStringList> boards;
+    m_releases.forEach([&boards](const Release &each) { boards[each.version].append(each.board); });
     m_nodes.forEach([&](const NodeUpdate &node) {
         shown.push_back(&node);
         const Tone::Value tone = m_nodes.shownTone(node);
@@ -168,8 +170,8 @@ QVariantMap UpdatesModel::rollout() const
         const UpdateGroup *const group = m_groups.find(node.group);
         if (!followsClusterServer(node) || group == nullptr || group->targetVersion.isEmpty())
             return;
-        const QString suffix = u'/' + group->targetVersion;
-        if (m_releases.find(kPackageBoard + suffix) && !m_releases.find(node.board + suffix))
+        if (boards[group->targetVersion].contains(kPackageBoard) &&
+            isForOtherNodes(node.board, boards[group->targetVersion]))
             return;
         ++counts["targeted"];
         targets.insert(group->targetVersion);

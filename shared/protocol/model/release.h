@@ -14,6 +14,14 @@ inline constexpr QChar kExtraFileSeparator = u'+';
 /// The board of a package release, and of the nodes that install it with apt.
 inline constexpr QLatin1String kPackageBoard("quarterdeck-apt");
 
+/// A group may have both package and image nodes, and a version for only one kind. Whether a
+/// version with these boards is for the other kind; if not, a node without its file is left behind.
+inline bool isForOtherNodes(const QString &nodeBoard, const QStringList &boards)
+{
+    return !boards.isEmpty() && !boards.contains(nodeBoard) &&
+           (nodeBoard == kPackageBoard || boards == QStringList{kPackageBoard});
+}
+
 /// A published release. Collection `releases`, key `id`.
 struct Release {
     Q_GADGET
@@ -34,7 +42,7 @@ public:
     QString id; ///< board and version
     QString version;
     QString board;
-    QString format;       ///< "quarterdeck", "apt", or "crau" for Flatcar and CoreOS
+    QString format;       ///< "quarterdeck", "delta", "apt", or "crau" for Flatcar and CoreOS
     qint64 sizeBytes = 0; ///< of the file
     QString sha256;       ///< of the file, in hexadecimal
     QDateTime published;
@@ -57,6 +65,8 @@ struct UpdateChannel {
     Q_PROPERTY(QString next MEMBER next)
     Q_PROPERTY(bool builtIn MEMBER builtIn)
     Q_PROPERTY(QString failure MEMBER failure)
+    Q_PROPERTY(QString upstream MEMBER upstream)
+    Q_PROPERTY(QString upstreamError MEMBER upstreamError)
 
 public:
     QString name;
@@ -65,7 +75,9 @@ public:
     QDateTime updated;
     QString next; ///< the channel that it promotes to; empty: none
     bool builtIn = false;
-    QString failure; ///< why promoting its version needs `force`; empty: it does not
+    QString failure;       ///< why promoting its version needs `force`; empty: it does not
+    QString upstream;      ///< the URL of the update server that it follows; empty: none
+    QString upstreamError; ///< why the last check of that server failed
 
     bool operator==(const UpdateChannel &) const = default;
 };

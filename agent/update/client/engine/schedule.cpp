@@ -12,12 +12,13 @@ constexpr qint64 kHourMs = 60 * kMinuteMs;
 constexpr qint64 kDayMs = 24 * kHourMs;
 constexpr qint64 kMaxIntervalMs = 4 * kHourMs;
 
-} // namespace
-
+/// `first` doubled `count` times, up to `limit`.
 qint64 doubled(qint64 first, int count, qint64 limit)
 {
     return std::min(first << std::min(count, 24), limit);
 }
+
+} // namespace
 
 Schedule::Schedule(Random &random)
     : m_random(&random)

@@ -48,7 +48,4 @@ private:
     qint64 m_badUntil = 0;
 };
 
-/// `first` doubled `count` times, up to `limit`.
-qint64 doubled(qint64 first, int count, qint64 limit);
-
 } // namespace qd::update::client

@@ -144,6 +144,9 @@ Result<void> addRelease(Catalog &catalog, const ReleaseRecord &release, const QS
     }
     if (channel.isEmpty())
         return {};
+    if (release.format == kDeltaFormat &&
+        !findRelease(catalog, release.board.section(kExtraFileSeparator, 0, 0), release.version))
+        return invalid("Publish a delta without a channel, and then its release with one");
     return channelNamed(catalog, channel).and_then([&](const auto &) {
         return setChannel(catalog, {channel, release.version, {}}, release.publishedMs);
     });

@@ -348,12 +348,13 @@ omaha::Response decide(
     if (const QString reason = obstacle(group, release, request); !release || !reason.isEmpty()) {
         releaseUnstaged(ledger, request.machineId);
         omaha::Response response = refusal(request, reason);
-        // A group may have both package and image nodes, and a version for only one kind.
-        const bool isForOthers =
-            !release && (request.board == kPackageBoard ||
-                         findRelease(catalog, kPackageBoard, group.targetVersion));
-        response.isFault = !isForOthers && !group.targetVersion.isEmpty() &&
-                           needsUpdate(group, request.version) &&
+        QStringList boards;
+        for (const ReleaseRecord &each : catalog.releases) {
+            if (each.version == group.targetVersion)
+                boards.append(each.board);
+        }
+        response.isFault = !isForOtherNodes(request.board, boards) &&
+                           !group.targetVersion.isEmpty() && needsUpdate(group, request.version) &&
                            (!release || release->copies.isEmpty());
         return response;
     }

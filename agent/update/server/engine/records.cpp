@@ -19,6 +19,12 @@ findRelease(const Catalog &catalog, const QString &board, const QString &version
     return nullptr;
 }
 
+bool isInUse(const Catalog &catalog)
+{
+    const auto follows = [](const ChannelRecord &channel) { return channel.upstream.has_value(); };
+    return !catalog.releases.isEmpty() || std::ranges::any_of(catalog.channels, follows);
+}
+
 QString extraFileName(const QString &board)
 {
     const QString name = board.section(kExtraFileSeparator, 1);

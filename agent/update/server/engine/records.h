@@ -12,6 +12,7 @@ inline constexpr qsizetype kMaxRecordBytes = 1 << 20;
 
 inline const QStringList kBuiltInChannels{"alpha", "beta", "stable"};
 inline const QString kNativeFormat = QStringLiteral("quarterdeck");
+inline const QString kDeltaFormat = QStringLiteral("delta");
 inline const QString kCrauFormat = QStringLiteral("crau");
 inline const QString kDefaultCrauBoard = QStringLiteral("amd64-usr");
 
@@ -31,13 +32,24 @@ struct ReleaseRecord {
     bool operator==(const ReleaseRecord &) const = default;
 };
 
+/// The update server from which a channel takes its versions.
+struct Upstream {
+    QString url;
+    QString seed; ///< of the machine IDs that the cluster has there
+    qint64 setMs = 0;
+    QString error; ///< of the last check
+    QD_FIELDS(url, seed, setMs, error)
+    bool operator==(const Upstream &) const = default;
+};
+
 struct ChannelRecord {
     QString name;
     QString next;
     QString version;
     QString previousVersion;
     qint64 updatedMs = 0;
-    QD_FIELDS(name, next, version, previousVersion, updatedMs)
+    std::optional<Upstream> upstream;
+    QD_FIELDS(name, next, version, previousVersion, updatedMs, upstream)
     bool operator==(const ChannelRecord &) const = default;
 };
 
@@ -164,6 +176,8 @@ auto *findBy(List &list, QString Item::*field, const QString &value)
 
 const ReleaseRecord *
 findRelease(const Catalog &catalog, const QString &board, const QString &version);
+/// Whether there is a release, or an upstream server that may bring one.
+bool isInUse(const Catalog &catalog);
 /// The FILE of a board of the form BOARD+FILE.gz; otherwise empty.
 QString extraFileName(const QString &board);
 

@@ -107,7 +107,9 @@ UpdateChannel channelRow(const State &state, const ChannelRecord &channel)
         dateOf(channel.updatedMs),
         channel.next,
         kBuiltInChannels.contains(channel.name),
-        versionFailure(state, channel.version)};
+        versionFailure(state, channel.version),
+        channel.upstream.value_or(Upstream()).url,
+        channel.upstream.value_or(Upstream()).error};
 }
 
 UpdateGroup rolloutOf(const State &state, const GroupRecord &group, Origin origin, qint64 nowMs)

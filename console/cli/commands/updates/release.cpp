@@ -73,7 +73,7 @@ Applet releasePublishApplet()
     Applet applet = makeApplet(
         "release publish",
         "Publish a signed release or a package version, and start its rollout on a channel.",
-        {{"FILE", "a release file, a payload of Flatcar or CoreOS, or with --package a version"}},
+        {{"FILE", "a release, a delta, a Flatcar or CoreOS payload, or with --package a version"}},
         "quarterdeck-1.1.0.release --channel stable", publishReleaseFile);
     applet.options = {
         singleOption("channel", "NAME", "offer it on this channel (default: only store it)"),
@@ -127,6 +127,11 @@ void printChannels(Invocation &run, const api::Listing<UpdateChannel> &channels)
             printWarnings(
                 run.out(),
                 {channel.name + " offers " + channel.version + ", but " + channel.failure});
+        if (!channel.upstream.isEmpty())
+            run.out().note(visible(channel.name + " follows " + channel.upstream));
+        if (!channel.upstreamError.isEmpty())
+            printWarnings(
+                run.out(), {"The upstream of " + channel.name + ": " + channel.upstreamError});
     }
 }
 
@@ -134,7 +139,8 @@ void printChannel(Invocation &run, const UpdateChannel &channel)
 {
     run.out().line(visible(
         QStringLiteral("Channel %1 offers %2")
-            .arg(channel.name, channel.version.isEmpty() ? "no release" : channel.version)));
+            .arg(channel.name, channel.version.isEmpty() ? "no release" : channel.version) +
+        (channel.upstream.isEmpty() ? QString() : ", and follows " + channel.upstream)));
 }
 
 Applet releaseWithdrawApplet()
@@ -164,7 +170,7 @@ void setChannel(Invocation &run)
         return run.wrongUsage("VERSION is empty. To offer no release, use --clear.");
     const api::ChannelChange change{
         run.values().text("CHANNEL"), clears ? QString("") : optionalText(run, "VERSION"),
-        optionalText(run, "next")};
+        optionalText(run, "next"), optionalText(run, "upstream")};
     callAndPrint(run, api::kChannelSet, change, printChannel);
 }
 
@@ -179,6 +185,7 @@ Applet channelSetApplet()
         "Nodes that run a higher version keep it. To downgrade, use `qdctl update pin`.";
     applet.options = {
         {"next", "CHANNEL", "the channel that it promotes to; empty: none"},
+        {"upstream", "URL", "fetch its releases from this update server; empty: none"},
         {"clear", {}, "offer no release"}};
     return applet;
 }

@@ -227,9 +227,7 @@ private:
                 (!targeted.contains(row.group) || row.board.isEmpty() || !row.server.isEmpty()))
                 continue;
             const bool usesPackages = row.board == kPackageBoard;
-            const bool isForOthers =
-                !boards.contains(row.board) && (usesPackages || boards.contains(kPackageBoard));
-            if (!isUnknown && !boards.isEmpty() && isForOthers)
+            if (!isUnknown && isForOtherNodes(row.board, boards))
                 continue;
             // Debian's own updates may be waiting for a reboot.
             const bool isSettled = row.state == NodeUpdate::State::UpToDate ||

@@ -40,7 +40,8 @@ struct ChannelChange {
     QString name;
     std::optional<QString> version; ///< empty: offer nothing
     std::optional<QString> next;
-    QD_FIELDS(name, version, next)
+    std::optional<QString> upstream; ///< the URL of an update server to follow; empty: none
+    QD_FIELDS(name, version, next, upstream)
 };
 
 struct ChannelPromotion {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // The update engine on a real disk image, with a fake server, coordinator and settings.
 #include "agent/update/client/package_engine.h"
+#include "agent/update/delta/make_delta.h"
+#include "agent/update/disk/board.h"
 #include "shared/os/files.h"
 #include "tests/support/proof.h"
 
@@ -48,16 +50,18 @@ struct FakeServer : UpdateServer {
         co_return response;
     }
 
-    Task<QByteArray> read(QByteArray, qint64 offset, qint64 size) override
+    Task<QByteArray> read(QByteArray sha256, qint64 offset, qint64 size) override
     {
         if (offset >= failFrom && readFailures-- > 0)
             co_return fail(code::nodeUnreachable, QStringLiteral("The holder is down"));
-        const QByteArray bytes = file.mid(offset, std::min<qint64>(size, 100'000));
+        const QByteArray bytes =
+            (sha256 == "delta" ? delta : file).mid(offset, std::min<qint64>(size, 100'000));
         sentBytes += bytes.size();
         co_return bytes;
     }
 
     QByteArray file;
+    QByteArray delta;
     omaha::Update offer;
     QString holdReason;
     bool isDown = false;
@@ -116,8 +120,9 @@ struct Node {
             key.write(keys.publicKey);
     }
 
-    void
-    publish(const QString &version, const QString &board = kLocalBoard, qint64 size = kImageBytes)
+    void publish(
+        const QString &version, const QString &board = boardFor(kLocalBoard),
+        qint64 size = kImageBytes)
     {
         QByteArray image(size, 0);
         SeededRandom random(qHash(version, 0));
@@ -339,6 +344,7 @@ private Q_SLOTS:
         QTest::newRow("other key") << "sign" << 12;
         QTest::newRow("no header") << "not a Quarterdeck release" << 21;
         QTest::newRow("board") << "is for board" << 34;
+        QTest::newRow("architecture") << "is for board" << 34;
         QTest::newRow("version") << "contains version 3.0.0" << 34;
         QTest::newRow("size") << "announced" << 11;
         QTest::newRow("too large") << "slot holds only" << 11;
@@ -356,7 +362,10 @@ private Q_SLOTS:
         if (fault == "other key")
             node.keys = generateKeyPair().value();
         node.publish(
-            "3.0.0", fault == "board" ? kImageBoard : kLocalBoard,
+            "3.0.0",
+            fault == "board"
+                ? kImageBoard
+                : boardFor(kLocalBoard, fault == "architecture" ? "s390x" : nodeArchitecture()),
             fault == "too large" ? kSlotBytes : kImageBytes);
         if (fault == "corrupt")
             node.server.file[500'001] = 1;
@@ -378,6 +387,49 @@ private Q_SLOTS:
         QVERIFY(node.row().skippedVersions.isEmpty());
     }
 
+    void usesADeltaOrFallsBack_data()
+    {
+        QTest::addColumn<bool>("fallsBack");
+        QTest::newRow("good") << false;
+        for (const char *fault : {"damaged", "truncated", "forged", "other base", "other build"})
+            QTest::newRow(fault) << true;
+    }
+
+    void usesADeltaOrFallsBack()
+    {
+        QFETCH(bool, fallsBack);
+        const QByteArray fault = QTest::currentDataTag();
+        Node node;
+        FakeServer &server = node.server;
+        node.start();
+        QVERIFY(node.updatesTo("2.0.0"));
+        if (fault == "other base")
+            node.publish("2.0.0", node.row().board, 1'000);
+        const QByteArray base = server.file;
+        node.publish("3.0.0");
+        server.delta = delta::makeDelta(base, server.file).value();
+        if (fault == "other build") {
+            Manifest manifest = parseHeader(server.file.left(kHeaderBytes)).value();
+            manifest.notes = "rebuilt";
+            server.file.replace(0, kHeaderBytes, *signHeader(manifest, node.keys.privateKey));
+        }
+        if (fault == "damaged" || fault == "forged")
+            server.delta[fault == "forged" ? 200 : server.delta.size() - 100] ^= 1;
+        server.delta.chop(fault == "truncated" ? 1 : 0);
+        server.offer.sha256 = QCryptographicHash::hash(server.file, QCryptographicHash::Sha256);
+        server.offer.extraFiles = {{delta::fileName("2.0.0"), server.delta.size(), "delta"}};
+        server.sentBytes = 0;
+
+        QVERIFY(node.await(node.engine->check()) && node.reaches(State::NeedReboot));
+        QCOMPARE(node.world.kinds.contains("update.deltaFailed"), fallsBack);
+        QVERIFY(
+            fallsBack ? server.sentBytes > kImageBytes : server.sentBytes == server.delta.size());
+        QVERIFY(
+            node.disk.verify(3, {node.keys.publicKey}).value() ==
+            parseHeader(server.file.left(kHeaderBytes)).value());
+        QVERIFY(server.events.filter("3/0/").isEmpty());
+    }
+
     /// The disk after each step of an update that replaces a staged release.
     void survivesAStopAtAnyPoint()
     {
@@ -386,9 +438,9 @@ private Q_SLOTS:
         for (int step = 1; !isFinished; step += 1 + int(random.below(2))) {
             Node node;
             node.start();
-            node.publish("2.0.0", kLocalBoard, 1'000);
+            node.publish("2.0.0", boardFor(kLocalBoard), 1'000);
             QVERIFY(node.await(node.engine->check()) && node.reaches(State::NeedReboot));
-            node.publish("3.0.0", kLocalBoard, 600'000);
+            node.publish("3.0.0", boardFor(kLocalBoard), 600'000);
             int steps = 0;
             connect(node.engine.get(), &UpdateEngine::changed, [&] {
                 if (++steps == step)

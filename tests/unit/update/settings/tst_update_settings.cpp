@@ -162,6 +162,9 @@ private Q_SLOTS:
         QCOMPARE(resolved(base + "SERVER=http://10.1.2.3\nno_proxy=10.0.0.0/8").proxy, QString());
         const QString error = resolved(base + "ALL_PROXY=ftp://me:secret@a").engineError;
         QVERIFY(error.contains("ALL_PROXY") && !error.contains("secret"));
+        const Settings own = resolved("HTTPS_PROXY=tls:3\nNO_PROXY=example.org");
+        QCOMPARE(withServer(own, "https://up.example.com/").proxy, "http://tls:3");
+        QCOMPARE(withServer(own, "https://up.example.org/").proxy, QString());
     }
 
     void invalidWindowsAreRejected()

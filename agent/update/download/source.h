@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/update/server/update_server.h"
+#include "agent/update/omaha/omaha.h"
 #include "agent/update/settings/settings.h"
+#include "shared/async/task.h"
 
-namespace qd::update::client {
+namespace qd::update {
 
 inline constexpr qint64 kMaxPieceBytes = 512 * 1024;
 
@@ -23,8 +24,8 @@ public:
     virtual Task<Piece> read(omaha::Update offer, qint64 offset, qint64 size) = 0;
 };
 
-/// The server of `settings`, or else `own`.
-std::unique_ptr<Source> makeSource(const Settings &settings, UpdateServer &own);
+/// The server of `settings`.
+std::unique_ptr<Source> makeHttpSource(const Settings &settings);
 
 /// Reads a release file within the current rate limit, and retries after transfer errors.
 class Download {
@@ -33,7 +34,7 @@ public:
 
     /// Between 1 and `size` bytes.
     Task<QByteArray> read(qint64 offset, qint64 size);
-    Task<QByteArray> readHeader();
+    Task<QByteArray> readExactly(qint64 offset, qint64 size);
 
 private:
     Source &m_source;
@@ -41,4 +42,4 @@ private:
     const SettingsSource &m_settings;
 };
 
-} // namespace qd::update::client
+} // namespace qd::update

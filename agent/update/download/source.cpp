@@ -1,49 +1,19 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "agent/update/client/source.h"
+#include "agent/update/download/source.h"
 
-#include "agent/update/client/engine/schedule.h"
-#include "agent/update/disk/release_file.h"
 #include "shared/async/async.h"
 
 #include <QNetworkAccessManager>
 #include <QNetworkProxy>
 #include <QNetworkReply>
 
-namespace qd::update::client {
+namespace qd::update {
 namespace {
 
 constexpr int kStallTimeoutMs = 60'000;
 constexpr int kPieceWaitMs = 500;
+constexpr qint64 kFirstRetryMs = 125;
 constexpr int kMaxTransferFailures = 5; ///< in a row
-
-class OwnSource final : public Source {
-public:
-    explicit OwnSource(UpdateServer &server)
-        : m_server(server)
-    {
-    }
-
-    Task<omaha::Response> exchange(omaha::Request request) override
-    {
-        auto response = co_await m_server.exchange(request);
-        if (!response)
-            co_return fail(code::unreachable, response.error().text());
-        co_return response;
-    }
-
-    Task<Piece> read(omaha::Update offer, qint64 offset, qint64 size) override
-    {
-        const auto bytes = co_await m_server.read(offer.sha256, offset, size);
-        if (!bytes)
-            co_return fail(code::unreachable, bytes.error().text());
-        if (bytes->isEmpty())
-            co_return fail(code::corrupt, QStringLiteral("The release file is truncated"));
-        co_return Piece{bytes->left(size), bytes->size()};
-    }
-
-private:
-    UpdateServer &m_server;
-};
 
 /// curl's syntax: [SCHEME://][USER:PASSWORD@]HOST[:PORT]
 QNetworkProxy proxyOf(const QString &text)
@@ -190,10 +160,8 @@ private:
 
 } // namespace
 
-std::unique_ptr<Source> makeSource(const Settings &settings, UpdateServer &own)
+std::unique_ptr<Source> makeHttpSource(const Settings &settings)
 {
-    if (settings.server.isEmpty())
-        return std::make_unique<OwnSource>(own);
     return std::make_unique<HttpSource>(settings);
 }
 
@@ -217,7 +185,7 @@ Task<QByteArray> Download::read(qint64 offset, qint64 size)
             (piece.error().code != code::unreachable || ++failures >= kMaxTransferFailures))
             co_return fail(piece.error().during(QStringLiteral("Download failed")));
 
-        qint64 pauseMs = doubled(125, failures, 30'000);
+        qint64 pauseMs = kFirstRetryMs << failures;
         if (piece)
             pauseMs = rate > 0 ? (started + piece->receivedBytes * 1000 / rate).remainingTime() : 0;
         if (pauseMs > 0)
@@ -227,14 +195,14 @@ Task<QByteArray> Download::read(qint64 offset, qint64 size)
     }
 }
 
-Task<QByteArray> Download::readHeader()
+Task<QByteArray> Download::readExactly(qint64 offset, qint64 size)
 {
-    QByteArray header;
-    while (header.size() < kHeaderBytes) {
-        QD_CO_TRY_ASSIGN(bytes, co_await read(header.size(), kHeaderBytes - header.size()));
-        header += *bytes;
+    QByteArray all;
+    while (all.size() < size) {
+        QD_CO_TRY_ASSIGN(bytes, co_await read(offset + all.size(), size - all.size()));
+        all += *bytes;
     }
-    co_return header;
+    co_return all;
 }
 
-} // namespace qd::update::client
+} // namespace qd::update

@@ -1,0 +1,22 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/update/disk/board.h"
+
+#include <QSysInfo>
+
+namespace qd::update {
+
+QString nodeArchitecture()
+{
+    const QString name = QSysInfo::buildCpuArchitecture();
+    return name == u"x86_64" ? QStringLiteral("amd64") : name;
+}
+
+QString boardFor(const QString &board, const QString &architecture)
+{
+    const QString last = board.section(u'-', -1);
+    if (last == u"amd64" || last == u"arm64" || last == architecture)
+        return board.chopped(last.size()) + architecture;
+    return architecture == u"amd64" ? board : QString(board + u'-' + architecture);
+}
+
+} // namespace qd::update
