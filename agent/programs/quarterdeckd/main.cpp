@@ -9,6 +9,7 @@
 #include "shared/base/build_version.h"
 #include "shared/base/locale_warning.h"
 #include "shared/base/terminal_filter.h"
+#include "shared/os/epoll_dispatcher.h"
 
 #include <QCoreApplication>
 #include <QFileInfo>
@@ -92,6 +93,8 @@ int main(int argc, char **argv)
     const bool isChosen = qEnvironmentVariableIsSet(kNoGlib);
     if (!isChosen)
         qputenv(kNoGlib, "1");
+    if (isDaemon || isCalledEtcd(argv[0]))
+        qd::os::installEpollDispatcher();
     QCoreApplication app(argc, argv);
     if (!isChosen)
         qunsetenv(kNoGlib); // what this process starts chooses for itself
