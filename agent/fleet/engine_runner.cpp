@@ -28,6 +28,7 @@ EngineRunner::EngineRunner(
 {
     m_timer.setInterval(m_setup.intervalMs);
     connect(&m_timer, &QTimer::timeout, this, &EngineRunner::tick);
+    connect(&m_renewalTimer, &QTimer::timeout, this, &EngineRunner::noticeRenewal);
     connect(&m_mirror, &StoreMirror::changed, this, [this](bool decisive) {
         noticeOutage();
         m_lastChangeMs = m_clock.monotonicMs();
@@ -55,6 +56,7 @@ void EngineRunner::start()
 {
     m_startedMs = m_graceFromMs = m_lastChangeMs = m_clock.monotonicMs();
     m_timer.start();
+    m_renewalTimer.start(m_setup.intervalMs / 4);
     m_graceOver.start(m_setup.graceMs);
     const auto version =
         store::createRequest(m_mirror.state().keys().engineVersion(), QByteArray::number(kVersion));
@@ -66,6 +68,7 @@ void EngineRunner::stop()
 {
     m_stopped = true;
     m_timer.stop();
+    m_renewalTimer.stop();
     m_graceOver.stop();
     m_soon.stop();
     if (!leads())
@@ -123,9 +126,10 @@ void EngineRunner::claim()
             lease.version >= (outranks ? version : kVersion))
             return;
     }
-    const auto request = store::ifUnchanged(
+    auto request = store::ifUnchanged(
         putRequest(key, encode(LeaseDocument{m_setup.machineId, version}), m_setup.leaseSeconds),
         held ? held->node.modifiedIndex : 0);
+    request.keepAlive = leads();
     m_claiming = true;
     const qint64 sent = m_clock.monotonicMs();
     store::write(m_store, request).spawn(this, [this, sent](const Result<store::Event> &event) {
@@ -145,6 +149,16 @@ void EngineRunner::claimed(const Result<store::Event> &event, qint64 sentMs)
     m_leaseIndex = event->node.modifiedIndex;
     m_leadsUntilMs = sentMs + qint64(m_setup.leaseSeconds) * 1000;
     round();
+}
+
+/// A renewal need not cause an event, but it moves the lease's expiration.
+void EngineRunner::noticeRenewal()
+{
+    const auto lease = m_store.getLocal({.key = m_mirror.state().keys().lease()});
+    if (!lease || std::exchange(m_leaseEndUs, lease->node.expirationUs) == lease->node.expirationUs)
+        return;
+    noticeOutage();
+    m_lastChangeMs = m_clock.monotonicMs();
 }
 
 /// While the store works, every renewal of the scheduler's lease is a change. After an outage,

@@ -66,6 +66,7 @@ private:
     void informPlanner();
     template <class Listener>
     void tell(Listener &listener, const QSet<QString> &machines, const QSet<QString> &units) const;
+    void noticeRenewal();
     void noticeOutage();
     bool isStarting() const;
     bool awaitsMachines() const;
@@ -91,6 +92,8 @@ private:
     PodSource m_podSource;
     std::optional<qint64> m_podsSinceMs;
     QTimer m_timer;
+    QTimer m_renewalTimer;
+    std::optional<qint64> m_leaseEndUs;
     SingleShotTimer m_graceOver{[this] { round(); }};
     SingleShotTimer m_soon;           ///< a unit that was moved may run by now
     QSet<QString> m_seen;             ///< machines that have been there since the start

@@ -111,12 +111,15 @@ void Presence::beat()
     const QString key = m_keys.machineObject(m_self.id);
     const qint64 until = m_extendToMs;
     const int ttl = int(std::max<qint64>(m_ttl, (until - sent + 999) / 1000));
-    const store::WriteRequest request = m_there && document == m_written
-                                            ? refreshRequest(key, document, ttl)
-                                            : putRequest(key, document, ttl);
+    const bool isRenewal = m_there && document == m_written;
+    store::WriteRequest request =
+        isRenewal ? refreshRequest(key, document, ttl) : putRequest(key, document, ttl);
+    request.keepAlive = isRenewal && ttl == m_ttl;
     store::write(m_store, request)
-        .spawn(this, [this, sent, until, document](const Result<store::Event> &event) {
+        .spawn(this, [this, sent, until, document, isRenewal](const Result<store::Event> &event) {
             m_inFlight = false;
+            if (event && isRenewal && !m_there)
+                return beat(); // there() needs the index of a new write
             const bool isPaused = isStorePaused(m_store, event);
             if (isPaused || (!event && !m_there))
                 Q_EMIT storeUnwritable();

@@ -8,8 +8,9 @@ namespace qd::fleet {
 namespace {
 
 const QString kSilentDirectory = QStringLiteral("/_qd/silent");
-/// A mark outlives the presence, so that the worker never counts as alive in between.
-constexpr qint64 kMarkMarginSeconds = 10;
+/// A mark outlives the presence, so that the worker never counts as alive in between. A change of
+/// leader restarts the presence's TTL.
+constexpr qint64 kMarkMarginSeconds = 120;
 
 } // namespace
 

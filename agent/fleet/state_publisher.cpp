@@ -149,6 +149,7 @@ void StatePublisher::renewBatch(QStringList keys)
     store::WriteRequest request =
         refreshRequest(keys.last(), m_entries.value(keys.last()).sent, m_ttlSeconds);
     request.renews = keys.first(keys.size() - 1);
+    request.keepAlive = true;
     ++m_renewalsInFlight;
     const qint64 now = m_clock.monotonicMs();
     store::write(m_store, request)

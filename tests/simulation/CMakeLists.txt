@@ -20,6 +20,7 @@ qd_test(tst_simulation_mutants SOURCES tst_mutants.cpp LINKS qd_simulation TIMEO
 qd_test(tst_simulation_recovery SOURCES tst_recovery.cpp stories.h LINKS qd_simulation TIMEOUT 240 LABEL simulation)
 qd_test(tst_simulation_damage SOURCES tst_damage.cpp stories.h LINKS qd_simulation LABEL simulation)
 qd_test(tst_simulation_clocks SOURCES tst_clocks.cpp stories.h LINKS qd_simulation LABEL simulation)
+qd_test(tst_simulation_keep_alive SOURCES tst_keep_alive.cpp stories.h LINKS qd_simulation LABEL simulation)
 qd_test(tst_simulation_full_log SOURCES tst_full_log.cpp LINKS qd_simulation LABEL simulation)
 qd_test(tst_simulation_v3 SOURCES tst_v3.cpp stories.h LINKS qd_simulation LABEL simulation)
 qd_test(tst_linearizability SOURCES tst_linearizability.cpp LINKS qd_simulation LABEL simulation)

@@ -41,6 +41,10 @@ public:
     quint64 sum() const override { return store::mixed(m_keyspace.sum() + m_hash, m_last); }
     Result<void> restore(QByteArrayView bytes) override;
     bool hasExpirations() const override { return m_keyspace.hasExpirations(); }
+    qint64 nextExpiryUs() const override { return m_keyspace.nextExpiryUs(); }
+    store::KeptKeys *keptKeys() override { return m_keyspace.keptKeys(); }
+    void setReadClock(qint64 us) override { m_keyspace.setReadClock(us); }
+    bool isFrozen() const override { return m_keyspace.isFrozen(); }
     qint64 aheadUs() const override { return m_keyspace.aheadUs(); }
 
     quint64 index() const { return m_keyspace.index(); }

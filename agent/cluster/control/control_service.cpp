@@ -375,8 +375,8 @@ void ControlService::gatherNodes(const QList<Member> &members)
         const auto it = present.constFind(member.nodeId);
         Renewal &seen = m_seen[member.nodeId];
         if (it != present.constEnd()) {
-            if (seen.index != it->index)
-                seen = {it->index, now, qint32(it->ttl)};
+            if (seen.index != it->index || seen.expirationUs != it->expirationUs)
+                seen = {it->index, now, qint32(it->ttl), it->expirationUs};
             node.presence = seen.lasts;
             node.state = Node::State::Ready;
             node.version = it->object.value(QLatin1String("Version")).toString();

@@ -76,6 +76,7 @@ private:
         quint64 index = 0; ///< of its key
         QDateTime at;      ///< the date here
         qint32 lasts = 0;  ///< seconds
+        qint64 expirationUs = 0;
     };
     QHash<QString, Renewal> m_seen;
     QSet<QString> m_asking;                           ///< nodes whose raft status is on its way

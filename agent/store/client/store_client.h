@@ -94,6 +94,10 @@ struct WriteRequest {
     /// them changes, and no event tells of it. When one is not there, nothing is written (error 100
     /// names it).
     QStringList renews = {};
+    /// For a periodic write that compares the key and changes only TTLs. The store may then grant
+    /// it without a log entry or an event, and the key may outlive its TTL by that long again after
+    /// a change of leader. Of the response, only the key and its modified index are meaningful.
+    bool keepAlive = false;
 };
 
 struct WatchRequest {

@@ -11,6 +11,7 @@ Result<Event> Keyspace::apply(raft::Index index, raft::Term term, const Command 
     if (m_isFrozen && command.write.key != kFreezeKey)
         return fail(code::noLeader, QStringLiteral("the store is being migrated to etcd"));
     m_clockUs = std::max(m_clockUs, command.clockUs);
+    m_tree.keptKeys().setClock(m_clockUs);
     if (command.aheadUs)
         m_tree.setAhead(*command.aheadUs);
     if (command.type == CommandType::Sync) {
@@ -79,14 +80,20 @@ Result<Event> Keyspace::write(Operation operation, const Command &command, QStri
     return fail(code::unsupported, QStringLiteral("unknown write type"));
 }
 
+/// Never past an expiry that is not committed, so that a key that exists has time left.
+qint64 Keyspace::readClockUs() const
+{
+    return std::max(m_clockUs, std::min(m_readClockUs, m_tree.nextExpiryUs() - 1));
+}
+
 Result<Event> Keyspace::get(const GetRequest &request) const
 {
-    return m_tree.get(request.key, request.recursive, m_clockUs);
+    return m_tree.get(request.key, request.recursive, readClockUs());
 }
 
 Result<quint64> Keyspace::walk(const GetRequest &request, NodeVisitor &visitor) const
 {
-    return m_tree.walk(request.key, request.recursive, m_clockUs, visitor);
+    return m_tree.walk(request.key, request.recursive, readClockUs(), visitor);
 }
 
 Statistics Keyspace::statistics() const
@@ -127,6 +134,7 @@ Result<void> Keyspace::restore(QByteArrayView bytes)
     if (!reader.ok() || !reader.atEnd() || !isTime(aheadUs))
         return fail(code::corrupt, QStringLiteral("cannot decode the store's state"));
     m_hub.clear(m_tree.index());
+    m_tree.keptKeys().setClock(std::min(clockUs, kEndOfTimeUs));
     if (const auto restored = m_tree.restore(tree); !restored)
         return restored;
     m_clockUs = clockUs;

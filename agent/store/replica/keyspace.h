@@ -35,6 +35,10 @@ public:
     quint64 sum() const override;
     Result<void> restore(QByteArrayView bytes) override;
     bool hasExpirations() const override { return m_tree.hasExpirations(); }
+    qint64 nextExpiryUs() const override { return m_tree.nextExpiryUs(); }
+    KeptKeys *keptKeys() override { return &m_tree.keptKeys(); }
+    void setReadClock(qint64 us) override { m_readClockUs = us; }
+    bool isFrozen() const override { return m_isFrozen; }
     qint64 byteCount() const override { return m_tree.byteCount(); }
     qint64 historyBytes() const override { return m_hub.historyBytes(); }
     qint64 aheadUs() const override { return m_tree.ahead(); }
@@ -48,11 +52,13 @@ public:
 private:
     Result<Event> write(Operation operation, const Command &command, QStringList *removed);
     void expire(raft::Index index, raft::Term term);
+    qint64 readClockUs() const;
 
     Tree m_tree;
     WatchHub m_hub;
     bool m_isFrozen = false; ///< whether kFreezeKey exists
     qint64 m_clockUs = 0;    ///< committed
+    qint64 m_readClockUs = 0;
     Statistics m_statistics; ///< of this process: no part of the state
 };
 

@@ -121,10 +121,11 @@ void Replica::tick()
         m_rateBase = m_proposals;
         m_rateSinceMs = now;
         if (m_lastSum.index != 0)
-            tellMembers(m_lastSum);
+            sendToMembers(encode(m_lastSum));
     }
     expireRequests();
     commitClock();
+    tickKeepAlive();
     compactV3();
     continuePurge();
     wake();
@@ -137,6 +138,7 @@ void Replica::pump()
         return;
     m_awake = true; // what comes up meanwhile is seen to here, not in a turn of its own
     noteLeader();
+    startRenewals();
     startSharedRead();
     while (!m_failed && m_raft->hasReady()) {
         handle(m_raft->takeReady());
@@ -180,6 +182,8 @@ void Replica::receive(NodeId from, PeerKind kind, QByteArrayView payload)
         if (const auto state = decodeStateHash(payload)) {
             m_states.tell(from, *state);
             judgeStates();
+        } else if (const auto frame = decodeRenewalFrame(payload)) {
+            receiveRenewals(from, *frame);
         }
     } else if (kind == PeerKind::NoSpace) {
         m_space.hear(from, payload == kCritical, m_world.clock.monotonicMs());
@@ -536,18 +540,17 @@ void Replica::checkpoint()
 void Replica::tellState(const StateHash &state)
 {
     m_states.tell(m_options.raft.id, state);
-    tellMembers(state);
+    sendToMembers(encode(state));
     judgeStates();
 }
 
-void Replica::tellMembers(const StateHash &state)
+void Replica::sendToMembers(const QByteArray &stateFrame)
 {
-    const QByteArray frame = encode(state);
     for (const std::vector<NodeId> *group :
          {&m_appliedMembership.voters, &m_appliedMembership.learners}) {
         for (const NodeId member : *group) {
             if (member != m_options.raft.id)
-                m_world.peers.send(member, PeerKind::State, frame);
+                m_world.peers.send(member, PeerKind::State, stateFrame);
         }
     }
 }

@@ -8,6 +8,7 @@
 #include "agent/store/replica/first_start.h"
 #include "agent/store/replica/peer_traffic.h"
 #include "agent/store/replica/peer_transport.h"
+#include "agent/store/replica/renewal_frame.h"
 #include "agent/store/replica/replica_faults.h"
 #include "agent/store/replica/request_window.h"
 #include "agent/store/replica/space_watch.h"
@@ -231,6 +232,16 @@ private:
         Done done;             ///< null: none is waiting
     };
 
+    struct KeepAlive {
+        std::map<raft::NodeId, qint64> heardMs; ///< each member's last RenewalFrame
+        std::vector<std::pair<quint64, WriteRequest>> queued;
+        qint64 startedMs = 0; ///< the last batch
+        qint64 announcedMs = 0;
+        StoreClock leaderTime;       ///< as announced; only for showing TTLs
+        raft::Term clockTerm = 0;    ///< in which this member took over the clock
+        raft::Term deadlineTerm = 0; ///< and the deadlines
+    };
+
     Result<raft::Restored> recover();
     Result<void> createLog();
     void wake();
@@ -261,7 +272,7 @@ private:
     void noteRemoval();
     void checkpoint();
     void tellState(const StateHash &state);
-    void tellMembers(const StateHash &state);
+    void sendToMembers(const QByteArray &stateFrame);
     void judgeStates();
     void alarm(Alarm::Kind kind, raft::NodeId member, const QString &sentence);
     void watchSpace();
@@ -288,6 +299,23 @@ private:
     wal::Snapshotter::Keep snapshotsToKeep() const;
     Result<void> findLogSpace(qsizetype valueBytes);
     void trimHistory();
+
+    // keep_alive.cpp
+    bool allKeepAlive() const;
+    bool mayKeepAlive(const WriteRequest &request) const;
+    void startRenewals();
+    void grantRenewals(const std::vector<std::pair<quint64, WriteRequest>> &requests);
+    void applyRenewals(const RenewalFrame &frame);
+    void receiveRenewals(raft::NodeId from, const RenewalFrame &frame);
+    std::vector<Command> unappliedCommands() const;
+    void tickKeepAlive();
+    void handOverClock(bool hasLed);
+    void takeOverClock();
+    qint64 readClockUs() const;
+    bool endReservations();
+    /// About that time, but never one that looks like a reservation.
+    static qint64 ordinaryExpiry(qint64 atUs);
+    qint64 clockIntervalMs();
 
     // purge.cpp
     void continuePurge();
@@ -355,6 +383,7 @@ private:
     DiskQuota m_quota;
     Compaction m_compaction;
     Purge m_purge;
+    KeepAlive m_keepAlive;
     qint64 m_spaceSinceMs = 0; // it was looked at
     std::map<raft::Index, QByteArray> m_received;
     raft::Membership m_appliedMembership; // what a snapshot says: committed, unlike raft's own

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "agent/store/replica/keyspace.h"
 #include "agent/store/replica/replica.h"
+#include "agent/store/v2/kept_keys.h"
 #include "shared/base/bytes.h"
 
 namespace qd::store {
@@ -20,12 +20,6 @@ Result<void> tooLate()
     return fail(
         code::unknownOutcome, QStringLiteral("the outcome of the write is unknown: too many writes "
                                              "were applied since it was first sent"));
-}
-
-/// Whether a migration has frozen the store. No key can be renewed then, so the clock stops.
-bool isFrozenForMigration(const StateMachine &machine)
-{
-    return machine.get({kFreezeKey}).has_value();
 }
 
 } // namespace
@@ -162,10 +156,12 @@ void Replica::noteLeader()
     m_leaderChanges += m_raft->leader() != kNobody && m_raft->leader() != m_leader ? 1 : 0;
     if (m_leader != kNobody)
         m_leaderlessSinceMs = m_world.clock.monotonicMs();
+    const bool hasLed = m_leader == m_options.raft.id;
     m_leader = m_raft->leader();
     m_leaderTerm = m_raft->term();
     m_leaderSinceUs = m_leader == kNobody ? 0 : m_world.clock.wallUs();
     noteFollowers();
+    handOverClock(hasLed);
     for (auto &[id, pending] : m_pending)
         pending.sent = false;
     for (auto &[context, reading] : m_readings)
@@ -307,10 +303,20 @@ Result<void> Replica::proposeWrite(quint64 id, const WriteRequest &request)
     Command command = timed();
     command.requestId = id;
     command.write = request;
-    if (command.write.ttl) {
+    command.write.keepAlive = false;
+    if (mayKeepAlive(request)) {
+        if (m_world.machine.keptKeys()->covers(request, command.clockUs)) {
+            m_keepAlive.queued.emplace_back(id, request);
+            return {};
+        }
+        command.write.refresh = true;
+        command.write.value.clear();
+        command.expirationUs = KeptKeys::reservation(command.clockUs, *request.ttl);
+    } else if (command.write.ttl) {
         // A time too far away to count is for ever in all but name.
         const qint64 seconds = std::clamp<qint64>(*command.write.ttl, 0, kEndOfTimeUs / 1'000'000);
-        command.expirationUs = std::min(kEndOfTimeUs, command.clockUs + seconds * 1'000'000);
+        command.expirationUs =
+            ordinaryExpiry(std::min(kEndOfTimeUs, command.clockUs + seconds * 1'000'000));
     }
     const auto index = m_raft->propose(encodeCommand(command));
     if (!index)
@@ -452,8 +458,9 @@ void Replica::expireRequests()
 /// The store's time, as this leader has it go on.
 qint64 Replica::leaderClockUs()
 {
+    takeOverClock();
     const qint64 now = m_world.clock.monotonicMs();
-    if (isFrozenForMigration(m_world.machine)) // rejected writes carry the time too
+    if (m_world.machine.isFrozen()) // rejected writes carry the time too
         m_time.stand(now);
     const qint64 us = m_time.hasBegun() ? m_time.at(now) : m_world.clock.wallUs();
     m_time.heard(std::max(us, m_clockUs), now);
@@ -477,13 +484,15 @@ void Replica::commitClock()
 {
     const qint64 now = m_world.clock.monotonicMs();
     // Also on a follower, whose clock would otherwise jump ahead if it became the leader.
-    if (!findRoom() || isFrozenForMigration(m_world.machine))
+    if (!findRoom() || m_world.machine.isFrozen())
         return m_time.stand(now); // with the writes: who cannot renew a key does not lose it
     if (!isLeader())
         return;
     leaderClockUs(); // it goes on, also while nobody needs it
     if (now - m_lastClockMs < m_options.clockEveryMs ||
         !(m_world.machine.hasExpirations() || m_v3.hasLeases()))
+        return;
+    if (!endReservations() && now - m_lastClockMs < clockIntervalMs())
         return;
     m_lastClockMs = now;
     Command command = timed();

@@ -7,6 +7,8 @@
 
 namespace qd::store {
 
+class KeptKeys;
+
 /// What the replicated log drives. Deterministic: the same commands in the same order give the same
 /// state and the same bytes on every member (architecture.md 4).
 class StateMachine {
@@ -24,6 +26,14 @@ public:
     virtual Result<void> restore(QByteArrayView bytes) = 0;
     /// Whether anything has a time to live: only then the leader's clock is committed.
     virtual bool hasExpirations() const = 0;
+    /// The earliest of them, or any earlier time.
+    virtual qint64 nextExpiryUs() const { return 0; }
+    /// Null: every renewal needs a log entry.
+    virtual KeptKeys *keptKeys() { return nullptr; }
+    /// The store's time between entries, from which reads count TTLs. It is no part of the state.
+    virtual void setReadClock(qint64) {}
+    /// Whether a migration has frozen the store. No key can be renewed then, so the clock stops.
+    virtual bool isFrozen() const { return false; }
     /// About so much save() writes.
     virtual qint64 byteCount() const { return 0; }
     /// The values in the event history, which save() writes as well.

@@ -57,7 +57,7 @@ Result<kv::Response> Replica::readV3(const kv::Request &request)
     Q_ASSERT(kv::effectOf(request) <= kv::Effect::Read);
     if (auto cost = m_v3.checkCost(request); !cost)
         return fail(std::move(cost.error()));
-    return m_v3.execute(request, {.clockUs = m_time.at(m_world.clock.monotonicMs())});
+    return m_v3.execute(request, {.clockUs = readClockUs()});
 }
 
 kv::Status Replica::v3Status() const
@@ -212,8 +212,7 @@ void Replica::applyV3(raft::Index index, const Command &command)
     const auto waiting = m_pending.find(command.requestId);
     const bool isAwaited = waiting != m_pending.end();
     // A migration to etcd freezes the store. It starts only while there are no v3 keys.
-    const bool isFrozen = m_v3.status().keys == 0 &&
-                          m_world.machine.get({QStringLiteral("/_qd/migration")}).has_value();
+    const bool isFrozen = m_world.machine.isFrozen() && m_v3.status().keys == 0;
     Result<kv::Response> response =
         isFrozen ? fail(code::unsupported, QStringLiteral("the store is being migrated to etcd"))
                  : m_v3.execute(*request, {m_clockUs, command.requestId, isAwaited});

@@ -25,6 +25,7 @@ enum Flag : quint16 {
     kPrevExistTrue = 64,
     kPrevValue = 128,
     kRenews = 256,
+    kKeepAlive = 512, ///< older agents ignore it
 };
 
 void writeRequest(ByteWriter &writer, const WriteRequest &request)
@@ -40,6 +41,7 @@ void writeRequest(ByteWriter &writer, const WriteRequest &request)
     set(request.prevExist.value_or(false), kPrevExistTrue);
     set(request.prevValue.has_value(), kPrevValue);
     set(!request.renews.isEmpty(), kRenews);
+    set(request.keepAlive, kKeepAlive);
     writer.u8(quint8(request.kind));
     writer.number<quint16>(flags);
     writer.text(request.key);
@@ -73,6 +75,7 @@ bool readRequest(ByteReader &reader, WriteRequest &request)
     request.recursive = flags & kRecursive;
     request.refresh = flags & kRefresh;
     request.ttlGiven = flags & kTtlGiven;
+    request.keepAlive = flags & kKeepAlive;
     if (flags & kTtl)
         request.ttl = ttl;
     if (flags & kPrevExist)

@@ -229,9 +229,11 @@ void Tree::setExpiry(Item &item, const std::optional<qint64> &atUs)
 {
     if (item.expireUs != 0)
         m_expiring.erase(&item);
+    m_kept.remove(item);
     item.expireUs = atUs.value_or(0);
     if (item.expireUs != 0)
         m_expiring.insert(&item);
+    m_kept.add(item);
 }
 
 template <class N>
@@ -245,6 +247,17 @@ void Tree::fillExpiry(N &node, const Item &item, qint64 nowUs) const
     const qint64 seconds = left / 1'000'000 + (left % 1'000'000 > 0 ? 1 : 0);
     if (seconds != 0)
         node.ttl = seconds;
+}
+
+template <class N>
+void Tree::fillDeadline(N &node, const Item &item, qint64 nowUs) const
+{
+    const auto deadlineUs = m_kept.deadlineOf(item);
+    if (!deadlineUs)
+        return fillExpiry(node, item, nowUs);
+    node.expirationUs = *deadlineUs + m_aheadUs;
+    node.ttl = std::clamp<qint64>(
+        (*deadlineUs - nowUs + 999'999) / 1'000'000, 1, KeptKeys::ttlOf(item.expireUs));
 }
 
 Node Tree::shallow(const Item &item, qint64 nowUs) const
@@ -271,7 +284,7 @@ void Tree::listInto(Node &node, const Item &item, bool recursive, qint64 nowUs) 
         entry.dir = child.isDir();
         entry.createdIndex = child.created;
         entry.modifiedIndex = child.modified;
-        fillExpiry(entry, child, nowUs);
+        fillDeadline(entry, child, nowUs);
         if (recursive && child.isDir())
             listInto(entry, child, true, nowUs);
         node.children.push_back(std::move(entry));
@@ -281,6 +294,7 @@ void Tree::listInto(Node &node, const Item &item, bool recursive, qint64 nowUs) 
 Node Tree::shown(const Item &item, bool recursive, qint64 nowUs) const
 {
     Node node = shallow(item, nowUs);
+    fillDeadline(node, item, nowUs);
     if (item.isDir())
         listInto(node, item, recursive, nowUs);
     return node;
@@ -314,7 +328,7 @@ void Tree::pass(
     const Item &item, QByteArray &path, Levels below, qint64 nowUs, NodeVisitor &visitor) const
 {
     PassedNode node{path, item.value(), item.isDir(), item.created, item.modified, {}, {}};
-    fillExpiry(node, item, nowUs);
+    fillDeadline(node, item, nowUs);
     visitor.enter(node);
     if (item.isDir() && below != Levels::None) {
         const qsizetype own = path.size();
@@ -619,6 +633,7 @@ Result<void> Tree::restore(QByteArrayView bytes)
 {
     const auto clear = [this] {
         m_expiring.clear();
+        m_kept.clear();
         m_root->children().clear();
         m_index = 0;
         m_count = 0;
@@ -647,6 +662,7 @@ Result<void> Tree::restore(QByteArrayView bytes)
         note(*placed);
         if (placed->expireUs != 0)
             m_expiring.insert(placed);
+        m_kept.add(*placed);
         if (placed->isDir())
             folders.push_back(placed);
     }

@@ -3,6 +3,7 @@
 
 #include "agent/store/client/store_client.h"
 #include "agent/store/v2/item.h"
+#include "agent/store/v2/kept_keys.h"
 #include "shared/base/bytes.h"
 
 #include <set>
@@ -61,6 +62,11 @@ public:
     /// Removes the next thing that has expired by then; nothing when nothing has.
     std::optional<Event> expireNext(qint64 byUs, QStringList *removed);
     bool hasExpirations() const { return !m_expiring.empty(); }
+    qint64 nextExpiryUs() const
+    {
+        return m_expiring.empty() ? kEndOfTimeUs : (*m_expiring.begin())->expireUs;
+    }
+    KeptKeys &keptKeys() { return m_kept; }
     /// So far the calendar, by which expirations are shown, is ahead of the time that is said here.
     void setAhead(qint64 us) { m_aheadUs = us; }
     qint64 ahead() const { return m_aheadUs; }
@@ -76,6 +82,8 @@ public:
     qint64 byteCount() const { return m_bytes; }
 
 private:
+    friend class KeptKeys;
+
     struct ByExpiry {
         bool operator()(const Item *a, const Item *b) const;
         static int depth(const Item *item);
@@ -98,6 +106,9 @@ private:
     static quint32 placeOf(const Item &item);
     template <class N>
     void fillExpiry(N &node, const Item &item, qint64 nowUs) const;
+    /// For reads. Events are replicated state, and so cannot show a deadline that is in memory.
+    template <class N>
+    void fillDeadline(N &node, const Item &item, qint64 nowUs) const;
     enum class Levels { None, One, All }; ///< of what a directory holds
     void pass(
         const Item &item, QByteArray &path, Levels below, qint64 nowUs, NodeVisitor &visitor) const;
@@ -115,6 +126,7 @@ private:
     qint64 m_bytes = 0;
     qint64 m_aheadUs = 0;
     std::set<Item *, ByExpiry> m_expiring;
+    KeptKeys m_kept{*this};
 };
 
 } // namespace qd::store

@@ -37,6 +37,11 @@ public:
     Status status() const;
     qint64 byteCount() const;
     bool hasLeases() const { return m_leases.count() > 0; }
+    qint64 nextExpiryUs() const
+    {
+        return hasLeases() ? m_leases.byDeadline().begin()->first
+                           : std::numeric_limits<qint64>::max();
+    }
     /// A checksum of what save() writes, updated with each write.
     quint64 sum() const { return store::mixed(m_history.sum(), m_leases.sum()); }
     void save(ByteWriter &out) const;

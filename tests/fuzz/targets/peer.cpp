@@ -3,6 +3,7 @@
 #include "agent/store/peer/snapshot_frames.h"
 #include "agent/store/peer/snapshot_inbox.h"
 #include "agent/store/raft/message.h"
+#include "agent/store/replica/renewal_frame.h"
 #include "tests/fuzz/target.h"
 
 namespace qd::fuzz {
@@ -133,6 +134,24 @@ Target raftMessageTarget()
         return QByteArrayList{raft::encodeMessage(append()), raft::encodeMessage(snapshot())};
     };
     return {"raft-message", seeds, readMessage};
+}
+
+Target renewalFrameTarget()
+{
+    const auto seeds = [] {
+        return QByteArrayList{store::encode(store::RenewalFrame{1'000, {{1, 2, {"/a", "/b"}}}})};
+    };
+    const auto read = [](const QByteArray &input) -> Finding {
+        const auto frame = store::decodeRenewalFrame(input);
+        if (!frame)
+            return {{}, "refused"};
+        const auto again = store::decodeRenewalFrame(store::encode(*frame));
+        const bool isSame = again && again->renewals.size() == frame->renewals.size();
+        return {
+            isSame ? QString() : QStringLiteral("encoding changes the frame"),
+            QByteArray::number(qulonglong(frame->renewals.size()))};
+    };
+    return {"renewal-frame", seeds, read};
 }
 
 Target snapshotShipTarget()
