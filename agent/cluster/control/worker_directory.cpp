@@ -95,12 +95,14 @@ void WorkerDirectory::load(const store::Node &node)
     // An unreadable record matches no key, but stays listed so that it can be removed.
     m_records.insert(nodeId, record.value_or(WorkerRecord()));
     m_indexes.insert(nodeId, node.modifiedIndex);
+    m_members.clear();
 }
 
 void WorkerDirectory::reset(const store::Node *root)
 {
     m_records.clear();
     m_indexes.clear();
+    m_members.clear();
     if (root) {
         for (const store::Node &node : root->children)
             load(node);
@@ -122,6 +124,7 @@ void WorkerDirectory::apply(const store::Event &event)
     const QString nodeId = event.node.key.section(u'/', -1);
     m_records.remove(nodeId);
     m_indexes.remove(nodeId);
+    m_members.clear();
     Q_EMIT changed();
     Q_EMIT revoked();
 }
@@ -146,7 +149,17 @@ QList<Member> WorkerDirectory::withWorkers(QList<Member> members) const
 
 QList<Member> WorkerDirectory::members() const
 {
-    return withWorkers(m_voters.members());
+    const QList<Member> voters = m_voters.members();
+    if (m_records.isEmpty())
+        return voters;
+    const auto fields = [](const Member &member) {
+        return std::tie(
+            member.nodeId, member.name, member.address, member.controlPort, member.raftId,
+            member.learner, member.worker, member.key);
+    };
+    if (m_members.isEmpty() || !std::ranges::equal(voters, m_listedVoters, {}, fields, fields))
+        m_members = withWorkers(m_listedVoters = voters);
+    return m_members;
 }
 
 QList<Member> WorkerDirectory::expectedMembers() const

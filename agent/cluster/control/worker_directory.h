@@ -78,7 +78,9 @@ private:
     store::StoreClient &m_store;
     Membership &m_voters;
     QMap<QString, WorkerRecord> m_records;
-    QHash<QString, quint64> m_indexes; ///< the modified index of each record
+    QHash<QString, quint64> m_indexes;    ///< the modified index of each record
+    mutable QList<Member> m_members;      ///< a cache of members(); empty if it is outdated
+    mutable QList<Member> m_listedVoters; ///< from which it was made
     QSet<QString> m_promoting;
     std::function<Task<>(QString)> m_promoter;
     store::Mirror m_mirror;

@@ -22,13 +22,13 @@ Channel::Channel(std::shared_ptr<rpc::Stream> stream, Callbacks callbacks)
     connect(m_stream.get(), &rpc::Stream::ended, this, &Channel::end);
 }
 
-void Channel::send(const Message &message)
+QByteArray Channel::encode(const Message &message)
 {
     QCborMap frame;
     frame.insert(TypeField, int(message.type));
     frame.insert(NumberField, qint64(message.number));
     frame.insert(PayloadField, message.payload);
-    m_stream->write(rpc::encodeFrame(frame));
+    return rpc::encodeFrame(frame);
 }
 
 void Channel::end(const Error &reason)

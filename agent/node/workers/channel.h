@@ -9,20 +9,23 @@
 
 namespace qd::workers {
 
-inline constexpr int kFeedVersion = 1;
+/// Version 2 adds Message::Type::Compressed.
+inline constexpr int kFeedVersion = 2;
+inline constexpr int kOldestFeedVersion = 1;
 inline constexpr int kMaxMessageBytes = 4 << 20;
 inline constexpr int kMaxRequestsInFlight = 256;
 
 struct Message {
     /// The values are sent; do not change them.
     enum class Type {
-        Write = 1, ///< to the voter. `number`: the request's ID; `payload`: encodeRequest()
-        Sync,      ///< to the voter: reply after every change that has been committed
-        Reply,     ///< `payload`: encodeOutcome()
-        Put,       ///< one key of the next Commit or Snapshot; `payload`: encodeOutcome()
-        Remove,    ///< likewise
-        Commit,    ///< `number`: the store's index
-        Snapshot,  ///< the same, but the keys replace all earlier ones
+        Write = 1,  ///< to the voter. `number`: the request's ID; `payload`: encodeRequest()
+        Sync,       ///< to the voter: reply after every change that has been committed
+        Reply,      ///< `payload`: encodeOutcome()
+        Put,        ///< one key of the next Commit or Snapshot; `payload`: encodeOutcome()
+        Remove,     ///< likewise
+        Commit,     ///< `number`: the store's index
+        Snapshot,   ///< the same, but the keys replace all earlier ones
+        Compressed, ///< a Put whose payload has been through qCompress()
     };
     Type type;
     quint64 number = 0;
@@ -40,7 +43,9 @@ public:
     };
     Channel(std::shared_ptr<rpc::Stream> stream, Callbacks callbacks);
 
-    void send(const Message &message);
+    static QByteArray encode(const Message &message);
+    void send(const Message &message) { sendEncoded(encode(message)); }
+    void sendEncoded(const QByteArray &frames) { m_stream->write(frames); }
     /// No message is sent or received after this.
     void end(const Error &reason);
     qsizetype queuedBytes() const { return m_stream->queued(); }

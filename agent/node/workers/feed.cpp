@@ -25,6 +25,7 @@ struct Session : QObject {
     std::unique_ptr<Channel> channel;
     bool isSyncing = false; ///< for the snapshot
     bool isAttached = false;
+    bool decompresses = false;
     qsizetype snapshotBytes = 0;
     int requests = 0; ///< in flight
 };
@@ -59,14 +60,42 @@ private:
     std::vector<std::unique_ptr<store::Mirror>> m_mirrors;
 };
 
-void sendChanges(Channel &channel, const QList<Change> &changes, const Message &end)
-{
-    for (const Change &change : changes) {
-        channel.send(
-            {change.isRemoval ? Message::Type::Remove : Message::Type::Put, 0,
-             store::encodeOutcome(store::Event{.node = change.node})});
+/// Encodes a change once for all the workers that receive it, such as an EndpointSlice.
+class ChangeEncoder {
+public:
+    explicit ChangeEncoder(bool isShared)
+        : m_isShared(isShared)
+    {
     }
-    channel.send(end);
+
+    QByteArray encode(const Change &change, bool mayCompress)
+    {
+        constexpr qsizetype kMinCompressedBytes = 1024;
+        const bool compresses =
+            m_isShared && mayCompress && change.node.value.size() >= kMinCompressedBytes;
+        auto &[last, frame] = m_last.at(compresses);
+        if (!frame.isEmpty() && last.isRemoval == change.isRemoval &&
+            last.node.key == change.node.key && last.node.value.isSharedWith(change.node.value))
+            return frame;
+        last = change;
+        const QByteArray payload = store::encodeOutcome(store::Event{.node = change.node});
+        const auto type = change.isRemoval ? Message::Type::Remove : Message::Type::Put;
+        return frame = Channel::encode(
+                   compresses ? Message{Message::Type::Compressed, 0, qCompress(payload)}
+                              : Message{type, 0, payload});
+    }
+
+private:
+    bool m_isShared;
+    std::array<std::pair<Change, QByteArray>, 2> m_last; ///< plain and compressed
+};
+
+void sendChanges(
+    Session &session, const QList<Change> &changes, ChangeEncoder &encoder, const QByteArray &end)
+{
+    for (const Change &change : changes)
+        session.channel->sendEncoded(encoder.encode(change, session.decompresses));
+    session.channel->sendEncoded(end);
 }
 
 Result<Worker> Feed::describe(const QString &machineId) const
@@ -90,7 +119,7 @@ Result<Worker> Feed::describe(const QString &machineId) const
 
 void Feed::accept(const rpc::CallOf<api::kWorkerFeed> &call)
 {
-    if (call->version < kFeedVersion) // a newer worker must also speak this version
+    if (call->version < kOldestFeedVersion) // a newer worker must also speak this version
         return call.reply(fail(code::unsupported, QStringLiteral("Unknown feed version")));
     const auto worker = describe(call.caller().identity.nodeId);
     if (!worker)
@@ -102,6 +131,7 @@ void Feed::accept(const rpc::CallOf<api::kWorkerFeed> &call)
     close(id, {code::conflict, QStringLiteral("The worker has connected again")});
     Session &session = *(m_sessions[id] = std::make_unique<Session>());
     session.worker = *worker;
+    session.decompresses = call->version >= 2;
     session.channel = std::make_unique<Channel>(
         stream, Channel::Callbacks{
                     [this, &session](const Message &message) { return serve(session, message); },
@@ -167,9 +197,13 @@ void Feed::apply(const store::Event &event)
     const Views::Deliveries deliveries = isRemoval || node.dir
                                              ? m_views.remove(node.key, node.modifiedIndex, now)
                                              : m_views.put(node, now);
+    if (deliveries.isEmpty())
+        return;
+    ChangeEncoder encoder(deliveries.size() > 1);
+    const QByteArray commit = Channel::encode({Message::Type::Commit, node.modifiedIndex});
     for (auto it = deliveries.begin(); it != deliveries.end(); ++it) {
         Session &session = *m_sessions.at(it.key());
-        sendChanges(*session.channel, *it, {Message::Type::Commit, node.modifiedIndex});
+        sendChanges(session, *it, encoder, commit);
         if (session.channel->queuedBytes() > session.snapshotBytes + kMaxBacklogBytes)
             session.channel->end({code::limit, QStringLiteral("The worker is too far behind")});
     }
@@ -201,9 +235,10 @@ void Feed::sendSnapshot(Session &session)
         if (!synced)
             return session.channel->end(synced.error());
         session.isAttached = true;
+        ChangeEncoder encoder(false);
         sendChanges(
-            *session.channel, m_views.attach(session.worker.machineId, m_clock.monotonicMs()),
-            {Message::Type::Snapshot, synced->etcdIndex});
+            session, m_views.attach(session.worker.machineId, m_clock.monotonicMs()), encoder,
+            Channel::encode({Message::Type::Snapshot, synced->etcdIndex}));
         session.snapshotBytes = session.channel->queuedBytes();
     });
 }

@@ -5,6 +5,8 @@
 #include "agent/store/v2/command.h"
 #include "agent/store/v2/tree.h"
 
+#include <QtEndian>
+
 namespace qd::workers {
 namespace {
 
@@ -187,6 +189,12 @@ Result<void> RemoteStore::receive(const Message &message)
         m_copy.apply(std::exchange(m_uncommitted, {}), message.number, m_clock.monotonicMs());
         notifyWatchers();
         return {};
+    }
+    if (message.type == Type::Compressed) {
+        const QByteArray &bytes = message.payload; // begins with the original size
+        const bool fits =
+            bytes.size() > 4 && qFromBigEndian<quint32>(bytes.constData()) <= kMaxMessageBytes;
+        return receive({Type::Put, 0, fits ? qUncompress(bytes) : QByteArray()});
     }
     const auto outcome = store::decodeOutcome(message.payload);
     if (outcome && message.type == Type::Reply)
