@@ -22,7 +22,8 @@ class EtcdOracle:
     """`count` members from loopback address `base` on, standard ports; stop() ends them and removes their data, each with these `flags` too.
     With `tls` (flags) and `context` (what its clients need) the clients' port is https. `beginning`: flags by which they find each other, when they are not simply named."""
 
-    def __init__(self, base, count=1, tls=(), context=None, flags=(), beginning=()):
+    def __init__(self, base, count=1, tls=(), context=None, flags=(), beginning=(), program="etcd"):
+        self.program = program
         self.tls = tls
         self.context = context
         self.flags = flags
@@ -50,7 +51,7 @@ class EtcdOracle:
         log = open(os.path.join(self.dir, f"m{number}.log"), "ab")  # pylint: disable=consider-using-with
         with log:
             self.processes[number - 1] = subprocess.Popen(
-                ["etcd", "--enable-v2", "--name", f"m{number}", "--data-dir", f"{self.dir}/m{number}",
+                [self.program, "--enable-v2", "--name", f"m{number}", "--data-dir", f"{self.dir}/m{number}",
                  "--listen-client-urls", self.endpoint(number), "--advertise-client-urls", self.endpoint(number),
                  *self.tls, *self.flags,
                  "--listen-peer-urls", f"http://{address}:2380",

@@ -16,6 +16,7 @@ sys.path[:0] = [os.path.dirname(HERE), os.path.join(HERE, "..", "..", "support")
 os.environ.setdefault("QD_BUILD_DIR", os.path.join(HERE, "..", "..", "..", "build", "release"))
 
 from cluster.bench import cpu_seconds  # noqa: E402
+from kube_case import KubeCase, manifest, workload  # noqa: E402
 from local_cluster import LocalCluster  # noqa: E402
 from qdtest import program, wait_for  # noqa: E402
 from report import Figure, Report, Target  # noqa: E402
@@ -28,20 +29,23 @@ IDLE = "idle: leader, % of one core"
 LOADED = "with units: leader, % of one core"
 START_CPU = "start: voters, ms of CPU per unit"
 GROWTH = "growth of CPU per started unit, x"
-TARGETS = {f"1000 {IDLE}": Target(most=50), f"1000 {LOADED}": Target(most=50), GROWTH: Target(most=1.5)}
+POD_RATE = "pods: started per second"
+PODS_PER_SERVICE = 100
+TARGETS = {**{f"{size} {name}": Target(most=50) for size in (1000, 5000) for name in (IDLE, LOADED)},
+           GROWTH: Target(most=1.2), f"1000 {POD_RATE}": Target(least=1000)}
 
 
 class WorkerProcess:
-    """`present` and `running` follow the numbers of workers and units that it reports."""
+    """Its attributes follow the numbers of workers, units, Nodes and ready pods that it reports."""
 
     def __init__(self, *arguments):
-        self.present = self.running = 0
+        self.present = self.running = self.nodes = self.pods = 0
         self.process = subprocess.Popen([program("qd-bench-workers"), *map(str, arguments)], stdout=subprocess.PIPE)
         threading.Thread(target=self.follow, daemon=True).start()
 
     def follow(self):
         for line in self.process.stdout:
-            self.present, self.running = map(int, line.split())
+            self.present, self.running, self.nodes, self.pods = map(int, line.split())
 
     def kill(self):
         self.process.kill()
@@ -116,6 +120,39 @@ class Run:
         self.record("loss of 1 %: first unit moved, s", first - began)
         self.record("loss of 1 %: all units moved, s", time.monotonic() - began)
 
+    def deploy(self, api, pods):
+        for number, first in enumerate(range(0, pods, PODS_PER_SERVICE)):
+            name = f"app-{number}"
+            api.create(manifest("Service", name, spec={"selector": {"app": name}, "ports": [{"port": 80}]}))
+            api.create(workload("Deployment", name, pod_spec={"nodeSelector": {"role": "worker"}},
+                                replicas=min(PODS_PER_SERVICE, pods - first)))
+        wait_for(lambda: total(self.processes, "pods") == pods, PATIENCE, "the pods")
+
+    def measure_pods(self):
+        """Deployments of 100 replicas, each with a Service, from the first request until all pods are Ready."""
+        def has_all_endpoints():
+            time.sleep(0.5)
+            slices = api.list("EndpointSlice", labelSelector="kubernetes.io/service-name!=kubernetes")
+            return sum(len(each.get("endpoints") or []) for each in slices) == pods
+
+        case = type("Fixture", (KubeCase,), {"cluster": self.cluster})
+        pods = self.workers * self.options.units
+        try:
+            self.join()
+            api = case.client()
+            api.list("Namespace")
+            wait_for(lambda: total(self.processes, "nodes") == self.workers, PATIENCE, "the Nodes")
+            seconds, cpu = self.timed(lambda: self.deploy(api, pods))
+            later, later_cpu = self.timed(lambda: wait_for(has_all_endpoints, PATIENCE, "the endpoints"))
+            self.record(POD_RATE, pods / seconds)
+            self.record("pods: last endpoint after last pod, s", later)
+            self.record("pods: voters, ms of CPU per pod", 1000 * sum(cpu + later_cpu) / pods)
+            self.record("pods: largest voter, MB", max(map(rss_mb, self.pids)))
+        finally:
+            case.doClassCleanups()
+            for each in self.processes:
+                each.kill()
+
     def measure(self):
         """Returns the voters' CPU seconds per started unit."""
         units = self.workers * self.options.units
@@ -133,8 +170,9 @@ class Run:
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--workers", default="10,100,1000", help="sizes of the clusters (default: 10,100,1000)")
-    parser.add_argument("--units", type=int, default=10, help="units per worker (default: 10)")
+    parser.add_argument("--workers", default="100,1000,5000", help="sizes of the clusters (default: 100,1000,5000)")
+    parser.add_argument("--pods", action="store_true", help="start pods with Services instead of units")
+    parser.add_argument("--units", type=int, default=10, help="units or pods per worker (default: 10)")
     parser.add_argument("--seconds", type=float, default=30, help="length of each measurement at rest (default: 30)")
     parser.add_argument("--presence-ttl", type=int, default=30, help="in seconds (default: 30, as the agent's)")
     parser.add_argument("--json", metavar="FILE", help="also write the figures to this file")
@@ -149,11 +187,15 @@ def main():
         cluster = LocalCluster(VOTERS, "127.0.0.221")
         try:
             cluster.start("--presence-ttl", str(options.presence_ttl))
-            costs.append(Run(cluster, workers, options, report).measure())
+            run = Run(cluster, workers, options, report)
+            if options.pods:
+                run.measure_pods()
+            else:
+                costs.append(run.measure())
         finally:
             cluster.stop()
     if len(costs) > 1:
-        report.tell(Figure(GROWTH, costs[-1] / costs[-2]))
+        report.tell(Figure(GROWTH, costs[-1] / costs[0]))
     report.end(options.json)
 
 

@@ -2,12 +2,15 @@
 // Many workers in one process, for bench.py. Each joins with its own certificate and runs the real
 // RemoteStore and fleet agent over its own TLS connection. The unit engine is a fake.
 //
-// Prints "WORKERS UNITS" whenever the number of present workers or of running units changes.
+// Prints "WORKERS UNITS NODES PODS" whenever the number of present workers, running units,
+// registered Nodes or ready pods changes.
 #include "agent/fleet/service.h"
 #include "agent/node/workers/remote_store.h"
 #include "shared/net/rpc/join_client.h"
 #include "shared/net/security/authority.h"
+#include "shared/os/epoll_dispatcher.h"
 #include "shared/protocol/api/methods/worker_membership.h"
+#include "tests/bench/scale/fake_kubelet.h"
 #include "tests/unit/fleet/fake_machine.h"
 
 #include <QCoreApplication>
@@ -18,7 +21,7 @@ using namespace qd;
 namespace {
 
 constexpr int kFirstPort = 20'000; ///< recorded for each worker; nothing listens there
-constexpr int kReportMs = 50;
+constexpr int kReportMs = 200;
 
 struct Options {
     security::JoinToken token;
@@ -50,6 +53,14 @@ public:
                .isWorker = true,
                .keepsUnitsWhenCutOff = true},
               m_store, std::make_unique<test::FakeBackend>(m_machine), m_clock, {})
+        , m_kubelet(
+              m_store,
+              {.name = self.name,
+               .address = self.address,
+               .capacity = m_fleet.capacity(),
+               .nodeInfo = {{"machineID", self.machineId}},
+               .metadata = kube::StringMap{{"role", "worker"}}},
+              self.controlPort - kFirstPort)
     {
         QList<control::Member> voters;
         for (const api::Voter &voter : joined.voters)
@@ -61,6 +72,7 @@ public:
         m_fleet.start();
     }
 
+    const bench::FakeKubelet &kubelet() const { return m_kubelet; }
     bool isPresent() const { return m_fleet.state().machines().contains(m_machineId); }
     qsizetype runningUnits() const
     {
@@ -88,6 +100,7 @@ private:
     test::FakeMachine m_machine;
     workers::RemoteStore m_store;
     fleet::Service m_fleet;
+    bench::FakeKubelet m_kubelet;
 };
 
 using Workers = std::vector<std::unique_ptr<SimulatedWorker>>;
@@ -127,6 +140,7 @@ Task<> joinAll(Options options, Workers *workers)
 
 int main(int argc, char **argv)
 {
+    os::installEpollDispatcher();
     const QCoreApplication app(argc, argv);
     const QStringList words = QCoreApplication::arguments();
     const auto token = security::JoinToken::parse(words.value(1));
@@ -144,15 +158,18 @@ int main(int argc, char **argv)
             QCoreApplication::exit(1);
         }
     });
-    std::pair<qsizetype, qsizetype> printed;
+    std::array<qsizetype, 4> printed{};
     QObject::connect(&report, &QTimer::timeout, [&] {
-        std::pair<qsizetype, qsizetype> now;
+        std::array<qsizetype, 4> now{};
         for (const auto &worker : workers) {
-            now.first += worker->isPresent() ? 1 : 0;
-            now.second += worker->runningUnits();
+            now[0] += worker->isPresent() ? 1 : 0;
+            now[1] += worker->runningUnits();
+            now[2] += worker->kubelet().isRegistered() ? 1 : 0;
+            now[3] += worker->kubelet().readyPods();
         }
         if (std::exchange(printed, now) != now)
-            QTextStream(stdout) << now.first << ' ' << now.second << Qt::endl;
+            QTextStream(stdout) << now[0] << ' ' << now[1] << ' ' << now[2] << ' ' << now[3]
+                                << Qt::endl;
     });
     report.start(kReportMs);
     return QCoreApplication::exec();

@@ -1,9 +1,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The two that are compared: a local cluster of ours, and as many members of Debian's etcd."""
+import functools
 import os
 import signal
 import subprocess
 
+import debian_root
 from etcd_oracle import EtcdOracle, healthy
 from local_cluster import LocalCluster
 from qdtest import wait_for
@@ -13,6 +15,16 @@ def resident(pid, kind):
     """Resident memory of a process in MiB: all of it ("VmRSS"), or without what is mapped of files ("RssAnon")."""
     with open(f"/proc/{pid}/status", encoding="ascii") as file:
         return next(int(line.split()[1]) for line in file if line.startswith(kind)) / 1024
+
+
+@functools.cache
+def etcd_program() -> str:
+    """etcd 3.5 from Debian 13, unless QD_BENCH_ETCD names a program."""
+    if program := os.environ.get("QD_BENCH_ETCD"):
+        return program
+    package, = debian_root.download(["etcd-server"], "trixie")
+    subprocess.run(["dpkg-deb", "--extract", package, package.parent / "files"], check=True)
+    return str(package.parent / "files/usr/bin/etcd")
 
 
 class Side:
@@ -74,7 +86,7 @@ class Theirs(Side):
     name = "etcd"
 
     def __init__(self, nodes, flags=()):
-        self.oracle = EtcdOracle("127.0.0.91", nodes, flags=flags)
+        self.oracle = EtcdOracle("127.0.0.91", nodes, flags=flags, program=etcd_program())
         self.count = nodes
 
     def start(self):
