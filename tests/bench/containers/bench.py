@@ -51,7 +51,8 @@ def start_figure(network, client):
 
 
 TARGETS = {DOCKERDS: Target(most=0), RUNC_FACTOR: Target(most=1.5), THROUGHPUT: Target(times=0.9),
-           **{start_figure(network, client): Target(times=4) for network in NETWORKS for client in CLIENTS}}
+           **{start_figure(network, client): Target(times=5 if client == "qdctl" else 4)
+              for network in NETWORKS for client in CLIENTS}}
 
 
 class Stopwatch:

@@ -17,6 +17,7 @@ sys.path[:0] = [os.path.dirname(HERE), os.path.join(HERE, "..", "..", "support")
 os.environ.setdefault("QD_BUILD_DIR", os.path.join(HERE, "..", "..", "..", "build", "release"))
 
 import applications  # noqa: E402
+import memory  # noqa: E402
 import running  # noqa: E402
 import sample_images  # noqa: E402
 from control_plane import ControlPlane  # noqa: E402
@@ -39,10 +40,11 @@ CHARTS_CPU = "install the charts, CPU s"
 CHARTS_MEMORY = "memory with the charts, MiB"
 SERVICES = "CPU per Service, 10 times as many"
 CUSTOM = "CPU per custom object, 10 times as many"
+RESIDENT = "a voter with running pods, PSS MiB"
 TARGETS = {READY: Target(times=10), IDLE: Target(times=10), BIND: Target(times=5), LIST_CPU: Target(times=2),
            LIST_WALL: Target(times=2), GROWTH: Target(most=1.5), START: Target(most=500), ENDPOINT: Target(most=200),
            FAILOVER: Target(most=15), CHARTS_CPU: Target(times=5), CHARTS_MEMORY: Target(times=10),
-           SERVICES: Target(most=1.5), CUSTOM: Target(most=1.5)}
+           SERVICES: Target(most=1.5), CUSTOM: Target(most=1.5), RESIDENT: Target(most=60)}
 SETTLE_SECONDS = 5
 
 
@@ -127,6 +129,15 @@ def pod_growth(plane, pods):
     return (first + 9 * plane.create_and_bind(9 * pods)) / 10 / first
 
 
+def measure_resident(pods, report):
+    with local_cluster(1) as (fixture, _):
+        fixture.import_images(sample_images.image(IMAGE))
+        programs = memory.with_running_pods(fixture.api, fixture.cluster, pods)
+    for name, mib in sorted(programs.items()):
+        report.tell(Figure(f"{name}, PSS MiB", mib))
+    report.tell(Figure(RESIDENT, sum(programs.values())))
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--pods", type=int, default=2000, help="pods to create, bind and list (default: 2000)")
@@ -136,13 +147,18 @@ def main():
     parser.add_argument("--charts", metavar="DIR", help="install its files NAMESPACE.yaml, from helm template "
                         "--include-crds (default: 20 releases of the sample chart)")
     parser.add_argument("--starts", type=int, default=20, help="pod starts and endpoint changes (default: 20)")
+    parser.add_argument("--running", type=int, default=50, help="pods for a voter's memory (default: 50)")
+    parser.add_argument("--only-memory", action="store_true", help="measure only a voter with running pods")
     parser.add_argument("--alone", action="store_true", help="do not run the real control plane")
     parser.add_argument("--json", metavar="FILE", help="also write the figures to this file")
     options = parser.parse_args()
-    if min(options.pods, options.growth, options.starts) < 1:
-        parser.error("--pods, --growth and --starts must be at least 1")
+    if min(options.pods, options.growth, options.starts, options.running) < 1:
+        parser.error("--pods, --growth, --starts and --running must be at least 1")
     targets = {name: target for name, target in TARGETS.items() if not (options.alone and target.times)}
     report = Report("Kubernetes", targets)
+    measure_resident(options.running, report)
+    if options.only_memory:
+        return report.end(options.json)
     load = (options.pods, applications.rendered_charts(options.charts))
     theirs = {} if options.alone else measure_side(real_plane(), real_plane(), *load)
     for name, ours in measure_side(our_plane(), our_plane("shared"), *load).items():

@@ -378,6 +378,7 @@ Spawn Supervisor::runc(std::initializer_list<std::string> arguments) const
     spawn.arguments = {container.program, "--root", container.stateDirectory, "--log", "/dev/null"};
     spawn.arguments.insert(spawn.arguments.end(), arguments);
     spawn.arguments.push_back(container.id);
+    spawn.environment.emplace_back("GOGC=400"); // runc then ends before its first collection
     return spawn;
 }
 
