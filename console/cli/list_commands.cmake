@@ -25,7 +25,8 @@ namespace qd::cli {
 ${declarations}
 const QList<Applet> &applets()
 {
-    static const QList<Applet> all = withListOptions(QList<Applet>()${calls});
+    // Never destroyed, which would delay the exit.
+    static const auto &all = *new QList<Applet>(withListOptions(QList<Applet>()${calls}));
     return all;
 }
 

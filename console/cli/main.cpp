@@ -9,6 +9,7 @@
 #include <QCoreApplication>
 #include <QFileInfo>
 #include <QLoggingCategory>
+#include <openssl/crypto.h>
 
 /// A link to it called fleetctl is fleetctl, with its own help.
 static QStringList wordsOf(const QStringList &arguments)
@@ -25,6 +26,7 @@ int main(int argc, char **argv)
 {
     qd::ignoreLocaleWarning();
     qd::filterTerminalOutput();
+    OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr); // its clean-up would only delay the exit
     QCoreApplication app(argc, argv);
     QCoreApplication::setApplicationName(QStringLiteral("qdctl"));
     QCoreApplication::setApplicationVersion(QStringLiteral(QD_VERSION));
