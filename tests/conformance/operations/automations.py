@@ -8,6 +8,7 @@ import threading
 from pathlib import Path
 
 from automation_case import AutomationCase
+from control_client import ControlClient, decode, pair
 from qdctl_case import DONE, FAILED
 from qdtest import main, proves, wait_for
 
@@ -114,6 +115,28 @@ class Automations(AutomationCase):
         wait_for(lambda: "noisy" not in self.expect(DONE, "alert", "list").stdout, 10, "the end of the alerts")
         self.create("forger", 'cluster.api.alert.report({source: "automation:noisy"})')
         self.assertIn("only the source", self.expect(FAILED, "automation", "run", "forger").stderr)
+
+    @proves()
+    def test_the_collections_follow_each_automation(self):
+        def states(collection, key):
+            with ControlClient(self.cluster.addresses[0], credentials) as client:
+                client.call("subscribe", {"collection": collection})
+                client.input.read(4)
+                rows = decode(client.input.read)["page"]
+            return {row[key]: row["state"] for row in rows if row["name"].startswith("row")}
+
+        token = self.ctl("cluster", "token", "--kind", "console").stdout.strip()
+        credentials = pair(self.cluster.addresses[0], token, self.folder(), "rows")
+        self.assertIn("wildcards", self.create("row", "1", "--allow-net", "*.example.org", status=FAILED).stderr)
+        self.create("row", "1")
+        self.create("row-2", "throw 1")
+        self.expect(DONE, "automation", "run", "row")
+        self.expect(FAILED, "automation", "run", "row-2")
+        wait_for(lambda: states("automations", "name") == {"row": "idle", "row-2": "failed"}, 20, "both rows")
+        self.assertEqual(states("automationRuns", "id"), {"row/1": "succeeded", "row-2/1": "failed"})
+        self.expect(DONE, "automation", "remove", "row")
+        wait_for(lambda: states("automations", "name") == {"row-2": "failed"}, 20, "one row")
+        self.assertEqual(states("automationRuns", "id"), {"row-2/1": "failed"})
 
     @proves()
     def test_schedules_and_events_start_runs(self):
