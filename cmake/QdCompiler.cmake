@@ -40,6 +40,10 @@ else()
     add_compile_options("SHELL:-Xclang -fno-pch-timestamp") # for ccache
     add_compile_options(-Wno-overloaded-virtual) # models have a span() and a submit() unrelated to Qt's
 endif()
+if(CMAKE_SYSTEM_PROCESSOR STREQUAL "aarch64")
+    # As on x86-64, so that the members of a mixed cluster compute the same results from the same log.
+    add_compile_options(-fsigned-char -ffp-contract=off)
+endif()
 add_compile_definitions(QT_NO_KEYWORDS QT_NO_CAST_TO_ASCII QT_NO_FOREACH QT_NO_URL_CAST_FROM_STRING
                         QD_VERSION="${PROJECT_VERSION}" BOOST_ALLOW_DEPRECATED_HEADERS)
 

@@ -3,6 +3,12 @@
 include(${CMAKE_CURRENT_LIST_DIR}/QdTestProperties.cmake)
 
 set(QD_TESTS_PER_UNIT 6)
+set(QD_TEST_TREES tests)
+if(CMAKE_CROSSCOMPILING) # the tests that can run under qemu-user
+    set(QD_TEST_TREES tests/support tests/cross tests/unit/shared/base tests/unit/store tests/unit/units/engine
+        tests/unit/units/architecture)
+    add_custom_target(qd_cross_tests)
+endif()
 
 # qd_test(name SOURCES tst_name.cpp [helper.cpp...] LINKS library... [ALONE] [options of qd_add_test])
 # The test is build/PRESET/tests/NAME, a link to the merged program. With ALONE it is a program of its own: a test needs
@@ -38,13 +44,16 @@ function(qd_test name)
     cmake_path(GET source STEM stem)
     qt_generate_moc(${source} ${CMAKE_CURRENT_BINARY_DIR}/moc/${stem}.moc TARGET ${program})
     target_sources(${program} PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/moc/${stem}.moc)
-    qd_add_test(NAME ${name} COMMAND ${CMAKE_BINARY_DIR}/tests/${name} ${A_ARGS} TIMEOUT ${A_TIMEOUT} LABEL ${A_LABEL}
-        ${A_UNPARSED_ARGUMENTS})
+    qd_add_test(NAME ${name} COMMAND ${CMAKE_CROSSCOMPILING_EMULATOR} ${CMAKE_BINARY_DIR}/tests/${name} ${A_ARGS}
+        TIMEOUT ${A_TIMEOUT} LABEL ${A_LABEL} ${A_UNPARSED_ARGUMENTS})
     set_property(TEST ${name} PROPERTY FAIL_REGULAR_EXPRESSION "SKIP +: [^\n]* is not installed")
 endfunction()
 
 function(_qd_test_program program)
     add_executable(${program})
+    if(CMAKE_CROSSCOMPILING)
+        add_dependencies(qd_cross_tests ${program})
+    endif()
     file(MAKE_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR}/moc)
     target_include_directories(${program} PRIVATE ${CMAKE_SOURCE_DIR} ${CMAKE_CURRENT_BINARY_DIR}/moc)
     target_link_libraries(${program} PRIVATE Qt6::Test Qt6::Network qd_test_support)

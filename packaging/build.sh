@@ -15,6 +15,15 @@ packaging=$(dirname "$(readlink -f "$0")")
 build=$(realpath "$1")
 out=$(realpath -m "$2")
 architecture=$(dpkg --print-architecture)
+components=(agent cli console)
+sysroot=$(sed -n 's/^QD_ARM64_SYSROOT:[A-Z]*=//p' "$build/CMakeCache.txt")
+search=()
+if [ -n "$sysroot" ]; then
+    architecture=arm64 components=(agent cli)
+    search=("-l$sysroot/usr/lib/aarch64-linux-gnu" "-l$sysroot/usr/lib")
+    # The programs write their own manual pages.
+    export DEB_HOST_ARCH=arm64 QD_EMULATOR=qemu-aarch64 QEMU_LD_PREFIX=$sysroot
+fi
 maintainer="${DEBFULLNAME:-Quarterdeck maintainers} <${DEBEMAIL:-maintainers@quarterdeck.invalid}>"
 version=$(sed -n 's/^CMAKE_PROJECT_VERSION:[A-Z]*=//p' "$build/CMakeCache.txt")
 # The commit time makes apt treat a later build of the same release as an upgrade.
@@ -41,7 +50,7 @@ build_package() {
     [ "$1" != agent ] || echo "$version" >"$root/usr/lib/quarterdeck/version" # shared/base/build_version.h
 
     mkdir "$root/DEBIAN"
-    libraries=$(dpkg-shlibdeps -O "${programs[@]}" | sed -n 's/^shlibs:Depends=//p')
+    libraries=$(dpkg-shlibdeps "${search[@]}" -O "${programs[@]}" | sed -n 's/^shlibs:Depends=//p')
     cat >"$root/DEBIAN/control" <<CONTROL
 Package: $name
 Version: $version
@@ -59,7 +68,7 @@ CONTROL
     dpkg-deb --root-owner-group -Z"${QD_DEB_COMPRESSION:-xz}" -z3 --build "$root" "$work/packages" >/dev/null
 }
 
-for component in agent cli console; do
+for component in "${components[@]}"; do
     build_package "$component"
 done
 

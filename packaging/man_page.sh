@@ -15,7 +15,8 @@ quarterdeck-balancer) summary="configure load balancers from the store" ;;
 quarterdeck-toolbox) summary="run debugging tools in a container" ;;
 *) exit 0 ;;
 esac
-help=$("$1" --help)
+[ "$(head -c 2 "$1")" != '#!' ] || QD_EMULATOR=""
+help=$(${QD_EMULATOR:-} "$1" --help)
 mkdir -p "$2/man/man1"
 {
     printf '.TH %s 1 "" Quarterdeck\n.SH NAME\n%s \\- %s\n.SH DESCRIPTION\n.nf\n' "${name^^}" "$name" "$summary"

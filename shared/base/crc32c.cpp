@@ -6,6 +6,9 @@
 #if defined(__x86_64__)
 #include <cstring>
 #include <nmmintrin.h>
+#elif defined(__aarch64__)
+#include <cstring>
+#include <sys/auxv.h>
 #endif
 
 namespace qd {
@@ -47,6 +50,17 @@ __attribute__((target("sse4.2"))) quint32 crcByInstruction(const uchar *p, qsize
         crc = _mm_crc32_u8(crc, *p++);
     return crc;
 }
+#elif defined(__aarch64__)
+// Assembly, because GCC and Clang enable the intrinsics for one function in different ways.
+quint32 crcByInstruction(const uchar *p, qsizetype n, quint32 crc)
+{
+    for (; n >= 8; n -= 8, p += 8) {
+        quint64 word = 0;
+        memcpy(&word, p, 8);
+        asm volatile(".arch_extension crc\ncrc32cx %w0, %w0, %x1" : "+r"(crc) : "r"(word));
+    }
+    return crcByTable(p, n, crc);
+}
 #endif
 
 } // namespace
@@ -56,6 +70,10 @@ quint32 crc32c(QByteArrayView data, quint32 seed)
     const auto *p = reinterpret_cast<const uchar *>(data.data());
 #if defined(__x86_64__)
     static const bool hasInstruction = __builtin_cpu_supports("sse4.2");
+    if (hasInstruction)
+        return ~crcByInstruction(p, data.size(), ~seed);
+#elif defined(__aarch64__)
+    static const bool hasInstruction = (getauxval(AT_HWCAP) & HWCAP_CRC32) != 0;
     if (hasInstruction)
         return ~crcByInstruction(p, data.size(), ~seed);
 #endif
