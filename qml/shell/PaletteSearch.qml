@@ -196,7 +196,8 @@ QtObject {
         results = results.filter(result => result.score >= 0);
         if (search.stack.online) {
             const words = query.split(/\s+/);
-            const objects = search.index.search(query, [], search.maxResults);
+            const objects = search.index.search(query.replace(/^open\s+/i, ""), [],
+                                                search.maxResults);
             results = results.concat(objects.map(search.ofObject), search.objectActions(words),
                                      search.filters(words), search.typedKey(query, objects));
         }

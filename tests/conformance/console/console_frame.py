@@ -13,8 +13,8 @@ class Frame(ConsoleCase):
         config = self.enterContext(tempfile.TemporaryDirectory())
         return self.console(acts, "--demo", "--profile", "harbour", "--config", config, exact=exact)
 
-    def replay(self, commit: str) -> str:
-        acts = (Path(__file__).parent / "drive" / f"{commit}.drive").read_text(encoding="utf-8")
+    def replay(self, name: str) -> str:
+        acts = (Path(__file__).parent / "drive" / f"{name}.drive").read_text(encoding="utf-8")
         console = self.demo(acts.splitlines(), exact=False)
         console.finish()
         return console.text("end")
@@ -26,6 +26,16 @@ class Frame(ConsoleCase):
     @proves()
     def test_a_drive_file_of_the_second_release(self) -> None:
         self.assertIn("Details of hello.service", self.replay("3c7ed355"))
+
+    @proves()
+    def test_the_keys_and_moved_controls_of_the_first_release(self) -> None:
+        self.assertIn("field: Private key file (empty: use ssh-agent) = id_rsa", self.replay("bd92175-keys"))
+
+    @proves()
+    def test_g_and_a_letter_still_leave_the_journal_and_fleet(self) -> None:
+        self.demo(["await text: live", "key Ctrl+6", "await #journal", "key G", "key F", "await #fleet",
+                   "key G", "await dialog: Go to", "key Escape", "gone dialog: Go to", "key G", "type j",
+                   "await #journal", "key /", "key G", "await = g"], exact=False).finish()
 
     @proves()
     def test_groups_add_up_badges_and_lead_to_their_views(self) -> None:

@@ -71,6 +71,15 @@ bool callWorkspaces(QWindow *window, const char *function, const QString &text)
     return result;
 }
 
+/// Whether a G would reach the Journal or Fleet view, and not a text field in it.
+bool hadKeyG(QWindow *window)
+{
+    const QObject *const focus = window->focusObject();
+    const QVariant readOnly = focus ? focus->property("readOnly") : QVariant();
+    return (controlOf(window, "#journal") || controlOf(window, "#fleet")) &&
+           (!readOnly.isValid() || readOnly.toBool());
+}
+
 /// "ROLE NAME" as lines of accessible text. A role may have two words: "menu item".
 QStringList clickTargets(const QString &what)
 {
@@ -123,13 +132,13 @@ void Driver::step()
         return;
     }
     const QString line = m_lines.at(m_at);
-    const QString verb = line.section(QLatin1Char(' '), 0, 0);
-    const auto acted = tryAct(verb, line.mid(verb.size() + 1));
+    const auto acted = tryLine(line);
     const QString place = QStringLiteral("line %1 (%2)").arg(m_at + 1).arg(line);
     if (!acted) {
         finish(fail(acted.error().during(place)));
     } else if (*acted) {
-        ++m_at;
+        m_substitutes = m_substitutes.mid(1);
+        m_at += m_substitutes.isEmpty() ? 1 : 0;
         m_waitedMs = 0;
         m_reworded.clear();
         // What was awaited may be gone a turn later.
@@ -152,6 +161,25 @@ bool Driver::shows(const QString &text, bool orFormerly) const
         return shown.contains(label) || (orFormerly && callWorkspaces(m_window, "hasTab", label));
     };
     return controlOf(m_window, text) || isShown(text) || std::ranges::any_of(m_reworded, isShown);
+}
+
+Result<bool> Driver::tryLine(const QString &line)
+{
+    const auto attempt = [this](const QString &act) {
+        return tryAct(act.section(u' ', 0, 0), act.section(u' ', 1));
+    };
+    const auto lastPlace = m_lastPlace;
+    auto acted = attempt(m_substitutes.value(0, line));
+    if (m_isExact || m_waitedMs < kFormerAfterMs || !m_substitutes.isEmpty())
+        return acted;
+    for (const QStringList &acts : currentActs(line)) {
+        if (!acted || *acted || m_lastPlace != lastPlace) // a click takes two turns
+            break;
+        acted = attempt(acts.first());
+        if (acted && *acted)
+            m_substitutes = acts;
+    }
+    return acted;
 }
 
 Result<bool> Driver::tryAct(const QString &verb, const QString &rest)
@@ -183,7 +211,9 @@ Result<bool> Driver::tryAct(const QString &verb, const QString &rest)
         return true;
     }
     if (verb == QLatin1String("key")) {
-        if (!hands::press(m_window, rest))
+        const bool isFormer = !m_isExact && rest.toUpper() == u"G" && hadKeyG(m_window) &&
+                              !usesGoToMenu(m_lines.mid(m_at + 1));
+        if (!hands::press(m_window, isFormer ? "Shift+G" : rest))
             return invalid(QStringLiteral("Unknown key \"%1\"").arg(rest));
         return true;
     }
