@@ -80,6 +80,7 @@ Workspace {
             width: 200
             model: apps.table
             label: qsTr("Filter applications")
+            placeholderText: label
             onDismissed: table.forceActiveFocus()
         }
         Repeater {

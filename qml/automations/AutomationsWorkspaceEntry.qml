@@ -7,5 +7,6 @@ WorkspaceEntry {
     file: "AutomationsWorkspace.qml"
     group: "tools"
     glyph: "clock"
+    letter: "m"
     kinds: ["automation"]
 }

@@ -103,7 +103,6 @@ FocusScope {
         anchors.topMargin: tools.height + Theme.sm
         focus: true
         activeFocusOnTab: true
-        layer.enabled: true // the software renderer does not clip icons
         model: files.entries
         Accessible.name: qsTr("Files")
         Keys.onReturnPressed: browser.activate()
@@ -118,6 +117,7 @@ FocusScope {
 
             width: list.width
             height: Theme.rowHeight
+            opacity: list.showsIconOf(row) ? 1 : 0
             color: row.ListView.isCurrentItem ? Theme.selected : "transparent"
             Accessible.role: Accessible.Row
             Accessible.name: row.modelData.name

@@ -38,9 +38,10 @@ FormDialog {
     Component.onCompleted: browser.open()
     fields: [
         UiList {
+            id: list
+
             width: browser.availableWidth
             height: 270
-            layer.enabled: true // the software renderer does not clip icons
             Accessible.name: qsTr("Files")
             model: FolderListModel {
                 // The model parses the decoded path as a URL again.
@@ -50,12 +51,15 @@ FormDialog {
                 showDotAndDotDot: true
             }
             delegate: UiButton {
+                id: row
+
                 required property string fileName
                 required property bool fileIsDir
 
                 width: browser.availableWidth
                 height: visible ? implicitHeight : 0
                 visible: fileName !== "."
+                opacity: list.showsIconOf(row) ? 1 : 0
                 ghost: name.text !== fileName
                 glyph: fileIsDir ? "folder" : "file"
                 text: fileName

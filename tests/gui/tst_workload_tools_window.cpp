@@ -114,6 +114,12 @@ private Q_SLOTS:
         QVERIFY(desk.says("Details of web-1"));
         desk.press(Qt::Key_7);
         QVERIFY(desk.says("entrypoint.sh"));
+        const QImage frame = desk.window()->grabWindow();
+        const auto colorAt = [&](qreal y) {
+            return frame.pixelColor(desk.item("files.list")->mapToScene({4, y}).toPoint());
+        };
+        QVERIFY(colorAt(4) != colorAt(-4)); // the current row
+        QCOMPARE(colorAt(200), colorAt(-4));
         desk.press(Qt::Key_Return);
         QVERIFY(desk.says("Cannot list the files"));
         QCOMPARE(desk.textOf("files.path"), "/etc");
