@@ -57,7 +57,7 @@ MECHANISMS = {
         "console/client/ssh/prompt.", "console/scripting/script_supervisor.", "console/ui/window/local_nodes.")),
     r"\bQNetworkAccessManager\b": ("http::fetch(), unless the server is outside the cluster", (
         "shared/net/http/", "agent/cluster/membership/discovery.", "agent/containers/images/registry_probe.",
-        "agent/containers/rkt/download.", "agent/host/cloudconfig/source.", "agent/update/client/source.",
+        "agent/containers/rkt/download.", "agent/host/cloudconfig/source.", "agent/update/download/source.",
         "agent/update/tools/locksmithctl.")),
     r" HTTP/1\.[01]\\r": ("http::formatRequest()", ("shared/net/http/",)),
     r'"etcd\.\d+"': ("a name from etcd_error.h", ("shared/protocol/model/etcd_error.h",)),
