@@ -71,7 +71,10 @@ struct Kubernetes : QObject {
     std::unique_ptr<kube::server::Server> server;
     operations::Features operations;
     control::Feature health;
-    SingleShotTimer heapTrim{returnFreeMemory};
+    SingleShotTimer heapTrim{[] {
+        returnFreeMemory();
+        letGoOfStartPages();
+    }};
 };
 
 QString deriveNodeName(const control::FeatureContext &agent)
@@ -107,11 +110,12 @@ void publishRootCa(access::Service &access, kube::controllers::Controllers &cont
     publish();
 }
 
-/// Writing a definition takes many times its size, which would stay with the process.
-void trimHeapAfterDefinitions(kube::Cache &cache, QTimer &timer)
+/// Writing a definition or starting a pod takes many times its size, which would stay with the
+/// process.
+void trimHeapAfterBursts(kube::Cache &cache, QTimer &timer)
 {
     QObject::connect(&cache, &kube::Cache::changed, &timer, [&timer](const kube::Change &change) {
-        if (change.kind() == kube::kinds::kDefinition)
+        if (change.kind() == kube::kinds::kDefinition || change.kind() == kube::Kind::Pod)
             timer.start(std::chrono::seconds(5));
     });
 }
@@ -201,7 +205,7 @@ control::Feature startKubernetes(
     all->proxy = kube::proxy::start(context, agent, all->view);
     all->dns = kube::dns::start(context, agent, all->view);
     metrics.followPods(context);
-    trimHeapAfterDefinitions(all->cache, all->heapTrim);
+    trimHeapAfterBursts(all->cache, all->heapTrim);
     if (core.access)
         startApiServer(*all, agent, core);
     startOperations(*all, agent, core, images, metrics);

@@ -107,6 +107,7 @@ Result<void> MappedFile::open(const QString &path, Mode mode, quint64 most)
         return fail(mappingError(QStringLiteral("cannot map %1").arg(path), errno));
     m_memory = static_cast<char *>(memory);
     madvise(m_memory, m_most, MADV_DONTFORK); // a service that starts has no use for it
+    madvise(m_memory, m_most, MADV_RANDOM);   // read-ahead would fill memory with the unused end
     m_guard = guard(m_memory, m_most);
     return {};
 }

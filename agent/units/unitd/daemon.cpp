@@ -8,6 +8,8 @@
 #include "agent/units/unitd/host_service.h"
 #include "agent/units/unitd/machine_facts.h"
 #include "shared/base/log.h"
+#include "shared/base/single_shot_timer.h"
+#include "shared/os/program_pages.h"
 #include "shared/os/replace_file.h"
 
 #include <QCoreApplication>
@@ -392,6 +394,12 @@ void Daemon::connectManager()
     keepLogRules();
     obeyFiles();
     connect(m_manager.get(), &Manager::jobRemoved, this, [this] { onJobRemoved(); });
+    // Jobs run through most of the program, of which an idle engine needs little.
+    auto *const idle = new SingleShotTimer(os::releaseProgramPages);
+    idle->setParent(this);
+    connect(m_manager.get(), &Manager::jobRemoved, idle, [idle] {
+        idle->start(std::chrono::seconds(5));
+    });
     // These units run inside the agent while they are inactive, and then a stop runs no ExecStop=.
     connect(m_manager.get(), &Manager::stopJobDone, this, [this](const QString &unit) {
         if (unit != QLatin1String(kUpdateUnits[0]) && unit != QLatin1String(kUpdateUnits[1]))
