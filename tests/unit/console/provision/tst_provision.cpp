@@ -1,12 +1,20 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/client/provision/run.h"
+#include "console/client/session/user_profiles.h"
+#include "shared/os/files.h"
 #include "shared/os/process.h"
+#include "shared/os/replace_file.h"
 #include "shared/protocol/api/methods/cluster.h"
 #include "shared/protocol/api/methods/health.h"
 #include "shared/protocol/api/methods/versions.h"
 #include "tests/support/proof.h"
 
+#ifndef Q_MOC_RUN // moc misreads its raw strings
+#include "console/client/provision/scripts.h"
+#endif
+
 #include <QRandomGenerator>
+#include <QTemporaryDir>
 
 using namespace qd;
 using namespace qd::provision;
@@ -58,11 +66,16 @@ QString refusal(const Plan &plan, size_t index = 0)
 struct FakeMachines {
     QStringList changes;
     QByteArray identity;
+    QString arm64Host = {};
+    QMap<QString, QByteArray> uploads = {};
 
     Task<QByteArray> run(QString host, Script script)
     {
         if (script.text.contains("/etc/machine-id"))
-            co_return probeOutput(host.toInt()) + identity;
+            co_return probeOutput(host.toInt())
+                    .replace("amd64", host == arm64Host ? "arm64" : "amd64") +
+                identity;
+        uploads[host] += script.input;
         if (script.text.startsWith("apt-cache"))
             co_return host == u"3" ? fail(code::io, "No packages found") : Result<QByteArray>();
         script.log("Reading package lists...");
@@ -81,6 +94,77 @@ struct FakeMachines {
     }
     Environment environment() { return {.login = std::bind_front(&FakeMachines::logIn, this)}; }
 };
+
+/// Runs the restore script in a directory, with an agent that accepts the password "it's me".
+struct RestoringMachine {
+    QTemporaryDir root;
+    QStringList commands;
+
+    RestoringMachine()
+    {
+        const QByteArray agent =
+            "#!/bin/bash\n"
+            "[[ $* = *--list ]] && exec echo 20261228-031500\n"
+            "test \"$(cat \"${@: -2:1}\")\" = \"it's me\" || { echo \"wrong password\" >&2; exit "
+            "1; }\n"
+            "echo \"${@:1:$#-2}\" >>calls\n"
+            "mkdir -p state/backup\n"
+            "echo '{\"clusterId\": \"c\", \"founder\": true}' >state/identity.json\n"
+            "rm -f state/backup/unstarted\n"
+            "test -e startable || { touch state/backup/unstarted; echo \"did not start\" >&2; exit "
+            "1; }\n";
+        QVERIFY(replaceFile(root.filePath("quarterdeckd"), agent, 0700));
+    }
+    QByteArray read(const QString &name) const { return readOrEmpty(root.filePath(name)); }
+    Task<QByteArray> run(QString host, Script script)
+    {
+        commands << script.text + script.arguments.join(u' ');
+        if (script.text == kProbeScript)
+            co_return probeOutput(host.toInt()) + "restore=" + read("state/provisioned-restore") +
+                "\nvoter=" + read("state/identity.json");
+        if (script.text == kFindBackupsScript && host == u"3")
+            co_return fail(code::io, "No such file");
+        if (script.text == kTokenScript)
+            co_return fail(code::io, "no token");
+        if (script.text != kRestoreScript)
+            co_return QByteArray();
+        const QString text = script.text.replace("/var/lib/quarterdeck", "state")
+                                 .replace("/run/", "./")
+                                 .prepend("PATH=.:$PATH");
+        const QStringList bash{"bash", "-eo", "pipefail", "-c", text, "bash"};
+        const auto ended = os::runBlocking(
+            {.arguments = bash + script.arguments,
+             .input = script.input,
+             .directory = root.path()});
+        if (ended->exitCode != 0)
+            co_return fail(code::io, QString::fromUtf8(ended->output + ended->errors).trimmed());
+        co_return ended->output;
+    }
+    Task<Shell> logIn(QString host, QString /*via*/)
+    {
+        co_return Shell{std::bind_front(&RestoringMachine::run, this, host)};
+    }
+    /// The error of the run and that of its first machine.
+    QString apply(const Request &request)
+    {
+        const auto profiles = std::make_shared<session::UserProfiles>(root.filePath("config"));
+        Run run(request, {profiles, {}, std::bind_front(&RestoringMachine::logIn, this)}, nullptr);
+        QString error;
+        const TaskHandle task =
+            run.apply().spawn(&run, [&](const auto &result) { error = errorOf(result); });
+        if (!QTest::qWaitFor([&] { return !task.isRunning(); }))
+            return "timed out";
+        return error + ": " + run.plan().machines.at(0).error;
+    }
+};
+
+const Request kRestore{
+    .action = Action::Restore,
+    .machines = {"1"},
+    .name = "lab",
+    .backupTarget = {"/mnt/backup", "it's me"},
+    .backupId = "20261228-031500",
+    .holds = true};
 
 /// One node, which runs the installed version.
 struct FakeCluster : session::Client {
@@ -260,6 +344,76 @@ private Q_SLOTS:
         QTRY_VERIFY_WITH_TIMEOUT(cluster.healthChecks > 13 || !resumed.isRunning(), 60000);
         QCOMPARE(run.plan().machines[0].step, "Checking health");
         resumed.cancel();
+    }
+
+    void aRestoreResumesAfterEachFailure()
+    {
+        RestoringMachine machine;
+        Request mistyped = kRestore;
+        mistyped.backupTarget.password = "guess";
+        QCOMPARE(
+            machine.apply(mistyped),
+            "Failed on 1 (Restoring the backup): 20261228-031500\nwrong password");
+        QVERIFY(machine.apply(kRestore).endsWith("did not start"));
+        QVERIFY(replaceFile(machine.root.filePath("startable"), {}));
+        QCOMPARE(machine.apply(kRestore), "Failed on 1 (Pairing): no token");
+        QCOMPARE(machine.apply(kRestore), "Failed on 1 (Pairing): no token");
+        const QByteArray call = "restore /mnt/backup --wait-for-nodes 1 --backup 20261228-031500 "
+                                "--hold --password-file\n";
+        QCOMPARE(machine.read("calls"), call + call);
+        QCOMPARE(machine.commands.filter("it's me"), QStringList());
+        QCOMPARE(
+            QDir(machine.root.path()).entryList({"quarterdeck-restore.*"}, QDir::Dirs),
+            QStringList());
+    }
+
+    void aRestoreTakesNoOtherClusterForItsCopy()
+    {
+        RestoringMachine machine;
+        QVERIFY(machine.apply(kRestore).endsWith("did not start"));
+        Request older = kRestore;
+        older.backupId = "20261227-031500";
+        QVERIFY(machine.apply(older).contains("(Checking): It belongs to another cluster"));
+        QVERIFY(QFile::remove(machine.root.filePath("state/provisioned-restore")));
+        QVERIFY(machine.apply(kRestore).contains("(Checking): It belongs to another cluster"));
+    }
+
+    void aRestoreChecksItsTargetFirst()
+    {
+        RestoringMachine machine;
+        Request request = kRestore;
+        request.workers << "3";
+        QCOMPARE(machine.apply(request), "Failed on 3 (Checking): ");
+        QCOMPARE(machine.commands.filter("apt-get -q"), QStringList());
+        request.backupTarget.target = "--list";
+        QVERIFY(errorOf(validate(request)).contains("Invalid target"));
+    }
+
+    void eachArchitectureGetsItsPackagesOfOneVersion()
+    {
+        const QTemporaryDir directory;
+        const auto apply = [&](FakeMachines &fake, const QByteArray &packages) {
+            for (const QByteArray &ending : packages.split(' ')) {
+                for (const QString name : {"quarterdeck-agent_", "quarterdeck-cli_"})
+                    QVERIFY(replaceFile(directory.filePath(name + ending + ".deb"), ending));
+            }
+            Request request{.machines = {"1", "2"}, .name = "lab"};
+            request.packages = directory.path();
+            Run run(request, fake.environment(), nullptr);
+            const TaskHandle task = run.apply().spawn(&run, ignore);
+            QTRY_VERIFY(!task.isRunning());
+            fake.changes << run.plan().machines[0].error;
+        };
+        FakeMachines mismatched{.arm64Host = "2"};
+        apply(mismatched, "2_amd64 1_arm64");
+        QCOMPARE(
+            mismatched.changes,
+            QStringList{"The package directory has no quarterdeck-agent_2_arm64.deb"});
+        QVERIFY(QFile::remove(directory.filePath("quarterdeck-agent_1_arm64.deb")));
+        FakeMachines mixed{.arm64Host = "2"};
+        apply(mixed, "2_arm64");
+        QCOMPARE(mixed.uploads["1"], "2_amd642_amd64");
+        QCOMPARE(mixed.uploads["2"], "2_arm64"); // its first command fails
     }
 
     void machinesInstallInParallel()
