@@ -57,6 +57,8 @@ private Q_SLOTS:
             QVERIFY(actions.count() > 0);
             for (qsizetype i = 0; i < actions.count(); ++i) {
                 const QString name = actions.at(i)->property("method").toString();
+                if (name == u"cluster.restore") // opens the SSH wizard; it has its own test
+                    continue;
                 const auto method = std::ranges::find(methods, name, &MethodInfo::name);
                 QVERIFY2(method != methods.end(), qPrintable(name));
                 QCOMPARE(
@@ -100,6 +102,21 @@ private Q_SLOTS:
         desk.click("backup.restore");
         desk.click("submitButton");
         QVERIFY(desk.says("The volume is restored")); // the demo accepts only this backup and claim
+    }
+
+    void theRestoreOfAClusterStartsFromTheSelectedBackup()
+    {
+        Desk desk;
+        QVERIFY(open(desk, 4));
+        desk.item("backups")->forceActiveFocus();
+        desk.press(Qt::Key_Down);
+        desk.click("cluster.restore");
+        QVERIFY(desk.says("Backup target = s3:https://s3.example.org/harbour"));
+        QVERIFY(desk.says("Backup ID = 20240514-030000"));
+        QQuickItem *const password = desk.item("provision.password");
+        password->setProperty("text", "sesame");
+        desk.click("provision.close");
+        QTRY_COMPARE(password->property("text").toString(), "");
     }
 
     void aRefusedFormKeepsItsValues()
