@@ -3,6 +3,9 @@
 set(QD_TEST_LABELS unit gui conformance fuzz simulation bench tidy)
 # A timeout detects a hang. It must not expire because other tests or a compiler share the CPUs.
 set(QD_TIMEOUT_FACTOR 4)
+if(CMAKE_CROSSCOMPILING)
+    set(QD_TIMEOUT_FACTOR 20) # under qemu-user
+endif()
 
 # The area of a test that names none follows from its directory below tests/, tests/unit/ or tests/bench/. The longest
 # path listed here counts; any other directory is its own area.

@@ -277,8 +277,12 @@ std::vector<Draft> ofWriteExecute(bool nativeOnly)
     denyWriteExecute(out.back(), SCMP_SYS(mmap));
     auto small = nativeOnly ? std::nullopt : Draft::for32Bit();
     if (small) {
+        // Arm has no mmap(). If the only rule without conditions is for a missing call, libseccomp
+        // 2.5.4 omits the instruction that loads the call's number, and the filter matches nothing.
+#ifdef __x86_64__
         small->rule(
             denied(), SCMP_SYS(mmap)); // its arguments lie in memory, where no rule sees them
+#endif
         denyWriteExecute(*small, SCMP_SYS(mmap2));
         out.push_back(std::move(*small));
     }
