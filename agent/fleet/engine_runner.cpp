@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/fleet/engine_runner.h"
 
+#include "agent/fleet/engine/changed_keys.h"
 #include "agent/fleet/engine/tasks/rebalance_plan.h"
 #include "agent/fleet/engine/tasks/task_round.h"
 #include "agent/fleet/task_registry.h"
@@ -235,9 +236,9 @@ void EngineRunner::informPlanner()
     const auto names = m_names ? m_names() : QMap<QString, QString>();
     const auto before = std::exchange(m_told, names);
     ClusterState::PlanChanges changes = m_mirror.takePlanChanges();
-    for (auto it = names.begin(); it != names.end() && !names.isSharedWith(before); ++it) {
-        if (before.value(it.key()) != it.value())
-            changes.machines.insert(it.key());
+    for (const QString &id : changedKeys(before, names)) {
+        if (names.contains(id))
+            changes.machines.insert(id);
     }
     if (changes.all)
         forgetPlans();

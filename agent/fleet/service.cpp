@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/fleet/service.h"
 
+#include "agent/fleet/engine/changed_keys.h"
 #include "agent/fleet/engine/explain.h"
 #include "shared/async/async.h"
 #include "shared/os/replace_file.h"
@@ -214,16 +215,13 @@ QSet<QString> Service::takeRenamedUnits()
 {
     const auto before =
         std::exchange(m_names, m_readNames ? m_readNames() : QMap<QString, QString>());
-    if (before == m_names)
-        return {};
     // A machine that joins has run nothing yet.
-    const auto isNew = [&](const QString &id) { return !state().machines().contains(id); };
-    QMap<QString, QString> others = m_names;
-    others.removeIf([&](const QMap<QString, QString>::iterator &it) {
-        return !before.contains(it.key()) && isNew(it.key()) &&
-               state().scheduledTo(it.key()).isEmpty();
-    });
-    const QStringList all = !before.isEmpty() && others == before ? QStringList() : unitNames();
+    const auto hasJoined = [&](const QString &id) {
+        return !before.isEmpty() && !before.contains(id) && !state().machines().contains(id) &&
+               state().scheduledTo(id).isEmpty();
+    };
+    const QStringList all =
+        std::ranges::all_of(changedKeys(before, m_names), hasJoined) ? QStringList() : unitNames();
     return {all.begin(), all.end()};
 }
 

@@ -125,21 +125,17 @@ std::unique_ptr<fleet::LeaseGuard> leaseGuard(const Config &config)
 /// Called at every change in fleet, so the workers are read again only when their records change.
 fleet::MachineNames namesOf(const control::WorkerDirectory &directory)
 {
-    using Names = QMap<QString, QString>;
-    const auto byId = [](const QList<control::Member> &members) {
-        Names names;
-        for (const control::Member &member : members)
-            names.insert(member.nodeId, member.name);
+    return [&directory, listed = QList<control::Member>(),
+            names = QMap<QString, QString>()]() mutable {
+        const QList<control::Member> members = directory.members();
+        if (members.isSharedWith(std::exchange(listed, members)))
+            return names;
+        std::map<QString, QString> byId;
+        for (const control::Member &member : members) // the workers are in order
+            byId.emplace_hint(byId.end(), member.nodeId, member.name);
+        if (const QMap<QString, QString> current(std::move(byId)); current != names)
+            names = current;
         return names;
-    };
-    return [&directory, byId, records = directory.records(), voters = Names(),
-            all = Names()]() mutable {
-        const Names current = byId(directory.voters().members());
-        if (all.isEmpty() || current != voters || records != directory.records())
-            all = byId(directory.members());
-        voters = current;
-        records = directory.records();
-        return all;
     };
 }
 

@@ -13,6 +13,7 @@ namespace {
 /// The replica reports a membership change when it is appended, but not when it is committed.
 constexpr int kRosterPollMs = 500;
 constexpr int kSeenPollMs = 30'000;
+/// Publishing encodes every row, so both delays grow by 1 ms for each.
 constexpr int kPublishDelayMs = 100;
 constexpr int kWorkerPublishDelayMs = 1'000;
 
@@ -31,7 +32,7 @@ Service::Service(LocalCa::Setup setup, const Cluster &cluster)
 {
     const auto publishSoon = [this] {
         if (!m_publishTimer.isActive())
-            m_publishTimer.start(kPublishDelayMs);
+            m_publishTimer.start(kPublishDelayMs + int(m_rows.rows().size()));
     };
     connect(&m_rosterTimer, &QTimer::timeout, &m_registry, &Registry::refreshRoster);
     connect(&m_seenTimer, &QTimer::timeout, this, [this] {
@@ -56,7 +57,7 @@ Result<void> Service::start(control::ControlService &control)
     connect(&control.membership(), &control::WorkerDirectory::revoked, this, &Service::enforce);
     connect(&control.membership(), &control::WorkerDirectory::changed, this, [this] {
         if (!m_publishTimer.isActive())
-            m_publishTimer.start(kWorkerPublishDelayMs);
+            m_publishTimer.start(kWorkerPublishDelayMs + int(m_rows.rows().size()));
     });
     control.admission().setHooks(
         {[this] { return m_ca.issuer().map([](const auto &) {}); },

@@ -71,6 +71,15 @@ AuditLog::newRecord(const QString &caller, const QString &protocol, const QStrin
         action};
 }
 
+/// Parsing a certificate costs more than most calls, and one client often makes many in a row.
+QString AuditLog::accessIdOf(const QByteArray &certificatePem)
+{
+    auto &[pem, id] = m_lastCertificate;
+    if (std::exchange(pem, certificatePem) != certificatePem || id.isEmpty())
+        id = security::accessId(security::keyId(QSslCertificate(certificatePem)));
+    return id;
+}
+
 rpc::ResultObserver AuditLog::observe(const rpc::ChangeAttempt &attempt)
 {
     const rpc::Call &call = attempt.call;
@@ -79,8 +88,7 @@ rpc::ResultObserver AuditLog::observe(const rpc::ChangeAttempt &attempt)
         isAnonymous ? QStringLiteral("anonymous") : call.caller().text(), QStringLiteral("control"),
         call.method());
     if (call.caller().identity.kind == security::Identity::Kind::Person)
-        record.certificate =
-            security::accessId(security::keyId(QSslCertificate(call.caller().certificatePem)));
+        record.certificate = accessIdOf(call.caller().certificatePem);
     describeRequest(record, call.params(), attempt.fields, m_setup.machineNames);
     QString node = m_setup.nodeName;
     if (!call.node().isEmpty()) {

@@ -32,12 +32,14 @@ public:
     void subscribe(rpc::CollectionDone done) { m_log.subscribe(std::move(done)); }
 
 private:
+    QString accessIdOf(const QByteArray &certificatePem);
     AuditRecord newRecord(const QString &caller, const QString &protocol, const QString &action);
     void finish(const AuditRecord &record, bool isAuthorized);
     void summarize(bool all);
     void append(int partition, AuditRecord record);
 
     Setup m_setup;
+    std::pair<QByteArray, QString> m_lastCertificate; ///< and its access ID
     const Clock &m_clock;
     qint64 m_recorded = 0;
     RepeatLimiter<AuditRecord> m_refusals;

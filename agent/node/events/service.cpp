@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/node/events/service.h"
 
+#include "agent/fleet/engine/changed_keys.h"
 #include "shared/base/string_utils.h"
 #include "shared/net/rpc/serve.h"
 #include "shared/protocol/api/methods/cluster.h"
@@ -106,8 +107,11 @@ void Service::readRaftStatus()
 
 QString Service::machineName(const QString &machineId)
 {
-    if (const auto before = std::exchange(m_currentNames, m_readNames()); before != m_currentNames)
-        m_names.insert(m_currentNames);
+    const auto before = std::exchange(m_currentNames, m_readNames());
+    for (const QString &id : fleet::changedKeys(before, m_currentNames)) {
+        if (m_currentNames.contains(id))
+            m_names.insert(id, m_currentNames.value(id));
+    }
     return shownName(m_names.value(machineId), machineId);
 }
 

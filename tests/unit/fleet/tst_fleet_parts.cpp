@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // Presence, mirror and engine, each alone over a store with real TTLs, watches and comparisons.
+#include "agent/fleet/engine/changed_keys.h"
 #include "agent/fleet/engine/silence.h"
 #include "agent/fleet/engine_runner.h"
 #include "agent/fleet/fleet_agent.h"
@@ -92,6 +93,15 @@ class TestFleetParts : public QObject {
     Q_OBJECT
 
 private Q_SLOTS:
+    void changedKeysAreThoseAddedRemovedOrReplaced()
+    {
+        const QMap<int, int> before{{1, 1}, {3, 3}, {4, 4}, {6, 6}};
+        const QMap<int, int> after{{2, 2}, {3, 3}, {4, 0}, {5, 5}};
+        QCOMPARE(changedKeys(before, after), QList({1, 2, 4, 5, 6}));
+        QCOMPARE(changedKeys(after, before), QList({1, 2, 4, 5, 6}));
+        QVERIFY(changedKeys(before, before).isEmpty());
+    }
+
     void aMachineIsLostWhenItHasBeenSilentForLong()
     {
         Silence silence;

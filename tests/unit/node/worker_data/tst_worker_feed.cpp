@@ -123,6 +123,30 @@ private Q_SLOTS:
         }
     }
 
+    /// Only a change for several workers of one voter is compressed.
+    void severalWorkersReceiveALargeValue()
+    {
+        FedWorker first;
+        QTRY_VERIFY_WITH_TIMEOUT(first.remote.isConnected(), kPatienceMs);
+        first.members.all.append({.nodeId = idOf(5), .name = "second", .worker = true});
+        security::Subject subject = nodeSubject(idOf(5));
+        subject.identity.kind = security::Identity::Kind::Worker;
+        workers::RemoteStore second(idOf(5), first.clock);
+        second.setCredentials(first.pki.credentials(subject));
+        second.setVoters({*std::ranges::find(
+            first.members.all, first.remote.voterId(), &control::Member::nodeId)});
+        second.start();
+        const SkyMirror one(first.remote);
+        const SkyMirror two(second);
+        QTRY_VERIFY_WITH_TIMEOUT(one.mirror.isReady() && two.mirror.isReady(), kPatienceMs);
+        for (const int size : {10, 2'000, 1'500'000}) {
+            const QByteArray value(size, 'v');
+            first.other().put("/skydns/key", value);
+            QTRY_VERIFY_WITH_TIMEOUT(one.values.value("/skydns/key") == value, kPatienceMs);
+            QTRY_VERIFY_WITH_TIMEOUT(two.values.value("/skydns/key") == value, kPatienceMs);
+        }
+    }
+
     void theVoterRefusesWhatThePolicyDenies()
     {
         FedWorker worker;
