@@ -22,6 +22,14 @@ const QString kEndpointsManager = QStringLiteral("endpoint-controller");
 /// whole, and is delayed by 1 ms for each of its addresses.
 constexpr qint64 kMaxSliceCooldownMs = 100;
 
+/// Every node receives each version of a slice, so a large cluster collects changes for longer.
+qint64 fanOutCooldownMs(const State &state, qint64 endpoints)
+{
+    constexpr qint64 kMaxFanOutCooldownMs = 1'000;
+    const qint64 nodes = std::ssize(state.all(Kind::Node));
+    return std::min(nodes * std::min<qint64>(endpoints, 10) / 10, kMaxFanOutCooldownMs);
+}
+
 QJsonObject fromText(const QByteArray &text)
 {
     return QJsonDocument::fromJson(text).object();
@@ -353,6 +361,8 @@ void reconcileEndpointSlices(const Input &input, const Key &service, Plan &plan)
         planner.keep(entry.second);
     planner.write(plan);
     plan.cooldownMs = std::min(qint64(desired.size()) / 10, kMaxSliceCooldownMs);
+    if (!plan.actions.empty())
+        plan.cooldownMs += fanOutCooldownMs(input.state, std::ssize(desired));
 }
 
 void reconcileEndpoints(const Input &input, const Key &service, Plan &plan)
@@ -382,6 +392,8 @@ void reconcileEndpoints(const Input &input, const Key &service, Plan &plan)
     else
         plan.create(Kind::Endpoints, json);
     plan.cooldownMs = std::min<qint64>(std::ssize(endpoints), kMaxEndpointsAddresses);
+    if (!plan.actions.empty())
+        plan.cooldownMs += fanOutCooldownMs(input.state, std::ssize(endpoints));
 }
 
 } // namespace qd::kube::controllers
