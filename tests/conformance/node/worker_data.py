@@ -7,6 +7,7 @@ import base64
 import json
 import os
 import signal
+import urllib.request
 from pathlib import Path
 
 from control_client import ControlClient
@@ -32,6 +33,21 @@ class WorkerData(KubeCase):
 
     def is_active(self, number, unit):
         return self.cluster.in_node(number, "systemctl", "is-active", unit, check=False).returncode == 0
+
+    @proves()
+    def test_0_presence_is_renewed_without_log_entries(self):
+        url = f"{self.cluster.endpoint(1)}/v2/keys{FLEET}/machines/{self.machine_id(2)}/object"
+        renewals = {}
+
+        def three_share_an_index():
+            with urllib.request.urlopen(url, timeout=10) as response:
+                node = json.load(response)["node"]
+                self.assertLessEqual(node["ttl"], 30)
+                expirations = renewals.setdefault(response.headers["X-Raft-Index"], set())
+            expirations.add(node["expiration"])
+            return len(expirations) >= 3
+
+        wait_for(three_share_an_index, 60, "renewals that leave the log as it is")
 
     @proves("A32")
     def test_1_units_run_on_workers(self):
