@@ -55,7 +55,7 @@ Panel {
     }
     function begin(action: RequestAction): void {
         if (action.open)
-            action.open(panel.row);
+            action.open.call(action, panel.row);
         else
             panel.page.dialog.begin(action, panel.row ?? {},
                                     action.needsRow ? panel.nameOf(panel.row) : "");
