@@ -58,7 +58,7 @@ Panel {
             action.open.call(action, panel.row);
         else
             panel.page.dialog.begin(action, panel.row ?? {},
-                                    action.needsRow ? panel.nameOf(panel.row) : "");
+                                    action.needsRow ? panel.nameOf.call(panel, panel.row) : "");
     }
     function allows(action: RequestAction): bool {
         const session = panel.page?.session;
