@@ -63,8 +63,8 @@ class Node(Case):
         self.machine.wait_for_boot()
         self.assertEqual(self.machine.run("systemctl --failed --no-legend; type -P docker bpftrace; hostname"),
                          "node-1")
-        token = self.machine.run("sudo quarterdeckd token --kind console --role admin")
-        self.qdctl("pair", token, "--address", ADDRESS)
+        self.machine.wait_until("sudo quarterdeckd token --kind console --role admin >token", "a token")
+        self.qdctl("pair", self.machine.run("cat token"), "--address", ADDRESS)
         self.qdctl("cluster", "health", "--wait", "300", "--nodes", "1")
 
     @proves()
@@ -98,7 +98,7 @@ class Node(Case):
     def test_4_a_delta_updates_the_node(self):
         release, delta = build("1.1.0", "--variant", "minimal", "--release-only", "--delta-from", RELEASE)
         self.assertLess(os.path.getsize(delta), os.path.getsize(release) / 100)
-        self.machine.run("printf '%s\\n' HEALTH_DELAY=1 REBOOT_NOTICE=0 DRAIN_TIMEOUT=0 | "
+        self.machine.run("sudo mkdir -p /etc/coreos && printf '%s\\n' HEALTH_DELAY=1 REBOOT_NOTICE=0 DRAIN_TIMEOUT=0 | "
                          "sudo tee /etc/coreos/update.conf && sudo systemctl restart update-engine")
         self.qdctl("release", "publish", delta)
         self.qdctl("release", "publish", release, "--channel", "stable")
