@@ -52,7 +52,9 @@ NativeLibrary::NativeLibrary(
 Task<UnpackedImage> NativeLibrary::prepare(QString name, PullPolicy policy, RegistryAuths auths)
 {
     QD_CO_TRY_ASSIGN(digest, co_await obtain(name, policy, std::move(auths)));
-    QD_CO_TRY(m_store.checkRunnable(*digest, name));
+    // As with Docker, it may still run: a cross-compiled image often has its builder's label.
+    if (const auto runnable = m_store.checkRunnable(*digest, name); !runnable)
+        qCWarning(lcNode).noquote() << "images:" << runnable.error().text();
     QD_CO_TRY_ASSIGN(config, m_store.configOf(*digest));
     m_reservations.append({*digest, m_clock.monotonicMs() + kReservationMs});
     QTimer::singleShot(kReservationMs + 1'000, Qt::PreciseTimer, &m_tasks, [this] {

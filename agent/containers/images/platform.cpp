@@ -10,7 +10,7 @@
 namespace qd::images {
 namespace {
 
-/// By the names in images. No other architecture is refused, because image builders differ in
+/// By the names in images. No other architecture is reported, because image builders differ in
 /// what they write there.
 const QMap<QString, QString> kQemuNames{
     {"amd64", "x86_64"},    {"386", "i386"},        {"arm64", "aarch64"}, {"arm", "arm"},

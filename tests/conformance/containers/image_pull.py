@@ -104,15 +104,13 @@ class ImagePull(Case):
         self.assertEqual(self.node.ready(), dict.fromkeys(names, self.web.digest))
 
     @proves()
-    def test_an_image_of_another_architecture_is_stored_with_a_warning_and_not_run(self):
+    def test_an_image_of_another_architecture_is_stored_with_a_warning(self):
         image, name = foreign(small_image("imported:1")), f"{self.mock.host}/a:foreign"
         self.mock.put("foreign", image)
         for each, last in ((name, self.node.pull(name)[-1]), ("imported:1", self.node.import_images(image))):
             cause = f"The image {each} is for linux/s390x, but this node is linux/"
             self.assertEqual([cause in warning for warning in last["warnings"]], [True])
             self.assertEqual(self.node.ready()[each], image.digest)
-            with self.assertRaisesRegex(Refused, cause):
-                self.node.call("container.run", image=each, network="none", pull="never")
 
     @proves()
     def test_a_schema_1_manifest_is_converted(self):

@@ -36,7 +36,7 @@ class NativeCase(Case):
         cls.cluster = LocalCluster(cls.nodes, network="own")
         cls.addClassCleanup(cls.cluster.stop)
         cls.cluster.start()
-        cls.node = NativeNode(cls.cluster, CONFIGURED)
+        cls.node = NativeNode(cls.cluster, CONFIGURED, sample_images.foreign(sample_images.image("mislabelled:1")))
         cls.state = os.path.join(cls.cluster.dir, "node-1/state/native")
 
     def tearDown(self):
@@ -101,6 +101,11 @@ class NativeContainers(NativeCase):
         self.assertEqual(lines[2:], [none, DOCKER_CAPABILITIES, DOCKER_CAPABILITIES, none, "2", "0", "3",
                                      "denied", "denied", "denied"])
         self.assertEqual(self.output("other", "ls /bin/written 2> /dev/null || echo absent"), "absent\n")
+
+    @proves()
+    def test_an_image_with_the_wrong_architecture_label_runs(self):
+        self.node.run("mislabelled", "echo", "native", image="mislabelled:1")
+        self.assertEqual(self.logs("-f", "mislabelled").stdout, "native\n")
 
     @proves()
     def test_the_image_supplies_defaults(self):
