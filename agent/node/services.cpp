@@ -131,8 +131,8 @@ fleet::MachineNames namesOf(const control::WorkerDirectory &directory)
         if (members.isSharedWith(std::exchange(listed, members)))
             return names;
         std::map<QString, QString> byId;
-        for (const control::Member &member : members) // the workers are in order
-            byId.emplace_hint(byId.end(), member.nodeId, member.name);
+        for (auto member = members.rbegin(); member != members.rend(); ++member)
+            byId.emplace_hint(byId.begin(), member->nodeId, member->name); // workers are in order
         if (const QMap<QString, QString> current(std::move(byId)); current != names)
             names = current;
         return names;

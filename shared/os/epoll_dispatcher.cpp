@@ -21,6 +21,7 @@ namespace qd::os {
 namespace {
 
 constexpr int kEventsAtOnce = 512;
+constexpr useconds_t kRetryUs = 100'000;
 constexpr quint64 kWakeUpToken = ~quint64(0);
 /// By QSocketNotifier::Type: what to wait for, and what activates it, as in Qt.
 constexpr std::array<quint32, 3> kWantedEvents{EPOLLIN, EPOLLOUT, EPOLLPRI};
@@ -34,6 +35,8 @@ public:
     {
         m_set.reset(); // first, so that this works at the limit of open files
         m_set = FileDescriptor(epoll_create1(EPOLL_CLOEXEC));
+        m_changed.insert(m_changed.end(), m_alwaysReady.begin(), m_alwaysReady.end());
+        m_alwaysReady.clear();
         epoll_event event{.events = EPOLLIN, .data = {.u64 = kWakeUpToken}};
         for (size_t fd = 0; fd < m_watches.size(); ++fd) {
             if (std::exchange(m_watches[fd].registered, 0) != 0)
@@ -182,7 +185,7 @@ private:
     {
         applyChanges();
         std::array<epoll_event, kEventsAtOnce> events; // NOLINT(*-member-init): the kernel fills it
-        m_isWaiting = mayWait && m_alwaysReady.empty();
+        m_isWaiting = mayWait && m_alwaysReady.empty() && !m_isBroken;
         const int waitMs =
             m_isWaiting && !m_isWoken ? m_timers.waitMs(TimerQueue::Clock::now()) : 0;
         const int count = epoll_wait(m_set.get(), events.data(), kEventsAtOnce, waitMs);
@@ -200,8 +203,11 @@ private:
         }
         for (const int fd : m_alwaysReady)
             collect(fd, EPOLLIN | EPOLLOUT, due);
-        if (isStale && !createSet())
-            qFatal("Cannot replace the epoll set: %s", strerror(errno));
+        m_isBroken = (isStale || m_isBroken) && !createSet();
+        if (m_isBroken) { // the kernel is out of memory; timers continue meanwhile
+            qCritical("Cannot replace the epoll set: %s", strerror(errno));
+            usleep(kRetryUs);
+        }
         const quint64 round = ++m_round;
         for (const auto &[notifier, generation] : due) {
             if (m_round != round) // a nested event loop has handled the rest
@@ -221,6 +227,7 @@ private:
     std::vector<int> m_changed;
     std::set<int> m_alwaysReady;
     quint64 m_round = 0;
+    bool m_isBroken = false;
     TimerQueue m_timers;
     std::atomic<bool> m_isWoken = false;
     std::atomic<bool> m_isWaiting = false;
