@@ -156,10 +156,8 @@ void EngineRunner::claimed(const Result<store::Event> &event, qint64 sentMs)
 void EngineRunner::noticeRenewal()
 {
     const auto lease = m_store.getLocal({.key = m_mirror.state().keys().lease()});
-    if (!lease || std::exchange(m_leaseEndUs, lease->node.expirationUs) == lease->node.expirationUs)
-        return;
-    noticeOutage();
-    m_lastChangeMs = m_clock.monotonicMs();
+    if (lease && std::exchange(m_leaseEndUs, lease->node.expirationUs) != lease->node.expirationUs)
+        m_mirror.noteRenewal();
 }
 
 /// While the store works, every renewal of the scheduler's lease is a change. After an outage,

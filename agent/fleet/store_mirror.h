@@ -20,6 +20,8 @@ public:
     ~StoreMirror() override;
 
     void start();
+    /// Emits changed() for a renewal that caused no event. Listeners take it as a sign of life.
+    void noteRenewal() { announce(false); }
     bool isReady() const { return m_mirror.isReady(); }
     const ClusterState &state() const { return m_state; }
     QSet<QString> takeChanged() { return m_state.takeChanged(); }

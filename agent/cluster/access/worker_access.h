@@ -14,7 +14,7 @@ class ControlService;
 
 namespace qd::access {
 
-inline constexpr qsizetype kMaxWorkers = 3'000;
+inline constexpr qsizetype kMaxWorkers = 5'000;
 inline constexpr qsizetype kMaxWorkerTokens = 100;
 inline constexpr qint64 kDefaultWorkerTokenSeconds = 86'400;
 

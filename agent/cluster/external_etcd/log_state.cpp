@@ -157,6 +157,7 @@ Result<QByteArray> initialState(
     LogState state([](const std::function<void()> &) {}); // it has no watchers
     if (!keyspace.isEmpty()) {
         QD_TRY(state.keyspace().restore(keyspace));
+        QD_TRY(state.keyspace().dropReservations());
     }
     Entry entry;
     entry.sequence = 1;

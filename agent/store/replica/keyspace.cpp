@@ -96,6 +96,13 @@ Result<quint64> Keyspace::walk(const GetRequest &request, NodeVisitor &visitor) 
     return m_tree.walk(request.key, request.recursive, readClockUs(), visitor);
 }
 
+Result<void> Keyspace::dropReservations()
+{
+    for (const auto &[key, ttl] : m_tree.keptKeys().ttls())
+        QD_TRY(m_tree.renew({key}, m_clockUs + ttl * 1'000'000));
+    return {};
+}
+
 Statistics Keyspace::statistics() const
 {
     Statistics out = m_statistics;

@@ -48,6 +48,8 @@ public:
     qsizetype keyCount() const { return m_tree.keyCount(); }
     qsizetype watcherCount() const { return m_hub.watcherCount(); }
     Statistics statistics() const;
+    /// Gives every kept key an ordinary expiry, for a copy that no Replica will drive.
+    Result<void> dropReservations();
 
 private:
     Result<Event> write(Operation operation, const Command &command, QStringList *removed);

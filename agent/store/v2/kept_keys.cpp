@@ -94,6 +94,14 @@ QStringList KeptKeys::lapsed(qint64 nowUs)
     return keys;
 }
 
+std::map<QString, qint64> KeptKeys::ttls() const
+{
+    std::map<QString, qint64> all;
+    for (const auto &kept : m_deadlines)
+        all.emplace(m_tree.pathOf(*kept.first), ttlOf(kept.first->expireUs));
+    return all;
+}
+
 void KeptKeys::add(const Item &item)
 {
     if (ttlOf(item.expireUs) != 0 && !item.isDir() && mayBeKept(m_tree.pathOf(item)))
@@ -116,7 +124,11 @@ void KeptKeys::remove(const Item &item)
 std::optional<qint64> KeptKeys::deadlineOf(const Item &item) const
 {
     const auto kept = ttlOf(item.expireUs) != 0 ? m_deadlines.find(&item) : m_deadlines.end();
-    return kept == m_deadlines.end() ? std::nullopt : std::optional(kept->second);
+    if (kept == m_deadlines.end())
+        return std::nullopt;
+    // A key that has outlived its deadline by so long was renewed before this member started.
+    const qint64 ttlUs = ttlOf(item.expireUs) * 1'000'000;
+    return kept->second + ttlUs < m_committedUs ? m_committedUs + ttlUs : kept->second;
 }
 
 } // namespace qd::store

@@ -3,6 +3,7 @@
 
 #include "agent/store/client/store_client.h"
 
+#include <map>
 #include <unordered_map>
 
 namespace qd::store {
@@ -39,12 +40,15 @@ public:
     void renewAll(qint64 nowUs);
     /// The keys whose deadline has passed, sorted.
     QStringList lapsed(qint64 nowUs);
+    /// Each key with its TTL.
+    std::map<QString, qint64> ttls() const;
 
     // For the tree.
     void setClock(qint64 committedUs) { m_committedUs = committedUs; }
     void add(const Item &item);
     void remove(const Item &item);
     void clear() { m_deadlines.clear(); }
+    /// For display.
     std::optional<qint64> deadlineOf(const Item &item) const;
 
 private:

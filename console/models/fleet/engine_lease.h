@@ -3,7 +3,9 @@
 
 #include "console/client/session/client.h"
 #include "shared/base/clock.h"
+#include "shared/protocol/model/store_entry.h"
 
+#include <QPointer>
 #include <QTimer>
 #include <qqmlregistration.h>
 
@@ -31,10 +33,14 @@ Q_SIGNALS:
 
 private:
     void take(const QList<QCborMap> &rows);
+    void take(const StoreEntry &entry);
     void forget();
+    void tick();
 
     const Clock &m_clock;
     std::unique_ptr<session::Subscription> m_source;
+    QPointer<session::Client> m_client;
+    bool m_isReading = false;
     QTimer m_second;
     QString m_machineId;
     qint64 m_endsMs = 0;

@@ -136,6 +136,24 @@ class WorkerData(KubeCase):
         wait_for(lambda: marker("cat /tmp/marker") == "kept\n", 60, "the same container")
         self.assertEqual(self.wait_ready("client", seconds=60)["status"]["containerStatuses"][0]["restartCount"], 0)
 
+    @proves()
+    def test_7_a_quiet_cluster_notices_a_lost_worker(self):
+        def ready():
+            conditions = api.get("Node", "node-3")["status"]["conditions"]
+            return next(each["status"] for each in conditions if each["type"] == "Ready")
+
+        api, renewals = self.client(), set()
+
+        def only_renewals_for_long():  # longer than the silence that would count as an outage
+            with urllib.request.urlopen(f"{self.cluster.endpoint(1)}/v2/keys{FLEET}/lease/engine-leader") as response:
+                renewals.add(json.load(response)["node"]["expiration"])
+            return len(renewals) > 15
+
+        wait_for(only_renewals_for_long, 90, "renewals of the scheduler's lease")
+        self.assertEqual(ready(), "True")
+        self.cluster.crash(3)
+        wait_for(lambda: ready() == "Unknown", 90, "the Node is unreachable")
+
 
 if __name__ == "__main__":
     main()

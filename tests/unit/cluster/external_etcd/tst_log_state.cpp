@@ -123,6 +123,19 @@ private Q_SLOTS:
         QCOMPARE(copy.keyspace().get({"/new"})->node.modifiedIndex, 4U);
         QVERIFY(!copy.has("/late"));
     }
+    void aMigratedKeyHasItsTtlInsteadOfItsReservation()
+    {
+        store::Keyspace source([](const std::function<void()> &) {});
+        store::Command command;
+        command.clockUs = 1'000'000;
+        command.write.key = "/_coreos.com/fleet/lease/engine-leader";
+        command.expirationUs = store::KeptKeys::reservation(command.clockUs, 10);
+        QVERIFY(source.apply(1, 1, command));
+        const auto migrated = initialState(saved(source), {}, 0);
+        Log copy;
+        QVERIFY(migrated && copy.restore(*migrated));
+        QCOMPARE(copy.keyspace().nextExpiryUs(), 11'000'000);
+    }
     void aNodeThatStartsFromAnyCheckpointReachesTheSameState()
     {
         for (quint32 seed = 1; seed <= 20; ++seed) {

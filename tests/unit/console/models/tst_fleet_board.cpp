@@ -203,6 +203,8 @@ private Q_SLOTS:
         QCOMPARE(engine.secondsLeft(), 9);
         desk.connector.clock().advance(4'000);
         QCOMPARE(engine.secondsLeft(), 5);
+        desk.connector.clock().advance(4'000);
+        QTRY_COMPARE(engine.secondsLeft(), 9); // read again, because a renewal is no event
         desk.session.fleet()->setWatched(false);
         QVERIFY(engine.machineId().isEmpty());
     }
