@@ -37,6 +37,8 @@ PURE_BANS = {
     r"\bstd::thread\b|\bQThread\b": "decision code has no threads",
 }
 BANS = {
+    r"\bQEventLoop\b": "no nested event loops: continue in a callback",
+    r"\bprocessEvents\(": "no nested event loops: continue in a callback",
     r"\.waitFor(Connected|ReadyRead|BytesWritten|Finished|Started|Encrypted|Disconnected)\(|->waitFor\w+\(":
         "no blocking waits: connect to the signal",
     r"\bSIGNAL\(|\bSLOT\(": "connect to member functions",
@@ -48,7 +50,6 @@ BANS = {
 }
 # Mechanisms with one implementation: pattern -> (what to use, the files that may match).
 MECHANISMS = {
-    r"\bQEventLoop\b|\bprocessEvents\(": ("a callback, not a nested event loop", ("shared/os/epoll_dispatcher.",)),
     r"\bQProcess\b": ("os::run(), unless the program streams, is interactive or is detached", (
         "agent/containers/service/machines.", "agent/containers/tracing/probe.", "agent/fleet/leases/guard_process.",
         "console/cli/commands/help/completion_command.", "console/cli/core/editor.", "console/cli/fleetctl/remote_run.",

@@ -73,6 +73,7 @@ public:
             return item.second.endUs.has_value();
         });
     }
+    bool isFrozen() const override { return m_values.contains("/_qd/migration"); }
     void reset() { m_values.clear(); }
     int applied = 0;
     QByteArray slip; ///< a fault: what is written gets this at its end
