@@ -8,6 +8,7 @@
 #include "tests/support/time_bound.h"
 
 #include <QElapsedTimer>
+#include <QRandomGenerator>
 #include <QSignalSpy>
 #include <ctime>
 
