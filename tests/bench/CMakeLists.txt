@@ -2,8 +2,8 @@
 
 # A short run: both sides come up, each kind of request is answered without an error. It judges no speed.
 qd_python_test(bench_store SCRIPT store/bench.py
-    ARGS --seconds 1 --rounds 1 --connections 1,64 --keys 2000 --watchers 100,1000 --failovers 1 TIMEOUT 300 LABEL bench
-    AREA store)
+    ARGS --seconds 1 --rounds 1 --connections 1,64 --keys 2000 --watchers 100,1000 --failovers 1 --etcd etcd
+    TIMEOUT 300 LABEL bench AREA store)
 qd_python_test(bench_units SCRIPT units/bench.py
     ARGS --alone --starts 3 --programs 20 --units 50 --lines 2000 --rate 20000 --services 5 TIMEOUT 120 LABEL bench
     AREA units)

@@ -29,6 +29,7 @@ sys.path[:0] = [os.path.join(SOURCE, "tests", "support"), os.path.join(SOURCE, "
 import contents  # noqa: E402
 import elections  # noqa: E402
 import failover  # noqa: E402
+import sides  # noqa: E402
 import throughput  # noqa: E402
 import tls  # noqa: E402
 import v3  # noqa: E402
@@ -77,12 +78,14 @@ def arguments():
     parser.add_argument("--nodes", type=numbers, default=[1, 3], help="cluster sizes (default: 1,3)")
     parser.add_argument("--keys", type=numbers, default=[100_000, 1_000_000], help="key counts (default: 100000,1000000)")
     parser.add_argument("--watchers", type=numbers, default=[1000, 10_000], help="low,high count (default: 1000,10000)")
+    parser.add_argument("--etcd", help="the etcd to compare with (default: download Debian 13's)")
     parser.add_argument("--json", help="also write the results to this file")
     return parser.parse_args()
 
 
 def main():
     options = arguments()
+    sides.Theirs.program = options.etcd or sides.download_etcd()
     # Whoever stops the bench leaves no cluster behind.
     signal.signal(signal.SIGTERM, lambda number, frame: sys.exit(128 + number))
     print(f"one fdatasync of 4 KiB: {disk():.0f} us (median of 1,000); {options.seconds} s a run of wrk, "

@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The two that are compared: a local cluster of ours, and as many members of Debian's etcd."""
-import functools
 import os
 import signal
 import subprocess
@@ -17,11 +16,8 @@ def resident(pid, kind):
         return next(int(line.split()[1]) for line in file if line.startswith(kind)) / 1024
 
 
-@functools.cache
-def etcd_program() -> str:
-    """etcd 3.5 from Debian 13, unless QD_BENCH_ETCD names a program."""
-    if program := os.environ.get("QD_BENCH_ETCD"):
-        return program
+def download_etcd() -> str:
+    """etcd 3.5 from Debian 13."""
     package, = debian_root.download(["etcd-server"], "trixie")
     subprocess.run(["dpkg-deb", "--extract", package, package.parent / "files"], check=True)
     return str(package.parent / "files/usr/bin/etcd")
@@ -84,9 +80,10 @@ class Theirs(Side):
     """Debian's etcd."""
 
     name = "etcd"
+    program = "etcd"
 
     def __init__(self, nodes, flags=()):
-        self.oracle = EtcdOracle("127.0.0.91", nodes, flags=flags, program=etcd_program())
+        self.oracle = EtcdOracle("127.0.0.91", nodes, flags=flags, program=self.program)
         self.count = nodes
 
     def start(self):
