@@ -5,8 +5,6 @@
 #include "agent/containers/images/files.h"
 #include "shared/os/files.h"
 
-#include <QSysInfo>
-
 namespace qd::images {
 namespace {
 
@@ -17,14 +15,6 @@ const QMap<QString, QString> kQemuNames{
     {"ppc64le", "ppc64le"}, {"riscv64", "riscv64"}, {"s390x", "s390x"}};
 
 } // namespace
-
-QString nodeArchitecture()
-{
-    static const QMap<QString, QString> names{
-        {"x86_64", "amd64"}, {"i386", "386"}, {"power64", "ppc64le"}};
-    const QString own = QSysInfo::currentCpuArchitecture();
-    return names.value(own, own);
-}
 
 Result<void>
 checkArchitecture(const QString &name, const QString &architecture, const QString &handlers)

@@ -2,11 +2,9 @@
 #pragma once
 
 #include "agent/containers/images/engine/records.h"
+#include "shared/base/architecture.h"
 
 namespace qd::images {
-
-/// This node's CPU architecture as images name it, such as "amd64" or "arm64".
-QString nodeArchitecture();
 
 /// Fails if the image `name` is for an architecture that this node neither has nor emulates.
 /// `handlers` is the directory of binfmt_misc.

@@ -3,6 +3,7 @@
 
 #include "agent/kube/scheduling/engine/fit.h"
 #include "agent/network/overlay/node_status.h"
+#include "shared/base/architecture.h"
 #include "shared/base/log.h"
 #include "shared/formats/kube/status.h"
 
@@ -13,13 +14,6 @@ namespace qd::kube::nodes {
 namespace {
 
 constexpr int kRegistrationRetryMs = 1'000;
-
-QString architecture()
-{
-    static const StringMap kGoNames{{"x86_64", "amd64"}, {"i386", "386"}, {"power64", "ppc64le"}};
-    const QString name = QSysInfo::buildCpuArchitecture();
-    return kGoNames.value(name, name);
-}
 
 } // namespace
 
@@ -98,7 +92,7 @@ void Registration::describeMachine()
         {"kubeletVersion", version},
         {"kubeProxyVersion", ""},
         {"operatingSystem", "linux"},
-        {"architecture", architecture()}};
+        {"architecture", nodeArchitecture()}};
 }
 
 /// An agent that has been renamed leaves a Node behind, which its presence would keep Ready.

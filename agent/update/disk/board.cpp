@@ -1,15 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/update/disk/board.h"
 
-#include <QSysInfo>
-
 namespace qd::update {
-
-QString nodeArchitecture()
-{
-    const QString name = QSysInfo::buildCpuArchitecture();
-    return name == u"x86_64" ? QStringLiteral("amd64") : name;
-}
 
 QString boardFor(const QString &board, const QString &architecture)
 {

@@ -3,28 +3,20 @@
 
 #include "agent/kube/kinds/api_service.h"
 #include "agent/kube/server/engine/route.h"
+#include "shared/base/architecture.h"
 
 #include <QJsonArray>
 #include <QRegularExpression>
-#include <QSysInfo>
 
 namespace qd::kube::server {
 namespace {
 
 QJsonObject versionDocument()
 {
-    const QString cpu = QSysInfo::buildCpuArchitecture();
     // Helm reads a suffix after "-" as a pre-release, which no version constraint matches.
-    return {
-        {"major", "1"},
-        {"minor", "34"},
-        {"gitVersion", "v1.34.0+quarterdeck"},
-        {"gitCommit", ""},
-        {"gitTreeState", ""},
-        {"buildDate", "1970-01-01T00:00:00Z"},
-        {"goVersion", ""},
-        {"compiler", ""},
-        {"platform", "linux/" + (cpu == u"x86_64" ? QStringLiteral("amd64") : cpu)}};
+    return {{"major", "1"},    {"minor", "34"},      {"gitVersion", "v1.34.0+quarterdeck"},
+            {"gitCommit", ""}, {"gitTreeState", ""}, {"buildDate", "1970-01-01T00:00:00Z"},
+            {"goVersion", ""}, {"compiler", ""},     {"platform", "linux/" + nodeArchitecture()}};
 }
 
 QJsonObject resourceEntry(const ApiResource &resource)
