@@ -17,8 +17,8 @@ namespace {
 constexpr qint64 kLookEveryMs = 1'000;
 /// About what the log adds to an entry.
 constexpr qint64 kRecordOverheadBytes = 48;
-/// Up to this size, the v3 keyspace postpones no snapshot.
-constexpr qint64 kSmallV3Bytes = 4LL * 1024 * 1024;
+/// Up to this size, a keyspace postpones no snapshot.
+constexpr qint64 kSmallKeyspaceBytes = 4LL * 1024 * 1024;
 /// What NoSpace says of a member that takes no writes from a leader either.
 const QByteArray kCritical = "c";
 
@@ -531,8 +531,11 @@ void Replica::checkpoint()
         return;
     m_lastSum = {m_applied, StateHash::Of::Sum, stateSum()};
     tellState(m_lastSum);
-    // A large v3 keyspace is not copied for a few entries: that would make its growth quadratic.
-    if (m_failed || m_snapshotting || logBytes() < (m_v3.byteCount() - kSmallV3Bytes) / 4)
+    // A large keyspace is not copied for a few entries: that would make its growth quadratic.
+    const qint64 minLogBytes = std::max(
+        (m_v3.byteCount() - kSmallKeyspaceBytes) / 4,
+        (m_world.machine.byteCount() - kSmallKeyspaceBytes) / 10);
+    if (m_failed || m_snapshotting || logBytes() < minLogBytes)
         return;
     saveSnapshot(state(), Saving::WhenDue);
 }

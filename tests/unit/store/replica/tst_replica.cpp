@@ -175,6 +175,26 @@ private Q_SLOTS:
         QVERIFY(only.replica->consensus()->log().firstIndex() > 30);
     }
 
+    void aLargeTreeIsNotCopiedForAFewEntries()
+    {
+        Cluster cluster(1, 10);
+        QVERIFY(cluster.elected());
+        Member &only = *cluster.leader();
+        const auto snapshotIndexAfter = [&](const QString &prefix, int count, qsizetype bytes) {
+            for (int i = 0; i < count; ++i) {
+                const auto request = put(prefix + QString::number(i), QByteArray(bytes, 'v'));
+                only.replica->write(request, 5'000, [](auto &&) {});
+                cluster.turn();
+            }
+            return only.replica->status().snapshotIndex;
+        };
+        snapshotIndexAfter("/large", 10, 1 << 20);
+        const raft::Index first = snapshotIndexAfter("/small", 10, 1);
+        QVERIFY(first > 10);
+        QCOMPARE(snapshotIndexAfter("/small", 50, 1), first);
+        QVERIFY(snapshotIndexAfter("/large", 20, 100'000) > first);
+    }
+
     void aJoinerCatchesUpByASnapshot()
     {
         Cluster cluster(1, 10);
