@@ -53,9 +53,8 @@ Views::Deliveries Views::remove(const QString &key, quint64 index, qint64 nowMs)
 {
     QStringList keys{key};
     const QString directory = key.endsWith(u'/') ? key : key + u'/';
-    for (auto it = std::as_const(m_entries).lowerBound(directory);
-         it != m_entries.cend() && it.key().startsWith(directory); ++it)
-        keys.append(it.key());
+    for (const store::Node *node : withPrefix(directory))
+        keys.append(node->key);
     for (const QString &each : std::as_const(keys))
         replace(each, std::nullopt);
     return takeDeliveries(key, index, nowMs);
@@ -63,16 +62,16 @@ Views::Deliveries Views::remove(const QString &key, quint64 index, qint64 nowMs)
 
 const store::Node *Views::find(const QString &key) const
 {
-    const auto entry = m_entries.constFind(key);
-    return entry == m_entries.cend() ? nullptr : &entry->seen.node;
+    const auto entry = m_entries.find(key);
+    return entry == m_entries.end() ? nullptr : &entry->second.seen.node;
 }
 
 QList<const store::Node *> Views::withPrefix(const QString &prefix) const
 {
     QList<const store::Node *> nodes;
-    for (auto it = m_entries.lowerBound(prefix);
-         it != m_entries.cend() && it.key().startsWith(prefix); ++it)
-        nodes.append(&it->seen.node);
+    for (auto key = m_sortedKeys.lower_bound(prefix);
+         key != m_sortedKeys.end() && key->startsWith(prefix); ++key)
+        nodes.append(find(*key));
     return nodes;
 }
 
@@ -83,12 +82,13 @@ bool Views::holds(const QString &worker, const QString &topic) const
 
 Views::Form Views::formOf(const QString &worker, const QString &key) const
 {
-    const auto entry = m_entries.constFind(key);
-    if (entry == m_entries.cend())
+    const auto entry = m_entries.find(key);
+    if (entry == m_entries.end())
         return Form::Hidden;
-    if (holds(worker, entry->audience.topic))
+    const Audience &audience = entry->second.audience;
+    if (holds(worker, audience.topic))
         return Form::Full;
-    return holds(worker, entry->audience.summaryTopic) ? Form::Summary : Form::Hidden;
+    return holds(worker, audience.summaryTopic) ? Form::Summary : Form::Hidden;
 }
 
 void Views::touch(const QString &worker, const QString &key)
@@ -133,7 +133,9 @@ void Views::grant(const QList<Grant> &grants, int step)
 
 void Views::replace(const QString &key, std::optional<Entry> next)
 {
-    const Audience before = m_entries.value(key).audience;
+    const auto known = m_entries.find(key);
+    const bool existed = known != m_entries.end();
+    const Audience before = existed ? known->second.audience : Audience();
     const Audience after = next ? next->audience : Audience();
     touchHolders(before.topic, key);
     touchHolders(after.topic, key);
@@ -151,10 +153,15 @@ void Views::replace(const QString &key, std::optional<Entry> next)
         if (!topic.isEmpty())
             m_keys[topic].insert(key);
     }
-    if (next)
-        m_entries.insert(key, *next);
-    else
-        m_entries.remove(key);
+    if (next && existed) {
+        known->second = std::move(*next);
+    } else if (next) {
+        m_entries.emplace(key, std::move(*next));
+        m_sortedKeys.insert(key);
+    } else if (existed) {
+        m_entries.erase(known);
+        m_sortedKeys.erase(key);
+    }
     grant(after.grants, 1); // first, so that a grant that both have does not lapse
     grant(before.grants, -1);
 }
@@ -176,7 +183,7 @@ Views::Deliveries Views::takeDeliveries(const QString &cause, quint64 index, qin
                 continue;
             Change change{{.key = key.key(), .modifiedIndex = index}, true};
             if (form != Form::Hidden) {
-                const Entry &entry = *m_entries.constFind(key.key());
+                const Entry &entry = m_entries.at(key.key());
                 change = {entry.seen.at(nowMs), false};
                 if (form == Form::Summary)
                     change.node.value = entry.audience.summary;

@@ -7,6 +7,8 @@
 #include <QHash>
 #include <QMap>
 #include <QSet>
+#include <set>
+#include <unordered_map>
 
 namespace qd::workers {
 
@@ -49,7 +51,8 @@ private:
     void replace(const QString &key, std::optional<Entry> next);
     Deliveries takeDeliveries(const QString &cause, quint64 index, qint64 nowMs);
 
-    QMap<QString, Entry> m_entries;
+    std::unordered_map<QString, Entry> m_entries;
+    std::set<QString> m_sortedKeys;                ///< of m_entries
     QHash<QString, QSet<QString>> m_keys;          ///< by topic
     QHash<QString, QHash<QString, int>> m_grants;  ///< from, to: by how many keys
     QHash<QString, QHash<QString, int>> m_holders; ///< topic, worker: through how many grants
