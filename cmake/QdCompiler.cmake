@@ -23,7 +23,7 @@ endif()
 
 find_program(QD_MOLD mold)
 if(QD_MOLD)
-    add_link_options(-fuse-ld=mold)
+    add_link_options(-fuse-ld=mold "$<$<CONFIG:Release>:LINKER:--gc-sections,--icf=safe>")
 endif()
 
 add_compile_options(-Wall -Wextra -Wpedantic -Wno-missing-field-initializers -fmacro-prefix-map=${CMAKE_SOURCE_DIR}/=)
