@@ -97,17 +97,6 @@ bool isLineEnd(QByteArrayView character)
            character == QByteArrayView("\xe2\x80\xa9");
 }
 
-void appendNumber(QByteArray &out, const char *name, quint64 value)
-{
-    char digits[20];
-    char *at = digits + sizeof digits;
-    do {
-        *--at = char('0' + value % 10);
-        value /= 10;
-    } while (value != 0);
-    out.append(name).append(at, digits + sizeof digits - at);
-}
-
 /// The node and what is below it, given to a visitor as a walk of the tree would.
 void pass(const Node &node, store::NodeVisitor &visitor)
 {
@@ -179,6 +168,17 @@ QByteArray fraction(qint64 part, int digits)
 }
 
 } // namespace
+
+void appendNumber(QByteArray &out, const char *name, quint64 value)
+{
+    char digits[20];
+    char *at = digits + sizeof digits;
+    do {
+        *--at = char('0' + value % 10);
+        value /= 10;
+    } while (value != 0);
+    out.append(name).append(at, digits + sizeof digits - at);
+}
 
 void appendString(QByteArray &out, QByteArrayView utf8)
 {

@@ -13,6 +13,8 @@ namespace qd::etcd {
 /// Appends a JSON string as Go writes it: <, > and & are escaped too, what is not UTF-8 becomes
 /// U+FFFD.
 void appendString(QByteArray &out, QByteArrayView utf8);
+/// Appends `name`, then the decimal digits of `value`.
+void appendNumber(QByteArray &out, const char *name, quint64 value);
 
 /// Writes the nodes that it sees.
 class NodeJson final : public store::NodeVisitor {

@@ -59,7 +59,11 @@ Result<Entry> decodeEntry(QByteArrayView bytes)
 
 QByteArray encodeMessage(const Message &m)
 {
+    qsizetype size = 80;
+    for (const Entry &entry : m.entries)
+        size += entry.data.size() + 24;
     QByteArray out;
+    out.reserve(size);
     ByteWriter writer(out);
     writer.u8(quint8(m.type));
     writer.u8(quint8(

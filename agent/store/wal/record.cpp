@@ -4,6 +4,8 @@
 #include "shared/base/bytes.h"
 #include "shared/base/crc32c.h"
 
+#include <array>
+
 namespace qd::wal {
 
 namespace {
@@ -23,14 +25,14 @@ quint32 crcOf(QByteArrayView header, QByteArrayView payload, quint32 chain)
     return crc32c(payload, overHeader);
 }
 
-QByteArray headerBytes(const Header &header)
+/// The bytes from kCheckOffset on are zero.
+std::array<char, kHeaderSize> headerBytes(const Header &header)
 {
-    QByteArray out;
-    ByteWriter writer(out);
-    writer.number<quint32>(header.length);
-    writer.number<quint32>(header.crc);
-    writer.number<quint64>(header.durable);
-    writer.u8(quint8(header.type));
+    std::array<char, kHeaderSize> out{};
+    qToLittleEndian(header.length, out.data());
+    qToLittleEndian(header.crc, out.data() + kCrcOffset);
+    qToLittleEndian(header.durable, out.data() + kAfterCrc);
+    out[kCheckOffset - 1] = char(header.type);
     return out;
 }
 
@@ -108,12 +110,13 @@ quint32 appendRecord(
     QByteArray &out, RecordType type, QByteArrayView payload, quint64 durable, quint32 chain)
 {
     Header header{quint32(payload.size()), 0, durable, type};
-    QByteArray bytes = headerBytes(header);
+    auto buffer = headerBytes(header);
+    const QByteArrayView bytes(buffer.data(), kHeaderSize);
     header.crc = crcOf(bytes, payload, chain);
-    qToLittleEndian(header.crc, bytes.data() + kCrcOffset);
+    qToLittleEndian(header.crc, buffer.data() + kCrcOffset);
     const quint32 check = checkOf(bytes);
-    for (int shift = 0; shift < 24; shift += 8)
-        bytes.append(char((check >> shift) & 0xff));
+    for (size_t byte = 0; byte < 3; ++byte)
+        buffer[kCheckOffset + byte] = char((check >> (8 * byte)) & 0xff);
     out.append(bytes);
     out.append(payload);
     out.append(recordSize(header.length) - kHeaderSize - payload.size(), kPadding);
@@ -142,8 +145,8 @@ std::optional<Header> readHeader(QByteArrayView bytes)
 
 bool fits(const Header &header, QByteArrayView payload, quint32 chain)
 {
-    const QByteArray bytes = headerBytes(header);
-    return crcOf(bytes, payload, chain) == header.crc;
+    const auto bytes = headerBytes(header);
+    return crcOf({bytes.data(), kHeaderSize}, payload, chain) == header.crc;
 }
 
 } // namespace qd::wal

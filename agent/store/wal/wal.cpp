@@ -369,7 +369,12 @@ Result<raft::Index> Wal::closeSegment()
 
 QByteArray Wal::encode(const Batch &batch)
 {
+    constexpr qsizetype kRecordReserve = 64; // a record without an entry's data
+    qsizetype size = 2 * kRecordReserve;
+    for (size_t i = 0; batch.entries != nullptr && i < batch.entries->size(); ++i)
+        size += kRecordReserve + (*batch.entries)[i].data.size();
     QByteArray bytes;
+    bytes.reserve(size);
     const auto add = [&](RecordType type, const QByteArray &payload) {
         m_chain = appendRecord(bytes, type, payload, quint64(m_durableOffset), m_chain);
     };

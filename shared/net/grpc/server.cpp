@@ -170,9 +170,10 @@ private:
         request.method = http::Method::Post;
         request.client = m_client.get();
         request.fields.reserve(call->headers.size());
-        for (const auto &[name, value] : call->headers)
+        call->headers.forEach([&request](QByteArrayView name, QByteArrayView value) {
             request.fields.push_back(
-                {name == ":authority" ? QByteArrayView("Host") : QByteArrayView(name), value});
+                {name == QByteArrayView(":authority") ? QByteArrayView("Host") : name, value});
+        });
         request.path = request.field(":path");
         if (request.field(":method") == QByteArrayView("POST") &&
             request.field("content-type").startsWith("application/grpc"))

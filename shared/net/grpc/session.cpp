@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/net/grpc/session.h"
 
-#include <QVarLengthArray>
 #include <QtEndian>
 #include <algorithm>
 #include <array>
@@ -37,13 +36,26 @@ void dropConsumed(QByteArray &buffer, qsizetype &at)
 
 } // namespace
 
+bool ReceivedHeaders::add(QByteArrayView name, QByteArrayView value)
+{
+    constexpr qsizetype kFieldOverheadBytes = 32; // as RFC 9113 counts
+    const qsizetype overhead = (m_sizes.size() + 1) * kFieldOverheadBytes;
+    if (m_text.size() + name.size() + value.size() + overhead > kMaxHeaderBytes)
+        return false;
+    m_text.append(name.data(), name.size());
+    m_text.append(value.data(), value.size());
+    m_sizes.append({quint16(name.size()), quint16(value.size())});
+    return true;
+}
+
 QByteArray Stream::header(QByteArrayView name) const
 {
-    for (const auto &[key, value] : headers) {
-        if (QByteArrayView(key) == name)
-            return value;
-    }
-    return {};
+    std::optional<QByteArrayView> first;
+    headers.forEach([&](QByteArrayView key, QByteArrayView value) {
+        if (!first && key == name)
+            first = value;
+    });
+    return first.value_or(QByteArrayView()).toByteArray();
 }
 
 struct Session::Callbacks {
@@ -54,7 +66,6 @@ struct Session::Callbacks {
         if (of(user).m_accept && frame->headers.cat == NGHTTP2_HCAT_REQUEST) {
             auto stream = of(user).m_accept();
             stream->id = frame->hd.stream_id;
-            stream->headers.reserve(10);
             of(user).m_streams.emplace(frame->hd.stream_id, std::move(stream));
         }
         return 0;
@@ -65,15 +76,10 @@ struct Session::Callbacks {
         const quint8 *value, size_t valueSize, quint8, void *user)
     {
         Stream *const stream = of(user).touch(frame->hd.stream_id);
-        if (stream == nullptr)
+        if (stream == nullptr ||
+            stream->headers.add({name, qsizetype(nameSize)}, {value, qsizetype(valueSize)}))
             return 0;
-        stream->headerBytes += qsizetype(nameSize + valueSize) + 32; // as RFC 9113 counts
-        if (stream->headerBytes > kMaxHeaderBytes)
-            return NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE; // resets the stream
-        stream->headers.emplace_back(
-            QByteArrayView(name, qsizetype(nameSize)).toByteArray(),
-            QByteArrayView(value, qsizetype(valueSize)).toByteArray());
-        return 0;
+        return NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE; // resets the stream
     }
 
     static int frameReceived(nghttp2_session *, const nghttp2_frame *frame, void *user)

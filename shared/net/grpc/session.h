@@ -4,6 +4,7 @@
 #include "shared/net/grpc/status.h"
 
 #include <QByteArray>
+#include <QVarLengthArray>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -19,13 +20,34 @@ using Headers = std::vector<std::pair<QByteArray, QByteArray>>;
 inline constexpr qsizetype kMaxHeaderBytes = 16 << 10;
 inline constexpr quint32 kMaxStreams = 1'000;
 
+/// The header fields of a stream in one buffer, so that a call does not allocate for each field.
+class ReceivedHeaders {
+public:
+    /// False: the fields exceed kMaxHeaderBytes.
+    bool add(QByteArrayView name, QByteArrayView value);
+    size_t size() const { return size_t(m_sizes.size()); }
+    /// Calls `visit` with each name and value, in order.
+    template <class Visit>
+    void forEach(const Visit &visit) const
+    {
+        const char *at = m_text.constData();
+        for (const auto &[nameSize, valueSize] : m_sizes) {
+            visit(QByteArrayView(at, nameSize), QByteArrayView(at + nameSize, valueSize));
+            at += nameSize + valueSize;
+        }
+    }
+
+private:
+    QVarLengthArray<char, 320> m_text;
+    QVarLengthArray<std::pair<quint16, quint16>, 12> m_sizes;
+};
+
 /// One HTTP/2 stream, with gRPC's message framing.
 struct Stream {
     virtual ~Stream() = default;
 
     qint32 id = 0;
-    Headers headers; ///< received, including trailers
-    qsizetype headerBytes = 0;
+    ReceivedHeaders headers; ///< including trailers
     QByteArray in;
     qsizetype inAt = 0;
     QByteArray out;
