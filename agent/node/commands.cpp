@@ -173,8 +173,9 @@ int runWith(const Config &config)
     std::optional<enginelink::LogForwarder> forwarder;
     if (config.unitEngine.isEmpty())
         forwarder.emplace(config.paths.run);
-    else if (enginelink::isStderrJournal())
-        forwarder.emplace(QLatin1String(enginelink::LogForwarder::kJournaldDirectory));
+    std::optional<enginelink::LogForwarder> journald;
+    if (enginelink::isStderrJournal())
+        journald.emplace(QLatin1String(enginelink::LogForwarder::kJournaldDirectory));
     if (const auto room = makeRoomForOpenFiles(); !room)
         qCWarning(lcNode).noquote() << room.error().text();
     keepHeapSmall();

@@ -24,10 +24,10 @@ constexpr int kMinRetryMs = 20;
 constexpr int kMaxRetryMs = 2000;
 
 // Recursive, because Qt may log a warning while a message is being queued.
-std::recursive_mutex g_mutex; // guards g_forwarder and its members
-LogForwarder *g_forwarder = nullptr;
+std::recursive_mutex g_mutex; // guards the forwarders and their members
+LogForwarder *g_toUnitEngine = nullptr;
+LogForwarder *g_toJournald = nullptr;
 QtMessageHandler g_previousHandler = nullptr;
-bool g_isJournald = false;
 
 int priorityOf(QtMsgType type)
 {
@@ -67,8 +67,7 @@ QByteArray datagramOf(QtMsgType type, const QString &message)
 void handleMessage(QtMsgType type, const QMessageLogContext &context, const QString &text)
 {
     const QLatin1StringView category(context.category ? context.category : "default");
-    const bool isForwarded = LogForwarder::forward(type, category + QStringLiteral(": ") + text);
-    if (!isForwarded || !g_isJournald)
+    if (!LogForwarder::forward(type, category + QStringLiteral(": ") + text))
         g_previousHandler(type, context, text);
 }
 
@@ -81,25 +80,28 @@ LogForwarder::LogForwarder(const QString &runDirectory)
     m_retry.setSingleShot(true);
     connect(&m_retry, &QTimer::timeout, this, &LogForwarder::retry);
     const std::scoped_lock lock(g_mutex);
-    g_forwarder = this;
-    g_isJournald = runDirectory == QLatin1String(kJournaldDirectory);
-    g_previousHandler = qInstallMessageHandler(handleMessage);
+    if (!g_toUnitEngine && !g_toJournald)
+        g_previousHandler = qInstallMessageHandler(handleMessage);
+    (runDirectory == QLatin1String(kJournaldDirectory) ? g_toJournald : g_toUnitEngine) = this;
 }
 
 LogForwarder::~LogForwarder()
 {
     const std::scoped_lock lock(g_mutex);
-    qInstallMessageHandler(g_previousHandler);
-    g_forwarder = nullptr;
+    (g_toJournald == this ? g_toJournald : g_toUnitEngine) = nullptr;
+    if (!g_toUnitEngine && !g_toJournald)
+        qInstallMessageHandler(g_previousHandler);
     sendQueued();
 }
 
 bool LogForwarder::forward(QtMsgType type, const QString &message)
 {
     const std::scoped_lock lock(g_mutex);
-    if (!g_forwarder || (g_isJournald && unitFieldOf(message).isEmpty()))
+    if (g_toUnitEngine)
+        g_toUnitEngine->enqueue(type, message);
+    if (!g_toJournald || unitFieldOf(message).isEmpty())
         return false;
-    g_forwarder->enqueue(type, message);
+    g_toJournald->enqueue(type, message);
     return true;
 }
 

@@ -12,7 +12,7 @@ namespace qd::enginelink {
 
 /// Copies this process's log messages to the journal of quarterdeck-unitd. They still go to stderr.
 /// Logging never blocks: messages are queued while the unit engine is down or busy.
-/// At most one forwarder may exist at a time.
+/// At most one forwarder to the unit engine and one to journald may exist at a time.
 class LogForwarder : public QObject {
 public:
     /// With this directory, only the messages that belong to another unit are forwarded, to
@@ -24,6 +24,7 @@ public:
     ~LogForwarder() override;
 
     /// Forwards a message that does not pass through Qt's logging. Thread-safe.
+    /// True if it goes to journald, and so must not also go to stderr.
     static bool forward(QtMsgType type, const QString &message);
 
 private:

@@ -248,6 +248,13 @@ class Faults(Case):
 
     @proves("U117")
     def test_log_reaches_journald(self) -> None:
+        self.check_log_reaches_journald("--unit-engine", f"{self.work}/no-systemd")
+
+    @proves("U117")
+    def test_log_reaches_journald_beside_the_unit_engine(self) -> None:
+        self.check_log_reaches_journald()
+
+    def check_log_reaches_journald(self, *flags: str) -> None:
         run = SmallDisk("/run", 1)  # in this process's own mount namespace
         self.addCleanup(run.unmount)
         os.makedirs("/run/systemd/journal")
@@ -257,7 +264,7 @@ class Faults(Case):
         Path(self.agent.log_path()).touch()
         stderr = os.stat(self.agent.log_path())
         self.agent.environment = {"JOURNAL_STREAM": f"{stderr.st_dev}:{stderr.st_ino}"}
-        self.start(flags=("--unit-engine", f"{self.work}/no-systemd"))
+        self.start(flags=flags)
         self.client("-check_for_update")
         self.assertRegex(journald.recv(9000).decode(), r"(?s)OBJECT_SYSTEMD_UNIT=update-engine.service\n.*Checking")
         self.assertNotIn("Checking for an update", self.agent.log())
