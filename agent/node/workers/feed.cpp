@@ -9,6 +9,7 @@
 #include "agent/store/client/operations.h"
 #include "agent/store/v2/command.h"
 #include "shared/base/log.h"
+#include "shared/base/single_shot_timer.h"
 #include "shared/net/rpc/serve.h"
 #include "shared/protocol/api/methods/worker_feed.h"
 
@@ -19,6 +20,7 @@ namespace {
 
 /// Beyond its snapshot. A worker that is further behind reconnects and gets a new one.
 constexpr qsizetype kMaxBacklogBytes = 32 << 20;
+constexpr int kKeepCompressedMs = 10'000;
 
 struct Session : QObject {
     Worker worker;
@@ -28,6 +30,36 @@ struct Session : QObject {
     bool decompresses = false;
     qsizetype snapshotBytes = 0;
     int requests = 0; ///< in flight
+};
+
+bool isLarge(const Change &change)
+{
+    constexpr qsizetype kMinCompressedBytes = 1024;
+    return change.node.value.size() >= kMinCompressedBytes;
+}
+
+/// The last frame that was encoded, so that the workers that receive the same change share the
+/// work.
+class CachedFrame {
+public:
+    const QByteArray &encode(const Change &change, bool compresses)
+    {
+        const store::Node &node = change.node;
+        if (!m_frame.isEmpty() && m_last.isRemoval == change.isRemoval &&
+            m_last.node.key == node.key && m_last.node.modifiedIndex == node.modifiedIndex &&
+            m_last.node.ttl == node.ttl && m_last.node.value.isSharedWith(node.value))
+            return m_frame;
+        m_last = change;
+        const QByteArray payload = store::encodeOutcome(store::Event{.node = node});
+        const auto type = change.isRemoval ? Message::Type::Remove : Message::Type::Put;
+        return m_frame = Channel::encode(
+                   compresses ? Message{Message::Type::Compressed, 0, qCompress(payload)}
+                              : Message{type, 0, payload});
+    }
+
+private:
+    Change m_last;
+    QByteArray m_frame;
 };
 
 class Feed : public QObject {
@@ -57,46 +89,12 @@ private:
     quint64 m_index = 0;
     std::map<QString, std::unique_ptr<Session>> m_sessions; ///< by machine ID
     QSet<QString> m_staleRoots;                             ///< that have no watch
+    /// By key: the large values of recent snapshots. When a voter fails, all its workers arrive at
+    /// once, and each needs every EndpointSlice.
+    QHash<QString, CachedFrame> m_compressed;
+    SingleShotTimer m_dropCompressed{[this] { m_compressed = {}; }, kKeepCompressedMs};
     std::vector<std::unique_ptr<store::Mirror>> m_mirrors;
 };
-
-/// Encodes a change once for all the workers that receive it, such as an EndpointSlice.
-class ChangeEncoder {
-public:
-    explicit ChangeEncoder(bool isShared)
-        : m_isShared(isShared)
-    {
-    }
-
-    QByteArray encode(const Change &change, bool mayCompress)
-    {
-        constexpr qsizetype kMinCompressedBytes = 1024;
-        const bool compresses =
-            m_isShared && mayCompress && change.node.value.size() >= kMinCompressedBytes;
-        auto &[last, frame] = m_last.at(compresses);
-        if (!frame.isEmpty() && last.isRemoval == change.isRemoval &&
-            last.node.key == change.node.key && last.node.value.isSharedWith(change.node.value))
-            return frame;
-        last = change;
-        const QByteArray payload = store::encodeOutcome(store::Event{.node = change.node});
-        const auto type = change.isRemoval ? Message::Type::Remove : Message::Type::Put;
-        return frame = Channel::encode(
-                   compresses ? Message{Message::Type::Compressed, 0, qCompress(payload)}
-                              : Message{type, 0, payload});
-    }
-
-private:
-    bool m_isShared;
-    std::array<std::pair<Change, QByteArray>, 2> m_last; ///< plain and compressed
-};
-
-void sendChanges(
-    Session &session, const QList<Change> &changes, ChangeEncoder &encoder, const QByteArray &end)
-{
-    for (const Change &change : changes)
-        session.channel->sendEncoded(encoder.encode(change, session.decompresses));
-    session.channel->sendEncoded(end);
-}
 
 Result<Worker> Feed::describe(const QString &machineId) const
 {
@@ -199,11 +197,16 @@ void Feed::apply(const store::Event &event)
                                              : m_views.put(node, now);
     if (deliveries.isEmpty())
         return;
-    ChangeEncoder encoder(deliveries.size() > 1);
+    std::array<CachedFrame, 2> frames; // plain and compressed
     const QByteArray commit = Channel::encode({Message::Type::Commit, node.modifiedIndex});
     for (auto it = deliveries.begin(); it != deliveries.end(); ++it) {
         Session &session = *m_sessions.at(it.key());
-        sendChanges(session, *it, encoder, commit);
+        for (const Change &change : *it) {
+            const bool compresses =
+                deliveries.size() > 1 && session.decompresses && isLarge(change);
+            session.channel->sendEncoded(frames.at(compresses).encode(change, compresses));
+        }
+        session.channel->sendEncoded(commit);
         if (session.channel->queuedBytes() > session.snapshotBytes + kMaxBacklogBytes)
             session.channel->end({code::limit, QStringLiteral("The worker is too far behind")});
     }
@@ -235,10 +238,15 @@ void Feed::sendSnapshot(Session &session)
         if (!synced)
             return session.channel->end(synced.error());
         session.isAttached = true;
-        ChangeEncoder encoder(false);
-        sendChanges(
-            session, m_views.attach(session.worker.machineId, m_clock.monotonicMs()), encoder,
-            Channel::encode({Message::Type::Snapshot, synced->etcdIndex}));
+        CachedFrame plain;
+        const QList<Change> view = m_views.attach(session.worker.machineId, m_clock.monotonicMs());
+        for (const Change &change : view) {
+            const bool compresses = session.decompresses && isLarge(change);
+            CachedFrame &frame = compresses ? m_compressed[change.node.key] : plain;
+            session.channel->sendEncoded(frame.encode(change, compresses));
+        }
+        session.channel->send({Message::Type::Snapshot, synced->etcdIndex});
+        m_dropCompressed.schedule();
         session.snapshotBytes = session.channel->queuedBytes();
     });
 }

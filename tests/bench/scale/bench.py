@@ -6,10 +6,12 @@ agent's store client and fleet code, but up to 250 share a process and their uni
 """
 import argparse
 import os
+import signal
 import subprocess
 import sys
 import threading
 import time
+from pathlib import Path
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path[:0] = [os.path.dirname(HERE), os.path.join(HERE, "..", "..", "support")]
@@ -58,9 +60,9 @@ def total(processes, field):
     return sum(getattr(each, field) for each in processes)
 
 
-def rss_mb(pid):
+def rss_mb(pid, field="VmRSS"):
     with open(f"/proc/{pid}/status", encoding="ascii") as file:
-        return next(int(line.split()[1]) for line in file if line.startswith("VmRSS:")) / 1024
+        return next(int(line.split()[1]) for line in file if line.startswith(field + ":")) / 1024
 
 
 class Run:
@@ -128,6 +130,19 @@ class Run:
                                 replicas=min(PODS_PER_SERVICE, pods - first)))
         wait_for(lambda: total(self.processes, "pods") == pods, PATIENCE, "the pods")
 
+    def lose_voter(self):
+        """The workers of a follower connect to the other voters, and each receives a new snapshot."""
+        lost = self.cluster.await_leader() % VOTERS + 1
+        self.pids.pop(lost - 1)
+        for pid in self.pids:
+            Path(f"/proc/{pid}/clear_refs").write_text("5")  # resets the peak
+        before = list(map(rss_mb, self.pids))
+        os.kill(self.cluster.first_process(lost), signal.SIGKILL)
+        _, cpu = self.timed(lambda: time.sleep(self.options.seconds))
+        self.record("loss of a voter: the others, s of CPU", sum(cpu))
+        self.record("loss of a voter: largest growth, MB",
+                    max(rss_mb(pid, "VmHWM") - then for pid, then in zip(self.pids, before)))
+
     def measure_pods(self):
         """Deployments of 100 replicas, each with a Service, from the first request until all pods are Ready."""
         def has_all_endpoints():
@@ -148,6 +163,7 @@ class Run:
             self.record("pods: last endpoint after last pod, s", later)
             self.record("pods: voters, ms of CPU per pod", 1000 * sum(cpu + later_cpu) / pods)
             self.record("pods: largest voter, MB", max(map(rss_mb, self.pids)))
+            self.lose_voter()
         finally:
             case.doClassCleanups()
             for each in self.processes:

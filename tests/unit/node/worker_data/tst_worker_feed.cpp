@@ -147,6 +147,28 @@ private Q_SLOTS:
         }
     }
 
+    /// A voter keeps the compressed values of a snapshot for the next worker.
+    void eachSnapshotHasTheCurrentLargeValue()
+    {
+        FedWorker first;
+        QTRY_VERIFY_WITH_TIMEOUT(first.remote.isConnected(), kPatienceMs);
+        first.members.all.append({.nodeId = idOf(5), .name = "second", .worker = true});
+        security::Subject subject = nodeSubject(idOf(5));
+        subject.identity.kind = security::Identity::Kind::Worker;
+        for (const char filler : {'a', 'b'}) {
+            const QByteArray value(2'000, filler);
+            first.other().put("/skydns/key", value);
+            for (int connection = 0; connection < 2; ++connection) {
+                workers::RemoteStore second(idOf(5), first.clock);
+                second.setCredentials(first.pki.credentials(subject));
+                second.setVoters({first.members.all.at(1)});
+                second.start();
+                QTRY_VERIFY_WITH_TIMEOUT(second.isConnected(), kPatienceMs);
+                QCOMPARE(second.getLocal({.key = "/skydns/key"}).value().node.value, value);
+            }
+        }
+    }
+
     void theVoterRefusesWhatThePolicyDenies()
     {
         FedWorker worker;
