@@ -54,8 +54,8 @@ class Bootstrap(Case):
     def check_cluster(self, agents):
         for agent in agents:
             agent.await_health()
-        wait_for(lambda: all(each["clientURLs"] for agent in agents for each in members(agent).values()), 10,
-                 "all have told of themselves, everywhere")
+        wait_for(lambda: all(sum(bool(each["clientURLs"]) for each in members(agent).values()) == len(agents)
+                             for agent in agents), 10, "all have told of themselves, everywhere")
         lines = etcdctl(agents[-1].endpoint(), "member", "list").stdout
         for agent in agents:
             self.assertIn(f" name={agent.name} peerURLs=http://{agent.address}:2380 "
