@@ -19,6 +19,9 @@ constexpr qint64 kLookEveryMs = 1'000;
 constexpr qint64 kRecordOverheadBytes = 48;
 /// Up to this size, a keyspace postpones no snapshot.
 constexpr qint64 kSmallKeyspaceBytes = 4LL * 1024 * 1024;
+/// Every so many checkpoints, no member postpones its snapshot. That brings them back in step:
+/// only snapshots of the same index can be compared.
+constexpr quint64 kCommonCheckpointEvery = 32;
 /// What NoSpace says of a member that takes no writes from a leader either.
 const QByteArray kCritical = "c";
 
@@ -535,7 +538,9 @@ void Replica::checkpoint()
     const qint64 minLogBytes = std::max(
         (m_v3.byteCount() - kSmallKeyspaceBytes) / 4,
         (m_world.machine.byteCount() - kSmallKeyspaceBytes) / 10);
-    if (m_failed || m_snapshotting || logBytes() < minLogBytes)
+    const bool mayPostpone = m_applied % (m_options.snapshotEvery * kCommonCheckpointEvery) != 0 &&
+                             !m_alarms.isRaised(Alarm::Kind::Corrupt, m_options.raft.id);
+    if (m_failed || m_snapshotting || (mayPostpone && logBytes() < minLogBytes))
         return;
     saveSnapshot(state(), Saving::WhenDue);
 }

@@ -192,7 +192,9 @@ private Q_SLOTS:
         const raft::Index first = snapshotIndexAfter("/small", 10, 1);
         QVERIFY(first > 10);
         QCOMPARE(snapshotIndexAfter("/small", 50, 1), first);
-        QVERIFY(snapshotIndexAfter("/large", 20, 100'000) > first);
+        QVERIFY(snapshotIndexAfter("/medium", 20, 100'000) > first);
+        // Whenever its last snapshot was, a member takes one here, as the others do.
+        QCOMPARE(snapshotIndexAfter("/small", 250, 1), raft::Index(320));
     }
 
     void aJoinerCatchesUpByASnapshot()
