@@ -77,8 +77,9 @@ class Node(Case):
         run(*kubectl, "apply", "--validate=false", "-f", f"{SOURCE}/resources/manifests/web.yaml")
         run(*kubectl, "scale", "deployment/web", "--replicas", "1")
         run(*kubectl, "create", "ingress", "web", "--rule", "web.test/*=web:80")
-        # The command waits only 20 s for the ingress, and an emulated node may be slower.
-        subprocess.run([program("qdctl"), "--config", SCRATCH / "qdctl", "ingress", "enable"], check=False)
+        # An emulated node that is starting pods may miss the command's deadlines, to connect and to become ready.
+        enable = [program("qdctl"), "--config", SCRATCH / "qdctl", "ingress", "enable"]
+        wait_for_guest(lambda: subprocess.call(enable) == 0, "the ingress")
         for target in ("-H 'Host: web.test' http://10.0.2.15/", "http://10.0.2.15:30080/"):
             self.machine.wait_until(f"curl -s -m 20 {target} | grep 'Hello from web-'", f"a response to {target}")
         run(*kubectl, "delete", "deployment/web", "--wait=false")
