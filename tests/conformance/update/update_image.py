@@ -46,6 +46,19 @@ def run(*command):
     return subprocess.check_output(command, text=True)
 
 
+def qdctl(*words, check=True):
+    """Repeats a command that cannot connect: a busy emulated node may miss the 5 s that qdctl allows."""
+    results = []
+
+    def connects():
+        results.append(subprocess.run([program("qdctl"), "--config", SCRATCH / "qdctl", *words], capture_output=True,
+                                      text=True, check=False))
+        return "Cannot reach the cluster" not in results[-1].stderr
+    wait_for_guest(connects, "a connection to the node")
+    assert not check or results[-1].returncode == 0, f"qdctl {words}: {results[-1].stderr[-2000:]}"
+    return results[-1].stdout
+
+
 def build(version, *options):
     return run(sys.executable, "-B", f"{SOURCE}/image/build.py", "--build-dir", Path(program("qdctl")).parent.parent,
                "--key", SIGNING_KEY, "--out", SCRATCH, "--version", version, *options).splitlines()
@@ -133,12 +146,6 @@ class Node(MachineCase):
         cls.table_check = run("sgdisk", "--verify", cls.machine.disk)
         cls.machine.start()
 
-    def qdctl(self, *words):
-        result = subprocess.run([program("qdctl"), "--config", SCRATCH / "qdctl", *words], capture_output=True,
-                                text=True, check=False)
-        assert result.returncode == 0, f"qdctl {words}: {result.stderr[-2000:]}"
-        return result.stdout
-
     def configure(self, *lines):
         self.machine.run(f"printf '%s\\n' GROUP=beta HEALTH_DELAY=1 REBOOT_NOTICE=0 {' '.join(lines)} | "
                          "sudo tee /etc/coreos/update.conf && sudo systemctl restart update-engine && sync")
@@ -156,8 +163,8 @@ class Node(MachineCase):
         self.assertEqual(self.machine.run("hostname; cat /etc/coreos/update.conf /etc/motd").splitlines(),
                          ["node-1", "GROUP=beta", "from the cloud-config"])
         token = self.machine.run("sudo quarterdeckd token --kind console --role admin")
-        self.qdctl("pair", token, "--address", ADDRESS)
-        self.qdctl("cluster", "health", "--wait", "300", "--nodes", "1")
+        qdctl("pair", token, "--address", ADDRESS)
+        qdctl("cluster", "health", "--wait", "300", "--nodes", "1")
         self.assertIn("10.0.2.15", self.machine.run("etcdctl set /kept yes && sudo fleetctl list-machines"))
 
     @proves("T1", "T2", "T3", "T4", "T31")
@@ -211,7 +218,7 @@ class Node(MachineCase):
                 return os.pread(disk.fileno(), 4, USR_B_OFFSET) == b"hsqs"
         type(self).identity = self.machine.run(self.IDENTITY)
         self.configure("RATE_LIMIT=200K")  # the write would take a quarter of an hour
-        self.qdctl("release", "publish", *build("1.1.0", "--release-only"), "--channel", "beta")
+        qdctl("release", "publish", *build("1.1.0", "--release-only"), "--channel", "beta")
         wait_for_guest(is_writing, "the first bytes in USR-B")
         self.machine.cut_power()
         self.assertEqual([self.machine.flags(3), self.machine.flags(4)], [(1, 0, 1), (0, 0, 0)])
@@ -231,11 +238,11 @@ class Node(MachineCase):
 
     @proves("U73")
     def test_6_a_broken_update_is_rolled_back(self):
-        self.qdctl("release", "publish", *build("1.2.0", "--release-only", "--broken"), "--channel", "beta")
+        qdctl("release", "publish", *build("1.2.0", "--release-only", "--broken"), "--channel", "beta")
         self.machine.wait_for_boot(4)
         self.assertRegex(self.machine.console_text(), r"(?s)booting partition 3, trial=1.*cannot mount partition 3")
         self.assert_runs("1.1.0", 4)
-        wait_for_guest(lambda: "rolled back" in self.qdctl("update", "status").lower(), "the report of the rollback")
+        wait_for_guest(lambda: "rolled back" in qdctl("update", "status").lower(), "the report of the rollback")
 
 
 class Standalone(MachineCase):

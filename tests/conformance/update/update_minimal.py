@@ -4,12 +4,11 @@
 The tests of Node build on each other and run in name order.
 """
 import os
-import subprocess
 import sys
 
 from image_machine import ADDRESS, CREATE_CLUSTER, UEFI_FIRMWARE, ImageMachine, wait_for_guest
-from qdtest import SOURCE, Case, main, program, proves
-from update_image import GIB, SCRATCH, SSH_KEY, build, make_keys, run, scratch_file, user_data
+from qdtest import SOURCE, Case, main, proves
+from update_image import GIB, SCRATCH, SSH_KEY, build, make_keys, qdctl, run, scratch_file, user_data
 
 RELEASE = SCRATCH / "quarterdeck-minimal-amd64-1.0.0.release"
 ISO = RELEASE.with_suffix(".iso")
@@ -47,9 +46,6 @@ class Node(Case):
         cls.machine = cls.cluster = ImageMachine(scratch_file("empty.disk", size=5 * GIB), SSH_KEY, is_installed=False)
         cls.addClassCleanup(cls.machine.cut_power)
 
-    def qdctl(self, *words):
-        return run(program("qdctl"), "--config", SCRATCH / "qdctl", *words)
-
     @proves()
     def test_1_a_usb_stick_installs_itself_on_an_empty_disk_by_uefi(self):
         self.machine.start("-no-reboot", "-bios", UEFI_FIRMWARE, "-device", "qemu-xhci", "-device",
@@ -64,22 +60,21 @@ class Node(Case):
         self.assertEqual(self.machine.run("systemctl --failed --no-legend; type -P docker bpftrace; hostname"),
                          "node-1")
         self.machine.wait_until("sudo quarterdeckd token --kind console --role admin >token", "a token")
-        self.qdctl("pair", self.machine.run("cat token"), "--address", ADDRESS)
-        self.qdctl("cluster", "health", "--wait", "300", "--nodes", "1")
+        qdctl("pair", self.machine.run("cat token"), "--address", ADDRESS)
+        qdctl("cluster", "health", "--wait", "300", "--nodes", "1")
 
     @proves()
     def test_2_a_pod_serves_through_the_ingress(self):
         run(sys.executable, f"{SOURCE}/tools/sample_image.py", SCRATCH / "busybox.tar")
-        self.qdctl("image", "import", SCRATCH / "busybox.tar")
-        config = scratch_file("kubeconfig", self.qdctl("kubeconfig"))
+        qdctl("image", "import", SCRATCH / "busybox.tar")
+        config = scratch_file("kubeconfig", qdctl("kubeconfig"))
         kubectl = [f"{SOURCE}/build/node-tools/usr/bin/kubectl", "--kubeconfig", config, "--cache-dir", SCRATCH,
                    "--tls-server-name", "10.0.2.15"]
         run(*kubectl, "apply", "--validate=false", "-f", f"{SOURCE}/resources/manifests/web.yaml")
         run(*kubectl, "scale", "deployment/web", "--replicas", "1")
         run(*kubectl, "create", "ingress", "web", "--rule", "web.test/*=web:80")
-        # An emulated node that is starting pods may miss the command's deadlines, to connect and to become ready.
-        enable = [program("qdctl"), "--config", SCRATCH / "qdctl", "ingress", "enable"]
-        wait_for_guest(lambda: subprocess.call(enable) == 0, "the ingress")
+        # The command waits only 20 s for the ingress, and an emulated node may be slower.
+        self.assertIn("Ports: 80", qdctl("ingress", "enable", check=False))
         for target in ("-H 'Host: web.test' http://10.0.2.15/", "http://10.0.2.15:30080/"):
             self.machine.wait_until(f"curl -s -m 20 {target} | grep 'Hello from web-'", f"a response to {target}")
         run(*kubectl, "delete", "deployment/web", "--wait=false")
@@ -87,8 +82,8 @@ class Node(Case):
     @proves()
     def test_3_backups_and_the_other_tools_work(self):
         self.machine.run("sudo mkdir /mnt/backup")
-        self.qdctl("backup", "target", "/mnt/backup", "--password-file", scratch_file("password", "secret"))
-        self.qdctl("backup", "create")
+        qdctl("backup", "target", "/mnt/backup", "--password-file", scratch_file("password", "secret"))
+        qdctl("backup", "create")
         self.machine.run("sudo sh -ec 'for type in wireguard vxlan; do ip link add test0 type $type "
                          "$([ $type = wireguard ] || echo id 9 dstport 9); ip link del test0; done; "
                          "modprobe -a br_netfilter nfsv4 xfs'; lego --version; wg --version; gpg --version")
@@ -101,13 +96,13 @@ class Node(Case):
         self.assertLess(os.path.getsize(delta), os.path.getsize(release) / 100)
         self.machine.run("sudo mkdir -p /etc/coreos && printf '%s\\n' HEALTH_DELAY=1 REBOOT_NOTICE=0 DRAIN_TIMEOUT=0 | "
                          "sudo tee /etc/coreos/update.conf && sudo systemctl restart update-engine")
-        self.qdctl("release", "publish", delta)
-        self.qdctl("release", "publish", release, "--channel", "stable")
+        qdctl("release", "publish", delta)
+        qdctl("release", "publish", release, "--channel", "stable")
         self.machine.wait_for_boot(2)
         wait_for_guest(lambda: self.machine.flags(4) == (2, 0, 1), "USR-B marked successful")
         self.assertIn("VERSION_ID=1.1.0", self.machine.run("cat /etc/os-release"))
         self.assertIn("Using the delta from 1.0.0", self.machine.run("journalctl -b -1 -u update-engine"))
-        self.assertNotIn("delta", self.qdctl("events", "--kind", "update.deltaFailed"))
+        self.assertNotIn("delta", qdctl("events", "--kind", "update.deltaFailed"))
 
 
 if __name__ == "__main__":
