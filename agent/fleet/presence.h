@@ -38,6 +38,7 @@ public:
     void renewLost();
     /// The agent ends and will be back: as long as the key lasts, nobody is to mind its silence.
     void pause();
+    qint64 ttlMs() const { return qint64(m_ttl) * 1000; }
     /// Makes the key last at least until this time, whatever its TTL. See extended().
     void extend(qint64 untilMs);
     bool isExtended() const { return !m_able || m_extendedToMs >= m_extendToMs; }
@@ -66,7 +67,6 @@ private:
     void noteExtension(qint64 untilMs);
     void tellCapacity();
     void endPause();
-    qint64 ttlMs() const { return qint64(m_ttl) * 1000; }
     qint64 renewalMs() const { return m_ttl <= 10 ? ttlMs() / 4 : ttlMs() / 2; }
     /// So much before the others can act, the units here begin to stop.
     qint64 fenceMs() const { return ttlMs() - std::min<qint64>(1'000, ttlMs() / 10); }

@@ -69,6 +69,7 @@ NodeController::NodeController(
     : m_context(context)
     , m_leadership(leadership)
     , m_fleet(fleet)
+    , m_recovery(fleet.presence().ttlMs())
 {
     m_timer.setTimerType(Qt::PreciseTimer);
     connect(&leadership, &Leadership::changed, this, &NodeController::followLeadership);

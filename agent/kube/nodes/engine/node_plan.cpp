@@ -322,6 +322,16 @@ planDrain(const State &state, const Object &node, int atOnce, bool isForced, boo
     return steps;
 }
 
+/// A new leader of the store gives every presence key its whole TTL. A long TTL needs no wait: it
+/// outlasts the hold, unless fleet removes the key of a silent voter, which takes a few seconds.
+Recovery::Recovery(qint64 presenceTtlMs)
+    : m_trustsPresenceMs(
+          presenceTtlMs < kMaxHoldMs
+              ? std::clamp(presenceTtlMs + kExpiryDelayMs, kSettleMs, kMaxHoldMs)
+              : kSettleMs)
+{
+}
+
 void Recovery::noteRestart(qint64 nowMs)
 {
     m_progressMs = m_recoveredMs = nowMs;
@@ -332,7 +342,7 @@ void Recovery::noteProgress(qint64 nowMs, bool allPresent)
     if (m_progressMs && nowMs - *m_progressMs > kOutageMs)
         m_recoveredMs = nowMs;
     m_progressMs = nowMs;
-    if (m_recoveredMs && nowMs - *m_recoveredMs >= (allPresent ? kSettleMs : kMaxHoldMs))
+    if (m_recoveredMs && nowMs - *m_recoveredMs >= (allPresent ? m_trustsPresenceMs : kMaxHoldMs))
         m_recoveredMs.reset();
 }
 

@@ -89,10 +89,14 @@ class Recovery {
 public:
     /// Longer than the failover of a leader.
     static constexpr qint64 kOutageMs = 10'000;
-    /// Running agents have renewed their presence, and silent ones have lost it, after this time.
+    /// Running agents have renewed their presence after this time.
     static constexpr qint64 kSettleMs = 5'000;
     /// How long agents get to return.
     static constexpr qint64 kMaxHoldMs = 30'000;
+    /// From the end of a key's TTL until the store has removed it.
+    static constexpr qint64 kExpiryDelayMs = 2'000;
+
+    explicit Recovery(qint64 presenceTtlMs);
 
     /// Counts as an outage, because the other agents may be starting too.
     void noteRestart(qint64 nowMs);
@@ -103,6 +107,8 @@ public:
     bool holdsEvictions(qint64 nowMs) const;
 
 private:
+    /// From then on, a presence key shows that its agent has returned.
+    qint64 m_trustsPresenceMs;
     std::optional<qint64> m_progressMs;
     std::optional<qint64> m_recoveredMs;
 };

@@ -176,7 +176,7 @@ private Q_SLOTS:
 
     void anOutageHoldsEvictions()
     {
-        Recovery recovery;
+        Recovery recovery(30'000);
         recovery.noteProgress(0, true);
         recovery.noteProgress(6'000, false); // a failover
         QVERIFY(!recovery.holdsEvictions(6'000));
@@ -194,6 +194,22 @@ private Q_SLOTS:
         QVERIFY(recovery.holdsEvictions(62'000));
         recovery.noteProgress(66'000, true);
         QVERIFY(!recovery.holdsEvictions(66'000));
+    }
+
+    void aPresenceKeyFromBeforeTheOutageDoesNotEndTheHold()
+    {
+        for (const qint64 ttlMs : {5'000, 10'000, 20'000}) {
+            Recovery late(ttlMs);
+            Recovery returned(ttlMs);
+            late.noteRestart(0);
+            returned.noteRestart(0);
+            for (qint64 ms = 500; ms <= 31'000; ms += 500) {
+                late.noteProgress(ms, ms <= ttlMs + 500);
+                returned.noteProgress(ms, true);
+                QCOMPARE(late.holdsEvictions(ms), ms < 30'000);
+                QCOMPARE(returned.holdsEvictions(ms), ms < ttlMs + 2'000);
+            }
+        }
     }
 };
 
