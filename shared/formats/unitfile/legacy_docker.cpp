@@ -53,14 +53,19 @@ QStringList dockerFlagWarnings(const QString &value)
 {
     static const QRegularExpression word(R"re((?:"[^"]{0,999}+"|'[^']{0,999}+'|\S)++)re");
     static const QRegularExpression command(R"((?<![\w.-])docker\s++([a-z]++)(?=\s))");
+    // Checked once here, because each match would check the whole rest of the text again.
+    if (!value.isValidUtf16())
+        return {};
+    constexpr auto kNormal = QRegularExpression::NormalMatch;
+    constexpr auto kChecked = QRegularExpression::DontCheckSubjectStringMatchOption;
     QStringList warnings;
     qsizetype position = 0;
     for (auto found = command.match(value); found.hasMatch();
-         found = command.match(value, position)) {
+         found = command.match(value, position, kNormal, kChecked)) {
         const QString verb = found.captured(1) == u"create" ? "run" : found.captured(1);
         position = found.capturedEnd();
         bool isValue = false;
-        for (auto words = word.globalMatch(value, position); words.hasNext();) {
+        for (auto words = word.globalMatch(value, position, kNormal, kChecked); words.hasNext();) {
             const QRegularExpressionMatch next = words.next();
             const QString text = next.captured();
             const bool isSkipped = std::exchange(isValue, false) || text.startsWith(u'$');
