@@ -92,15 +92,17 @@ public:
         , m_bus(
               QDBusConnection::connectToPeer(QStringLiteral("unix:path=") + engine.socket, m_name))
     {
-        for (const char *signal : {"UnitNew", "JobNew", "JobRemoved", "Reloading"})
-            m_bus.connect(
-                QString(), kRootPath, kManagerInterface, QLatin1String(signal), this,
-                SLOT(hear(QDBusMessage)));
-        m_bus.connect(
-            QString(), QString(), kPropertiesInterface, QStringLiteral("PropertiesChanged"), this,
-            SLOT(hear(QDBusMessage)));
+        for (const Match &match : matches())
+            m_bus.connect({}, match.path, match.interface, match.member, this, kSlot);
     }
-    ~Tool() override { QDBusConnection::disconnectFromPeer(m_name); }
+    ~Tool() override
+    {
+        // Each disconnect() waits for the QtDBus thread. Otherwise a signal in delivery takes a
+        // reference to a connection that has just lost its last one, and frees it again.
+        for (const Match &match : matches())
+            QVERIFY(m_bus.disconnect({}, match.path, match.interface, match.member, this, kSlot));
+        QDBusConnection::disconnectFromPeer(m_name);
+    }
 
     QDBusMessage call(
         const QString &path, const QString &interface, const QString &method,
@@ -139,6 +141,20 @@ private Q_SLOTS:
     }
 
 private:
+    struct Match {
+        QString path;
+        QString interface;
+        QString member;
+    };
+    static QList<Match> matches()
+    {
+        QList<Match> out{{{}, kPropertiesInterface, QStringLiteral("PropertiesChanged")}};
+        for (const char *member : {"UnitNew", "JobNew", "JobRemoved", "Reloading"})
+            out.append({kRootPath, kManagerInterface, QLatin1String(member)});
+        return out;
+    }
+    static inline const char *const kSlot = SLOT(hear(QDBusMessage));
+
     QString m_name;
     QDBusConnection m_bus;
 };
@@ -218,6 +234,7 @@ private Q_SLOTS:
     void errorsHaveSystemdsNames();
     void unitsAreFoundByTheirProcessesAndIds();
     void reloadingIsToldWhileItLasts();
+    void clientsMayLeaveWhileSignalsArrive();
     void linksAreMadeAndReported();
     void fleetDrivesIt();
 
@@ -502,6 +519,21 @@ void TestFace::reloadingIsToldWhileItLasts()
     QCOMPARE(m_tool->manager(QStringLiteral("Reload")).type(), QDBusMessage::ReplyMessage);
     const QStringList expected{QStringLiteral("Reloading true"), QStringLiteral("Reloading false")};
     QTRY_COMPARE(m_tool->signalsHeard.filter(QStringLiteral("Reloading")), expected);
+}
+
+void TestFace::clientsMayLeaveWhileSignalsArrive()
+{
+    constexpr int kClients = 100;
+    for (int i = 0; i < kClients; ++i) {
+        const Tool leaving(*m_engine);
+        QCOMPARE(leaving.manager(QStringLiteral("Subscribe")).type(), QDBusMessage::ReplyMessage);
+        Q_EMIT m_engine->manager.reloading(false);
+        // Each client leaves at another point of the signal's way through the QtDBus thread.
+        const QDeadlineTimer delay(std::chrono::microseconds(4 * i), Qt::PreciseTimer);
+        while (!delay.hasExpired()) {
+        }
+    }
+    QTRY_COMPARE(m_tool->signalsHeard.count(QStringLiteral("Reloading false")), kClients);
 }
 
 void TestFace::linksAreMadeAndReported()
