@@ -472,7 +472,7 @@ const QList<Setting> &settings()
          [](Config &c, const QString &v) { return wholeNumber(c.electionMs, v, 50, 50'000); }},
         {QStringLiteral("snapshot-count"),
          own("QD_SNAPSHOT_COUNT") << QStringLiteral("ETCD_SNAPSHOT_COUNT"),
-         QStringLiteral("minimum number of log entries between snapshots (default: 10000)"),
+         QStringLiteral("log entries between snapshots of a small store (default: 10000)"),
          [](Config &c, const QString &v) {
              return wholeNumber(c.snapshotCount, v, 10, 10'000'000);
          }},
