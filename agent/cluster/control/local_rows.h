@@ -54,7 +54,8 @@ public:
     const QMap<QString, Row> &rows() const { return m_rows; }
 
 private:
-    static constexpr qsizetype kBatch = 1000;
+    /// Small, because a client's subscription advances by one page per turn of the event loop.
+    static constexpr qsizetype kBatch = 100;
 
     Result<void> decode(const QString &key)
     {
