@@ -7,7 +7,7 @@ namespace qd::rpc {
 namespace {
 
 constexpr int kCoalesceMs = 50;
-constexpr qsizetype kLogKeys = 20'000;
+constexpr size_t kLogKeys = 20'000;
 
 } // namespace
 
@@ -54,11 +54,11 @@ void LiveCollection::flush()
     m_timer.stop();
     if (m_pending.isEmpty())
         return;
-    m_logKeys += m_pending.size();
-    m_log.push_back({++m_revision, std::exchange(m_pending, {})});
-    while (m_logKeys > kLogKeys) {
+    ++m_revision;
+    for (const QString &key : std::exchange(m_pending, {}))
+        m_log.push_back({m_revision, key});
+    while (m_log.size() > kLogKeys) {
         m_logStart = m_log.front().revision;
-        m_logKeys -= m_log.front().keys.size();
         m_log.pop_front();
     }
     Q_EMIT advanced(m_revision);
@@ -70,7 +70,7 @@ std::optional<QSet<QString>> LiveCollection::changedSince(qint64 revision) const
         return std::nullopt;
     QSet<QString> keys;
     for (auto it = m_log.rbegin(); it != m_log.rend() && it->revision > revision; ++it)
-        keys.unite(it->keys);
+        keys.insert(it->key);
     return keys;
 }
 

@@ -46,14 +46,14 @@ Q_SIGNALS:
 private:
     void touch(const QString &key);
 
+    /// One for each key of a revision, because a QSet takes over 1 KiB even for a single key.
     struct Change {
         qint64 revision;
-        QSet<QString> keys;
+        QString key;
     };
     QMap<QString, QByteArray> m_rows;
     QSet<QString> m_pending;
     std::deque<Change> m_log;
-    qsizetype m_logKeys = 0;
     qint64 m_logStart = 0; ///< changes after this revision are in the log
     qint64 m_revision = 0;
     QString m_epoch;

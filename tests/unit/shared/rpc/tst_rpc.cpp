@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/net/rpc/join_client.h"
 #include "shared/protocol/model/node.h"
+#include "tests/support/heap.h"
 #include "tests/support/log_keeper.h"
 #include "tests/support/proof.h"
 #include "tests/unit/shared/rpc/small_cluster.h"
@@ -347,6 +348,31 @@ private Q_SLOTS:
         nodes.flush();
         QVERIFY(!nodes.changedSince(old));
         QVERIFY(!nodes.changedSince(nodes.revision() + 1));
+    }
+
+    void aPartlyForgottenRevisionMeansANewSnapshot()
+    {
+        LiveCollection rows;
+        for (const char *value : {"first", "second"}) {
+            for (int i = 0; i < 15'000; ++i)
+                rows.setRow(QString::number(i), value);
+            rows.flush();
+        }
+        QVERIFY(!rows.changedSince(0));
+        QCOMPARE(rows.changedSince(1).value().size(), 15'000);
+    }
+
+    void theLogOfOneChangingRowStaysSmall()
+    {
+        LiveCollection rows;
+        const qint64 before = heapBytes();
+        for (int i = 0; i < 40'000; ++i) {
+            rows.setRow(QStringLiteral("usage"), QByteArray::number(i));
+            rows.flush();
+        }
+        const qint64 growth = heapBytes() - before;
+        QVERIFY2(growth < 1024 * 1024, qPrintable(QString::number(growth)));
+        QCOMPARE(rows.changedSince(rows.revision() - 20'000).value(), QSet<QString>{"usage"});
     }
 
     void aDeadPeerIsNoticed()

@@ -1,0 +1,16 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include <QtGlobal>
+#include <malloc.h>
+
+namespace qd::test {
+
+/// The bytes that the process has allocated and not freed. Constant under a sanitizer's allocator.
+inline qint64 heapBytes()
+{
+    const struct mallinfo2 heap = mallinfo2();
+    return qint64(heap.uordblks + heap.hblkhd);
+}
+
+} // namespace qd::test
