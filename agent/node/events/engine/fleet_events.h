@@ -5,6 +5,7 @@
 #include "shared/protocol/model/cluster_event.h"
 
 #include <QHash>
+#include <QMap>
 #include <functional>
 #include <optional>
 
@@ -51,9 +52,9 @@ private:
 
     NodeNames m_names;
     QString m_prefix = fleet::Keys().prefix() + u'/';
-    QHash<QString, bool> m_present;             ///< by machine ID
-    QHash<QString, Placement> m_placements;     ///< by unit
-    QHash<QString, QHash<QString, Run>> m_runs; ///< by unit, then machine ID
+    QHash<QString, bool> m_present;            ///< by machine ID
+    QHash<QString, Placement> m_placements;    ///< by unit
+    QHash<QString, QMap<QString, Run>> m_runs; ///< by unit, then machine ID
     QHash<QString, FleetTask> m_tasks;
     QSet<QString> m_crashLoops; ///< "UNIT,MACHINE"
 };

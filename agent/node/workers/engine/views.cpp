@@ -6,7 +6,7 @@
 namespace qd::workers {
 namespace {
 
-using Counts = QHash<QString, QHash<QString, int>>;
+using Counts = QHash<QString, QMap<QString, int>>;
 
 /// Whether adding `step` (1 or -1) creates or removes the pair.
 bool togglesPair(const Counts &counts, const QString &first, const QString &second, int step)
@@ -16,7 +16,7 @@ bool togglesPair(const Counts &counts, const QString &first, const QString &seco
 
 void countPair(Counts &counts, const QString &first, const QString &second, int step)
 {
-    QHash<QString, int> &row = counts[first];
+    QMap<QString, int> &row = counts[first];
     if ((row[second] += step) == 0)
         row.remove(second);
     if (row.isEmpty())
@@ -101,7 +101,7 @@ void Views::touch(const QString &worker, const QString &key)
 
 void Views::touchHolders(const QString &topic, const QString &key)
 {
-    const QHash<QString, int> holders = m_holders.value(topic);
+    const QMap<QString, int> holders = m_holders.value(topic);
     for (auto worker = holders.keyBegin(); worker != holders.keyEnd(); ++worker)
         touch(*worker, key);
 }
@@ -109,10 +109,11 @@ void Views::touchHolders(const QString &topic, const QString &key)
 void Views::hold(const QString &worker, const QString &topic, int step)
 {
     if (togglesPair(m_holders, topic, worker, step)) {
-        const QSet<QString> keys = m_keys.value(topic);
-        for (const QString &key : keys)
-            touch(worker, key);
-        const QHash<QString, int> granted = m_grants.value(topic);
+        if (const auto keys = m_keys.constFind(topic); keys != m_keys.constEnd()) {
+            for (const QString &key : *keys)
+                touch(worker, key);
+        }
+        const QMap<QString, int> granted = m_grants.value(topic);
         for (auto to = granted.keyBegin(); to != granted.keyEnd(); ++to)
             hold(worker, *to, step);
     }
@@ -146,7 +147,7 @@ void Views::replace(const QString &key, std::optional<Entry> next)
     }
     for (const QString &topic : {before.topic, before.summaryTopic}) {
         const auto keys = m_keys.find(topic);
-        if (keys != m_keys.end() && keys->remove(key) && keys->isEmpty())
+        if (keys != m_keys.end() && keys->erase(key) > 0 && keys->empty())
             m_keys.erase(keys);
     }
     for (const QString &topic : {after.topic, after.summaryTopic}) {

@@ -6,7 +6,6 @@
 
 #include <QHash>
 #include <QMap>
-#include <QSet>
 #include <set>
 #include <unordered_map>
 
@@ -52,11 +51,12 @@ private:
     Deliveries takeDeliveries(const QString &cause, quint64 index, qint64 nowMs);
 
     std::unordered_map<QString, Entry> m_entries;
-    std::set<QString> m_sortedKeys;                ///< of m_entries
-    QHash<QString, QSet<QString>> m_keys;          ///< by topic
-    QHash<QString, QHash<QString, int>> m_grants;  ///< from, to: by how many keys
-    QHash<QString, QHash<QString, int>> m_holders; ///< topic, worker: through how many grants
-    QHash<QString, QMap<QString, Form>> m_before;  ///< worker, key
+    std::set<QString> m_sortedKeys; ///< of m_entries
+    // Most topics have one key and one holder, for which a QHash or QSet takes over 1 KiB.
+    QHash<QString, std::set<QString>> m_keys;     ///< by topic
+    QHash<QString, QMap<QString, int>> m_grants;  ///< from, to: by how many keys
+    QHash<QString, QMap<QString, int>> m_holders; ///< topic, worker: through how many grants
+    QHash<QString, QMap<QString, Form>> m_before; ///< worker, key
     bool m_hasSummaryChanged = false;
     quint64 m_examined = 0;
 };

@@ -8,6 +8,7 @@
 #include "shared/protocol/api/catalog.h"
 #include "shared/protocol/api/methods/membership.h"
 #include "shared/protocol/api/methods/store.h"
+#include "tests/support/heap.h"
 #include "tests/support/proof.h"
 
 #include <QRandomGenerator>
@@ -98,6 +99,18 @@ private Q_SLOTS:
         QCOMPARE(fleet.set("/job/u/target-state", "inactive"), "");
         QCOMPARE(fleet.set("/job/u/target", {}), "");
         QCOMPARE(fleet.set("/job/u/target", "a"), "unit.placed: u placed on node-a");
+    }
+
+    void aUnitOnOneNodeTakesLittleMemory()
+    {
+        constexpr int kUnits = 2'000;
+        Fleet fleet;
+        const QByteArray state = fleet::encode(fleet::StateDocument{.machineId = "a"});
+        const qint64 before = test::heapBytes();
+        for (int i = 0; i < kUnits; ++i)
+            fleet.set(qPrintable(QString("/states/u%1/a").arg(i)), state);
+        const qint64 bytesPerUnit = (test::heapBytes() - before) / kUnits;
+        QVERIFY2(bytesPerUnit < 1024, qPrintable(QString::number(bytesPerUnit)));
     }
 
     void eachFailureAndRestartCountsOnce()

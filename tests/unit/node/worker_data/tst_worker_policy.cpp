@@ -9,6 +9,7 @@
 #include "agent/store/etcd_api/protection.h"
 #include "agent/update/lock/semaphore.h"
 #include "shared/base/random.h"
+#include "tests/support/heap.h"
 #include "tests/support/proof.h"
 
 #include <QTest>
@@ -271,6 +272,19 @@ private Q_SLOTS:
             return voter.views.examined() - before;
         };
         QCOMPARE(cost(300), cost(1));
+    }
+
+    void aUnitOnOneWorkerTakesLittleMemory()
+    {
+        constexpr int kUnits = 2'000;
+        Voter voter;
+        voter.attach(kOwn);
+        const qint64 before = test::heapBytes();
+        for (int i = 0; i < kUnits; ++i)
+            voter.addUnit(QString("unit-%1.service").arg(i), '4', kOwn);
+        voter.copies.clear();
+        const qint64 bytesPerUnit = (test::heapBytes() - before) / kUnits;
+        QVERIFY2(bytesPerUnit < 4096, qPrintable(QString::number(bytesPerUnit)));
     }
 
     void writesOnlyItsOwnFleetState()
