@@ -5,6 +5,9 @@
 #include "shared/net/rpc/methods.h"
 #include "shared/protocol/api/method.h"
 
+#include <QElapsedTimer>
+#include <algorithm>
+
 namespace qd::control {
 
 /// The decoded rows of one of this agent's own collections. It counts as a subscriber from the
@@ -40,9 +43,14 @@ public:
         const auto changed = m_revision ? m_source->changedSince(*m_revision) : std::nullopt;
         m_revision = m_source->revision();
         const QStringList keys = changed ? changed->values() : m_rows.keys() + m_source->keys();
-        for (qsizetype i = 0; i < keys.size(); ++i) {
-            if (i % kBatch == kBatch - 1)
+        for (qsizetype i = 0, batchEnd = kMinBatch; i < keys.size(); ++i) {
+            if (i == batchEnd) {
+                QElapsedTimer turn;
+                turn.start();
                 co_await yield();
+                batchEnd +=
+                    std::clamp<qsizetype>(turn.elapsed() * kRowsPerMs, kMinBatch, kMaxBatch);
+            }
             if (const auto decoded = decode(keys.at(i)); !decoded) {
                 m_revision.reset();
                 co_return decoded;
@@ -54,8 +62,11 @@ public:
     const QMap<QString, Row> &rows() const { return m_rows; }
 
 private:
-    /// Small, because a client's subscription advances by one page per turn of the event loop.
-    static constexpr qsizetype kBatch = 100;
+    /// Batches are small, because a client's subscription advances by one page per turn of the
+    /// event loop. They grow with the time of a turn, so that the reader keeps up on a busy agent.
+    static constexpr qsizetype kMinBatch = 100;
+    static constexpr qsizetype kMaxBatch = 1000;
+    static constexpr qsizetype kRowsPerMs = 10;
 
     Result<void> decode(const QString &key)
     {

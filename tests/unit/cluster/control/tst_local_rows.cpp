@@ -10,7 +10,7 @@ using namespace qd;
 
 namespace {
 
-constexpr int kRowCount = 2'000;
+constexpr int kRowCount = 10'000;
 constexpr api::Collection<Node> kTestNodes{"nodes", "id", ""};
 
 /// A collection of nodes and its reader.
@@ -54,17 +54,25 @@ class TestLocalRows : public QObject {
     Q_OBJECT
 
 private Q_SLOTS:
-    void aLargeCollectionIsDecodedInSmallBatches()
+    void anIdleAgentDecodesSmallBatches()
     {
         Reader reader;
-        qsizetype decoded = 0;
-        qsizetype largestBatch = 0;
+        QSet<qsizetype> sizesSeen;
+        QVERIFY(reader.refresh([&] { sizesSeen.insert(reader.rows.rows().size()); }));
+        QCOMPARE(reader.rows.rows().size(), kRowCount);
+        QVERIFY2(sizesSeen.size() > kRowCount / 500, qPrintable(QString::number(sizesSeen.size())));
+    }
+
+    void aBusyAgentDecodesLargeBatches()
+    {
+        Reader reader;
+        QSet<qsizetype> sizesSeen;
         QVERIFY(reader.refresh([&] {
-            largestBatch = std::max(largestBatch, reader.rows.rows().size() - decoded);
-            decoded = reader.rows.rows().size();
+            sizesSeen.insert(reader.rows.rows().size());
+            QTest::qSleep(100); // other work
         }));
-        QCOMPARE(decoded, kRowCount);
-        QVERIFY2(largestBatch <= 250, qPrintable(QString::number(largestBatch)));
+        QCOMPARE(reader.rows.rows().size(), kRowCount);
+        QVERIFY2(sizesSeen.size() < kRowCount / 500, qPrintable(QString::number(sizesSeen.size())));
     }
 
     void changesBetweenBatchesAreReadByTheNextRefresh()
