@@ -2,6 +2,7 @@
 #include "agent/containers/images/native_images.h"
 
 #include "agent/containers/images/engine/eviction.h"
+#include "shared/base/log.h"
 
 namespace qd::images {
 namespace {
