@@ -10,7 +10,7 @@ namespace qd::test {
 inline qint64 heapBytes()
 {
     const struct mallinfo2 heap = mallinfo2();
-    return qint64(heap.uordblks + heap.hblkhd);
+    return qint64(heap.uordblks) + qint64(heap.hblkhd);
 }
 
 } // namespace qd::test
