@@ -22,6 +22,7 @@ QtObject {
         },
         [Tone.Warn]: {
             "alone": qsTr("alone"), "degraded": qsTr("degraded"), "expiring": qsTr("expiring"),
+            "inconsistent": qsTr("inconsistent"),
             "incomplete": qsTr("incomplete"), "unknown": qsTr("unknown"),
             "warning": qsTr("warning"), "missed": qsTr("missed"), "interrupted": qsTr("interrupted")
         },

@@ -28,7 +28,7 @@ RequestDialog {
         [qsTr("Open settings"), "tls.failed tls.expiring", "tlsCertificate"],
         [qsTr("Open settings"), "logs.export metrics.failed", "monitoring"],
         [qsTr("Manage volumes"), "volume.lost volume.move volume.fenced", "volume"],
-        [qsTr("Manage backups"), "backup.failed backup.missed", "backup"],
+        [qsTr("Manage backups"), "backup.failed backup.inconsistent backup.missed", "backup"],
         [qsTr("Review runs"), "automation.failed automation.missed", "automation"],
         [qsTr("Open settings"), "alert.delivery", "alertReceiver"],
         [qsTr("Review task"), "rollout.halted rollout.timedOut rollout.blocked rollout.rolledBack "

@@ -154,7 +154,10 @@ void Service::stream(
             progress->report(api::BackupProgress{message, {}});
     };
     const auto lastLine = [done](const Backup &backup) {
-        return api::BackupProgress{done + (" the backup " + backup.id), backup};
+        const QString remark = backup.state == kInconsistent
+                                   ? ", which is inconsistent: " + backup.message
+                                   : QString();
+        return api::BackupProgress{done + (" the backup " + backup.id) + remark, backup};
     };
     progress->run(fromCallback<api::BackupProgress>([&](const auto &finish) {
         exclusively(activity, make(job)).spawn(&m_tasks, [=](const Result<Backup> &backup) {
@@ -288,6 +291,9 @@ QList<HealthProblem> Service::problems() const
     QList<HealthProblem> found;
     if (const QString failure = failureOf(state, isRunning); !failure.isEmpty())
         found.append(health::problemOf("backup.failed", health::Severity::Error, subject, failure));
+    if (state && !state->target.isEmpty() && !state->flaws.isEmpty())
+        found.append(health::problemOf(
+            "backup.inconsistent", health::Severity::Warning, subject, state->flaws));
     if (const qint64 due = state ? missedSinceMs(*state, isRunning, nowMs()) : 0)
         found.append(health::problemOf(
             "backup.missed", health::Severity::Error, subject,

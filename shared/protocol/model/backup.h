@@ -24,8 +24,8 @@ struct Backup {
 public:
     QString id; ///< its start in UTC, such as "20261228-031500"
     QDateTime created;
-    QString state;        ///< "complete", "incomplete" or "damaged"
-    QString message;      ///< what is missing or damaged
+    QString state;        ///< "complete", "inconsistent", "incomplete" or "damaged"
+    QString message;      ///< what is inconsistent, missing or damaged
     qint64 sizeBytes = 0; ///< before deduplication and compression
     qint32 keys = 0;
     qint32 images = 0;

@@ -66,12 +66,15 @@ StoredRow StoredRow::of(const Manifest &manifest)
 
 Backup StoredRow::toBackup() const
 {
-    const QString &state = manifest.missing.isEmpty() ? kComplete : kIncomplete;
+    const QString &whole = manifest.flaws.isEmpty() ? kComplete : kInconsistent;
+    const QString &state = manifest.missing.isEmpty() ? whole : kIncomplete;
+    QStringList remarks{manifest.missing, manifest.flaws};
+    remarks.removeAll(QString());
     return {
         .id = manifest.id,
         .created = dateOf(manifest.createdMs),
         .state = damage.isEmpty() ? state : kDamaged,
-        .message = damage.isEmpty() ? manifest.missing : damage,
+        .message = damage.isEmpty() ? remarks.join("; ") : damage,
         .sizeBytes = manifest.sizeBytes,
         .keys = manifest.keys,
         .images = manifest.images,
@@ -93,7 +96,7 @@ bool isFileName(const QString &text)
 bool isValid(const api::VolumeSnapshot &data)
 {
     return isSnapshotId(data.snapshot) && isFileName(data.directory) && data.sizeBytes >= 0 &&
-           data.sizeBytes < qint64(1) << 52;
+           data.sizeBytes < qint64(1) << 52 && data.flaw.size() <= kMaxMessageLength;
 }
 
 QString seriesTag(const QString &series)

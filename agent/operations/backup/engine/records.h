@@ -20,6 +20,7 @@ inline const QString kRowsKey = kRootKey + "/list";
 inline const QString kTargetKey = operations::kSecretRoot + QStringLiteral("/backup");
 
 inline const QString kComplete = QStringLiteral("complete");
+inline const QString kInconsistent = QStringLiteral("inconsistent");
 inline const QString kIncomplete = QStringLiteral("incomplete");
 inline const QString kDamaged = QStringLiteral("damaged");
 
@@ -45,9 +46,10 @@ struct Manifest {
     int releases = 0;
     QList<SavedVolume> volumes; ///< each in a tag of its own
     QString carrier;            ///< the snapshot whose tags hold this manifest
+    QString flaws;              ///< those of its volumes, which can be restored all the same
     QD_FIELDS(
         id, series, clusterName, createdMs, files, missing, sizeBytes, keys, images, releases,
-        volumes, carrier)
+        volumes, carrier, flaws)
 
     /// By its name or its claim.
     const SavedVolume *findVolume(const QString &word) const;
@@ -95,9 +97,11 @@ struct State {
     int awaitedNodes = 0; ///< pending volumes wait until this many nodes are up
     QList<PendingVolume> pending;
     QString restoreError;
+
+    QString flaws; ///< of the last backup
     QD_FIELDS(
         target, series, volumes, schedule, keep, scheduledMs, attemptMs, successMs, isUnfinished,
-        error, verifyError, restoredFrom, awaitedNodes, pending, restoreError)
+        error, verifyError, restoredFrom, awaitedNodes, pending, restoreError, flaws)
 };
 
 template <class Record>
