@@ -1,0 +1,1 @@
+qd_library(qd_saved_objects LINKS qd_kube_core qd_kube_kinds)
