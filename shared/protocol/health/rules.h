@@ -27,7 +27,8 @@ inline constexpr Rule kRules[] = {
     {"cluster.voters", "node", QT_TRANSLATE_NOOP("Health", "The cluster has %1 voters"),
      QT_TRANSLATE_NOOP("Health", "Make some of them workers with qdctl node demote.")},
     {"node.lost", "node", QT_TRANSLATE_NOOP("Health", "%1 is unreachable"),
-     QT_TRANSLATE_NOOP("Health", "Start it, or if it is gone for good, run qdctl node remove %1")},
+     QT_TRANSLATE_NOOP("Health", "Start it. If it is gone for good, qdctl node remove %1 gives up "
+                                 "the node and its volumes.")},
     {"node.silent", "node", QT_TRANSLATE_NOOP("Health", "%1 is not responding"),
      QT_TRANSLATE_NOOP("Health", "Check its power, its network and quarterdeckd.service.")},
     {"node.engine", "node", QT_TRANSLATE_NOOP("Health", "The unit engine of %1 is unreachable"),
@@ -119,7 +120,9 @@ inline constexpr Rule kRules[] = {
      QT_TRANSLATE_NOOP("Health", "For the details, run qdctl certificate list")},
     {"volume.lost", "volume",
      QT_TRANSLATE_NOOP("Health", "The node of volume %1 is unavailable"),
-     QT_TRANSLATE_NOOP("Health", "Start the node, or run qdctl volume restore %1")},
+     QT_TRANSLATE_NOOP("Health", "Start the node or its agent; the pods may still run. If it is "
+                                 "off for good, run qdctl volume restore %1, which loses the "
+                                 "writes since the last backup.")},
     {"volume.move", "volume",
      QT_TRANSLATE_NOOP("Health", "Volume %1 cannot be moved"),
      QT_TRANSLATE_NOOP("Health", "For the details, run qdctl volume list")},
