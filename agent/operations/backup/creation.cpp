@@ -53,6 +53,7 @@ Task<Manifest> saveEverything(Job job, OpenTarget *open, qint64 startMs)
     QD_CO_TRY_ASSIGN(identity, node::loadIdentity(job.context.config.paths));
     Manifest manifest{
         unusedId(open->contents, startMs), open->state.series, identity->clusterName, startMs};
+    manifest.sequence = nextSequence(open->contents, startMs);
     const std::vector<kube::ObjectPtr> volumes = chosenVolumes(job.objects(), open->state.volumes);
     if (std::ssize(volumes) > kMaxVolumes)
         co_return fail(code::limit, "a backup holds at most 1,000 volumes");
@@ -99,10 +100,8 @@ Task<> expireBackups(Job job, OpenTarget *open)
         if (!row.damage.isEmpty())
             damaged.insert(row.manifest.id);
     }
-    QSet<QString> volumes;
-    for (const auto &entry : job.objects().all(kube::kinds::kVolume))
-        volumes.insert(entry.first.name);
-    const Expiry plan = planExpiry(open->contents.backups, open->state, damaged, volumes);
+    QD_CO_TRY_ASSIGN(volumes, co_await protectedVolumes(job, open->contents.backups));
+    const Expiry plan = planExpiry(open->contents.backups, open->state, damaged, *volumes);
     if (plan.carriers.isEmpty())
         co_return {};
     job.report("Deleting expired backups");

@@ -4,6 +4,7 @@
 #include "agent/cluster/control/event_sink.h"
 #include "agent/cluster/control/peers.h"
 #include "agent/fleet/service.h"
+#include "agent/kube/kinds/storage.h"
 #include "agent/operations/backup/cluster_files.h"
 #include "agent/operations/backup/engine/policy.h"
 #include "agent/operations/backup/engine/volume_choice.h"
@@ -82,6 +83,20 @@ Task<OpenTarget> openTarget(Job job)
     QD_CO_TRY(co_await job.context.kubernetes.cache.sync());
     QD_CO_TRY_ASSIGN(state, job.ledger.state());
     co_return OpenTarget{repository, *contents, *state};
+}
+
+Task<QSet<QString>> protectedVolumes(Job job, QList<Manifest> backups)
+{
+    QSet<QString> existing;
+    for (const auto &entry : job.objects().all(kube::kinds::kVolume))
+        existing.insert(entry.first.name);
+    QSet<QString> kept;
+    auto note = job.ledger.edit([&](State &state) {
+        kept = noteDeletedVolumes(state, backups, existing);
+        return Result<void>();
+    });
+    QD_CO_TRY(co_await note);
+    co_return kept;
 }
 
 Task<Backup> changeTarget(Job job, api::BackupTarget target)

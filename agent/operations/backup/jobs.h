@@ -32,6 +32,9 @@ struct OpenTarget {
 /// Catches up with the cluster, lists the target, and updates the rows.
 Task<OpenTarget> openTarget(Job job);
 
+/// The volumes whose newest backup must not expire. Call it after a backup, with all of them.
+Task<QSet<QString>> protectedVolumes(Job job, QList<Manifest> backups);
+
 /// Changes nothing in the cluster unless the target works. Its result is empty.
 Task<Backup> changeTarget(Job job, api::BackupTarget target);
 Task<Backup> verifyBackup(Job job, QString id);

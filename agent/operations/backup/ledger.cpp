@@ -104,12 +104,16 @@ Task<> Ledger::write(store::WriteRequest request)
 Task<> Ledger::saveRows(QList<Manifest> backups)
 {
     QD_CO_TRY(co_await sync());
-    QStringList gone = rows().keys();
+    QMap<QString, StoredRow> gone = rows();
     for (const Manifest &backup : std::as_const(backups)) {
-        if (!gone.removeOne(backup.id))
-            QD_CO_TRY(co_await saveRow(StoredRow::of(backup)));
+        const bool isListed = gone.contains(backup.id);
+        StoredRow row = isListed ? gone.take(backup.id) : StoredRow::of(backup);
+        // An older agent drops the sequence from a row that it writes.
+        if (std::exchange(row.manifest.sequence, backup.sequence) != backup.sequence || !isListed)
+            QD_CO_TRY(co_await saveRow(row));
     }
-    for (const QString &id : std::as_const(gone))
+    const QStringList ids = gone.keys();
+    for (const QString &id : ids)
         QD_CO_TRY(co_await write(store::deleteRequest(kRowsKey + u'/' + id)));
     co_return {};
 }

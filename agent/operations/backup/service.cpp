@@ -210,6 +210,7 @@ QList<Backup> Service::backups() const
     QList<Backup> all;
     for (const StoredRow &row : m_ledger.rows())
         all.append(row.toBackup());
+    std::ranges::stable_sort(all, {}, &Backup::sequence);
     return all;
 }
 

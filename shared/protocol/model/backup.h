@@ -20,6 +20,7 @@ struct Backup {
     Q_PROPERTY(qint32 releases MEMBER releases)
     Q_PROPERTY(QStringList volumes MEMBER volumes)
     Q_PROPERTY(QDateTime verified MEMBER verified)
+    Q_PROPERTY(qint64 sequence MEMBER sequence)
 
 public:
     QString id; ///< its start in UTC, such as "20261228-031500"
@@ -32,6 +33,7 @@ public:
     qint32 releases = 0;
     QStringList volumes; ///< each "NAMESPACE/CLAIM"
     QDateTime verified;  ///< invalid: never
+    qint64 sequence = 0; ///< higher in a later backup, whatever the clocks showed
 
     bool operator==(const Backup &) const = default;
 };

@@ -4,6 +4,8 @@
 #include "shared/base/invalid.h"
 #include "shared/formats/unitfile/calendar.h"
 
+#include <set>
+
 namespace qd::backup {
 namespace {
 
@@ -11,6 +13,7 @@ constexpr qint64 kHourMs = 3'600'000;
 constexpr qint64 kStartGraceMs = 300'000;
 constexpr qint64 kRunGraceMs = 6 * kHourMs;
 constexpr int kMaxKept = 500;
+constexpr qsizetype kMaxDeletedVolumes = 5'000;
 constexpr qsizetype kMaxScheduleLength = 200;
 
 qint64 elapseAfter(const QString &schedule, qint64 ms)
@@ -45,7 +48,7 @@ QSet<QString> keptByPeriod(const QList<Manifest> &backups, const Retention &keep
     for (auto backup = backups.rbegin(); backup != backups.rend(); ++backup) {
         const QDate date = dateOf(backup->createdMs).date();
         const std::array<qint64, 4> periods{
-            backup->createdMs, date.toJulianDay(), date.toJulianDay() / 7,
+            backup->order(), date.toJulianDay(), date.toJulianDay() / 7,
             date.year() * 12 + date.month()};
         for (size_t rule = 0; rule < counts.size(); ++rule) {
             if (seen[rule].size() < counts[rule] && !seen[rule].contains(periods[rule])) {
@@ -120,6 +123,36 @@ qint64 missedSinceMs(const State &state, bool isRunning, qint64 nowMs)
     return hasFailed || nowMs > due + (isRunning ? kRunGraceMs : kStartGraceMs) ? due : 0;
 }
 
+QSet<QString>
+noteDeletedVolumes(State &state, const QList<Manifest> &backups, const QSet<QString> &existing)
+{
+    QMap<QString, qint64> noticed;
+    for (const DeletedVolume &each : std::exchange(state.deleted, {}))
+        noticed.insert(each.name, each.noticedMs);
+    std::set<QString> saved;
+    // The last two backups give the time, so that one wrong clock does not shorten the period.
+    qint64 lastMs = 0;
+    qint64 previousMs = 0;
+    for (const Manifest &backup : backups) {
+        if (backup.series != state.series)
+            continue;
+        previousMs = std::exchange(lastMs, backup.createdMs);
+        for (const SavedVolume &volume : backup.volumes)
+            saved.insert(volume.name);
+    }
+    QSet<QString> kept = existing;
+    for (const QString &name : saved) {
+        if (existing.contains(name))
+            continue;
+        const qint64 noticedMs = noticed.value(name, std::max(previousMs, lastMs));
+        if (state.deleted.size() < kMaxDeletedVolumes) // the period of the others starts later
+            state.deleted.append({name, noticedMs});
+        if (std::min(previousMs, lastMs) < noticedMs + kDeletedVolumeMs)
+            kept.insert(name);
+    }
+    return kept;
+}
+
 Expiry planExpiry(
     const QList<Manifest> &backups, const State &state, const QSet<QString> &damaged,
     const QSet<QString> &volumes)
@@ -127,6 +160,8 @@ Expiry planExpiry(
     QList<Manifest> own = backups;
     own.removeIf([&state](const Manifest &each) { return each.series != state.series; });
     Expiry plan{retained(own, state.keep, damaged, volumes)};
+    if (state.namespaceRestore)
+        plan.kept.insert(state.namespaceRestore->id);
     for (const Manifest &backup : backups) {
         if (backup.series != state.series || plan.kept.contains(backup.id)) {
             plan.kept.insert(backup.id);

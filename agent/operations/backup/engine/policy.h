@@ -25,7 +25,14 @@ struct Expiry {
     QSet<QString> volumes;       ///< that they name
 };
 
-/// `backups` are sorted by age. Only those of the state's series expire. An incomplete or damaged
+inline constexpr qint64 kDeletedVolumeMs = qint64(30) * 86'400'000;
+
+/// Updates State::deleted after a backup. Returns the volumes that keep their newest backup: the
+/// `existing` ones, and those deleted within kDeletedVolumeMs.
+QSet<QString>
+noteDeletedVolumes(State &state, const QList<Manifest> &backups, const QSet<QString> &existing);
+
+/// `backups` are in order. Only those of the state's series expire. An incomplete or damaged
 /// one never takes the place of a good one, and each of `volumes` keeps its newest undamaged
 /// backup.
 Expiry planExpiry(

@@ -31,7 +31,7 @@ Result<Manifest> manifestFrom(const QString &head, const QStringList &tags)
     QD_TRY(manifest);
     if (!matchesWhole(manifest->id, R"(\d{8}-\d{6})") || !isSnapshotId(manifest->files) ||
         !manifest->volumes.isEmpty() || manifest->createdMs <= 0 ||
-        manifest->createdMs > qint64(1) << 47)
+        manifest->createdMs > qint64(1) << 47 || manifest->sequence > qint64(1) << 48)
         return fail(code::corrupt, "invalid manifest");
     for (const QString &tag : tags) {
         if (!tag.startsWith(u"volume:"))
@@ -80,7 +80,8 @@ Backup StoredRow::toBackup() const
         .images = manifest.images,
         .releases = manifest.releases,
         .volumes = claims,
-        .verified = dateOf(verifiedMs)};
+        .verified = dateOf(verifiedMs),
+        .sequence = manifest.order()};
 }
 
 QDateTime dateOf(qint64 ms)
@@ -112,6 +113,12 @@ QStringList tagsOf(const Manifest &manifest)
     return tags;
 }
 
+qint64 nextSequence(const Contents &contents, qint64 nowMs)
+{
+    return contents.backups.isEmpty() ? nowMs
+                                      : std::max(nowMs, contents.backups.last().order() + 1);
+}
+
 Result<Contents> parseContents(const QByteArray &json)
 {
     QD_TRY_ASSIGN(document, parseJsonDocument(json, "restic printed an invalid list: {reason}"));
@@ -137,7 +144,7 @@ Result<Contents> parseContents(const QByteArray &json)
             contents.unreadable = "snapshot " + id.left(8) + ": " + manifest.error().text();
         }
     }
-    std::ranges::sort(contents.backups, {}, &Manifest::createdMs);
+    std::ranges::sort(contents.backups, {}, &Manifest::order);
     return contents;
 }
 

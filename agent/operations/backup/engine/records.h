@@ -47,10 +47,12 @@ struct Manifest {
     QList<SavedVolume> volumes; ///< each in a tag of its own
     QString carrier;            ///< the snapshot whose tags hold this manifest
     QString flaws;              ///< those of its volumes, which can be restored all the same
+    qint64 sequence = 0;        ///< see nextSequence(); 0 in a backup of release 0.2
     QD_FIELDS(
         id, series, clusterName, createdMs, files, missing, sizeBytes, keys, images, releases,
-        volumes, carrier, flaws)
+        volumes, carrier, flaws, sequence)
 
+    qint64 order() const { return sequence > 0 ? sequence : createdMs; }
     /// By its name or its claim.
     const SavedVolume *findVolume(const QString &word) const;
     bool operator==(const Manifest &) const = default;
@@ -58,7 +60,7 @@ struct Manifest {
 
 /// The snapshots of one repository.
 struct Contents {
-    QList<Manifest> backups;         ///< oldest first
+    QList<Manifest> backups;         ///< in the order in which they were taken
     QMap<QString, QString> seriesOf; ///< by snapshot ID
     QString unreadable;              ///< why a snapshot is omitted, if any is
 };
@@ -76,8 +78,15 @@ inline const QString kAwaitedCopy = QStringLiteral("awaited");
 
 struct PendingVolume {
     QString name;
-    QString pod; ///< the node constraints and volumes of its last pod, in JSON
+    QString pod; ///< what the scheduler reads of its last pod, in JSON
     QD_FIELDS(name, pod)
+};
+
+/// A volume that only backups still have.
+struct DeletedVolume {
+    QString name;
+    qint64 noticedMs = 0;
+    QD_FIELDS(name, noticedMs)
 };
 
 struct State {
@@ -99,9 +108,13 @@ struct State {
     QString restoreError;
 
     QString flaws; ///< of the last backup
+    QList<DeletedVolume> deleted;
+    /// Set until the job ends, with its backup's ID. The leader resumes an interrupted one.
+    std::optional<api::BackupRestoreNamespace> namespaceRestore;
     QD_FIELDS(
         target, series, volumes, schedule, keep, scheduledMs, attemptMs, successMs, isUnfinished,
-        error, verifyError, restoredFrom, awaitedNodes, pending, restoreError, flaws)
+        error, verifyError, restoredFrom, awaitedNodes, pending, restoreError, flaws, deleted,
+        namespaceRestore)
 };
 
 template <class Record>
@@ -136,6 +149,9 @@ bool isValid(const api::VolumeSnapshot &data);
 QString seriesTag(const QString &series);
 /// The manifest as restic's tags, so that one listing reads all manifests.
 QStringList tagsOf(const Manifest &manifest);
+/// Above the order of every listed backup. It is also at least the time, so that it can be compared
+/// with the backups of agents that write no sequence.
+qint64 nextSequence(const Contents &contents, qint64 nowMs);
 /// Reads the output of `restic snapshots --json`.
 Result<Contents> parseContents(const QByteArray &json);
 

@@ -46,11 +46,27 @@ struct BackupRestore {
     QD_FIELDS(id, name, node, replace)
 };
 
-/// A line of backup.create, backup.verify and backup.restore.
+struct BackupRestoreNamespace {
+    QString id;          ///< empty: the newest backup that has the namespace
+    QString name;        ///< of the namespace in the backup
+    QString as;          ///< the namespace to restore into; empty: the same
+    QString application; ///< only this application or Compose project; empty: everything
+    QString node;        ///< the name of the volumes' destination; empty: chosen by the cluster
+    QD_FIELDS(id, name, as, application, node)
+};
+
+struct BackupRestoredObjects {
+    QStringList restored;
+    QStringList skipped; ///< each with its reason
+    QD_FIELDS(restored, skipped)
+};
+
+/// A line of backup.create, backup.verify, backup.restore and backup.restoreNamespace.
 struct BackupProgress {
     QString message;
-    std::optional<Backup> backup; ///< in the last line
-    QD_FIELDS(message, backup)
+    std::optional<Backup> backup;                      ///< in the last line
+    std::optional<BackupRestoredObjects> objects = {}; ///< in that of backup.restoreNamespace
+    QD_FIELDS(message, backup, objects)
 };
 
 inline constexpr Method<BackupTarget, void> kBackupSetTarget{
@@ -71,6 +87,9 @@ inline constexpr Method<BackupId, JsonLines> kBackupVerify{
     "backup.verify", Access::Operator, "Read a backup back and check it."};
 inline constexpr Method<BackupRestore, JsonLines> kBackupRestore{
     "backup.restore", Access::Admin, "Restore a volume from a backup."};
+inline constexpr Method<BackupRestoreNamespace, JsonLines> kBackupRestoreNamespace{
+    "backup.restoreNamespace", Access::Admin,
+    "Restore the missing objects and volumes of a namespace from a backup."};
 
 inline constexpr Collection<Backup> kBackups{"backups", "id", "The backups at the target."};
 inline constexpr Collection<BackupStatus> kBackupStatus{
