@@ -18,6 +18,7 @@ struct LocalVolume {
     Q_PROPERTY(QString target MEMBER target)
     Q_PROPERTY(QString message MEMBER message)
     Q_PROPERTY(QStringList fenced MEMBER fenced)
+    Q_PROPERTY(qint64 usedBytes MEMBER usedBytes)
 
 public:
     /// Waiting: a move has not begun. Copying: its pods still run. Switching: they are stopped for
@@ -33,7 +34,8 @@ public:
     State state = State::Ready;
     QString target; ///< the name of the node that it is moving to
     QString message;
-    QStringList fenced; ///< "NODE:DIRECTORY" of each outdated copy that is kept aside
+    QStringList fenced;    ///< "NODE:DIRECTORY" of each outdated copy that is kept aside
+    qint64 usedBytes = -1; ///< on disk, at the last measurement; -1: unknown
 
     bool operator==(const LocalVolume &) const = default;
 };
