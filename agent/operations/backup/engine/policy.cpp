@@ -67,6 +67,7 @@ QSet<QString> retained(
     const bool keepsAll = keep.last + keep.daily + keep.weekly + keep.monthly == 0;
     QSet<QString> kept;
     QList<Manifest> good;
+    QSet<QString> withoutConsistentCopy = volumes;
     for (auto backup = backups.rbegin(); backup != backups.rend(); ++backup) {
         if (keepsAll)
             kept.insert(backup->id);
@@ -75,6 +76,8 @@ QSet<QString> retained(
         if (backup->missing.isEmpty())
             good.prepend(*backup);
         for (const SavedVolume &volume : backup->volumes) {
+            if (volume.data.flaw.isEmpty() && withoutConsistentCopy.remove(volume.name))
+                kept.insert(backup->id);
             if (volumes.remove(volume.name))
                 kept.insert(backup->id);
         }

@@ -34,7 +34,7 @@ noteDeletedVolumes(State &state, const QList<Manifest> &backups, const QSet<QStr
 
 /// `backups` are in order. Only those of the state's series expire. An incomplete or damaged
 /// one never takes the place of a good one, and each of `volumes` keeps its newest undamaged
-/// backup.
+/// backup, and its newest without a flaw.
 Expiry planExpiry(
     const QList<Manifest> &backups, const State &state, const QSet<QString> &damaged,
     const QSet<QString> &volumes);
