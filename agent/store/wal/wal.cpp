@@ -138,9 +138,16 @@ private:
     bool m_sawHead = false;
 };
 
-struct ReadAll {
-    std::vector<std::pair<QString, Head>> segments;
+struct FoundSegment {
+    QString name;
+    Head head;
     SegmentEnd end;
+
+    bool hasOnlyHead() const { return end.offset == recordSize(encodeHead(head).size()); }
+};
+
+struct ReadAll {
+    std::vector<FoundSegment> segments;
     raft::Index nextIndex = 1;
 };
 
@@ -173,12 +180,11 @@ Result<ReadAll> readAll(const QStringList &names, Disk &disk, Recovered *recover
             return fail(
                 code::corrupt, QStringLiteral("the log file %1 contains the segment %2")
                                    .arg(name, segmentName(replay.lastHead().sequence)));
-        out.segments.emplace_back(name, replay.lastHead());
-        out.end = *end;
+        out.segments.push_back({name, replay.lastHead(), *end});
+        recovered->tornTail = end->torn;
         chain = end->chain;
     }
     out.nextIndex = replay.nextIndex();
-    recovered->tornTail = out.end.torn;
     // Entries that a snapshot has superseded.
     std::erase_if(recovered->entries, [&](const raft::Entry &entry) {
         return entry.index <= recovered->snapshotIndex;
@@ -187,6 +193,20 @@ Result<ReadAll> readAll(const QStringList &names, Disk &disk, Recovered *recover
         recovered->entries.front().index != recovered->snapshotIndex + 1)
         return fail(code::corrupt, QStringLiteral("the log does not continue its snapshot"));
     return out;
+}
+
+/// Cuts off what follows the last record: a torn write, or reserved space. If only the previous
+/// process died, the last segment may have been read from the page cache, so it is synced.
+Result<void> trim(Disk &disk, const FoundSegment &segment, bool isLast)
+{
+    QD_TRY_ASSIGN(file, disk.open(segment.name, Disk::Mode::OpenExisting));
+    if ((*file)->size() > segment.end.offset) {
+        const auto resized = (*file)->resize(segment.end.offset);
+        // A full copy-on-write file system may refuse, and zeros do no harm.
+        if (!resized && (segment.end.torn || resized.error().code != code::noSpace))
+            return resized;
+    }
+    return isLast ? (*file)->sync() : Result<void>();
 }
 
 } // namespace
@@ -229,18 +249,23 @@ Wal::open(Disk &disk, SyncRunner &runner, Recovered *recovered, qint64 segmentSi
     if (!files)
         return fail(files.error());
     const QStringList names = segmentNames(*files);
-    const auto all = readAll(names, disk, recovered);
+    auto all = readAll(names, disk, recovered);
     if (!all)
         return fail(all.error());
     if (all->segments.empty())
         return fail(code::notFound, QStringLiteral("the log directory contains no log"));
     std::unique_ptr<Wal> wal(new Wal(disk, runner, segmentSize));
-    for (const auto &[name, head] : all->segments)
-        wal->m_segments.push_back({name, head.sequence, head.nextIndex});
+    // The segment of a start that wrote nothing is replaced, so that failed starts do not add up.
+    // At most one file is removed, because a crash between two removals could leave a gap.
+    if (names.size() > 1 && all->segments.back().name == names.last() &&
+        all->segments.back().hasOnlyHead())
+        all->segments.pop_back();
+    for (const FoundSegment &segment : all->segments)
+        wal->m_segments.push_back({segment.name, segment.head.sequence, segment.head.nextIndex});
     wal->m_identity = recovered->identity;
     wal->m_hard = recovered->hard;
     wal->m_nextIndex = all->nextIndex;
-    wal->m_chain = all->end.chain;
+    wal->m_chain = all->segments.back().end.chain;
     // A segment whose very head is unfinished was never used: it goes.
     for (const QString &name : names) {
         if (name > wal->m_segments.back().name) {
@@ -248,27 +273,13 @@ Wal::open(Disk &disk, SyncRunner &runner, Recovered *recovered, qint64 segmentSi
                 return fail(removed.error());
         }
     }
-    if (const auto kept = wal->keepTail(*recovered, all->end.offset); !kept)
-        return fail(kept.error());
+    for (const FoundSegment &segment : all->segments)
+        QD_TRY(trim(disk, segment, &segment == &all->segments.back()));
     // Always a new segment: what an unfinished write left behind stays behind the last good record,
     // and nothing is written over bytes that a crash may have half changed.
     if (const auto started = wal->startFirstSegment(); !started)
         return fail(started.error());
     return wal;
-}
-
-/// An unfinished write is cut off. The rest may have been read from memory alone, when only the
-/// process before this one has died and not the machine: from now on it counts as durable.
-Result<void> Wal::keepTail(const Recovered &recovered, qint64 end)
-{
-    const auto last = m_disk.open(m_segments.back().name, Disk::Mode::OpenExisting);
-    if (!last)
-        return fail(last.error());
-    if (recovered.tornTail) {
-        if (const auto resized = (*last)->resize(end); !resized)
-            return resized;
-    }
-    return (*last)->sync();
 }
 
 Result<void> Wal::startSegment()

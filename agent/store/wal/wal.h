@@ -87,7 +87,6 @@ private:
 
     Wal(Disk &disk, SyncRunner &runner, qint64 segmentSize);
     QByteArray encode(const Batch &batch);
-    Result<void> keepTail(const Recovered &recovered, qint64 end);
     Result<void> startSegment();
     Result<std::unique_ptr<DiskFile>> newFile(const QString &name);
     Result<void> startFirstSegment();

@@ -397,6 +397,32 @@ private Q_SLOTS:
         QCOMPARE(again.entries.size(), size_t(1));
     }
 
+    void startsTakeConstantSpaceAndReclaimWhatEarlierOnesReserved()
+    {
+        Folder folder;
+        const auto sizes = [&folder] {
+            QList<qint64> out;
+            for (const QFileInfo &file : QDir(folder.path).entryInfoList({"*.wal"}))
+                out.append(file.size());
+            return out;
+        };
+        {
+            const auto wal = folder.create();
+            for (raft::Index i = 1; i <= 2; ++i) {
+                folder.write(*wal, {entry(i)});
+                QVERIFY(wal->closeSegment().has_value());
+            }
+        }
+        QCOMPARE(sizes(), QList<qint64>(3, kSegmentSize));
+        for (int start = 0; start < 4; ++start) {
+            Recovered recovered;
+            QVERIFY(Wal::open(*folder.disk, folder.syncs, &recovered).has_value());
+            QCOMPARE(recovered.entries, (std::vector{entry(1), entry(2)}));
+            QCOMPARE(sizes().size(), 3);
+            QVERIFY(sizes().at(0) + sizes().at(1) < 1'024);
+        }
+    }
+
     void filesAreForTheOwnerOnly()
     {
         QD_PROVES("R-47");
