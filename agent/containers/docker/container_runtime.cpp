@@ -2,6 +2,7 @@
 #include "agent/containers/docker/container_runtime.h"
 
 #include "agent/containers/docker/wire.h"
+#include "agent/containers/service/limit_support.h"
 
 #include <QJsonDocument>
 
@@ -40,6 +41,7 @@ ContainerRuntime::ContainerRuntime(Daemon &daemon, Inventory &inventory, ImageSt
 Task<containers::Started> ContainerRuntime::run(api::ContainerRun request)
 {
     QD_CO_TRY(co_await m_inventory.startDaemon());
+    containers::dropUnenforceable(request); // container.run warns
     QD_CO_TRY_ASSIGN(created, co_await create(request));
     const QString id = (*created)[u"Id"].toString();
     auto started = co_await startCreated(*created, request.attach);

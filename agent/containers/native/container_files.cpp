@@ -3,6 +3,7 @@
 
 #include "agent/containers/native/blocking.h"
 #include "agent/containers/native/root_directory.h"
+#include "agent/containers/service/limit_support.h"
 #include "shared/os/files.h"
 #include "shared/os/text_file.h"
 
@@ -195,9 +196,10 @@ Result<void> createBundle(const Layout &layout, const Record &record, const Sand
     QD_TRY_ASSIGN(mounts, prepareMounts(layout, record, *image));
     Launch launch = record.launch;
     launch.mounts = *mounts;
+    containers::dropUnenforceable(launch.limits); // the kubelet and container.run warn
     const QJsonDocument config(ociConfig(
         launch, *user, sandbox, QLatin1String(monitor::kCgroupPrefix) + record.id,
-        {launch.limits.memoryBytes > 0 && canLimitSwap(),
+        {launch.limits.memoryBytes > 0 && containers::canLimitSwap(),
          launch.privileged ? nodeDevices(QStringLiteral("/dev")) : QJsonArray()}));
     const QString bundle = layout.bundle(record.id) + u'/';
     return makeDirectory(bundle + "rootfs")
@@ -256,21 +258,6 @@ StoredContainers loadContainers(const Layout &layout)
         }
     }
     return out;
-}
-
-bool canLimitSwap(const QString &cgroups)
-{
-    if (QFileInfo::exists(cgroups + "/memory/memory.limit_in_bytes"))
-        return QFileInfo::exists(cgroups + "/memory/memory.memsw.limit_in_bytes");
-    // The root of cgroup v2 has no limits, unless it is only the root of a namespace.
-    for (const QString &name : QDir(cgroups).entryList(QDir::Dirs | QDir::NoDotDot)) {
-        const QDir group(cgroups + u'/' + name);
-        if (group.exists("memory.swap.max"))
-            return true;
-        if (group.exists("memory.max"))
-            return false;
-    }
-    return true; // the memory controller is not in use yet
 }
 
 Result<QString> findRunc()

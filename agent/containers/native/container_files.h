@@ -42,7 +42,5 @@ StoredContainers loadContainers(const Layout &layout);
 
 /// Error: code::unsupported, with the package to install.
 Result<QString> findRunc();
-/// False if the kernel does not account for swap, as with swapaccount=0.
-bool canLimitSwap(const QString &cgroups = QStringLiteral("/sys/fs/cgroup"));
 
 } // namespace qd::nativeruntime

@@ -2,6 +2,8 @@
 #include "agent/containers/rkt/pod_namespaces.h"
 
 #include "agent/containers/native/container_files.h"
+#include "agent/containers/rkt/common.h"
+#include "agent/containers/service/limit_support.h"
 
 #include <net/if.h>
 #include <netinet/in.h>
@@ -127,6 +129,7 @@ QByteArray appConfig(
     const nativeruntime::SandboxAccess &sandbox)
 {
     nativeruntime::Launch launch = app.launch;
+    printWarnings(containers::dropUnenforceable(launch.limits));
     for (nativeruntime::Mount &mount : launch.mounts) {
         if (!mount.source.startsWith(u'/'))
             mount.source.prepend(pod.path() + "/sharedVolumes/");
@@ -145,7 +148,7 @@ QByteArray appConfig(
     const qint64 gid = user.section(u':', 1).toLongLong();
     QJsonObject config = nativeruntime::ociConfig(
         launch, {user.section(u':', 0, 0).toLongLong(), gid, {gid}, {}}, sandbox, "rkt-" + app.id,
-        {nativeruntime::canLimitSwap()});
+        {containers::canLimitSwap()});
     QJsonArray namespaces;
     for (const auto &item : config.value(u"linux")[u"namespaces"].toArray()) {
         QJsonObject entry = item.toObject();
@@ -155,11 +158,12 @@ QByteArray appConfig(
         namespaces.append(entry);
     }
     setJsonPath(config, "linux.namespaces", namespaces);
-    if (app.cpuRequestMillicores > 0)
+    const auto support = containers::LimitSupport::detect();
+    if (app.cpuRequestMillicores > 0 && support.cpu)
         setJsonPath(
             config, "linux.resources.cpu.shares",
             std::clamp<qint64>(app.cpuRequestMillicores * 1024 / 1000, 2, 1 << 18));
-    if (app.memoryRequestBytes > 0)
+    if (app.memoryRequestBytes > 0 && support.memory)
         setJsonPath(config, "linux.resources.memory.reservation", app.memoryRequestBytes);
     return QJsonDocument(config).toJson();
 }

@@ -4,6 +4,7 @@
 #include "agent/cluster/control/collection_relay.h"
 #include "agent/cluster/control/event_sink.h"
 #include "agent/containers/service/attachment_stream.h"
+#include "agent/containers/service/limit_support.h"
 #include "agent/containers/service/lookup.h"
 #include "agent/containers/service/request_checks.h"
 #include "agent/containers/service/usage_feed.h"
@@ -193,6 +194,12 @@ Task<> Service::run(rpc::CallOf<api::kContainerRun> call)
     m_reservedNames.remove(name);
     refresh();
     QD_CO_TRY(started);
+    for (const QString &warning : limitWarnings(*request))
+        m_setup.events.record(
+            {.severity = ClusterEvent::Severity::Warning,
+             .kind = "container.limitNotEnforced",
+             .subject = name,
+             .message = warning});
     if (started->output && !call.raw()->isSettled())
         keepOutput(started->container.id, std::move(started->output));
     call.reply(asRow(started->container, m_setup.nodes));

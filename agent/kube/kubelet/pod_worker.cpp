@@ -4,6 +4,7 @@
 #include "agent/containers/images/engine/reference.h"
 #include "agent/containers/native/blocking.h"
 #include "agent/containers/native/log_reader.h"
+#include "agent/containers/service/limit_support.h"
 #include "agent/kube/core/pod_firewall.h"
 #include "agent/kube/core/static_pod.h"
 #include "agent/kube/kubelet/handlers.h"
@@ -474,6 +475,8 @@ Task<> PodWorker::start(Action action)
         co_return failWithReason("CreateContainerError", started.error());
     }
     record({false, "Created", "Created container: " + name, name});
+    for (const QString &warning : containers::limitWarnings(run.launch.limits))
+        record({true, "LimitNotEnforced", warning, name});
     for (const nativeruntime::Instance *instance : m_node.runtime.podContainers(m_uid)) {
         if (const Run seen = toRun(*instance); seen.id == run.id && seen.reason == u"StartError")
             record({true, "Failed", "Error: " + seen.message, name});

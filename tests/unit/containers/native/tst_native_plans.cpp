@@ -6,6 +6,7 @@
 #include "agent/containers/native/network_config.h"
 #include "agent/containers/native/oci_config.h"
 #include "agent/containers/native/record.h"
+#include "agent/containers/service/limit_support.h"
 #include "shared/base/log_line.h"
 #include "tests/support/proof.h"
 
@@ -175,6 +176,22 @@ private Q_SLOTS:
         QCOMPARE(usually - denied({"CAP_SYS_ADMIN"}), forAdmin);
     }
 
+    void cgroupV2ShowsWhichLimitsItEnforces()
+    {
+        const QTemporaryDir cgroups;
+        const auto supportWith = [&cgroups](const char *name, const QByteArray &text) {
+            QFile file(cgroups.filePath(name));
+            if (!file.open(QIODevice::WriteOnly | QIODevice::Unbuffered) || file.write(text) < 0)
+                return QList<bool>();
+            const auto support = containers::LimitSupport::detect(cgroups.path());
+            return QList{support.memory, support.cpu, support.processes};
+        };
+        QCOMPARE(supportWith("cgroup.controllers", "cpuset memory\n"), (QList{true, false, false}));
+        QCOMPARE(supportWith("cgroup.controllers", "cpu io pids\n"), (QList{false, true, true}));
+        QCOMPARE(supportWith("cpu.weight", "100"), (QList{false, false, true}));
+        QCOMPARE(supportWith("cpu.max", "max"), (QList{false, true, true}));
+    }
+
     void aMemoryLimitAllowsNoSwapIfTheKernelCanLimitIt()
     {
         const auto swapLimit = [](const QStringList &files) {
@@ -186,7 +203,7 @@ private Q_SLOTS:
             Launch launch;
             launch.limits.memoryBytes = 7'000'000;
             const QJsonValue config =
-                ociConfig(launch, {}, {}, "n", {canLimitSwap(cgroups.path())});
+                ociConfig(launch, {}, {}, "n", {containers::canLimitSwap(cgroups.path())});
             return config["linux"]["resources"]["memory"]["swap"].toInt(-1);
         };
         const QString v1 = "memory/memory.limit_in_bytes";
