@@ -118,7 +118,7 @@ bool isChangeRequest(const QString &method, const QCborMap &params)
     static const api::Catalog catalog = api::catalog();
     for (const api::MethodInfo &declared : catalog.methods) {
         if (declared.name == method)
-            return declared.isChange;
+            return declared.hasEffect();
     }
     return method != kLog;
 }
@@ -231,7 +231,7 @@ QString ScriptBridge::methods() const
             method.name,
             QJsonObject{
                 {QStringLiteral("isBound"), method.isForScripts()},
-                {QStringLiteral("isChange"), method.isChange},
+                {QStringLiteral("isChange"), method.hasEffect()},
                 {QStringLiteral("streams"), method.returns != api::MethodInfo::Returns::Value},
                 {QStringLiteral("fields"), fieldNames(method.request)}});
     QJsonObject collections;

@@ -19,7 +19,7 @@ bool isDeclaredRead(const QString &method)
     static const QSet<QString> reads = [] {
         QSet<QString> names;
         for (const api::MethodInfo &info : api::catalog().methods) {
-            if (!info.isChange)
+            if (!info.hasEffect())
                 names.insert(info.name);
         }
         return names;

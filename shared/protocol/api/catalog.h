@@ -16,6 +16,13 @@ struct MethodInfo {
     Returns returns = Returns::Value;
     bool isChange = true;
 
+    /// Whether a dry run and read-only mode must withhold it. The methods named here are declared
+    /// as reads only to keep them out of the audit log.
+    bool hasEffect() const
+    {
+        return isChange || name == u"alert.report" || name == u"automation.renew" ||
+               name == u"automation.finish" || name == u"container.attach";
+    }
     /// Scripts have a person's role and cannot read a binary stream.
     bool isForScripts() const { return access <= Access::Admin && returns != Returns::RawBytes; }
 };

@@ -122,6 +122,21 @@ class ControlApi(Case):
         self.assertEqual(printed[-1], "true false false")
 
     @proves()
+    def test_a_dry_or_read_only_run_neither_fires_nor_resolves_an_alert(self):
+        def report(rule):
+            alert = {"rule": rule, "severity": "info", "summary": "x"}
+            return f'cluster.api.alert.report({{source: "s", alerts: [{alert}]}})'
+
+        self.cluster.ctl("run", "-e", report("real"))
+        self.addCleanup(self.cluster.ctl, "alert", "forget", "s")
+        for call in (report("trial"), "cluster.api.automation.renew({})", "cluster.api.automation.finish({})",
+                     "cluster.api.container.attach({}, print)"):
+            self.assertIn("dry-run: ", self.cluster.ctl("run", "--dry-run", "-e", call).stdout)
+            self.assertIn("read-only", self.cluster.ctl("run", "--read-only", "-e", call, check=False).stderr)
+        rules = self.cluster.ctl("run", "-e", "print(cluster.api.alert.status().alerts.map(each => each.rule).join())")
+        self.assertEqual(rules.stdout.strip(), "real")
+
+    @proves()
     def test_rollout_cordon_and_drain(self):
         printed = self.run_script("""
             const text = seconds => "[Service]\\nExecStart=/bin/sleep " + seconds;
