@@ -7,6 +7,8 @@ qd_python_test(compatibility_own_network SCRIPT own_network.py TIMEOUT 300 LABEL
 # The first run compiles the old agent.
 qd_python_test(compatibility_mixed_versions AREA compatibility update SCRIPT mixed_versions.py TIMEOUT 1800 COST 400
                LABEL conformance FULL CPU_BOUND)
+qd_python_test(compatibility_stored_release AREA compatibility operations SCRIPT stored_release.py TIMEOUT 300
+               LABEL conformance)
 qd_python_test(compatibility_stored_v3 AREA compatibility SCRIPT stored_v3.py TIMEOUT 120 LABEL conformance)
 qd_python_test(compatibility_mixed_v3 AREA compatibility SCRIPT mixed_v3.py TIMEOUT 1800 COST 60 LABEL conformance FULL)
 qd_python_test(compatibility_stored_operations AREA compatibility operations SCRIPT stored_operations.py TIMEOUT 300

@@ -87,13 +87,17 @@ class Recording(KubeCase):
                 archive.add(root / "node-1/state" / name, f"./state/{name}")
 
 
-class StoredOperations(Case):
+class FixtureCase(Case):
+    """An agent on the state in ARCHIVE."""
+
+    ARCHIVE = FIXTURE
+
     def setUp(self) -> None:
         super().setUp()
         self.agent = BareAgent("node-1", "127.0.0.162")
         self.addCleanup(self.agent.stop)
         self.root = Path(self.agent.dir)
-        subprocess.run(["tar", "--extract", "--no-same-owner", "--file", FIXTURE], cwd=self.root, check=True)
+        subprocess.run(["tar", "--extract", "--no-same-owner", "--file", self.ARCHIVE], cwd=self.root, check=True)
         # Certificates and usage history expire, so the programs run half an hour after the recording.
         offset = int((self.root / "time").read_text()) + 1800 - int(time.time())
         self.clock = {"LD_PRELOAD": FAKETIME, "FAKETIME": f"{offset:+d}", "FAKETIME_DONT_FAKE_MONOTONIC": "1",
@@ -114,6 +118,8 @@ class StoredOperations(Case):
         token = self.agent.must("token", *self.agent.places(), "--kind", "console", "--role", "admin", env=self.clock)
         self.ctl("pair", token, "--address", self.agent.address)
 
+
+class StoredOperations(FixtureCase):
     def assert_secrets_and_settings(self) -> None:
         for name in ("before", "after"):
             body = call(f"http://{self.agent.address}:8080", "GET", path_of("Secret", name))[1]

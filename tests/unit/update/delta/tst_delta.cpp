@@ -2,7 +2,11 @@
 #include "agent/update/delta/make_delta.h"
 #include "shared/base/random.h"
 #include "shared/base/string_utils.h"
+#include "shared/os/files.h"
 #include "tests/support/proof.h"
+
+#include <QProcess>
+#include <QTemporaryDir>
 
 using namespace qd;
 using namespace qd::update;
@@ -85,6 +89,18 @@ private Q_SLOTS:
 
         const QByteArray other = squashed({system, programOf(program.size(), 3)});
         QCOMPARE(rebuilt(delta, other).error().code, code::corrupt);
+    }
+
+    void theFixtureOfFormat1IsApplied()
+    {
+        const QTemporaryDir root;
+        const QString archive =
+            qEnvironmentVariable("QD_SOURCE_DIR") + "/tests/compatibility/state-d7ef3b7e.tar.xz";
+        QCOMPARE(QProcess::execute("tar", {"-xof", archive, "-C", root.path(), "./delta"}), 0);
+        const auto file = [&root](const QString &name) {
+            return readOrEmpty(root.filePath("delta/" + name));
+        };
+        QVERIFY(rebuilt(file("2.delta"), file("1.img")).value() == file("2.release"));
     }
 
     void anyImageIsRebuilt()
