@@ -3,16 +3,31 @@
 
 #include "agent/node/client_tls.h"
 #include "agent/node/external_node.h"
+#include "agent/node/prerequisites.h"
 #include "agent/node/voter_node.h"
 #include "agent/node/worker_node.h"
+#include "agent/store/client/operations.h"
 #include "shared/base/host_port.h"
 #include "shared/base/log.h"
 #include "shared/os/text_file.h"
+#include "shared/protocol/model/etcd_error.h"
 
 #include <QFile>
 
 namespace qd::node {
 namespace {
+
+constexpr std::chrono::milliseconds kWaitPoll{500};
+
+/// Why a running node may not have reached the store yet.
+QString awaitedByNode(const Config &config, const security::Credentials &credentials)
+{
+    const QDateTime earliest = credentials.authority.effectiveDate();
+    if (QDateTime::currentDateTimeUtc() < earliest)
+        return "the clock to be set: the cluster's certificates are not valid before " +
+               earliest.toString(Qt::ISODate);
+    return usesExternalEtcd(config) ? "the external etcd" : "a quorum of voters";
+}
 
 bool hasWorkerToken(const Config &config)
 {
@@ -34,9 +49,49 @@ AgentRun::AgentRun(Config config)
 {
 }
 
-AgentRun::~AgentRun() = default;
+AgentRun::~AgentRun()
+{
+    m_waiting.cancel(); // before the node's store fails its requests
+}
 
 void AgentRun::start()
+{
+    awaitPrerequisites().spawn(this, [this](const Result<void> &present) {
+        if (present)
+            chooseRole();
+        else
+            Q_EMIT ended(present.error());
+    });
+}
+
+Task<> AgentRun::awaitPrerequisites()
+{
+    for (std::chrono::milliseconds waited{0};; waited += kWaitPoll) {
+        QD_CO_TRY_ASSIGN(missing, missingPrerequisite(m_config, waited));
+        m_waitReport.set(*missing);
+        if (missing->isEmpty())
+            co_return {};
+        co_await sleepFor(kWaitPoll);
+    }
+}
+
+/// Only reports. The node's services run meanwhile, and retry by themselves.
+Task<> AgentRun::awaitStore()
+{
+    const QString key = QStringLiteral("/_ready"); // need not exist
+    for (;;) {
+        m_waitReport.set(awaitedByNode(m_config, m_node->credentials()));
+        const auto read = co_await store::quorumGet(m_node->backend().store(), key);
+        // A worker is refused the key, but only after a quorum has responded.
+        if (isOkOrKeyNotFound(read) || read.error().code == code::denied)
+            break;
+        co_await sleepFor(kWaitPoll);
+    }
+    m_waitReport.set({});
+    co_return {};
+}
+
+void AgentRun::chooseRole()
 {
     if (isWorkerFolder(m_config.paths))
         return startNode(std::make_unique<WorkerNode>(m_config));
@@ -79,6 +134,8 @@ void AgentRun::start()
                            "`quarterdeckd init` or `quarterdeckd join`"),
             {},
             nullptr});
+    m_waitReport.set(
+        QStringLiteral("the initial members, or their discovery service or DNS records"));
     m_bootstrap = std::make_unique<Bootstrap>(m_config);
     m_bootstrap->start(
         [this](const Result<Bootstrap::Outcome> &outcome) { bootstrapped(outcome); });
@@ -87,6 +144,7 @@ void AgentRun::start()
 void AgentRun::bootstrapped(const Result<Bootstrap::Outcome> &outcome)
 {
     m_bootstrap.release()->deleteLater(); // it is what calls
+    m_waitReport.set({});
     if (!outcome) {
         Error why = outcome.error();
         if (why.code == code::denied) // today, by a clock that is wrong yet perhaps: not for good
@@ -105,6 +163,8 @@ void AgentRun::startNode(std::unique_ptr<Node> node)
 {
     m_node = std::move(node);
     connect(m_node.get(), &Node::ready, this, &AgentRun::ready);
+    connect(
+        m_node.get(), &Node::ready, this, [this] { m_waiting = awaitStore().spawn(this, ignore); });
     connect(m_node.get(), &Node::failed, this, &AgentRun::ended);
     connect(m_node.get(), &Node::removed, this, &AgentRun::removed);
     connect(m_node.get(), &Node::restartAsked, this, &AgentRun::restartAsked);
@@ -131,6 +191,7 @@ void AgentRun::joinWorker(const QList<NamedPlace> &cluster)
     QStringList peers;
     for (const NamedPlace &voter : cluster)
         peers.append(formatHostPort(voter.place.host, m_config.controlPort));
+    m_waitReport.set(QStringLiteral("a voter that admits this worker"));
     joinAsWorker(m_config, QString::fromUtf8(*token), peers, QDeadlineTimer::Forever)
         .spawn(this, [this](const Result<WorkerIdentity> &joined) {
             if (joined)

@@ -4,6 +4,8 @@
 #include "agent/node/node.h"
 #include "agent/node/proxy_node.h"
 #include "agent/node/setup/bootstrap.h"
+#include "agent/node/wait_report.h"
+#include "shared/async/task.h"
 
 namespace qd::node {
 
@@ -31,6 +33,9 @@ Q_SIGNALS:
     void restartAsked();
 
 private:
+    Task<> awaitPrerequisites();
+    Task<> awaitStore();
+    void chooseRole();
     void bootstrapped(const Result<Bootstrap::Outcome> &outcome);
     void beMember();
     void startNode(std::unique_ptr<Node> node);
@@ -41,6 +46,8 @@ private:
     std::unique_ptr<Bootstrap> m_bootstrap;
     std::unique_ptr<Node> m_node;
     std::unique_ptr<ProxyNode> m_proxy;
+    WaitReport m_waitReport;
+    TaskHandle m_waiting;
 };
 
 } // namespace qd::node

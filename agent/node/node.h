@@ -20,6 +20,9 @@ public:
     virtual void stop(std::function<void()> done) = 0;
 
     const NodeIdentity &identity() const { return m_identity; }
+    /// Once the node is ready.
+    Backend &backend() { return *m_backend; }
+    const security::Credentials &credentials() const { return m_credentials; }
     Services &services() { return *m_services; }
 
 Q_SIGNALS:

@@ -78,7 +78,7 @@ class BareAgent:
                 if self.process.poll() is not None:
                     raise AssertionError(f"{self.name} ended while starting: {self.log()[-1500:]}")
                 try:
-                    return manager.recv(100)
+                    return b"READY=1" in manager.recv(4096)
                 except socket.timeout:
                     return None
 
