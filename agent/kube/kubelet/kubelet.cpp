@@ -41,6 +41,7 @@ public:
     void setAutonomy(Autonomy autonomy) override;
     SavedPods savedPods() const override;
     QList<QJsonObject> currentPods() const override;
+    Task<qint64> whilePaused(QList<Key> claims, qint64 limitMs, PodPauses::Work work) override;
     bool usesClaim(const Key &claim) const override;
     QString logFileError() const override { return m_logExport ? m_logExport->error() : QString(); }
     void followHold();
@@ -242,6 +243,14 @@ QList<QJsonObject> Kubelet::currentPods() const
     return pods;
 }
 
+Task<qint64> Kubelet::whilePaused(QList<Key> claims, qint64 limitMs, PodPauses::Work work)
+{
+    QList<QJsonObject> pods;
+    for (const auto &[uid, worker] : m_workers)
+        pods.append(worker->machine().pod());
+    co_return co_await m_node.pauses->run(pods, claims, limitMs, work);
+}
+
 void Kubelet::accept(const Object &pod)
 {
     const auto worker = m_workers.find(pod.uid);
@@ -436,6 +445,8 @@ Task<LocalPods::AttachmentPtr> Kubelet::logs(QString uid, QString container, Log
 
 Task<LocalPods::AttachmentPtr> Kubelet::exec(QString uid, QString container, ExecOptions options)
 {
+    if (const auto worker = find(uid))
+        QD_CO_TRY(co_await m_node.pauses->awaitEnd((*worker)->machine().pod()));
     const QString id = runningContainers(uid).value(container);
     if (id.isEmpty())
         co_return fail(

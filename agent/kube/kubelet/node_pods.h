@@ -5,6 +5,8 @@
 #include "agent/kube/core/state.h"
 #include "agent/kube/kubelet/engine/saved_pod.h"
 
+#include <QDeadlineTimer>
+
 namespace qd::kube::kubelet {
 
 /// The pods that may start without a quorum.
@@ -14,7 +16,7 @@ struct Autonomy {
     bool isAlone = false;
 };
 
-/// The kubelet, with what a node needs of it to run without a quorum.
+/// The kubelet, with what a node needs of it to run without a quorum, and for backups.
 class NodePods : public QObject, public LocalPods {
     Q_OBJECT
 public:
@@ -22,6 +24,11 @@ public:
     virtual SavedPods savedPods() const = 0;
     /// With the kubelet's own status, which the API may lack.
     virtual QList<QJsonObject> currentPods() const = 0;
+    /// Runs `work` while the pods with these claims are frozen, and returns how many milliseconds
+    /// they were. Their probes, starts and stops wait. Errors besides the work's: code::deadline if
+    /// they resumed at the limit; code::conflict if a container is just starting or ending.
+    virtual Task<qint64>
+    whilePaused(QList<Key> claims, qint64 limitMs, std::function<Task<>(QDeadlineTimer)> work) = 0;
 
 Q_SIGNALS:
     /// The result of savedPods() or currentPods() may have changed.

@@ -117,6 +117,7 @@ PodWorker::PodWorker(NodeServices &node, const QJsonObject &pod)
     if (!m_sandboxId.isEmpty())
         m_sandbox->adopt();
     node.context.firewall->attach(pod, m_sandbox->address());
+    node.pauses->thaw(m_uid);
     weighAdoptedRuns().spawn(&m_tasks, ignore); // it records its failures
     m_timer.setTimerType(Qt::PreciseTimer);
     schedule();
@@ -252,19 +253,21 @@ void PodWorker::startOnce(TaskHandle &handle, Task<> task)
 
 Task<> PodWorker::perform(Action action)
 {
+    PodPauses &pauses = *m_node.pauses;
+    QD_CO_TRY(co_await pauses.awaitEnd(m_machine.pod()));
     if (action.type == Action::Type::CreateSandbox || action.type == Action::Type::Start) {
         if (const QString hold = m_node.hold(); !hold.isEmpty() && !isStaticPodUid(m_uid))
             co_return fail("Held", hold);
     }
     switch (action.type) {
     case Action::Type::CreateSandbox:
-        co_return co_await createSandbox();
+        co_return co_await pauses.runBetween(m_machine.pod(), createSandbox());
     case Action::Type::ReleaseSandbox:
         co_return co_await releaseSandbox(false);
     case Action::Type::Pull:
         co_return co_await pull(action.container);
     case Action::Type::Start:
-        co_return co_await start(action);
+        co_return co_await pauses.runBetween(m_machine.pod(), start(action));
     case Action::Type::Remove:
         co_return co_await removeRun(action.runId);
     case Action::Type::Stop:
@@ -277,7 +280,12 @@ Task<> PodWorker::perform(Action action)
         break;
     }
     const QString podIp = inputs().podIp;
-    co_return co_await runHandler(&m_node.runtime, action, podIp);
+    const std::function<Task<>()> attempt = [&] {
+        return runHandler(&m_node.runtime, action, podIp);
+    };
+    if (action.type == Action::Type::PostStart || action.type == Action::Type::PreStop)
+        co_return co_await attempt();
+    co_return co_await pauses.probe(m_machine.pod(), attempt);
 }
 
 /// A new claim is bound just after its pod has been placed, which is not worth a warning.

@@ -8,6 +8,7 @@
 #include "agent/kube/kubelet/engine/pod_machine.h"
 #include "agent/kube/kubelet/image_volumes.h"
 #include "agent/kube/kubelet/node_pods.h"
+#include "agent/kube/kubelet/pod_pauses.h"
 #include "agent/kube/kubelet/token_source.h"
 #include "shared/async/shared_tasks.h"
 #include "shared/base/single_shot_timer.h"
@@ -28,6 +29,7 @@ struct NodeServices {
     /// The cache has been current once since the agent started.
     bool isSynced = false;
     Autonomy autonomy = {};
+    std::shared_ptr<PodPauses> pauses = std::make_shared<PodPauses>(runtime);
 };
 
 /// Drives the PodMachine of one pod: performs its actions, and stores and reports its status.

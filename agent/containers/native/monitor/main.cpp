@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // quarterdeck-monitor: the main process of a native container's unit. The agent starts it.
 #include "agent/containers/native/monitor/commands.h"
+#include "agent/containers/native/monitor/freezer.h"
 #include "agent/containers/native/monitor/process.h"
 #include "agent/containers/native/monitor/protocol.h"
 
+#include <chrono>
 #include <cstdio>
 #include <cstdlib>
 #include <sys/file.h>
@@ -24,6 +26,29 @@ int awaitNetwork(const std::string &directory)
     return 1;
 }
 
+/// Keeps the cgroups frozen until the limit, or until any signal arrives.
+int freeze(std::chrono::milliseconds limit, const std::vector<std::string> &cgroups)
+{
+    using namespace qd::monitor;
+    sigset_t signals;
+    sigfillset(&signals);
+    sigprocmask(SIG_BLOCK, &signals, nullptr);
+    const auto end = std::chrono::steady_clock::now() + limit;
+    bool hasFailed = false;
+    for (const std::string &cgroup : cgroups)
+        hasFailed |= !setFrozen(cgroup, true);
+    const timespec tick{0, 10'000'000};
+    while (std::chrono::steady_clock::now() < end && sigtimedwait(&signals, nullptr, &tick) < 0) {
+        for (const std::string &cgroup : cgroups) { // v1 can miss a process
+            if (readSmallFile(cgroup + "/freezer.state") == "FREEZING\n")
+                hasFailed |= !setFrozen(cgroup, true);
+        }
+    }
+    for (const std::string &cgroup : cgroups)
+        hasFailed |= !setFrozen(cgroup, false);
+    return hasFailed ? 1 : 0;
+}
+
 } // namespace
 
 int main(int argc, char **argv)
@@ -42,6 +67,9 @@ int main(int argc, char **argv)
             {words[1], words[2], words[3]}, words[4], words[5] == "terminal");
     if (words.size() == 2 && words[0] == "await-network")
         return awaitNetwork(words[1]);
+    if (words.size() > 2 && words[0] == "freeze")
+        return freeze(
+            std::chrono::milliseconds(atoi(words[1].c_str())), {words.begin() + 2, words.end()});
     if (words.size() == 1 && words[0] == "pause") { // PID 1 of a pod's shared namespace
         prctl(PR_SET_DUMPABLE, 0);
         signal(SIGCHLD, SIG_IGN); // reaps orphans
