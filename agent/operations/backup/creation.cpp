@@ -3,10 +3,9 @@
 
 #include "agent/cluster/config/config.h"
 #include "agent/cluster/membership/identity.h"
-#include "agent/kube/kinds/volume_place.h"
 #include "agent/operations/backup/cluster_files.h"
 #include "agent/operations/backup/engine/policy.h"
-#include "agent/operations/backup/engine/volume_choice.h"
+#include "agent/operations/backup/volume_saver.h"
 
 // NOLINTBEGIN(performance-unnecessary-value-param): coroutines
 namespace qd::backup {
@@ -21,65 +20,46 @@ QString unusedId(const Contents &contents, qint64 nowMs)
     }
 }
 
-kube::kinds::VolumeCopy currentCopy(const Job &job, const kube::Key &key)
+Task<> commitBackup(Job job, OpenTarget *open, Manifest manifest)
 {
-    const kube::ObjectPtr volume = job.objects().find(key);
-    return kube::kinds::VolumePlace::of(volume ? volume->json : QJsonObject()).current;
+    manifest.id = unusedId(open->contents, manifest.createdMs);
+    manifest.sequence = nextSequence(open->contents, manifest.createdMs);
+    QD_CO_TRY(co_await open->repository.commit(manifest));
+    open->contents.backups.append(manifest);
+    const StoredRow row = StoredRow::of(manifest);
+    co_return co_await job.ledger.saveRow(row);
 }
 
-Task<api::VolumeSnapshot> saveVolume(Job job, OpenTarget *open, kube::Key key)
-{
-    const kube::kinds::VolumeCopy copy = currentCopy(job, key);
-    if (copy.node.isEmpty())
-        co_return fail(code::conflict, "it was deleted during the backup");
-    if (copy.id == kAwaitedCopy)
-        co_return fail(code::conflict, "it has not been restored yet");
-    if (!job.liveMachines().contains(copy.machineId))
-        co_return fail(code::nodeUnreachable, copy.node + " is down");
-    QD_CO_TRY_ASSIGN(own, co_await open->repository.ofVolume(key.name));
-    QD_CO_TRY(co_await own->listOrCreate());
-    const api::VolumeBackupStep step{own->location(), key.name, copy.id, open->state.series};
-    QD_CO_TRY_ASSIGN(saved, co_await job.steps.saveOn(copy.machineId, step));
-    QD_CO_TRY(co_await job.context.kubernetes.cache.sync());
-    if (currentCopy(job, key) != copy)
-        co_return fail(code::conflict, "it was moved or deleted during the backup");
-    if (!isValid(*saved))
-        co_return fail(code::corrupt, copy.node + " reported an invalid snapshot");
-    co_return saved;
-}
-
-Task<Manifest> saveEverything(Job job, OpenTarget *open, qint64 startMs)
+/// While slow hooks run, everything else is available as an interim, incomplete backup.
+Task<Manifest> saveEverything(Job job, OpenTarget *open, qint64 startMs, QString *interimId)
 {
     QD_CO_TRY_ASSIGN(identity, node::loadIdentity(job.context.config.paths));
-    Manifest manifest{
-        unusedId(open->contents, startMs), open->state.series, identity->clusterName, startMs};
-    manifest.sequence = nextSequence(open->contents, startMs);
-    const std::vector<kube::ObjectPtr> volumes = chosenVolumes(job.objects(), open->state.volumes);
-    if (std::ssize(volumes) > kMaxVolumes)
-        co_return fail(code::limit, "a backup holds at most 1,000 volumes");
+    Manifest manifest{{}, open->state.series, identity->clusterName, startMs};
+    VolumeSaver volumes(job, *open);
     job.report("Saving the store, the CA, images and releases");
-    auto missing = co_await saveClusterFiles(job.context, open->repository, &manifest);
-    QD_CO_TRY(missing);
-    for (const kube::ObjectPtr &volume : volumes) {
-        const QString claim = claimNameOf(*volume);
-        job.report("Saving the volume " + claim);
-        const kube::kinds::VolumeCopy copy = currentCopy(job, volume->key);
-        auto saved = co_await saveVolume(job, open, volume->key);
-        if (!saved && currentCopy(job, volume->key) != copy)
-            saved = co_await saveVolume(job, open, volume->key);
-        if (!saved) {
-            missing->append("volume " + claim + ": " + saved.error().text());
-            continue;
-        }
-        manifest.volumes.append({volume->key.name, claim, *saved});
-        manifest.sizeBytes += saved->sizeBytes;
+    QD_CO_TRY_ASSIGN(missing, co_await saveClusterFiles(job.context, open->repository, &manifest));
+    QD_CO_TRY(co_await volumes.start());
+    if (!volumes.isFinished()) {
+        QD_CO_TRY(co_await commitBackup(job, open, volumes.describe(manifest, *missing)));
+        *interimId = open->contents.backups.last().id;
+        job.report("Waiting for hooks; the rest is in the interim backup " + *interimId);
+        QD_CO_TRY(co_await volumes.finish());
     }
-    manifest.missing = missing->join("; ");
-    if (manifest.missing.size() > kMaxMessageLength)
-        manifest.missing = manifest.missing.left(kMaxMessageLength) +
-                           QStringLiteral("... (%1 in all)").arg(missing->size());
-    QD_CO_TRY(co_await open->repository.commit(manifest));
-    co_return manifest;
+    QD_CO_TRY(co_await commitBackup(job, open, volumes.describe(manifest, *missing)));
+    co_return open->contents.backups.last();
+}
+
+/// The final backup names all of its snapshots too.
+Task<> forgetInterim(Job job, OpenTarget *open, QString id)
+{
+    if (id.isEmpty())
+        co_return {};
+    QD_CO_TRY_ASSIGN(listed, co_await open->repository.list());
+    QD_CO_TRY_ASSIGN(interim, chooseBackup(*listed, id));
+    const QStringList carriers{interim->carrier};
+    QD_CO_TRY(co_await open->repository.forget(carriers, false));
+    open->contents.backups.removeIf([&id](const Manifest &each) { return each.id == id; });
+    co_return co_await job.ledger.saveRows(open->contents.backups);
 }
 
 /// Deletes this cluster's snapshots that no backup names, also those of interrupted backups.
@@ -116,34 +96,40 @@ Task<> expireBackups(Job job, OpenTarget *open)
     for (const QString &name : plan.volumes) {
         QD_CO_TRY_ASSIGN(own, co_await open->repository.ofVolume(name));
         QD_CO_TRY_ASSIGN(contents, co_await own->list());
-        QD_CO_TRY(co_await sweep(*own, *contents, open->state.series, plan.usedSnapshots));
+        const auto swept = co_await sweep(*own, *contents, open->state.series, plan.usedSnapshots);
+        // The lock of a node that has lost power cannot be told from a live one until it expires.
+        // A later sweep deletes these snapshots.
+        if (!swept && (swept.error().code != code::conflict ||
+                       !open->contents.backups.last().findVolume(name)))
+            co_return swept;
     }
     co_return {};
 }
 
-Task<Backup> takeBackup(Job job, qint64 startMs, bool *isComplete)
+Task<Backup> takeBackup(Job job, qint64 startMs, std::optional<Manifest> *written)
 {
     const QString what = "The backup failed on " + job.context.agent.nodeName;
     auto open = co_await openTarget(job);
     if (!open)
         co_return fail(open.error().during(what));
-    const auto manifest = co_await saveEverything(job, &*open, startMs);
+    open->repository.markLocks(open->state.series);
+    QString interimId;
+    const auto manifest = co_await saveEverything(job, &*open, startMs, &interimId);
     if (!manifest)
         co_return fail(manifest.error().during(what + ", writing to " + open->state.target));
-    *isComplete = manifest->missing.isEmpty();
-    open->contents.backups.append(*manifest);
-    const StoredRow row = StoredRow::of(*manifest);
-    QD_CO_TRY(co_await job.ledger.saveRow(row));
-    const auto expired = co_await expireBackups(job, &*open);
+    *written = *manifest;
+    auto expired = co_await forgetInterim(job, &*open, interimId);
+    if (expired)
+        expired = co_await expireBackups(job, &*open);
     const QString name = "The backup " + manifest->id;
-    if (!*isComplete)
+    if (!manifest->missing.isEmpty())
         co_return fail(
             code::conflict, name + " is incomplete: " + manifest->missing +
                                 (expired ? QString() : "; " + expired.error().text()));
     if (!expired)
         co_return fail(
             expired.error().during(name + " is complete, but older ones cannot be deleted"));
-    co_return row.toBackup();
+    co_return StoredRow::of(*manifest).toBackup();
 }
 
 } // namespace
@@ -157,15 +143,18 @@ Task<Backup> createBackup(Job job)
         return state.target.isEmpty() ? fail(backupsOff()) : Result<void>();
     });
     QD_CO_TRY(co_await begin);
-    bool isComplete = false;
-    const auto backup = co_await takeBackup(job, startMs, &isComplete);
+    std::optional<Manifest> written;
+    const auto backup = co_await takeBackup(job, startMs, &written);
     job.record("created", backup.value_or(Backup()).id, backup.map([](const Backup &row) {
         return "Created the backup " + row.id;
     }));
     auto end = job.ledger.edit([&](State &state) {
         state.isUnfinished = false;
         state.error = backup ? QString() : backup.error().text();
-        state.successMs = isComplete ? startMs : state.successMs;
+        if (written && written->missing.isEmpty())
+            state.successMs = startMs;
+        if (written)
+            state.flaws = written->flaws;
         return Result<void>();
     });
     QD_CO_TRY(co_await end);

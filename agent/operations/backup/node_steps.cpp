@@ -8,6 +8,7 @@
 #include "agent/kube/kubelet/handlers.h"
 #include "agent/operations/backup/cluster_files.h"
 #include "agent/operations/backup/engine/volume_choice.h"
+#include "agent/operations/backup/file_repair.h"
 #include "agent/operations/volumes/assignment.h"
 #include "shared/async/file_worker.h"
 #include "shared/async/timeout.h"
@@ -18,15 +19,15 @@
 #include "shared/os/text_file.h"
 #include "shared/protocol/api/backup_target.h"
 
+#include <QElapsedTimer>
 #include <QFileInfo>
 
 // NOLINTBEGIN(performance-unnecessary-value-param): coroutines
 namespace qd::backup {
 namespace {
 
-constexpr qint64 kHookSeconds = 3'600;
-const QString kUnsharedTarget = QStringLiteral("the repository is not visible here; mount the same "
-                                               "directory on every node, or use SFTP or S3");
+/// The second hook undoes the first, so it gets this much even if no time is left.
+constexpr qint64 kMinAfterHookMs = 30'000;
 
 Task<> probe(api::BackupProbe request)
 {
@@ -38,7 +39,7 @@ Task<> probe(api::BackupProbe request)
 }
 
 /// Viewers can read the error, so it omits the output, which may hold a secret.
-Task<> runHook(kube::LocalPods *pods, Hook hook, QString script)
+Task<> runHook(kube::LocalPods *pods, Hook hook, QString script, qint64 limitMs)
 {
     if (script.isEmpty())
         co_return {};
@@ -49,7 +50,10 @@ Task<> runHook(kube::LocalPods *pods, Hook hook, QString script)
     auto started = co_await pods->exec(hook.pod->uid, hook.container, options);
     if (!started)
         co_return fail(started.error().during(what));
-    const auto ended = co_await kube::kubelet::collectOutput(std::move(*started), 0, kHookSeconds);
+    const auto ended = co_await kube::kubelet::collectOutput(
+        std::move(*started), 0, std::max<qint64>((limitMs + 999) / 1000, 1));
+    if (!ended && ended.error().code == code::deadline)
+        co_return fail(code::deadline, what + ": " + kNoHookTime);
     if (!ended)
         co_return fail(ended.error().during(what));
     if (ended->exitCode != 0)
@@ -57,11 +61,26 @@ Task<> runHook(kube::LocalPods *pods, Hook hook, QString script)
     co_return {};
 }
 
-Result<void> requireDirectory(const QString &path)
+Task<api::VolumeSnapshot> saveWithHook(operations::Context context, VolumeSource source, Hook hook)
 {
-    if (const QFileInfo info(path); !info.isDir() || info.isSymLink())
-        return fail(code::io, path + " is missing, or is not a directory");
-    return {};
+    if (!hook.directory.isEmpty())
+        source.path += u'/' + hook.directory;
+    QElapsedTimer timer;
+    timer.start();
+    const auto prepared = co_await runHook(context.pods, hook, hook.before, source.step.maxHookMs);
+    const qint64 beforeMs = timer.elapsed();
+    const Repository::Source options{.isLive = true};
+    Result<api::VolumeSnapshot> saved;
+    if (prepared)
+        saved = co_await saveDirectory(context, source, options);
+    timer.start();
+    const qint64 leftMs = std::max(source.step.maxHookMs - beforeMs, kMinAfterHookMs);
+    const auto finished = co_await runHook(context.pods, hook, hook.after, leftMs);
+    QD_CO_TRY(prepared);
+    QD_CO_TRY(saved);
+    QD_CO_TRY(finished);
+    saved->hookMs = beforeMs + timer.elapsed();
+    co_return saved;
 }
 
 } // namespace
@@ -84,6 +103,9 @@ NodeSteps::NodeSteps(const operations::Context &context)
     });
     rpc::serve(methods, api::kNodeBackupSave, [this](const auto &call) {
         save(call.request()).spawn(&m_tasks, call);
+    });
+    rpc::serve(methods, api::kNodeBackupSaveGroup, [this](const auto &call) {
+        saveGroup(call.request()).spawn(&m_tasks, call);
     });
     rpc::serve(methods, api::kNodeBackupFetch, [this](const auto &call) {
         fetch(call.request()).spawn(&m_tasks, call);
@@ -120,52 +142,75 @@ Task<api::VolumeSnapshot> NodeSteps::saveOn(const QString &node, const api::Volu
     return runOn(node, api::kNodeBackupSave, step, save(step));
 }
 
+Task<NodeSteps::Outcomes> NodeSteps::saveGroupOn(const QString &node, const Group &group)
+{
+    return runOn(node, api::kNodeBackupSaveGroup, group, saveGroup(group));
+}
+
 Task<> NodeSteps::fetchOn(const QString &node, const api::VolumeBackupStep &step)
 {
     return runOn(node, api::kNodeBackupFetch, step, fetch(step));
 }
 
-Task<api::VolumeSnapshot> NodeSteps::saveDirectory(api::VolumeBackupStep step, QString path)
+Result<VolumeSource> NodeSteps::sourceOf(const api::VolumeBackupStep &step) const
 {
-    QD_CO_TRY(requireDirectory(path));
-    const Repository repository(step.repository, m_stateDirectory + kWorkDirectory);
-    const Repository::Source source{QFileInfo(path).path(), {QFileInfo(path).fileName()}, true};
-    const auto saved = co_await repository.save(source, step.series);
-    if (!saved && saved.error().code == code::notFound)
-        co_return fail(saved.error().during(kUnsharedTarget));
-    QD_CO_TRY(requireDirectory(path)); // its files have not vanished all at once
-    co_return saved;
+    QD_TRY(api::checkBackupTarget(step.repository));
+    QD_TRY_ASSIGN(paths, volumes::CopyPaths::of(m_stateDirectory, step.volume, step.copy));
+    if (m_saving.contains(step.volume))
+        return fail(code::conflict, "an earlier backup of this volume is still running");
+    QD_TRY_ASSIGN(volume, volumes::findVolume(m_context.kubernetes.state(), step.volume));
+    VolumeSource source{step, *volume, paths->installed};
+    source.isUnused = !QFileInfo::exists(source.path) &&
+                      kube::kubelet::isNewVolume(**volume, m_context.agent.machineId);
+    if (source.isUnused) {
+        source.path = m_stateDirectory + kWorkDirectory + "/empty";
+        QD_TRY(makeDirectory(source.path, 0777));
+    }
+    QD_TRY(requireDirectory(source.path));
+    return source;
 }
 
 Task<api::VolumeSnapshot> NodeSteps::save(api::VolumeBackupStep step)
 {
-    QD_CO_TRY(api::checkBackupTarget(step.repository));
-    QD_CO_TRY_ASSIGN(paths, volumes::CopyPaths::of(m_stateDirectory, step.volume, step.copy));
-    if (m_saving.contains(step.volume))
-        co_return fail(code::conflict, "an earlier backup of this volume is still running");
+    QD_CO_TRY(co_await m_context.kubernetes.cache.sync());
+    QD_CO_TRY_ASSIGN(source, sourceOf(step));
     m_saving.insert(step.volume);
     const auto release = qScopeGuard([this, &step] { m_saving.remove(step.volume); });
+    QD_CO_TRY_ASSIGN(
+        hook,
+        source->isUnused ? Result<Hook>() : hookFor(m_context.kubernetes.state(), *source->volume));
+    if (hook->pod)
+        co_return co_await saveWithHook(m_context, *source, *hook);
+    const QList<VolumeSource> alone{*source}; // a voter of version 0.2 knows no groups
+    QD_CO_TRY_ASSIGN(outcomes, co_await saveInstant(m_context, alone));
+    if (!outcomes->first().error.isEmpty())
+        co_return fail(code::io, outcomes->first().error);
+    co_return outcomes->first().saved;
+}
+
+Task<NodeSteps::Outcomes> NodeSteps::saveGroup(Group group)
+{
     QD_CO_TRY(co_await m_context.kubernetes.cache.sync());
-    const kube::State &state = m_context.kubernetes.state();
-    QD_CO_TRY_ASSIGN(volume, volumes::findVolume(state, step.volume));
-    if (!QFileInfo::exists(paths->installed) &&
-        kube::kubelet::isNewVolume(**volume, m_context.agent.machineId)) {
-        const QString empty = m_stateDirectory + kWorkDirectory + "/empty";
-        QD_CO_TRY(makeDirectory(empty, 0777));
-        co_return co_await saveDirectory(step, empty);
+    Outcomes outcomes;
+    QList<VolumeSource> sources;
+    QSet<QString> names;
+    for (const api::VolumeBackupStep &step : std::as_const(group.items)) {
+        const auto source = sourceOf(step);
+        outcomes.items.append({{}, source ? QString() : source.error().text()});
+        if (source) {
+            sources.append(*source);
+            names.insert(step.volume);
+        }
     }
-    QD_CO_TRY_ASSIGN(hook, hookFor(state, **volume));
-    const QString path =
-        paths->installed + (hook->directory.isEmpty() ? "" : "/") + hook->directory;
-    const auto prepared = co_await runHook(m_context.pods, *hook, hook->before);
-    Result<api::VolumeSnapshot> saved;
-    if (prepared)
-        saved = co_await saveDirectory(step, path);
-    const auto finished = co_await runHook(m_context.pods, *hook, hook->after);
-    QD_CO_TRY(prepared);
+    m_saving += names;
+    const auto release = qScopeGuard([this, &names] { m_saving -= names; });
+    auto saved = co_await saveInstant(m_context, sources);
     QD_CO_TRY(saved);
-    QD_CO_TRY(finished);
-    co_return saved;
+    for (api::VolumeOutcome &outcome : outcomes.items) {
+        if (outcome.error.isEmpty())
+            outcome = saved->takeFirst();
+    }
+    co_return outcomes;
 }
 
 Task<> NodeSteps::fetch(api::VolumeBackupStep step)
@@ -179,8 +224,14 @@ Task<> NodeSteps::fetch(api::VolumeBackupStep step)
     const Repository repository(step.repository, m_stateDirectory + kWorkDirectory);
     volumes::CopyPaths root = *paths;
     root.staging += u'/' + step.source.directory;
-    auto install =
-        onWorker<void>([root](const CancelFlag &) { return volumes::installCopy(root); });
+    Result<QStringList> tags;
+    if (step.source.hasRawLinks)
+        tags = co_await repository.snapshotTags(step.source.snapshot);
+    QD_CO_TRY(tags);
+    auto install = onWorker<void>([root, tags](const CancelFlag &cancelled) -> Result<void> {
+        QD_TRY(repairTree(root.staging, *tags, cancelled));
+        return volumes::installCopy(root);
+    });
     auto fetched = co_await repository.restore(step.source.snapshot, paths->staging);
     if (fetched)
         fetched = co_await install;

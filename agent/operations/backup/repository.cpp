@@ -12,6 +12,7 @@
 #include <QMessageAuthenticationCode>
 #include <QUrl>
 #include <csignal>
+#include <sched.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
@@ -139,7 +140,10 @@ Task<os::Output> Repository::runOnce(os::Command command) const
     command.arguments =
         QStringList{os::findProgram("restic"), "--quiet"} + *backend + command.arguments;
     command.environment = resticEnvironment(m_location, QDir(m_workDirectory).absolutePath());
-    command.childSetup = [more = command.childSetup] {
+    command.childSetup = [more = command.childSetup, host = m_lockMark] {
+        // Without the privilege, the lock is unmarked, and restic's own rules apply to it.
+        if (!host.isEmpty() && unshare(CLONE_NEWUTS) == 0)
+            std::ignore = sethostname(host.constData(), host.size());
         prctl(PR_SET_PDEATHSIG, SIGINT);
         if (more)
             more();
@@ -150,8 +154,8 @@ Task<os::Output> Repository::runOnce(os::Command command) const
     int child = 0;
     command.timeoutMs += kInterruptMs;
     command.started = [&child](int pid) { child = pid; };
-    command.check = [&] {
-        if (child > 0 && deadline.hasExpired())
+    command.check = [&, check = command.check] {
+        if (child > 0 && (deadline.hasExpired() || (check && !check())))
             kill(std::exchange(child, 0), SIGINT);
         return Result<void>();
     };
@@ -172,14 +176,48 @@ Task<os::Output> Repository::run(os::Command command, int acceptedStatus) const
 {
     auto ran = co_await runOnce(command);
     if (ran && ran->exitCode != 0 && resticError(ran->errors).code == code::conflict) {
-        const os::Command unlock{{"unlock"}, kListingMs};
-        ran = co_await runOnce(unlock);
-        if (ran && ran->exitCode == 0)
-            ran = co_await runOnce(command);
+        QD_CO_TRY(co_await unlock());
+        ran = co_await runOnce(command);
     }
     if (ran && ran->exitCode != 0 && ran->exitCode != acceptedStatus)
         co_return fail(resticError(ran->errors));
     co_return ran;
+}
+
+Task<QByteArray> Repository::query(QStringList arguments) const
+{
+    const os::Command command{
+        arguments << "--no-lock"
+                  << "--no-cache",
+        kListingMs};
+    QD_CO_TRY_ASSIGN(ran, co_await runOnce(command));
+    if (ran->exitCode != 0)
+        co_return fail(resticError(ran->errors));
+    co_return ran->output;
+}
+
+Task<> Repository::unlock() const
+{
+    // Under the mark, restic would signal the process IDs of other machines' locks.
+    const Repository unmarked(m_location, m_workDirectory);
+    auto removeExpired = unmarked.query({"unlock"});
+    QD_CO_TRY(co_await removeExpired);
+    if (m_lockMark.isEmpty())
+        co_return {};
+    auto listing = query({"list", "locks"});
+    QD_CO_TRY_ASSIGN(listed, co_await listing);
+    const QStringList ids = QString::fromLatin1(*listed).split(u'\n', Qt::SkipEmptyParts);
+    for (const QString &id : ids) { // restic can only remove all at once
+        auto reading = query({"cat", "lock", id});
+        const auto lock = co_await reading; // it fails if the lock's live owner has replaced it
+        const auto json = kube::parseJsonObject(lock.value_or(QByteArray()));
+        if (!json || kube::stringAt(*json, "hostname").toLatin1() != m_lockMark)
+            co_return {};
+    }
+    auto removeAll = query({"unlock", "--remove-all"});
+    if (!ids.isEmpty())
+        QD_CO_TRY(co_await removeAll);
+    co_return {};
 }
 
 /// The master key is random and outlasts a change of the password, which a node therefore cannot
@@ -200,7 +238,9 @@ Task<Repository> Repository::ofVolume(QString name)
     location.password = QString::fromLatin1(
         QMessageAuthenticationCode::hash(name.toUtf8(), m_masterKey, QCryptographicHash::Sha256)
             .toHex());
-    co_return Repository(location, m_workDirectory);
+    Repository own(location, m_workDirectory);
+    own.m_lockMark = m_lockMark;
+    co_return own;
 }
 
 Task<Contents> Repository::list() const
@@ -228,13 +268,19 @@ Task<Contents> Repository::listOrCreate() const
 
 Task<api::VolumeSnapshot> Repository::save(Source source, QString series) const
 {
-    const os::Command command{
+    os::Command command{
         .arguments =
             {"backup", "--json", "--cleanup-cache", "--files-from-verbatim", "-", "--tag",
-             seriesTag(series)},
+             seriesTag(series), "--host", QSysInfo::machineHostName()},
         .timeoutMs = kTransferMs,
         .input = source.paths.join(u'\n').toUtf8(),
-        .directory = source.directory};
+        .directory = source.directory,
+        .check = source.check};
+    for (const QString &tag : std::as_const(source.tags))
+        command.arguments << "--tag" << tag;
+    if (source.parent)
+        command.arguments
+            << (source.parent->isEmpty() ? QString("--force") : "--parent=" + *source.parent);
     QD_CO_TRY_ASSIGN(ran, co_await run(command, kSomeFilesUnread));
     const bool isWhole =
         ran->exitCode == 0 || (source.isLive && haveAllVanished(ran->errors, source.directory));
@@ -258,6 +304,14 @@ Task<> Repository::commit(Manifest manifest) const
         command.arguments << "--tag" << tag;
     QD_CO_TRY(co_await run(command));
     co_return {};
+}
+
+Task<QStringList> Repository::snapshotTags(QString snapshot) const
+{
+    auto reading = query({"cat", "snapshot", snapshot});
+    QD_CO_TRY_ASSIGN(text, co_await reading);
+    QD_CO_TRY_ASSIGN(json, kube::parseJsonObject(*text));
+    co_return kube::stringsAt(*json, "tags");
 }
 
 Task<> Repository::verify(QString snapshot) const

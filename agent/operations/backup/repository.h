@@ -21,6 +21,12 @@ public:
 
     const api::BackupTarget &location() const { return m_location; }
 
+    /// For a job that holds the cluster's lock. It marks its restic locks, also in volumes'
+    /// repositories. Only one job runs at a time, so a lock that already has the mark is stale.
+    void markLocks(const QString &series) { m_lockMark = "quarterdeck-" + series.toLatin1(); }
+    /// Removes those locks, and the ones that restic considers stale.
+    Task<> unlock() const;
+
     Task<Contents> list() const;
     Task<Contents> listOrCreate() const;
 
@@ -28,9 +34,15 @@ public:
         QString directory;
         QStringList paths;   ///< relative to it
         bool isLive = false; ///< files may be deleted meanwhile
+        QStringList tags = {};
+        /// The snapshot whose files are not read again unless their metadata differs. By default,
+        /// restic chooses it; empty: none.
+        std::optional<QString> parent = {};
+        std::function<Result<void>()> check = {}; ///< called repeatedly; an error interrupts restic
     };
     Task<api::VolumeSnapshot> save(Source source, QString series) const;
     Task<> commit(Manifest manifest) const;
+    Task<QStringList> snapshotTags(QString snapshot) const;
     /// Reads and authenticates every byte of a snapshot.
     Task<> verify(QString snapshot) const;
     /// Replaces `directory` with the snapshot's files, durably. Works on a read-only target.
@@ -39,6 +51,7 @@ public:
     Task<> forget(QStringList snapshots, bool prunes) const;
 
 private:
+    Task<QByteArray> query(QStringList arguments) const;
     Task<os::Output> runOnce(os::Command command) const;
     /// Removes stale locks if they are in the way. `acceptedStatus` counts as success too.
     Task<os::Output> run(os::Command command, int acceptedStatus = 0) const;
@@ -46,6 +59,7 @@ private:
     api::BackupTarget m_location;
     QString m_workDirectory;
     QByteArray m_masterKey;
+    QByteArray m_lockMark; ///< the host name that restic sees; empty: the real one
 };
 
 Task<> removeDirectory(const QString &path);

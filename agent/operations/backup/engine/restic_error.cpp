@@ -40,7 +40,7 @@ Error resticError(const QByteArray &errors)
          code::denied, "access refused"},
         {"dial tcp|ssh: |connection (refused|reset|lost|closed)|i/o timeout|start the sftp session",
          code::nodeUnreachable, "the target is unreachable"},
-        {"already locked", code::conflict, "the repository is in use"},
+        {"already locked", code::conflict, kRepositoryInUse},
         {"open config file.*(no such file|not exist)|(repository|bucket) does not exist",
          code::notFound, "no repository"},
         {"ciphertext verification|invalid data|not found in (repository|index)|no matching ID|"
