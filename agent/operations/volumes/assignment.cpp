@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/operations/volumes/assignment.h"
 
+#include "agent/fleet/service.h"
 #include "agent/kube/kubelet/engine/claimed_volume.h"
 #include "shared/base/invalid.h"
 #include "shared/base/string_utils.h"
@@ -13,6 +14,61 @@
 namespace qd::volumes {
 
 using namespace kube;
+
+namespace {
+
+/// Set by a switch, until the pods of the previous copy are deleted. Its words are the new copy's
+/// ID, and the UIDs of those pods on the new copy's node, or "*" for all. Pods on other nodes are
+/// always stale. It is not part of VolumePlace, whose unknown fields an older agent would drop.
+const QString kStalePodsAnnotation = QStringLiteral("quarterdeck/stale-pods");
+
+QString stalePodsRecord(const State &state, const Object &volume, const kinds::VolumeCopy &target)
+{
+    if (kinds::VolumePlace::of(volume.json).current.machineId == target.machineId)
+        return target.id + " *";
+    QStringList words{target.id};
+    for (const ObjectPtr &pod : kinds::podsOfVolume(state, volume)) {
+        // It ran on an earlier machine of that name. The others there await the new copy.
+        if (pod->nodeName == target.node && stringAt(pod->json, "status.phase") == u"Running")
+            words.append(pod->uid);
+    }
+    return words.join(u' ');
+}
+
+// NOLINTNEXTLINE(performance-unnecessary-value-param): a coroutine
+Task<> deleteStalePods(Context context, Key key)
+{
+    const ObjectPtr volume = context.state().find(key);
+    if (!volume || !hasStalePods(*volume))
+        co_return {};
+    const QString record = annotationOf(volume->json, kStalePodsAnnotation);
+    const QStringList words = record.split(u' ');
+    const kinds::VolumeCopy current = kinds::VolumePlace::of(volume->json).current;
+    const Objects pods = kinds::podsOfVolume(context.state(), *volume);
+    for (const ObjectPtr &pod : pods) {
+        const bool isStale =
+            pod->nodeName != current.node || words.contains(u"*") || words.contains(pod->uid);
+        if (words.first() != current.id || pod->nodeName.isEmpty() || !isStale)
+            continue;
+        DeleteOptions options{.uid = pod->uid};
+        if (!reachableNode(context.state(), pod->nodeName))
+            options.gracePeriodSeconds = 0;
+        const auto removed = co_await context.api.remove(pod->key, options);
+        const ObjectPtr left = context.state().find(pod->key);
+        if (!removed && left && left->uid == pod->uid)
+            co_return fail(removed.error().during(
+                "Pod " + pod->key.name + " still uses the old copy; its deletion is retried"));
+    }
+    const Mutation clear = [record](QJsonObject &json) {
+        if (annotationOf(json, kStalePodsAnnotation) == record)
+            setEntry(json, "metadata.annotations", kStalePodsAnnotation, QJsonValue::Undefined);
+        return Result<void>();
+    };
+    QD_CO_TRY(co_await context.api.mutate(key, volume->uid, clear));
+    co_return {};
+}
+
+} // namespace
 
 Result<ObjectPtr> findVolume(const State &state, const QString &name)
 {
@@ -37,6 +93,17 @@ QString directoryOf(const QString &stateDirectory, const Object &volume)
 QString newCopyId()
 {
     return randomHex(6);
+}
+
+void addFleetUnits(fleet::Service &fleet, scheduling::Ledger &ledger)
+{
+    std::optional<fleet::Planner> own; // only the leader keeps one
+    fleet::Planner *planner = fleet.engine().planner();
+    if (!planner)
+        planner = &own.emplace(fleet.state().view({}));
+    for (const QString &id : ledger.machineIds())
+        ledger.setUnits(
+            id, planner->unitsOn(id), fleet.state().cordonOf(id) != qd::Node::Cordon::None);
 }
 
 Result<CopyPaths>
@@ -89,30 +156,42 @@ Task<> reassign(Context context, ObjectPtr volume, kinds::VolumeCopy target)
 {
     const kinds::VolumeCopy previous = kinds::VolumePlace::of(volume->json).current;
     const Mutation change = placeMutation([=](kinds::VolumePlace &place) -> Result<void> {
-        if (place.current == target)
-            return {};
         if (place.current != previous)
             return fail(code::conflict, "The volume has been moved or restored in the meantime");
         place.switchTo(target, kinds::OldCopy::Fate::Outdated);
         return {};
     });
-    QD_CO_TRY(co_await context.api.mutate(volume->key, volume->uid, change));
-    const std::vector<ObjectPtr> pods = kinds::podsOfVolume(context.state(), *volume);
-    for (const ObjectPtr &pod : pods) {
-        const bool awaitsCopy = pod->nodeName == target.node &&
-                                previous.machineId != target.machineId &&
-                                stringAt(pod->json, "status.phase") != u"Running";
-        if (pod->nodeName.isEmpty() || awaitsCopy)
+    const Mutation switchOnce = [=](QJsonObject &json) -> Result<void> {
+        if (kinds::VolumePlace::of(json).current == target)
+            return {};
+        setEntry(
+            json, "metadata.annotations", kStalePodsAnnotation,
+            stalePodsRecord(context.state(), *volume, target));
+        return change(json);
+    };
+    QD_CO_TRY(co_await context.api.mutate(volume->key, volume->uid, switchOnce));
+    co_return co_await deleteStalePods(context, volume->key);
+}
+
+bool hasStalePods(const Object &volume)
+{
+    return !annotationOf(volume.json, kStalePodsAnnotation).isEmpty();
+}
+
+// NOLINTNEXTLINE(performance-unnecessary-value-param): a coroutine
+Task<bool> finishReassignments(Context context)
+{
+    Result<bool> outcome = false;
+    const State::Objects all = context.state().all(kinds::kVolume);
+    for (const auto &entry : all) {
+        if (!hasStalePods(*entry.second))
             continue;
-        DeleteOptions options{.uid = pod->uid};
-        if (!reachableNode(context.state(), pod->nodeName))
-            options.gracePeriodSeconds = 0;
-        const auto removed = co_await context.api.remove(pod->key, options);
-        const ObjectPtr left = context.state().find(pod->key);
-        if (!removed && left && left->uid == pod->uid)
-            co_return fail(removed.error().during("Cannot delete pod " + pod->key.name));
+        QD_CO_TRY(co_await context.cache.sync());
+        const auto deleted = co_await deleteStalePods(context, entry.first);
+        if (!deleted)
+            outcome = fail(deleted.error());
     }
-    co_return {};
+    co_return outcome;
 }
 
 } // namespace qd::volumes

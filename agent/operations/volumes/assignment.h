@@ -5,6 +5,10 @@
 #include "agent/kube/kinds/volume_place.h"
 #include "agent/operations/volumes/engine/target_choice.h"
 
+namespace qd::fleet {
+class Service;
+}
+
 /// How a volume gets its data on another node:
 ///
 ///  1. Choose an ID with newCopyId(). Never use one for a second attempt.
@@ -22,6 +26,9 @@ Result<kube::ObjectPtr> findVolume(const kube::State &state, const QString &name
 QString directoryOf(const QString &stateDirectory, const kube::Object &volume);
 
 QString newCopyId();
+
+/// For a TargetChoice, on any voter.
+void addFleetUnits(fleet::Service &fleet, kube::scheduling::Ledger &ledger);
 
 /// The paths of one copy on this node.
 struct CopyPaths {
@@ -51,7 +58,12 @@ kube::Mutation placeMutation(PlaceEdit edit);
 ///
 /// Then it deletes the pods that may use the previous copy, regardless of disruption budgets: at
 /// once if their node is lost or gone, otherwise gracefully. Their controllers replace them on the
-/// target. After an error, call it again with the same arguments.
+/// target. The switch records that this is due, so it also happens after an error or a crash.
 Task<> reassign(kube::Context context, kube::ObjectPtr volume, kube::kinds::VolumeCopy target);
+
+/// Whether pods may still use the copy that reassign() has replaced.
+bool hasStalePods(const kube::Object &volume);
+/// A step of the leader: completes every reassign() that has been interrupted.
+Task<bool> finishReassignments(kube::Context context);
 
 } // namespace qd::volumes

@@ -60,7 +60,14 @@ TargetChoice::TargetChoice(const State &state, const AddUnits &addUnits, fleet::
 
 Result<QString> TargetChoice::choose(const Objects &volumes, QStringList candidates)
 {
-    Objects pods = podsOf(m_state, volumes);
+    QList<Key> claims;
+    for (const ObjectPtr &volume : volumes)
+        claims.append(kinds::claimKeyOf(*volume));
+    return choose(podsOf(m_state, volumes), claims, std::move(candidates));
+}
+
+Result<QString> TargetChoice::choose(Objects pods, const QList<Key> &claims, QStringList candidates)
+{
     if (pods.empty()) // a node that takes ordinary pods will do
         pods.push_back(makeObject(Kind::Pod, {}, 0));
     Result<void> placed = fail(code::conflict, "no other node is available");
@@ -68,7 +75,7 @@ Result<QString> TargetChoice::choose(const Objects &volumes, QStringList candida
         for (const ObjectPtr &pod : pods)
             m_ledger.apply({0, pod, nullptr});
         QStringList tried = candidates;
-        placed = place(pods, volumes, tried);
+        placed = place(pods, claims, tried);
         for (const ObjectPtr &pod : pods) {
             m_ledger.forget(pod->uid);
             m_ledger.apply({0, nullptr, pod});
@@ -80,14 +87,14 @@ Result<QString> TargetChoice::choose(const Objects &volumes, QStringList candida
     return fail(placed.error());
 }
 
-Result<void> TargetChoice::place(const Objects &pods, const Objects &volumes, QStringList &nodes)
+Result<void> TargetChoice::place(const Objects &pods, const QList<Key> &claims, QStringList &nodes)
 {
     for (const ObjectPtr &pod : pods) {
         auto needs = scheduling::PodNeeds::of(*pod, m_ledger);
         needs.constraints.nodeName = nodeNameInTemplate(m_state, *pod);
         QList<Key> otherClaims = needs.footprint.claims;
-        for (const ObjectPtr &volume : volumes)
-            otherClaims.removeAll(kinds::claimKeyOf(*volume));
+        for (const Key &claim : claims)
+            otherClaims.removeAll(claim);
         needs.volumes = scheduling::VolumeNeeds::of(m_state, otherClaims, {});
         QList<scheduling::NodeConstraints> &allowed = needs.volumes.choices.emplace_back();
         for (const QString &name : std::as_const(nodes))
