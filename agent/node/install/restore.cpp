@@ -24,8 +24,6 @@
 namespace qd::install {
 namespace {
 
-constexpr qsizetype kMaxKeyspaceBytes = 0xffff'ffff; ///< the limit of a snapshot's section
-
 void printRestoreWarning(const QString &text)
 {
     fprintf(stderr, "warning: %s\n", qPrintable(text));
@@ -99,8 +97,8 @@ Result<void> createRestoredNode(
 {
     const node::NodePaths &paths = config.paths;
     const QDir stage(download.filePath(backup::kStage));
-    QD_TRY_ASSIGN(v2, readFileBytes(stage.filePath("store.v2"), kMaxKeyspaceBytes));
-    QD_TRY_ASSIGN(v3, readFileBytes(stage.filePath("store.v3"), kMaxKeyspaceBytes));
+    QD_TRY_ASSIGN(v2, readFileBytes(stage.filePath("store.v2"), backup::kMaxKeyspaceBytes));
+    QD_TRY_ASSIGN(v3, readFileBytes(stage.filePath("store.v3"), backup::kMaxKeyspaceBytes));
     QD_TRY_ASSIGN(inventory, backup::takeInventory({*v2, *v3}));
     // A rehearsal must not expire the backups of the original.
     const QString series = options.holds ? randomHex(8) : manifest.series;

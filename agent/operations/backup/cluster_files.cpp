@@ -5,6 +5,8 @@
 #include "agent/cluster/control/file_digest.h"
 #include "agent/cluster/control/peers.h"
 #include "agent/containers/native/blocking.h"
+#include "agent/kube/core/storage.h"
+#include "agent/store/encryption/key_directory.h"
 #include "shared/os/files.h"
 #include "shared/os/text_file.h"
 #include "shared/protocol/api/methods/releases.h"
@@ -47,6 +49,18 @@ Task<Inventory> stageStore(const QString &stage, const store::StoreImage &image,
             QD_TRY(appendToFile(path, *each));
         }
         return takeInventory(image);
+    });
+}
+
+/// It uses the backup's own keys, so later rotations do not matter.
+Task<FileContents> readStagedValues(const QString &stage, const QString &ns)
+{
+    return onWorker<FileContents>([stage, ns](const CancelFlag &) -> Result<FileContents> {
+        encryption::Keyring keys = encryption::KeyDirectory(stage).load();
+        QD_TRY_ASSIGN(caKey, readFileBytes(stage + "/pki/ca.key", kMaxPemFileBytes));
+        keys.add(encryption::rootKeyOf(*caKey));
+        QD_TRY_ASSIGN(v2, readFileBytes(stage + "/store.v2", kMaxKeyspaceBytes));
+        return valuesForNamespace(*v2, keys, ns);
     });
 }
 
@@ -125,6 +139,29 @@ saveClusterFiles(operations::Context context, Repository repository, Manifest *m
     manifest->sizeBytes = saved->sizeBytes;
     manifest->keys = inventory->keys;
     co_return missing;
+}
+
+Task<kube::State>
+readSavedObjects(operations::Context context, Repository repository, QString snapshot, QString ns)
+{
+    const QString download = context.agent.workloads.stateDirectory + kWorkDirectory + "/download";
+    const auto fetched = co_await repository.restore(snapshot, download);
+    Result<FileContents> values;
+    if (fetched)
+        values = co_await readStagedValues(download + u'/' + kStage, ns);
+    const auto removed = co_await removeDirectory(download);
+    QD_CO_TRY(fetched);
+    QD_CO_TRY(values);
+    QD_CO_TRY(removed);
+    kube::State objects;
+    for (auto each = values->cbegin(); each != values->cend(); ++each) {
+        const auto key = kube::storage::storedKeyAt(each.key());
+        if (const auto object = key ? kube::storage::decode(*key, *each, 0) : nullptr)
+            objects.put(object);
+        else if (each.key().section(u'/', -2, -2) == ns)
+            co_return fail(code::unsupported, "this release cannot read " + each.key());
+    }
+    co_return objects;
 }
 // NOLINTEND(performance-unnecessary-value-param)
 

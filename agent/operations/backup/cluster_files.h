@@ -12,6 +12,7 @@ namespace qd::backup {
 inline const QString kWorkDirectory = QStringLiteral("/backup");
 /// Holds what is copied before restic runs: store.v2, store.v3, pki, encryption and releases.
 inline const QString kStage = QStringLiteral("backup/stage");
+inline constexpr qsizetype kMaxKeyspaceBytes = 0xffff'ffff; ///< the limit of a snapshot's section
 /// The target of `quarterdeckd restore`, until the agent has moved it into the store.
 inline const QString kRestoredTargetFile = QStringLiteral("/backup/target.json");
 
@@ -19,5 +20,10 @@ inline const QString kRestoredTargetFile = QStringLiteral("/backup/target.json")
 /// missing.
 Task<QStringList>
 saveClusterFiles(operations::Context context, Repository repository, Manifest *manifest);
+
+/// From such a snapshot: a namespace's objects with its Secrets decrypted, and the cluster's
+/// Namespaces, volumes and definitions.
+Task<kube::State>
+readSavedObjects(operations::Context context, Repository repository, QString snapshot, QString ns);
 
 } // namespace qd::backup

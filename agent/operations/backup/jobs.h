@@ -14,6 +14,7 @@ struct Job {
     Ledger &ledger;
     NodeSteps &steps;
     std::function<void(const QString &)> report;
+    std::function<void(const api::BackupRestoredObjects &)> summarize = {}; ///< may be empty
 
     const kube::State &objects() const { return context.kubernetes.state(); }
     Repository repositoryAt(const api::BackupTarget &target) const;

@@ -74,6 +74,16 @@ Task<> Ledger::edit(const std::function<Result<void>(State &)> &change)
         });
 }
 
+Task<> Ledger::endNamespaceRestore(const QString &error)
+{
+    return edit([error](State &state) {
+        state.namespaceRestore.reset();
+        if (!error.isEmpty())
+            state.error = error;
+        return Result<void>();
+    });
+}
+
 Task<api::BackupTarget> Ledger::target()
 {
     const auto stored = co_await store::quorumGet(m_store, kTargetKey);
@@ -135,12 +145,16 @@ Task<> Ledger::cancel()
     // The job ends at its next renewal, and no other may start before that.
     constexpr std::chrono::seconds pause = kLockRenewal + std::chrono::seconds(2);
     store::WriteRequest takeover = store::putRequest(kLockKey, "0 cancellation", kLockTime.count());
-    takeover.prevExist = true;
+    QD_CO_TRY(co_await sync());
+    if (!state().value_or(State()).namespaceRestore) // an interrupted one has no lock
+        takeover.prevExist = true;
     const auto taken = co_await store::write(m_store, takeover);
     if (!taken && taken.error().code == code::keyNotFound)
         co_return fail(code::notFound, "No backup, verification or restore is in progress");
     QD_CO_TRY(taken);
     co_await sleepFor(pause);
+    if (state().value_or(State()).namespaceRestore)
+        QD_CO_TRY(co_await endNamespaceRestore(QString()));
     store::WriteRequest release = store::deleteRequest(kLockKey);
     release.prevValue = takeover.value;
     co_return co_await write(release);

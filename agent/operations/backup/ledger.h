@@ -29,6 +29,8 @@ public:
     Task<> saveRows(QList<Manifest> backups);
     /// Keeps only the series and the retention. It removes the lock too, which ends a running job.
     Task<> disable();
+    /// The restore will not be resumed. An `error` becomes a health problem.
+    Task<> endNamespaceRestore(const QString &error);
     /// Ends the running job, and returns when another can start.
     Task<> cancel();
 

@@ -2,12 +2,15 @@
 #include "agent/operations/backup/service.h"
 
 #include "agent/cluster/control/progress_stream.h"
+#include "agent/kube/core/leader_loop.h"
 #include "agent/operations/backup/cluster_files.h"
 #include "agent/operations/backup/creation.h"
 #include "agent/operations/backup/engine/policy.h"
 #include "agent/operations/backup/engine/volume_choice.h"
+#include "agent/operations/backup/namespace_restore.h"
 #include "agent/operations/backup/volume_restore.h"
 #include "agent/operations/core/leader.h"
+#include "agent/operations/volumes/assignment.h"
 #include "shared/async/retry.h"
 #include "shared/base/log.h"
 #include "shared/base/single_shot_timer.h"
@@ -24,6 +27,7 @@ namespace {
 constexpr qint64 kMinTickMs = 2'000;
 constexpr qint64 kMaxTickMs = 60'000; ///< also notices a change of the wall clock
 constexpr std::chrono::seconds kRestoreRetry{30};
+constexpr int kMaxResumptions = 20;
 
 struct WorkerService final : operations::Feature {
     explicit WorkerService(const operations::Context &context)
@@ -54,6 +58,7 @@ private:
     Task<> adoptRestoredTarget();
     Task<> runWhatIsDue();
     Task<> continueRestore(State state);
+    Task<> resumeNamespace();
     qint64 nowMs() const { return m_context.kubernetes.nowMs(); }
 
     operations::Context m_context;
@@ -65,6 +70,14 @@ private:
     Ledger m_ledger{m_context.agent.store, [this] { m_tick.start(0); }};
     Job m_job{m_context, m_ledger, m_steps, [](const QString &) {}};
     QDeadlineTimer m_nextRestore;
+    QDeadlineTimer m_nextResumption;
+    int m_resumptions = 0;
+    kube::LeaderLoop m_reassignments{
+        m_context.kubernetes.cache, m_context.leadership,
+        [](const kube::Change &change) {
+            return change.kind() == kube::kinds::kVolume && volumes::hasStalePods(change.object());
+        },
+        [this] { return volumes::finishReassignments(m_context.kubernetes); }};
     TaskHandle m_background;
     QObject m_tasks;
 };
@@ -76,6 +89,8 @@ QString failureOf(const Result<State> &state, bool isRunning)
         return state.error().text();
     if (state->target.isEmpty())
         return {};
+    if (const auto &restore = state->namespaceRestore; restore && !isRunning)
+        return "The restore of " + restore->name + " was interrupted, and is retried";
     if (state->isUnfinished && !isRunning)
         return "The last backup was interrupted";
     return state->error.isEmpty() ? state->verifyError : state->error;
@@ -137,6 +152,11 @@ void Service::serveMethods()
             return restoreVolume(job, call.request());
         });
     });
+    rpc::serve(methods, api::kBackupRestoreNamespace, [this](const auto &call) {
+        stream(call.raw(), "restore", "Restored from", [&call](const Job &job) {
+            return restoreNamespace(job, call.request());
+        });
+    });
 }
 
 /// The stream only observes the job, which continues if the caller leaves.
@@ -153,11 +173,13 @@ void Service::stream(
         if (progress)
             progress->report(api::BackupProgress{message, {}});
     };
-    const auto lastLine = [done](const Backup &backup) {
+    const auto objects = std::make_shared<std::optional<api::BackupRestoredObjects>>();
+    job.summarize = [objects](const api::BackupRestoredObjects &summary) { *objects = summary; };
+    const auto lastLine = [done, objects](const Backup &backup) {
         const QString remark = backup.state == kInconsistent
                                    ? ", which is inconsistent: " + backup.message
                                    : QString();
-        return api::BackupProgress{done + (" the backup " + backup.id) + remark, backup};
+        return api::BackupProgress{done + (" the backup " + backup.id) + remark, backup, *objects};
     };
     progress->run(fromCallback<api::BackupProgress>([&](const auto &finish) {
         exclusively(activity, make(job)).spawn(&m_tasks, [=](const Result<Backup> &backup) {
@@ -219,7 +241,10 @@ void Service::refresh()
     m_backups.assign(backups());
     m_status.set(status());
     const State state = m_ledger.state().value_or(State());
-    const qint64 next = state.pending.isEmpty() ? nextRunMs(state, nowMs()) : nowMs();
+    if (!state.namespaceRestore)
+        m_resumptions = 0;
+    const bool isRestoring = !state.pending.isEmpty() || state.namespaceRestore;
+    const qint64 next = isRestoring ? nowMs() : nextRunMs(state, nowMs());
     if (next == 0)
         return;
     m_tick.start(int(std::clamp(next - nowMs(), kMinTickMs, kMaxTickMs)));
@@ -253,6 +278,8 @@ Task<> Service::runWhatIsDue()
     QD_CO_TRY_ASSIGN(state, m_ledger.state());
     if (!state->pending.isEmpty() && m_nextRestore.hasExpired())
         QD_CO_TRY(co_await continueRestore(*state));
+    if (state->namespaceRestore) // a backup now would have half of the namespace
+        co_return co_await resumeNamespace();
     const qint64 next = nextRunMs(*state, nowMs());
     if (next == 0 || next > nowMs())
         co_return {};
@@ -280,6 +307,18 @@ Task<> Service::continueRestore(State state)
         return Result<void>();
     });
     co_return co_await note;
+}
+
+Task<> Service::resumeNamespace()
+{
+    if (!m_nextResumption.hasExpired())
+        co_return {};
+    const bool isLastAttempt = ++m_resumptions >= kMaxResumptions;
+    const auto resumed =
+        co_await exclusively("restore", resumeNamespaceRestore(m_job, isLastAttempt));
+    if (!resumed)
+        m_nextResumption.setRemainingTime(kRestoreRetry);
+    co_return resumed.map([](const Backup &) {});
 }
 
 QList<HealthProblem> Service::problems() const

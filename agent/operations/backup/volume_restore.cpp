@@ -2,9 +2,11 @@
 #include "agent/operations/backup/volume_restore.h"
 
 #include "agent/cluster/control/node_lookup.h"
+#include "agent/fleet/service.h"
 #include "agent/kube/scheduling/engine/fit.h"
-#include "agent/operations/backup/engine/policy.h"
+#include "agent/operations/backup/engine/destinations.h"
 #include "agent/operations/backup/engine/volume_choice.h"
+#include "agent/operations/backup/namespace_restore.h"
 #include "agent/operations/volumes/assignment.h"
 
 // NOLINTBEGIN(performance-unnecessary-value-param): coroutines
@@ -12,16 +14,21 @@ namespace qd::backup {
 namespace {
 
 /// A StatefulSet may not have created the pod yet; then its predecessor in the backup counts.
-Result<kube::ObjectPtr>
-destinationOf(const Job &job, const State &state, const kube::Object &volume)
+QList<QJsonObject> recordedPods(const State &state)
 {
-    QJsonObject pod;
-    const auto recorded = std::ranges::find(state.pending, volume.key.name, &PendingVolume::name);
-    if (const auto pods = kube::kinds::podsOfVolume(job.objects(), volume); !pods.empty())
-        pod = pods.front()->json;
-    else if (recorded != state.pending.end())
-        pod = kube::parseJsonObject(recorded->pod.toUtf8()).value_or(pod);
-    return chooseDestination(job.objects(), volume, pod, job.liveMachines());
+    QList<QJsonObject> pods;
+    for (const PendingVolume &each : state.pending)
+        pods.append(kube::parseJsonObject(each.pod.toUtf8()).value_or(QJsonObject()));
+    return pods;
+}
+
+Destinations destinationsNow(const Job &job, const QList<QJsonObject> &savedPods)
+{
+    fleet::Service &fleet = job.context.fleet;
+    const auto addUnits = std::bind_front(volumes::addFleetUnits, std::ref(fleet));
+    return {
+        job.objects(), job.liveMachines(), savedPods,
+        volumes::TargetChoice(job.objects(), addUnits, fleet.state().policy())};
 }
 
 Result<kube::ObjectPtr> namedDestination(const Job &job, const QString &word)
@@ -44,32 +51,6 @@ Result<void> requireLost(const Job &job, const kube::Object &volume)
                             ", is up. To go back to the backup's data all the same, use --replace");
 }
 
-/// A claim that was created again has a volume with another name.
-const SavedVolume *savedFor(const Manifest &manifest, const kube::Object &volume)
-{
-    const SavedVolume *const saved = manifest.findVolume(volume.key.name);
-    return saved ? saved : manifest.findVolume(claimNameOf(volume));
-}
-
-Result<Manifest> backupWith(const OpenTarget &open, const kube::Object &volume, QString id)
-{
-    const bool isChosen = !id.isEmpty();
-    if (!isChosen && !open.contents.unreadable.isEmpty())
-        return chooseBackup(open.contents, id);
-    for (const Manifest &each : open.contents.backups) {
-        if (!isChosen && each.series == open.state.series && savedFor(each, volume))
-            id = each.id;
-    }
-    if (id.isEmpty())
-        return fail(
-            code::notFound, "No backup of this cluster has the volume " + claimNameOf(volume));
-    QD_TRY_ASSIGN(manifest, chooseBackup(open.contents, id));
-    if (!savedFor(*manifest, volume))
-        return fail(
-            code::notFound, "The backup " + id + " lacks the volume " + claimNameOf(volume));
-    return manifest;
-}
-
 /// A node that has returned during the download may have acknowledged new writes.
 Task<> discardUnlessLost(Job job, kube::ObjectPtr volume, kube::kinds::VolumeCopy fetched)
 {
@@ -83,52 +64,94 @@ Task<> discardUnlessLost(Job job, kube::ObjectPtr volume, kube::kinds::VolumeCop
     co_return lost;
 }
 
-Task<Backup> restoreTo(
-    Job job, OpenTarget *open, kube::ObjectPtr volume, kube::ObjectPtr node, QString id,
+Task<> switchVolume(
+    Job job, OpenTarget *open, kube::ObjectPtr volume, kube::ObjectPtr node, SavedVolume saved,
     bool replaces)
 {
-    QD_CO_TRY_ASSIGN(manifest, backupWith(*open, *volume, id));
-    const SavedVolume saved = *savedFor(*manifest, *volume);
-    const QString what =
-        " the volume " + claimNameOf(*volume) + " from " + manifest->id + " on " + node->key.name;
+    QD_CO_TRY_ASSIGN(copy, co_await fetchCopy(job, open, saved, volume->key.name, node));
+    if (!replaces)
+        QD_CO_TRY(co_await discardUnlessLost(job, volume, *copy));
+    auto switched = co_await volumes::reassign(job.context.kubernetes, volume, *copy);
+    if (!switched) // it may have been applied in part, around a change of leader
+        switched = co_await volumes::reassign(job.context.kubernetes, volume, *copy);
+    co_return switched;
+}
+
+Task<Backup> restoreTo(
+    Job job, OpenTarget *open, kube::ObjectPtr volume, kube::ObjectPtr node,
+    api::BackupRestore request)
+{
+    QStringList words(volume->key.name);
+    // A lost volume that is named itself leaves no doubt about which data is meant.
+    if (request.name != volume->key.name || request.replace || !request.id.isEmpty() ||
+        lastBackupsOf(open->contents, open->state.series, words).isEmpty())
+        words.append(claimNameOf(*volume));
+    QD_CO_TRY_ASSIGN(
+        source, chooseVolumeSource(open->contents, open->state.series, words, request.id));
+    const QString what = " the volume " + claimNameOf(*volume) + " from " + source->manifest.id +
+                         " on " + node->key.name;
     job.report("Restoring" + what);
-    QD_CO_TRY_ASSIGN(own, co_await open->repository.ofVolume(saved.name));
-    const kube::kinds::VolumeCopy copy{
-        node->key.name, kube::scheduling::machineIdOf(node->json), volumes::newCopyId()};
-    const api::VolumeBackupStep step{own->location(), volume->key.name, copy.id, {}, saved.data};
-    auto restored = co_await job.steps.fetchOn(copy.machineId, step);
-    if (restored && !replaces)
-        restored = co_await discardUnlessLost(job, volume, copy);
-    if (restored) {
-        restored = co_await volumes::reassign(job.context.kubernetes, volume, copy);
-        if (!restored) // it may have been applied in part, around a change of leader
-            restored = co_await volumes::reassign(job.context.kubernetes, volume, copy);
-    }
-    Result<QString> outcome = "Restored" + what;
-    if (!restored)
-        outcome = fail(restored.error().during("Cannot restore" + what));
-    job.record("restored", claimNameOf(*volume), outcome);
-    QD_CO_TRY(outcome);
-    co_return job.ledger.rows().value(manifest->id, StoredRow::of(*manifest)).toBackup();
+    const auto restored =
+        co_await switchVolume(job, open, volume, node, source->volume, request.replace);
+    co_return finishRestore(job, source->manifest, claimNameOf(*volume), what, restored);
 }
 
 } // namespace
 
+Result<kube::ObjectPtr> destinationOf(
+    const Job &job, const kube::Object &volume, const QList<QJsonObject> &savedPods,
+    const QString &node)
+{
+    return node.isEmpty() ? destinationsNow(job, savedPods).choose(volume)
+                          : namedDestination(job, node);
+}
+
+Task<kube::kinds::VolumeCopy>
+fetchCopy(Job job, OpenTarget *open, SavedVolume saved, QString name, kube::ObjectPtr node)
+{
+    QD_CO_TRY_ASSIGN(own, co_await open->repository.ofVolume(saved.name));
+    const kube::kinds::VolumeCopy copy{
+        node->key.name, kube::scheduling::machineIdOf(node->json), volumes::newCopyId()};
+    const api::VolumeBackupStep step{own->location(), name, copy.id, {}, saved.data};
+    QD_CO_TRY(co_await job.steps.fetchOn(copy.machineId, step));
+    co_return copy;
+}
+
+Result<Backup> finishRestore(
+    const Job &job, const Manifest &manifest, const QString &subject, const QString &what,
+    const Result<void> &restored)
+{
+    Result<QString> outcome = "Restored" + what;
+    if (!restored)
+        outcome = fail(restored.error().during("Cannot restore" + what));
+    job.record("restored", subject, outcome);
+    QD_TRY(outcome);
+    return job.ledger.rows().value(manifest.id, StoredRow::of(manifest)).toBackup();
+}
+
 Task<Backup> restoreVolume(Job job, api::BackupRestore request)
 {
-    QD_CO_TRY(co_await job.context.kubernetes.cache.sync());
-    QD_CO_TRY_ASSIGN(volume, volumes::findVolume(job.objects(), request.name));
-    if (!request.replace)
-        QD_CO_TRY(requireLost(job, **volume));
     auto open = co_await openTarget(job);
     QD_CO_TRY(open);
-    const auto node = request.node.isEmpty() ? destinationOf(job, open->state, **volume)
-                                             : namedDestination(job, request.node);
+    auto volume = volumes::findVolume(job.objects(), request.name);
+    if (!volume && volume.error().code == code::notFound) {
+        QD_CO_TRY_ASSIGN(
+            source, chooseVolumeSource(
+                        open->contents, open->state.series, QStringList(request.name), request.id));
+        request.id = source->manifest.id;
+        volume = volumes::findVolume(job.objects(), source->volume.claim);
+        if (!volume && volume.error().code == code::notFound)
+            co_return co_await restoreClaim(job, &*open, *source, request.node);
+    }
+    QD_CO_TRY(volume);
+    if (!request.replace)
+        QD_CO_TRY(requireLost(job, **volume));
+    const auto node = destinationOf(job, **volume, recordedPods(open->state), request.node);
     if (!node)
         co_return fail(node.error().during("Cannot restore " + request.name));
     if (request.id.isEmpty() && awaitsData(*volume))
         request.id = open->state.restoredFrom;
-    co_return co_await restoreTo(job, &*open, *volume, *node, request.id, request.replace);
+    co_return co_await restoreTo(job, &*open, *volume, *node, request);
 }
 
 std::vector<AwaitedVolume> awaitedVolumes(const Job &job, const State &state)
@@ -142,13 +165,13 @@ std::vector<AwaitedVolume> awaitedVolumes(const Job &job, const State &state)
     const Error tooFew{
         code::conflict,
         QStringLiteral("%1 of %2 nodes are ready").arg(ready).arg(state.awaitedNodes)};
+    Destinations destinations = destinationsNow(job, recordedPods(state));
     std::vector<AwaitedVolume> awaited;
     for (const PendingVolume &each : state.pending) {
         const kube::ObjectPtr volume = job.objects().find({kube::kinds::kVolume, {}, each.name});
         if (awaitsData(volume))
             awaited.push_back(
-                {volume,
-                 ready < state.awaitedNodes ? fail(tooFew) : destinationOf(job, state, *volume)});
+                {volume, ready < state.awaitedNodes ? fail(tooFew) : destinations.choose(*volume)});
     }
     return awaited;
 }
@@ -157,15 +180,16 @@ Task<Backup> restoreAwaitedVolumes(Job job)
 {
     auto open = co_await openTarget(job);
     QD_CO_TRY(open);
+    const api::BackupRestore request{.id = open->state.restoredFrom, .replace = true};
+    const QList<QJsonObject> pods = recordedPods(open->state);
     Result<Backup> outcome;
     const std::vector<AwaitedVolume> awaited = awaitedVolumes(job, open->state);
     for (const AwaitedVolume &each : awaited) {
         // Again, because the volumes before it have changed the choice.
-        const auto node = destinationOf(job, open->state, *each.volume);
+        const auto node = destinationOf(job, *each.volume, pods, {});
         if (!each.destination || !node)
             continue;
-        const auto restored =
-            co_await restoreTo(job, &*open, each.volume, *node, open->state.restoredFrom, true);
+        const auto restored = co_await restoreTo(job, &*open, each.volume, *node, request);
         if (!restored)
             outcome = restored;
     }

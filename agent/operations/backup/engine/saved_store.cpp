@@ -11,10 +11,12 @@
 #include "agent/network/overlay/engine/network_config.h"
 #include "agent/operations/automations/engine/keys.h"
 #include "agent/operations/automations/engine/lifecycle.h"
+#include "agent/operations/backup/engine/destinations.h"
 #include "agent/operations/backup/engine/volume_choice.h"
 #include "agent/operations/ingress/engine/table.h"
 #include "agent/store/client/key_mirror.h"
 #include "agent/store/client/requests.h"
+#include "agent/store/encryption/engine/record.h"
 #include "agent/store/replica/keyspace.h"
 #include "agent/store/v3/keyspace.h"
 #include "agent/update/lock/semaphore.h"
@@ -164,12 +166,8 @@ Result<void> unbindPods(OfflineStore &offline, const kube::State &objects)
 PendingVolume pendingVolumeOf(const kube::State &objects, const kube::Object &volume)
 {
     QJsonObject constraints;
-    if (const auto pods = kube::kinds::podsOfVolume(objects, volume); !pods.empty()) {
-        for (const char *path :
-             {"metadata.namespace", "spec.nodeSelector", "spec.affinity.nodeAffinity",
-              "spec.tolerations", "spec.volumes"})
-            kube::setAt(constraints, path, kube::valueAt(pods.front()->json, path));
-    }
+    if (const auto pods = kube::kinds::podsOfVolume(objects, volume); !pods.empty())
+        constraints = schedulingPartOf(pods.front()->json);
     return {volume.key.name, QString::fromUtf8(compactJson(constraints))};
 }
 
@@ -209,6 +207,30 @@ Result<Inventory> takeInventory(const store::StoreImage &image)
              each.copies});
     }
     return inventory;
+}
+
+Result<QMap<QString, QByteArray>>
+valuesForNamespace(const QByteArray &v2, encryption::Keyring keys, const QString &ns)
+{
+    OfflineStore offline;
+    QD_TRY(offline.keyspace.restore(v2));
+    if (const QByteArray stored = offline.value(encryption::kRecordKey); !stored.isEmpty()) {
+        QD_TRY_ASSIGN(record, encryption::decodeRecord(stored));
+        // The files normally have these too. A key that is really missing fails below.
+        for (const QByteArray &root : encryption::rootsIn(*record, keys).value_or(QByteArrayList()))
+            keys.add(root);
+    }
+    const QStringList directories{
+        ns, "namespaces", "persistentvolumes", "customresourcedefinitions"};
+    const auto all = offline.below(kube::storage::kRoot);
+    QMap<QString, QByteArray> values;
+    for (auto each = all.begin(); each != all.end(); ++each) {
+        if (!directories.contains(each.key().section(u'/', -2, -2)))
+            continue;
+        QD_TRY_ASSIGN(plaintext, keys.open(each.key(), *each));
+        values.insert(each.key(), *plaintext);
+    }
+    return values;
 }
 
 Result<RebuiltStore> rebuildStore(

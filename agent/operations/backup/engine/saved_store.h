@@ -2,6 +2,7 @@
 #pragma once
 
 #include "agent/operations/backup/engine/records.h"
+#include "agent/store/encryption/engine/keyring.h"
 #include "agent/store/replica/store_image.h"
 
 /// The store inside a backup. Pure.
@@ -23,6 +24,11 @@ struct Inventory {
 
 /// Fails unless both keyspaces can be loaded.
 Result<Inventory> takeInventory(const store::StoreImage &image);
+
+/// The decrypted values, by path, of a namespace's objects and of the cluster-wide kinds that they
+/// need. It may include others.
+Result<QMap<QString, QByteArray>>
+valuesForNamespace(const QByteArray &v2, encryption::Keyring keys, const QString &ns);
 
 struct RestoreOptions {
     api::BackupTarget target;

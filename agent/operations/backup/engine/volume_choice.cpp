@@ -2,7 +2,6 @@
 #include "agent/operations/backup/engine/volume_choice.h"
 
 #include "agent/kube/kinds/volume_place.h"
-#include "agent/kube/scheduling/engine/fit.h"
 #include "agent/operations/backup/engine/records.h"
 #include "shared/base/invalid.h"
 
@@ -82,41 +81,6 @@ Result<Hook> hookFor(const kube::State &state, const kube::Object &volume)
         return hook;
     }
     return Hook();
-}
-
-Result<kube::ObjectPtr> chooseDestination(
-    const kube::State &state, const kube::Object &volume, const QJsonObject &pod,
-    const QStringList &liveMachines)
-{
-    auto constraints = kube::scheduling::NodeConstraints::of(kube::objectAt(pod, "spec"));
-    constraints.nodeName.clear();
-    QHash<QString, int> counts;
-    const QList<kube::Key> claims = kube::kinds::claimsOf(pod);
-    for (const auto &[key, other] : state.all(kube::kinds::kVolume)) {
-        const QString machine = machineOf(*other);
-        ++counts[machine];
-        if (liveMachines.contains(machine) && claims.contains(kube::kinds::claimKeyOf(*other)))
-            constraints.nodeName = kube::kinds::managingNodeOf(*other);
-    }
-    kube::ObjectPtr best;
-    int lowest = INT_MAX;
-    for (const auto &[key, node] : state.all(kube::Kind::Node)) {
-        const QString machine = kube::scheduling::machineIdOf(node->json);
-        const int rank =
-            key.name == kube::kinds::managingNodeOf(volume) ? -1 : counts.value(machine);
-        if (rank < lowest && liveMachines.contains(machine) &&
-            kube::isConditionTrue(node->json, "Ready") &&
-            !kube::boolAt(node->json, "spec.unschedulable") &&
-            constraints.canSchedule(kube::scheduling::NodeTraits::of(node->json))) {
-            best = node;
-            lowest = rank;
-        }
-    }
-    if (!best)
-        return fail(
-            code::conflict, "no ready node meets the constraints of its pod; add or label one, or "
-                            "choose one with `qdctl volume restore --node`");
-    return best;
 }
 
 } // namespace qd::backup

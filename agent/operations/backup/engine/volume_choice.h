@@ -3,7 +3,7 @@
 
 #include "agent/kube/core/state.h"
 
-/// Which volumes a backup holds, how they are prepared, and where they are restored. Pure.
+/// Which volumes a backup holds, and how they are prepared. Pure.
 namespace qd::backup {
 
 /// "NAMESPACE/CLAIM", or the name of a volume that has no claim.
@@ -23,11 +23,5 @@ struct Hook {
     QString directory; ///< in the volume, which is saved in place of its root; empty: the root
 };
 Result<Hook> hookFor(const kube::State &state, const kube::Object &volume);
-
-/// Of the Nodes that are up and can run the pod: the one that has the pod's other volumes, the one
-/// with the name of the volume's last node, or the one with the fewest volumes.
-Result<kube::ObjectPtr> chooseDestination(
-    const kube::State &state, const kube::Object &volume, const QJsonObject &pod,
-    const QStringList &liveMachines);
 
 } // namespace qd::backup
