@@ -17,7 +17,9 @@ Mover::Mover(const operations::Context &context)
           context.kubernetes.cache, context.leadership,
           [this](const Change &change) { return isRelevant(change); }, [this] { return step(); })
 {
-    m_input.addUnits = [this](scheduling::Ledger &ledger) { addUnits(ledger); };
+    m_input.addUnits = [this](scheduling::Ledger &ledger) {
+        addFleetUnits(m_context.fleet, ledger);
+    };
     connect(&context.fleet, &fleet::Service::stateChanged, this, [this] {
         if (m_context.leadership.isLeader() && drains() != m_input.drains)
             m_loop.wake();
@@ -46,15 +48,6 @@ QMap<QString, Drain> Mover::drains() const
         }
     }
     return running;
-}
-
-void Mover::addUnits(scheduling::Ledger &ledger) const
-{
-    fleet::Service &fleet = m_context.fleet;
-    for (const QString &id : ledger.machineIds())
-        ledger.setUnits(
-            id, fleet.engine().planner()->unitsOn(id),
-            fleet.state().cordonOf(id) != qd::Node::Cordon::None);
 }
 
 Task<bool> Mover::step()

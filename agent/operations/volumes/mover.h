@@ -16,7 +16,6 @@ private:
     bool isRelevant(const kube::Change &change) const;
     QMap<QString, Drain> drains() const;
     Task<bool> step();
-    void addUnits(kube::scheduling::Ledger &ledger) const;
     void runTransfers(const QList<Transfer> &transfers);
     void report(const PlaceWrite &write) const;
 
