@@ -42,10 +42,10 @@ constexpr std::array kWorkloadDetailFields{"verb",    "node",  "runtime",  "user
 constexpr std::array kOperationGroups{"address",    "autonomy", "backup",     "certificate",
                                       "encryption", "ingress",  "monitoring", "alert"};
 constexpr std::array kOperationTargetFields{"name", "id"};
-constexpr std::array kOperationDetailFields{"kind",        "address",  "ranges",    "target",
-                                            "schedule",    "keepLast", "keepDaily", "keepWeekly",
-                                            "keepMonthly", "port",     "httpPort",  "httpsPort",
-                                            "node",        "replace",  "rotate",    "force"};
+constexpr std::array kOperationDetailFields{
+    "kind",      "address",    "ranges",      "target", "schedule", "keepLast",
+    "keepDaily", "keepWeekly", "keepMonthly", "port",   "httpPort", "httpsPort",
+    "node",      "replace",    "rotate",      "force",  "as",       "application"};
 
 QString scalarText(const QCborValue &value)
 {
