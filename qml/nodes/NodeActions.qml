@@ -192,12 +192,20 @@ Item {
         nameOf: key => actions.nodes.nameOfNode(key)
         onConfirmedMany: keys => controller.demote(keys[0])
     }
+    VolumesAtRisk {
+        id: atRisk
+
+        session: actions.session
+        active: removeDialog.visible
+        nodeNames: removeDialog.keys.map(key => actions.nodes.nameOfNode(key))
+    }
     ConfirmDialog {
         id: removeDialog
 
         title: qsTr("Remove this worker?")
         manyTitle: qsTr("Remove these workers?")
-        text: qsTr("Pods without a controller and emptyDir data on the node are lost.") + " "
+        text: atRisk.warning
+              + qsTr("Pods without a controller and emptyDir data on the node are lost.") + " "
               + qsTr("A removed worker stops its workloads, and its certificate is revoked.")
         actText: qsTr("Remove")
         nameOf: key => actions.nodes.nameOfNode(key)

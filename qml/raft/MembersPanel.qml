@@ -281,13 +281,21 @@ Panel {
         onConfirmed: name => panel.session.promote(panel.askedId, name)
         onClosed: rows.forceActiveFocus()
     }
+    VolumesAtRisk {
+        id: atRisk
+
+        session: panel.session
+        active: removeDialog.visible
+        nodeNames: [removeDialog.subject]
+    }
     ConfirmDialog {
         id: removeDialog
 
         readonly property var after: panel.raft.without(panel.askedId)
 
         title: qsTr("Remove this node from the cluster?")
-        text: qsTr("Pods without a controller and emptyDir data on the node are lost.") + " "
+        text: atRisk.warning
+              + qsTr("Pods without a controller and emptyDir data on the node are lost.") + " "
               + removeDialog.after.text + " "
               + qsTr("The node's agent stops its units and exits. It can rejoin only with an empty "
                      + "state directory and a new token.")

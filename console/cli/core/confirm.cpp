@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/cli/core/confirm.h"
 
+#include "shared/base/visible.h"
+
 #include <array>
 #include <unistd.h>
 
@@ -26,6 +28,15 @@ bool confirmAtPrompt(Invocation &run, const QString &question)
     const ssize_t size = ::read(STDIN_FILENO, line.data(), line.size());
     const QByteArray answer = QByteArray(line.data(), qMax<ssize_t>(size, 0)).trimmed().toLower();
     return answer == "y" || answer == "yes";
+}
+
+bool confirmLosses(Invocation &run, const QStringList &losses, const QString &question)
+{
+    for (const QString &loss : losses) {
+        if (!run.json())
+            run.out().note(visible(loss));
+    }
+    return losses.isEmpty() || confirmAtPrompt(run, question);
 }
 
 } // namespace qd::cli

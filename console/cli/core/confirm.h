@@ -9,4 +9,7 @@ namespace qd::cli {
 /// is never asked, and gets true.
 bool confirmAtPrompt(Invocation &run, const QString &question);
 
+/// Prints the `losses` to stderr, except with --json, and then asks likewise if there are any.
+bool confirmLosses(Invocation &run, const QStringList &losses, const QString &question);
+
 } // namespace qd::cli

@@ -247,9 +247,11 @@ Task<> Run::checkCluster()
     co_return require(m_founder != nullptr, "A cluster needs at least one voter");
 }
 
-Task<> Run::apply()
+Task<> Run::apply(std::function<bool()> approves)
 {
     QD_CO_TRY(co_await check());
+    if (approves && !approves())
+        co_return fail(code::cancelled, "Cancelled");
     if (m_request.joins())
         co_return co_await grow();
     // The leader comes after the other voters, so that there is only one election.

@@ -21,7 +21,8 @@ public:
     /// Logs in and checks every machine, without changing any.
     Task<> check();
     /// Calls check(), then makes the changes. The error names each failed machine and its step.
-    Task<> apply();
+    /// `approves` is called after the checks, and can cancel the run before its first change.
+    Task<> apply(std::function<bool()> approves = {});
 
 Q_SIGNALS:
     /// Its state or step has changed.

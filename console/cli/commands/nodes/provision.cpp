@@ -53,6 +53,23 @@ void reportMachines(Invocation &run, const provision::Plan &plan, const Result<v
     result ? run.finish() : run.fail(result.error());
 }
 
+/// The checks have found the volumes that would be lost.
+bool confirmDeparture(Invocation &run, const provision::Plan &plan)
+{
+    const bool resets = plan.request.action == Action::Reset;
+    QStringList losses;
+    for (const provision::Machine &machine : plan.machines) {
+        for (const QString &warning : machine.warnings) {
+            if (resets || machine.isReplaced)
+                losses.append(machine.name() + ": " + warning);
+        }
+    }
+    if (!resets)
+        return confirmLosses(run, losses, "Replace the node?");
+    const QString question = "Delete the data of " + plan.request.machines.join(", ") + u'?';
+    return losses.isEmpty() ? confirmAtPrompt(run, question) : confirmLosses(run, losses, question);
+}
+
 void provisionMachines(Action action, Invocation &run)
 {
     const Values &values = run.values();
@@ -76,9 +93,6 @@ void provisionMachines(Action action, Invocation &run)
         options.sudoPassword = text->split('\n').constFirst();
     }
     const bool isDry = values.has("dry-run");
-    if (action == Action::Reset && !isDry &&
-        !confirmAtPrompt(run, "Delete the data of " + request.machines.join(", ") + u'?'))
-        return run.finish(exit_status::failed);
     if (action == Action::Restore && !isDry &&
         !confirmAtPrompt(run, "The original cluster must be off or unreachable. Restore a copy?"))
         return run.finish(exit_status::failed);
@@ -100,8 +114,9 @@ void provisionMachines(Action action, Invocation &run)
             if (run.values().has("verbose"))
                 run.out().note(visible(machine.name()) + "| " + line);
         });
+    const auto approves = [&run, job] { return confirmDeparture(run, job->plan()); };
     const TaskHandle task =
-        (isDry ? job->check() : job->apply()).spawn(job, [&run, job](const auto &result) {
+        (isDry ? job->check() : job->apply(approves)).spawn(job, [&run, job](const auto &result) {
             reportMachines(run, job->plan(), result);
         });
     QObject::connect(&run, &Invocation::finished, job, [task] { task.cancel(); });
@@ -130,7 +145,8 @@ QList<Option> provisionOptions(Action action)
           {},
           action == Action::Upgrade ? "also upgrade a degraded cluster"
                                     : "give up stuck workloads and a dead node's volumes"}},
-        {!installs || restores, {"yes", {}, "do not ask for confirmation"}},
+        {!installs || restores || action == Action::Replace,
+         {"yes", {}, "do not ask for confirmation"}},
         {true, {"ssh-user", "USER", "root, or a user with sudo (default: as ssh chooses)"}},
         {true, {"via", "HOST", "SSH jump host, as [user@]host[:port]"}},
         {true, {"sudo-password-file", "FILE", "read sudo's password from FILE, or - for stdin"}},

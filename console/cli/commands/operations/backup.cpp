@@ -1,12 +1,31 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/cli/core/confirm.h"
 #include "console/cli/core/update_output.h"
 #include "console/cli/core/use_text.h"
 #include "shared/protocol/api/backup_target.h"
+#include "shared/protocol/api/methods/volumes.h"
 
 namespace qd::cli {
 namespace {
 
 constexpr int kSetBackupTargetMs = 300'000;
+
+void finishBackupJob(Invocation &run, const QJsonObject &line)
+{
+    QJsonObject result = line[u"backup"].toObject();
+    QString message = visible(line[u"message"].toString());
+    if (line.contains(u"objects")) {
+        const QJsonObject objects = line[u"objects"].toObject();
+        result.insert(u"objects", objects);
+        QString list;
+        for (const QJsonValue &each : objects[u"restored"].toArray())
+            list += visible(each.toString()) + " is restored\n";
+        for (const QJsonValue &each : objects[u"skipped"].toArray())
+            list += visible(each.toString()) + u'\n';
+        message.prepend(list);
+    }
+    run.succeed(result, message);
+}
 
 /// Succeeds only after the last line, so an interrupted job never looks done.
 template <class Request>
@@ -15,11 +34,10 @@ void followBackupJob(
 {
     followLines(
         run, session::openStream(run.client(), method, request), [&run](const QJsonObject &line) {
-            const QString message = visible(line[u"message"].toString());
             if (line.contains(u"backup"))
-                run.succeed(line[u"backup"].toObject(), message);
+                finishBackupJob(run, line);
             else if (!run.json())
-                run.out().note(message);
+                run.out().note(visible(line[u"message"].toString()));
         });
     run.onInterrupt([&run] {
         run.out().note("The cluster continues; see `qdctl backup status`.");
@@ -136,24 +154,97 @@ Applet backupScheduleApplet()
     return applet;
 }
 
-Applet restoreFromBackupApplet(const QString &name)
+/// Empty if the restore replaces no data, or will be refused.
+QStringList lossesOfRestore(
+    const api::BackupRestore &request, const QList<LocalVolume> &volumes,
+    const QList<Backup> &backups)
+{
+    const auto volume = std::ranges::find_if(volumes, [&request](const LocalVolume &each) {
+        return each.name == request.name || each.claim == request.name;
+    });
+    if (volume == volumes.end()) // the name may be that of a claim's earlier volume
+        return request.replace ? QStringList("Any present data of its claim will be replaced.")
+                               : QStringList();
+    const bool isLost = volume->state == LocalVolume::State::Unavailable;
+    if (!isLost && !request.replace)
+        return {};
+    QString backup = "the backup";
+    for (const Backup &each : backups) {
+        if (request.id.isEmpty() ? each.volumes.contains(volume->claim) : each.id == request.id)
+            backup = "the backup " + each.id + " (" + ageText(each.created) + u')';
+    }
+    QStringList losses(
+        request.name + " will lose every write since " + backup +
+        ". Those remain only in the old copy on " + volume->nodeName + u'.');
+    if (isLost)
+        losses.append(
+            "If only the agent of " + volume->nodeName +
+            " is stopped or cut off, the pod still runs there, and this starts a second one. Start "
+            "the agent instead, or turn the node off first.");
+    return losses;
+}
+
+void restoreVolumeFromBackup(Invocation &run)
+{
+    const Values &values = run.values();
+    const api::BackupRestore request{
+        values.text("backup"), values.text("VOLUME"), values.text("node"), values.has("replace")};
+    run.then(run.call(api::kVolumeList), [&run, request](const api::Items<LocalVolume> &volumes) {
+        run.then(
+            run.call(api::kBackupList), [&run, request, volumes](const api::Items<Backup> &all) {
+                if (!confirmLosses(
+                        run, lossesOfRestore(request, volumes.items, all.items), "Restore it?"))
+                    return run.fail({code::cancelled, "Cancelled"});
+                followBackupJob(run, api::kBackupRestore, request);
+            });
+    });
+}
+
+Applet volumeRestoreApplet(const QString &name)
 {
     Applet applet = makeApplet(
         name, api::kBackupRestore.help,
         {{"VOLUME", "NAMESPACE/CLAIM, or the name of a PersistentVolume"}},
-        "default/data-db-0 --node node-2", [](Invocation &run) {
-            const Values &values = run.values();
-            followBackupJob(
-                run, api::kBackupRestore,
-                {values.text("backup"), values.text("VOLUME"), values.text("node"),
-                 values.has("replace")});
-        });
+        "default/data-db-0 --node node-2", restoreVolumeFromBackup);
     applet.details = "Turn a lost node off first: its pods are replaced, and its copy is fenced.\n"
+                     "A deleted claim is created again.\n"
                      "To restore the whole cluster, see `qdctl cluster restore`.";
     applet.options = {
-        singleOption("backup", "ID", "the backup (default: the newest that has the volume)"),
+        singleOption("backup", "ID", "the backup (default: the newest that has it)"),
         singleOption("node", "NODE", "the destination (default: a node that can run its pod)"),
-        {"replace", {}, "also if the volume's node is up; its pods are deleted"}};
+        {"replace", {}, "also if the volume's node is up; its pods are deleted"},
+        {"yes", {}, "do not ask for confirmation", QLatin1Char('y')}};
+    return applet;
+}
+
+void restoreFromBackup(Invocation &run)
+{
+    const Values &values = run.values();
+    if (values.has("VOLUME") == values.has("namespace"))
+        return run.wrongUsage("Give either VOLUME or --namespace");
+    if (values.has("VOLUME") && (values.has("as") || values.has("application")))
+        return run.wrongUsage("--as and --application need --namespace");
+    if (values.has("VOLUME"))
+        return restoreVolumeFromBackup(run);
+    if (values.has("replace"))
+        return run.wrongUsage("--replace needs a VOLUME: a namespace's restore overwrites nothing");
+    followBackupJob(
+        run, api::kBackupRestoreNamespace,
+        {values.text("backup"), values.text("namespace"), values.text("as"),
+         values.text("application"), values.text("node")});
+}
+
+Applet backupRestoreApplet()
+{
+    Applet applet = volumeRestoreApplet("backup restore");
+    applet.summary = "Restore a volume, a namespace or an application from a backup.";
+    applet.arguments.first().count = Argument::Count::Optional;
+    applet.options +=
+        {singleOption("namespace", "NAME", "restore its missing objects, Secrets and volumes"),
+         singleOption("as", "NEW", "into this namespace instead"),
+         singleOption("application", "NAME", "only this application or Compose project of it")};
+    applet.examples.append("qdctl backup restore --namespace shop --as shop-copy");
+    applet.run = restoreFromBackup;
     return applet;
 }
 
@@ -182,7 +273,7 @@ QList<Applet> backupApplets()
             [](Invocation &run) {
                 followBackupJob(run, api::kBackupVerify, {run.values().text("ID")});
             }),
-        restoreFromBackupApplet("backup restore"),
+        backupRestoreApplet(),
         makeApplet(
             "backup cancel", api::kBackupCancel.help, {}, {},
             [](Invocation &run) {
@@ -193,7 +284,7 @@ QList<Applet> backupApplets()
             [](Invocation &run) {
                 callAndPrint(run, api::kBackupDisable, {}, printText("Backups are off"));
             }),
-        restoreFromBackupApplet("volume restore")};
+        volumeRestoreApplet("volume restore")};
 }
 
 } // namespace qd::cli
