@@ -75,7 +75,10 @@ void TaskMethods::drain(const rpc::CallOf<api::kNodeDrain> &call)
     task.kind = FleetTask::Kind::Drain;
     task.atOnce = int(*atOnce);
     task.reason = call->force ? kForcedDrainReason : kRequestedDrainReason;
-    const QStringList lost = podsNeedingForce(m_service.engine().podsOn(*machine).moves);
+    const QList<UnitMove> moves = m_service.engine().podsOn(*machine).moves;
+    if (const QString obstacle = deletedClaimObstacle(moves); !obstacle.isEmpty() && !call->force)
+        return call.reply(fail(code::conflict, "Cannot drain the node: " + obstacle));
+    const QStringList lost = podsNeedingForce(moves);
     if (!lost.isEmpty() && !call->force)
         return call.reply(fail(
             code::conflict,

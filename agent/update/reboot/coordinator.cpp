@@ -186,8 +186,10 @@ bool RebootProcedure::drains() const
 /// Names the pods that nothing would replace after a drain; empty if there are none.
 QString RebootProcedure::podObstacle() const
 {
-    const QStringList pods =
-        drains() ? podsNeedingForce(m_fleet.engine().podsOn(m_self).moves) : QStringList();
+    const auto moves = drains() ? m_fleet.engine().podsOn(m_self).moves : QList<UnitMove>();
+    if (const QString obstacle = deletedClaimObstacle(moves); !obstacle.isEmpty())
+        return "Waiting, because " + obstacle;
+    const QStringList pods = podsNeedingForce(moves);
     if (pods.isEmpty())
         return {};
     return QStringLiteral("Waiting for pods without a controller, which a drain would lose: %1. "

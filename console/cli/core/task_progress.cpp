@@ -219,10 +219,14 @@ QStringList planOf(const FleetTask &plan, const Names &names)
 {
     const bool isRollout = plan.kind == FleetTask::Kind::Rollout;
     QStringList out;
-    for (const QString &pod : podsNeedingForce(plan.moves))
-        out.append(
-            kPodMovePrefix + pod +
-            QStringLiteral(" would be lost: it has no controller, so the drain needs --force"));
+    for (const UnitMove &move : plan.moves) {
+        if (const QString obstacle = deletedClaimObstacle({move}); !obstacle.isEmpty())
+            out.append(obstacle);
+        else if (needsForce(move))
+            out.append(
+                move.unit +
+                QStringLiteral(" would be lost: it has no controller, so the drain needs --force"));
+    }
     for (const UnitMove &move : plan.moves) {
         if (needsForce(move))
             continue;

@@ -193,7 +193,9 @@ QVariantList movesOf(const FleetTask &task, const NodesModel &nodes)
         const bool goes = !move.to.isEmpty() && move.to != move.from;
         const bool isLost = needsForce(move) && !task.since.isValid(); // if the plan is confirmed
         QString words = wordsOf(move, task);
-        if (isLost)
+        if (isLost && move.reason.startsWith(kDeletedClaimReason))
+            words = FleetTasks::tr("Its claim is deleted, so its volume goes to the trash");
+        else if (isLost)
             words = FleetTasks::tr("Will be deleted and not replaced");
         else if (!move.reason.isEmpty())
             words += QStringLiteral(": ") + move.reason;

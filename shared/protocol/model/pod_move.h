@@ -41,7 +41,10 @@ inline const QString kBudgetReason = QStringLiteral("it has a disruption budget"
 /// Starts it if the budget allows no eviction now.
 inline const QString kSpentBudgetReason = kBudgetReason + " that is used up";
 
-/// A pod is Blocked only if it has no controller and the drain is not forced.
+/// Starts the reason of a pod whose end would complete the deletion of its claim.
+inline const QString kDeletedClaimReason = QStringLiteral("its claim is deleted");
+
+/// A pod is Blocked only if it has no controller or a deleted claim, and the drain is not forced.
 inline bool needsForce(const UnitMove &move)
 {
     return isPodMove(move) && move.state == UnitMove::State::Blocked;
@@ -56,6 +59,16 @@ inline QStringList podsNeedingForce(const QList<UnitMove> &moves)
             pods.append(move.unit.mid(kPodMovePrefix.size()));
     }
     return pods;
+}
+
+/// Names the first pod that is blocked by a deleted claim, and what to do; empty if there is none.
+inline QString deletedClaimObstacle(const QList<UnitMove> &moves)
+{
+    for (const UnitMove &move : moves) {
+        if (needsForce(move) && move.reason.startsWith(kDeletedClaimReason))
+            return move.unit + " would lose its volume: " + move.reason;
+    }
+    return {};
 }
 
 /// The first few of `pods`, for a message.

@@ -253,6 +253,16 @@ int unavailablePods(const State &state, const QString &controllerUid, const Obje
     return std::max(terminating, unready);
 }
 
+QString deletedClaimReason(const State &state, const Object &pod)
+{
+    for (const Key &key : kinds::claimsOf(pod.json)) {
+        if (const ObjectPtr claim = state.find(key); claim && claim->deleting)
+            return kDeletedClaimReason + "; to keep the volume, run qdctl trash restore " + key.ns +
+                   u'/' + key.name;
+    }
+    return {};
+}
+
 std::vector<ObjectPtr> volumesToDrain(const State &state, const QString &nodeName)
 {
     std::vector<ObjectPtr> volumes;
@@ -263,6 +273,8 @@ std::vector<ObjectPtr> volumesToDrain(const State &state, const QString &nodeNam
         if (kinds::managingNodeOf(volume) != nodeName || kinds::isReclaimable(volume))
             continue;
         const ObjectPtr claim = state.find(kinds::claimKeyOf(volume));
+        if (claim && claim->deleting) // it goes to the trash when its pod ends
+            continue;
         const bool isPinned = claim && annotationOf(claim->json, "quarterdeck/pinned") == u"true";
         if (!isPinned && std::ranges::none_of(kinds::podsOfVolume(state, volume), staysOnNode))
             volumes.push_back(entry.second);
@@ -284,8 +296,11 @@ planDrain(const State &state, const Object &node, int atOnce, bool isForced, boo
         DrainStep step{pod, UnitMove{.unit = kPodMovePrefix + podPath(*pod)}, !pod->deleting};
         const QString &controller = pod->controllerUid;
         const bool followsVolume = usesAnyVolume(*pod, leaving);
+        const QString deletedClaim = deletedClaimReason(state, *pod);
         if (controller.isEmpty())
             step.move.reason = QStringLiteral("it has no controller and will not be replaced");
+        else if (!deletedClaim.isEmpty())
+            step.move.reason = kDeletedClaimReason + ", so its volume goes to the trash";
         else if (hasEmptyDir(*pod))
             step.move.reason = QStringLiteral("the data in its emptyDir volumes is deleted");
         else if (followsVolume)
@@ -294,6 +309,10 @@ planDrain(const State &state, const Object &node, int atOnce, bool isForced, boo
             step.move.reason = QStringLiteral("its volume stays, so it waits for this node");
         if (pod->deleting) {
             step.move.state = UnitMove::State::Moving;
+        } else if (!deletedClaim.isEmpty() && !isForced) {
+            step.move.state = UnitMove::State::Blocked;
+            step.move.reason = deletedClaim + ", or else force the drain";
+            step.evictsNow = false;
         } else if (controller.isEmpty() && !isForced) {
             step.move.state = UnitMove::State::Blocked;
             step.move.reason =

@@ -80,6 +80,8 @@ std::vector<DrainStep> planDrain(
     const State &state, const Object &node, int atOnce, bool isForced, bool movesVolumes = false);
 /// The managed volumes that an operator's drain moves off the node.
 std::vector<ObjectPtr> volumesToDrain(const State &state, const QString &nodeName);
+/// Empty unless the end of the pod would complete the deletion of one of its claims.
+QString deletedClaimReason(const State &state, const Object &pod);
 /// A terminating pod and its unready replacement count as one. Pods on unreachable nodes stay
 /// terminating, so they do not count; nor do those that wait for a volume on the drained node.
 int unavailablePods(const State &state, const QString &controllerUid, const Object &drained);

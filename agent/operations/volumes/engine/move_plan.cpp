@@ -164,8 +164,12 @@ private:
         if (!reachableNode(m_state, sourceOf(group)))
             return "its node " + sourceOf(group) + " is unavailable";
         for (const ObjectPtr &pod : podsOf(m_state, group)) {
-            if (pod->controllerUid.isEmpty() && !pod->nodeName.isEmpty() && !pod->deleting &&
-                !m_input.drains.value(sourceOf(group)).isForced)
+            if (pod->nodeName.isEmpty() || pod->deleting ||
+                m_input.drains.value(sourceOf(group)).isForced)
+                continue;
+            if (const QString reason = nodes::deletedClaimReason(m_state, *pod); !reason.isEmpty())
+                return "pod " + pod->key.name + " cannot stop: " + reason;
+            if (pod->controllerUid.isEmpty())
                 return "pod " + pod->key.name + " has no controller and would be lost";
         }
         return {};
