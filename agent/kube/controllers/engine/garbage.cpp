@@ -4,6 +4,7 @@
 #include "agent/kube/core/settings.h"
 #include "agent/kube/kinds/custom_resources.h"
 #include "agent/kube/kinds/rbac.h"
+#include "shared/formats/kube/pod.h"
 
 // The state is a prefix of one log, so an owner that it lacks is gone; it cannot arrive later.
 namespace qd::kube::controllers {
@@ -123,6 +124,20 @@ void ensureRootCa(const Input &input, const QString &ns, Plan &plan)
     plan.create(Kind::ConfigMap, {{"metadata", metadata}, {"data", data}});
 }
 
+/// Whether a node may still run one of the namespace's pods.
+bool hasLivePods(const State &state, const QString &ns)
+{
+    return std::ranges::any_of(state.inNamespace(Kind::Pod, ns), [](const ObjectPtr &pod) {
+        return !pod->nodeName.isEmpty() && !isPodTerminal(pod->json) &&
+               integerAt(pod->json, "metadata.deletionGracePeriodSeconds", -1) != 0;
+    });
+}
+
+bool isPodOrWorkload(const Object &object)
+{
+    return object.key.kind == Kind::Pod || valueAt(object.json, "spec.template.spec").isObject();
+}
+
 } // namespace
 
 bool needsCollection(const State &state, const Object &object)
@@ -177,13 +192,15 @@ void reconcileNamespace(const Input &input, Plan &plan)
             ensureRootCa(input, ns.key.name, plan);
         return;
     }
+    // Network policies, Secrets and the rest outlast the pods that they protect and serve.
+    const bool awaitsPods = hasLivePods(input.state, ns.key.name);
     QStringList remaining;
     for (const Resource &resource : resources()) {
         if (!resource.has(Resource::Namespaced))
             continue;
         const std::vector<ObjectPtr> objects = input.state.inNamespace(resource.kind, ns.key.name);
         for (const ObjectPtr &object : objects) {
-            if (!object->deleting)
+            if (!object->deleting && (!awaitsPods || isPodOrWorkload(*object)))
                 plan.remove(object);
         }
         if (!objects.empty()) {
