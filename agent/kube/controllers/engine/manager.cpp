@@ -55,6 +55,8 @@ void Manager::start(const Work &work)
     } else {
         const qint64 wallMs = m_clock.wallUs() / 1000;
         run.plan = reconcile({m_state, m_index, wallMs, retry.podFailure, m_rootCa}, work);
+        for (const Notice &notice : std::as_const(run.plan.notices))
+            addEvent(run, notice);
         if (run.plan.requeueAtMs)
             m_queue.add(work, run.startedMs + *run.plan.requeueAtMs - wallMs);
     }

@@ -41,6 +41,7 @@ struct Plan {
     /// The minimum time to the next reconcile. It grows with the number of objects visited, which
     /// bounds the CPU share and the status write rate of a large workload.
     qint64 cooldownMs = 0;
+    QList<Notice> notices = {}; ///< events that depend on no action
 
     bool isFull() const { return actions.size() >= kMaxBurst; }
     void requeueAt(qint64 ms) { requeueAtMs = std::min(ms, requeueAtMs.value_or(ms)); }

@@ -10,6 +10,8 @@ namespace qd::kube::controllers {
 namespace {
 
 const QString kSelectedNodeAnnotation = QStringLiteral("volume.kubernetes.io/selected-node");
+/// Events expire after an hour.
+constexpr qint64 kNoticeIntervalMs = 1'800'000;
 
 /// A pod on a node that uses the claim; null if there is none.
 ObjectPtr consumerOf(const State &state, const Object &claim)
@@ -84,6 +86,27 @@ void bindClaim(const State &state, const ObjectPtr &volume, Plan &plan)
     plan.update(plan.subject, claim);
 }
 
+/// Why a claim that is not waiting for a pod has no volume, in Kubernetes' wording.
+Notice pendingNotice(const State &state, const Object &claim, const QString &provisioner)
+{
+    const QString className = stringAt(claim.json, "spec.storageClassName");
+    const QString volume = stringAt(claim.json, "spec.volumeName");
+    if (!volume.isEmpty())
+        return {
+            "FailedBinding", "volume \"" + volume + "\" is missing, taken or unsuitable",
+            EventType::Warning};
+    if (!className.isEmpty() && !kinds::classOf(state, claim))
+        return {
+            "ProvisioningFailed", "storageclass.storage.k8s.io \"" + className + "\" not found",
+            EventType::Warning};
+    if (provisioner.isEmpty())
+        return {"FailedBinding", "no persistent volumes available for this claim"};
+    return {
+        "ExternalProvisioning", "Waiting for a volume to be created by the external provisioner '" +
+                                    provisioner + "'. Verify that it is running; only " +
+                                    kinds::kLocalDriver + " is built in."};
+}
+
 void findOrProvisionVolume(const State &state, Plan &plan)
 {
     const Object &claim = *plan.subject;
@@ -113,6 +136,8 @@ void findOrProvisionVolume(const State &state, Plan &plan)
             setEntry(json, "metadata.annotations", kSelectedNodeAnnotation, node->key.name);
     }
     plan.update(plan.subject, json);
+    if (plan.actions.empty() && (node || !waits))
+        plan.notices.append(pendingNotice(state, claim, provisioner));
 }
 
 void addPendingClaims(const State &state, std::vector<Work> &work)
@@ -141,6 +166,8 @@ void reconcileClaim(const Input &input, Plan &plan)
             {{"ClaimLost", "Bound claim has lost its PersistentVolume", EventType::Warning}});
     } else {
         findOrProvisionVolume(input.state, plan);
+        if (!plan.notices.isEmpty())
+            plan.requeueAt(input.nowMs + kNoticeIntervalMs);
     }
 }
 
