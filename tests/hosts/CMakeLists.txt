@@ -6,6 +6,7 @@ endfunction()
 qd_hosts_test(cluster 900)
 qd_hosts_test(production 400)
 qd_hosts_test(operations 1800)
+qd_hosts_test(unattended 1200)
 qd_hosts_test(automations 600)
 qd_hosts_test(upgrade 1800) # the first run compiles the previous release
 qd_hosts_test(lifecycle 1800)
