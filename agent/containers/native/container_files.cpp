@@ -92,8 +92,8 @@ prepareMounts(const Layout &layout, const Record &record, const RootDirectory &i
         Mount &mount = mounts[i];
         if (mount.source.startsWith(u'/'))
             continue;
-        mount.source = mount.source.isEmpty() ? data + "/volumes/" + QString::number(i)
-                                              : layout.volume(mount.source);
+        mount.source =
+            mount.source.isEmpty() ? layout.ownVolume(record.id, i) : layout.volume(mount.source);
         const auto created = createVolume(mount.source, image, mount, data + "/new-volume");
         if (!created)
             return fail(created.error().during(

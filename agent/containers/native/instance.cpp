@@ -3,9 +3,11 @@
 
 #include "agent/containers/native/blocking.h"
 #include "agent/containers/native/container_files.h"
+#include "agent/host/trash/node_trash.h"
 #include "shared/async/async.h"
 #include "shared/base/log.h"
 
+#include <QDir>
 #include <QFileInfo>
 
 namespace qd::nativeruntime {
@@ -307,6 +309,8 @@ Task<> Instance::remove()
     QD_CO_TRY(done);
     // From here on, the next agent completes the removal if this one fails to.
     done = co_await stop(0);
+    if (done && !m_record.pod)
+        done = co_await trashVolumes();
     if (done)
         done = co_await inWorker(m_services.workers, removeTree, layout.data(m_record.id));
     m_isRemoved = true;
@@ -314,6 +318,21 @@ Task<> Instance::remove()
     co_return done.map_error([this](const Error &error) {
         return error.during(QStringLiteral("Cannot remove container %1").arg(m_record.name));
     });
+}
+
+/// Those that its image declares have no name, and belong to the container.
+Task<> Instance::trashVolumes()
+{
+    for (qsizetype i = 0; i < m_record.launch.mounts.size(); ++i) {
+        const QString directory = m_services.layout.ownVolume(m_record.id, i);
+        const trash::Item item{
+            .reason = trash::reason::kContainer,
+            .name = m_record.name,
+            .volume = m_record.launch.mounts.at(i).target.left(200)};
+        if (!QDir(directory).isEmpty(QDir::AllEntries | QDir::Hidden | QDir::NoDotAndDotDot))
+            QD_CO_TRY(co_await m_services.trash.put(directory, item));
+    }
+    co_return {};
 }
 
 /// Ends what is left of the last start, and records how it ended.

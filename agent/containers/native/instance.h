@@ -9,6 +9,10 @@
 #include "shared/base/clock.h"
 #include "shared/base/single_shot_timer.h"
 
+namespace qd::trash {
+class NodeTrash;
+}
+
 namespace qd::nativeruntime {
 
 /// What the containers of a node share. It outlives them.
@@ -16,6 +20,7 @@ struct Services {
     Layout layout;
     const Clock &clock;
     control::EventSink &events;
+    trash::NodeTrash &trash;
     ContainerUnits units;
     NodeNetwork network;
     QThreadPool workers;
@@ -72,6 +77,7 @@ private:
     Task<> setPaused(bool paused);
     Task<> openStreams(bool withInput);
     Task<> remove();
+    Task<> trashVolumes();
     Task<> cleanUp(bool hasRebooted = false);
     Task<> cleanUpAndRestart(bool hasRebooted);
     Task<> waitForMonitor(std::function<bool()> condition, std::chrono::seconds timeout);

@@ -15,6 +15,10 @@ struct Layout {
     QString sandboxes() const { return stateDirectory + "/native/sandboxes"; }
     QString data(const QString &id) const { return containers() + u'/' + id; }
     QString volume(const QString &name) const { return stateDirectory + "/native/volumes/" + name; }
+    QString ownVolume(const QString &id, qsizetype mount) const
+    {
+        return data(id) + "/volumes/" + QString::number(mount);
+    }
     QString sandboxData(const QString &id) const { return sandboxes() + u'/' + id; }
 
     QString bundles() const { return runDirectory + "/native/bundles"; }

@@ -8,6 +8,7 @@
 #include "agent/containers/native/instance.h"
 #include "agent/containers/native/log_attachment.h"
 #include "agent/containers/native/run_attachment.h"
+#include "agent/host/trash/node_trash.h"
 #include "shared/async/async.h"
 #include "shared/base/string_utils.h"
 #include "shared/os/text_file.h"
@@ -74,6 +75,7 @@ NativeRuntime::NativeRuntime(const control::FeatureContext &context, images::Nat
     : m_images(images)
     , m_journalDirectory(context.journalDirectory)
     , m_unavailable(context.workloads.unavailable)
+    , m_trash(std::make_unique<trash::NodeTrash>(context))
 {
     if (!m_unavailable.isEmpty())
         return;
@@ -85,6 +87,7 @@ NativeRuntime::NativeRuntime(const control::FeatureContext &context, images::Nat
         layout,
         context.clock,
         context.events,
+        *m_trash,
         ContainerUnits(context.engineSocket),
         {},
         QThreadPool()});

@@ -8,6 +8,10 @@
 #include <QThread>
 #include <map>
 
+namespace qd::trash {
+class NodeTrash;
+}
+
 namespace qd::nativeruntime {
 
 class Instance;
@@ -39,6 +43,7 @@ public:
 
     /// Null if this node cannot run containers.
     Services *services() const { return m_services.get(); }
+    trash::NodeTrash &trash() const { return *m_trash; }
     QStringList podUids() const { return m_podContainers.uniqueKeys(); }
     QList<const Instance *> podContainers(const QString &uid) const
     {
@@ -66,6 +71,7 @@ private:
     images::NativeImages &m_images;
     const QString m_journalDirectory;
     const QString m_unavailable;
+    std::unique_ptr<trash::NodeTrash> m_trash;
     std::unique_ptr<Services> m_services;
     std::map<QString, InstancePointer> m_instances;        ///< by ID
     QMultiHash<QString, const Instance *> m_podContainers; ///< by pod UID

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/kubelet/pressure_monitor.h"
 
+#include "agent/host/trash/node_trash.h"
 #include "shared/base/log.h"
 #include "shared/os/files.h"
 #include "shared/os/proc.h"
@@ -95,6 +96,13 @@ Task<bool> PressureMonitor::evictOne(PressureSignal *signal)
         const auto pruned = co_await m_node.images.pruneUnused();
         if (pruned.value_or(false))
             co_await sleepFor(kPressureInterval); // their files are deleted in the background
+        for (sample(*signal); signal->isShort(); sample(*signal)) {
+            const auto freed = co_await m_node.runtime.trash().freeSpace(m_layout.stateDirectory);
+            if (!freed)
+                qCWarning(lcNode).noquote() << "Cannot empty the trash:" << freed.error().text();
+            if (!freed.value_or(false))
+                break;
+        }
     }
     QList<PodFootprint> pods;
     for (const auto &entry : m_workers) {

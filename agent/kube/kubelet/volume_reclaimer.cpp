@@ -1,14 +1,28 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/kubelet/volume_reclaimer.h"
 
-#include "agent/containers/native/blocking.h"
+#include "agent/host/trash/node_trash.h"
 #include "agent/kube/kinds/volume_place.h"
 #include "agent/kube/kubelet/engine/claimed_volume.h"
-#include "shared/async/async.h"
 #include "shared/async/retry.h"
 #include "shared/formats/kube/pod.h"
 
 namespace qd::kube::kubelet {
+
+trash::Item trashItemOf(const Object &volume, const QString &reason)
+{
+    const Key claim = kinds::claimKeyOf(volume);
+    QStringList modes = stringsAt(volume.json, "spec.accessModes");
+    modes.removeDuplicates();
+    return {
+        .reason = reason,
+        .name = claim.ns + u'/' + claim.name,
+        .volume = volume.key.name,
+        .claimUid = stringAt(volume.json, "spec.claimRef.uid"),
+        .capacity = stringAt(volume.json, "spec.capacity.storage"),
+        .storageClass = stringAt(volume.json, "spec.storageClassName"),
+        .accessModes = modes};
+}
 
 VolumeReclaimer::VolumeReclaimer(const Context &context, nativeruntime::Services &services)
     : m_context(context)
@@ -62,7 +76,8 @@ Task<> VolumeReclaimer::reclaim(Key key)
             co_return fail(code::conflict, "A pod still uses the volume");
     }
     const QString path = currentVolumePath(m_services.layout.stateDirectory, *volume);
-    const auto removed = co_await inWorker(m_services.workers, nativeruntime::removeTree, path);
+    const trash::Item item = trashItemOf(*volume, trash::reason::kDeleted);
+    const auto removed = co_await m_services.trash.put(path, item);
     if (!removed) {
         m_context.events.record(
             *volume, "kubelet", EventType::Warning, "VolumeFailedDelete", removed.error().text());

@@ -2,12 +2,17 @@
 #pragma once
 
 #include "agent/containers/native/instance.h"
+#include "agent/host/trash/engine/items.h"
 #include "agent/kube/core/context.h"
 
 namespace qd::kube::kubelet {
 
-/// Deletes the directories of this node's released volumes, and then their objects. A directory
-/// that has no object is never deleted: the store may have been restored from an older backup.
+/// What the trash needs to make a volume of one of its directories again.
+trash::Item trashItemOf(const Object &volume, const QString &reason);
+
+/// Moves the directories of this node's released volumes to the trash, and then deletes their
+/// objects. A directory that has no object stays: the store may have been restored from an older
+/// backup.
 class VolumeReclaimer : public QObject {
 public:
     VolumeReclaimer(const Context &context, nativeruntime::Services &services);

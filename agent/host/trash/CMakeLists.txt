@@ -1,0 +1,1 @@
+qd_library(qd_node_trash LINKS qd_control)

@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/host/trash/engine/items.h"
+
+#include "shared/base/string_utils.h"
+
+#include <QHash>
+#include <map>
+
+namespace qd::trash {
+
+Result<Item> decodeItem(const QByteArray &json)
+{
+    constexpr qint64 maxNumber = qint64(1) << 50;
+    QD_TRY_ASSIGN(item, kItemFormat.decode<Item>(json));
+    if (!matchesWhole(item->id, "[0-9a-f]{12}") || item->deletedMs < 0 ||
+        item->deletedMs > maxNumber || item->bytes > maxNumber)
+        return fail(code::corrupt, "A record of the trash has an invalid ID, time or size");
+    return item;
+}
+
+QString itemDirectory(const QString &machineId)
+{
+    return "/_qd/operations/nodes/" + machineId + "/trash";
+}
+
+QString locationOf(const Item &item)
+{
+    return (item.reason == reason::kContainer ? kContainerTrash : kVolumeTrash) + u'/' + item.id;
+}
+
+qint64 remainingSeconds(const Item &item, qint64 nowMs)
+{
+    return std::clamp<qint64>(
+        kRetentionSeconds - (nowMs - item.deletedMs) / 1000, 0, kRetentionSeconds);
+}
+
+QList<Item> inPurgeOrder(QList<Item> items)
+{
+    std::ranges::stable_sort(items, {}, [](const Item &item) {
+        return std::pair(item.reason != reason::kMoved, item.deletedMs);
+    });
+    return items;
+}
+
+std::optional<Item> surplusOf(const QList<Item> &items)
+{
+    QHash<QString, Item> moved;
+    std::map<QString, QList<Item>> byNamespace;
+    for (const Item &item : inPurgeOrder(items)) {
+        if (item.reason == reason::kMoved && moved.contains(item.volume))
+            return moved.value(item.volume);
+        if (item.reason == reason::kMoved)
+            moved.insert(item.volume, item);
+        byNamespace[item.name.section(u'/', -2, -2)].append(item);
+    }
+    if (items.size() <= kMaxItems)
+        return std::nullopt;
+    const auto count = [](const auto &entry) { return entry.second.size(); };
+    return std::ranges::max_element(byNamespace, {}, count)->second.first();
+}
+
+bool isMountedIn(const QByteArray &table, const QString &path)
+{
+    struct Mount {
+        QString device;
+        QString root; ///< within its file system
+        QString point;
+    };
+    QString escaped = path; // as the kernel writes it
+    for (const char special : {'\\', ' ', '\t', '\n'})
+        escaped.replace(QLatin1Char(special), QString::asprintf("\\%03o", special));
+    QList<Mount> mounts;
+    Mount parent;
+    for (const QString &line : QString::fromUtf8(table).split(u'\n', Qt::SkipEmptyParts)) {
+        const QStringList fields = line.split(u' ');
+        const Mount mount{fields.value(2), fields.value(3), fields.value(4)};
+        if (isPathWithin(escaped, mount.point) && mount.point.size() >= parent.point.size())
+            parent = mount;
+        mounts.append(mount);
+    }
+    const auto asPrefix = [](const QString &each) { return each == u"/" ? QString() : each; };
+    const QString root = asPrefix(parent.root) + escaped.mid(asPrefix(parent.point).size());
+    return std::ranges::any_of(mounts, [&](const Mount &mount) {
+        return isPathWithin(mount.point, escaped) ||
+               (mount.device == parent.device && isPathWithin(mount.root, root));
+    });
+}
+
+} // namespace qd::trash

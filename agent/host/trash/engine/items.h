@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "shared/protocol/api/stored_record.h"
+
+/// The directories in a node's trash, and which of them goes next. Pure.
+namespace qd::trash {
+
+inline constexpr qint64 kRetentionSeconds = 7 * 24 * 3600;
+inline constexpr qsizetype kMaxItems = 1000;
+inline constexpr api::RecordFormat kItemFormat{"a directory in the trash", 1, 2048};
+
+/// Why a directory is in the trash.
+namespace reason {
+inline const QString kDeleted = QStringLiteral("deleted"); ///< with its claim
+inline const QString kPruned = QStringLiteral("pruned");   ///< it was a fenced copy
+inline const QString kMoved = QStringLiteral("moved");     ///< another node has the same data
+inline const QString kContainer = QStringLiteral("container");
+} // namespace reason
+
+struct Item {
+    QString id;
+    QString reason;
+    QString name; ///< the claim's "NAMESPACE/NAME", or the container's name
+    QString volume = {};
+    QString claimUid = {};
+    QString capacity = {};
+    QString storageClass = {};
+    QStringList accessModes = {};
+    qint64 deletedMs = 0; ///< since 1970
+    qint64 bytes = -1;    ///< -1 until it is measured
+    QD_FIELDS(
+        id, reason, name, volume, claimUid, capacity, storageClass, accessModes, deletedMs, bytes)
+};
+
+Result<Item> decodeItem(const QByteArray &json);
+/// The store directory in which a node lists its items. Each key expires with its item.
+QString itemDirectory(const QString &machineId);
+
+/// Below the state directory. Each kind of volume has a trash beside it, on the same file system.
+inline const QString kVolumeTrash = QStringLiteral("kube/volumes/.trash");
+inline const QString kContainerTrash = QStringLiteral("native/.trash");
+QString locationOf(const Item &item);
+
+/// By this node's clock: from 0 to kRetentionSeconds.
+qint64 remainingSeconds(const Item &item, qint64 nowMs);
+/// Copies that moves have left come first, and then the oldest.
+QList<Item> inPurgeOrder(QList<Item> items);
+/// A copy from an earlier move of a volume that has moved again, or above kMaxItems, the first item
+/// of the namespace that has the most.
+std::optional<Item> surplusOf(const QList<Item> &items);
+
+/// Whether the directory or a part of it is mounted somewhere, or holds a mount point. `table` is
+/// the text of /proc/self/mountinfo, and `path` is canonical.
+bool isMountedIn(const QByteArray &table, const QString &path);
+
+} // namespace qd::trash

@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/host/trash/item_files.h"
+
+#include "shared/os/files.h"
+#include "shared/os/process.h"
+#include "shared/os/replace_file.h"
+
+#include <QDir>
+
+namespace qd::trash {
+namespace {
+
+Result<void> checkUnmounted(const QString &directory)
+{
+    const QByteArray table = readOrEmpty("/proc/self/mountinfo");
+    if (table.isEmpty())
+        return fail(code::io, "Cannot read /proc/self/mountinfo");
+    const QString path = QFileInfo(directory).canonicalFilePath();
+    if (path.isEmpty())
+        return fail(code::notFound, directory + " no longer exists");
+    if (isMountedIn(table, path))
+        return fail(code::conflict, directory + " is still mounted");
+    return {};
+}
+
+Result<void> renameDurably(const QString &from, const QString &to)
+{
+    QD_TRY(renamePath(from, to));
+    QD_TRY(syncPath(QFileInfo(to).path()));
+    return syncPath(QFileInfo(from).path());
+}
+
+} // namespace
+
+StoredItems loadItems(const QString &stateDirectory)
+{
+    StoredItems stored;
+    for (const QString &area : {kVolumeTrash, kContainerTrash}) {
+        const QDir directory(stateDirectory + u'/' + area);
+        for (const QFileInfo &each : directory.entryInfoList({condemnedPath("*")}))
+            stored.condemned += each.filePath();
+        for (const QFileInfo &record : directory.entryInfoList({"*.json"})) {
+            const auto item = decodeItem(readOrEmpty(record.filePath(), kItemFormat.maxBytes + 1));
+            if (!directory.exists(record.completeBaseName()))
+                stored.condemned += record.filePath();
+            else if (item)
+                stored.items += *item;
+            else
+                stored.error = item.error().during(record.filePath()).text();
+        }
+    }
+    return stored;
+}
+
+Result<void> saveRecord(const QString &place, const Item &item)
+{
+    return replaceFile(place + ".json", kItemFormat.encode(item), 0600);
+}
+
+Result<void> moveIn(const QString &directory, const QString &place, const Item &item)
+{
+    QD_TRY(checkUnmounted(directory));
+    QD_TRY(makeDirectory(QFileInfo(place).path()));
+    QD_TRY(saveRecord(place, item));
+    const auto moved = renameDurably(directory, place);
+    if (!QFileInfo::exists(place))
+        QFile::remove(place + ".json"); // or else at the next start
+    return moved;
+}
+
+Result<void> moveOut(const QString &place, const QString &target)
+{
+    if (!QFileInfo::exists(target)) {
+        QD_TRY(checkUnmounted(place));
+        QD_TRY(makeDirectory(QFileInfo(target).path()));
+        QD_TRY(renameDurably(place, target));
+    } else if (QFileInfo::exists(place)) {
+        return fail(code::badInput, target + " already exists");
+    }
+    QFile::remove(place + ".json"); // or else at the next start
+    return {};
+}
+
+Task<> eraseTree(QString path)
+{
+    const os::Command command{{"rm", "-rf", "--one-file-system", "--", std::move(path)}};
+    QD_CO_TRY_ASSIGN(ran, co_await os::run(command));
+    if (ran->exitCode != 0)
+        co_return fail(code::io, QString::fromUtf8(ran->errors).section(u'\n', 0, 0));
+    co_return {};
+}
+
+Task<qint64> diskUsage(QString path)
+{
+    const os::Command command{{"nice", "du", "-sxDB1", "--", std::move(path)}};
+    QD_CO_TRY_ASSIGN(ran, co_await os::run(command));
+    // The total is valid even if du fails because a file has vanished.
+    bool hasTotal = false;
+    const qint64 bytes = ran->output.split('\t').first().toLongLong(&hasTotal);
+    if (!hasTotal)
+        co_return fail(code::io, QString::fromUtf8(ran->errors).section(u'\n', 0, 0));
+    co_return bytes;
+}
+
+} // namespace qd::trash

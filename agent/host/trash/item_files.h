@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "agent/host/trash/engine/items.h"
+#include "shared/async/task.h"
+
+/// An item on disk: the directory `place`, and its record `place`.json. The record is written
+/// before the directory arrives, and removed after it has left. All but the tasks block.
+namespace qd::trash {
+
+struct StoredItems {
+    QList<Item> items;
+    QStringList condemned; ///< directories whose deletion was interrupted
+    QString error;         ///< about a record that cannot be read; its directory stays
+};
+
+StoredItems loadItems(const QString &stateDirectory);
+Result<void> saveRecord(const QString &place, const Item &item);
+/// code::conflict if the directory is mounted.
+Result<void> moveIn(const QString &directory, const QString &place, const Item &item);
+/// Likewise. It succeeds if it has been done before, and never replaces `target`.
+Result<void> moveOut(const QString &place, const QString &target);
+/// Where a directory goes before its files are deleted, so that no part is taken for the whole.
+inline QString condemnedPath(const QString &place)
+{
+    return place + ".purging";
+}
+
+Task<> eraseTree(QString path);
+/// The space that a directory's files take on its file system.
+Task<qint64> diskUsage(QString path);
+
+} // namespace qd::trash

@@ -1,0 +1,248 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/host/trash/node_trash.h"
+
+#include "agent/cluster/control/disk_space.h"
+#include "agent/cluster/control/event_sink.h"
+#include "agent/host/trash/item_files.h"
+#include "agent/store/client/operations.h"
+#include "shared/async/async.h"
+#include "shared/base/string_utils.h"
+
+#include <QFileInfo>
+#include <sys/stat.h>
+
+namespace qd::trash {
+namespace {
+
+constexpr std::chrono::seconds kDiskCheckInterval{2};
+constexpr qint64 kReconcileIntervalMs = 600'000;
+/// Above the kubelet's default threshold for evictions.
+constexpr qint64 kMinFreeBytes = qint64(2560) << 20;
+
+bool isDiskShort(const QString &path)
+{
+    const control::DiskSpace disk = control::diskSpace(path);
+    return disk.freeBytes < std::min(kMinFreeBytes, disk.totalBytes / 10) || disk.usableBytes() < 0;
+}
+
+dev_t deviceOf(const QString &path)
+{
+    struct stat about {};
+    return stat(QFile::encodeName(path).constData(), &about) == 0 ? about.st_dev : 0;
+}
+
+} // namespace
+
+NodeTrash::NodeTrash(const control::FeatureContext &agent)
+    : m_agent(agent)
+    , m_stateDirectory(QFileInfo(agent.workloads.stateDirectory).absoluteFilePath())
+{
+    m_files.setMaxThreadCount(1);
+    const StoredItems stored = loadItems(m_stateDirectory);
+    for (const Item &item : stored.items)
+        m_items.insert(item.id, item);
+    m_condemned = stored.condemned;
+    m_loadError = stored.error;
+    // The store may list an item that left just before a crash.
+    if (QFileInfo::exists(m_stateDirectory + u'/' + kVolumeTrash) ||
+        QFileInfo::exists(m_stateDirectory + u'/' + kContainerTrash))
+        wake();
+}
+
+// NOLINTBEGIN(performance-unnecessary-value-param): coroutines
+Task<> NodeTrash::put(QString directory, Item item)
+{
+    if (!QFileInfo::exists(directory))
+        co_return {};
+    item.id = randomHex(6);
+    item.deletedMs = nowMs();
+    auto moved = co_await inWorker(m_files, moveIn, directory, placeOf(item), item);
+    while (!moved && moved.error().code == code::noSpace && QFileInfo::exists(directory)) {
+        QD_CO_TRY_ASSIGN(hasFreed, co_await freeSpace(directory));
+        if (!*hasFreed) { // it would be the next to go
+            report(item, "trash.purged", "is deleted permanently: the disk is full");
+            co_return co_await eraseTree(directory);
+        }
+        moved = co_await inWorker(m_files, moveIn, directory, placeOf(item), item);
+    }
+    if (!QFileInfo::exists(placeOf(item)))
+        co_return moved;
+    m_items.insert(item.id, item);
+    report(item, "trash.added", "is in the trash for 7 days");
+    co_return co_await announce();
+}
+
+Task<> NodeTrash::take(QString id, QString target)
+{
+    if (m_items.contains(id))
+        QD_CO_TRY(co_await inWorker(m_files, moveOut, placeOf(m_items.value(id)), target));
+    else if (!QFileInfo::exists(target))
+        co_return fail(code::notFound, "The data is no longer in the trash of " + m_agent.nodeName);
+    m_items.remove(id);
+    co_return co_await announce();
+}
+
+Task<> NodeTrash::purge(QString id, QString why)
+{
+    if (!m_items.contains(id))
+        co_return {};
+    const Item item = m_items.value(id);
+    const QString condemned = condemnedPath(placeOf(item));
+    ++m_erasing;
+    auto done = co_await inWorker(m_files, moveOut, placeOf(item), condemned);
+    if (done || done.error().code == code::notFound) {
+        if (m_items.remove(id) > 0 && done)
+            report(item, "trash.purged", "is deleted permanently: " + why);
+        done = co_await eraseTree(condemned);
+        if (!done)
+            m_condemned += condemned;
+        wake();
+    }
+    --m_erasing;
+    co_return done;
+}
+
+Task<bool> NodeTrash::freeSpace(QString path)
+{
+    if (m_erasing > 0) { // that may be enough
+        co_await sleepFor(kDiskCheckInterval);
+        co_return true;
+    }
+    Result<bool> outcome = false;
+    const QList<Item> items = inPurgeOrder(m_items.values());
+    for (const Item &item : items) {
+        if (deviceOf(QFileInfo(placeOf(item)).path()) != deviceOf(path))
+            continue;
+        const auto purged = co_await purge(item.id, "the disk is nearly full");
+        if (purged)
+            co_return true;
+        outcome = fail(purged.error());
+    }
+    co_return outcome;
+}
+// NOLINTEND(performance-unnecessary-value-param)
+
+void NodeTrash::report(const Item &item, const QString &kind, const QString &what) const
+{
+    const bool isCopy = item.reason == reason::kMoved || item.reason == reason::kPruned;
+    const bool isEarlyLoss = kind == u"trash.purged" && item.reason != reason::kMoved &&
+                             remainingSeconds(item, nowMs()) > 0;
+    m_agent.events.record(
+        {.severity = isEarlyLoss ? ClusterEvent::Severity::Warning : ClusterEvent::Severity::Info,
+         .kind = kind,
+         .subject = item.name,
+         .node = m_agent.nodeName,
+         .message = (isCopy ? "An old copy of " : "The data of ") + item.name + u' ' + what});
+}
+
+void NodeTrash::wake()
+{
+    m_reconcileAtMs = 0;
+    if (!m_maintenance.isRunning())
+        m_maintenance = maintain().spawn(this, ignore); // it reports through error()
+}
+
+/// Lets the caller's next write follow the change of the list.
+Task<> NodeTrash::announce()
+{
+    wake();
+    ignore(co_await publish()); // maintain() repeats it, and reports a failure
+    co_return {};
+}
+
+Task<> NodeTrash::maintain()
+{
+    do {
+        co_await sleepFor(kDiskCheckInterval);
+        auto done = co_await relieveDisks(); // it needs no quorum
+        if (const qint64 now = m_agent.clock.monotonicMs(); now >= m_reconcileAtMs) {
+            m_reconcileAtMs = now + kReconcileIntervalMs;
+            const auto reconciled = co_await reconcile();
+            if (!reconciled) {
+                done = reconciled;
+                m_reconcileAtMs = 0;
+            }
+        }
+        m_error = done ? QString() : done.error().text();
+    } while (!m_items.isEmpty() || m_reconcileAtMs == 0);
+    co_return {};
+}
+
+Task<> NodeTrash::relieveDisks()
+{
+    Result<void> outcome;
+    const QStringList condemned = std::exchange(m_condemned, {});
+    for (const QString &path : condemned) {
+        const auto erased = co_await eraseTree(path);
+        if (!erased) {
+            m_condemned += path;
+            m_reconcileAtMs = 0;
+            outcome = erased;
+        }
+    }
+    const QStringList areas{kVolumeTrash, kContainerTrash};
+    for (const QString &area : areas) {
+        const QString path = m_stateDirectory + u'/' + area;
+        for (bool hasFreed = true; hasFreed && isDiskShort(path);) {
+            QD_CO_TRY_ASSIGN(freed, co_await freeSpace(path));
+            hasFreed = *freed;
+        }
+    }
+    co_return outcome;
+}
+
+Task<> NodeTrash::reconcile()
+{
+    while (const auto surplus = surplusOf(m_items.values()))
+        QD_CO_TRY(co_await purge(surplus->id, "newer entries have displaced it"));
+    const QList<Item> items = m_items.values();
+    for (const Item &item : items) {
+        if (!QFileInfo::exists(placeOf(item))) { // a user has moved it
+            m_items.remove(item.id);
+        } else if (item.bytes < 0) {
+            QD_CO_TRY_ASSIGN(bytes, co_await diskUsage(placeOf(item)));
+            if (!m_items.contains(item.id))
+                continue;
+            m_items[item.id].bytes = *bytes;
+            QD_CO_TRY(co_await inWorker(m_files, saveRecord, placeOf(item), m_items[item.id]));
+        }
+    }
+    QD_CO_TRY_ASSIGN(expired, co_await publish());
+    for (const QString &id : *expired)
+        QD_CO_TRY(co_await purge(id, "it was in the trash for 7 days"));
+    co_return {};
+}
+
+/// Makes the store list the items, and returns the IDs of those that have expired. Both this node's
+/// clock and the key's TTL must say so, so that a wrong clock deletes nothing.
+Task<QStringList> NodeTrash::publish()
+{
+    const QString directory = itemDirectory(m_agent.machineId);
+    const auto listing = co_await store::quorumList(m_agent.store, directory);
+    if (!isOkOrKeyNotFound(listing))
+        co_return fail(listing.error());
+    QHash<QString, store::Node> listed;
+    for (const store::Node &node : listing.value_or(store::Event()).node.children)
+        listed.insert(node.key, node);
+    QStringList expired;
+    QList<store::WriteRequest> writes;
+    for (const Item &item : std::as_const(m_items)) {
+        const QString key = directory + u'/' + item.id;
+        const store::Node stored = listed.take(key);
+        const qint64 ttl = stored.ttl.value_or(remainingSeconds(item, nowMs()));
+        if (remainingSeconds(item, nowMs()) == 0 && stored.key.isEmpty())
+            expired += item.id;
+        else if (const QByteArray value = kItemFormat.encode(item); value != stored.value)
+            writes += store::putRequest(key, value, std::clamp<qint64>(ttl, 1, kRetentionSeconds));
+    }
+    for (const store::Node &gone : std::as_const(listed))
+        writes.prepend(store::deleteRequest(gone.key));
+    for (const store::WriteRequest &request : std::as_const(writes)) {
+        const auto written = co_await store::write(m_agent.store, request);
+        if (!isOkOrKeyNotFound(written))
+            co_return fail(written.error().during("Cannot list the trash in the store"));
+    }
+    co_return expired;
+}
+
+} // namespace qd::trash

@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "agent/cluster/control/feature.h"
+#include "agent/host/trash/engine/items.h"
+#include "shared/async/task.h"
+
+#include <QThreadPool>
+
+namespace qd::trash {
+
+/// The deleted volumes of one node. All code that removes a user's volume calls put(). Only this
+/// class deletes such files, and never while they are mounted. An empty trash has no timer.
+class NodeTrash : public QObject {
+public:
+    explicit NodeTrash(const control::FeatureContext &agent);
+
+    /// Moves a directory into the trash, if it exists. Assigns the item's ID and time.
+    /// code::conflict while the directory is mounted.
+    Task<> put(QString directory, Item item);
+    /// Renames an item to `target`. It can be repeated. code::notFound if the item is gone.
+    Task<> take(QString id, QString target);
+    /// Deletes an item permanently, with an event that says why. An unknown ID is no error.
+    Task<> purge(QString id, QString why);
+    /// Purges the next item on the file system of `path`. False if there is none.
+    Task<bool> freeSpace(QString path);
+    /// Why items cannot be read, listed or deleted; usually empty.
+    QString error() const { return m_error.isEmpty() ? m_loadError : m_error; }
+
+private:
+    QString placeOf(const Item &item) const { return m_stateDirectory + u'/' + locationOf(item); }
+    qint64 nowMs() const { return m_agent.clock.wallUs() / 1000; }
+    void report(const Item &item, const QString &kind, const QString &what) const;
+    void wake();
+    Task<> announce();
+    Task<> maintain();
+    Task<> relieveDisks();
+    Task<> reconcile();
+    Task<QStringList> publish();
+
+    control::FeatureContext m_agent;
+    QString m_stateDirectory;
+    QMap<QString, Item> m_items; ///< by ID
+    QStringList m_condemned;     ///< paths whose deletion has failed or was interrupted
+    int m_erasing = 0;           ///< the number of deletions in flight
+    qint64 m_reconcileAtMs = 0;  ///< monotonic
+    QString m_loadError;
+    QString m_error;
+    QThreadPool m_files; ///< one thread, so that renames keep their order
+    TaskHandle m_maintenance;
+};
+
+} // namespace qd::trash
