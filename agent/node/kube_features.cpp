@@ -4,6 +4,7 @@
 #include "agent/cluster/access/service.h"
 #include "agent/cluster/control/event_sink.h"
 #include "agent/cluster/control/interfaces.h"
+#include "agent/containers/native/native_runtime.h"
 #include "agent/kube/controllers/autoscaler.h"
 #include "agent/kube/controllers/controllers.h"
 #include "agent/kube/dns/cluster_dns.h"
@@ -26,6 +27,7 @@
 #include "agent/node/registered_features.h"
 #include "agent/operations/core/context.h"
 #include "agent/operations/core/feature.h"
+#include "agent/operations/trash/engine/records.h"
 #include "agent/store/etcd_api/service.h"
 #include "shared/base/log.h"
 #include "shared/formats/kube/labels.h"
@@ -43,7 +45,8 @@ struct Kubernetes : QObject {
               agent.store, cache, agent.clock,
               [&store = agent.store, directory = agent.workloads.stateDirectory] {
                   return network::storeInitialServiceRange(store, directory);
-              }))
+              },
+              agent.isWorker ? nullptr : trash::recordDeletion))
         , events(
               cache, *api, agent.clock, nodeName,
               std::bind_front(&control::EventSink::record, &agent.events))
@@ -145,12 +148,12 @@ void startApiServer(Kubernetes &all, const control::FeatureContext &agent, const
 
 void startOperations(
     Kubernetes &all, const control::FeatureContext &agent, const CoreServices &core,
-    images::ImageService &images, const metrics::Service &metrics)
+    images::ImageService &images, const metrics::Service &metrics, trash::NodeTrash &trash)
 {
-    operations::Context context{agent,       all.context,    core.config,       *all.leadership,
-                                core.fleet,  images,         all.kubelet.get(), all.streams.get(),
-                                core.access, all.operations, core.saveStore,    all.view,
-                                *all.kubelet};
+    operations::Context context{agent,        all.context,    core.config,       *all.leadership,
+                                core.fleet,   images,         all.kubelet.get(), all.streams.get(),
+                                core.access,  all.operations, core.saveStore,    all.view,
+                                *all.kubelet, trash};
     context.figures = {
         std::bind_front(&etcd::Service::metricsPage, &core.etcd),
         std::bind_front(&metrics::Service::usage, &metrics),
@@ -208,7 +211,7 @@ control::Feature startKubernetes(
     trimHeapAfterBursts(all->cache, all->heapTrim);
     if (core.access)
         startApiServer(*all, agent, core);
-    startOperations(*all, agent, core, images, metrics);
+    startOperations(*all, agent, core, images, metrics, runtime.trash());
     all->health = health::start({agent, context, all->kubelet.get(), all->operations}, core.etcd);
     return all;
 }

@@ -17,7 +17,8 @@ Workspace {
         {"value": "autonomy", "text": qsTr("Autonomy"), "file": "AutonomyPage.qml"},
         {"value": "monitoring", "text": qsTr("Monitoring"), "file": "MonitoringPage.qml"},
         {"value": "doctor", "text": qsTr("Doctor"), "file": "DoctorPage.qml"},
-        {"value": "alertReceiver", "text": qsTr("Alerts"), "file": "AlertsPage.qml"}
+        {"value": "alertReceiver", "text": qsTr("Alerts"), "file": "AlertsPage.qml"},
+        {"value": "trash", "text": qsTr("Trash"), "file": "TrashPage.qml"}
     ]
 
     function show(value: string): void {

@@ -6,7 +6,7 @@ WorkspaceEntry {
     title: qsTr("Operations")
     file: "OperationsWorkspace.qml"
     kinds: ["ingress", "route", "tlsCertificate", "address", "backup", "volume", "encryption",
-            "autonomy", "monitoring", "doctor", "alertReceiver"]
+            "autonomy", "monitoring", "doctor", "alertReceiver", "trash"]
     group: "cluster"
     glyph: "M8 2 l5 2 v4 q0 4 -5 6 q-5 -2 -5 -6 v-4 z M6 8 l1.5 1.5 l2.5 -3"
     letter: "b"
@@ -16,6 +16,7 @@ WorkspaceEntry {
         page("tlsCertificate", qsTr("Certificates"), "network", "lock"),
         page("address", qsTr("Addresses"), "network", "plug"),
         page("volume", qsTr("Volumes"), "data", "folder"),
+        page("trash", qsTr("Trash"), "data", "trash"),
         page("backup", qsTr("Backups"), "backups", "save"),
         page("autonomy", qsTr("Autonomy"), "cluster", "unlink"),
         page("encryption", qsTr("Encryption"), "security", "lock"),

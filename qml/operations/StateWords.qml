@@ -18,7 +18,7 @@ QtObject {
             "copying": qsTr("copying"), "encrypting": qsTr("encrypting"), "saving": qsTr("saving"),
             "pending": qsTr("pending"), "starting": qsTr("starting"), "waiting": qsTr("waiting"),
             "switching": qsTr("switching"), "staged": qsTr("has the new key"),
-            "queued": qsTr("queued")
+            "queued": qsTr("queued"), "deleting": qsTr("deleting"), "restoring": qsTr("restoring")
         },
         [Tone.Warn]: {
             "alone": qsTr("alone"), "degraded": qsTr("degraded"), "expiring": qsTr("expiring"),

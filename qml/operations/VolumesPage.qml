@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 import Quarterdeck
+import Quarterdeck.Models
 
 OperationsPage {
     CollectionPanel {
@@ -10,6 +11,8 @@ OperationsPage {
         columns: [
             {"title": qsTr("State"), "field": "state", "kind": "state", "width": 130},
             {"title": qsTr("Claim"), "value": row => row.claim || row.name},
+            {"title": qsTr("Used"), "kind": "number", "width": 100,
+             "value": row => row.usedBytes >= 0 ? Format.bytes(row.usedBytes) : ""},
             {"title": qsTr("Size"), "field": "capacity", "kind": "number", "width": 80},
             {"title": qsTr("Node"), "width": 180,
              "value": row => row.target ? `${row.nodeName} → ${row.target}` : row.nodeName},
@@ -63,7 +66,8 @@ OperationsPage {
             RequestAction {
                 text: qsTr("Delete fenced copies")
                 method: "volume.prune"
-                description: qsTr("They may hold writes that no backup has. This cannot be undone.")
+                description: qsTr("They may hold writes that no backup has. They stay in the trash "
+                                  + "for 7 days.")
                 doneText: qsTr("The fenced copies are deleted")
                 danger: true
                 needsRow: true

@@ -46,6 +46,7 @@ Target imageDocumentTarget();
 Target captureTarget();
 Target walSnapshotTarget();
 Target rebootTicketTarget();
+Target trashRecordTarget();
 Target nodeToolsTarget();
 Target externalLogTarget();
 Target sealedValueTarget();

@@ -7,6 +7,7 @@
 #include "agent/kube/registry/conversion.h"
 #include "agent/kube/registry/webhooks.h"
 #include "agent/store/client/operations.h"
+#include "shared/base/log.h"
 #include "shared/formats/kube/status.h"
 
 namespace qd::kube::registry {
@@ -32,11 +33,12 @@ class Registry final : public Api {
 public:
     Registry(
         store::StoreClient &store, Cache &cache, const Clock &clock,
-        std::function<Task<>()> prepare)
+        std::function<Task<>()> prepare, SaveObject save)
         : m_store(store)
         , m_cache(cache)
         , m_clock(clock)
         , m_prepare(std::move(prepare))
+        , m_save(save)
     {
         for (const auto &service : cache.state().all(Kind::Service))
             m_taken.add(service.second->json);
@@ -172,6 +174,26 @@ private:
         co_return event->node.modifiedIndex;
     }
 
+    std::optional<store::WriteRequest>
+    savingOf(const Inputs &in, const Decision &decision, Intent intent) const
+    {
+        if (!m_save || !in.current || in.current->deleting || intent == Intent::Mutate)
+            return std::nullopt;
+        return m_save(in.state, *in.current, decision.object, in.nowMs);
+    }
+
+    /// A full store must still accept the deletion.
+    Task<> save(store::WriteRequest request, Key key)
+    {
+        const auto saved = co_await store::write(m_store, request);
+        if (!saved && saved.error().code != code::noSpace && saved.error().code != code::limit)
+            co_return fail(saved.error());
+        if (!saved)
+            qCWarning(lcNode).noquote()
+                << storage::pathOf(key) << "is not kept in the trash:" << saved.error().text();
+        co_return {};
+    }
+
     Task<quint64> lockAllocations()
     {
         const auto request = store::createRequest(kAllocationLock, {}, kAllocationLockSeconds);
@@ -276,6 +298,8 @@ private:
                 lock.index = *index;
                 continue;
             }
+            if (const auto saving = writes ? savingOf(in, *decision, intent) : std::nullopt)
+                QD_CO_TRY(co_await save(*saving, key));
             if (writes) {
                 const auto index = co_await send(*request);
                 if (index || !isLostRace(index.error()))
@@ -294,6 +318,7 @@ private:
     Cache &m_cache;
     const Clock &m_clock;
     std::function<Task<>()> m_prepare;
+    SaveObject m_save;
     SeededRandom m_random{SystemRandom().next()};
     Taken m_taken;
     QObject m_receiver;
@@ -301,10 +326,11 @@ private:
 
 } // namespace
 
-std::unique_ptr<Api>
-start(store::StoreClient &store, Cache &cache, const Clock &clock, std::function<Task<>()> prepare)
+std::unique_ptr<Api> start(
+    store::StoreClient &store, Cache &cache, const Clock &clock, std::function<Task<>()> prepare,
+    SaveObject save)
 {
-    return std::make_unique<Registry>(store, cache, clock, std::move(prepare));
+    return std::make_unique<Registry>(store, cache, clock, std::move(prepare), save);
 }
 
 } // namespace qd::kube::registry

@@ -7,10 +7,15 @@
 
 namespace qd::kube::registry {
 
+/// The write that saves an object before a client or a controller changes it to `next`, if one is
+/// needed.
+using SaveObject = std::optional<store::WriteRequest> (*)(
+    const State &state, const Object &current, const QJsonObject &next, qint64 nowMs);
+
 /// The API's writes, on the store. The arguments must outlive the result. Api::activate() runs
 /// `prepare` before it creates any object.
 std::unique_ptr<Api> start(
     store::StoreClient &store, Cache &cache, const Clock &clock,
-    std::function<Task<>()> prepare = {});
+    std::function<Task<>()> prepare = {}, SaveObject save = nullptr);
 
 } // namespace qd::kube::registry

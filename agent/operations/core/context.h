@@ -29,6 +29,9 @@ class NodePods;
 namespace qd::node {
 struct Config;
 }
+namespace qd::trash {
+class NodeTrash;
+}
 
 namespace qd::operations {
 
@@ -56,6 +59,7 @@ struct Context {
     std::function<store::StoreImage()> saveStore; ///< secrets stay encrypted; empty on a worker
     kube::NodeView &view;
     kube::kubelet::NodePods &kubelet;
+    trash::NodeTrash &trash;
     NodeFigures figures = {};
 };
 

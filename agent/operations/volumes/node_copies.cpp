@@ -2,8 +2,10 @@
 #include "agent/operations/volumes/node_copies.h"
 
 #include "agent/containers/native/blocking.h"
+#include "agent/host/trash/node_trash.h"
 #include "agent/kube/core/local_pods.h"
 #include "agent/kube/kubelet/engine/claimed_volume.h"
+#include "agent/kube/kubelet/volume_reclaimer.h"
 #include "agent/operations/volumes/assignment.h"
 #include "agent/operations/volumes/rsync.h"
 #include "agent/operations/volumes/tunnel.h"
@@ -50,6 +52,7 @@ public:
     explicit NodeCopies(const operations::Context &context)
         : m_kube(context.kubernetes)
         , m_pods(context.pods)
+        , m_trash(context.trash)
         , m_stateDirectory(context.agent.workloads.stateDirectory)
         , m_runDirectory(context.agent.workloads.runDirectory)
     {
@@ -201,11 +204,18 @@ private:
     Task<> remove(api::VolumeCopy copy)
     {
         QD_CO_TRY_ASSIGN(paths, pathsOf(copy));
-        co_return co_await inWorker(fileWorkers(), nativeruntime::removeTree, paths->fenced);
+        // A voter of version 0.2 sends no description.
+        trash::Item item{
+            .reason = trash::reason::kPruned, .name = "default/" + copy.name, .volume = copy.name};
+        if (const ObjectPtr volume = m_kube.state().find({kinds::kVolume, {}, copy.name}))
+            item = kubelet::trashItemOf(*volume, item.reason);
+        item = trash::kItemFormat.decode<trash::Item>(copy.description).value_or(item);
+        co_return co_await m_trash.put(paths->fenced, item);
     }
 
     Context m_kube;
     const LocalPods *m_pods;
+    trash::NodeTrash &m_trash;
     QString m_stateDirectory;
     QString m_runDirectory;
     TaskHandle m_sweep;

@@ -3,6 +3,7 @@
 
 #include "agent/cluster/control/event_sink.h"
 #include "agent/cluster/control/peers.h"
+#include "agent/kube/kubelet/volume_reclaimer.h"
 #include "agent/operations/volumes/assignment.h"
 #include "shared/protocol/api/methods/volumes.h"
 
@@ -10,9 +11,6 @@ namespace qd::volumes {
 
 using namespace kube;
 
-namespace {
-
-/// Empty if the machine is not in the cluster.
 QString nodeNameOfMachine(const State &state, const QString &machineId)
 {
     for (const auto &[key, node] : state.all(Kind::Node)) {
@@ -21,8 +19,6 @@ QString nodeNameOfMachine(const State &state, const QString &machineId)
     }
     return {};
 }
-
-} // namespace
 
 QString fencedLocation(const QString &volume, const kinds::VolumeCopy &copy)
 {
@@ -74,7 +70,7 @@ Task<> OldCopies::settle(ObjectPtr volume, kinds::OldCopy old)
     if (old.fate == Fate::Redundant && reachableNode(state, kinds::managingNodeOf(*volume))) {
         QD_CO_TRY_ASSIGN(isSpare, co_await hasCurrentCopy(volume));
         if (*isSpare)
-            co_return co_await discard(volume, old.copy);
+            co_return co_await discard(volume, old.copy, trash::reason::kMoved);
     }
     QD_CO_TRY(co_await setFate(volume, old.copy, Fate::Fenced));
     m_context.agent.events.record(
@@ -100,7 +96,7 @@ Task<api::Items<QString>> OldCopies::prune(QString name)
             co_return fail(
                 code::conflict, "The fenced copies are kept: the current one on " +
                                     place.current.node + " is missing or unavailable");
-        QD_CO_TRY(co_await discard(*volume, old.copy));
+        QD_CO_TRY(co_await discard(*volume, old.copy, trash::reason::kPruned));
         deleted.items.append(fencedLocation((*volume)->key.name, old.copy));
         m_context.agent.events.record(
             {.kind = "volume.pruned",
@@ -121,9 +117,10 @@ Task<bool> OldCopies::hasCurrentCopy(ObjectPtr volume)
     co_return co_await call(api::kNodeVolumeFind.name, volume, current);
 }
 
-Task<> OldCopies::discard(ObjectPtr volume, Copy copy)
+Task<> OldCopies::discard(ObjectPtr volume, Copy copy, QString reason)
 {
-    QD_CO_TRY(co_await call(api::kNodeVolumeDelete.name, volume, copy));
+    const QByteArray description = trash::kItemFormat.encode(kubelet::trashItemOf(*volume, reason));
+    QD_CO_TRY(co_await call(api::kNodeVolumeDelete.name, volume, copy, description));
     co_return co_await setFate(volume, copy, std::nullopt);
 }
 
@@ -139,9 +136,9 @@ Task<> OldCopies::setFate(ObjectPtr volume, Copy copy, std::optional<Fate> fate)
     co_return {};
 }
 
-Task<bool> OldCopies::call(const char *method, ObjectPtr volume, Copy copy)
+Task<bool> OldCopies::call(const char *method, ObjectPtr volume, Copy copy, QByteArray description)
 {
-    const QCborMap request = api::toMap(api::VolumeCopy{volume->key.name, copy.id});
+    const QCborMap request = api::toMap(api::VolumeCopy{volume->key.name, copy.id, description});
     const auto reply = co_await control::decodeReply<api::VolumeCopyFound>(control::callPeer(
         &m_context.agent.links, copy.machineId, method, request, control::kNoDeadline));
     if (!reply)

@@ -8,6 +8,8 @@
 
 namespace qd::volumes {
 
+/// Empty if the machine is not in the cluster.
+QString nodeNameOfMachine(const kube::State &state, const QString &machineId);
 /// "NODE:DIRECTORY" of a copy that has been set aside.
 QString fencedLocation(const QString &volume, const kube::kinds::VolumeCopy &copy);
 
@@ -27,11 +29,12 @@ private:
     Task<bool> step();
     Task<> settle(kube::ObjectPtr volume, kube::kinds::OldCopy old);
     Task<bool> hasCurrentCopy(kube::ObjectPtr volume);
-    Task<> discard(kube::ObjectPtr volume, Copy copy);
+    Task<> discard(kube::ObjectPtr volume, Copy copy, QString reason);
     /// Without a fate, the copy is forgotten.
     Task<> setFate(kube::ObjectPtr volume, Copy copy, std::optional<Fate> fate);
     /// Calls the copy's node. True if it replies that the copy exists.
-    Task<bool> call(const char *method, kube::ObjectPtr volume, Copy copy);
+    Task<bool>
+    call(const char *method, kube::ObjectPtr volume, Copy copy, QByteArray description = {});
 
     operations::Context m_context;
     kube::LeaderLoop m_loop;

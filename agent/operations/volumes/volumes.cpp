@@ -1,10 +1,16 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/operations/volumes/volumes.h"
 
+#include "agent/cluster/control/interfaces.h"
 #include "agent/operations/volumes/assignment.h"
+#include "agent/operations/volumes/engine/usage_report.h"
 #include "agent/operations/volumes/mover.h"
 #include "agent/operations/volumes/node_copies.h"
 #include "agent/operations/volumes/old_copies.h"
+#include "agent/operations/volumes/usage_meter.h"
+#include "agent/store/client/key_mirror.h"
+#include "shared/base/string_utils.h"
+#include "shared/formats/kube/quantity.h"
 #include "shared/net/rpc/serve.h"
 #include "shared/protocol/api/methods/volumes.h"
 #include "shared/protocol/health/problems.h"
@@ -30,7 +36,10 @@ RowState stateOf(const kinds::VolumePlace &place)
     return place.request || !place.note.isEmpty() ? RowState::Waiting : RowState::Ready;
 }
 
-LocalVolume rowOf(const State &state, const Object &volume)
+/// The usage on each member of the cluster, by machine ID.
+using Members = QHash<QString, UsageReport>;
+
+LocalVolume rowOf(const State &state, const Object &volume, const Members &members)
 {
     const auto place = kinds::VolumePlace::of(volume.json);
     const Key claim = kinds::claimKeyOf(volume);
@@ -47,10 +56,15 @@ LocalVolume rowOf(const State &state, const Object &volume)
     if (!node || scheduling::machineIdOf(node->json) != place.current.machineId) {
         row.state = RowState::Unavailable;
         row.message = row.nodeName + (node ? " is another machine now" : " is unavailable");
+    } else if (!members.contains(place.current.machineId)) { // its Node object goes later
+        row.state = RowState::Unavailable;
+        row.message = row.nodeName + " has been removed from the cluster";
     } else if (place.isNewerFormat) {
         row.state = RowState::Blocked;
         row.message = "this release cannot read its record of moves";
     }
+    if (row.state != RowState::Unavailable)
+        row.usedBytes = members.value(place.current.machineId).bytesOf(row.name);
     for (const kinds::OldCopy &old : place.old) {
         if (old.fate == kinds::OldCopy::Fate::Fenced)
             row.fenced.append(fencedLocation(row.name, old.copy));
@@ -58,15 +72,36 @@ LocalVolume rowOf(const State &state, const Object &volume)
     return row;
 }
 
+/// A deleted claim remains while a pod uses it, and takes its volume along when that pod ends.
+QList<HealthProblem> deletedClaims(const State &state)
+{
+    QList<HealthProblem> found;
+    for (const auto &[key, claim] : state.all(kinds::kClaim)) {
+        const ObjectPtr volume = claim->deleting ? kinds::boundVolumeOf(state, *claim) : nullptr;
+        if (!volume)
+            continue;
+        const Objects pods = kinds::podsOfVolume(state, *volume);
+        const auto user = std::ranges::find(pods, false, &Object::deleting);
+        const QString name = key.ns + u'/' + key.name;
+        if (user != pods.end())
+            found += health::problemOf(
+                "volume.deleted", HealthProblem::Severity::Error, {name, name},
+                "The volume is released when pod " + (*user)->key.name + " ends");
+    }
+    return found;
+}
+
 class NodeVolumes : public operations::Feature {
 public:
     explicit NodeVolumes(const operations::Context &context)
         : m_copies(serveNodeCopies(context))
+        , m_meter(context)
     {
     }
 
 private:
     control::Feature m_copies;
+    UsageMeter m_meter;
 };
 
 /// What a voter adds: the operators' methods, the reports, and the leader's work.
@@ -75,6 +110,8 @@ public:
     explicit ClusterVolumes(const operations::Context &context)
         : NodeVolumes(context)
         , m_kube(context.kubernetes)
+        , m_store(context.agent.store)
+        , m_membership(context.agent.membership)
         , m_leadership(context.leadership)
         , m_mover(context)
         , m_oldCopies(context)
@@ -97,15 +134,24 @@ public:
             if (change.kind() == kinds::kVolume || change.kind() == Kind::Node)
                 m_refresh.schedule();
         });
+        m_usageMirror.start();
         m_rows.assign(rows());
     }
 
     QList<HealthProblem> problems() const override
     {
         using Severity = HealthProblem::Severity;
-        QList<HealthProblem> found;
-        for (const LocalVolume &row : reportedRows()) {
+        // The controllers have no leader until the lease of a lost or removed one has expired.
+        if (!m_store.isLeader())
+            return {};
+        QList<HealthProblem> found = deletedClaims(m_kube.state());
+        for (const LocalVolume &row : rows()) {
             const health::Subject subject{row.name, row.name};
+            if (row.usedBytes > unitsOf(row.capacity))
+                found += health::problemOf(
+                    "volume.usage", Severity::Warning,
+                    {row.name, row.claim.isEmpty() ? row.name : row.claim},
+                    formatSize(row.usedBytes) + " of " + row.capacity + " used on " + row.nodeName);
             if (row.state == RowState::Unavailable)
                 found += health::problemOf("volume.lost", Severity::Error, subject, row.message);
             else if (row.state == RowState::Blocked)
@@ -134,17 +180,42 @@ public:
                  "Outdated copies that are kept aside.",
                  double(row.fenced.size()),
                  {{"volume", row.name}}});
+            if (row.usedBytes >= 0)
+                all.append(
+                    {"quarterdeck_volume_used_bytes",
+                     "The disk space that a volume takes.",
+                     double(row.usedBytes),
+                     {{"volume", row.name}, {"claim", row.claim}}});
         }
         return all;
     }
 
 private:
+    Members members() const
+    {
+        Members all;
+        if (!m_kube.state().all(kinds::kVolume).empty()) {
+            for (const control::Member &member : m_membership.members())
+                all.insert(member.nodeId, m_usage.value(usageKey(member.nodeId)));
+        }
+        return all;
+    }
+
+    void noteUsage(const store::Node &node)
+    {
+        // An unreadable report leaves the usage unknown.
+        if (node.key == usageKey(node.key.section(u'/', -2, -2)))
+            m_usage[node.key] =
+                kUsageFormat.decode<UsageReport>(node.value).value_or(UsageReport());
+    }
+
     QList<LocalVolume> rows() const
     {
+        const Members current = members();
         QList<LocalVolume> all;
         for (const auto &entry : m_kube.state().all(kinds::kVolume)) {
             if (!kinds::managingNodeOf(*entry.second).isEmpty())
-                all.append(rowOf(m_kube.state(), *entry.second));
+                all.append(rowOf(m_kube.state(), *entry.second, current));
         }
         return all;
     }
@@ -162,7 +233,7 @@ private:
         QD_CO_TRY_ASSIGN(
             written, co_await m_kube.api.mutate((*volume)->key, (*volume)->uid, mutation));
         m_rows.assign(rows()); // the caller may subscribe next
-        co_return rowOf(m_kube.state(), **written);
+        co_return rowOf(m_kube.state(), **written, members());
     }
 
     Task<LocalVolume> move(const api::VolumeMove &request)
@@ -196,11 +267,19 @@ private:
     }
 
     Context m_kube;
+    store::StoreClient &m_store;
+    const control::Membership &m_membership;
     const Leadership &m_leadership;
     Mover m_mover;
     OldCopies m_oldCopies;
     rpc::Collection<LocalVolume> m_rows{&LocalVolume::name};
     SingleShotTimer m_refresh{[this] { m_rows.assign(rows()); }};
+    QHash<QString, UsageReport> m_usage; ///< by key
+    store::KeyMirror m_usageMirror{
+        m_store,
+        operations::kNodeRoot,
+        {[this](const store::Node &node) { noteUsage(node); },
+         [this](const QString &key) { m_usage.remove(key); }, [this] { m_refresh.schedule(); }}};
 };
 
 } // namespace

@@ -76,7 +76,7 @@ class VolumeCase(KubeCase):
     def wait_no_spare_copies(self):
         root = Path(self.cluster.dir)
         wait_for(lambda: len(list(root.glob("node-*/state/kube/volumes/pvc-*"))) == 2
-                 and not list(root.glob("node-*/state/kube/volumes/.*/*")), 30, "one copy of each volume")
+                 and not list(root.glob("node-*/state/kube/volumes/.*/pvc-*")), 30, "one copy of each volume")
 
     def move(self, number, *flags, check=True):
         return self.cluster.ctl("volume", "move", DATA, "--to", f"node-{number}", *flags, check=check)
@@ -140,6 +140,8 @@ class Moves(VolumeCase):
         self.assertEqual((new / "sparse").stat().st_size, 8 << 20)
         self.assertLess((new / "sparse").stat().st_blocks, 100)
         (new / "sparse").unlink()
+        wait_for(lambda: ("copy", DATA) in [(row["kind"], row["name"]) for row in self.cluster.items("trash", "list")],
+                 20, "the source's copy is in the trash")
         wait_for(lambda: "has moved to" in self.cluster.ctl("events").stdout, 20, "an event")
 
     @proves()

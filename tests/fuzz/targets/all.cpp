@@ -48,6 +48,7 @@ std::vector<Target> targets()
         podStreamTarget(),
         raftMessageTarget(),
         rebootTicketTarget(),
+        trashRecordTarget(),
         releaseHeaderTarget(),
         releaseDeltaTarget(),
         replInputTarget(),

@@ -2,6 +2,7 @@
 #include "agent/node/workers/engine/write_policy.h"
 
 #include "agent/fleet/engine/documents.h"
+#include "agent/host/trash/engine/items.h"
 #include "agent/kube/core/settings.h"
 #include "agent/kube/core/static_pod.h"
 #include "agent/kube/core/storage.h"
@@ -11,6 +12,7 @@
 #include "agent/network/overlay/engine/lease.h"
 #include "agent/node/events/engine/segment.h"
 #include "agent/node/events/log_writer.h"
+#include "agent/operations/volumes/engine/usage_report.h"
 #include "agent/store/v2/tree.h"
 #include "agent/update/lock/semaphore.h"
 #include "agent/update/reboot/engine/ticket.h"
@@ -114,6 +116,7 @@ private:
     bool allowsFleetKey(const QStringList &path);
     bool allowsRebootDrain();
     bool allowsSemaphore();
+    bool allowsTrashItem() const;
     bool isOwnLease(const network::LeaseHolder &holder) const;
     bool allowsSubnetLease(const network::Subnet &subnet);
     bool isInRange(const network::Subnet &subnet) const;
@@ -154,6 +157,10 @@ bool WriteCheck::isAllowed()
         return fits(update::kMaxTicketBytes);
     if (key == kNetworkRecords + u'/' + m_id)
         return fits(kMaxRecordBytes);
+    if (key == volumes::usageKey(m_id))
+        return fits(volumes::kUsageFormat.maxBytes);
+    if (pathBelow(trash::itemDirectory(m_id), key).size() == 1)
+        return m_isDelete || allowsTrashItem();
     if (const auto group = update::groupOf(key))
         return key == update::semaphoreKey(*group) && allowsSemaphore();
     if (const QStringList path = pathBelow(kSubnetDirectory, key); path.size() == 1) {
@@ -318,6 +325,15 @@ bool WriteCheck::allowsSemaphore()
                                      : update::withHolder(semaphore, m_id);
     });
     return after && m_request.value == update::toJson(*after);
+}
+
+/// The margin is for the items that arrive before the worker removes its surplus.
+bool WriteCheck::allowsTrashItem() const
+{
+    const QString prefix = trash::itemDirectory(m_id) + u'/';
+    return hasTtl(trash::kRetentionSeconds) && trash::decodeItem(m_request.value) &&
+           m_views.withPrefix(prefix).size() + pendingWithPrefix(prefix).size() <
+               2 * trash::kMaxItems;
 }
 
 bool WriteCheck::isOwnLease(const network::LeaseHolder &holder) const

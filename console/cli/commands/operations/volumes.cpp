@@ -3,6 +3,7 @@
 #include "console/cli/core/confirm.h"
 #include "console/cli/core/live_rows.h"
 #include "console/cli/core/workload_output.h"
+#include "shared/base/string_utils.h"
 #include "shared/base/visible.h"
 
 #include <QMetaEnum>
@@ -25,13 +26,13 @@ bool isVolumeStuck(const LocalVolume &volume)
 
 void printVolumes(Output &out, const QList<LocalVolume> &volumes)
 {
-    Table table({"VOLUME", "CLAIM", "CAPACITY", "NODE", "STATE", "TARGET", "MESSAGE"});
+    Table table({"VOLUME", "CLAIM", "CAPACITY", "NODE", "STATE", "TARGET", "MESSAGE", "USED"});
     for (const LocalVolume &volume : volumes) {
         const Tone tone = volume.state == VolumeState::Ready ? Tone::Good : Tone::Warning;
         table.add(
             {volume.name, volume.claim, volume.capacity, volume.nodeName,
              Cell(volumeStateText(volume), isVolumeStuck(volume) ? Tone::Bad : tone), volume.target,
-             volume.message});
+             volume.message, volume.usedBytes < 0 ? QString() : formatSize(volume.usedBytes)});
     }
     table.print(out);
     for (const LocalVolume &volume : volumes) {
@@ -126,7 +127,7 @@ QList<Applet> volumeApplets()
     const Argument volume{"VOLUME", "the volume's name, or its claim as NAMESPACE/NAME"};
     return {
         {.words = {"volume", "list"},
-         .summary = "List the local volumes, their moves and their fenced copies.",
+         .summary = "List the local volumes, their usage, moves and fenced copies.",
          .examples = {"qdctl volume list"},
          .run = listVolumes},
         {.words = {"volume", "move"},
@@ -146,7 +147,7 @@ QList<Applet> volumeApplets()
          .examples = {"qdctl volume cancel default/data-notes-0"},
          .run = cancelVolumeMove},
         {.words = {"volume", "prune"},
-         .summary = "Delete the fenced copies of a volume.",
+         .summary = "Move the fenced copies of a volume to the trash.",
          .arguments = {volume},
          .options = {{"yes", {}, "do not ask for confirmation", QLatin1Char('y')}},
          .examples = {"qdctl volume prune default/data-notes-0"},

@@ -17,7 +17,8 @@ struct VolumeMove {
 struct VolumeCopy {
     QString name;
     QString copy; ///< its ID; empty for the directory that the volume was created with
-    QD_FIELDS(name, copy)
+    QByteArray description = {}; ///< for nodevolume.delete: its record in the trash
+    QD_FIELDS(name, copy, description)
 };
 
 struct VolumeCopyFound {
@@ -41,7 +42,8 @@ inline constexpr Method<VolumeMove, LocalVolume> kVolumeMove{
 inline constexpr Method<Name, void> kVolumeCancel{
     "volume.cancel", Access::Operator, "Cancel the requested move of a volume."};
 inline constexpr Method<Name, Items<QString>> kVolumePrune{
-    "volume.prune", Access::Admin, "Delete the fenced copies of a volume, and list them."};
+    "volume.prune", Access::Admin,
+    "Move the fenced copies of a volume to the trash, and list them."};
 
 inline constexpr Method<VolumeTransfer, RawBytes> kNodeVolumeReceive{
     "nodevolume.receive", Access::Node, "Write a copy of a moving volume, with rsync."};
@@ -52,6 +54,6 @@ inline constexpr Method<VolumeCopy, VolumeCopyFound> kNodeVolumeFind{
 inline constexpr Method<VolumeCopy, VolumeCopyFound> kNodeVolumeFence{
     "nodevolume.fence", Access::Node, "Set an outdated copy aside."};
 inline constexpr Method<VolumeCopy, void> kNodeVolumeDelete{
-    "nodevolume.delete", Access::Node, "Delete a copy that has been set aside."};
+    "nodevolume.delete", Access::Node, "Move a copy that has been set aside to the trash."};
 
 } // namespace qd::api

@@ -301,6 +301,23 @@ private Q_SLOTS:
         QCOMPARE(cluster.verdict(), "");
     }
 
+    void aPodWithADeletedClaimStopsOnlyByForce()
+    {
+        Cluster cluster;
+        cluster.addUser("db");
+        cluster.set(
+            {kinds::kClaim, "default", "data"}, "metadata.deletionTimestamp", formatTime(0));
+        const ObjectPtr node = cluster.state.find(Cluster::nodeKey("a"));
+        for (const bool movesVolumes : {false, true}) {
+            const auto step = nodes::planDrain(cluster.state, *node, 1, false, movesVolumes).at(0);
+            QVERIFY(!step.evictsNow);
+            QCOMPARE(step.move.state, UnitMove::State::Blocked);
+        }
+        QVERIFY(nodes::planDrain(cluster.state, *node, 1, true, false).at(0).evictsNow);
+        QVERIFY(nodes::volumesToDrain(cluster.state, "a") == Objects{cluster.volume("wal")});
+        QVERIFY(cluster.verdict().contains("qdctl trash restore default/data"));
+    }
+
     void anUnknownRecordIsHeldAndLeftAlone()
     {
         Cluster cluster;

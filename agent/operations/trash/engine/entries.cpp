@@ -1,0 +1,255 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/operations/trash/engine/entries.h"
+
+#include "agent/kube/kinds/storage.h"
+#include "agent/operations/saved_objects/engine/manifests.h"
+
+#include <QSet>
+
+namespace qd::trash {
+
+using namespace kube;
+
+namespace {
+
+constexpr qsizetype kMaxListed = 20;
+
+bool isClaimRecord(const Deleted &record)
+{
+    return record.key.kind == kinds::kClaim;
+}
+
+QString qualifiedNameOf(const Key &key)
+{
+    return key.ns.isEmpty() ? key.name : key.ns + u'/' + key.name;
+}
+
+Entry entryOf(const QList<Deleted> &records)
+{
+    const Deleted &first = records.first();
+    Entry entry{
+        entryIdOf(first.uid), "objects", qualifiedNameOf(first.key), first.deletedMs, records};
+    const auto workload = std::ranges::find_if(records, [](const Deleted &each) {
+        return saved_objects::phaseOf(each.key.kind) == saved_objects::Phase::Workloads;
+    });
+    const auto claim = std::ranges::find_if(records, isClaimRecord);
+    if (!first.namespaceUid.isEmpty()) {
+        entry.namespaceUid = first.namespaceUid;
+        entry.id = entryIdOf(first.namespaceUid);
+        entry.kind = "namespace";
+        entry.name = first.key.ns.isEmpty() ? first.key.name : first.key.ns;
+    } else if (workload != records.end()) {
+        entry.kind = "application";
+        entry.name =
+            first.application.isEmpty() ? qualifiedNameOf(workload->key) : first.application;
+    } else if (claim != records.end()) {
+        entry.kind = "claim";
+        entry.name = qualifiedNameOf(claim->key);
+    }
+    return entry;
+}
+
+/// Collects records from the newest to the oldest.
+struct Group {
+    QList<Deleted> records;
+    QSet<QString> paths;
+    qint64 earliestMs = 0;
+
+    bool accepts(const Deleted &record) const
+    {
+        return earliestMs - record.deletedMs <= kMaxGapMs && !paths.contains(record.path);
+    }
+};
+
+std::deque<Group> groupsOf(QList<Deleted> records)
+{
+    std::ranges::stable_sort(records, std::greater(), &Deleted::deletedMs);
+    std::deque<Group> groups;
+    QHash<QString, Group *> open;       // by namespace UID, application or namespace
+    QHash<QString, Group *> namespaces; // by name
+    for (const Deleted &record : std::as_const(records)) {
+        // `kubectl delete -f` may reach a namespace after its contents.
+        if (Group *const whole = namespaces.value(record.key.ns);
+            whole && record.namespaceUid.isEmpty() && whole->accepts(record)) {
+            whole->records.append(record);
+            whole->paths.insert(record.path);
+            continue;
+        }
+        Group *&group = open
+            [!record.namespaceUid.isEmpty()  ? record.namespaceUid
+             : !record.application.isEmpty() ? record.application
+                                             : record.key.ns + u'/'];
+        if (!group || (record.namespaceUid.isEmpty() && !group->accepts(record)))
+            group = &groups.emplace_back();
+        group->records.prepend(record);
+        group->paths.insert(record.path);
+        group->earliestMs = record.deletedMs;
+        if (record.key.kind == Kind::Namespace)
+            namespaces.insert(record.key.name, group);
+    }
+    return groups;
+}
+
+void addItems(QList<Entry> &entries, const Contents &contents)
+{
+    QHash<QString, qsizetype> byUid;
+    for (qsizetype i = 0; i < entries.size(); ++i) {
+        for (const Deleted &record : entries.at(i).objects)
+            byUid.insert(record.uid, i);
+    }
+    for (const NodeItem &each : contents.items) {
+        const Item &item = each.item;
+        const QString kind = item.reason == reason::kDeleted     ? "claim"
+                             : item.reason == reason::kContainer ? "container"
+                                                                 : "copy";
+        if (item.reason == reason::kDeleted && byUid.contains(item.claimUid))
+            entries[byUid.value(item.claimUid)].items.append(each);
+        else
+            entries.append({item.id, kind, item.name, item.deletedMs, {}, {each}});
+    }
+}
+
+/// 0 if the word does not name the entry. An old copy, or objects without a workload, are meant
+/// only if nothing else has the name.
+int matchOf(const Entry &entry, const QString &word)
+{
+    const bool hasClaim = std::ranges::any_of(entry.objects, [&](const Deleted &record) {
+        return isClaimRecord(record) && qualifiedNameOf(record.key) == word;
+    });
+    if (entry.id == word)
+        return 3;
+    if (entry.name != word && !hasClaim)
+        return 0;
+    return entry.kind == u"copy" || entry.kind == u"objects" ? 1 : 2;
+}
+
+/// Its share of the limits, as bytes.
+qsizetype costOf(const Entry &entry)
+{
+    qsizetype cost = 0;
+    for (const Deleted &record : entry.objects)
+        cost += std::max(record.bytes, kMaxStoredBytes / kMaxStoredObjects);
+    return cost;
+}
+
+} // namespace
+
+QString entryIdOf(const QString &uid)
+{
+    return uid.right(12);
+}
+
+QList<Entry> entriesOf(const State &state, const Contents &contents)
+{
+    QList<Deleted> records;
+    for (const Deleted &record : contents.objects) {
+        const ObjectPtr live = state.find(record.key);
+        if (!live || live->uid != record.uid || live->deleting) // or the deletion has failed
+            records.append(record);
+    }
+    QList<Entry> entries;
+    for (const Group &group : groupsOf(records)) {
+        const Entry entry = entryOf(group.records);
+        if (entry.kind == u"claim" && std::ranges::all_of(group.records, isClaimRecord)) {
+            for (const Deleted &record : group.records)
+                entries.append(entryOf({record}));
+        } else {
+            entries.append(entry);
+        }
+    }
+    addItems(entries, contents);
+    std::ranges::stable_sort(entries, std::greater(), &Entry::deletedMs);
+    return entries;
+}
+
+TrashEntry rowOf(const State &state, const Entry &entry, const NodeNames &nodes)
+{
+    const auto deleted = QDateTime::fromMSecsSinceEpoch(entry.deletedMs, Qt::UTC);
+    TrashEntry row{
+        .id = entry.id,
+        .kind = entry.kind,
+        .name = entry.name,
+        .state = "ready",
+        .deleted = deleted,
+        .expires = deleted.addSecs(kRetentionSeconds),
+        .objectCount = int(entry.objects.size())};
+    QSet<QString> withData;
+    for (const auto &[machineId, item] : entry.items) {
+        withData.insert(item.claimUid);
+        row.bytes += std::max<qint64>(item.bytes, 0);
+        if (row.directories.size() < kMaxListed)
+            row.directories += nodes.value(machineId) + u':' + locationOf(item);
+        if (entry.kind == u"copy")
+            row.message = item.reason == reason::kMoved ? "left by a move" : "a fenced copy";
+    }
+    for (const Deleted &record : entry.objects) {
+        if (row.objects.size() < kMaxListed)
+            row.objects += saved_objects::describe(record.key);
+        const ObjectPtr live = state.find(record.key);
+        const bool lacksData =
+            record.isReclaimed && record.isUsed && !withData.contains(record.uid);
+        if (lacksData && !state.find({kinds::kVolume, {}, record.volume})) {
+            row.state = "incomplete";
+            row.message = "the data of " + record.key.name + " is not in the trash";
+        } else if (row.state == u"ready" && (lacksData || (live && live->uid == record.uid))) {
+            row.state = "deleting";
+        }
+    }
+    return row;
+}
+
+Result<Entry> findEntry(const QList<Entry> &entries, const QString &word)
+{
+    std::map<int, QList<Entry>> matches;
+    for (const Entry &entry : entries) {
+        if (const int match = matchOf(entry, word); match > 0)
+            matches[match].append(entry);
+    }
+    if (matches.empty())
+        return fail(code::notFound, "The trash has no \"" + word + "\"; see qdctl trash list");
+    const QList<Entry> &best = matches.rbegin()->second;
+    if (best.size() == 1)
+        return best.first();
+    QStringList choices;
+    for (const Entry &entry : best.mid(0, kMaxListed))
+        choices += entry.id + " (deleted " + formatTime(entry.deletedMs) + u')';
+    return fail(
+        code::conflict,
+        "The trash has " + word + " several times; name one by its ID: " + choices.join(u", "));
+}
+
+QList<Entry> surplusEntries(const QList<Entry> &entries)
+{
+    struct Share {
+        qsizetype cost = 0;
+        QList<Entry> entries; ///< the last goes first
+    };
+    std::map<QString, Share> shares;
+    qsizetype total = 0;
+    for (const bool hasVolumes : {true, false}) {
+        for (const Entry &entry : entries) {
+            if (entry.objects.isEmpty() ||
+                hasVolumes != std::ranges::any_of(entry.objects, isClaimRecord))
+                continue;
+            // Those who may delete namespaces share one part, or a churn of them would displace
+            // all.
+            const bool isShared = entry.kind == u"namespace" && !hasVolumes;
+            Share &share = shares[isShared ? QString() : entry.objects.last().key.ns];
+            share.entries.append(entry);
+            share.cost += costOf(entry);
+            total += costOf(entry);
+        }
+    }
+    QList<Entry> surplus;
+    while (total > kMaxStoredBytes) {
+        const auto cost = [](const auto &each) { return each.second.cost; };
+        Share &largest = std::ranges::max_element(shares, {}, cost)->second;
+        Q_ASSERT(!largest.entries.isEmpty());
+        surplus.append(largest.entries.takeLast());
+        largest.cost -= costOf(surplus.last());
+        total -= costOf(surplus.last());
+    }
+    return surplus;
+}
+
+} // namespace qd::trash

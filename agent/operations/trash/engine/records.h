@@ -1,0 +1,91 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "agent/host/trash/engine/items.h"
+#include "agent/kube/core/state.h"
+#include "agent/operations/core/keys.h"
+#include "agent/store/client/store_client.h"
+
+/// What the trash keeps in the store. Every key expires after kRetentionSeconds.
+namespace qd::trash {
+
+/// Below it, by UID: a line with a Deletion, and then the object as the registry stores it.
+inline const QString kObjectRoot = operations::kSecretRoot + QStringLiteral("/trash");
+/// Below it, by the entry's ID: a Restore.
+inline const QString kRestoreRoot = operations::kVoterRoot + QStringLiteral("/trash");
+inline constexpr api::RecordFormat kFormat{"the trash", 1, 4 << 20};
+
+/// What is stored about a deleted object.
+struct Deletion {
+    QString path; ///< its key in the store
+    QString uid;
+    qint64 deletedMs = 0;
+    QString application = {};  ///< "NAMESPACE/NAME"
+    QString namespaceUid = {}; ///< set if it is a namespace, or was deleted with one
+    QStringList owners = {};   ///< UIDs
+    QStringList needs = {};    ///< the paths of what it uses; a final '#' stands for any ordinal
+    QString volume = {};       ///< of a bound claim
+    bool isReclaimed = false;  ///< that volume's directory goes to its node's trash
+    bool isUsed = false;       ///< a pod has run with it; otherwise it may have no directory
+    QD_FIELDS(
+        path, uid, deletedMs, application, namespaceUid, owners, needs, volume, isReclaimed, isUsed)
+};
+
+struct Deleted : Deletion {
+    kube::Key key = {};
+    qsizetype bytes = 0; ///< of the whole value
+};
+
+/// The write that saves `current` before the registry changes it to `next`. Empty unless that
+/// begins the deletion of something that is worth restoring.
+std::optional<store::WriteRequest> recordDeletion(
+    const kube::State &state, const kube::Object &current, const QJsonObject &next, qint64 nowMs);
+Result<Deleted> decodeDeleted(const QByteArray &value);
+Result<kube::ObjectPtr> decodeObject(const QByteArray &value);
+
+/// A directory in the trash of a node.
+struct NodeItem {
+    QString machineId;
+    Item item;
+    QD_FIELDS(machineId, item)
+};
+
+/// A requested restore, and how far it has come.
+struct Restore {
+    /// In this order. Each step can be repeated.
+    enum Step { Plan, Volumes, Objects, CleanUp, Done, Failed };
+
+    QString name;
+    bool replace = false;
+    bool partial = false;
+    QString namespaceUid = {}; ///< includes the objects that its deletion has yet to reach
+    QStringList objects = {};  ///< UIDs
+    QList<NodeItem> items = {};
+    QStringList emptyClaims = {}; ///< the UIDs of those that get a new volume
+    QStringList replacing = {};   ///< the IDs of the items that go to an existing claim
+    int step = Plan;
+    bool hasBegun = false; ///< it has passed Plan, and so may have changed something
+    QString message = {};  ///< why it waits or has failed
+    QStringList restored = {};
+    QStringList notes = {};
+    QD_FIELDS(
+        name, replace, partial, namespaceUid, objects, items, emptyClaims, replacing, step,
+        hasBegun, message, restored, notes)
+
+    bool isRunning() const { return step < Done; }
+};
+
+struct StoredRestore : Restore {
+    quint64 index = 0; ///< of its key
+};
+
+struct Contents {
+    QMap<QString, Deleted> objects;        ///< by UID
+    QMap<QString, NodeItem> items;         ///< by key
+    QMap<QString, StoredRestore> restores; ///< by ID
+};
+
+/// The claim named "NAMESPACE/NAME".
+kube::Key claimNamed(const QString &name);
+
+} // namespace qd::trash

@@ -1,0 +1,203 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/operations/trash/engine/restore_plan.h"
+
+#include "agent/kube/kinds/volume_place.h"
+#include "agent/operations/saved_objects/engine/manifests.h"
+#include "shared/base/invalid.h"
+#include "shared/base/string_utils.h"
+
+#include <QSet>
+
+namespace qd::trash {
+
+using namespace kube;
+
+namespace {
+
+/// Between the voters that record two deletions.
+constexpr qint64 kClockSkewMs = 5'000;
+
+/// The records, by the UIDs of their owners and by the needs that they meet.
+QMultiHash<QString, const Deleted *> indexOf(const Contents &contents)
+{
+    QMultiHash<QString, const Deleted *> index;
+    for (const Deleted &record : contents.objects) {
+        index.insert(record.path, &record);
+        if (matchesWhole(record.path.section(u'-', -1), "[0-9]+"))
+            index.insert(record.path.section(u'-', 0, -2) + "-#", &record);
+        for (const QString &owner : record.owners)
+            index.insert(owner, &record);
+    }
+    return index;
+}
+
+/// Whether its node is about to move it to the trash. Fenced copies and finalizers prevent that.
+bool awaitsNode(const Object &volume)
+{
+    QJsonObject released = volume.json;
+    setAt(released, "status.phase", "Released");
+    return kinds::isReclaimable(*makeObject(kinds::kVolume, released, 0)) &&
+           std::ranges::none_of(kinds::VolumePlace::of(volume.json).old, [](const auto &old) {
+               return old.fate == kinds::OldCopy::Fate::Fenced;
+           });
+}
+
+Result<void>
+planClaim(const State &state, const Contents &contents, const Deleted &claim, Restore &restore)
+{
+    const QString name = claim.key.ns + u'/' + claim.key.name;
+    const ObjectPtr live = state.find(claim.key);
+    ObjectPtr volume = state.find({kinds::kVolume, {}, claim.volume});
+    if (live && live->uid == claim.uid)
+        return {};
+    if (volume && stringAt(volume->json, "spec.claimRef.uid") == claim.uid) {
+        const QString node = kinds::managingNodeOf(*volume);
+        if (!awaitsNode(*volume) && !volume->deleting)
+            return require(!live, "A new claim " + name + " exists; delete it first");
+        if (node.isEmpty() || state.find({Kind::Node, {}, node}))
+            return fail(
+                code::conflict, "The volume of " + name + " has yet to be released on " + node);
+        volume.reset(); // its node is gone for good
+    }
+    for (const NodeItem &each : contents.items) {
+        if (each.item.claimUid == claim.uid && each.item.reason == reason::kDeleted) {
+            restore.items.append(each);
+            return {};
+        }
+    }
+    if (!claim.isReclaimed || live || volume)
+        return {};
+    restore.emptyClaims += claim.uid;
+    restore.notes += name + " starts empty: its data is not in the trash";
+    return require(
+        restore.partial || !claim.isUsed,
+        "The data of " + name +
+            " is not in the trash. Restore it from a backup, or pass --partial "
+            "to start with an empty volume");
+}
+
+Result<void> planItem(const State &state, const Item &item, Restore &restore)
+{
+    const ObjectPtr volume = state.find({kinds::kVolume, {}, item.volume});
+    if (volume && kinds::VolumePlace::of(volume->json).current.id == item.id)
+        return {}; // from an earlier attempt
+    const ObjectPtr claim = state.find(claimNamed(item.name));
+    if (claim && claim->deleting)
+        return invalid("The claim " + item.name + " is being deleted, and a pod still uses it");
+    if (!claim && volume && awaitsNode(*volume))
+        return fail(code::conflict, "The volume of " + item.name + " has yet to be released");
+    if (!claim)
+        return require(!volume, "The volume " + item.volume + " still exists");
+    const ObjectPtr bound = kinds::boundVolumeOf(state, *claim);
+    if (!bound || kinds::managingNodeOf(*bound).isEmpty())
+        return invalid("A new claim " + item.name + " exists; delete it first");
+    restore.replacing += item.id;
+    return require(
+        restore.replace, "The claim " + item.name +
+                             " exists, with other data. Pass --replace to give it the data from "
+                             "the trash; its present data is kept as a fenced copy");
+}
+
+QJsonObject storageObject(Kind kind, const Item &item, const QString &name, const QString &uid)
+{
+    return {
+        {"apiVersion", "v1"},
+        {"kind", resourceOf(kind).kindName},
+        {"metadata", QJsonObject{{"name", name}, {"uid", uid}}},
+        {"spec", QJsonObject{
+                     {"accessModes", QJsonArray::fromStringList(item.accessModes)},
+                     {"storageClassName", item.storageClass}}}};
+}
+
+} // namespace
+
+QList<Deleted>
+objectsToRestore(const State &state, const Contents &contents, const Restore &restore)
+{
+    QList<Deleted> chosen;
+    QSet<QString> paths;
+    const auto add = [&](const Deleted &record) {
+        if (!paths.contains(record.path))
+            chosen.append(record);
+        paths.insert(record.path);
+    };
+    const QSet<QString> requested(restore.objects.begin(), restore.objects.end());
+    for (const Deleted &record : contents.objects) {
+        if (requested.contains(record.uid) ||
+            (!restore.namespaceUid.isEmpty() && record.namespaceUid == restore.namespaceUid))
+            add(record);
+    }
+    const auto index = indexOf(contents);
+    for (qsizetype i = 0; i < chosen.size(); ++i) {
+        const Deleted user = chosen.at(i);
+        QList<const Deleted *> related = index.values(user.uid);
+        // What an owner has deleted during its life stays deleted.
+        related.removeIf(
+            [&](const Deleted *each) { return each->deletedMs < user.deletedMs - kClockSkewMs; });
+        for (const QString &need : user.needs)
+            related += index.values(need);
+        // Of several with one name, it used the first to be deleted after it, or else the last.
+        std::ranges::sort(related, {}, [&user](const Deleted *each) {
+            const qint64 laterMs = each->deletedMs - user.deletedMs;
+            return std::pair(laterMs < -kClockSkewMs, std::abs(laterMs));
+        });
+        for (const Deleted *each : std::as_const(related)) {
+            const ObjectPtr live = state.find(each->key);
+            if (!live || (live->deleting && live->uid == each->uid))
+                add(*each);
+        }
+    }
+    return chosen;
+}
+
+Result<Restore> planRestore(const State &state, const Contents &contents, Restore restore)
+{
+    Q_ASSERT(restore.step == Restore::Plan);
+    const QList<Deleted> records = objectsToRestore(state, contents, restore);
+    if (records.isEmpty() && restore.items.isEmpty())
+        return fail(code::notFound, restore.name + " is no longer in the trash");
+    restore.objects.clear();
+    for (const Deleted &record : records) {
+        if (const ObjectPtr live = state.find(record.key); live && live->deleting)
+            return fail(
+                code::conflict, saved_objects::describe(record.key) + " is still being deleted");
+        restore.objects += record.uid;
+    }
+    for (const Deleted &record : records) {
+        if (record.key.kind == kinds::kClaim)
+            QD_TRY(planClaim(state, contents, record, restore));
+    }
+    for (const NodeItem &each : std::as_const(restore.items)) {
+        if (each.item.reason != reason::kContainer)
+            QD_TRY(planItem(state, each.item, restore));
+    }
+    Q_ASSERT(restore.replace || restore.replacing.isEmpty());
+    restore.hasBegun = true;
+    return restore;
+}
+
+ObjectPtr volumeFor(const NodeItem &source, const QString &nodeName)
+{
+    const Item &item = source.item;
+    const Key claim = claimNamed(item.name);
+    QJsonObject json = storageObject(kinds::kVolume, item, item.volume, item.id);
+    setAt(json, "spec.capacity.storage", item.capacity);
+    setAt(json, "spec.persistentVolumeReclaimPolicy", "Delete");
+    setAt(json, "spec.claimRef", QJsonObject{{"namespace", claim.ns}, {"name", claim.name}});
+    setAt(json, "spec.csi.driver", kinds::kLocalDriver);
+    setAt(json, "spec.csi.volumeHandle", item.volume);
+    kinds::VolumePlace{.current = {nodeName, source.machineId, item.id}}.storeIn(json);
+    return makeObject(kinds::kVolume, json, 0);
+}
+
+ObjectPtr claimFor(const Item &item)
+{
+    const Key key = claimNamed(item.name);
+    QJsonObject json = storageObject(kinds::kClaim, item, key.name, item.claimUid);
+    setAt(json, "metadata.namespace", key.ns);
+    setAt(json, "spec.resources.requests.storage", item.capacity);
+    setAt(json, "spec.volumeName", item.volume);
+    return makeObject(kinds::kClaim, json, 0);
+}
+
+} // namespace qd::trash

@@ -1,0 +1,23 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "agent/operations/trash/engine/records.h"
+
+/// Decides what a restore brings back. Pure.
+namespace qd::trash {
+
+/// The requested objects, with the deleted ones that they need or own.
+QList<Deleted>
+objectsToRestore(const kube::State &state, const Contents &contents, const Restore &restore);
+
+/// Completes a request with its objects and directories. Fails with code::conflict while it has to
+/// wait for the deletion to end, and with code::badInput if it needs the user's decision.
+Result<Restore> planRestore(const kube::State &state, const Contents &contents, Restore restore);
+
+/// The volume for an item's directory on that node, reserved for its claim. The item's ID is the ID
+/// of the copy.
+kube::ObjectPtr volumeFor(const NodeItem &source, const QString &nodeName);
+/// The claim of an item whose own claim is not in the trash.
+kube::ObjectPtr claimFor(const Item &item);
+
+} // namespace qd::trash

@@ -1,0 +1,273 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/operations/trash/restore_steps.h"
+
+#include "agent/cluster/control/event_sink.h"
+#include "agent/cluster/control/peers.h"
+#include "agent/operations/saved_objects/recreate.h"
+#include "agent/operations/trash/engine/restore_plan.h"
+#include "agent/operations/volumes/assignment.h"
+#include "agent/operations/volumes/old_copies.h"
+#include "agent/store/client/operations.h"
+#include "shared/formats/kube/status.h"
+#include "shared/protocol/api/methods/trash.h"
+
+namespace qd::trash {
+
+using namespace kube;
+
+namespace {
+
+/// For the caller to read the outcome.
+constexpr qint64 kOutcomeSeconds = 60;
+constexpr qsizetype kMaxReported = 1000;
+
+bool needsUser(const Error &error)
+{
+    return error.code == code::badInput || error.code == code::notFound ||
+           error.code == code::corrupt || error.code == code::limit ||
+           (error.code.startsWith(u"kube.") && httpCodeOf(error) < 500 &&
+            !hasReason(error, "Conflict"));
+}
+
+// NOLINTBEGIN(performance-unnecessary-value-param): coroutines
+struct RestoreRun {
+    operations::Context context;
+    const Catalog &catalog;
+    Restore restore;
+
+    const State &state() const { return context.kubernetes.state(); }
+
+    /// A claim that a pod still uses is only marked. Without the mark, the pod need not restart.
+    Task<> keepClaim(Deleted record)
+    {
+        const ObjectPtr claim = state().find(record.key);
+        const ObjectPtr ns = state().find({Kind::Namespace, {}, record.key.ns});
+        if (!claim || claim->uid != record.uid || !claim->deleting || !ns || ns->deleting)
+            co_return {};
+        const Mutation keep = [uid = claim->uid](QJsonObject &json) {
+            for (const char *path :
+                 {"metadata.deletionTimestamp", "metadata.deletionGracePeriodSeconds",
+                  "metadata.ownerReferences"})
+                removeAt(json, path);
+            setEntry(json, "metadata.annotations", saved_objects::kOriginAnnotation, uid);
+            return Result<void>();
+        };
+        const auto kept = co_await context.kubernetes.api.mutate(claim->key, claim->uid, keep);
+        if (!kept && !hasReason(kept.error(), "NotFound"))
+            co_return fail(kept.error());
+        restore.objects += record.uid;
+        co_return {};
+    }
+
+    Task<> plan()
+    {
+        const QList<Deleted> records = objectsToRestore(state(), catalog.contents(), restore);
+        for (const Deleted &record : records) {
+            if (record.key.kind == kinds::kClaim)
+                QD_CO_TRY(co_await keepClaim(record));
+        }
+        QD_CO_TRY_ASSIGN(planned, planRestore(state(), catalog.contents(), restore));
+        restore = *planned;
+        co_return {};
+    }
+
+    Result<saved_objects::Objects> load() const
+    {
+        saved_objects::Objects objects;
+        for (const QString &uid : restore.objects) {
+            const auto stored = context.agent.store.getLocal({kObjectRoot + u'/' + uid});
+            if (isKeyNotFound(stored))
+                return fail(code::notFound, "An object has left the trash in the meantime");
+            QD_TRY(stored);
+            QD_TRY_ASSIGN(object, decodeObject(stored->node.value));
+            QJsonObject json = (*object)->json;
+            if (restore.emptyClaims.contains(uid))
+                removeAt(json, "spec.volumeName");
+            objects.push_back(makeObject((*object)->key.kind, json, 0));
+        }
+        for (const auto &[machineId, item] : restore.items) {
+            if (item.reason == reason::kContainer || restore.replacing.contains(item.id) ||
+                restore.objects.contains(item.claimUid))
+                continue;
+            objects.push_back(claimFor(item));
+            const QString ns = objects.back()->key.ns;
+            const QJsonObject metadata{{"name", ns}, {"uid", item.id}};
+            if (!state().find({Kind::Namespace, {}, ns}))
+                objects.push_back(makeObject(Kind::Namespace, {{"metadata", metadata}}, 0));
+        }
+        return objects;
+    }
+
+    Task<> take(NodeItem source, QString volume, QString copy)
+    {
+        const QCborMap request = api::toMap(api::TrashItemRequest{source.item.id, volume, copy});
+        const auto taken = co_await control::callPeer(
+            &context.agent.links, source.machineId, api::kNodeTrashTake.name, request,
+            control::kPeerDeadlineMs);
+        if (!taken)
+            co_return fail(taken.error().during("Cannot get the data of " + source.item.name));
+        co_return {};
+    }
+
+    /// The volume exists before its directory leaves the trash, so the data is never unlisted.
+    Task<> restoreItem(NodeItem source)
+    {
+        const Item &item = source.item;
+        if (item.reason == reason::kContainer) {
+            const QString volume = item.name.left(40) + u'-' + item.id;
+            QD_CO_TRY(co_await take(source, {}, volume));
+            restore.notes += "Its files of " + item.volume + " are the volume " + volume + " on " +
+                             catalog.nodeNames().value(source.machineId);
+            co_return {};
+        }
+        const QString node = volumes::nodeNameOfMachine(state(), source.machineId);
+        if (node.isEmpty())
+            co_return fail(code::notFound, "The node with the data of " + item.name + " is gone");
+        if (boolAt(state().find({Kind::Node, {}, node})->json, "spec.unschedulable"))
+            restore.notes += item.name + " is on " + node +
+                             ", which is cordoned; uncordon it, or run qdctl volume move";
+        if (!restore.replacing.contains(item.id)) {
+            const saved_objects::Objects volume{volumeFor(source, node)};
+            QD_CO_TRY(co_await saved_objects::recreate(context.kubernetes, volume));
+            co_return co_await take(source, item.volume, item.id);
+        }
+        QD_CO_TRY_ASSIGN(volume, volumes::findVolume(state(), item.name));
+        QD_CO_TRY(co_await take(source, (*volume)->key.name, item.id));
+        const kinds::VolumeCopy copy{node, source.machineId, item.id};
+        QD_CO_TRY(co_await volumes::reassign(context.kubernetes, *volume, copy));
+        restore.notes += item.name + " has the data from the trash; its previous data is fenced";
+        co_return {};
+    }
+
+    /// A volume that has outlived its claim is reserved for the next one of that name.
+    Task<> reserveVolume(ObjectPtr claim)
+    {
+        const ObjectPtr volume = kinds::boundVolumeOf(state(), *claim);
+        if (!volume || state().find(claim->key))
+            co_return {};
+        const Mutation reserve = [](QJsonObject &json) {
+            removeAt(json, "spec.claimRef.uid");
+            setAt(json, "status.phase", "Available");
+            return Result<void>();
+        };
+        QD_CO_TRY(co_await context.kubernetes.api.mutate(volume->key, volume->uid, reserve));
+        co_return {};
+    }
+
+    /// Old data needs its old passwords. The displaced object goes to the trash in turn.
+    Task<> replaceSettings(ObjectPtr saved)
+    {
+        const ObjectPtr live = state().find(saved->key);
+        if (!live || saved_objects::isRevision(*saved) ||
+            annotationOf(live->json, saved_objects::kOriginAnnotation) == saved->uid ||
+            valueAt(live->json, "data") == valueAt(saved->json, "data"))
+            co_return {};
+        const DeleteOptions options{.uid = live->uid};
+        QD_CO_TRY(co_await context.kubernetes.api.remove(live->key, options));
+        restore.notes +=
+            saved_objects::describe(live->key) + " is replaced; restart the pods that have read it";
+        co_return {};
+    }
+
+    Task<> restoreVolumes()
+    {
+        QD_CO_TRY_ASSIGN(objects, load());
+        for (const ObjectPtr &object : *objects) {
+            const Kind kind = object->key.kind;
+            if (kind == kinds::kClaim)
+                QD_CO_TRY(co_await reserveVolume(object));
+            else if (restore.replace && (kind == Kind::Secret || kind == Kind::ConfigMap))
+                QD_CO_TRY(co_await replaceSettings(object));
+        }
+        for (const NodeItem &item : std::as_const(restore.items))
+            QD_CO_TRY(co_await restoreItem(item));
+        co_return {};
+    }
+
+    Task<> restoreObjects()
+    {
+        auto objects = load();
+        QD_CO_TRY(objects);
+        for (const NodeItem &each : std::as_const(restore.items)) {
+            if (!restore.replacing.contains(each.item.id))
+                continue;
+            std::erase_if(*objects, [&each](const ObjectPtr &object) {
+                return object->uid == each.item.claimUid;
+            });
+        }
+        QD_CO_TRY_ASSIGN(outcome, co_await saved_objects::recreate(context.kubernetes, *objects));
+        restore.restored = outcome->restored.mid(0, kMaxReported);
+        restore.notes += outcome->notes.mid(0, kMaxReported);
+        for (const QString &uid : outcome->keptUids) // they stay in the trash
+            restore.objects.removeOne(uid);
+        co_return {};
+    }
+
+    Task<> perform()
+    {
+        switch (restore.step) {
+        case Restore::Plan:
+            return plan();
+        case Restore::Volumes:
+            return restoreVolumes();
+        case Restore::Objects:
+            return restoreObjects();
+        default:
+            return deleteKeys(&context.agent.store, kObjectRoot, restore.objects);
+        }
+    }
+};
+
+} // namespace
+
+Task<> advanceRestore(operations::Context context, const Catalog *catalog, QString id)
+{
+    QD_CO_TRY(co_await context.kubernetes.cache.sync());
+    // The mirror may not have this voter's last write yet.
+    QD_CO_TRY_ASSIGN(
+        stored, co_await store::quorumGet(context.agent.store, kRestoreRoot + u'/' + id));
+    QD_CO_TRY_ASSIGN(before, kFormat.decode<Restore>(stored->node.value));
+    if (!before->isRunning())
+        co_return {};
+    RestoreRun run{context, *catalog, *before};
+    const auto performed = co_await run.perform();
+    Restore &after = run.restore;
+    after.message = performed ? QString() : performed.error().text();
+    after.notes.removeDuplicates();
+    if (performed)
+        ++after.step;
+    else if (needsUser(performed.error()))
+        after.step = Restore::Failed;
+    else if (after.message == before->message)
+        co_return {};
+    QD_CO_TRY(co_await saveRestore(&context.agent.store, id, after, stored->node.modifiedIndex));
+    if (after.step == Restore::Done)
+        context.agent.events.record(
+            {.kind = "trash.restored",
+             .subject = after.name,
+             .message = "Restored " + after.name + " from the trash"});
+    co_return {};
+}
+
+Task<quint64> saveRestore(store::StoreClient *store, QString id, Restore restore, quint64 index)
+{
+    const qint64 ttl = restore.step == Restore::Done ? kOutcomeSeconds : kRetentionSeconds;
+    const auto request = store::ifUnchanged(
+        store::putRequest(kRestoreRoot + u'/' + id, kFormat.encode(restore), ttl), index);
+    QD_CO_TRY_ASSIGN(written, co_await store::write(*store, request));
+    co_return written->node.modifiedIndex;
+}
+
+Task<> deleteKeys(store::StoreClient *store, QString directory, QStringList names)
+{
+    for (const QString &name : std::as_const(names)) {
+        const auto request = store::deleteRequest(directory + u'/' + name);
+        const auto deleted = co_await store::write(*store, request);
+        if (!isOkOrKeyNotFound(deleted))
+            co_return fail(deleted.error());
+    }
+    co_return {};
+}
+// NOLINTEND(performance-unnecessary-value-param)
+
+} // namespace qd::trash

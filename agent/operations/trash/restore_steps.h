@@ -1,0 +1,18 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "agent/operations/core/context.h"
+#include "agent/operations/trash/catalog.h"
+
+namespace qd::trash {
+
+/// Performs the current step of a restore, and stores its outcome: the next step, or why it waits
+/// or has failed. Any voter can repeat a step that another has begun.
+Task<> advanceRestore(operations::Context context, const Catalog *catalog, QString id);
+
+/// Stores a restore if its key still has the index that it was read at. Returns the new index.
+Task<quint64> saveRestore(store::StoreClient *store, QString id, Restore restore, quint64 index);
+/// Deletes keys, unless they are gone already.
+Task<> deleteKeys(store::StoreClient *store, QString directory, QStringList names);
+
+} // namespace qd::trash

@@ -1,0 +1,335 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/operations/trash/service.h"
+
+#include "agent/cluster/control/event_sink.h"
+#include "agent/cluster/control/peers.h"
+#include "agent/containers/native/layout.h"
+#include "agent/containers/service/syntax.h"
+#include "agent/host/trash/node_trash.h"
+#include "agent/operations/trash/restore_steps.h"
+#include "agent/operations/volumes/assignment.h"
+#include "agent/store/client/operations.h"
+#include "shared/async/async.h"
+#include "shared/base/invalid.h"
+#include "shared/base/single_shot_timer.h"
+#include "shared/net/rpc/serve.h"
+#include "shared/protocol/api/methods/trash.h"
+#include "shared/protocol/health/problems.h"
+
+namespace qd::trash {
+
+using namespace kube;
+
+namespace {
+
+constexpr int kRefreshMs = 200;
+constexpr int kRetryMs = 1'000;
+/// How long a call waits for its restore, which continues afterwards.
+constexpr std::chrono::minutes kMaxRestoreWait{5};
+/// Keeps a reply within one frame.
+constexpr qsizetype kMaxReplyBytes = 900 << 10;
+
+api::Items<TrashEntry> replyOf(const QList<TrashEntry> &rows)
+{
+    api::Items<TrashEntry> reply;
+    qsizetype bytes = 0;
+    for (const TrashEntry &row : rows) {
+        bytes += codec::toCbor(row).toCborValue().toCbor().size();
+        if (bytes > kMaxReplyBytes) {
+            reply.items.last().message =
+                QStringLiteral("%1 older entries follow").arg(rows.size() - reply.items.size());
+            break;
+        }
+        reply.items.append(row);
+    }
+    return reply;
+}
+
+// NOLINTBEGIN(performance-unnecessary-value-param): coroutines
+class NodeService : public operations::Feature {
+public:
+    explicit NodeService(const operations::Context &context)
+        : m_context(context)
+    {
+        rpc::serve(context.agent.methods, api::kNodeTrashTake, [this](const auto &call) {
+            take(call.request()).spawn(this, call);
+        });
+        rpc::serve(context.agent.methods, api::kNodeTrashPurge, [this](const auto &call) {
+            m_context.trash.purge(call->id, "the trash was emptied").spawn(this, call);
+        });
+    }
+
+    QList<HealthProblem> problems() const override
+    {
+        const QString cause = health::joinFacts({m_context.trash.error(), voterError()});
+        if (cause.isEmpty())
+            return {};
+        const auto self =
+            health::Subject::ofNode(m_context.agent.machineId, m_context.agent.nodeName);
+        return {health::problemOf("trash.failed", health::Severity::Warning, self, cause)};
+    }
+
+protected:
+    virtual QString voterError() const { return {}; }
+
+    operations::Context m_context;
+
+private:
+    Task<> take(api::TrashItemRequest request)
+    {
+        const QString &state = m_context.agent.workloads.stateDirectory;
+        QD_CO_TRY(containers::checkName(request.copy, "name"));
+        QString target = nativeruntime::Layout{state}.volume(request.copy);
+        if (!request.volume.isEmpty()) {
+            QD_CO_TRY_ASSIGN(paths, volumes::CopyPaths::of(state, request.volume, request.copy));
+            target = paths->installed;
+        }
+        co_return co_await m_context.trash.take(request.id, target);
+    }
+};
+
+/// What a voter adds: the operators' methods, and on the store's leader, restores and the limits.
+class VoterService : public NodeService {
+public:
+    explicit VoterService(const operations::Context &context)
+        : NodeService(context)
+        , m_store(context.agent.store)
+        , m_catalog(context.agent)
+    {
+        rpc::Methods &methods = context.agent.methods;
+        rpc::serve(methods, api::kTrash, m_rows);
+        rpc::serve(
+            methods, api::kTrashList, [this](const auto &call) { list().spawn(this, call); });
+        rpc::serve(methods, api::kTrashRestore, [this](const auto &call) {
+            restore(call.request()).spawn(this, call);
+        });
+        rpc::serve(methods, api::kTrashEmpty, [this](const auto &call) {
+            empty(call.request()).spawn(this, call);
+        });
+        connect(&m_catalog, &Catalog::changed, &m_refresh, &SingleShotTimer::schedule);
+        connect(&context.kubernetes.cache, &Cache::changed, this, [this](const Change &change) {
+            if (m_catalog.hasObject(change.object().uid) || change.kind() == kinds::kVolume ||
+                (change.kind() == Kind::Node && !change.after))
+                m_refresh.schedule();
+        });
+    }
+
+    QList<HealthProblem> problems() const override
+    {
+        QList<HealthProblem> found = NodeService::problems();
+        for (const auto &[id, each] : m_catalog.restores().asKeyValueRange()) {
+            if (m_store.isLeader() && !each.message.isEmpty() &&
+                (each.isRunning() || each.hasBegun))
+                found += health::problemOf(
+                    "trash.restore", health::Severity::Warning, {id, each.name}, each.message);
+        }
+        return found;
+    }
+
+private:
+    const State &state() const { return m_context.kubernetes.state(); }
+    QString voterError() const override { return health::joinFacts({m_catalog.error(), m_error}); }
+
+    /// With the restores that have not finished, although nothing of them is in the trash.
+    QList<Entry> entries() const
+    {
+        QList<Entry> all = entriesOf(state(), m_catalog.contents());
+        for (const auto &[id, each] : m_catalog.restores().asKeyValueRange()) {
+            if (each.hasBegun && each.step != Restore::Done && !each.items.isEmpty() &&
+                std::ranges::count(all, id, &Entry::id) == 0)
+                all.append(
+                    {id, "claim", each.name, each.items.first().item.deletedMs, {}, each.items});
+        }
+        return all;
+    }
+
+    QList<TrashEntry> rowsOf(const QList<Entry> &all) const
+    {
+        const NodeNames nodes = m_catalog.nodeNames();
+        QList<TrashEntry> rows;
+        for (const Entry &entry : all) {
+            TrashEntry &row = rows.emplace_back(rowOf(state(), entry, nodes));
+            const auto restore = m_catalog.restores().constFind(entry.id);
+            if (restore == m_catalog.restores().cend() || restore->step == Restore::Done)
+                continue;
+            if (restore->isRunning() || restore->hasBegun)
+                row.state = restore->isRunning() ? "restoring" : "failed";
+            row.message = restore->message;
+        }
+        return rows;
+    }
+
+    bool isRestoring(const QString &id) const
+    {
+        return m_catalog.restores().contains(id) && m_catalog.restores().value(id).isRunning();
+    }
+
+    void refresh()
+    {
+        const qint64 startMs = m_context.agent.clock.monotonicMs();
+        const QList<Entry> all = entries();
+        m_rows.assign(rowsOf(all));
+        const QList<Entry> surplus = surplusEntries(all);
+        // A large trash that keeps changing takes at most a twentieth of the event loop.
+        const qint64 spentMs = m_context.agent.clock.monotonicMs() - startMs;
+        m_refresh.setInterval(std::clamp(20 * int(spentMs), kRefreshMs, 10 * kRetryMs));
+        if (surplus.isEmpty() && std::ranges::none_of(m_catalog.restores(), &Restore::isRunning))
+            return m_error.clear();
+        m_retry.schedule(); // also until this voter leads
+        if (m_store.isLeader() && m_catalog.checkReady() && !m_work.isRunning())
+            m_work = work(surplus).spawn(this, [this](const Result<void> &done) {
+                m_error = done || isLostRace(done.error()) ? QString() : done.error().text();
+            });
+    }
+
+    Task<> work(QList<Entry> surplus)
+    {
+        const QStringList ids = m_catalog.restores().keys();
+        for (const QString &id : ids) {
+            if (isRestoring(id))
+                QD_CO_TRY(co_await advanceRestore(m_context, &m_catalog, id));
+        }
+        for (const Entry &entry : std::as_const(surplus)) {
+            if (isRestoring(entry.id))
+                continue;
+            QD_CO_TRY(co_await deleteKeys(&m_store, kObjectRoot, uidsOf(entry)));
+            m_context.agent.events.record(
+                {.severity = ClusterEvent::Severity::Warning,
+                 .kind = "trash.purged",
+                 .subject = entry.name,
+                 .message =
+                     "The objects of " + entry.name + " have left the trash, which is full"});
+        }
+        co_return {};
+    }
+
+    static QStringList uidsOf(const Entry &entry)
+    {
+        QStringList uids;
+        for (const Deleted &record : entry.objects)
+            uids += record.uid;
+        return uids;
+    }
+
+    Task<QList<Entry>> currentEntries()
+    {
+        QD_CO_TRY(co_await m_context.kubernetes.cache.sync());
+        co_await yield(); // the mirrors receive the same writes
+        QD_CO_TRY(m_catalog.checkReady());
+        co_return entries();
+    }
+
+    Task<api::Items<TrashEntry>> list()
+    {
+        QD_CO_TRY_ASSIGN(all, co_await currentEntries());
+        co_return replyOf(rowsOf(*all));
+    }
+
+    /// A claim that is deleted but in use may have no record: it can outlast one, or predate them.
+    Task<Entry> entryToRestore(QString name)
+    {
+        QD_CO_TRY_ASSIGN(all, co_await currentEntries());
+        const auto found = findEntry(*all, name);
+        const ObjectPtr claim = state().find(claimNamed(name));
+        if (!claim || !claim->deleting || (found && uidsOf(*found).contains(claim->uid)))
+            co_return found;
+        const auto record =
+            recordDeletion(state(), *claim, claim->json, m_context.kubernetes.nowMs());
+        if (record)
+            QD_CO_TRY(co_await store::write(m_store, *record));
+        co_return Entry{
+            .id = entryIdOf(claim->uid), .name = name, .objects = {Deleted{{.uid = claim->uid}}}};
+    }
+
+    Task<api::TrashRestored> restore(api::TrashRestore request)
+    {
+        QD_CO_TRY_ASSIGN(entry, co_await entryToRestore(request.name));
+        const QString id = entry->id;
+        const StoredRestore earlier = m_catalog.restores().value(id);
+        quint64 index = earlier.index;
+        if (!earlier.isRunning() || !earlier.hasBegun) {
+            const Restore wanted{
+                .name = entry->name,
+                .replace = request.replace,
+                .partial = request.partial,
+                .namespaceUid = entry->namespaceUid,
+                .objects = uidsOf(*entry),
+                .items = entry->objects.isEmpty() ? entry->items : QList<NodeItem>()};
+            QD_CO_TRY_ASSIGN(saved, co_await saveRestore(&m_store, id, wanted, index));
+            index = *saved;
+        } else if (request.replace && !earlier.replace) {
+            co_return fail(code::conflict, entry->name + " is being restored without --replace");
+        }
+        const std::function<bool()> hasEnded = [this, id, index] {
+            const StoredRestore now = m_catalog.restores().value(id);
+            return now.index >= index && !now.isRunning();
+        };
+        const QDeadlineTimer deadline(kMaxRestoreWait);
+        const auto ended = co_await waitUntil(&m_catalog, &Catalog::changed, hasEnded, deadline);
+        const StoredRestore outcome = m_catalog.restores().value(id);
+        if (!ended)
+            co_return fail(code::deadline, "The restore continues. It waits: " + outcome.message);
+        if (outcome.step == Restore::Failed)
+            co_return fail(code::conflict, outcome.message);
+        co_return api::TrashRestored{outcome.name, outcome.restored, outcome.notes};
+    }
+
+    /// The data goes first: it is of no use without its Secrets.
+    Task<> purge(Entry entry)
+    {
+        for (const NodeItem &each : std::as_const(entry.items)) {
+            const QCborMap request = api::toMap(api::TrashItemRequest{each.item.id});
+            QD_CO_TRY(co_await control::callPeer(
+                &m_context.agent.links, each.machineId, api::kNodeTrashPurge.name, request,
+                control::kNoDeadline));
+            QD_CO_TRY(co_await deleteKeys(
+                &m_store, itemDirectory(each.machineId), QStringList(each.item.id)));
+        }
+        if (m_catalog.restores().contains(entry.id))
+            QD_CO_TRY(co_await deleteKeys(&m_store, kRestoreRoot, QStringList(entry.id)));
+        co_return co_await deleteKeys(&m_store, kObjectRoot, uidsOf(entry));
+    }
+
+    Task<api::Items<TrashEntry>> empty(api::TrashEmpty request)
+    {
+        QD_CO_TRY(require(request.all == request.name.isEmpty(), "Name one entry, or pass --all"));
+        QD_CO_TRY_ASSIGN(all, co_await currentEntries());
+        QList<Entry> chosen = *all;
+        if (!request.all) {
+            QD_CO_TRY_ASSIGN(entry, findEntry(*all, request.name));
+            if (entry->name != request.name && entry->id != request.name)
+                co_return invalid(request.name + " is part of the entry " + entry->name);
+            chosen = QList<Entry>{*entry};
+        }
+        const QList<TrashEntry> rows = rowsOf(chosen);
+        Result<api::Items<TrashEntry>> outcome = replyOf(rows);
+        for (qsizetype i = 0; i < rows.size(); ++i) {
+            Result<void> purged = fail(code::conflict, "Its state is " + rows[i].state);
+            if (rows[i].state != u"deleting" && (rows[i].state != u"restoring" || !request.all))
+                purged = co_await purge(chosen[i]);
+            if (!purged)
+                outcome = fail(purged.error().during(rows[i].name + " stays in the trash"));
+        }
+        co_return outcome;
+    }
+
+    store::StoreClient &m_store;
+    Catalog m_catalog;
+    rpc::Collection<TrashEntry> m_rows{&TrashEntry::id};
+    QString m_error; ///< of the last work
+    TaskHandle m_work;
+    SingleShotTimer m_refresh{[this] { refresh(); }, kRefreshMs};
+    SingleShotTimer m_retry{[this] { m_refresh.schedule(); }, kRetryMs};
+};
+// NOLINTEND(performance-unnecessary-value-param)
+
+} // namespace
+
+operations::FeaturePtr start(const operations::Context &context)
+{
+    if (context.agent.isWorker)
+        return std::make_unique<NodeService>(context);
+    return std::make_unique<VoterService>(context);
+}
+
+} // namespace qd::trash

@@ -1,0 +1,1 @@
+qd_test(tst_trash SOURCES tst_trash.cpp LINKS qd_trash)

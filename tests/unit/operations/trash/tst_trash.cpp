@@ -1,0 +1,187 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/kube/kinds/storage.h"
+#include "agent/kube/kinds/workloads.h"
+#include "agent/operations/trash/engine/entries.h"
+#include "agent/operations/trash/engine/restore_plan.h"
+#include "shared/base/random.h"
+#include "tests/unit/kube/scheduling/scheduled_cluster.h"
+
+using namespace qd;
+using namespace qd::kube;
+using namespace qd::trash;
+using test::looseJson;
+
+namespace {
+
+struct Bin {
+    State state;
+    Contents contents;
+    int count = 0;
+
+    /// Deletes "NAMESPACE/NAME" at that second, and returns its UID.
+    QString add(Kind kind, const QString &name, qint64 second, const QString &fields = {})
+    {
+        QJsonObject json = looseJson(fields);
+        const QString uid = QString::number(++count).rightJustified(36, u'0');
+        setAt(json, "metadata.namespace", name.section(u'/', 0, 0));
+        setAt(json, "metadata.name", name.section(u'/', 1));
+        setAt(json, "metadata.uid", uid);
+        const ObjectPtr object = makeObject(kind, json, 0);
+        setAt(json, "metadata.deletionTimestamp", formatTime(0));
+        if (const auto write = recordDeletion(state, *object, json, second * 1000)) {
+            if (decodeObject(write->value).value()->json == object->json)
+                contents.objects.insert(uid, decodeDeleted(write->value).value());
+        }
+        return uid;
+    }
+    QList<Entry> entries() const { return entriesOf(state, contents); }
+    QString summary() const
+    {
+        QStringList lines;
+        for (const Entry &entry : entries())
+            lines += entry.kind + u' ' + entry.name + u' ' + QString::number(entry.objects.size());
+        return lines.join(", ");
+    }
+};
+
+} // namespace
+
+class TestTrash : public QObject {
+    Q_OBJECT
+private Q_SLOTS:
+    void deletionsAreGroupedByApplicationAndTime()
+    {
+        Bin bin;
+        const QString owned = "'metadata': {'annotations': {'app.quarterdeck/owner': 'a/shop'}}";
+        bin.add(Kind::Secret, "a/early", 0, owned);
+        bin.add(Kind::Deployment, "a/web", 100, owned);
+        bin.add(Kind::Secret, "a/web", 150, owned);
+        bin.add(kinds::kClaim, "a/one", 151);
+        bin.add(kinds::kClaim, "a/two", 152);
+        bin.add(Kind::Pod, "a/bare", 153);
+        bin.add(Kind::Deployment, "b/web", 200);
+        bin.add(Kind::Namespace, "/b", 201);
+        QCOMPARE(
+            bin.summary(), "namespace b 2, claim a/two 1, claim a/one 1, application a/shop 2, "
+                           "objects a/early 1");
+    }
+
+    void twoDeletionsOfOneNameNeedAnId()
+    {
+        Bin bin;
+        const QString first = bin.add(kinds::kClaim, "a/data", 0);
+        bin.add(kinds::kClaim, "a/data", 1);
+        QCOMPARE(findEntry(bin.entries(), "a/data").error().code, code::conflict);
+        QCOMPARE(findEntry(bin.entries(), entryIdOf(first))->objects.first().uid, first);
+    }
+
+    void aWorkloadBringsWhatItUsed()
+    {
+        Bin bin;
+        bin.add(kinds::kClaim, "a/data-db-0", 0); // of an earlier installation
+        const QString set = bin.add(
+            kinds::kStatefulSet, "a/db", 5000,
+            "'spec': {'volumeClaimTemplates': [{'metadata': {'name': 'data'}}], 'template': "
+            "{'spec': {'containers': [{'envFrom': [{'secretRef': {'name': 'db'}}]}]}}}");
+        const QStringList expected{
+            set, bin.add(kinds::kClaim, "a/data-db-0", 90'000), bin.add(Kind::Secret, "a/db", 4000),
+            bin.add(Kind::Namespace, "/a", 99'000)};
+        bin.add(kinds::kClaim, "a/data-db-0", 91'000); // of a later one
+        bin.add(kinds::kClaim, "a/data-db-other", 5000);
+        QStringList chosen = planRestore(bin.state, bin.contents, {.objects = {set}})->objects;
+        chosen.sort();
+        QCOMPARE(chosen, expected);
+    }
+
+    void everyRecordIsInOneEntry()
+    {
+        for (quint64 seed = 0; seed < 50; ++seed) {
+            SeededRandom random(seed);
+            Bin bin;
+            const std::array all{Kind::Namespace, Kind::Secret, Kind::Deployment, kinds::kClaim};
+            for (int i = 0; i < 40; ++i) {
+                const Kind kind = all.at(random.below(all.size()));
+                const QString ns = kind == Kind::Namespace ? "" : QString::number(random.below(2));
+                bin.add(kind, ns + u'/' + QString::number(random.below(2)), random.below(600));
+            }
+            QSet<QString> uids;
+            QSet<QString> ids;
+            qsizetype total = 0;
+            for (const Entry &entry : bin.entries()) {
+                QSet<QString> paths;
+                for (const Deleted &record : entry.objects) {
+                    uids += record.uid;
+                    paths += record.path;
+                }
+                QCOMPARE(paths.size(), entry.objects.size());
+                total += paths.size();
+                ids += entry.id;
+            }
+            QCOMPARE(uids.size(), 40);
+            QCOMPARE(total, 40);
+            QCOMPARE(ids.size(), bin.entries().size());
+        }
+    }
+
+    void aNamespaceDisplacesOnlyItsOwn()
+    {
+        Bin bin;
+        bin.add(Kind::Secret, "quiet/old", 0);
+        bin.add(kinds::kClaim, "busy/data", 0);
+        for (int i = 1; i <= 32; ++i) {
+            const QString uid = bin.add(Kind::Secret, "busy/" + QString::number(i), 100 * i);
+            bin.contents.objects[uid].bytes = 1 << 20;
+        }
+        const QList<Entry> surplus = surplusEntries(bin.entries());
+        QCOMPARE(surplus.size(), 1);
+        QCOMPARE(surplus.first().name, "busy/1");
+
+        QList<Item> items{{"old", reason::kDeleted, "quiet/data"}};
+        while (items.size() < kMaxItems)
+            items.append({QString::number(items.size()), reason::kDeleted, "busy/data"});
+        QVERIFY(!surplusOf(items));
+        items.append({"new", reason::kDeleted, "busy/data"});
+        QCOMPARE(surplusOf(items)->id, "1");
+    }
+
+    void copiesFromMovesGoFirst()
+    {
+        QList<Item> items{
+            {.id = "deleted", .reason = reason::kDeleted, .volume = "v", .deletedMs = 1},
+            {.id = "moved", .reason = reason::kMoved, .volume = "v", .deletedMs = 2}};
+        QCOMPARE(inPurgeOrder(items).first().id, "moved");
+        QVERIFY(!surplusOf(items));
+        items.append({.id = "again", .reason = reason::kMoved, .volume = "v", .deletedMs = 3});
+        QCOMPARE(surplusOf(items)->id, "moved");
+        QVERIFY(itemDirectory("id").startsWith(QString(operations::kNodeRoot) + "/id/"));
+    }
+
+    void mountsAreFoundThroughTheirFileSystem()
+    {
+        const QByteArray table = "1 0 8:1 / / rw\n"
+                                 "2 1 8:2 /@data /my\\040state rw\n"
+                                 "3 1 8:2 /@data/a/sub /run/pod rw\n"
+                                 "4 2 0:9 / /my\\040state/b/disk rw\n"
+                                 "5 1 8:1 /@data/c /run/other rw\n";
+        for (const char *path : {"/my state/a", "/my state/b", "/@data/c"})
+            QVERIFY2(isMountedIn(table, path), path);
+        for (const char *path : {"/my state/c", "/my state/a/su", "/@data/a"})
+            QVERIFY2(!isMountedIn(table, path), path);
+    }
+
+    void recordsOfVersion1AreRead()
+    {
+        const auto item = decodeItem(
+            R"({"accessModes":["ReadWriteOnce"],"bytes":8192,"capacity":"1Gi","claimUid":"u",)"
+            R"("deletedMs":1798582000000,"id":"0123456789ab","name":"a/data","reason":"deleted",)"
+            R"("storageClass":"local-path","version":1,"volume":"pvc-u"})");
+        QCOMPARE(locationOf(item.value()), "kube/volumes/.trash/0123456789ab");
+        QCOMPARE(remainingSeconds(*item, 1798582001000), kRetentionSeconds - 1);
+        QCOMPARE(stringAt(claimFor(*item)->json, "spec.volumeName"), "pvc-u");
+        QVERIFY(!decodeItem(R"({"version":1,"id":"../../../etc"})"));
+        QCOMPARE(decodeItem(R"({"version":2})").error().code, code::unsupported);
+    }
+};
+
+QD_TEST_MAIN(TestTrash)
+#include "tst_trash.moc"
