@@ -91,6 +91,7 @@ private:
             m_context.hostFirewall->add(QStringLiteral("services"), admitLocalServices);
             catchUp().spawn(this, ignore);
         }
+        m_context.hostFirewall->setServiceRange(m_view.state().serviceRange());
         if (!m_updating.isRunning())
             m_updating = update().spawn(this, ignore);
     }

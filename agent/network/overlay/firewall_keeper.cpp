@@ -50,6 +50,21 @@ void FirewallKeeper::stop()
     m_worker.waitForDone();
 }
 
+void FirewallKeeper::setError(const QString &name, const QString &text)
+{
+    if (text.isEmpty())
+        m_errors.remove(name);
+    else
+        m_errors.insert(name, text);
+    publish();
+}
+
+void FirewallKeeper::setServiceRange(const Subnet &range)
+{
+    if (std::exchange(m_serviceRange, range) != range)
+        Q_EMIT serviceRangeChanged();
+}
+
 void FirewallKeeper::checkWithin(int delayMs)
 {
     if (!m_timer.isActive() || m_timer.remainingTime() > delayMs)
@@ -76,11 +91,7 @@ Task<> FirewallKeeper::run(QString name)
     ++m_running;
     const auto done = co_await inWorker(m_worker, section);
     --m_running;
-    if (done || !m_sections.contains(name))
-        m_errors.remove(name);
-    else
-        m_errors.insert(name, done.error().text());
-    publish();
+    setError(name, done || !m_sections.contains(name) ? QString() : done.error().text());
     const bool usesLegacy = !readOrEmpty(QStringLiteral("/proc/net/ip_tables_names")).isEmpty();
     if (!done || usesLegacy)
         checkWithin(kFirewallPollMs);

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "agent/network/overlay/driver/kernel_monitor.h"
+#include "agent/network/overlay/engine/subnet.h"
 #include "agent/network/overlay/node_status.h"
 #include "shared/async/task.h"
 #include "shared/base/single_shot_timer.h"
@@ -34,9 +35,16 @@ public:
     Task<> forget(QString name);
     /// Forgets all sections, for the agent's exit. Blocks.
     void stop();
+    /// For rules that are not a section. An empty text ends the error.
+    void setError(const QString &name, const QString &text);
+
+    /// None until this node serves Services.
+    const std::optional<Subnet> &serviceRange() const { return m_serviceRange; }
+    void setServiceRange(const Subnet &range);
 
 Q_SIGNALS:
     void failed(const QString &name);
+    void serviceRangeChanged();
 
 private:
     Task<> run(QString name);
@@ -50,6 +58,7 @@ private:
     QMap<QString, QString> m_errors; ///< by section
     std::unique_ptr<KernelMonitor> m_monitor;
     SingleShotTimer m_timer{[this] { checkAll(); }};
+    std::optional<Subnet> m_serviceRange;
     int m_running = 0;
     QThreadPool m_worker;
 };

@@ -315,6 +315,8 @@ void Overlay::selectPeers(Assignment &assignment, Ipv4 publicIp)
 Task<> Overlay::applyAssignment(Plan plan)
 {
     const LocalNetwork local = plan.local();
+    auto guarding = m_setup.guard.setOverlay(plan.assignment, plan.uplink.index);
+    QD_CO_TRY(co_await guarding);
     if (const QByteArray rules = firewallChanges({}, local); rules != m_firewallRules) {
         m_firewallRules.clear();
         const FirewallKeeper::Section section = [local] { return syncFirewall(local); };
@@ -346,6 +348,8 @@ Task<> Overlay::removeNetwork()
         m_firewallRules.clear();
         ignore(co_await m_setup.firewall.forget(kOverlaySection));
         QD_CO_TRY_ASSIGN(report, co_await m_host.remove(m_options.subnetFile));
+        auto guarding = m_setup.guard.setOverlay(std::nullopt, 0);
+        QD_CO_TRY(co_await guarding);
         m_assignment.reset();
         m_applied.reset();
         noteReport(*report);

@@ -4,7 +4,7 @@
 #include "agent/cluster/control/feature.h"
 #include "agent/network/overlay/driver/host.h"
 #include "agent/network/overlay/driver/kernel_monitor.h"
-#include "agent/network/overlay/firewall_keeper.h"
+#include "agent/network/overlay/guard.h"
 #include "agent/network/overlay/lease_keeper.h"
 #include "agent/network/overlay/unit_link.h"
 #include "shared/base/single_shot_timer.h"
@@ -28,6 +28,7 @@ public:
         control::WorkloadSettings settings;
         NodeStatus &status;
         FirewallKeeper &firewall;
+        Guard &guard;
         /// Whether the cluster's settings require a pod network.
         std::function<bool()> isRequired;
     };

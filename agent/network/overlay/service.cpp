@@ -82,6 +82,7 @@ private:
     Task<api::NetworkStatus> setBackend(api::NetworkBackend request);
     Task<> checkSwitch(api::NetworkSwitchCheck check);
 
+    Guard m_guard;
     Overlay::Setup m_setup;
     std::function<bool()> m_wasRemoved;
     bool m_isWorker;
@@ -97,11 +98,12 @@ private:
 Service::Service(
     const control::FeatureContext &context, NodeStatus &status, FirewallKeeper &firewall,
     std::function<bool()> wasRemoved)
-    : m_setup{context.store,     context.membership,
+    : m_guard(context.store, firewall, context.workloads.stateDirectory)
+    , m_setup{context.store,     context.membership,
               context.clock,     context.events,
               context.machineId, context.engineSocket,
               context.workloads, status,
-              firewall,          [this] { return m_cluster.isPodNetworkRequired(); }}
+              firewall, m_guard, [this] { return m_cluster.isPodNetworkRequired(); }}
     , m_wasRemoved(std::move(wasRemoved))
     , m_isWorker(context.isWorker)
     , m_nodes(context)
@@ -113,6 +115,8 @@ Service::Service(
 {
     serve(context.methods);
     const control::WorkloadSettings &settings = m_setup.settings;
+    if (settings.unavailable.isEmpty())
+        m_guard.watchBridge();
     if (!settings.unavailable.isEmpty() || settings.overlay == u"off") {
         const QString reason =
             settings.unavailable.isEmpty() ? kOverlayIsOff : settings.unavailable;
@@ -132,8 +136,11 @@ Service::Service(
 
 Service::~Service()
 {
-    if (m_overlay && m_wasRemoved())
+    if (!m_wasRemoved())
+        return;
+    if (m_overlay)
         m_overlay->removeNow();
+    m_guard.removeNow();
 }
 
 void Service::serve(rpc::Methods &methods)

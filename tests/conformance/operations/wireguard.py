@@ -126,7 +126,8 @@ class WireGuard(WireGuardCase):
 
     @proves()
     def test_3_the_switch_encrypts_and_refuses_plain_text(self):
-        self.assertTrue(self.accepts_plain_text())
+        self.cluster.ctl("store", "set", "/coreos.com/network/allowed", "192.168.231.200")
+        wait_for(self.accepts_plain_text, 20, "the neighbour is admitted")
         self.assert_switch_encrypts()
         self.assertFalse(self.accepts_plain_text())
         self.assertNotIn(":8472", self.nodes[2].sh("ss -lun"))

@@ -2,6 +2,7 @@
 #include "agent/network/overlay/engine/allocation.h"
 #include "agent/network/overlay/engine/cluster_ranges.h"
 #include "agent/network/overlay/engine/flannel_options.h"
+#include "agent/network/overlay/engine/guard_rules.h"
 #include "agent/network/overlay/engine/packets.h"
 #include "tests/fuzz/target.h"
 
@@ -29,6 +30,11 @@ Finding readOverlayValue(const QByteArray &input)
     const auto ranges = parseClusterRanges(input);
     if (ranges && parseClusterRanges(formatClusterRanges(*ranges)) != *ranges)
         return {"the ranges do not survive encoding", {}};
+    const auto allowed = parseAllowedRanges(input);
+    for (const Subnet &range : allowed.value_or(QList<Subnet>())) {
+        if (parseAllowedRanges(range.masked().text().toLatin1()) != QList<Subnet>{range})
+            return {"an allowed range does not survive encoding", {}};
+    }
 
     std::vector<quint8> bytes(input.begin(), input.end());
     QByteArray way =
@@ -38,8 +44,9 @@ Finding readOverlayValue(const QByteArray &input)
         way += decrementTtl(bytes) ? 't' : 'x';
     }
     for (const bool accepted :
-         {holder.has_value(), saved.has_value(), parseNodeRecord(input).has_value(),
-          parseFlannelOptions(input).has_value(), echoReplyToken(bytes).has_value()})
+         {allowed.has_value(), holder.has_value(), saved.has_value(),
+          parseNodeRecord(input).has_value(), parseFlannelOptions(input).has_value(),
+          echoReplyToken(bytes).has_value()})
         way += accepted ? '1' : '0';
     return {{}, way};
 }
@@ -57,6 +64,7 @@ QByteArrayList overlayValueSeeds()
         formatClusterRanges({Subnet{0x0af40000, 16}}),
         formatAssignment({vxlan, {}, {0x0af40100, 24}, {{{0x0af40200, 24}, holder}}}),
         formatNodeRecord({0xc0a80001, {0x0af40100, 24}}),
+        "10.8.0.0/24, 192.168.1.5\n0.0.0.0/0",
         "FLANNELD_IFACE=eth0\nFLANNELD_IP_MASQ=false\nFLANNELD_PUBLIC_IP=10.0.0.1\n",
         QByteArray::fromHex("450000240000000040010000"
                             "0af401000af40200") +

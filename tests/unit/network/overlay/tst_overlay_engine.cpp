@@ -4,9 +4,11 @@
 #include "agent/network/overlay/engine/cluster_ranges.h"
 #include "agent/network/overlay/engine/firewall_rules.h"
 #include "agent/network/overlay/engine/flannel_options.h"
+#include "agent/network/overlay/engine/guard_rules.h"
 #include "agent/network/overlay/engine/packets.h"
 #include "tests/support/proof.h"
 
+#include <QRandomGenerator>
 #include <QtEndian>
 #include <set>
 
@@ -86,6 +88,31 @@ Packet viewOf(QByteArray &bytes)
 class TestOverlayEngine : public QObject {
     Q_OBJECT
 private Q_SLOTS:
+    void theGuardAdmitsExactlyTheNamedRanges()
+    {
+        QRandomGenerator random(1);
+        for (int round = 0; round < 200; ++round) {
+            QList<Subnet> named;
+            QByteArray text;
+            for (int count = random.bounded(1, 8); count > 0; --count) {
+                named << Subnet{0x0a000000 + random.bounded(256U), random.bounded(25, 33)}.masked();
+                text += named.last().text().toLatin1() + (count % 2 ? ", " : "\r\n");
+            }
+            QVERIFY(parseAllowedRanges(text) == named);
+            const QString script = guardBaseScript(named);
+            const QString set = script.section("saddr {", 1).section(u'}', 0, 0);
+            const QList<Subnet> written = parseAllowedRanges(set.toLatin1()).value();
+            for (Ipv4 address = 0x0a000000; address <= 0x0a000100; ++address) {
+                const auto has = [address](const Subnet &range) { return range.contains(address); };
+                QCOMPARE(
+                    int(std::ranges::count_if(written, has)), int(std::ranges::any_of(named, has)));
+            }
+        }
+        for (const char *text : {"10.0.0.1/8", "10.0.0.0/33", "::1", "10.0.0.1 }", "all"})
+            QVERIFY2(!parseAllowedRanges(text), text);
+        QVERIFY(!parseAllowedRanges(QByteArray("10.0.0.1,").repeated(2000)));
+    }
+
     void configurationDefaults();
     void invalidConfigurations();
     void leaseValues();

@@ -1,0 +1,125 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/network/overlay/engine/guard_rules.h"
+
+#include "agent/network/overlay/engine/json_object.h"
+#include "shared/base/invalid.h"
+
+namespace qd::network {
+namespace {
+
+/// After connection tracking and before DNAT, where a published port still has a node's address.
+constexpr char kBeforeDnat[] = "prerouting priority -140";
+constexpr char kForwardHook[] = "forward priority -10";
+constexpr char kInputHook[] = "input priority -10";
+
+/// The tunnels, and what container runtimes create.
+constexpr const char *kInnerInterfaces[] = {"qd0",  "flannel*", "docker0", "lo",   "br-*", "cali*",
+                                            "cni*", "podman*",  "veth*",   "ve-*", "vz-*"};
+
+QByteArray replaceChain(const char *name, const QStringList &rules, const char *hook = nullptr)
+{
+    const QByteArray chain = QByteArray("ip ") + kGuardTable + ' ' + name;
+    QByteArray script = "add chain " + chain;
+    if (hook)
+        script += QByteArray(" { type filter hook ") + hook + "; }";
+    script += "\nflush chain " + chain + '\n';
+    for (const QString &rule : rules)
+        script += "add rule " + chain + ' ' + rule.toLatin1() + '\n';
+    return script;
+}
+
+/// nft rejects an empty set, and some versions one with nested ranges.
+QStringList acceptSources(QList<Subnet> ranges)
+{
+    std::ranges::sort(ranges);
+    QStringList elements;
+    std::optional<Subnet> last;
+    for (const Subnet &range : std::as_const(ranges)) {
+        if (last && last->contains(range))
+            continue;
+        last = range;
+        elements << (range.length == 32 ? formatIpv4(range.address) : range.text());
+    }
+    if (elements.isEmpty())
+        return {};
+    return {"ip saddr { " + elements.join(u',') + " } accept"};
+}
+
+QString guardBridge(const char *name)
+{
+    return QStringLiteral("oifname \"%1\" ct status & dnat == 0 jump sources").arg(name);
+}
+
+} // namespace
+
+Result<QList<Subnet>> parseAllowedRanges(const QByteArray &text)
+{
+    QD_TRY(require(text.size() <= kMaxValueBytes, "it exceeds 16 KiB"));
+    QList<Subnet> ranges;
+    const QString words = QString::fromUtf8(text).replace(u',', u' ').simplified();
+    for (const QString &word : words.split(u' ', Qt::SkipEmptyParts)) {
+        const auto range = parseSubnet(word.contains(u'/') ? word : QString(word + "/32"));
+        if (!range || *range != range->masked())
+            return invalid(quoted(word) + " is not an IPv4 address or a range such as 10.0.0.0/24");
+        ranges << *range;
+    }
+    return ranges;
+}
+
+QByteArray guardBaseScript(const QList<Subnet> &allowed)
+{
+    QStringList sources{
+        "ct direction reply accept", "ct state related accept", "jump allowed", "jump overlay"};
+    for (const char *name : kInnerInterfaces)
+        sources << QStringLiteral("iifname \"%1\" accept").arg(name);
+    sources << "counter drop";
+    const QByteArray table = QByteArray("ip ") + kGuardTable;
+    return "add table " + table + "\nadd chain " + table + " overlay\n" +
+           replaceChain("allowed", acceptSources(allowed)) + replaceChain("sources", sources) +
+           replaceChain("native", {guardBridge("qd0")}, kForwardHook);
+}
+
+QByteArray guardServicesScript(const Subnet &services)
+{
+    // The range may contain the node's own address, whose type is "local".
+    const QString rule = "ip daddr " + services.text() + " fib daddr type unicast jump sources";
+    return replaceChain("services", {rule}, kBeforeDnat);
+}
+
+QByteArray guardOverlayScript(const std::optional<Assignment> &assignment, int uplink)
+{
+    QList<Subnet> members, routed;
+    QStringList overlay, pods, docker, tunnel;
+    if (assignment) {
+        const NetworkConfig &config = assignment->config;
+        for (const Peer &peer : assignment->peers) {
+            members << Subnet{peer.holder.publicIp, 32};
+            if (config.device().isEmpty())
+                routed << peer.subnet.masked();
+        }
+        // Any runtime may use a part of the node's subnet on a bridge of its own.
+        overlay << "jump members" << acceptSources(routed)
+                << QStringLiteral("iif %1 counter drop").arg(uplink)
+                << "ip saddr " + assignment->subnet.text() +
+                       " meta iifkind \"bridge\" fib saddr . iif oif exists accept";
+        pods << "ip daddr " + config.network.text() + " fib daddr type unicast jump sources"
+             << "ip daddr " + assignment->subnet.text() + " jump sources";
+        docker << guardBridge("docker0");
+        // WireGuard authenticates its peers by itself.
+        if (config.receives(Backend::Vxlan) || config.backend == Backend::Udp) {
+            for (const char *verdict : {"jump members", "jump allowed", "counter drop"})
+                tunnel << QStringLiteral("udp dport %1 %2").arg(config.port).arg(verdict);
+        }
+    }
+    return replaceChain("members", acceptSources(members)) + replaceChain("overlay", overlay) +
+           replaceChain("pods", pods, kBeforeDnat) + replaceChain("docker", docker, kForwardHook) +
+           replaceChain("tunnel-port", tunnel, kInputHook);
+}
+
+QByteArray guardRemovalScript()
+{
+    const QByteArray table = QByteArray(" table ip ") + kGuardTable + '\n';
+    return "add" + table + "delete" + table;
+}
+
+} // namespace qd::network

@@ -1,0 +1,121 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What a machine on the nodes' network, but outside the cluster, can reach. It talks to node 2."""
+import contextlib
+import json
+import select
+import socket
+
+from kube_case import KubeCase, manifest
+from network_namespaces import NewNamespace, node_namespace
+from overlay_case import PREFIX, config
+from overlay_network import udp_packet
+from qdtest import main, proves, wait_for
+
+OUTSIDER = "192.168.231.200"
+PORT, NODE_PORT = 7000, 30700
+
+
+class OverlayOutsiders(KubeCase):
+    NODES, NETWORK = 2, "own"
+
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        cls.node, cls.node_ip = node_namespace(cls.cluster, 2), cls.cluster.node_ips[1]
+        cls.pod = cls.enterClassContext(NewNamespace()).attach_to_overlay(cls.node)
+        cls.inside = cls.enterClassContext(cls.pod.socket(socket.SOCK_DGRAM))
+        cls.inside.bind(("0.0.0.0", PORT))
+        port = {"port": PORT, "protocol": "UDP"}
+        spec = {"type": "NodePort", "ports": [{**port, "nodePort": NODE_PORT}]}
+        cls.service_ip = cls.api.create(manifest("Service", "echo", spec=spec))["spec"]["clusterIP"]
+        cls.api.create(manifest("Endpoints", "echo",
+                                subsets=[{"addresses": [{"ip": cls.pod.address}], "ports": [port]}]))
+        cls.lan = cls.enterClassContext(NewNamespace()).join_lan(node_namespace(cls.cluster, 1), OUTSIDER)
+        cls.lan.sh(f"ip route add 10.0.0.0/8 via {cls.node_ip}; ip address add 10.244.0.9/32 dev lo")
+
+    def open_ways(self, sender):
+        """Sends a datagram by each way, and returns the names of those that arrive."""
+        inner = udp_packet("10.244.0.9", self.pod.address, PORT, b"tunnel")
+        mac = "".join(link["address"] for link in self.node.ip("link show flannel.1")).replace(":", "")
+        vxlan = bytes.fromhex(f"0800000000000100 {mac} 0a0000000001 0800") + inner
+        packets = [(sender.address, b"route", (self.pod.address, PORT)),
+                   ("10.244.0.9", b"forged", (self.pod.address, PORT)),
+                   (sender.address, b"service", (self.service_ip, PORT)),
+                   (sender.address, vxlan, (self.node_ip, 8472)), (sender.address, inner, (self.node_ip, 8285)),
+                   (sender.address, b"published", (self.node_ip, NODE_PORT))]
+        for source, data, target in packets:
+            with sender.socket(socket.SOCK_DGRAM) as outside:
+                outside.bind((source, 0))
+                outside.sendto(data, target)
+        arrived = set()
+        while select.select([self.inside], [], [], 0.3)[0]:
+            arrived.add(self.inside.recv(100).decode())
+        return arrived
+
+    def assert_open(self, *ways, sender=None):
+        expected = {"published", *ways}
+        with contextlib.suppress(AssertionError):  # the assertion below shows the difference
+            wait_for(lambda: self.open_ways(sender or self.lan) == expected, 20, "the rules")
+        self.assertEqual(self.open_ways(sender or self.lan), expected)
+
+    def allow(self, ranges):
+        self.cluster.ctl("store", "set", f"{PREFIX}/allowed", ranges)
+
+    def use(self, backend):
+        def states():
+            rows = json.loads(self.cluster.ctl("network", "status", "--json").stdout)["nodes"]
+            return [(row["state"], row["backend"]) for row in rows]
+        self.cluster.ctl("store", "set", f"{PREFIX}/config", config(backend))
+        wait_for(lambda: states() == [("Ready", backend)] * 2, 30, backend)
+
+    def problems(self, rule):
+        report = json.loads(self.cluster.ctl("cluster", "health", "--json", check=False).stdout)
+        return [each["cause"] for each in report["problems"] if each["rule"] == rule]
+
+    @proves()
+    def test_1_only_named_ranges_reach_what_is_not_published(self):
+        for backend, ways in (("udp", ["route", "tunnel"]), ("host-gw", ["route"]), ("alloc", ["route"]),
+                              ("wireguard", []), ("vxlan", ["route", "tunnel"])):
+            with self.subTest(backend):
+                self.use(backend)
+                self.allow(f"192.168.231.192/26, {OUTSIDER}")
+                self.assert_open("service", *ways)
+                self.allow("192.168.231.201")
+                self.assert_open()
+
+    @proves()
+    def test_2_a_second_interface_is_closed_too(self):
+        other = self.enterContext(NewNamespace()).attach(self.node, "192.168.77.0/24", 1500)
+        other.sh("ip address add 10.244.0.9/32 dev lo")
+        self.node.sh(f"ip link set veth{other.pid} down; ip link set veth{other.pid} name eth1 up")
+        self.assert_open(sender=other)
+
+    @proves()
+    def test_3_the_rules_return_after_a_reload(self):
+        for damage in ("nft flush ruleset", "nft insert rule ip quarterdeck-guard sources accept"):
+            self.node.sh(damage)
+            self.assert_open()
+
+    @proves()
+    def test_4_invalid_ranges_are_reported_and_the_saved_ones_stay(self):
+        self.allow("0.0.0.0/0")
+        self.assert_open("route", "forged", "service", "tunnel")
+        self.allow("banana")
+        self.cluster.restart_agent(2)
+        wait_for(lambda: str(self.problems("overlay.firewall")).count("banana") == 2, 60, "both nodes report it")
+        self.assert_open("route", "forged", "service", "tunnel")
+        self.cluster.ctl("store", "rm", f"{PREFIX}/allowed")
+        self.assert_open()
+
+    @proves()
+    def test_9_a_node_without_the_overlay_is_closed_too(self):
+        self.cluster.ctl("store", "rm", f"{PREFIX}/config")
+        wait_for(lambda: "10.244." not in self.node.sh("nft list table ip quarterdeck-guard"), 30, "the removal")
+        self.node.sh(f"ip link set veth{self.pod.pid} down; ip link set veth{self.pod.pid} name qd0 up")
+        self.assert_open()
+        self.allow(OUTSIDER)
+        self.assert_open("route", "service")
+
+
+if __name__ == "__main__":
+    main()
