@@ -174,15 +174,18 @@ void Manager::refresh()
 /// Skips those that wait for the ingress, whose health reports why.
 Task<> Manager::attemptFirst(QList<Demand> due)
 {
-    std::stable_partition(
-        due.begin(), due.end(), [this](const Demand &each) { return !usesHttpChallenges(each); });
-    const Demand first = due.first();
-    const bool usesHttp = usesHttpChallenges(first);
+    takeTurns(due, m_lastNamespace);
+    bool usesHttp = usesHttpChallenges(due.first());
     if (usesHttp) {
-        const auto served = co_await m_callbacks.checkChallenges(first.hosts);
+        const auto served = co_await m_callbacks.checkChallenges(due.first().hosts);
         if (!served)
-            co_return {};
+            due.removeIf([this](const Demand &each) { return usesHttpChallenges(each); });
+        usesHttp = served.has_value();
     }
+    if (due.isEmpty())
+        co_return {};
+    const Demand first = due.first();
+    m_lastNamespace = first.key.ns;
     QD_CO_TRY(co_await m_context.kubernetes.cache.sync());
     if (usesHttp != usesHttpChallenges(first) ||
         m_context.kubernetes.state().find(first.key) != first.secret)

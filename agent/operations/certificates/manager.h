@@ -51,6 +51,7 @@ private:
     QList<TlsCertificate> m_assessed;
     rpc::Collection<TlsCertificate> m_rows{&TlsCertificate::id};
     rpc::Collection<CertificateIssuer> m_issuerRows{&CertificateIssuer::id};
+    QString m_lastNamespace; ///< of the latest attempt
     TaskHandle m_issuing;
     SingleShotTimer m_timer{[this] { refresh(); }};
     StoredValues m_storedIssuer;

@@ -18,6 +18,7 @@ public:
     /// Without the nodes that have left the cluster.
     IngressSettings describe(const Settings &settings) const;
     const Table &table() const { return m_plan.table; }
+    const QStringList &fullNamespaces() const { return m_plan.fullNamespaces; }
     /// Of table(); empty until that reflects the stored settings.
     QString revision() const;
     /// What keeps the routes from being compiled or published; usually empty.

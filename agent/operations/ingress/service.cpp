@@ -186,6 +186,10 @@ Task<api::IngressStatus> VoterService::status()
                    std::ranges::all_of(result.nodes, [](const IngressNode &each) {
                        return each.state == State::Ready && !each.stale;
                    });
+    // The ingress still serves everything else, so it stays ready.
+    if (const QStringList &full = m_controller.fullNamespaces(); !full.isEmpty())
+        result.warnings << "Routes are rejected, because these namespaces have too many: " +
+                               full.join(", ");
     co_return result;
 }
 

@@ -61,6 +61,23 @@ chooseAddress(const Table &table, const QString &request, const QSet<QString> &t
     return fail(code::limit, "The pool " + request + " has no free address");
 }
 
+/// The indexes of the requests without an address. The namespace that has the fewest comes first.
+QList<qsizetype> waitingInTurns(const QList<Allocation> &requests)
+{
+    QHash<QString, int> counts;
+    const auto countOf = [&counts](const Allocation &each) -> int & {
+        return counts[each.owner.section(u'/', 0, 1)];
+    };
+    for (const Allocation &each : requests)
+        countOf(each) += each.address.isEmpty() ? 0 : 1;
+    QMap<std::pair<int, qsizetype>, qsizetype> waiting;
+    for (qsizetype i = 0; i < requests.size(); ++i) {
+        if (requests.at(i).address.isEmpty() && requests.at(i).message.isEmpty())
+            waiting.insert({countOf(requests.at(i))++, i}, i);
+    }
+    return waiting.values();
+}
+
 } // namespace
 
 Result<void> setPool(Table &table, const Pool &pool)
@@ -106,9 +123,9 @@ void allocate(Table &table, QList<Allocation> requests, const QSet<QString> &nod
             assign(each, old->address);
     }
     for (const bool isExact : {true, false}) {
-        for (Allocation &each : requests) {
-            if (!each.address.isEmpty() || !each.message.isEmpty() ||
-                network::parseIpv4(each.request).has_value() != isExact)
+        for (const qsizetype index : waitingInTurns(requests)) {
+            Allocation &each = requests[index];
+            if (network::parseIpv4(each.request).has_value() != isExact)
                 continue;
             if (taken.size() - nodeAddresses.size() >= kMaxAddresses)
                 each.message = QStringLiteral("A cluster has at most %1 floating addresses")

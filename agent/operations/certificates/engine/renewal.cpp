@@ -74,6 +74,7 @@ void assessContent(TlsCertificate &row, const Demand &demand, qint64 nowMs)
 
 Result<void> checkOrder(const Demand &demand, const Issuer &issuer)
 {
+    QD_TRY(require(demand.refusal.isEmpty(), demand.refusal));
     QD_TRY(require(demand.hosts.size() <= kMaxNames, "A certificate can have at most 100 hosts"));
     return require(
         issuerOf(demand, issuer) != u"acme" || !issuer.settings.dnsProvider.isEmpty() ||
@@ -201,6 +202,13 @@ assess(const Demand &demand, const Issuer &issuer, const Attempts &attempts, qin
             attempts.error.isEmpty() ? "It was issued five times within a week" : attempts.error;
     }
     return row;
+}
+
+void takeTurns(QList<Demand> &due, const QString &lastNamespace)
+{
+    std::ranges::stable_sort(due, {}, [&lastNamespace](const Demand &each) {
+        return std::pair(each.key.ns <= lastNamespace, each.key.ns);
+    });
 }
 
 void noteStart(Attempts &attempts, const Issuer &issuer, qint64 nowMs)

@@ -24,6 +24,7 @@ struct Demand {
     QString issuer;         ///< "cluster", "none", or empty for the cluster's setting
     kube::ObjectPtr secret; ///< null if it does not exist
     Result<security::WebCertificate> certificate = fail(code::notFound, "It does not exist");
+    QString refusal = {}; ///< why the cluster must not issue it
 
     QString id() const { return key.ns + u'/' + key.name; }
 };
@@ -58,6 +59,9 @@ issuedSecret(const Demand &demand, const Issuer &issuer, const security::WebCert
 /// An attempt is due once the row's `nextAttempt` is valid and has been reached.
 TlsCertificate
 assess(const Demand &demand, const Issuer &issuer, const Attempts &attempts, qint64 nowMs);
+
+/// Sorts the demands so that the namespaces take turns, starting after that of the last attempt.
+void takeTurns(QList<Demand> &due, const QString &lastNamespace);
 
 /// Counts the attempt as failed in advance, so that a crash cannot shorten the back-off.
 void noteStart(Attempts &attempts, const Issuer &issuer, qint64 nowMs);

@@ -113,10 +113,19 @@ QString addCertificates(
     Configuration &configuration, const Table &table, const QMap<QString, QByteArray> &pems)
 {
     // HAProxy would prefer a wildcard's ECDSA certificate to a host's own RSA certificate.
+    // Other namespaces' hosts come first, so that the wildcard's own cannot displace them.
+    QHash<QString, QString> namespaces;
+    for (const Route &route : table.routes)
+        namespaces.insert(route.host, route.backend.ns);
+    QStringList hosts = table.certificates.keys();
+    std::stable_partition(hosts.begin(), hosts.end(), [&namespaces](const QString &host) {
+        return namespaces.contains(host) &&
+               namespaces.value(host) != namespaces.value(certificates::wildcardOf(host));
+    });
     QHash<QString, QStringList> exclusions;
-    for (const auto &[host, digest] : table.certificates.asKeyValueRange()) {
+    for (const QString &host : std::as_const(hosts)) {
         const QString wildcard = certificates::wildcardOf(host);
-        if (table.certificates.value(wildcard) != digest &&
+        if (table.certificates.value(wildcard) != table.certificates.value(host) &&
             exclusions[wildcard].size() < kMaxExclusions)
             exclusions[wildcard] << " !" + host;
     }

@@ -2,6 +2,7 @@
 #include "agent/operations/ingress/engine/plan.h"
 
 #include "agent/kube/core/service_endpoints.h"
+#include "agent/operations/ingress/engine/shares.h"
 #include "shared/base/invalid.h"
 #include "shared/base/visible.h"
 #include "shared/protocol/health/problems.h"
@@ -12,10 +13,6 @@ namespace {
 using certificates::covers;
 using certificates::wildcardOf;
 
-/// The table is one value of the store. No namespace can fill it alone.
-constexpr qsizetype kMaxTableBytes = 768 << 10;
-constexpr qsizetype kMaxNamespaceBytes = 256 << 10;
-constexpr qsizetype kCertificateEntryBytes = 48;
 constexpr qsizetype kMaxShownLength = 256;
 
 void degrade(IngressRoute &row, const QString &cause)
@@ -80,7 +77,6 @@ private:
     {
         return m_owners.value(host, m_owners.value(wildcardOf(host)));
     }
-    Result<void> charge(const QString &ns, qsizetype bytes);
     Result<void> bind(const Source &source, const QString &host, const QString &secret);
     Result<void> add(const Source &source, Route route);
 
@@ -88,18 +84,7 @@ private:
     QMap<QString, QString> &m_owners;
     const kube::State &m_state;
     std::map<std::tuple<QString, QString, bool>, Holder> m_holders;
-    QHash<QString, qsizetype> m_bytes; ///< by namespace
-    qsizetype m_totalBytes = 0;
 };
-
-Result<void> Compiler::charge(const QString &ns, qsizetype bytes)
-{
-    if (m_bytes[ns] + bytes > kMaxNamespaceBytes || m_totalBytes + bytes > kMaxTableBytes)
-        return fail(code::limit, "The namespace or the cluster has too many routes");
-    m_bytes[ns] += bytes;
-    m_totalBytes += bytes;
-    return {};
-}
 
 void Compiler::assignHosts(const QList<Source> &sources, const Owners &previous)
 {
@@ -109,8 +94,7 @@ void Compiler::assignHosts(const QList<Source> &sources, const Owners &previous)
                 const QString owner =
                     isKept ? previous.namespaces.value(route.host) : ownerOf(route.host);
                 if ((owner == source.ns || (owner.isEmpty() && !isKept)) &&
-                    !m_owners.contains(route.host) && checkHost(route.host) &&
-                    charge(source.ns, route.host.size() + source.ns.size()))
+                    !m_owners.contains(route.host) && checkHost(route.host))
                     m_owners.insert(route.host, source.ns);
             }
         }
@@ -124,7 +108,6 @@ Result<void> Compiler::bind(const Source &source, const QString &host, const QSt
     const certificates::Demand fresh{{kube::Kind::Secret, source.ns, secret}, {}, source.issuer};
     if (const QString bound = m_plan.secrets.value(host); !bound.isEmpty())
         return require(bound == fresh.id(), host + " already uses the Secret " + bound);
-    QD_TRY(charge(source.ns, 2 * host.size() + kCertificateEntryBytes));
     m_plan.secrets.insert(host, fresh.id());
     if (!m_plan.demands.contains(fresh.id()))
         m_plan.demands.insert(fresh.id(), fresh);
@@ -173,7 +156,6 @@ Result<void> Compiler::add(const Source &source, Route route)
     if (!usable)
         route.backend = {.ns = source.ns};
     route.backend.httpsOnly = route.backend.httpsOnly && m_plan.secrets.contains(route.host);
-    QD_TRY(charge(source.ns, encodeRecord(route).size()));
 
     QList<Route> &routes = m_plan.table.routes;
     const auto [entry, isNew] = m_holders.try_emplace(
@@ -211,18 +193,46 @@ void Compiler::addRoutes(const Source &source)
     }
 }
 
+/// One row stands for all of them, so that they do not fill the listings either.
+void rejectExcess(Plan &plan, const Source &source, qsizetype admitted)
+{
+    if (admitted == source.routes.size())
+        return;
+    IngressRoute &row = plan.rows.emplaceBack(rejectedRow(source, admitted));
+    row.message = "The namespace has too many routes";
+    if (const qsizetype more = source.routes.size() - admitted - 1; more > 0)
+        row.message += QStringLiteral("; the next %1 are rejected too").arg(more);
+    if (!plan.fullNamespaces.contains(source.ns))
+        plan.fullNamespaces << source.ns;
+}
+
+/// The key of such a certificate could impersonate the other namespace's site.
+void refuseForeignWildcards(Plan &plan)
+{
+    for (const auto &[host, ns] : plan.owners.namespaces.asKeyValueRange()) {
+        const auto demand = plan.demands.find(plan.secrets.value(wildcardOf(host)));
+        if (demand != plan.demands.end() && demand->key.ns != ns)
+            demand->refusal = wildcardOf(host) + " would cover " + host + " of the namespace " +
+                              ns + "; name the hosts, or supply the Secret";
+    }
+}
+
 } // namespace
 
 Plan compile(const QList<Source> &sources, const Owners &previous, const kube::State &state)
 {
     Plan plan;
     Compiler compiler(plan, state);
-    compiler.assignHosts(sources, previous);
-    QList<Source> annotated = sources;
-    for (Source &source : annotated)
+    QList<Source> admitted = withinShares(sources);
+    plan.owners = reservedHosts(sources, admitted, previous);
+    compiler.assignHosts(admitted, previous);
+    for (Source &source : admitted)
         compiler.bindSecrets(source);
-    for (const Source &source : std::as_const(annotated))
-        compiler.addRoutes(source);
+    for (qsizetype i = 0; i < sources.size(); ++i) {
+        compiler.addRoutes(admitted.at(i));
+        rejectExcess(plan, sources.at(i), admitted.at(i).routes.size());
+    }
+    refuseForeignWildcards(plan);
     return plan;
 }
 

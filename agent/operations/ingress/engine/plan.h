@@ -15,6 +15,7 @@ struct Plan {
     QMap<QString, QString> secrets;              ///< the IDs of demands, by host
     QMap<QString, certificates::Demand> demands; ///< by ID
     QMap<QString, QByteArray> pems;              ///< chains with their keys, by digest
+    QStringList fullNamespaces;                  ///< those with routes beyond their share
 };
 
 /// A host stays with its `previous` namespace for as long as that has a route for it. Everything

@@ -156,6 +156,16 @@ Pool poolOf(const QString &name, const QString &ranges, bool isManual = false)
 class TestAddresses : public QObject {
     Q_OBJECT
 private Q_SLOTS:
+    void theNamespaceWithTheFewestGetsTheNextAddress()
+    {
+        Table table;
+        QVERIFY(setPool(table, parsePool({"lan", "10.0.0.1-10.0.0.2"}).value()));
+        allocate(table, {{"service/a/1"}, {"service/a/2"}}, {});
+        allocate(table, {{"service/a/0"}, {"service/a/1"}, {"service/b/1"}}, {});
+        QCOMPARE(table.find("service/a/1")->address, "10.0.0.1");
+        QCOMPARE(table.find("service/b/1")->address, "10.0.0.2");
+    }
+
     void neverOnTwoNodes()
     {
         int moves = 0;

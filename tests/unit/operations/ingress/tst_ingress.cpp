@@ -143,6 +143,75 @@ private Q_SLOTS:
         QVERIFY(encodeRecord(plan.table).size() < 300 << 10);
     }
 
+    void severalNamespacesExhaustOnlyTheirOwnShares()
+    {
+        const QString padding = QString(QString(55, u'a') + u'.').repeated(4);
+        QList<Source> sources;
+        for (int i = 0; i < 600; ++i)
+            sources << siteOf("large", QStringLiteral("h%1.large.test").arg(i));
+        Plan plan = compile(sources, {}, {});
+        QVERIFY(plan.fullNamespaces.isEmpty());
+        for (int round = 0; round < 8; ++round) {
+            const QString ns = QStringLiteral("n%1").arg(round);
+            sources << siteOf(ns, ns + ".test") << siteOf(ns, "h599.large.test");
+            for (int i = 0; i < 400; ++i)
+                sources << siteOf(ns, QStringLiteral("h%1.").arg(i) + padding + ns);
+            plan = compile(sources + QList{siteOf("shop", "a.test")}, plan.owners, {});
+            QCOMPARE(plan.table.routes.last().host, "a.test");
+            QCOMPARE(plan.secrets.value("a.test"), "shop/tls");
+            QVERIFY(
+                std::ranges::count(plan.table.routes, QString(ns + ".test"), &Route::host) == 1);
+            QVERIFY(plan.fullNamespaces.contains(ns));
+            QCOMPARE(plan.owners.namespaces.value("h599.large.test"), "large");
+            plan.table.challengeHosts = plan.secrets.keys();
+            for (const QString &host : std::as_const(plan.table.challengeHosts))
+                plan.table.certificates.insert(host, digestOf({}));
+            QVERIFY(encodeRecord(plan.table).size() < 768 << 10);
+            QVERIFY(encodeRecord(plan.owners).size() < 768 << 10);
+        }
+        QVERIFY(plan.fullNamespaces.contains("large"));
+    }
+
+    void noWildcardIsIssuedOverAnotherNamespace()
+    {
+        Issuer dns = acmeIssuer();
+        dns.settings.dnsProvider = "exec";
+        for (const Issuer &issuer : {dns, Issuer{{"cluster"}}}) {
+            for (const QString &ns : QStringList{"shop", "dev"}) {
+                const Plan plan =
+                    compile({siteOf(ns, "a.x.test"), siteOf("dev", "*.x.test")}, {}, {});
+                const TlsCertificate row = assess(plan.demands.value("dev/tls"), issuer, {}, kNow);
+                QCOMPARE(row.nextAttempt.isValid(), ns == u"dev");
+                QCOMPARE(row.message.contains("would cover a.x.test"), ns == u"shop");
+            }
+        }
+    }
+
+    void aWildcardNeverServesAnotherNamespace()
+    {
+        QList<Source> sources{siteOf("shop", "z.x.test"), siteOf("dev", "*.x.test")};
+        for (int i = 0; i < 300; ++i)
+            sources << siteOf("dev", QStringLiteral("h%1.x.test").arg(i));
+        Table table = compile(sources, {}, {}).table;
+        for (const Route &route : std::as_const(table.routes))
+            table.certificates.insert(route.host, route.host == u"*.x.test" ? "wild" : "own");
+        const auto result = render(table, {{"wild", "pem"}}, {}, "127.0.0.1");
+        QVERIFY(result && result->files.values().join().contains(" !z.x.test"));
+    }
+
+    void namespacesTakeTurnsAtTheIssuer()
+    {
+        QList<Demand> due;
+        for (const char *ns : {"a", "a", "a", "b", "c", "c"})
+            due << Demand{{kube::Kind::Secret, ns, "tls"}};
+        QString order;
+        while (!due.isEmpty()) {
+            takeTurns(due, order.right(1));
+            order += due.takeFirst().key.ns;
+        }
+        QCOMPARE(order, "abcaca");
+    }
+
     void unitsShareARouteAndChangeWithoutAReload()
     {
         const auto configure = [](const QStringList &instances) {
