@@ -6,6 +6,7 @@
 #include "agent/operations/certificates/engine/records.h"
 #include "agent/operations/certificates/lego.h"
 #include "agent/operations/core/keys.h"
+#include "agent/operations/core/leader.h"
 #include "agent/store/client/operations.h"
 #include "shared/async/file_worker.h"
 #include "shared/base/invalid.h"
@@ -317,7 +318,7 @@ QList<HealthProblem> Manager::problems() const
     using State = TlsCertificate::State;
     using Severity = HealthProblem::Severity;
     QList<HealthProblem> found;
-    if (!m_context.leadership.isLeader())
+    if (!operations::isLeader(m_context))
         return found;
     if (!m_issuerRead)
         found << health::failedCheck("certificates", m_issuerRead.error().text());

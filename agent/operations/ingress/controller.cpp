@@ -6,6 +6,7 @@
 #include "agent/kube/core/leadership.h"
 #include "agent/kube/kinds/definition.h"
 #include "agent/kube/kinds/ingress.h"
+#include "agent/operations/core/leader.h"
 #include "agent/store/client/operations.h"
 #include "shared/formats/kube/status.h"
 #include "shared/net/rpc/serve.h"
@@ -169,6 +170,11 @@ Task<bool> Controller::step()
         co_return true;
     const QByteArray stored = m_records.value(kSettingsKey);
     QD_CO_TRY_ASSIGN(settings, storedSettings());
+    // Until Kubernetes is active, there is no leader to publish the routes.
+    if (settings->enabled && !kubernetes.cache.isActive()) {
+        QD_CO_TRY(co_await kubernetes.cache.sync());
+        QD_CO_TRY(co_await kubernetes.api.activate());
+    }
     QD_CO_TRY_ASSIGN(owners, decodeRecord<Owners>(m_records.value(kOwnersKey), "owners of hosts"));
     const QList<Source> sources = ingressSources(kubernetes.state()) + unitSources();
     m_sourceNames.clear();
@@ -279,7 +285,6 @@ Task<> Controller::publishClass()
     const kube::Key key{kIngressClass, {}, kClassName};
     const kube::ObjectPtr current = kubernetes.state().find(key);
     if (m_settings.enabled && !current) {
-        QD_CO_TRY(co_await kubernetes.api.activate());
         const QString annotation = kube::kinds::kDefaultIngressAnnotation;
         QJsonObject object{{"apiVersion", "networking.k8s.io/v1"}, {"kind", "IngressClass"}};
         kube::setAt(object, "metadata.name", kClassName);
@@ -341,11 +346,17 @@ QList<HealthProblem> Controller::problems() const
 {
     using Severity = HealthProblem::Severity;
     QList<HealthProblem> found;
-    if (!m_context.leadership.isLeader())
+    if (!operations::isLeader(m_context))
         return found;
     const health::Subject all{"ingress", "all nodes"};
+    const auto hasTable = [this](const QString &node) {
+        return m_tables.all().contains(nodeDirectory(node) + "/table");
+    };
     if (!error().isEmpty())
         found << health::problemOf("ingress.stale", Severity::Warning, all, error());
+    else if (!std::ranges::all_of(m_settings.nodes, hasTable))
+        found << health::problemOf(
+            "ingress.stale", Severity::Warning, all, "The routes have not been published yet");
     if (m_settings.enabled && m_settings.nodes.isEmpty())
         found << health::problemOf(
             "ingress.down", Severity::Error, all, "Its nodes have left the cluster");

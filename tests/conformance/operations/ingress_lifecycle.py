@@ -1,0 +1,55 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The ingress of a voter and a worker, from a cluster that has never used Kubernetes to the worker's removal."""
+import pathlib
+import ssl
+
+from ingress_case import NETWORKING, IngressCase, backend
+from kube_case import manifest
+from local_cluster import LocalCluster
+from network_namespaces import node_namespace
+from qdtest import main, proves, wait_for
+
+
+class IngressLifecycle(IngressCase):
+    @classmethod
+    def setUpClass(cls):  # the base class would use the Kubernetes API
+        cls.cluster = LocalCluster(1, network="own", workers=1)
+        cls.addClassCleanup(cls.cluster.stop)
+        cls.cluster.start("--presence-ttl", "60")
+        cls.space, cls.ips, cls.api = node_namespace(cls.cluster, 1), cls.cluster.node_ips, cls.client()
+
+    def assert_site_is_served(self):
+        trusting = ssl.create_default_context(cadata=self.cluster.ctl("certificate", "ca").stdout)
+        for node in (1, 2):
+            self.assertEqual(self.responds(308, "unit.test", node=node, tls=trusting).code, 308)
+
+    @proves()
+    def test_1_it_works_as_the_first_thing_in_a_cluster(self):
+        self.cluster.ctl("certificate", "issuer", "cluster")
+        self.assertNotEqual(self.cluster.ctl("store", "ls", "/registry/namespaces", check=False).returncode, 0)
+        self.cluster.ctl("ingress", "enable", "--node", "node-1", "--node", "node-2")
+        unit = pathlib.Path(self.cluster.dir, "site.service")
+        unit.write_text("[Service]\nExecStart=/bin/sleep 1000\n"
+                        "[X-Ingress]\nHost=unit.test\nRedirect=https://other.test\nTLSSecret=site\n")
+        self.cluster.ctl("unit", "submit", str(unit))
+        self.cluster.ctl("unit", "start", unit.name)
+        self.assert_site_is_served()
+
+    @proves()
+    def test_2_full_namespaces_leave_the_other_sites_alone(self):
+        padding = ".".join(["a" * 55] * 4)
+        for name in ("dev", "prod", "stage"):
+            self.api.create(manifest("Namespace", name))
+            self.addCleanup(self.api.call, "DELETE", f"{NETWORKING}/namespaces/{name}/ingresses")
+            for i in range(5):
+                rules = [{"host": f"h{j}-{i}.{padding}.{name}.test"} for j in range(250)]
+                self.ingress(f"i{i}", *rules, namespace=name, defaultBackend=backend("web"))
+        self.wait_row("ingress routes", source="ingress/stage/i4", state="Rejected")
+        status = wait_for(lambda: (now := self.status())["ready"] and now, 60, "the routes are loaded")
+        self.assertRegex(status["warnings"][0], "too many: dev, prod, stage$")
+        self.assert_site_is_served()
+        self.wait_problem("ingress.route")
+
+
+if __name__ == "__main__":
+    main()
