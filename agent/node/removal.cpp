@@ -7,9 +7,12 @@
 #include "agent/node/run_task.h"
 #include "agent/node/services.h"
 #include "agent/node/setup/worker_setup.h"
+#include "agent/operations/backup/cluster_files.h"
+#include "agent/operations/ingress/haproxy.h"
 
 #include <QDeadlineTimer>
 #include <QDir>
+#include <filesystem>
 
 namespace qd::node {
 namespace {
@@ -28,6 +31,35 @@ QStringList podSlicesOf(const NodePaths &paths)
             slices.append(kube::kubelet::podSlice(uid));
     }
     return slices;
+}
+
+/// The transient units of the ingress and of automations, which outlive the agent.
+QStringList operationUnitsOf(const NodePaths &paths)
+{
+    QStringList units = QDir(paths.run + "/automations").entryList({"*.service"}, QDir::Dirs);
+    if (QFileInfo::exists(paths.run + ingress::kRunDirectory))
+        units << ingress::kUnit;
+    return units;
+}
+
+/// Continues after a failure. The store and the volumes stay until `quarterdeckd reset`.
+Result<void> eraseSecrets(const NodePaths &paths, Leftovers which)
+{
+    QStringList secrets{
+        paths.state + "/network/wireguard.key", paths.state + "/autonomy",
+        paths.state + "/automations", paths.state + backup::kRestoredTargetFile};
+    if (which == Leftovers::PodsAndUnits)
+        secrets << paths.run + ingress::kRunDirectory << paths.run + "/acme"
+                << paths.run + "/automations";
+    Result<void> outcome;
+    for (const QString &path : std::as_const(secrets)) {
+        std::error_code error;
+        std::filesystem::remove_all(QFile::encodeName(path).toStdString(), error);
+        if (error)
+            outcome =
+                fail(code::io, "cannot erase " + path + ": " + qt_error_string(error.value()));
+    }
+    return outcome;
 }
 
 Task<> stopRunningUnits(fleet::UnitBackend &engine, QStringList units)
@@ -72,10 +104,13 @@ Result<void> stopLeftovers(const Config &config, Leftovers which)
     fleet::Systemd1Backend engine({engineSocket(config), config.paths.fleetUnits()});
     QStringList units = podSlicesOf(config.paths);
     if (which == Leftovers::PodsAndUnits)
-        units += engine.files().keys();
-    if (units.isEmpty())
-        return {};
-    return runTask(stopRunningUnits(engine, units));
+        units += engine.files().keys() + operationUnitsOf(config.paths);
+    const auto stopped =
+        units.isEmpty() ? Result<void>() : runTask(stopRunningUnits(engine, units));
+    const auto erased = eraseSecrets(config.paths, which);
+    if (!stopped && !erased)
+        return fail(stopped.error().code, stopped.error().text() + "; " + erased.error().text());
+    return stopped ? erased : stopped;
 }
 
 } // namespace qd::node

@@ -13,7 +13,7 @@ enum class Leftovers { Pods, PodsAndUnits };
 
 /// Asks the unit engine to stop what the cluster now runs elsewhere. It needs no store, which a
 /// removed node cannot reach. Call it after the agent is destroyed, whose kubelet would restart
-/// the pods. It runs the event loop.
+/// the pods. It runs the event loop. It also erases the keys that the cluster's operations left.
 Result<void> stopLeftovers(const Config &config, Leftovers which);
 
 } // namespace qd::node

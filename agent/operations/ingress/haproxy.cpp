@@ -18,7 +18,6 @@
 namespace qd::ingress {
 namespace {
 
-const QString kUnit = QStringLiteral("quarterdeck-ingress.service");
 constexpr int kSocketTimeoutMs = 5'000;
 constexpr int kValidationTimeoutMs = 60'000;
 constexpr std::chrono::seconds kLoadTimeout{15};
@@ -81,7 +80,7 @@ Result<void> removeFiles(const QString &directory)
 } // namespace
 
 Haproxy::Haproxy(const control::FeatureContext &agent)
-    : m_directory(agent.workloads.runDirectory + "/ingress")
+    : m_directory(agent.workloads.runDirectory + kRunDirectory)
     , m_nodeName(agent.nodeName)
     // Nodes on loopback addresses share a machine, and are not meant to be reached from outside.
     , m_bindIp(agent.workloads.nodeIp.startsWith(u"127.") ? agent.workloads.nodeIp : "0.0.0.0")

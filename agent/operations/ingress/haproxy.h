@@ -8,6 +8,10 @@
 
 namespace qd::ingress {
 
+inline const QString kUnit = QStringLiteral("quarterdeck-ingress.service");
+/// Below the node's run directory. It has the sites' private keys.
+inline const QString kRunDirectory = QStringLiteral("/ingress");
+
 /// This node's HAProxy: its files, its transient unit and its admin socket. It keeps no state, so
 /// a restarted agent adopts a running process.
 class Haproxy {

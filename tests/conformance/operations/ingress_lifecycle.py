@@ -50,6 +50,23 @@ class IngressLifecycle(IngressCase):
         self.assert_site_is_served()
         self.wait_problem("ingress.route")
 
+    @proves()
+    def test_4_a_removed_node_stops_serving_and_erases_its_keys(self):
+        worker = node_namespace(self.cluster, 2)
+        self.cluster.ctl("network", "backend", "wireguard", timeout=200)
+        (key,) = pathlib.Path(self.cluster.dir).glob("node-2/*/network/wireguard.key")
+        data = key.parent.parent / "volumes" / "kept"
+        data.parent.mkdir(exist_ok=True)
+        data.write_text("rows")
+        self.assertIn("PRIVATE KEY", worker.sh("cat /run/quarterdeck/ingress/*.data"))
+        self.assertIn(":443", worker.sh("ss -ltn"))
+        self.cluster.ctl("node", "remove", "node-2")
+        wait_for(lambda: not self.cluster.pid_of(2, "haproxy"), 60, "HAProxy has stopped")
+        wait_for(lambda: "ingress" not in worker.sh("ls /run/quarterdeck"), 20, "its files are gone")
+        self.assertNotRegex(worker.sh("ss -ltn; ip link; nft list tables"), r":443\b|flannel|quarterdeck-guard")
+        self.assertFalse(key.exists())
+        self.assertEqual(data.read_text(), "rows")
+
 
 if __name__ == "__main__":
     main()
