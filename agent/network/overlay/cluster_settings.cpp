@@ -95,9 +95,11 @@ ClusterSettings::ClusterSettings(
            .interrupted = {}})
 {
     const auto initial = loadInitialRanges(m_stateDirectory);
-    if (initial && ((m_runsContainers && node.overlay != u"off") || initial->arePodsRequested))
-        m_initialPods = initial->pods;
-    m_isRequired = m_initialPods || QFile::exists(m_stateDirectory + kAutostartFile);
+    if (initial && initial->pods &&
+        ((m_runsContainers && node.overlay != u"off") || initial->arePodsRequested))
+        m_initialConfig =
+            initial->isEncrypted ? encryptedConfig(*initial->pods) : vxlanConfig(*initial->pods);
+    m_isRequired = !m_initialConfig.isEmpty() || QFile::exists(m_stateDirectory + kAutostartFile);
     follow().spawn(this, ignore);
 }
 
@@ -130,10 +132,8 @@ Task<> ClusterSettings::follow()
 Task<> ClusterSettings::storeInitialRanges()
 {
     auto stored = co_await storeInitialServiceRange(m_store, m_stateDirectory);
-    if (stored && m_initialPods) {
-        const QByteArray config = vxlanConfig(*m_initialPods);
-        stored = co_await createPodNetwork(m_store, config);
-    }
+    if (stored && !m_initialConfig.isEmpty())
+        stored = co_await createPodNetwork(m_store, m_initialConfig);
     co_return stored.and_then([this] { return saveInitialRanges(m_stateDirectory, {}); });
 }
 

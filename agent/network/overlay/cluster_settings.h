@@ -35,7 +35,7 @@ private:
     QString m_stateDirectory;
     bool m_runsContainers;
     std::function<void()> m_changed;
-    std::optional<Subnet> m_initialPods;
+    QByteArray m_initialConfig; ///< empty: `init` has left no pod network
     bool m_isRequired = false;
     store::Mirror m_mirror;
 };

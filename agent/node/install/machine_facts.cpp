@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/node/install/machine_facts.h"
 
+#include "agent/network/overlay/engine/cluster_ranges.h"
 #include "agent/node/setup/worker_setup.h"
 #include "shared/base/host_port.h"
 #include "shared/base/invalid.h"
@@ -22,6 +23,7 @@ namespace {
 
 constexpr int kProbeTimeoutMs = 30'000;
 constexpr quint16 kVxlanPort = 8472;
+constexpr quint16 kWireGuardPort = 8285;
 /// Reserved for documentation, so only a default route leads there. Nothing is sent to it.
 constexpr const char *kBeyondDefaultRoute = "198.51.100.1";
 /// The kernel's limit for the error of a clock that it reports as synchronized.
@@ -120,8 +122,11 @@ QList<Port> probePorts(const node::Config &config, const QString &address, bool 
         add({config.peerOldPort, false, false, "peer-old-port"}, address);
         add({config.kubePort, false, true, "kube-port"}, address);
     }
-    if (config.containers && config.overlay != u"off")
+    if (config.containers && config.overlay != u"off") {
         add({kVxlanPort, true, true, {}}, "0.0.0.0");
+        if (network::isPublic(network::parseIpv4(address).value_or(0)))
+            add({kWireGuardPort, true, true, {}}, "0.0.0.0");
+    }
     return ports;
 }
 

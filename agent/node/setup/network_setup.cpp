@@ -2,10 +2,29 @@
 #include "agent/node/setup/network_setup.h"
 
 #include "agent/network/overlay/driver/used_ranges.h"
+#include "agent/network/overlay/driver/wireguard.h"
 
+#include <QHostAddress>
+#include <cstdio>
 #include <unistd.h>
 
 namespace qd::node {
+namespace {
+
+bool isPublicAddress(const QString &text)
+{
+    if (const auto ip = network::parseIpv4(text))
+        return network::isPublic(*ip);
+    return QHostAddress(text).isInSubnet(QHostAddress::parseSubnet(QStringLiteral("2000::/3")));
+}
+
+/// Provisioning shows the lines with this prefix.
+void printSetupWarning(const QString &text)
+{
+    fprintf(stderr, "warning: %s\n", qPrintable(text));
+}
+
+} // namespace
 
 Result<network::ClusterRanges> chooseRanges(const Config &config)
 {
@@ -21,6 +40,26 @@ Result<network::ClusterRanges> chooseRanges(const Config &config)
         return network::chooseClusterRanges(
             hasNone ? QStringLiteral("none") : config.podNetwork, config.serviceNetwork, used);
     });
+}
+
+bool chooseEncryption(const Config &config, const network::ClusterRanges &ranges)
+{
+    if (isPublicAddress(config.address))
+        printSetupWarning(
+            config.address + " is a public address. Use a firewall to open the cluster's ports "
+                             "only to its nodes and consoles");
+    if (!ranges.pods || !isPublicAddress(config.nodeIp.isEmpty() ? config.address : config.nodeIp))
+        return false;
+    const auto supported = network::Netlink::open().and_then(
+        [](const auto &netlink) { return network::WireGuard::checkSupport(*netlink); });
+    if (supported)
+        printSetupWarning("pod traffic crosses a public network, so it uses WireGuard. Allow UDP "
+                          "port 8285 between the nodes");
+    else
+        printSetupWarning(
+            "pod traffic crosses a public network unencrypted: " + supported.error().text() +
+            ", then qdctl network backend wireguard");
+    return supported.has_value();
 }
 
 } // namespace qd::node

@@ -10,4 +10,8 @@ namespace qd::node {
 /// --pod-network, there is a pod network if this node can run the overlay. Changes nothing.
 Result<network::ClusterRanges> chooseRanges(const Config &config);
 
+/// Whether a new cluster's pod network starts with WireGuard: if its address is public, and this
+/// machine can run it. Prints a warning about a public address.
+bool chooseEncryption(const Config &config, const network::ClusterRanges &ranges);
+
 } // namespace qd::node

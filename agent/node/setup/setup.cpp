@@ -76,11 +76,12 @@ Result<NodeIdentity> initCluster(const Config &config)
     const auto machine = thisMachine(config);
     if (!machine)
         return fail(machine.error());
-    const auto ranges = chooseRanges(config);
+    auto ranges = chooseRanges(config);
     if (!ranges)
         return fail(ranges.error());
     if (const auto claimed = claimStateFolder(config.paths); !claimed)
         return fail(claimed.error());
+    ranges->isEncrypted = chooseEncryption(config, *ranges);
     if (const auto saved = network::saveInitialRanges(config.paths.state, *ranges); !saved)
         return fail(saved.error());
     NodeIdentity identity;

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """What `quarterdeckd init`, `join` and `qdctl network enable` do about the pod network, on machines without units."""
 import os
+import shutil
 import subprocess
 
 from bare_agents import BareAgent
@@ -9,11 +10,11 @@ from qdtest import Case, main, program, proves, wait_for
 
 
 class Machine(BareAgent):
-    """An agent in its own namespaces, at 192.168.9.NUMBER on the bridge of `switch`."""
+    """An agent in its own namespaces, at NETWORK.NUMBER on the bridge of `switch`."""
 
-    def __init__(self, number, switch):
+    def __init__(self, number, switch, network):
         super().__init__(f"node-{number}", "127.0.0.1")
-        self.address, self.switch, self.space = f"192.168.9.{number}", switch, None
+        self.address, self.switch, self.space = f"{network}.{number}", switch, None
         self.power_on()
 
     def power_on(self):
@@ -56,7 +57,8 @@ class Machine(BareAgent):
         return current()
 
     def overlay_address(self):
-        return self.space.ip("-4 address show flannel.1")[0]["addr_info"][0]["local"]
+        (device,) = self.space.ip("-4 address show flannel.1") + self.space.ip("-4 address show flannel-wg")
+        return device["addr_info"][0]["local"]
 
 
 class PodNetworkSetup(Case):
@@ -66,14 +68,14 @@ class PodNetworkSetup(Case):
         self.switch.sh("ip link add lan up type bridge")
         self.first = self.machine(1)
 
-    def machine(self, number):
-        machine = Machine(number, self.switch)
+    def machine(self, number, network="192.168.9"):
+        machine = Machine(number, self.switch, network)
         self.addCleanup(machine.stop)
         self.addCleanup(machine.power_off)
         return machine
 
     def join(self, number, kind):
-        machine = self.machine(number)
+        machine = self.machine(number, self.first.address.rpartition(".")[0])
         machine.must("join", self.first.token_for(kind), "--peer", self.first.address, *machine.setup(),
                      *["--worker"] * (kind == "worker"))
         return machine.start()
@@ -106,6 +108,36 @@ class PodNetworkSetup(Case):
             machine.power_on()
             machine.start(await_ready=False).await_status("ready Subnet 10.244.")
         self.assertEqual([machine.overlay_address() for machine in (voter, worker)], addresses[1:])
+
+    @proves()
+    def test_a_cluster_on_public_addresses_starts_with_wireguard(self):
+        self.assertNotIn("public", self.first.command("init", *self.first.setup()).stderr)
+        self.first = self.machine(2, "203.0.113")  # reserved for documentation; the switch has no way out
+        self.assertRegex(self.first.command("init", *self.first.setup()).stderr,
+                         r"warning: 203.0.113.2 is a public address.*\nwarning: .*uses WireGuard")
+        machines = [self.first.start(), self.join(3, "worker"), self.join(4, "node")]
+        for machine in machines:
+            machine.await_status("ready Subnet 10.244.")
+            self.addCleanup(machine.space.sh, "ip link delete flannel-wg")  # ends wireguard-go
+            self.addCleanup(machine.kill)
+            self.assertNotIn(":8472", machine.space.sh("ss -lun"))
+        for machine in machines[1:]:
+            self.assert_connected(machine, self.first)
+
+    @proves()
+    def test_a_public_founder_without_wireguard_warns(self):
+        machine = self.machine(2, "203.0.113")
+        machine.space.sh(f"mount --bind /dev/null {shutil.which('wg')}")
+        self.assertRegex(machine.command("init", *machine.setup()).stderr, "unencrypted.*apt install wireguard-tools")
+        machine.start().await_status("ready Subnet 10.244.")
+        self.assertTrue(machine.space.ip("link show flannel.1"))
+
+    @proves()
+    def test_the_first_container_bridge_is_closed_to_other_machines(self):
+        self.first.init("--pod-network", "none").start().await_status("run qdctl network enable")
+        self.assertNotIn("guard", self.first.space.sh("nft list tables"))
+        self.first.space.sh("ip link add qd0 up type bridge; ip address add 10.88.0.1/16 dev qd0")
+        wait_for(lambda: "quarterdeck-guard" in self.first.space.sh("nft list tables"), 20, "the rules")
 
     @proves()
     def test_one_command_enables_it_in_an_existing_cluster(self):

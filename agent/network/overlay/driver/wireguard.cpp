@@ -80,8 +80,14 @@ Result<QByteArray> WireGuard::publicKey()
 
 Result<void> WireGuard::checkTools(Netlink &netlink)
 {
-    QD_TRY(findWg());
+    QD_TRY(checkSupport(netlink));
     QD_TRY(publicKey());
+    return {};
+}
+
+Result<void> WireGuard::checkSupport(Netlink &netlink)
+{
+    QD_TRY(findWg());
     constexpr char trial[] = "flannel-trial";
     if (if_nametoindex(trial) == 0)
         QD_TRY(addDeviceOrFindDaemon(netlink, trial));

@@ -18,6 +18,8 @@ public:
     Result<QByteArray> publicKey();
     /// Fails with what is missing.
     Result<void> checkTools(Netlink &netlink);
+    /// Likewise, without creating the key.
+    static Result<void> checkSupport(Netlink &netlink);
     /// Uses the kernel's driver, else wireguard-go. That is a daemon, which outlives the agent and
     /// exits when its device is removed.
     static Result<void> createDevice(Netlink &netlink);

@@ -101,15 +101,33 @@ QByteArray vxlanConfig(const Subnet &network)
     return R"({"Network":")" + network.text().toLatin1() + R"(","Backend":{"Type":"vxlan"}})";
 }
 
+QByteArray encryptedConfig(const Subnet &network)
+{
+    return vxlanConfig(network).replace("vxlan", "wireguard");
+}
+
+bool isPublic(Ipv4 address)
+{
+    for (const QStringView range :
+         {u"0.0.0.0/8", u"10.0.0.0/8", u"100.64.0.0/10", u"127.0.0.0/8", u"169.254.0.0/16",
+          u"172.16.0.0/12", u"192.168.0.0/16", u"198.18.0.0/15", u"224.0.0.0/3"}) {
+        if (parseSubnet(range).value_or(Subnet()).contains(address))
+            return false;
+    }
+    return true;
+}
+
 QByteArray formatClusterRanges(const ClusterRanges &ranges)
 {
     if (ranges == ClusterRanges())
         return {};
-    const QJsonObject json{
+    QJsonObject json{
         {"version", kRangesVersion},
         {"pods", ranges.pods ? ranges.pods->text() : QString()},
         {"services", ranges.services.text()},
         {"arePodsRequested", ranges.arePodsRequested}};
+    if (ranges.isEncrypted)
+        json.insert(u"isEncrypted", true);
     return QJsonDocument(json).toJson();
 }
 
@@ -124,7 +142,9 @@ Result<ClusterRanges> parseClusterRanges(const QByteArray &json)
     if (object->value(u"version").toInt() != kRangesVersion || !services ||
         (!pods && !podText.isEmpty()))
         return fail(code::corrupt, QStringLiteral("unknown version or invalid range"));
-    return ClusterRanges{pods, *services, object->value(u"arePodsRequested").toBool()};
+    return ClusterRanges{
+        pods, *services, object->value(u"arePodsRequested").toBool(),
+        object->value(u"isEncrypted").toBool()};
 }
 
 } // namespace qd::network

@@ -19,6 +19,7 @@ struct ClusterRanges {
     std::optional<Subnet> pods; ///< none: the cluster has no pod network
     Subnet services = kDefaultServiceRange;
     bool arePodsRequested = false; ///< by --pod-network, as opposed to the default
+    bool isEncrypted = false;      ///< the pod network starts with WireGuard
 
     bool operator==(const ClusterRanges &) const = default;
 };
@@ -44,6 +45,10 @@ chooseClusterRanges(const QString &pods, const QString &services, QList<UsedRang
 
 /// flannel's configuration of a vxlan network.
 QByteArray vxlanConfig(const Subnet &network);
+QByteArray encryptedConfig(const Subnet &network);
+
+/// Outside the private, shared, link-local, loopback and multicast ranges.
+bool isPublic(Ipv4 address);
 
 /// The file in which `init` leaves the ranges for the first agent. Empty if there is nothing to do.
 QByteArray formatClusterRanges(const ClusterRanges &ranges);
