@@ -20,6 +20,7 @@ namespace {
 constexpr int kEngineCallMs = 3'000;
 constexpr qint64 kMaxResultAgeMs = 10'000;
 constexpr qint64 kMaxSampleAgeMs = 60'000;
+constexpr int kMaxProbeBytes = 9000;
 /// One pod's own firewall rules must not look like a fault of the node.
 constexpr qsizetype kMaxProbedPods = 3;
 /// The cluster DNS address follows that of the API's Service by this much.
@@ -30,6 +31,8 @@ QString overlayTraffic(const store::StoreClient &store, const OverlayNode &overl
 {
     const auto stored = store.getLocal({.key = QStringLiteral("/coreos.com/network/config")});
     const auto config = network::parseNetworkConfig(stored ? stored->node.value : QByteArray());
+    if (config && config->backend == network::Backend::WireGuard)
+        return QStringLiteral("UDP port %1").arg(config->listenPort);
     return config && config->port != 0 ? QStringLiteral("UDP port %1").arg(config->port)
                                        : "traffic for " + overlay.network;
 }
@@ -223,11 +226,11 @@ Task<Problems> NodeChecks::checkOverlay()
     if (overlay.backend == network::backendName(network::Backend::Alloc)) // it forwards nothing
         co_return problems;
     auto probing = probeOverlay(overlay);
-    QD_CO_TRY(co_await probing);
-    co_return problems;
+    QD_CO_TRY_ASSIGN(found, co_await probing);
+    co_return problems + *found;
 }
 
-Task<> NodeChecks::probeOverlay(OverlayNode overlay)
+Task<Problems> NodeChecks::probeOverlay(OverlayNode overlay)
 {
     QD_CO_TRY(co_await m_leases.refresh());
     const auto addressOf = [](const QString &subnet) {
@@ -237,22 +240,37 @@ Task<> NodeChecks::probeOverlay(OverlayNode overlay)
     QList<network::Ipv4> targets;
     for (const QString &subnet : subnets)
         targets.append(addressOf(subnet));
-    auto pinging = network::ping(addressOf(overlay.subnet), targets);
+    // Each target gets a full-size probe and a small one.
+    const int bytes = std::min(overlay.mtu, kMaxProbeBytes);
+    auto pinging = network::ping(
+        addressOf(overlay.subnet), targets + targets, QList<int>(targets.size(), bytes));
     const auto results = co_await pinging;
     m_network.unreachable.clear();
     m_network.probeError.clear();
     QD_CO_TRY(results);
+    QStringList narrow;
     for (qsizetype i = 0; i < subnets.size(); ++i) {
         if (results->at(i))
             continue;
-        const Error &error = results->at(i).error();
+        const auto &small = results->at(subnets.size() + i);
+        if (small) {
+            const QString name = m_leases.rows().value(subnets.at(i)).nodeName;
+            narrow.append(name.isEmpty() ? subnets.at(i) : name);
+            continue;
+        }
+        const Error &error = small.error();
         m_network.unreachable.append(subnets.at(i));
         m_network.probeError = error.code == code::deadline
                                    ? "Probes get no reply; a firewall may be dropping " +
                                          overlayTraffic(m_setup.agent.store, overlay)
                                    : "Cannot send probes: " + error.text();
     }
-    co_return {};
+    if (narrow.isEmpty())
+        co_return Problems();
+    const QString cause = QStringLiteral("Packets of %1 bytes do not return from %2, but small "
+                                         "ones do. qdctl doctor finds the size that passes")
+                              .arg(QString::number(bytes), narrow.join(u", "));
+    co_return Problems{problemOf("overlay.mtu", Severity::Error, m_self, cause)};
 }
 
 /// The network namespaces of some running pods that use the cluster DNS, by the pods' UIDs.

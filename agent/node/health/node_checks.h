@@ -38,7 +38,7 @@ private:
     Task<Problems> checkVersions();
     Task<Problems> checkNetworkStatus();
     Task<Problems> checkOverlay();
-    Task<> probeOverlay(OverlayNode overlay);
+    Task<Problems> probeOverlay(OverlayNode overlay);
     Task<Problems> checkDns();
     QMap<QString, QString> podNetworks() const;
 

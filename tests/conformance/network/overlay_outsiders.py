@@ -108,6 +108,17 @@ class OverlayOutsiders(KubeCase):
         self.assert_open()
 
     @proves()
+    def test_5_health_reports_a_path_that_drops_large_packets(self):
+        for backend in ("wireguard", "vxlan"):
+            self.use(backend)
+            rule = "INPUT -i eth0 -p udp -m length --length 1401:65535 -j DROP"
+            self.node.sh(f"iptables -I {rule}")
+            wait_for(lambda: "do not return from node-2" in str(self.problems("overlay.mtu")), 60, "the problem")
+            self.node.sh(f"iptables -D {rule}")
+            wait_for(lambda: not self.problems("overlay.mtu"), 30, "its end")
+            self.assertEqual(self.problems("overlay.link"), [])
+
+    @proves()
     def test_9_a_node_without_the_overlay_is_closed_too(self):
         self.cluster.ctl("store", "rm", f"{PREFIX}/config")
         wait_for(lambda: "10.244." not in self.node.sh("nft list table ip quarterdeck-guard"), 30, "the removal")

@@ -21,9 +21,10 @@ constexpr int kMaxRepliesAtOnce = 64;
 
 class Pinger : public QObject {
 public:
-    Pinger(FileDescriptor socket, QList<Ipv4> targets)
+    Pinger(FileDescriptor socket, QList<Ipv4> targets, QList<int> sizes)
         : m_socket(std::move(socket))
         , m_targets(std::move(targets))
+        , m_sizes(std::move(sizes))
         , m_results(m_targets.size(), fail(code::deadline, QStringLiteral("no reply")))
         , m_notifier(m_socket.get(), QSocketNotifier::Read)
     {
@@ -55,7 +56,7 @@ private:
             if (m_results.at(i))
                 continue;
             const quint64 token = m_nextToken++;
-            const QByteArray request = echoRequest(token);
+            const QByteArray request = echoRequest(token, m_sizes.value(i));
             const SocketAddress to(m_targets.at(i));
             m_requests.insert(token, {i, m_clock.nsecsElapsed()});
             if (sendto(
@@ -95,6 +96,7 @@ private:
 
     FileDescriptor m_socket;
     QList<Ipv4> m_targets;
+    QList<int> m_sizes;
     PingResults m_results;
     QHash<quint64, Request> m_requests;
     quint64 m_nextToken = SystemRandom().next();
@@ -107,7 +109,7 @@ private:
 
 } // namespace
 
-Task<PingResults> ping(Ipv4 source, QList<Ipv4> targets)
+Task<PingResults> ping(Ipv4 source, QList<Ipv4> targets, QList<int> sizes)
 {
     FileDescriptor icmp(socket(AF_INET, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, IPPROTO_ICMP));
     const SocketAddress from(source);
@@ -117,7 +119,7 @@ Task<PingResults> ping(Ipv4 source, QList<Ipv4> targets)
     }
     // The task resumes inside the pinger's callback, so the pinger is deleted later.
     const QScopedPointer<Pinger, QScopedPointerDeleteLater> pinger(
-        new Pinger(std::move(icmp), std::move(targets)));
+        new Pinger(std::move(icmp), std::move(targets), std::move(sizes)));
     auto results = fromCallback<PingResults>([&pinger](const auto &done) { pinger->start(done); });
     co_return co_await results;
 }

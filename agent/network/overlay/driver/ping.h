@@ -10,6 +10,7 @@ namespace qd::network {
 using PingResults = QList<Result<qint64>>;
 
 /// Sends ICMP echo requests from `source`, and repeats the unanswered ones for up to 3 seconds.
-Task<PingResults> ping(Ipv4 source, QList<Ipv4> targets);
+/// `sizes` are those of the IP packets to the first targets; the others get small ones.
+Task<PingResults> ping(Ipv4 source, QList<Ipv4> targets, QList<int> sizes = {});
 
 } // namespace qd::network

@@ -100,9 +100,10 @@ QByteArray unreachablePacket(Packet packet, const PacketHeader &header)
     return buffer;
 }
 
-QByteArray echoRequest(quint64 token)
+QByteArray echoRequest(quint64 token, int packetBytes)
 {
     QByteArray buffer(kIcmpHeaderBytes + sizeof token, '\0');
+    buffer = buffer.leftJustified(packetBytes - qsizetype(kIpHeaderBytes), '\0');
     const Packet icmp = bytesOf(buffer);
     icmp[0] = kIcmpEchoRequest;
     qToBigEndian(quint32(token), &icmp[4]); // identifier and sequence number
@@ -117,7 +118,7 @@ std::optional<quint64> echoReplyToken(Packet packet)
     if (!header || header->protocol != kIcmpProtocol)
         return std::nullopt;
     const Packet icmp = packet.subspan(header->size);
-    if (icmp.size() != kIcmpHeaderBytes + sizeof(quint64) || icmp[0] != kIcmpEchoReply)
+    if (icmp.size() < kIcmpHeaderBytes + sizeof(quint64) || icmp[0] != kIcmpEchoReply)
         return std::nullopt;
     return qFromBigEndian<quint64>(&icmp[kIcmpHeaderBytes]);
 }

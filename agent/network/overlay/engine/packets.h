@@ -32,8 +32,8 @@ std::optional<Ipv4> nextHop(const QList<Peer> &peers, Ipv4 destination);
 /// later fragments.
 QByteArray unreachablePacket(Packet packet, const PacketHeader &header);
 
-/// An ICMP echo request, without an IP header.
-QByteArray echoRequest(quint64 token);
+/// An ICMP echo request, without an IP header. It is padded to `packetBytes` with that header.
+QByteArray echoRequest(quint64 token, int packetBytes = 0);
 /// The token of an echo reply, given with its IP header.
 std::optional<quint64> echoReplyToken(Packet packet);
 
