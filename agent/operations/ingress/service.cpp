@@ -3,6 +3,7 @@
 
 #include "agent/cluster/control/event_sink.h"
 #include "agent/cluster/control/peers.h"
+#include "agent/operations/ingress/class_check.h"
 #include "agent/operations/ingress/controller.h"
 #include "agent/operations/ingress/node_proxy.h"
 #include "agent/store/client/operations.h"
@@ -44,6 +45,7 @@ private:
     NodeProxy m_proxy;
     certificates::Manager m_certificates;
     Controller m_controller;
+    ClassCheck m_classCheck{m_context};
 };
 
 VoterService::VoterService(const operations::Context &context)

@@ -3,7 +3,7 @@
 import pathlib
 import ssl
 
-from ingress_case import NETWORKING, IngressCase, backend
+from ingress_case import NETWORKING, IngressCase, backend, site
 from kube_case import manifest
 from local_cluster import LocalCluster
 from network_namespaces import node_namespace
@@ -51,7 +51,7 @@ class IngressLifecycle(IngressCase):
         self.wait_problem("ingress.route")
 
     @proves()
-    def test_4_a_removed_node_stops_serving_and_erases_its_keys(self):
+    def test_3_a_removed_node_stops_serving_and_erases_its_keys(self):
         worker = node_namespace(self.cluster, 2)
         self.cluster.ctl("network", "backend", "wireguard", timeout=200)
         (key,) = pathlib.Path(self.cluster.dir).glob("node-2/*/network/wireguard.key")
@@ -66,6 +66,19 @@ class IngressLifecycle(IngressCase):
         self.assertNotRegex(worker.sh("ss -ltn; ip link; nft list tables"), r":443\b|flannel|quarterdeck-guard")
         self.assertFalse(key.exists())
         self.assertEqual(data.read_text(), "rows")
+
+    @proves()
+    def test_4_an_ingress_that_nothing_serves_gets_an_event(self):
+        def events():
+            return {each["involvedObject"]["name"]: each["message"]
+                    for each in self.api.call("GET", "/api/v1/namespaces/default/events")["items"]
+                    if each["reason"] == "ClassNotServed"}
+        self.ingress("ours", site("ours.test"))
+        self.ingress("theirs", site("theirs.test"), ingressClassName="nginx")
+        self.assertIn('"nginx" does not exist', wait_for(lambda: events().get("theirs"), 30, "the event"))
+        self.assertNotIn("ours", events())
+        self.cluster.ctl("ingress", "disable")
+        self.assertIn("qdctl ingress enable", wait_for(lambda: events().get("ours"), 30, "the event"))
 
 
 if __name__ == "__main__":

@@ -153,19 +153,25 @@ Source withinLimits(Source source)
 
 } // namespace
 
+QString classOf(const kube::Object &ingress, const QString &defaultClass)
+{
+    QStringList classes{
+        kube::stringAt(ingress.json, "spec.ingressClassName"),
+        kube::annotationOf(ingress.json, kClassAnnotation), defaultClass};
+    classes.removeAll(QString());
+    return classes.value(0);
+}
+
 QList<Source> ingressSources(const kube::State &state)
 {
     using namespace kube::kinds;
     const QString defaultClass = defaultClassOf(state, kIngressClass, kDefaultIngressAnnotation);
     QList<Source> sources;
     for (const auto &[key, object] : state.all(kIngress)) {
-        QStringList classes{
-            kube::stringAt(object->json, "spec.ingressClassName"),
-            kube::annotationOf(object->json, kClassAnnotation), defaultClass};
-        classes.removeAll(QString());
-        const kube::ObjectPtr chosen = state.find({kIngressClass, {}, classes.value(0)});
+        const QString name = classOf(*object, defaultClass);
+        const kube::ObjectPtr chosen = state.find({kIngressClass, {}, name});
         if (chosen ? kube::stringAt(chosen->json, "spec.controller") != kControllerName
-                   : classes.value(0) != kClassName)
+                   : name != kClassName)
             continue;
         Source source{"ingress/" + key.ns + u'/' + key.name, key.ns, object};
         readRules(source, readAnnotations(source));

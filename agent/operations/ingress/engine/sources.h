@@ -26,6 +26,8 @@ struct Source {
     QString error;     ///< why its routes respond with 503; they still hold their hosts and paths
 };
 
+/// The name that an Ingress gives, else `defaultClass`.
+QString classOf(const kube::Object &ingress, const QString &defaultClass);
 /// The Ingresses of our class, oldest first.
 QList<Source> ingressSources(const kube::State &state);
 /// Empty without a section [X-Ingress]. `ips` are those of the nodes on which the unit is active.

@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/operations/ingress/class_check.h"
+
+#include "agent/kube/core/leadership.h"
+#include "agent/kube/kinds/definition.h"
+#include "agent/kube/kinds/ingress.h"
+#include "agent/operations/ingress/engine/sources.h"
+#include "shared/base/visible.h"
+
+namespace qd::ingress {
+namespace {
+
+/// A chart may create an Ingress just before its class.
+constexpr int kClassCheckDelayMs = 2'000;
+constexpr qsizetype kMaxClassNameLength = 253;
+
+QString whyUnserved(const QString &name, bool isEnabled)
+{
+    const QString cause = name.isEmpty()
+                              ? QStringLiteral("It names no IngressClass, and there is no default")
+                              : QStringLiteral("The IngressClass \"%1\" does not exist")
+                                    .arg(visible(name.left(kMaxClassNameLength)));
+    return cause + ". Install a controller for it, or " +
+           (isEnabled ? "" : "run qdctl ingress enable and ") + "use the class " + kClassName;
+}
+
+} // namespace
+
+ClassCheck::ClassCheck(const operations::Context &context)
+    : m_context(context)
+    , m_timer([this] { check(); }, kClassCheckDelayMs)
+{
+    connect(&context.leadership, &kube::Leadership::changed, this, &ClassCheck::wake);
+    connect(
+        &context.kubernetes.cache, &kube::Cache::changed, this, [this](const kube::Change &change) {
+            if (change.kind() == kube::kinds::kIngress ||
+                change.kind() == kube::kinds::kIngressClass)
+                wake();
+        });
+}
+
+void ClassCheck::wake()
+{
+    if (!m_context.kubernetes.state().all(kube::kinds::kIngress).empty())
+        m_timer.schedule();
+}
+
+void ClassCheck::check()
+{
+    using namespace kube::kinds;
+    const QHash<QString, QString> known = std::exchange(m_reported, {});
+    if (!m_context.leadership.isLeader())
+        return;
+    const kube::State &state = m_context.kubernetes.state();
+    const QString defaultClass = defaultClassOf(state, kIngressClass, kDefaultIngressAnnotation);
+    const bool isEnabled = state.find({kIngressClass, {}, kClassName}) != nullptr;
+    for (const auto &[key, object] : state.all(kIngress)) {
+        const QString name = classOf(*object, defaultClass);
+        // An address shows that a controller serves it without an IngressClass.
+        if (state.find({kIngressClass, {}, name}) ||
+            !kube::objectsAt(object->json, "status.loadBalancer.ingress").isEmpty())
+            continue;
+        const QString message = whyUnserved(name, isEnabled);
+        m_reported.insert(object->uid, message);
+        if (known.value(object->uid) != message)
+            m_context.kubernetes.events.record(
+                *object, "ingress-controller", kube::EventType::Warning, "ClassNotServed", message);
+    }
+}
+
+} // namespace qd::ingress
