@@ -194,6 +194,11 @@ bool Addresses::hasSuccessor(const Allocation &allocation) const
 /// Ends when a node holds the address, or else with its state at the timeout.
 Task<FloatingAddress> Addresses::setApi(QString request)
 {
+    // Until Kubernetes is active, there is no leader to publish the address to the APIs' listeners.
+    if (!m_context.kubernetes.cache.isActive()) {
+        QD_CO_TRY(co_await m_context.kubernetes.cache.sync());
+        QD_CO_TRY(co_await m_context.kubernetes.api.activate());
+    }
     QD_CO_TRY_ASSIGN(table, co_await m_allocator.setApi(request));
     const QDeadlineTimer deadline(10s);
     for (;;) {

@@ -159,6 +159,14 @@ class PodNetworkSetup(Case):
         worker.await_status("The pod network 10.32.0.0/16 overlaps the route to 10.32.0.64/26 on eth0")
 
     @proves()
+    def test_a_floating_address_for_the_api_works_as_the_first_thing(self):
+        self.first.init().start()
+        for words in (("pool", "set", "lan", "192.168.9.100/32"), ("api", "set")):
+            done = self.first.ctl("address", *words)
+            self.assertEqual(done.returncode, 0, done.stderr)
+        wait_for(lambda: "192.168.9.100:7443" in self.first.space.sh("ss -ltn"), 20, "the listener")
+
+    @proves()
     def test_ranges_are_checked_against_the_routes(self):
         self.first.space.sh("ip address add 10.244.3.1/24 dev eth0; ip route add 10.100.7.0/24 via 192.168.9.254")
         for option, value, message in (("--pod-network", "10.244.0.0/16", "overlaps the route to 10.244.3.0/24"),
