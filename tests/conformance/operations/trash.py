@@ -4,6 +4,7 @@ import base64
 import json
 import os
 import subprocess
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import sample_images
@@ -225,8 +226,8 @@ class Faults(TrashCase):
         self.assertIsNone(self.api.get("StatefulSet", "db", self.ns))
         for number in (1, 2, 3):
             self.cluster.crash(number)
-        for number in (1, 2, 3, 4):
-            self.cluster.start_node(number)
+        with ThreadPoolExecutor(4) as pool:  # each start waits for a quorum
+            list(pool.map(self.cluster.start_node, (1, 2, 3, 4)))
         self.wait_cluster()
         self.wait_log(PASSWORD, PASSWORD)
         self.wait_problem("trash.restore", present=False)
