@@ -12,10 +12,11 @@ FormDialog {
     // "deploy", "edit" (while it loads the fields), "history" or "remove"
     property string mode
     property string key
+    readonly property bool isCompose: dialog.applications?.current.source === "compose"
     readonly property int stage: flow.stage
     readonly property bool showsFields: mode === "deploy" && stage <= DeployFlow.Loading
 
-    // For a removal, `source` is "keep" or "delete", for the volumes.
+    // For a removal, `source` is the `data` of DeployFlow.planRemoval().
     function begin(mode: string, key: string, source: string): void {
         flow.reset();
         dialog.mode = mode;
@@ -23,7 +24,7 @@ FormDialog {
         form.source = source;
         dialog.open();
         if (mode === "remove")
-            flow.planRemoval(dialog.applications, key, source === "delete");
+            flow.planRemoval(dialog.applications, key, source);
         else if (mode !== "deploy")
             flow.loadHistory(key, source);
     }
@@ -90,9 +91,11 @@ FormDialog {
             label: dialog.danger ? qsTr("Volumes") : qsTr("Source")
             value: form.source
             choices: Object.entries(dialog.danger
-                ? {"keep": qsTr("Keep volumes"), "delete": qsTr("Delete volumes and their data")}
+                ? {"keep": qsTr("Keep volumes"), "delete": qsTr("Delete volumes and their data"),
+                   "all": qsTr("Also delete the project's directories")}
                 : {"form": qsTr("Form"), "compose": "Compose", "manifests": qsTr("Manifests"),
                    "helm": "Helm"}).map(([value, text]) => ({value, text}))
+                .filter(choice => choice.value !== "all" || dialog.isCompose)
             onChosen: value => dialog.begin(dialog.mode, dialog.key, value)
         },
         UiButton {

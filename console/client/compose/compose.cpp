@@ -180,6 +180,11 @@ Result<Project> convert(const Options &options, const Files &files)
             defined["external"].accept("false");
         }
     }
+    for (const auto &[key, volume] : model["volumes"].map()) {
+        if (volume["external"].accept("(?i)true|yes|on|y"))
+            context.project.externalClaims +=
+                objectName(volume["name"] ? volume["name"].scalar : key);
+    }
     context.audit(model, {});
     if (context.error)
         return fail(*context.error);

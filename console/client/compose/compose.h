@@ -18,6 +18,8 @@ inline const QString kServiceLabel = QStringLiteral("app.kubernetes.io/component
 inline const QString kDependsOn = QStringLiteral("quarterdeck/depends-on");
 /// "true" on a Job that may run indefinitely: it is also ready while its pod is.
 inline const QString kMayKeepRunning = QStringLiteral("quarterdeck/may-keep-running");
+/// Holds the project's directories. Pods that must share a node list it, even without mounting it.
+inline const QString kProjectClaim = QStringLiteral("project-directories");
 
 struct FileInfo {
     bool isFile = false;
@@ -62,6 +64,7 @@ struct Project {
     QList<QJsonObject> objects; ///< without the Namespace itself
     QList<Warning> warnings;
     QJsonObject model; ///< the merged files in long syntax, as in `docker compose config`
+    QStringList externalClaims;
 };
 
 /// An error's message starts with "FILE:LINE: ", and its details have "file" and "line".

@@ -9,8 +9,6 @@ namespace {
 
 const QString kUploads = QStringLiteral("0-uploads");
 constexpr size_t kMaxMounts = 1000;
-/// Holds the project's directories. Pods that must share a node list it, even without mounting it.
-const QString kProjectClaim = QStringLiteral("project-directories");
 
 QString volume(Workload &w, const QString &type, const QJsonObject &source)
 {

@@ -88,8 +88,22 @@ struct Execution {
         co_return {};
     }
 
+    Task<> disown(QJsonObject claim) const
+    {
+        QJsonObject patch;
+        for (const QString &key : {kOwnerAnnotation, kSourceAnnotation})
+            kube::setEntry(patch, "metadata.annotations", key, QJsonValue::Null);
+        auto patching = client.patch(
+            claimResource(), stringAt(claim, "metadata.namespace"),
+            stringAt(claim, "metadata.name"), kube::PatchType::Merge, kube::toCompactJson(patch));
+        QD_CO_TRY(co_await patching);
+        co_return {};
+    }
+
     Task<> execute(Change change)
     {
+        if (change.disowns)
+            co_return co_await disown(change.before);
         if (change.action == Change::Delete)
             co_return co_await erase(change.before);
         const QStringList needs =
@@ -143,7 +157,7 @@ Task<> apply(kubeclient::Client client, Plan plan, Progress progress, QDeadlineT
         const Change change = run.plan.changes.at(index);
         if (stringAt(change.object, "kind") != u"Namespace" && !std::exchange(isRecorded, true))
             QD_CO_TRY(co_await run.record());
-        if (change.action == Change::Keep)
+        if (change.action == Change::Keep && !change.disowns)
             continue;
         const auto executed = co_await run.execute(change);
         if (!executed) {

@@ -9,6 +9,7 @@
 namespace qd::deploy {
 
 inline const QString kInstanceLabel = QStringLiteral("app.kubernetes.io/instance");
+inline const QString kOwnerAnnotation = QStringLiteral("app.quarterdeck/owner");
 inline const QString kSourceAnnotation = QStringLiteral("app.quarterdeck/source");
 inline constexpr qsizetype kMaxObjects = 1000;
 
@@ -28,6 +29,7 @@ struct Change {
     QJsonObject object;      ///< the manifest, or for Delete and Keep the stored object
     QJsonObject before = {}; ///< as stored
     QJsonObject after = {};  ///< the result of the dry run
+    bool disowns = false;    ///< with Keep: it no longer belongs to the application
 };
 
 struct Plan {
@@ -35,6 +37,14 @@ struct Plan {
     QList<Change> changes; ///< in the order of execution
     QStringList warnings = {};
     int baseRevision = 0; ///< the newest one at the time of planning
+};
+
+/// The data that a removal deletes. It never deletes an external claim: one that the newest
+/// revision uses but does not define.
+struct Removal {
+    bool deletesVolumes = false;
+    QStringList keptClaims = {};
+    QStringList externalClaims = {}; ///< in addition to those of the revision
 };
 
 struct Status {
@@ -58,11 +68,16 @@ Status statusOf(const QJsonObject &object);
 /// Like statusOf(), with the cause from the first 50 pods of a workload that is not ready.
 Task<Status> diagnose(kubeclient::Client client, QJsonObject object);
 
+const kube::Resource &claimResource();
+/// The stored objects of one type that the application owns in its namespace.
+Task<QList<QJsonObject>>
+ownedObjects(kubeclient::Client client, Application application, kube::Resource type);
+
 /// Compares with the cluster by a server-side dry run. Writes nothing.
 Task<Plan> plan(kubeclient::Client client, Application application);
 /// Plans the deletion of the application's objects and revisions; no changes if it has none.
 /// `application.objects` names further stored objects to delete.
-Task<Plan> planRemoval(kubeclient::Client client, Application application, bool withVolumes);
+Task<Plan> planRemoval(kubeclient::Client client, Application application, Removal removal);
 
 /// Executes either plan. It records a revision, and holds an object back until what its annotation
 /// quarterdeck/depends-on names is ready.

@@ -13,8 +13,6 @@ using kube::hasReason;
 using kube::stringAt;
 using kubeclient::Client;
 
-const QString kOwnerAnnotation = QStringLiteral("app.quarterdeck/owner");
-
 /// Puts an object after the kinds that it may need.
 qsizetype applyRank(const QJsonObject &object)
 {
@@ -157,6 +155,36 @@ Task<> planPruning(Client client, Plan &plan, QList<Revision> history, bool with
     co_return {};
 }
 
+QStringList externalClaimsOf(const QList<QJsonObject> &objects)
+{
+    QStringList names;
+    for (const QJsonObject &object : objects) {
+        for (const QJsonObject &volume :
+             kube::objectsAt(object, "spec.template.spec.volumes") +
+                 kube::objectsAt(object, "spec.jobTemplate.spec.template.spec.volumes"))
+            names += stringAt(volume, "persistentVolumeClaim.claimName");
+    }
+    for (const QJsonObject &object : objects) {
+        if (stringAt(object, "kind") == claimResource().kindName)
+            names.removeAll(stringAt(object, "metadata.name"));
+    }
+    return names;
+}
+
+/// An external claim loses its owner, because no revision remains to record that it is external.
+void keepClaims(Plan &plan, const Removal &removal)
+{
+    for (Change &change : plan.changes) {
+        const QString name = stringAt(change.object, "metadata.name");
+        const bool isExternal = removal.externalClaims.contains(name);
+        if (stringAt(change.object, "kind") == claimResource().kindName &&
+            (isExternal || removal.keptClaims.contains(name))) {
+            change.action = Change::Keep;
+            change.disowns = isExternal && !ownerOf(change.object).isEmpty();
+        }
+    }
+}
+
 } // namespace
 
 QString nameOf(const QJsonObject &object)
@@ -170,6 +198,23 @@ QString ownerOf(const QJsonObject &object)
     if (release.isEmpty())
         return kube::annotationOf(object, kOwnerAnnotation);
     return kube::annotationOf(object, "meta.helm.sh/release-namespace") + u'/' + release;
+}
+
+const kube::Resource &claimResource()
+{
+    static const kube::Resource type{{}, "PersistentVolumeClaim",   {}, "persistentvolumeclaims",
+                                     {}, kube::Resource::Namespaced};
+    return type;
+}
+
+Task<QList<QJsonObject>> ownedObjects(Client client, Application application, kube::Resource type)
+{
+    auto listing = client.list(type, {.ns = application.ns});
+    QD_CO_TRY_ASSIGN(all, co_await listing);
+    QList<QJsonObject> owned = all->items;
+    const QString owner = application.ns + u'/' + application.name;
+    owned.removeIf([&owner](const QJsonObject &object) { return ownerOf(object) != owner; });
+    co_return owned;
 }
 
 Task<Plan> plan(Client client, Application application)
@@ -196,27 +241,24 @@ Task<Plan> plan(Client client, Application application)
         }
     }
     QD_CO_TRY(co_await planPruning(client, result, *history, false));
+    keepClaims(result, {.externalClaims = externalClaimsOf(application.objects)});
     co_return result;
 }
 
-Task<Plan> planRemoval(Client client, Application application, bool withVolumes)
+Task<Plan> planRemoval(Client client, Application application, Removal removal)
 {
     QList<QJsonObject> further = std::exchange(application.objects, {});
     QD_CO_TRY_ASSIGN(history, co_await revisions(client, application));
     Plan result{application, {}};
-    QD_CO_TRY(co_await planPruning(client, result, *history, withVolumes));
-    const auto scope = kube::Resource::Namespaced;
-    const kube::Resource type{{}, "PersistentVolumeClaim", {}, "persistentvolumeclaims", {}, scope};
-    auto listing = client.list(type, {.ns = application.ns});
-    QD_CO_TRY_ASSIGN(claims, co_await listing);
-    for (const QJsonObject &claim : claims->items) { // those that an earlier removal has kept
-        if (ownerOf(claim) == application.ns + u'/' + application.name)
-            further.append(claim);
-    }
+    QD_CO_TRY(co_await planPruning(client, result, *history, removal.deletesVolumes));
+    QD_CO_TRY_ASSIGN(claims, co_await ownedObjects(client, application, claimResource()));
+    further += *claims;                       // those that an earlier removal has kept
     for (const Revision &revision : *history) // last, so that a failed removal can be repeated
         further.append(revision.record);
     for (const QJsonObject &object : std::as_const(further))
-        addRemoval(result, object, withVolumes);
+        addRemoval(result, object, removal.deletesVolumes);
+    removal.externalClaims += externalClaimsOf(history->value(0).application.objects);
+    keepClaims(result, removal);
     co_return result;
 }
 

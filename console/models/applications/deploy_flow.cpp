@@ -203,12 +203,15 @@ Task<deploy::Plan> DeployFlow::planSource(deploy::Application app)
     co_return co_await deploy::plan(m_kube, app);
 }
 
-void DeployFlow::planRemoval(ApplicationsModel *list, const QString &key, bool withVolumes)
+void DeployFlow::planRemoval(ApplicationsModel *list, const QString &key, const QString &data)
 {
     const ApplicationGroup group = list->group(key);
     const deploy::Application app{
         key.section(u'/', 0, 0), key.section(u'/', 1), group.source, group.objects};
-    run(review(deploy::planRemoval(m_kube, app, withVolumes)), Loading, Review);
+    deploy::Removal removal{data != u"keep"};
+    if (group.source == u"compose" && data != u"all")
+        removal.keptClaims += compose::kProjectClaim;
+    run(review(deploy::planRemoval(m_kube, app, removal)), Loading, Review);
 }
 
 Task<> DeployFlow::review(Task<deploy::Plan> planning)
@@ -220,7 +223,7 @@ Task<> DeployFlow::review(Task<deploy::Plan> planning)
                             tr("Unchanged"), tr("Delete"), tr("Keep")};
     const QList tones{Tone::Busy, Tone::Busy, Tone::Warn, Tone::Neutral, Tone::Bad, Tone::Neutral};
     bool keepsOwned = false;
-    for (const auto &[action, object, before, after] : std::as_const(m_plan.changes)) {
+    for (const auto &[action, object, before, after, disowns] : std::as_const(m_plan.changes)) {
         m_steps += stepOf(deploy::nameOf(object), tones[action], verbs[action]);
         keepsOwned |= action == Change::Keep && deploy::ownerOf(object) == key();
     }

@@ -22,8 +22,10 @@ public:
     /// Abandons what is in progress.
     Q_INVOKABLE void reset();
     Q_INVOKABLE void plan(const QString &source, const QVariantMap &fields);
+    /// `data` is "keep", "delete" for the volumes, or "all" for a Compose project's directories
+    /// too.
     Q_INVOKABLE void
-    planRemoval(qd::models::ApplicationsModel *list, const QString &key, bool withVolumes);
+    planRemoval(qd::models::ApplicationsModel *list, const QString &key, const QString &data);
     Q_INVOKABLE void apply();
     /// See deploy::revisions().
     Q_INVOKABLE void loadHistory(const QString &key, const QString &source);

@@ -121,7 +121,7 @@ class Compose(ComposeCase):
         self.wait_published("other", 8082, "second")
         for project in ("shop", "other"):
             self.assertEqual(self.in_web("wget -qO- http://shop_db:5432/name", project), project + "\n")
-        self.compose("-p", "other", "down", "-v")
+        self.compose("-p", "other", "down", "-v", "--directories")
         self.assertEqual(self.api.list("PersistentVolumeClaim", "other"), [])
 
     @proves()
@@ -147,7 +147,7 @@ class Compose(ComposeCase):
         self.compose("up")
         self.assertEqual(self.in_web("cat /state/note /state/seen"), "kept\nshop\nshop\n")
         self.compose("down")
-        self.compose("down", "-v")
+        self.compose("down", "-v", "--directories")
         self.assertEqual(self.api.list("PersistentVolumeClaim", "shop"), [])
 
 

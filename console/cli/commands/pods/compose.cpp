@@ -76,21 +76,26 @@ Task<QStringList> keepDomain(kubeclient::Client client, deploy::Application *app
     co_return added;
 }
 
-/// Both `up` and `down`: a project without objects is removed.
+/// Both `up` and `down`.
 Task<> composeApply(Invocation *run, compose::Project project)
 {
     const kubeclient::Client client(kubeclient::sessionTransport(run->client()));
-    deploy::Application application{project.name, project.name, "compose", project.objects};
+    const bool isUp = run->applet().words.last() == u"up";
+    deploy::Application application{project.name, project.name, "compose"};
     const QDeadlineTimer deadline(
         qMin<qint64>(run->values().number("wait-timeout", 600), INT_MAX) * 1000);
-    const bool isUp = !project.objects.isEmpty();
+    deploy::Removal removal{run->values().has("volumes"), {}, project.externalClaims};
+    if (!run->values().has("directories"))
+        removal.keptClaims += compose::kProjectClaim;
+    else if (!removal.deletesVolumes)
+        co_return fail(code::badInput, "--directories needs --volumes");
     if (isUp) {
+        application.objects = project.objects;
         QD_CO_TRY_ASSIGN(warnings, co_await keepDomain(client, &application));
         printWarnings(run->out(), *warnings);
     }
-    const auto planning =
-        isUp ? deploy::plan(client, application)
-             : deploy::planRemoval(client, application, run->values().has("volumes"));
+    const auto planning = isUp ? deploy::plan(client, application)
+                               : deploy::planRemoval(client, application, removal);
     QD_CO_TRY_ASSIGN(plan, co_await planning);
     printWarnings(run->out(), plan->warnings);
     static const QStringList verbs{"create", "update", "replace", "unchanged", "delete", "keep"};
@@ -184,10 +189,16 @@ Applet composeApplet(
         options.name = run.values().text("project-name");
         options.envFiles = run.values().all("env-file");
         options.profiles = run.values().all("with-profile");
-        options.wantsOnlyName = verb != u"up" && verb != u"config";
+        options.wantsOnlyName = verb == u"ps" || verb == u"logs";
         for (const QString &name : QProcessEnvironment::systemEnvironment().keys())
             options.environment[name] = qEnvironmentVariable(qPrintable(name));
-        const auto project = compose::convert(options, compose::localFiles());
+        auto project = compose::convert(options, compose::localFiles());
+        if (!project && verb == u"down") { // it must also work with broken files, or none
+            options.wantsOnlyName = true;
+            project = compose::convert(options, compose::localFiles());
+        } else if (verb == u"down") {
+            project->warnings.clear();
+        }
         if (!project)
             return run.fail(project.error());
         for (const compose::Warning &warning : project->warnings)
@@ -210,7 +221,9 @@ QList<Applet> composeApplets()
     Applet up = composeApplet("up", composeApply, "Deploy a project and wait until it is ready.");
     up.options << changing << Option{"detach", {}, "has no effect: logs are not attached", u'd'};
     Applet down = composeApplet("down", composeApply, "Remove a project, but keep its volumes.");
-    down.options << changing << Option{"volumes", {}, "also delete all volumes and data", u'v'};
+    down.options
+        << changing << Option{"volumes", {}, "also delete its volumes, except external ones", u'v'}
+        << Option{"directories", {}, "with -v, also delete relative directories such as ./data"};
     Applet logs = composeApplet("logs", composeLogs, "Print the logs of a project.");
     logs.arguments = {{"SERVICE", "only this service", Argument::Count::Optional}};
     logs.options << Option{"follow", {}, "keep printing new lines", u'f'}
