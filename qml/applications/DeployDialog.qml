@@ -18,6 +18,11 @@ FormDialog {
 
     // For a removal, `source` is the `data` of DeployFlow.planRemoval().
     function begin(mode: string, key: string, source: string): void {
+        form.values = {};
+        dialog.enter(mode, key, source);
+    }
+    // Like begin(), but keeps the fields.
+    function enter(mode: string, key: string, source: string): void {
         flow.reset();
         dialog.mode = mode;
         dialog.key = key;
@@ -42,15 +47,17 @@ FormDialog {
     closeText: stage === DeployFlow.Finished ? qsTr("Close") : qsTr("Cancel")
     danger: mode === "remove"
     allowed: !!flow.session?.mayOperate && (stage !== DeployFlow.History || list.selected > 0)
-    onClosed: flow.reset()
+    onClosed: {
+        flow.reset();
+        form.values = {};
+    }
     onStageChanged: {
         list.selected = stage === DeployFlow.History ? Math.min(1, flow.steps.length - 1) : -1;
         if (stage === DeployFlow.History && mode === "edit") {
             const [namespace, name] = dialog.key.split("/");
             form.values = Object.assign({}, flow.lastFields(), {namespace, name});
-            Qt.callLater(dialog.begin, "deploy", "", form.source);
+            Qt.callLater(dialog.enter, "deploy", "", form.source);
         } else if (stage === DeployFlow.Finished && !flow.error) {
-            form.values = {};
             flow.session.showObject("application", flow.key, "");
         }
     }
@@ -96,7 +103,7 @@ FormDialog {
                 : {"form": qsTr("Form"), "compose": "Compose", "manifests": qsTr("Manifests"),
                    "helm": "Helm"}).map(([value, text]) => ({value, text}))
                 .filter(choice => choice.value !== "all" || dialog.isCompose)
-            onChosen: value => dialog.begin(dialog.mode, dialog.key, value)
+            onChosen: value => dialog.enter(dialog.mode, dialog.key, value)
         },
         UiButton {
             objectName: "deploy.back"

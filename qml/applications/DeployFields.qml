@@ -69,6 +69,8 @@ Flow {
                 }
             }
             CodeEditor {
+                id: editor
+
                 width: slot.width
                 height: Number(slot.modelData[3]) || 0
                 visible: slot.isEditor
@@ -81,6 +83,12 @@ Flow {
                         area.nextItemInFocusChain().forceActiveFocus(Qt.TabFocusReason);
                 }
                 onEdited: text => area.activeFocus && (form.values[slot.name] = text)
+
+                NoteText {
+                    anchors.centerIn: parent
+                    visible: editor.area.color.a === 0 && editor.text.trim() !== ""
+                    text: qsTr("Has hidden values. Click to show them.")
+                }
             }
         }
     }

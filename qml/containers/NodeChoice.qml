@@ -12,5 +12,5 @@ FormChoice {
 
     label: qsTr("Node")
     choices: Array.from(nodeChoice.session.engine.choices)
-    value: (nodeChoice.connected ?? nodeChoice.choices[0])?.id ?? ""
+    initial: (nodeChoice.connected ?? nodeChoice.choices[0])?.id ?? ""
 }

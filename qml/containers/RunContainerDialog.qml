@@ -3,7 +3,7 @@ import QtQuick
 import Quarterdeck
 import Quarterdeck.Models
 
-// Creates and starts a container. The form keeps its values for the next run.
+// Creates and starts a container. The form keeps its values only while that is in progress.
 FormDialog {
     id: dialog
 
@@ -12,6 +12,8 @@ FormDialog {
     readonly property int half: dialog.quarter * 2 + Theme.md
 
     function begin(): void {
+        if (!dialog.model.starting)
+            dialog.clear();
         dialog.open();
         image.edit();
     }

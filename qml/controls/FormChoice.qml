@@ -10,13 +10,18 @@ Column {
     required property string label
     required property var choices
     // The id of the chosen entry. While no entry has this id, none is chosen.
-    property string value: choice.choices[0]?.id ?? ""
+    property string value: choice.initial
+    property string initial: choice.choices[0]?.id ?? ""
     readonly property int index: choice.choices.findIndex(entry => entry.id === choice.value)
     // False: a choice only emits chosen(), and the owner sets `value`.
     property bool setsValue: true
     property bool showsLabel: true
 
     signal chosen(string value)
+
+    function reset(): void {
+        choice.value = Qt.binding(() => choice.initial);
+    }
 
     spacing: Theme.xs
 

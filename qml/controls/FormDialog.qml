@@ -16,6 +16,10 @@ UiDialog {
 
     signal submitted
 
+    // Resets the FormFields and FormChoices among `fields`. Call it before the dialog opens.
+    function clear(): void {
+        Array.from(form.children).filter(field => field.reset).forEach(field => field.reset());
+    }
     function submit(): void {
         if (dialog.allowed)
             dialog.submitted();

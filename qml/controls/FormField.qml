@@ -13,6 +13,9 @@ Column {
 
     signal accepted
 
+    function reset(): void {
+        input.text = "";
+    }
     function edit(): void {
         input.forceActiveFocus();
         input.selectAll();

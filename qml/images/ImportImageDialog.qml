@@ -10,13 +10,14 @@ FormDialog {
     required property ImagesModel model
 
     function beginWith(file: string): void {
+        dialog.clear();
         path.text = file;
-        dialog.begin();
-    }
-    function begin(): void {
         dialog.errorText = "";
         dialog.open();
         path.edit();
+    }
+    function begin(): void {
+        dialog.beginWith("");
     }
 
     title: qsTr("Import an image archive")

@@ -11,6 +11,7 @@ FormDialog {
     readonly property int half: Math.floor((dialog.availableWidth - Theme.md) / 2)
 
     function begin(): void {
+        dialog.clear();
         dialog.open();
         image.edit();
     }

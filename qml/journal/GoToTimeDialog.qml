@@ -10,10 +10,9 @@ UiDialog {
     required property JournalModel log
 
     function begin(): void {
-        trouble.text = "";
+        trouble.text = time.text = "";
         dialog.open();
         time.forceActiveFocus();
-        time.selectAll();
     }
     function go(): void {
         trouble.text = dialog.log.goTo(time.text);

@@ -20,6 +20,9 @@ Flow {
     signal accepted
 
     function begin(nodes: string, jumpHost: string): void {
+        for (const field of Array.from(form.children).filter(item => item.key))
+            field.text = Preferences.value(field.objectName, "");
+        minimal.reset();
         via.text = jumpHost;
         machines.text = nodes;
         machines.edit();

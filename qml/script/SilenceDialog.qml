@@ -12,7 +12,7 @@ FormDialog {
     function begin(alert: var): void {
         dialog.alert = alert;
         dialog.errorText = "";
-        scope.value = "alert";
+        dialog.clear();
         dialog.open();
     }
 
@@ -35,7 +35,7 @@ FormDialog {
 
             width: 160
             label: qsTr("Duration")
-            value: "3600"
+            initial: "3600"
             choices: [
                 {"id": "900", "name": qsTr("%1 min").arg(15)},
                 {"id": "3600", "name": qsTr("%1 h").arg(1)},
