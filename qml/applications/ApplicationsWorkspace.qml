@@ -9,6 +9,7 @@ Workspace {
     readonly property var app: apps.current
     readonly property string source: workspace.app.source ?? ""
     readonly property bool isKube: table.shownKey !== "" && workspace.source !== "units"
+                                   && table.targetKeys.length === 1
 
     function focusFilter(): bool {
         filter.forceActiveFocus();
@@ -154,8 +155,8 @@ Workspace {
                 if (/^https?:\/\//.test(path))
                     Qt.openUrlExternally(path);
                 else if (path)
-                    workspace.session.showObject(workspace.isKube ? page || "kube" : "unit",
-                                                 path, "");
+                    workspace.session.showObject(
+                        workspace.source !== "units" ? page || "kube" : "unit", path, "");
             }
         }
     }

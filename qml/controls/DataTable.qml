@@ -42,6 +42,10 @@ FocusScope {
                                       : table.shownKey !== "" ? [table.shownKey] : []
     property var selectedKeys: []
     readonly property string shownKey: table.model.currentRow >= 0 ? table.model.currentKey : ""
+    // The keyboard's row while rows are selected. The current row then stays among those, because
+    // a view's details and buttons refer to it.
+    property string cursorKey
+    property int cursorRow: -1
     // Where a range selection starts.
     property string anchorKey
     readonly property bool isTyping: {
@@ -66,8 +70,21 @@ FocusScope {
     function choose(row: int): void {
         if (row < 0 || row >= table.model.count)
             return;
-        table.model.currentKey = table.model.keyAt(row);
+        if (table.model.selectedCount === 0 || table.model.isSelected(row))
+            table.model.currentKey = table.model.keyAt(row);
+        table.followSelection();
+        table.cursorKey = table.model.keyAt(row);
         table.reveal(row);
+    }
+    function followSelection(): void {
+        if (table.model.selectedCount > 0 && table.model.currentKey !== ""
+                && !table.model.isSelected(table.model.currentRow))
+            table.model.currentKey = table.model.selectedKeys()[0];
+        table.cursorRow = table.keyboardRow();
+    }
+    function keyboardRow(): int {
+        const row = table.model.selectedCount > 0 ? table.model.rowOf(table.cursorKey) : -1;
+        return row < 0 ? table.model.currentRow : row;
     }
     function reveal(row: int): void {
         if (list.height <= 0) // not laid out yet; the row is revealed when it is
@@ -76,7 +93,7 @@ FocusScope {
         list.contentY = Math.max(top + Theme.rowHeight - list.height, Math.min(list.contentY, top));
     }
     function move(rows: int): void {
-        const from = table.model.currentRow;
+        const from = table.keyboardRow();
         table.choose(from < 0 ? 0 : Math.max(0, Math.min(table.model.count - 1, from + rows)));
     }
     function sortBy(column: int): void {
@@ -109,7 +126,7 @@ FocusScope {
     }
     // Selects from the anchor to `row`, in place of the previous range.
     function extendTo(row: int): void {
-        const current = table.model.currentRow < 0 ? row : table.model.currentRow;
+        const current = table.keyboardRow() < 0 ? row : table.keyboardRow();
         if (table.model.selectedCount === 0 || table.model.rowOf(table.anchorKey) < 0)
             table.anchorKey = table.model.keyAt(current);
         const anchor = table.model.rowOf(table.anchorKey);
@@ -174,7 +191,7 @@ FocusScope {
     }
     // Returns whether the key was handled.
     function handleKey(key: int, modifiers: int): bool {
-        const row = table.model.currentRow;
+        const row = table.keyboardRow();
         const steps = {
             [Qt.Key_Down]: 1,
             [Qt.Key_J]: 1,
@@ -188,7 +205,7 @@ FocusScope {
         const shift = modifiers === Qt.ShiftModifier;
         if (modifiers === Qt.NoModifier && key in steps) {
             table.move(steps[key]);
-            table.anchorKey = table.model.currentKey;
+            table.anchorKey = table.cursorKey;
         } else if (shift && key in steps) {
             table.extendTo(Math.max(0, Math.min(table.model.count - 1, row + steps[key])));
         } else if (modifiers === Qt.NoModifier && key === Qt.Key_Space) {
@@ -204,12 +221,14 @@ FocusScope {
             table.openMenu(Theme.xxl, (row + 2) * Theme.rowHeight - list.contentY, -1);
         } else if (key === Qt.Key_Escape && table.model.selectedCount > 0) {
             table.model.clearSelection();
+            table.choose(row);
         } else {
             return false;
         }
         return true;
     }
 
+    onCursorKeyChanged: table.cursorRow = table.keyboardRow()
     onColumnsChanged: Qt.callLater(table.adoptModel)
     onModelChanged: {
         table.selectedKeys = [];
@@ -362,7 +381,7 @@ FocusScope {
             offset: list.contentY
             rowHeight: Theme.rowHeight
             currentRow: table.model.selectedCount > 0 ? -1 : table.model.currentRow
-            cursorRow: table.model.selectedCount > 0 ? table.model.currentRow : -1
+            cursorRow: table.model.selectedCount > 0 ? table.cursorRow : -1
             hoveredRow: pointer.containsMouse ? rows.rowAt(pointer.mouseY) : -1
             columns: table.painted
             look: ({
@@ -429,14 +448,19 @@ FocusScope {
             function onCurrentChanged(): void {
                 if (list.shownKey === table.model.currentKey || table.model.currentRow < 0)
                     return;
-                list.shownKey = table.model.currentKey;
+                list.shownKey = table.cursorKey = table.model.currentKey;
+                if (table.model.selectedCount > 0
+                        && !table.model.isSelected(table.model.currentRow))
+                    table.model.clearSelection();
                 table.reveal(table.model.currentRow);
             }
             function onSelectionChanged(): void {
                 table.selectedKeys = Array.from(table.model.selectedKeys());
                 rows.refresh();
+                Qt.callLater(table.followSelection);
             }
             function onApplied(): void {
+                table.cursorRow = table.keyboardRow();
                 if (!Object.values(layout.measured).some(width => width > Theme.xxl))
                     table.measure();
                 else if (table.visible)

@@ -62,7 +62,8 @@ Panel {
     }
     function allows(action: RequestAction): bool {
         const session = panel.page?.session;
-        if (!session || !panel.ready || (action.needsRow && !panel.row))
+        const hasOneRow = panel.row && source.table.selectedCount <= 1;
+        if (!session || !panel.ready || (action.needsRow && !hasOneRow))
             return false;
         return (action.forOperators ? session.mayOperate : session.mayAdminister)
                 && Boolean(action.applies(panel.row ?? {}));
