@@ -33,6 +33,14 @@ FormDialog {
         else if (mode !== "deploy")
             flow.loadHistory(key, source);
     }
+    function proceed(): void {
+        if (consent.step) {
+            consent.ask(flow.key);
+        } else {
+            dialog.applications.watchKubernetes();
+            flow.apply();
+        }
+    }
 
     width: 900
     title: ({"history": qsTr("Revisions of %1"), "remove": qsTr("Remove %1")}[mode]
@@ -66,11 +74,10 @@ FormDialog {
             const fields = {};
             form.entries.forEach(([name]) => fields[name] = form.values[name] ?? "");
             flow.plan(form.source, fields);
-        } else if (stage === DeployFlow.Review && consent.step) {
-            consent.ask(flow.key);
+        } else if (stage === DeployFlow.Review && flow.deletedVolumes.length > 0) {
+            deletion.ask(flow.key.split("/")[1]);
         } else if (stage === DeployFlow.Review) {
-            dialog.applications.watchKubernetes();
-            flow.apply();
+            dialog.proceed();
         } else {
             flow.rollBack(list.selected);
             if (form.source === "deployment")
@@ -90,6 +97,16 @@ FormDialog {
                   .arg(consent.step?.note ?? "")
             actText: qsTr("Apply")
             onConfirmed: flow.apply()
+        },
+        ConfirmDialog {
+            id: deletion
+
+            title: qsTr("Delete volumes")
+            text: (flow.session?.kubernetesOnly ? qsTr("This deletes the data in: %1.")
+                   : qsTr("This deletes the data in: %1. It stays in the trash for 7 days."))
+                  .arg(Array.from(flow.deletedVolumes).join(", "))
+            actText: qsTr("Delete")
+            onConfirmed: dialog.proceed()
         },
         UnfinishedWork { describe: () => dialog.stage === DeployFlow.Running ? dialog.title : "" },
         Segmented {

@@ -129,6 +129,27 @@ Result<void> addFormObjects(Application &app)
     return {};
 }
 
+Result<QStringList> reuseSecrets(Application &app, const QList<QJsonObject> &kept)
+{
+    const auto secret = std::ranges::find(kept, QString("Secret/" + app.name), nameOf);
+    if (secret == kept.end())
+        return QStringList();
+    QD_TRY_ASSIGN(variables, parseVariables(app, "variables"));
+    QD_TRY_ASSIGN(secrets, parseVariables(app, "secrets"));
+    QStringList lines = stringAt(app.input, "secrets").split(u'\n', Qt::SkipEmptyParts);
+    QStringList reused;
+    const kube::StringMap data = kube::stringMapAt(*secret, "data");
+    for (const auto &[name, encoded] : data.asKeyValueRange()) {
+        const QString value = QString::fromUtf8(QByteArray::fromBase64(encoded.toLatin1()));
+        if (variables->contains(name) || secrets->contains(name) || value.contains(u'\n'))
+            continue;
+        lines += name + u'=' + value;
+        reused += name;
+    }
+    app.input["secrets"] = lines.join(u'\n');
+    return reused;
+}
+
 Result<QStringList> addDomain(Application &app)
 {
     const QString domain = field(app, "domain").toLower();

@@ -72,6 +72,8 @@ Task<Plan> planHelm(session::Client &session, Application release)
     QD_CO_TRY_ASSIGN(history, co_await revisions(client, release));
     release.input["version"] = rendered->input["version"];
     Plan result{release, compare(history->value(0).application.objects, rendered->objects)};
+    QD_CO_TRY_ASSIGN(kept, co_await keptSecrets(client, release));
+    result.warnings += replacedSecretWarnings(*kept, rendered->objects);
     for (const QJsonObject &hook : kube::objectsAt(*json, "hooks"))
         result.warnings += "The chart also has the hook " + stringAt(hook, "name");
     co_return result;

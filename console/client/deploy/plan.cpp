@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/client/deploy/revisions.h"
+#include "console/client/deploy/sources.h"
 #include "shared/base/invalid.h"
 #include "shared/formats/kube/labels.h"
 #include "shared/formats/kube/status.h"
@@ -185,6 +186,19 @@ void keepClaims(Plan &plan, const Removal &removal)
     }
 }
 
+/// A database is of no use without its password. Revisions have no owner, and are not kept.
+void keepSecretsWithClaims(Plan &plan)
+{
+    const bool hasClaims = std::ranges::any_of(plan.changes, [](const Change &change) {
+        return stringAt(change.object, "kind") == claimResource().kindName;
+    });
+    for (Change &change : plan.changes) {
+        if (hasClaims && stringAt(change.object, "kind") == u"Secret" &&
+            !ownerOf(change.object).isEmpty())
+            change.action = Change::Keep;
+    }
+}
+
 } // namespace
 
 QString nameOf(const QJsonObject &object)
@@ -222,6 +236,8 @@ Task<Plan> plan(Client client, Application application)
     QD_CO_TRY(prepare(application));
     QD_CO_TRY_ASSIGN(history, co_await revisions(client, application));
     Plan result{application, {}, {}, history->value(0).number};
+    QD_CO_TRY_ASSIGN(kept, co_await keptSecrets(client, application));
+    result.warnings += replacedSecretWarnings(*kept, application.objects);
     QJsonObject home{{"apiVersion", "v1"}, {"kind", "Namespace"}};
     kube::setAt(home, "metadata.name", application.ns);
     const auto stored = co_await client.getStored(home, application.ns); // may be forbidden
@@ -252,13 +268,17 @@ Task<Plan> planRemoval(Client client, Application application, Removal removal)
     Plan result{application, {}};
     QD_CO_TRY(co_await planPruning(client, result, *history, removal.deletesVolumes));
     QD_CO_TRY_ASSIGN(claims, co_await ownedObjects(client, application, claimResource()));
-    further += *claims;                       // those that an earlier removal has kept
+    const kube::Resource &secretType = kube::resourceOf(kube::Kind::Secret);
+    QD_CO_TRY_ASSIGN(secrets, co_await ownedObjects(client, application, secretType));
+    further += *claims + *secrets;            // those that an earlier removal has kept
     for (const Revision &revision : *history) // last, so that a failed removal can be repeated
         further.append(revision.record);
     for (const QJsonObject &object : std::as_const(further))
         addRemoval(result, object, removal.deletesVolumes);
     removal.externalClaims += externalClaimsOf(history->value(0).application.objects);
     keepClaims(result, removal);
+    if (!removal.deletesVolumes)
+        keepSecretsWithClaims(result);
     co_return result;
 }
 

@@ -10,6 +10,12 @@ inline constexpr qsizetype kMaxFormBytes = 256 << 10;
 
 /// Reads image, command, ports, variables, secrets, volume, size and replicas.
 Result<void> addFormObjects(Application &app);
+/// The Secrets that a removal has kept with the application's volumes; none while it is deployed.
+Task<QList<QJsonObject>> keptSecrets(kubeclient::Client client, Application application);
+/// Adds the kept values that the form does not set to its secrets. Returns their names.
+Result<QStringList> reuseSecrets(Application &app, const QList<QJsonObject> &kept);
+QStringList
+replacedSecretWarnings(const QList<QJsonObject> &kept, const QList<QJsonObject> &objects);
 /// Reads domain and service (NAME or NAME:PORT), and adds an Ingress with TLS. Returns warnings.
 Result<QStringList> addDomain(Application &app);
 

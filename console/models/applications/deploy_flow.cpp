@@ -182,6 +182,11 @@ Task<deploy::Plan> DeployFlow::planSource(deploy::Application app)
         co_return planned;
     }
     if (app.source == u"form") {
+        QD_CO_TRY_ASSIGN(kept, co_await deploy::keptSecrets(m_kube, app));
+        QD_CO_TRY_ASSIGN(reused, deploy::reuseSecrets(app, *kept));
+        if (!reused->isEmpty())
+            m_warnings += tr("Reusing the secrets that were kept with the volume: %1")
+                              .arg(reused->join(", "));
         QD_CO_TRY(deploy::addFormObjects(app));
     } else if (app.source == u"compose") {
         QD_CO_TRY_ASSIGN(project, composeProject(app.input));
@@ -258,6 +263,17 @@ Task<> DeployFlow::review(Task<deploy::Plan> planning)
     if (issuer->kind != u"acme")
         m_warnings += tr("The cluster signs the certificate. Browsers need its CA to trust it.");
     co_return {};
+}
+
+QStringList DeployFlow::deletedVolumes() const
+{
+    QStringList names;
+    for (const Change &change : m_plan.changes) {
+        if (change.action == Change::Delete &&
+            stringAt(change.object, "kind").startsWith(u"PersistentVolume"))
+            names += stringAt(change.object, "metadata.name");
+    }
+    return names;
 }
 
 void DeployFlow::apply()

@@ -14,11 +14,13 @@ class DeployFlow : public qd::models::FeatureModel {
     Q_PROPERTY(QString key READ key NOTIFY changed)
     /// {name, note, tone}: the warnings and the plan, then its progress; or the revisions.
     Q_PROPERTY(QVariantList steps MEMBER m_steps NOTIFY changed)
+    Q_PROPERTY(QStringList deletedVolumes READ deletedVolumes NOTIFY changed)
 public:
     enum Stage { Editing, Loading, History, Review, Running, Finished };
     Q_ENUM(Stage)
 
     QString key() const { return m_plan.application.ns + u'/' + m_plan.application.name; }
+    QStringList deletedVolumes() const;
     /// Abandons what is in progress.
     Q_INVOKABLE void reset();
     Q_INVOKABLE void plan(const QString &source, const QVariantMap &fields);

@@ -53,6 +53,14 @@ class Demo(ApplicationsCase):
             "await Cannot roll back api", "click button Service/api, 80/TCP", "await Service in namespace shop",
         ], "--demo", "--profile", "harbour")
 
+    @proves()
+    def test_buttons_act_on_the_selected_row(self) -> None:
+        self.drive([
+            "await Failing, billing", "key Down", "await Details of api", "key Space", "key Down", "picture cursor",
+            "click button Remove…", "await Remove shop/api", "key Escape", "gone Remove shop/api",
+            "key /", "key Return", "key Space", "await 2 selected", "await Remove… [disabled]",
+        ], "--demo", "--profile", "harbour")
+
 
 class Unused(ApplicationsCase):
     @proves()
@@ -99,9 +107,23 @@ class Live(IngressCase, ApplicationsCase):
         self.play(*select("site"), *REMOVE, "picture remove", "click button Remove", *DONE)
         self.assertIsNone(self.api.get("Deployment", "site"))
         self.assertIsNotNone(self.api.get("PersistentVolumeClaim", "site"))
+        self.play(*deploy("Form", name="site", image=IMAGE, ports=8080, domain="site.test", volume="/data",
+                          variables="WORD=three", command=f'sh -c "{script}"'),
+                  *PLAN, "await kept with the volume: KEY", *APPLY)
+        self.serves("site.test", "three sesame")
         self.play(*select("site"), *REMOVE, "click button Delete volumes and their data",
-                  "await PersistentVolumeClaim/site, Delete", "click button Remove", *DONE)
+                  "await PersistentVolumeClaim/site, Delete", "click button Remove", "await in the trash for 7 days",
+                  "await Delete [disabled]", "picture confirm", "type site", "key Return", *DONE)
         self.assertIsNone(self.api.get("PersistentVolumeClaim", "site"))
+        self.assertIsNone(self.api.get("Secret", "site"))
+
+    @proves()
+    def test_the_form_forgets_a_cancelled_edit(self) -> None:
+        self.play(*deploy("Form", name="first", image=IMAGE, replicas=0, secrets="KEY=sesame"), *PLAN, *APPLY,
+                  "await Details of first", "click button Edit…", "await Has hidden values", "picture hidden",
+                  "click button Cancel", *deploy("Form", name="second", image=IMAGE, replicas=0), *PLAN, *APPLY)
+        self.assertIsNotNone(self.api.get("Deployment", "second"))
+        self.assertIsNone(self.api.get("Secret", "second"))
 
     @proves()
     def test_compose_with_a_domain(self) -> None:
