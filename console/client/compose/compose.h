@@ -65,6 +65,10 @@ struct Project {
     QList<Warning> warnings;
     QJsonObject model; ///< the merged files in long syntax, as in `docker compose config`
     QStringList externalClaims;
+    QString directory;
+    QStringList services; ///< the names of their objects, also for inactive profiles
+    bool isNamedByDirectory = false;
+    bool mountsDirectories = false; ///< those in kProjectClaim
 };
 
 /// An error's message starts with "FILE:LINE: ", and its details have "file" and "line".

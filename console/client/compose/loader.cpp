@@ -246,6 +246,8 @@ QStringList locateProject(Context &context)
                 name = interpolate(context, given, given.text());
         }
     }
+    context.project.directory = context.directory;
+    context.project.isNamedByDirectory = name.isEmpty();
     if (name.isEmpty())
         name = QFileInfo(context.directory).fileName().toLower();
     context.variables.insert("COMPOSE_PROJECT_NAME", name);
@@ -268,6 +270,8 @@ Value loadProject(Context &context, const QStringList &paths)
     if (active.isEmpty())
         active = context.variables.value("COMPOSE_PROFILES").remove(u' ').split(u',');
     Value::Fields &services = model.fields["services"].fields;
+    for (const auto &service : services)
+        context.project.services += objectName(service.first);
     std::erase_if(services, [&](const auto &service) {
         const QStringList profiles = service.second["profiles"].texts();
         const auto isActive = [&](const QString &name) { return active.contains(name); };

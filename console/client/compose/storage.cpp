@@ -130,6 +130,7 @@ void addLocalPath(Workload &w, const Value &entry, bool isReadOnly)
         w.context.warn(entry, "This copy of " + shown + " lacks what other mounts write there");
     if (!files.isEmpty() && (isReadOnly || files[0].isEmpty()))
         return mount(w, entry["target"], kUploads, true, root);
+    w.context.project.mountsDirectories = true;
     mount(w, entry["target"], claim(w, kProjectClaim), isReadOnly, projectPath(w.context, source));
     for (const QString &file : files) {
         if (const QString target = QDir::cleanPath(entry["target"].text() + file);

@@ -2,6 +2,7 @@
 #include "console/models/applications/deploy_flow.h"
 
 #include "console/client/compose/compose.h"
+#include "console/client/deploy/project_origin.h"
 #include "console/client/deploy/sources.h"
 #include "console/client/kube/discovery.h"
 #include "console/client/kube/open_context.h"
@@ -191,7 +192,8 @@ Task<deploy::Plan> DeployFlow::planSource(deploy::Application app)
     } else if (app.source == u"compose") {
         QD_CO_TRY_ASSIGN(project, composeProject(app.input));
         app.ns = app.name = project->name;
-        app.objects = project->objects;
+        QD_CO_TRY(co_await deploy::checkOrigin(m_kube, *project));
+        app.objects = deploy::objectsWithOrigin(*project);
         for (const compose::Warning &warning : project->warnings)
             m_warnings += warning.text();
     } else {

@@ -5,6 +5,7 @@
 #include "console/cli/core/workload_output.h"
 #include "console/client/compose/loader.h"
 #include "console/client/deploy/deploy.h"
+#include "console/client/deploy/project_origin.h"
 #include "console/client/deploy/revisions.h"
 #include "console/client/deploy/sources.h"
 #include "shared/async/run_all.h"
@@ -89,8 +90,9 @@ Task<> composeApply(Invocation *run, compose::Project project)
         removal.keptClaims += compose::kProjectClaim;
     else if (!removal.deletesVolumes)
         co_return fail(code::badInput, "--directories needs --volumes");
+    QD_CO_TRY(co_await deploy::checkOrigin(client, project));
     if (isUp) {
-        application.objects = project.objects;
+        application.objects = deploy::objectsWithOrigin(project);
         QD_CO_TRY_ASSIGN(warnings, co_await keepDomain(client, &application));
         printWarnings(run->out(), *warnings);
     }

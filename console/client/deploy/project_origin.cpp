@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/client/deploy/project_origin.h"
+
+#include "shared/formats/kube/json.h"
+
+#include <QFileInfo>
+#include <QSet>
+
+namespace qd::deploy {
+namespace {
+
+const QString kOriginAnnotation = QStringLiteral("quarterdeck/project-directory");
+
+/// What the cluster has under a project's name.
+struct Deployed {
+    QSet<QString> services;
+    QString directory;   ///< empty if 0.2 has deployed it
+    bool isDown = false; ///< only claims remain, and each names one of its services
+};
+
+/// A project may have moved, or come from another checkout, so its directory alone does not decide.
+bool isAnotherProject(const Deployed &deployed, const compose::Project &project)
+{
+    if (project.mountsDirectories && QFileInfo(deployed.directory).isDir())
+        return true;
+    const QSet<QString> own(project.services.begin(), project.services.end());
+    if (own.isEmpty() || own.contains(deployed.services))
+        return false;
+    if (deployed.isDown)
+        return !own.intersects(deployed.services);
+    return !deployed.directory.isEmpty() || !deployed.services.contains(own);
+}
+
+} // namespace
+
+QList<QJsonObject> objectsWithOrigin(const compose::Project &project)
+{
+    QList<QJsonObject> objects = project.objects;
+    for (QJsonObject &object : objects) {
+        const QString kind = kube::stringAt(object, "kind");
+        if (kind == u"Service" || kind == claimResource().kindName)
+            kube::setEntry(object, "metadata.annotations", kOriginAnnotation, project.directory);
+    }
+    return objects;
+}
+
+Task<> checkOrigin(kubeclient::Client client, compose::Project project)
+{
+    if (!project.isNamedByDirectory)
+        co_return {};
+    const Application app{project.name, project.name, "compose"};
+    auto stored = co_await ownedObjects(client, app, kube::resourceOf(kube::Kind::Service));
+    Deployed deployed{.isDown = stored && stored->isEmpty()};
+    if (deployed.isDown)
+        stored = co_await ownedObjects(client, app, claimResource());
+    QD_CO_TRY(stored);
+    for (const QJsonObject &object : std::as_const(*stored)) {
+        const QString directory = kube::annotationOf(object, kOriginAnnotation);
+        if (QFileInfo(directory) == QFileInfo(project.directory))
+            co_return {};
+        if (!directory.isEmpty())
+            deployed.directory = directory;
+        deployed.services += kube::stringMapAt(object, "metadata.labels")[compose::kServiceLabel];
+    }
+    deployed.services.remove({});
+    if (!isAnotherProject(deployed, project))
+        co_return {};
+    QStringList services = deployed.services.values();
+    services.sort();
+    const QString from = deployed.directory.isEmpty() ? QString() : " from " + deployed.directory;
+    co_return fail(
+        code::conflict,
+        QStringLiteral(
+            "Another project named %1 was deployed%2, with the services %3. Give this one "
+            "its own name, with \"name:\" in its file or with -p. If it is the same project, "
+            "give the name %1 explicitly")
+            .arg(project.name, from, services.join(", ")));
+}
+
+} // namespace qd::deploy
