@@ -53,7 +53,7 @@ FocusScope {
             visible: !pair.confirming
             focus: true
             label: qsTr("Address of a node")
-            placeholderText: "10.0.0.11"
+            placeholderText: qsTr("such as %1").arg("10.0.0.11")
             enabled: !pair.busy
             onAccepted: token.forceActiveFocus()
         }
@@ -88,7 +88,7 @@ FocusScope {
             width: parent.width
             visible: !pair.confirming
             label: qsTr("SSH jump host (optional)")
-            placeholderText: "user@bastion:22"
+            placeholderText: qsTr("such as %1").arg("user@bastion:22")
             enabled: !pair.busy
             onAccepted: pair.begin()
         }

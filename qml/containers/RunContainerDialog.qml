@@ -14,6 +14,7 @@ FormDialog {
     function begin(): void {
         if (!dialog.model.starting)
             dialog.clear();
+        dialog.model.runError = "";
         dialog.open();
         image.edit();
     }

@@ -153,7 +153,7 @@ Workspace {
             objectName: "auditSince"
             width: fields.fieldWidth
             label: qsTr("Since")
-            example: "-1h"
+            example: qsTr("such as %1").arg("-1h")
             onAccepted: workspace.applyTimes()
         }
         FormField {
@@ -162,7 +162,7 @@ Workspace {
             objectName: "auditUntil"
             width: fields.fieldWidth
             label: qsTr("Until")
-            example: "19:30"
+            example: qsTr("such as %1").arg("19:30")
             onAccepted: workspace.applyTimes()
         }
     }

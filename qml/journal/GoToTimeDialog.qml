@@ -38,7 +38,7 @@ UiDialog {
             objectName: "journalTime"
             width: parent.width
             label: qsTr("Time")
-            placeholderText: "19:30, yesterday, 2026-12-18 07:00, -2h"
+            placeholderText: qsTr("such as %1").arg("19:30, yesterday, 2026-12-18 07:00, -2h")
             mono: true
             wrong: trouble.text !== ""
             onAccepted: dialog.go()

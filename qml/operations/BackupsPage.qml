@@ -72,6 +72,7 @@ OperationsPage {
                 description: qsTr("Backups that no rule keeps are deleted. With every rule at 0, "
                                   + "all are kept.")
                 doneText: qsTr("The schedule is set")
+                outcome: sent => sent.schedule ? "" : qsTr("Saved. No backups are scheduled.")
                 applies: row => row.target
                 initial: row => fields.reduce(
                     (all, field) => Object.assign(all, {[field.name]: row[field.name]}), {})

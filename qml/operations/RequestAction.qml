@@ -23,6 +23,8 @@ Command {
     property var fields: []
     // Returns what is wrong with the values, or the empty string.
     property var check: values => ""
+    // Returns what replaces `doneText` for these parameters, or the empty string.
+    property var outcome: parameters => ""
     // Returns why a successful reply is not the result that the user wanted, or the empty string.
     property var shortfall: reply => ""
 }

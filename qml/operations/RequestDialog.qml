@@ -77,7 +77,8 @@ FormDialog {
         if (problem)
             return problem;
         // The action's page may be gone by the end.
-        const request = {"title": dialog.title, "doneText": dialog.action.doneText,
+        const request = {"title": dialog.title,
+                         "doneText": dialog.action.outcome(parameters) || dialog.action.doneText,
                          "output": output, "shortfall": dialog.action.shortfall,
                          "method": dialog.action.method};
         dialog.pending = request;
@@ -167,7 +168,8 @@ FormDialog {
                     width: parent.width
                     visible: slot.field.choices === undefined
                     label: slot.field.label
-                    example: slot.field.example ?? ""
+                    // An example must not look like a value.
+                    example: slot.field.example ? qsTr("such as %1").arg(slot.field.example) : ""
                     secret: slot.field.type === "secret" || slot.field.type === "variables"
                     onTextChanged: dialog.setValue(slot.field.name, text)
                     onAccepted: dialog.submit()

@@ -68,7 +68,8 @@ Flow {
         width: form.width
         label: form.action === "replace" ? qsTr("New machine") : qsTr("Machines")
         example: form.action === "upgrade" ? qsTr("All nodes")
-                 : "10.0.0.11" + (form.grows ? " 10.0.0.12 admin@host:2222" : "")
+                 : qsTr("such as %1").arg(
+                     "10.0.0.11" + (form.grows ? " 10.0.0.12 admin@host:2222" : ""))
     }
     Field { key: "user"; label: qsTr("SSH user"); example: qsTr("root, or a user with sudo") }
     Field { id: via; key: "via"; label: qsTr("SSH jump host (optional)") }

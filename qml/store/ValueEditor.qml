@@ -121,7 +121,7 @@ FocusScope {
                 width: parent.width
                 readOnly: !editor.draft.creating
                 label: qsTr("Key")
-                placeholderText: "/app/color"
+                placeholderText: qsTr("such as %1").arg("/app/color")
                 mono: true
                 text: editor.draft.key
                 onTextEdited: editor.draft.key = text

@@ -34,7 +34,7 @@ FocusScope {
         width: Math.min(parts.visible ? 300 : 440, head.width - x - Theme.lg)
         readOnly: head.draft.existing
         label: qsTr("Unit name")
-        placeholderText: "name.service"
+        placeholderText: "NAME.service"
         mono: true
         text: head.draft.name
         onTextEdited: head.draft.name = text

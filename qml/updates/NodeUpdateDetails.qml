@@ -44,8 +44,10 @@ DetailPane {
             "text": qsTr("Automatic reboots wait for the window. Leave both fields empty to allow "
                          + "them at any time."),
             "fields": () => [
-                { "key": "windowStart", "label": qsTr("Start"), "example": "Sun 02:00" },
-                { "key": "windowLength", "label": qsTr("Length"), "example": "1h30m" }]
+                { "key": "windowStart", "label": qsTr("Start"),
+                  "example": qsTr("such as %1").arg("Sun 02:00") },
+                { "key": "windowLength", "label": qsTr("Length"),
+                  "example": qsTr("such as %1").arg("1h30m") }]
         }
     ]
 

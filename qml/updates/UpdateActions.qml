@@ -80,7 +80,7 @@ Item {
                          + "canary first. Their agents restart; their workloads keep running."),
             "fields": [
                 { "key": "version", "label": qsTr("Version"), "wide": true,
-                  "example": "0.2.0+git20261226.101500" },
+                  "example": qsTr("such as %1").arg("0.2.0+git20261226.101500") },
                 { "key": "channel", "label": qsTr("Channel"), "wide": true,
                   "choices": actions.channelChoices(qsTr("None: only store the release")) }],
             "submit": values => actions.model.submit("release.publishPackage", values, [],
@@ -201,7 +201,7 @@ Item {
                       { "id": "false", "name": qsTr("At any time") },
                       { "id": "true", "name": qsTr("Mon to Fri, 09:00 to 17:00") }] },
                 { "key": "timeZone", "label": qsTr("Time zone"), "value": group.policy.timeZone,
-                  "example": "UTC" }],
+                  "example": qsTr("such as %1").arg("UTC") }],
             "submit": values => actions.model.submit("group.set", Object.assign(values, {
                 "name": group.name, "officeHours": values.officeHours === "true"
             }), [], qsTr("Saved the policy of %1").arg(group.name))

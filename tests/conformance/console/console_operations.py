@@ -19,6 +19,8 @@ class Operations(ConsoleCase):
             "key 4", "await Backup target: None", "click button Set backup target", "await field: Password",
             f"type {cluster.dir}/backups", "key Tab", "type sesame", "key Tab", "type sesame", "key Return",
             "await The backup target is set", "click button Set schedule", "await field: Keep last",
+            "picture schedule", "key Return", "await No backups are scheduled", "await Schedule: None",
+            "click button Set schedule", "await field: Keep last",
             "type 03:00", "key Return", "await Schedule: 03:00",
             "click button Back up now", "await dialog: Back up now", "key Tab", "key Space",
             "await The backup is complete", "await Last backup:",
