@@ -76,6 +76,30 @@ Result<void> bindMount(const QByteArray &source, const QString &target)
     return {};
 }
 
+/// Binds a volume with the mounts below it. The copy is made private before it is attached, so not
+/// even after a crash can unmounting it propagate to the source.
+Result<void> bindVolume(const QByteArray &source, const QString &target)
+{
+    // A copy of the pods' own mounts would keep their directories from being removed.
+    const QString root = QFileInfo(QFile::decodeName(source)).canonicalFilePath();
+    if (root == u"/" || QFileInfo(target).canonicalFilePath().startsWith(root + u'/'))
+        return bindMount(source, target);
+    const FileDescriptor tree(open_tree(
+        AT_FDCWD, source.constData(), OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC | AT_RECURSIVE));
+    mount_attr attributes{};
+    attributes.propagation = MS_PRIVATE;
+    const QByteArray path = nativePath(target);
+    if (tree.isValid() &&
+        mount_setattr(
+            tree.get(), "", AT_EMPTY_PATH | AT_RECURSIVE, &attributes, sizeof attributes) == 0 &&
+        move_mount(tree.get(), "", AT_FDCWD, path.constData(), MOVE_MOUNT_F_EMPTY_PATH) == 0)
+        return {};
+    if (errno ==
+        ENOSYS) // before Linux 5.12, which could not make the mounts below read-only either
+        return bindMount(source, target);
+    return systemError(u"Cannot mount", target);
+}
+
 void unmountAll(const QString &path)
 {
     while (umount2(nativePath(path).constData(), MNT_DETACH | UMOUNT_NOFOLLOW) == 0) {
@@ -238,7 +262,7 @@ Result<void> bindSubPath(const QString &volume, const QString &subPath, const QS
                                           : nativeruntime::writeFile(target, {});
         })
         .and_then(
-            [&] { return bindMount("/proc/self/fd/" + QByteArray::number(file->get()), target); });
+            [&] { return bindVolume("/proc/self/fd/" + QByteArray::number(file->get()), target); });
 }
 
 /// runc cannot create a mount point in a projected volume, because that is mounted read-only.
@@ -327,7 +351,7 @@ mountClaims(const PodPaths &paths, const QJsonObject &pod, const ClaimedVolumes 
             QD_TRY(setAccess(claim.path, 0777, S_ISGID, pod));
         }
         QD_TRY(prepareHostPath(claim.path, claim.type));
-        return bindMount(nativePath(claim.path), paths.run + "/volumes/" + name);
+        return bindVolume(nativePath(claim.path), paths.run + "/volumes/" + name);
     };
     for (auto claim = claims.begin(); claim != claims.end(); ++claim) {
         if (const auto mounted = mountOne(claim.key(), *claim); !mounted)
