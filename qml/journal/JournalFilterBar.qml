@@ -40,7 +40,7 @@ Item {
             objectName: "journalPattern"
             width: bar.narrow ? (fields.width - bar.gap) / 2 : fields.width * 0.28
             label: qsTr("Text or regular expression")
-            placeholderText: "timeout|refused"
+            placeholderText: qsTr("such as %1").arg("timeout|refused")
             text: bar.filter.pattern
             trouble: bar.troubles.pattern ?? ""
             onEdited: bar.filter.pattern = pattern.text
@@ -67,7 +67,7 @@ Item {
             width: bar.narrow ? (fields.width - bar.gap * 2 - priorities.width) / 2
                               : fields.width * 0.13
             label: qsTr("Since")
-            placeholderText: "-1h"
+            placeholderText: qsTr("such as %1").arg("-1h")
             text: bar.filter.since
             trouble: bar.troubles.since ?? ""
             onEdited: bar.filter.since = since.text
@@ -80,7 +80,7 @@ Item {
             objectName: "journalUntil"
             width: since.width
             label: qsTr("Until")
-            placeholderText: "19:30"
+            placeholderText: qsTr("such as %1").arg("19:30")
             text: bar.filter.until
             trouble: bar.troubles.until ?? ""
             onEdited: bar.filter.until = until.text

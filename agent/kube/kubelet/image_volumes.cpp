@@ -3,12 +3,15 @@
 
 #include "agent/containers/native/blocking.h"
 #include "agent/containers/native/root_directory.h"
+#include "agent/kube/kinds/storage.h"
 #include "agent/kube/kubelet/pod_worker.h"
 #include "shared/async/async.h"
 #include "shared/base/string_utils.h"
+#include "shared/formats/kube/compose_pod.h"
+#include "shared/formats/kube/pod.h"
 #include "shared/os/files.h"
 
-#include <QFileInfo>
+#include <QDir>
 #include <filesystem>
 #include <mutex>
 #include <sys/stat.h>
@@ -101,8 +104,7 @@ Result<void> copyImageFiles(const QString &imageRoot, const VolumeDirectories &d
     return {};
 }
 
-} // namespace
-
+/// Moves the volumes that only the image declares from the run to the pod, and returns them.
 VolumeDirectories keepImageVolumes(
     const PodPaths &paths, const QJsonObject &pod, const QString &container, ContainerPlan &plan)
 {
@@ -120,10 +122,167 @@ VolumeDirectories keepImageVolumes(
     return kept;
 }
 
+QString ownClaimMount(const PodPaths &paths)
+{
+    return paths.run + "/volumes/" + composepod::kOwnVolume;
+}
+
+/// The service's image volumes that are still in the pod's directory.
+QFileInfoList unclaimedVolumes(const PodPaths &paths, const QJsonObject &pod)
+{
+    return QDir(paths.state + "/volumes")
+        .entryInfoList({composepod::serviceOf(pod) + ".*"}, QDir::Dirs);
+}
+
+/// Other pods can mount the claim, so no link in it is followed and nothing in it is replaced.
+/// A running container's mount follows a rename. Fails with code::conflict if it needs a copy.
+Result<void> moveIntoClaim(const QFileInfo &volume, const QFileInfo &claim, bool isRunning)
+{
+    const QByteArray target = QFile::encodeName(claim.filePath() + u'/' + volume.fileName());
+    const auto moveFrom = [&target](const QString &path) {
+        const QByteArray source = QFile::encodeName(path);
+        return renameat2(
+                   AT_FDCWD, source.constData(), AT_FDCWD, target.constData(), RENAME_NOREPLACE) ==
+                       0
+                   ? 0
+                   : errno;
+    };
+    int error = moveFrom(volume.filePath());
+    if (error == EXDEV && isRunning)
+        return fail(code::conflict, "Restarting the container to copy its volumes to their claim");
+    if (error == EXDEV) {
+        const QString staged = claim.path() + "/.image-files/" + claim.fileName() + ".own";
+        const FileDescriptor source = openFile(volume.filePath());
+        if (!source.isValid())
+            return systemError(u"Cannot open", volume.filePath());
+        QD_TRY(nativeruntime::removeTree(staged));
+        QD_TRY(stageImageFiles(source, staged));
+        error = moveFrom(staged);
+        QD_TRY(nativeruntime::removeTree(staged));
+    }
+    if (error != 0 && (error != EEXIST || isRunning)) // EEXIST: a crash came after the copy
+        return fail(errnoError("Cannot move " + volume.filePath(), error));
+    QD_TRY(syncPath(claim.filePath()));
+    return nativeruntime::removeTree(volume.filePath());
+}
+
+/// The sandbox may be older than the claim, so this also mounts it.
+Result<void> fillOwnClaim(
+    const PodPaths &paths, const QJsonObject &pod, const ClaimedVolume &claim, bool isRunning)
+{
+    QD_TRY(makeDirectory(ownClaimMount(paths)));
+    std::error_code missing;
+    if (!fs::equivalent(claim.path.toStdString(), ownClaimMount(paths).toStdString(), missing))
+        QD_TRY(mountClaims(paths, pod, {{composepod::kOwnVolume, claim}}));
+    for (const QFileInfo &volume : unclaimedVolumes(paths, pod))
+        QD_TRY(moveIntoClaim(volume, QFileInfo(claim.path), isRunning));
+    return {};
+}
+
+Result<QStringList> emptyDirectoriesAmong(QStringList paths)
+{
+    paths.removeIf([](const QString &path) {
+        std::error_code error;
+        return !QFileInfo(path).isDir() || !fs::is_empty(path.toStdString(), error);
+    });
+    return paths;
+}
+
+} // namespace
+
+bool needsOwnClaim(const PodPaths &paths, const QJsonObject &pod)
+{
+    if (composepod::serviceOf(pod).isEmpty() || arrayAt(pod, "metadata.ownerReferences").isEmpty())
+        return false;
+    return !unclaimedVolumes(paths, pod).isEmpty() ||
+           (kinds::claimsOf(pod).isEmpty() && !composepod::nodeDataOf(pod).isEmpty());
+}
+
+Task<> PodWorker::useOwnClaim(bool isRunning)
+{
+    const QJsonObject pod = m_machine.pod();
+    QD_CO_TRY_ASSIGN(claims, co_await awaitClaims());
+    const ClaimedVolume claim = claims->value(composepod::kOwnVolume);
+    if (claim.nfs)
+        co_return fail(code::unsupported, "An image's volumes need a claim on the node");
+    const auto filled =
+        co_await inWorker(m_services.workers, fillOwnClaim, m_paths, pod, claim, isRunning);
+    m_needsClaim = !filled;
+    const nativeruntime::Instance *running = runningInstance(composepod::serviceOf(pod));
+    if (!filled && filled.error().code == code::conflict && running)
+        running->requestStop(int(integerAt(pod, "spec.terminationGracePeriodSeconds", 10)));
+    co_return filled;
+}
+
+/// For a container that has started without its claim, as under 0.2.
+Task<> PodWorker::useOwnClaimWhileRunning()
+{
+    const auto used = co_await useOwnClaim(true);
+    if (!used) {
+        record({true, "FailedMount", used.error().text()});
+        co_await sleepFor(std::chrono::seconds(5));
+    }
+    co_return {};
+}
+
+/// An image's VOLUME is filled in the pod's directory, and then moves to the pod's own claim. If no
+/// claim arrives, as under a leader of 0.2, the container starts without one.
+Task<> PodWorker::prepareImageVolumes(QString imageRoot, Action start, ContainerPlan *plan)
+{
+    constexpr std::chrono::milliseconds pause{50};
+    constexpr int maxPauses = 200;
+    const QString name = stringAt(start.container, "name");
+    const bool isService = name == composepod::serviceOf(m_machine.pod());
+    const auto ownVolume = [this] { return composepod::ownVolumeOf(m_machine.pod()); };
+    while (isService && m_refreshing.isRunning())
+        co_await sleepFor(pause);
+    const VolumeDirectories kept = keepImageVolumes(m_paths, m_machine.pod(), name, *plan);
+    if (start.attempt == 0) {
+        QD_CO_TRY(co_await fillVolumes(imageRoot, plan->mounts, kept));
+        if (isService)
+            QD_CO_TRY(co_await reportEmptyNodePaths());
+        m_needsClaim |= needsOwnClaim(m_paths, m_machine.pod());
+        schedule();
+        for (int i = 0;
+             i < maxPauses && m_needsClaim && ownVolume().isEmpty() && !m_machine.isEnding(); ++i)
+            co_await sleepFor(pause);
+    }
+    if (!isService || ownVolume().isEmpty()) {
+        if (start.attempt == 0 && !kept.isEmpty())
+            record(
+                {true, "ImageVolume",
+                 "The image's VOLUME " + kept.keys().join(u", ") +
+                     " has no claim yet, and without one is deleted when the pod is replaced"});
+        co_return {};
+    }
+    if (m_needsClaim)
+        QD_CO_TRY(co_await useOwnClaim(false));
+    for (auto each = kept.begin(); each != kept.end(); ++each)
+        plan->mounts.append(
+            {.volume = ownVolume(), .subPath = QFileInfo(*each).fileName(), .target = each.key()});
+    co_return {};
+}
+
+Task<> PodWorker::reportEmptyNodePaths()
+{
+    const QStringList paths = composepod::nodeDataOf(m_machine.pod());
+    QD_CO_TRY_ASSIGN(empty, co_await inWorker(m_services.workers, emptyDirectoriesAmong, paths));
+    if (!empty->isEmpty())
+        record(
+            {true, "EmptyNodePath",
+             empty->join(u", ") + " is empty on " + m_node.context.nodeName +
+                 "; if the data is on another node, set x-quarterdeck-node"});
+    co_return {};
+}
+
 /// Before a container's first run, copies the image's files to the kept volumes and to the claims.
 Task<> PodWorker::fillVolumes(QString imageRoot, QList<VolumeMount> mounts, VolumeDirectories kept)
 {
-    VolumeDirectories directories = kept;
+    VolumeDirectories directories;
+    for (auto each = kept.cbegin(); each != kept.cend(); ++each) {
+        if (!QFileInfo::exists(ownClaimMount(m_paths) + u'/' + QFileInfo(*each).fileName()))
+            directories.insert(each.key(), *each);
+    }
     mounts.removeIf([this](const auto &mount) { return !wantsImageFiles(m_machine.pod(), mount); });
     if (!mounts.isEmpty()) {
         QD_CO_TRY_ASSIGN(claims, co_await awaitClaims());
@@ -136,11 +295,6 @@ Task<> PodWorker::fillVolumes(QString imageRoot, QList<VolumeMount> mounts, Volu
     if (directories.isEmpty())
         co_return {};
     QD_CO_TRY(co_await inWorker(m_services.workers, copyImageFiles, imageRoot, directories));
-    if (!kept.isEmpty())
-        record(
-            {true, "ImageVolume",
-             "The image's VOLUME " + kept.keys().join(u", ") +
-                 " is deleted when the pod is replaced; mount a volume there to keep it"});
     co_return {};
 }
 

@@ -9,8 +9,8 @@ namespace qd::kube::kubelet {
 /// The directory of each volume on this node, by its path in the container.
 using VolumeDirectories = QMap<QString, QString>;
 
-/// Moves the volumes that only the image declares from the run to the pod, and returns them.
-VolumeDirectories keepImageVolumes(
-    const PodPaths &paths, const QJsonObject &pod, const QString &container, ContainerPlan &plan);
+/// Whether the pod of a Compose service has data on this node that a claim should hold or tie it
+/// to.
+bool needsOwnClaim(const PodPaths &paths, const QJsonObject &pod);
 
 } // namespace qd::kube::kubelet

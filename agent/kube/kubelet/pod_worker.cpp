@@ -4,6 +4,7 @@
 #include "agent/containers/images/engine/reference.h"
 #include "agent/containers/native/blocking.h"
 #include "agent/containers/native/log_reader.h"
+#include "agent/containers/native/monitor/stop_notice.h"
 #include "agent/containers/service/limit_support.h"
 #include "agent/kube/core/pod_firewall.h"
 #include "agent/kube/core/static_pod.h"
@@ -13,6 +14,7 @@
 #include "shared/base/log.h"
 #include "shared/base/random.h"
 #include "shared/base/string_utils.h"
+#include "shared/formats/kube/compose_pod.h"
 #include "shared/formats/kube/labels.h"
 #include "shared/formats/kube/pod.h"
 #include "shared/formats/kube/status.h"
@@ -53,6 +55,7 @@ Run toRun(const nativeruntime::Instance &instance)
     run.state = Run::State::Exited;
     run.finishedMs = status.finishedMs;
     run.exitCode = status.exitCode;
+    run.wasInterrupted = status.wasLost || status.error == monitor::kStoppedNotice;
     if (status.startedMs == 0 && !status.error.empty()) {
         run.reason = QStringLiteral("StartError");
         run.message = QString::fromStdString(status.error);
@@ -118,6 +121,7 @@ PodWorker::PodWorker(NodeServices &node, const QJsonObject &pod)
         m_sandbox->adopt();
     node.context.firewall->attach(pod, m_sandbox->address());
     node.pauses->thaw(m_uid);
+    m_needsClaim = needsOwnClaim(m_paths, pod) || isConditionTrue(pod, composepod::kNeedsClaim);
     weighAdoptedRuns().spawn(&m_tasks, ignore); // it records its failures
     m_timer.setTimerType(Qt::PreciseTimer);
     schedule();
@@ -210,6 +214,7 @@ std::optional<Observation> PodWorker::observe()
         inputs().podIp,
         m_node.context.nodeIp,
         m_node.isSynced || isStaticPodUid(m_uid) || (usesCheckpoint() && m_node.autonomy.isAlone)};
+    observation.needsClaim = m_needsClaim;
     bool isComplete = true;
     for (const nativeruntime::Instance *instance : m_node.runtime.podContainers(m_uid)) {
         Run run = toRun(*instance);
@@ -243,6 +248,9 @@ void PodWorker::maintainVolumes()
     }
     if (m_areVolumesStale && !m_renewing.isRunning())
         startOnce(m_refreshing, refreshVolumes());
+    if (m_needsClaim && !composepod::ownVolumeOf(m_machine.pod()).isEmpty() &&
+        runningInstance(composepod::serviceOf(m_machine.pod())))
+        startOnce(m_refreshing, useOwnClaimWhileRunning());
 }
 
 void PodWorker::startOnce(TaskHandle &handle, Task<> task)
@@ -442,13 +450,10 @@ Task<> PodWorker::start(Action action)
         planContainer(known, action.container, image.config, readNodeFacts(m_usesHostNetwork));
     if (!plan)
         co_return failWithReason(configError, plan.error());
-    const VolumeDirectories kept = keepImageVolumes(m_paths, pod, name, *plan);
     const QString imageRoot = QFileInfo(image.rootDirectory).absoluteFilePath();
-    if (action.attempt == 0) {
-        const auto filled = co_await fillVolumes(imageRoot, plan->mounts, kept);
-        if (!filled)
-            co_return failWithReason(configError, filled.error());
-    }
+    const auto filled = co_await prepareImageVolumes(imageRoot, action, &*plan);
+    if (!filled)
+        co_return failWithReason(configError, filled.error());
     const auto reached = co_await checkNfsServers(m_paths, plan->mounts);
     if (!reached)
         co_return failWithReason(configError, reached.error());

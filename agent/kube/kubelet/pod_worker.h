@@ -83,6 +83,10 @@ private:
     Task<> pull(QJsonObject container);
     Task<> start(Action action);
     Task<> fillVolumes(QString imageRoot, QList<VolumeMount> mounts, VolumeDirectories kept);
+    Task<> prepareImageVolumes(QString imageRoot, Action start, ContainerPlan *plan);
+    Task<> useOwnClaim(bool isRunning);
+    Task<> useOwnClaimWhileRunning();
+    Task<> reportEmptyNodePaths();
     Task<> startPause();
     Task<> removePause();
     Task<QString> pidNamespaceOf(QString container);
@@ -126,6 +130,7 @@ private:
     QMap<QString, std::optional<QString>> m_messages;
     QJsonObject m_saved;
     bool m_areVolumesStale = true;
+    bool m_needsClaim = false;
     bool m_hasTriedSavedAddress = false;
     bool m_isDeletionSent = false;
     SingleShotTimer m_timer{[this] { advance(); }};

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/client/compose/workload.h"
 #include "shared/base/string_utils.h"
+#include "shared/formats/kube/compose_pod.h"
 #include "shared/os/text_file.h"
 
 #include <QDir>
@@ -25,12 +26,14 @@ Survey surveyOf(Context &context, const Value &model)
             survey.linkAliases[link.section(u':', 0, 0)] += link.section(u':', -1);
         for (const Value &mount : service["volumes"].list()) {
             ++survey.volumeMounts[mount["source"].text()];
-            if (mount["type"].text() != u"bind" || context.flag(mount["read_only"]))
+            if (mount["type"].text() != u"bind")
                 continue;
+            const QString path = mount["source"].text();
+            const bool isWritable = !context.flag(mount["read_only"]);
             if (projectPath(context, mount["source"]).isEmpty())
-                survey.writesToNode = true;
-            else
-                survey.writablePaths.insert(mount["source"].text());
+                survey.hasNodeData |= isWritable || !kube::composepod::isSystemPath(path);
+            else if (isWritable)
+                survey.writablePaths.insert(path);
         }
     }
     if (model["networks"] && !members.values().contains(model["services"].map().size()))
@@ -51,7 +54,7 @@ QString addController(Workload &w, QJsonObject object)
     const bool isAwaited = w.survey.awaited.contains(w.key);
     const qint64 replicas =
         w.context.number(service["deploy"]["replicas"].otherwise(service["scale"]), 1);
-    // A database often has only a command and a volume, and a Job would not survive a drain.
+    // A database often has only a command and a volume, and a Job is not restarted after a crash.
     const bool isAlone = !service["volumes"] && !w.survey.needed.contains(w.key);
     const bool mayEnd =
         (isAlone && (service["command"] || service["entrypoint"])) || restart.accept("no");
@@ -66,6 +69,11 @@ QString addController(Workload &w, QJsonObject object)
     } else {
         kube::setAt(spec, "selector.matchLabels", w.labels());
         kube::setAt(spec, "strategy.type", "Recreate"); // two versions must not share a volume
+        const bool restarts =
+            restart ? restart.accept("always|unless-stopped|any") : bool(service["ports"]);
+        kube::setEntry(
+            object, "metadata.annotations", kube::composepod::kRestart,
+            restarts ? "always" : "on-failure");
     }
     append(w.pod, "containers", w.container);
     const QJsonObject metadata{{"labels", w.labels()}, {"annotations", w.annotations}};

@@ -22,7 +22,7 @@ QString claim(Workload &w, const QString &name, bool isExternal = false)
     QJsonObject object;
     append(object, "spec.accessModes", "ReadWriteOnce");
     kube::setAt(object, "spec.resources.requests.storage", "1Gi");
-    if (w.survey.writesToNode)
+    if (w.survey.hasNodeData)
         kube::setEntry(object, "metadata.annotations", "quarterdeck/pinned", "true");
     if (!isExternal && !w.survey.taken.contains("PersistentVolumeClaim/" + name))
         w.addObject("PersistentVolumeClaim", name, object);
@@ -201,6 +201,8 @@ void convertStorage(Workload &w)
             w.context.warn(entry, "These tmpfs options are not supported; use the long syntax");
         addMemory(w, entry.make(entry.text().section(u':', 0, 0)), 0);
     }
+    if (const Value &node = w.service["x-quarterdeck-node"])
+        kube::setEntry(w.pod, "nodeSelector", "kubernetes.io/hostname", node.text());
     if (const Value &size = w.service["shm_size"])
         addMemory(w, size.make("/dev/shm"), w.context.bytes(size));
     for (const char *section : {"secrets", "configs"}) {

@@ -16,7 +16,7 @@ struct Survey {
     QMap<QString, QStringList> linkAliases;
     QMap<QString, int> volumeMounts;
     QSet<QString> writablePaths;
-    bool writesToNode = false;
+    bool hasNodeData = false;
     std::set<QString> taken; ///< the names of objects and the published ports so far
     std::map<QString, QString> claimOwners;
     std::map<QString, QString> converted;

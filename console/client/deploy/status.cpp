@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/client/deploy/deploy.h"
+#include "shared/formats/kube/compose_pod.h"
 #include "shared/formats/kube/labels.h"
 #include "shared/formats/kube/pod.h"
 
@@ -57,6 +58,8 @@ Status workloadStatus(const QJsonObject &object, const QString &kind)
     if (updated < total && !kind.startsWith(u"Replica") &&
         stringAt(object, "spec.updateStrategy.type") != u"OnDelete")
         return {Status::Waiting, QStringLiteral("%1 of %2 pods updated").arg(updated).arg(total)};
+    if (desired > 0 && kube::annotationOf(object, kube::composepod::kSucceeded).toInt() >= desired)
+        return {Status::Done, "Complete"};
     const QString text = QStringLiteral("%1 of %2 ready").arg(ready).arg(desired);
     return {ready == desired ? Status::Done : Status::Waiting, text};
 }

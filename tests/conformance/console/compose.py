@@ -168,8 +168,7 @@ class ImageFiles(ComposeCase):
             {"Volumes": {"/html": {}, "/declared": {}}}))
         self.write({"compose.json": json.dumps({"services": {"web": self.SERVICE},
                                                 "volumes": dict.fromkeys(("html", "plain", "empty", "new"))})})
-        self.assertRegex(self.compose("-f", "compose.json", "up"),
-                         r"Warning: Pod/web-\S+ The image's VOLUME /declared is")
+        self.assertNotIn("Warning", self.compose("-f", "compose.json", "up"))
         self.assertEqual(self.in_web("stat -c '%u %a' /html /html/sub/file /empty /declared /plain /new"),
                          "70 750\n70 640\n70 750\n70 750\n0 777\n0 777\n")
         self.assertEqual(self.in_web("ls -A /html; ls /plain; readlink /html/link; cat /html/sub/file /declared/file"),
@@ -191,7 +190,7 @@ class ImageFiles(ComposeCase):
         (volumes / ".image-files" / empty / "remaining").touch()
         self.compose("-f", "compose.json", "up")
         self.assertEqual(self.in_web("ls /html; cat /html/sub/file /declared/file; ls /empty"),
-                         "sub\nchanged\nimage\nmoved\nremaining\n")
+                         "sub\nchanged\nchanged\nmoved\nremaining\n")
         self.assertEqual(os.listdir(volumes / ".image-files"), [])
 
 

@@ -7,6 +7,7 @@
 #include "agent/containers/native/monitor/output_copy.h"
 #include "agent/containers/native/monitor/process.h"
 #include "agent/containers/native/monitor/protocol.h"
+#include "agent/containers/native/monitor/stop_notice.h"
 #include "shared/base/layer_stack.h"
 
 #include <algorithm>
@@ -169,6 +170,8 @@ int Supervisor::run()
         const auto began = Clock::now();
         if (m_child > 0) {
             waitForChild();
+            if (m_isStopping)
+                m_status.error = kStoppedNotice;
             finishRun(waitForExit(m_child));
         }
         if (!shouldRestart())

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/controllers/engine/objects.h"
 #include "agent/kube/controllers/engine/workload.h"
+#include "shared/formats/kube/compose_pod.h"
 
 #include <cmath>
 
@@ -162,8 +163,12 @@ bool Rollout::addCurrentRevision()
 void Rollout::updateCurrentRevision()
 {
     static const QStringList notCopied{
-        "kubectl.kubernetes.io/last-applied-configuration", kRevision, kRevisionHistory,
-        kDesiredReplicas, kMaxReplicas};
+        "kubectl.kubernetes.io/last-applied-configuration",
+        kRevision,
+        kRevisionHistory,
+        kDesiredReplicas,
+        kMaxReplicas,
+        composepod::kSucceeded};
     QJsonObject &set = m_current->json;
     const QJsonObject annotations = objectAt(m_json, "metadata.annotations");
     for (auto it = annotations.begin(); it != annotations.end(); ++it) {
@@ -188,6 +193,9 @@ void Rollout::updateCurrentRevision()
         }
     }
     setEntry(m_json, "metadata.annotations", kRevision, annotationOf(set, kRevision));
+    if (const QString succeeded = annotationOf(set, composepod::kSucceeded);
+        succeeded != annotationOf(m_json, composepod::kSucceeded))
+        setEntry(m_json, "metadata.annotations", composepod::kSucceeded, succeeded);
 }
 
 void Rollout::scale(Revision &revision, qint64 replicas)

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/kube/controllers/engine/compose_services.h"
 #include "agent/kube/controllers/engine/objects.h"
 #include "agent/kube/controllers/engine/workload.h"
+#include "shared/formats/kube/compose_pod.h"
 
 #include <QSet>
 
@@ -178,6 +180,10 @@ void JobReconcile::classify(const PodInfo &pod)
         return;
     }
     m_finished.push_back(&pod);
+    // A Compose service that was stopped, as by a drain, has neither failed nor succeeded.
+    if ((pod.deleting || stringAt(pod.object->json, "status.reason") == u"Evicted") &&
+        !composepod::serviceOf(pod.object->json).isEmpty())
+        return;
     if (pod.phase != PodInfo::Phase::Succeeded)
         m_failedUids.append(pod.object->uid);
     else if (!m_isIndexed)
@@ -355,7 +361,7 @@ void JobReconcile::createPods(qint64 count)
     for (qint64 index = -1; count > 0 && !m_plan.isFull(); --count) {
         index = taken.nextMissing(index + 1);
         if (!m_isIndexed)
-            m_plan.createPod(pod);
+            m_plan.createPod(withServiceState(m_input.state, m_plan, pod));
         else if (index < m_completions)
             m_plan.createPod(withCompletionIndex(pod, m_job.key.name, index));
         else
@@ -413,6 +419,7 @@ void reconcileJob(const Input &input, Plan &plan)
     if (isCountingPods(plan.subject)) {
         if (!isManagedElsewhere(job) && !claimDependents(input, plan))
             JobReconcile(input, plan).run();
+        maintainServicePods(input, plan);
     } else if (!plan.subject->deleting && valueAt(job, "spec.ttlSecondsAfterFinished").isDouble()) {
         const qint64 expiryMs = timeAt(finalConditionOf(job), "lastTransitionTime") +
                                 durationAt(job, "spec.ttlSecondsAfterFinished");

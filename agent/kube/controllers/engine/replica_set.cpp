@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/kube/controllers/engine/compose_services.h"
 #include "agent/kube/controllers/engine/objects.h"
 #include "agent/kube/controllers/engine/workload.h"
+#include "shared/formats/kube/compose_pod.h"
 
 #include <span>
 
@@ -29,6 +31,9 @@ void updateReplicaSetStatus(const Input &input, const PodCounts &counts, bool is
     setOrOmit(json, "status.readyReplicas", counts.ready);
     setOrOmit(json, "status.availableReplicas", counts.available);
     setOrOmit(json, "status.observedGeneration", generationOf(set));
+    if (const qint64 succeeded = succeededReplicas(input, set);
+        succeeded != annotationOf(json, composepod::kSucceeded).toLongLong())
+        setEntry(json, "metadata.annotations", composepod::kSucceeded, QString::number(succeeded));
     reportReplicaFailure(input, isScaled, json);
     plan.update(plan.subject, json);
 }
@@ -48,7 +53,7 @@ void createReplicas(const Input &input, qint64 replicas, qint64 missing, Plan &p
         return plan.requeueAt(oldestMs + kQuickFailureWindowMs);
     const QJsonObject pod = podFromTemplate(*plan.subject);
     for (; missing > 0 && !plan.isFull(); --missing)
-        plan.createPod(pod);
+        plan.createPod(withServiceState(input.state, plan, pod));
 }
 
 void removeReplicas(const Input &input, qint64 surplus, Plan &plan)
@@ -94,6 +99,7 @@ void reconcileReplicaSet(const Input &input, Plan &plan)
     else if (counts.active > replicas)
         removeReplicas(input, counts.active - replicas, plan);
     trimFinishedReplicas(input, plan);
+    maintainServicePods(input, plan);
 }
 
 } // namespace qd::kube::controllers

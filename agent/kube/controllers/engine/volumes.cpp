@@ -3,6 +3,7 @@
 #include "agent/kube/controllers/engine/reconcile.h"
 #include "agent/kube/kinds/storage.h"
 #include "agent/kube/scheduling/engine/volume_needs.h"
+#include "shared/formats/kube/compose_pod.h"
 #include "shared/formats/kube/pod.h"
 #include "shared/formats/kube/quantity.h"
 
@@ -34,7 +35,9 @@ bool hasRunWith(const State &state, const Object &claim)
             const bool hasSucceeded =
                 phase == u"Succeeded" && stringAt(pod->json, "metadata.creationTimestamp") >=
                                              stringAt(claim.json, "metadata.creationTimestamp");
+            // A running pod may have been given a claim whose directory does not exist yet.
             return (phase == u"Running" || hasSucceeded) &&
+                   !isConditionTrue(pod->json, composepod::kNeedsClaim) &&
                    kinds::claimsOf(pod->json).contains(claim.key);
         });
 }

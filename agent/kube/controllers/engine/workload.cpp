@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/controllers/engine/workload.h"
 
+#include "agent/kube/controllers/engine/compose_services.h"
 #include "agent/kube/controllers/engine/objects.h"
 #include "agent/kube/kinds/workloads.h"
 #include "shared/formats/kube/pod.h"
@@ -106,6 +107,11 @@ PodCounts countPods(const Input &input, const Object &owner, Plan &plan)
         counts.ready += pod.isActive() && pod.ready;
         counts.available += isAvailable(input, pod, minReadyMs, plan);
         counts.terminating += pod.isTerminating();
+    }
+    if (const qint64 succeeded = succeededReplicas(input, owner); succeeded > 0) {
+        const qint64 missing = integerAt(owner.json, "spec.replicas", 1) - counts.active;
+        for (qint64 *count : {&counts.active, &counts.ready, &counts.available})
+            *count += std::clamp<qint64>(missing, 0, succeeded);
     }
     plan.cooldownMs += qint64(pods.size()) / kPodsPerCooldownMs;
     return counts;

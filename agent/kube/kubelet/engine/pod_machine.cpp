@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/kubelet/engine/pod_machine.h"
 
+#include "shared/formats/kube/compose_pod.h"
 #include "shared/formats/kube/pod.h"
 
 #include <algorithm>
@@ -493,11 +494,17 @@ bool PodMachine::willRestart(const Slot &slot) const
     const QString policy = stringAt(m_pod, "spec.restartPolicy");
     if (!slot.current || slot.role == Role::Sidecar || slot.supervision.mustRestart)
         return true;
+    // During a shutdown, the start that follows an interruption may fail.
+    const bool wasInterrupted =
+        slot.current->wasInterrupted ||
+        (slot.current->reason == u"StartError" && slot.previous && slot.previous->wasInterrupted);
+    if (wasInterrupted && !composepod::serviceOf(m_pod).isEmpty())
+        return true;
     if (slot.current->exitCode != 0)
         return policy != u"Never";
     if (slot.role == Role::Init) // a new sandbox is initialized again
         return !m_seen.sandbox.isEmpty() && slot.current->sandbox != m_seen.sandbox;
-    return policy != u"Never" && policy != u"OnFailure";
+    return policy != u"Never" && policy != u"OnFailure" && !composepod::endsOnSuccess(m_pod);
 }
 
 int PodMachine::failuresOf(const Slot &slot) const

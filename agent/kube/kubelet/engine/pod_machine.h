@@ -26,6 +26,7 @@ struct Run {
     int exitCode = 0;
     QString reason; ///< "Completed", "Error", "OOMKilled", "StartError", ...
     QString message;
+    bool wasInterrupted = false; ///< stopped or lost, as in a reboot
 };
 
 /// What exists of a pod on the node.
@@ -37,6 +38,7 @@ struct Observation {
     QString hostIp;
     /// The pod is known to still be bound to this node, so it may get a sandbox.
     bool isConfirmed = true;
+    bool needsClaim = false; ///< see composepod::kNeedsClaim
 };
 
 struct Action {

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/kubelet/engine/pod_machine.h"
+#include "shared/formats/kube/compose_pod.h"
 #include "shared/formats/kube/pod.h"
 #include "shared/formats/kube/quantity.h"
 #include "shared/formats/kube/status.h"
@@ -164,6 +165,8 @@ QJsonArray PodMachine::buildConditions(const QString &phase) const
     QJsonArray conditions{
         podCondition("PodReadyToStartContainers", !m_seen.sandbox.isEmpty()), initialized, ready,
         containersReady, podCondition("PodScheduled", true)};
+    if (m_seen.needsClaim || !findCondition(m_pod, composepod::kNeedsClaim).isEmpty())
+        conditions.append(podCondition(composepod::kNeedsClaim, m_seen.needsClaim));
     if (isEvicted())
         conditions.prepend(
             podCondition("DisruptionTarget", true, "TerminationByKubelet", m_failure.message));
@@ -248,6 +251,7 @@ std::optional<Run> PodMachine::lostRun(const Slot &slot) const
             {"startedAt", stringAt(last, "state.running.startedAt")}};
     run.exitCode = int(integerAt(end, "exitCode"));
     run.reason = stringAt(end, "reason");
+    run.wasInterrupted = run.reason == u"ContainerStatusUnknown";
     run.message = stringAt(end, "message");
     run.startedMs = parseTime(stringAt(end, "startedAt")).value_or(0);
     run.finishedMs = parseTime(stringAt(end, "finishedAt")).value_or(m_seen.nowMs);

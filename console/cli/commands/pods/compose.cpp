@@ -46,8 +46,8 @@ Task<> failWithEvents(kubeclient::Client client, QString ns, QString text)
     co_return fail("deploy.failed", text);
 }
 
-/// Only the node knows which paths an image declares as volumes, and reports them in an event.
-Task<QStringList> imageVolumeWarnings(kubeclient::Client client, QString ns)
+/// What only the node knows: a path that it lacks, or an image's VOLUME that got no claim.
+Task<QStringList> volumeWarnings(kubeclient::Client client, QString ns)
 {
     const kubeclient::Query query{ns};
     QD_CO_TRY_ASSIGN(pods, co_await client.list(kube::resourceOf(kube::Kind::Pod), query));
@@ -55,7 +55,7 @@ Task<QStringList> imageVolumeWarnings(kubeclient::Client client, QString ns)
     QStringList warnings;
     for (const QJsonObject &event : events->items) {
         for (const QJsonObject &pod : pods->items) {
-            if (event["reason"] == "ImageVolume" &&
+            if ((event["reason"] == "ImageVolume" || event["reason"] == "EmptyNodePath") &&
                 kube::stringAt(event, "involvedObject.uid") == kube::stringAt(pod, "metadata.uid"))
                 warnings += deploy::nameOf(pod) + ": " + kube::stringAt(event, "message");
         }
@@ -114,7 +114,7 @@ Task<> composeApply(Invocation *run, compose::Project project)
     if (!done)
         co_return co_await failWithEvents(client, project.name, done.error().text());
     if (isUp) {
-        const auto warnings = co_await imageVolumeWarnings(client, project.name);
+        const auto warnings = co_await volumeWarnings(client, project.name);
         printWarnings(run->out(), warnings ? *warnings : QStringList{warnings.error().text()});
     }
     run->out().line("Project " + project.name + (isUp ? " is ready." : " is down."));

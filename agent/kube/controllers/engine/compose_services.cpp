@@ -1,0 +1,181 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/kube/controllers/engine/compose_services.h"
+
+#include "agent/kube/kinds/storage.h"
+#include "shared/formats/kube/compose_pod.h"
+#include "shared/formats/kube/pod.h"
+
+namespace qd::kube::controllers {
+namespace {
+
+/// Followed by a number for each replica. The converter's claims have no dot in their names.
+QString ownClaimPrefix(const QJsonObject &pod)
+{
+    return composepod::serviceOf(pod) + ".volumes-";
+}
+
+QJsonObject withClaimVolume(QJsonObject pod, const QString &volume, const QString &claim)
+{
+    const QJsonObject entry{
+        {"name", volume}, {"persistentVolumeClaim", QJsonObject{{"claimName", claim}}}};
+    setAt(pod, "spec.volumes", arrayAt(pod, "spec.volumes") << entry);
+    return pod;
+}
+
+/// Replicas never share a claim of their own.
+bool isClaimFree(const State &state, const Plan &plan, const Object &claim)
+{
+    const auto isUser = [&](const ObjectPtr &pod) {
+        return !pod->deleting && !isPodTerminal(pod->json) &&
+               kinds::claimsOf(pod->json).contains(claim.key);
+    };
+    const auto isPlanned = [&](const Action &action) {
+        return action.type == Action::Type::Create &&
+               kinds::claimsOf(action.json).contains(claim.key);
+    };
+    return !claim.deleting && std::ranges::none_of(plan.actions, isPlanned) &&
+           std::ranges::none_of(state.inNamespace(Kind::Pod, claim.key.ns), isUser);
+}
+
+/// A drain moves all claims of a pod or none, so this one follows the others, if there are any.
+QJsonObject withPinning(const State &state, const QJsonObject &pod, QJsonObject claim)
+{
+    bool isPinned = !composepod::nodeDataOf(pod).isEmpty();
+    for (const Key &key : kinds::claimsOf(pod)) {
+        if (const ObjectPtr other = state.find(key);
+            other && !key.name.startsWith(ownClaimPrefix(pod)))
+            isPinned = annotationOf(other->json, "quarterdeck/pinned") == u"true";
+    }
+    // The second annotation marks a pin as ours; one that a user has set stays.
+    const bool wasPinned = !annotationOf(claim, "quarterdeck/pinned-with-pod").isEmpty();
+    for (const char *path :
+         {"metadata.annotations.quarterdeck/pinned",
+          "metadata.annotations.quarterdeck/pinned-with-pod"}) {
+        if (isPinned)
+            setAt(claim, path, "true");
+        else if (wasPinned)
+            removeAt(claim, path);
+    }
+    return claim;
+}
+
+/// It belongs to the application and not to the workload, which it must outlive.
+QJsonObject newOwnClaim(const Object &workload, const Object &pod, const QString &name)
+{
+    QJsonObject claim{{"metadata", QJsonObject{{"name", name}, {"namespace", pod.key.ns}}}};
+    for (const char *key : {"app.kubernetes.io/instance", "app.kubernetes.io/component"})
+        setEntry(
+            claim, "metadata.labels", key, stringMapAt(pod.json, "metadata.labels").value(key));
+    for (const char *key : {"app.quarterdeck/owner", "app.quarterdeck/source"}) {
+        if (const QString value = annotationOf(workload.json, key); !value.isEmpty())
+            setEntry(claim, "metadata.annotations", key, value);
+    }
+    setAt(claim, "spec.storageClassName", "local-path");
+    setAt(claim, "spec.accessModes", QJsonArray{"ReadWriteOnce"});
+    setAt(claim, "spec.resources.requests.storage", "1Gi");
+    return claim;
+}
+
+/// The claim must be unbound, so that its volume is created on the pod's node.
+void giveOwnClaim(const State &state, const ObjectPtr &pod, Plan &plan)
+{
+    Q_ASSERT(composepod::ownVolumeOf(pod->json).isEmpty());
+    for (int number = 0;; ++number) {
+        const QString name = ownClaimPrefix(pod->json) + QString::number(number);
+        const ObjectPtr claim = state.find({kinds::kClaim, pod->key.ns, name});
+        if (!claim)
+            plan.create(
+                kinds::kClaim,
+                withPinning(state, pod->json, newOwnClaim(*plan.subject, *pod, name)));
+        else if (
+            !stringAt(claim->json, "spec.volumeName").isEmpty() ||
+            !isClaimFree(state, plan, *claim))
+            continue;
+        return plan.update(pod, withClaimVolume(pod->json, composepod::kOwnVolume, name));
+    }
+}
+
+/// An existing pod gets "on-failure" only while it waits to repeat a successful run. A monitor of
+/// 0.2 does not report that it was stopped, so a running service would seem to succeed at a reboot.
+QJsonObject withRestartRule(const Object &workload, QJsonObject pod)
+{
+    const QJsonObject status = objectsAt(pod, "status.containerStatuses").value(0);
+    const bool isRepeating = stringAt(status, "state.waiting.reason") == u"CrashLoopBackOff" &&
+                             stringAt(status, "lastState.terminated.reason") == u"Completed";
+    if (composepod::endsOnSuccess(workload.json) ? isRepeating : composepod::endsOnSuccess(pod))
+        setEntry(
+            pod, "metadata.annotations", composepod::kRestart,
+            annotationOf(workload.json, composepod::kRestart));
+    return pod;
+}
+
+bool keepsSucceededReplicas(const Object &set)
+{
+    return composepod::endsOnSuccess(set.json) && integerAt(set.json, "spec.replicas", 1) > 0;
+}
+
+void maintainServicePod(const State &state, const ObjectPtr &pod, Plan &plan)
+{
+    const QString name =
+        stringAt(composepod::ownVolumeOf(pod->json), "persistentVolumeClaim.claimName");
+    if (name.isEmpty() && isConditionTrue(pod->json, composepod::kNeedsClaim))
+        return giveOwnClaim(state, pod, plan);
+    if (const ObjectPtr claim = state.find({kinds::kClaim, pod->key.ns, name}))
+        plan.update(claim, withPinning(state, pod->json, claim->json));
+    plan.update(pod, withRestartRule(*plan.subject, pod->json));
+}
+
+} // namespace
+
+qint64 succeededReplicas(const Input &input, const Object &set)
+{
+    if (!keepsSucceededReplicas(set))
+        return 0;
+    qint64 count = 0;
+    for (const auto &[name, pod] : input.index.podsOf(set))
+        count += pod.phase == PodInfo::Phase::Succeeded && !pod.deleting;
+    return std::max(count, annotationOf(set.json, composepod::kSucceeded).toLongLong());
+}
+
+QJsonObject withServiceState(const State &state, const Plan &plan, QJsonObject pod)
+{
+    if (composepod::serviceOf(pod).isEmpty() || !composepod::ownVolumeOf(pod).isEmpty())
+        return pod;
+    const QString &ns = plan.subject->key.ns;
+    if (composepod::endsOnSuccess(plan.subject->json))
+        setEntry(pod, "metadata.annotations", composepod::kRestart, "on-failure");
+    for (const ObjectPtr &claim : state.inNamespace(kinds::kClaim, ns)) {
+        if (claim->key.name.startsWith(ownClaimPrefix(pod)) && isClaimFree(state, plan, *claim))
+            return withClaimVolume(pod, composepod::kOwnVolume, claim->key.name);
+    }
+    // A reader of a node's path joins the project's writers, unless its volumes already have a
+    // node.
+    const ObjectPtr anchor = state.find({kinds::kClaim, ns, "project-directories"});
+    const bool isPlaced = std::ranges::any_of(kinds::claimsOf(pod), [&](const Key &key) {
+        const ObjectPtr claim = state.find(key);
+        return claim == anchor || (claim && kinds::boundVolumeOf(state, *claim));
+    });
+    if (anchor && !anchor->deleting && !isPlaced && !composepod::nodeDataOf(pod).isEmpty() &&
+        objectAt(pod, "spec.nodeSelector").isEmpty())
+        return withClaimVolume(pod, anchor->key.name, anchor->key.name);
+    return pod;
+}
+
+void maintainServicePods(const Input &input, Plan &plan)
+{
+    const Object &workload = *plan.subject;
+    if (composepod::serviceOf(objectAt(workload.json, "spec.template")).isEmpty())
+        return;
+    for (const auto &[name, pod] : input.index.podsOf(workload)) {
+        if (!plan.actions.empty())
+            return;
+        if (pod.isActive())
+            maintainServicePod(input.state, pod.object, plan);
+        else if (
+            pod.phase == PodInfo::Phase::Succeeded && !pod.deleting &&
+            workload.key.kind != Kind::Job && !keepsSucceededReplicas(workload))
+            plan.remove(pod.object);
+    }
+}
+
+} // namespace qd::kube::controllers
