@@ -19,10 +19,10 @@ FormDialog {
     // For a removal, `source` is the `data` of DeployFlow.planRemoval().
     function begin(mode: string, key: string, source: string): void {
         form.values = {};
-        dialog.enter(mode, key, source);
+        dialog.switchTo(mode, key, source);
     }
     // Like begin(), but keeps the fields.
-    function enter(mode: string, key: string, source: string): void {
+    function switchTo(mode: string, key: string, source: string): void {
         flow.reset();
         dialog.mode = mode;
         dialog.key = key;
@@ -64,7 +64,7 @@ FormDialog {
         if (stage === DeployFlow.History && mode === "edit") {
             const [namespace, name] = dialog.key.split("/");
             form.values = Object.assign({}, flow.lastFields(), {namespace, name});
-            Qt.callLater(dialog.enter, "deploy", "", form.source);
+            Qt.callLater(dialog.switchTo, "deploy", "", form.source);
         } else if (stage === DeployFlow.Finished && !flow.error) {
             flow.session.showObject("application", flow.key, "");
         }
@@ -120,7 +120,7 @@ FormDialog {
                 : {"form": qsTr("Form"), "compose": "Compose", "manifests": qsTr("Manifests"),
                    "helm": "Helm"}).map(([value, text]) => ({value, text}))
                 .filter(choice => choice.value !== "all" || dialog.isCompose)
-            onChosen: value => dialog.enter(dialog.mode, dialog.key, value)
+            onChosen: value => dialog.switchTo(dialog.mode, dialog.key, value)
         },
         UiButton {
             objectName: "deploy.back"

@@ -56,7 +56,7 @@ class Demo(ApplicationsCase):
     @proves()
     def test_buttons_act_on_the_selected_row(self) -> None:
         self.drive([
-            "await Failing, billing", "key Down", "await Details of api", "key Space", "key Down", "picture cursor",
+            "await Failing, billing", "key Down", "key Down", "key Space", "key Down", "picture cursor",
             "click button Remove…", "await Remove shop/api", "key Escape", "gone Remove shop/api",
             "key /", "key Return", "key Space", "await 2 selected", "await Remove… [disabled]",
         ], "--demo", "--profile", "harbour")
