@@ -30,16 +30,16 @@ constexpr int kMaxPauses = 3;
 constexpr std::chrono::milliseconds kPauseRetry{500};
 constexpr qint64 kMaxRoomMargin = 256 << 20;
 
-QStringList rootsOf(const QList<VolumeSource> &sources)
+QStringList rootsOf(const QList<VolumeToSave> &sources)
 {
     QStringList roots;
-    for (const VolumeSource &source : sources)
+    for (const VolumeToSave &source : sources)
         roots.append(source.path);
     return roots;
 }
 
 /// Trees that cannot be surveyed count as busy. The attempt to copy them reports why.
-Task<Survey> survey(const QList<VolumeSource> &sources)
+Task<Survey> survey(const QList<VolumeToSave> &sources)
 {
     return onWorker<Survey>([roots = rootsOf(sources)](const CancelFlag &cancelled) {
         return surveyTrees(roots, cancelled).value_or(Survey{.idleNs = 0});
@@ -58,11 +58,11 @@ Result<void> checkRoomForCopy(const QString &directory, const QString &threshold
     return {};
 }
 
-Task<Outcomes> saveInPlace(operations::Context context, QList<VolumeSource> sources, Survey before)
+Task<Outcomes> saveInPlace(operations::Context context, QList<VolumeToSave> sources, Survey before)
 {
     bool isIdle = before.idleNs > kTimestampSlackNs;
     Outcomes outcomes;
-    for (const VolumeSource &source : std::as_const(sources)) {
+    for (const VolumeToSave &source : std::as_const(sources)) {
         Repository::Source options{.isLive = true};
         // restic skips a file whose ctime is that in the parent, which proves nothing if the
         // parent was read under writes.
@@ -101,11 +101,11 @@ struct Staged {
 };
 
 Task<Staged>
-stageCopy(operations::Context context, QList<VolumeSource> sources, TreeCopy::Setup setup)
+stageCopy(operations::Context context, QList<VolumeToSave> sources, TreeCopy::Setup setup)
 {
     QList<kube::Key> claims;
     VolumeGroup group;
-    for (const VolumeSource &source : std::as_const(sources)) {
+    for (const VolumeToSave &source : std::as_const(sources)) {
         claims.append(kube::kinds::claimKeyOf(*source.volume));
         group.push_back(source.volume);
     }
@@ -141,14 +141,14 @@ stageCopy(operations::Context context, QList<VolumeSource> sources, TreeCopy::Se
 
 /// It fails if there is no copy, or if that has to make room before it is saved.
 Task<Outcomes>
-saveFromCopy(operations::Context context, QList<VolumeSource> sources, TreeCopy::Setup setup)
+saveFromCopy(operations::Context context, QList<VolumeToSave> sources, TreeCopy::Setup setup)
 {
     QD_CO_TRY_ASSIGN(staged, co_await stageCopy(context, sources, setup));
     Result<void> room;
     const Repository::Source options{
         .parent = QString(), .check = [&] { return room = setup.checkRoom(0); }};
     Outcomes outcomes;
-    for (VolumeSource &source : sources) {
+    for (VolumeToSave &source : sources) {
         source.path = staged->roots[outcomes.size()];
         const auto saved = co_await saveDirectory(context, source, options);
         QD_CO_TRY(room);
@@ -173,7 +173,7 @@ Result<void> requireDirectory(const QString &path)
 }
 
 Task<api::VolumeSnapshot>
-saveDirectory(operations::Context context, VolumeSource source, Repository::Source options)
+saveDirectory(operations::Context context, VolumeToSave source, Repository::Source options)
 {
     const QString path = source.path;
     QD_CO_TRY(requireDirectory(path));
@@ -196,7 +196,7 @@ saveDirectory(operations::Context context, VolumeSource source, Repository::Sour
     co_return saved;
 }
 
-Task<Outcomes> saveInstant(operations::Context context, QList<VolumeSource> sources)
+Task<Outcomes> saveInstant(operations::Context context, QList<VolumeToSave> sources)
 {
     if (sources.isEmpty())
         co_return Outcomes();

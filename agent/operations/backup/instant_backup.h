@@ -7,7 +7,7 @@
 namespace qd::backup {
 
 /// A directory to save, and where to.
-struct VolumeSource {
+struct VolumeToSave {
     api::VolumeBackupStep step;
     kube::ObjectPtr volume;
     QString path;
@@ -18,11 +18,11 @@ struct VolumeSource {
 /// otherwise from a copy, for whose last pass their pods are paused. If neither works, they are
 /// saved in place, with a flaw.
 Task<QList<api::VolumeOutcome>>
-saveInstant(operations::Context context, QList<VolumeSource> sources);
+saveInstant(operations::Context context, QList<VolumeToSave> sources);
 
 /// Saves the directory as restic finds it. It fills in the paths and tags of `options`.
 Task<api::VolumeSnapshot>
-saveDirectory(operations::Context context, VolumeSource source, Repository::Source options);
+saveDirectory(operations::Context context, VolumeToSave source, Repository::Source options);
 
 api::VolumeOutcome outcomeOf(const Result<api::VolumeSnapshot> &saved);
 Result<void> requireDirectory(const QString &path);

@@ -61,7 +61,7 @@ Task<> runHook(kube::LocalPods *pods, Hook hook, QString script, qint64 limitMs)
     co_return {};
 }
 
-Task<api::VolumeSnapshot> saveWithHook(operations::Context context, VolumeSource source, Hook hook)
+Task<api::VolumeSnapshot> saveWithHook(operations::Context context, VolumeToSave source, Hook hook)
 {
     if (!hook.directory.isEmpty())
         source.path += u'/' + hook.directory;
@@ -152,14 +152,14 @@ Task<> NodeSteps::fetchOn(const QString &node, const api::VolumeBackupStep &step
     return runOn(node, api::kNodeBackupFetch, step, fetch(step));
 }
 
-Result<VolumeSource> NodeSteps::sourceOf(const api::VolumeBackupStep &step) const
+Result<VolumeToSave> NodeSteps::sourceOf(const api::VolumeBackupStep &step) const
 {
     QD_TRY(api::checkBackupTarget(step.repository));
     QD_TRY_ASSIGN(paths, volumes::CopyPaths::of(m_stateDirectory, step.volume, step.copy));
     if (m_saving.contains(step.volume))
         return fail(code::conflict, "an earlier backup of this volume is still running");
     QD_TRY_ASSIGN(volume, volumes::findVolume(m_context.kubernetes.state(), step.volume));
-    VolumeSource source{step, *volume, paths->installed};
+    VolumeToSave source{step, *volume, paths->installed};
     source.isUnused = !QFileInfo::exists(source.path) &&
                       kube::kubelet::isNewVolume(**volume, m_context.agent.machineId);
     if (source.isUnused) {
@@ -181,7 +181,7 @@ Task<api::VolumeSnapshot> NodeSteps::save(api::VolumeBackupStep step)
         source->isUnused ? Result<Hook>() : hookFor(m_context.kubernetes.state(), *source->volume));
     if (hook->pod)
         co_return co_await saveWithHook(m_context, *source, *hook);
-    const QList<VolumeSource> alone{*source}; // a voter of version 0.2 knows no groups
+    const QList<VolumeToSave> alone{*source}; // a voter of version 0.2 knows no groups
     QD_CO_TRY_ASSIGN(outcomes, co_await saveInstant(m_context, alone));
     if (!outcomes->first().error.isEmpty())
         co_return fail(code::io, outcomes->first().error);
@@ -192,7 +192,7 @@ Task<NodeSteps::Outcomes> NodeSteps::saveGroup(Group group)
 {
     QD_CO_TRY(co_await m_context.kubernetes.cache.sync());
     Outcomes outcomes;
-    QList<VolumeSource> sources;
+    QList<VolumeToSave> sources;
     QSet<QString> names;
     for (const api::VolumeBackupStep &step : std::as_const(group.items)) {
         const auto source = sourceOf(step);

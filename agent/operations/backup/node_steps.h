@@ -32,7 +32,7 @@ private:
     runOn(QString node, api::Method<Request, Reply> method, Request request, Task<Reply> local);
     Task<api::VolumeSnapshot> save(api::VolumeBackupStep step);
     Task<Outcomes> saveGroup(Group group);
-    Result<VolumeSource> sourceOf(const api::VolumeBackupStep &step) const;
+    Result<VolumeToSave> sourceOf(const api::VolumeBackupStep &step) const;
     Task<> fetch(api::VolumeBackupStep step);
 
     operations::Context m_context;
