@@ -117,9 +117,14 @@ public:
     QList<HealthProblem> problems() const override
     {
         QList<HealthProblem> found = NodeService::problems();
+        if (!m_store.isLeader())
+            return found;
+        for (const Item &item : unnoticedLosses(state(), m_catalog.contents()))
+            found += health::problemOf(
+                "volume.emptied", health::Severity::Error, {item.id, item.name},
+                "Its pod has restarted since the claim was deleted. The data is in the trash");
         for (const auto &[id, each] : m_catalog.restores().asKeyValueRange()) {
-            if (m_store.isLeader() && !each.message.isEmpty() &&
-                (each.isRunning() || each.hasBegun))
+            if (!each.message.isEmpty() && (each.isRunning() || each.hasBegun))
                 found += health::problemOf(
                     "trash.restore", health::Severity::Warning, {id, each.name}, each.message);
         }

@@ -198,6 +198,22 @@ TrashEntry rowOf(const State &state, const Entry &entry, const NodeNames &nodes)
     return row;
 }
 
+QList<Item> unnoticedLosses(const State &state, const Contents &contents)
+{
+    QList<Item> lost;
+    for (const auto &[machineId, item] : contents.items) {
+        const ObjectPtr successor = state.find(claimNamed(item.name));
+        if (item.reason != reason::kDeleted || !successor)
+            continue;
+        const qint64 requestedMs = contents.objects.value(item.claimUid).deletedMs; // 0: expired
+        const auto createdMs = parseTime(stringAt(successor->json, "metadata.creationTimestamp"));
+        if (item.deletedMs - requestedMs > 2 * kMaxGapMs &&
+            createdMs.value_or(0) - item.deletedMs < kMaxGapMs)
+            lost.append(item);
+    }
+    return lost;
+}
+
 Result<Entry> findEntry(const QList<Entry> &entries, const QString &word)
 {
     std::map<int, QList<Entry>> matches;

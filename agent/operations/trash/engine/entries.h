@@ -29,6 +29,9 @@ using NodeNames = QHash<QString, QString>;
 /// Newest first. Each object and item is in at most one entry.
 QList<Entry> entriesOf(const kube::State &state, const Contents &contents);
 TrashEntry rowOf(const kube::State &state, const Entry &entry, const NodeNames &nodes);
+/// The directories of claims that stayed in use long after their deletion, and that were created
+/// again at once. Nobody may have noticed that their workloads now run on empty volumes.
+QList<Item> unnoticedLosses(const kube::State &state, const Contents &contents);
 /// By ID or name. It never chooses between two deletions of one name.
 Result<Entry> findEntry(const QList<Entry> &entries, const QString &word);
 /// The entries whose objects must go to keep the limits: those of the namespace that takes the

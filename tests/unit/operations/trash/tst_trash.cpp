@@ -93,6 +93,23 @@ private Q_SLOTS:
         QCOMPARE(chosen, expected);
     }
 
+    void aLateRestartOnAnEmptyVolumeIsReported()
+    {
+        Bin bin;
+        Item &item = bin.contents.items["key"].item;
+        item = {"id", reason::kDeleted, "a/data", "v", bin.add(kinds::kClaim, "a/data", 1000)};
+        const auto losses = [&](qint64 releasedSecond, qint64 createdSecond) {
+            item.deletedMs = releasedSecond * 1000;
+            QJsonObject claim = claimFor(item)->json;
+            setAt(claim, "metadata.creationTimestamp", formatTime(createdSecond * 1000));
+            bin.state.put(makeObject(kinds::kClaim, claim, 1));
+            return unnoticedLosses(bin.state, bin.contents).size();
+        };
+        QCOMPARE(losses(9000, 9001), 1);
+        QCOMPARE(losses(1030, 1031), 0);   // the user deleted the pod too
+        QCOMPARE(losses(9000, 20'000), 0); // a new installation
+    }
+
     void everyRecordIsInOneEntry()
     {
         for (quint64 seed = 0; seed < 50; ++seed) {
