@@ -47,6 +47,20 @@ endif()
 add_compile_definitions(QT_NO_KEYWORDS QT_NO_CAST_TO_ASCII QT_NO_FOREACH QT_NO_URL_CAST_FROM_STRING
                         QD_VERSION="${PROJECT_VERSION}" BOOST_ALLOW_DEPRECATED_HEADERS)
 
+# Debian's hardening flags, and bounds checks in the standard containers.
+if(CMAKE_BUILD_TYPE MATCHES "Rel")
+    add_compile_options(-fstack-protector-strong -fstack-clash-protection -Werror=format-security)
+    if(NOT QD_SANITIZE AND NOT CMAKE_CXX_FLAGS MATCHES "_FORTIFY_SOURCE")
+        add_compile_options(-U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2)
+        # It marks system calls' results as required, and GCC does not accept a cast to void for those.
+        add_compile_options($<$<CXX_COMPILER_ID:GNU>:-Wno-error=unused-result>)
+    endif()
+    add_link_options(LINKER:-z,relro,-z,now)
+endif()
+if(CMAKE_BUILD_TYPE MATCHES "Rel" OR QD_SANITIZE)
+    add_compile_definitions(_GLIBCXX_ASSERTIONS)
+endif()
+
 if(QD_SANITIZE)
     add_compile_options(-fsanitize=${QD_SANITIZE} -fno-omit-frame-pointer -g1)
     add_link_options(-fsanitize=${QD_SANITIZE})

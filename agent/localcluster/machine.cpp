@@ -408,7 +408,8 @@ int runFirstProcess(const NodeSpec &spec, const QStringList &controlGroups, int 
         return 1;
     }
     const QByteArray name = spec.name.toUtf8();
-    sethostname(name.constData(), size_t(name.size()));
+    if (sethostname(name.constData(), size_t(name.size())) != 0)
+        perror("node: cannot set the host name");
     // The clock is the machine's; the first who tells its kernel a time zone would move it, too.
     prctl(PR_CAPBSET_DROP, CAP_SYS_TIME, 0, 0, 0);
 

@@ -1,6 +1,11 @@
 # The first run downloads a Debian root from the machine's apt sources.
 qd_python_test(packaging_install SCRIPT install.py TIMEOUT 600 COST 200 LABEL conformance AREA packaging FULL HOST_NETWORK)
 
+qd_python_test(packaging_hardening_flags SCRIPT hardening.py ARGS Flags LABEL conformance AREA packaging)
+if(CMAKE_BUILD_TYPE MATCHES "Rel")
+    qd_python_test(packaging_hardening SCRIPT hardening.py ARGS Packages TIMEOUT 300 LABEL conformance AREA packaging)
+endif()
+
 # Builds the programs with other options than those of the presets that everyone uses. The build directory is mounted
 # over this one, whose path is in the precompiled headers, so that ccache serves the files that do not differ.
 function(qd_build_test name)
