@@ -145,7 +145,7 @@ Task<kube::State>
 readSavedObjects(operations::Context context, Repository repository, QString snapshot, QString ns)
 {
     const QString download = context.agent.workloads.stateDirectory + kWorkDirectory + "/download";
-    const auto fetched = co_await repository.restore(snapshot, download);
+    const auto fetched = co_await repository.restore(snapshot, download, kStage);
     Result<FileContents> values;
     if (fetched)
         values = co_await readStagedValues(download + u'/' + kStage, ns);

@@ -322,13 +322,15 @@ Task<> Repository::verify(QString snapshot) const
     co_return {};
 }
 
-Task<> Repository::restore(QString snapshot, QString directory) const
+Task<> Repository::restore(QString snapshot, QString directory, QString only) const
 {
     QD_CO_TRY(co_await removeDirectory(directory));
     QD_CO_TRY(makeDirectory(directory));
-    const os::Command command{
+    os::Command command{
         {"restore", "--no-lock", "--no-cache", "--verify", "--target", directory, snapshot},
         kTransferMs};
+    if (!only.isEmpty())
+        command.arguments << "--include=/" + only;
     QD_CO_TRY(co_await run(command));
     auto sync = onWorker<void>([directory](const CancelFlag &) -> Result<void> {
         if (syncfs(openFile(directory).get()) != 0)

@@ -46,7 +46,8 @@ public:
     /// Reads and authenticates every byte of a snapshot.
     Task<> verify(QString snapshot) const;
     /// Replaces `directory` with the snapshot's files, durably. Works on a read-only target.
-    Task<> restore(QString snapshot, QString directory) const;
+    /// `only` limits it to one directory of the snapshot.
+    Task<> restore(QString snapshot, QString directory, QString only = QString()) const;
     /// `prunes`: also frees the space.
     Task<> forget(QStringList snapshots, bool prunes) const;
 
