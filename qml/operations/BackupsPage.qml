@@ -107,7 +107,8 @@ OperationsPage {
         sortDescending: true
         columns: [
             {"title": qsTr("State"), "field": "state", "kind": "state", "width": 130},
-            {"title": qsTr("Created"), "field": "created", "kind": "time", "width": 180},
+            {"title": qsTr("Created"), "field": "created", "kind": "time", "width": 180,
+             "sortKey": row => row.sequence || row.created},
             {"title": qsTr("Size"), "field": "sizeBytes", "kind": "bytes", "width": 100},
             {"title": qsTr("Verified"), "field": "verified", "kind": "time", "width": 180},
             {"title": qsTr("Details"), "value": row => row.message || row.volumes}
@@ -147,7 +148,9 @@ OperationsPage {
                 text: qsTr("Restore volume")
                 method: "backup.restore"
                 description: qsTr("Its pods restart with the data of the backup. Later writes "
-                                  + "remain only in the old copy, which is fenced.")
+                                  + "remain only in the old copy, which is fenced.") + "\n\n"
+                             + qsTr("If its node is unavailable, turn it off first. While only its "
+                                    + "agent is stopped, the pods still run there.")
                 doneText: qsTr("The volume is restored")
                 danger: true
                 needsRow: true

@@ -12,7 +12,7 @@ Panel {
     property alias poll: source.poll
     readonly property var reply: source.reply
     // {title, field or value(row), width (none: flexible), kind}. A kind is one of DataTable's,
-    // "time", "bytes" or "word" (a state without its mark).
+    // "time", "bytes" or "word" (a state without its mark). `sortKey(row)` is optional.
     property var columns: []
     // Like columns. Empty values are left out.
     property var details: [{"title": qsTr("Details"), "field": "message"}]
@@ -47,7 +47,8 @@ Panel {
         const state = panel.columns.find(column => column.kind === "state");
         return {
             "cells": panel.columns.map(column => Format.oneLine(panel.textIn(row, column))),
-            "sortKeys": panel.columns.map(column => panel.valueIn(row, column)).map(
+            "sortKeys": panel.columns.map(
+                column => column.sortKey?.(row) ?? panel.valueIn(row, column)).map(
                 value => String(value).padStart(typeof value === "number" ? 20 : 0, "0")),
             "tone": state ? words.tone(panel.valueIn(row, state)) : Tone.Neutral,
             "reporter": row.node ?? ""

@@ -53,7 +53,9 @@ OperationsPage {
                 text: qsTr("Restore volume")
                 method: "backup.restore"
                 description: qsTr("Its pods restart with the data of the backup. Later writes "
-                                  + "remain only in the old copy, which is fenced.")
+                                  + "remain only in the old copy, which is fenced.") + "\n\n"
+                             + qsTr("If its node is unavailable, turn it off first. While only its "
+                                    + "agent is stopped, the pods still run there.")
                 doneText: qsTr("The volume is restored")
                 danger: true
                 needsRow: true

@@ -480,7 +480,8 @@ QList<Scene> raftScenes()
         learner("raft-promote"),
         member(
             "raft-remove", "normal", 2,
-            {QStringLiteral("key Delete"), QStringLiteral("await The quorum becomes")}),
+            {QStringLiteral("key Delete"), QStringLiteral("await The quorum becomes"),
+             QStringLiteral("await these volumes is lost: shop/data-db-0")}),
         lost("lost-raft", "raft")};
 }
 
