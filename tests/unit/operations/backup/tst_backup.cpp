@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/kinds/volume_place.h"
 #include "agent/kube/scheduling/engine/fit.h"
+#include "agent/operations/backup/engine/destinations.h"
 #include "agent/operations/backup/engine/policy.h"
 #include "agent/operations/backup/engine/restic_error.h"
 #include "agent/operations/backup/engine/volume_choice.h"
+#include "agent/operations/backup/engine/volume_source.h"
 #include "shared/base/string_utils.h"
 #include "shared/protocol/api/backup_target.h"
 #include "tests/support/proof.h"
@@ -97,6 +99,45 @@ private Q_SLOTS:
             }
             QVERIFY(!plan.carriers.isEmpty());
         }
+    }
+
+    void ordersBySequenceWhateverTheClock()
+    {
+        Contents contents;
+        QJsonArray listing;
+        for (const int hours : {0, 72, 1, -48, 2}) {
+            Manifest each = backupAt(kMonday + hours * kHour);
+            if (listing.size() >= 2) // the first two are from an agent without sequences
+                each.sequence = nextSequence(contents, each.createdMs);
+            each.volumes = {{"pvc-1", "shop/data", {each.carrier, "pvc-1"}}};
+            listing.prepend(QJsonObject{
+                {"id", each.carrier}, {"tags", QJsonArray::fromStringList(tagsOf(each))}});
+            contents = *parseContents(compactJson(listing));
+            QCOMPARE(chooseBackup(contents, {})->id, each.id);
+            QCOMPARE(chooseVolumeSource(contents, "own", {"shop/data"}, {})->manifest.id, each.id);
+            const State state{.series = "own", .keep = {1, 1, 0, 0}};
+            QCOMPARE(planExpiry(contents.backups, state, {}, {"pvc-1"}).kept, QSet{each.id});
+        }
+    }
+
+    void keepsADeletedVolumesLastBackupForThirtyDays()
+    {
+        QList<Manifest> all{backupAt(kMonday - 2400 * kHour)};
+        all[0].volumes = {{"old", "shop/data", {"0123abcd"}}};
+        const QString last = all[0].id;
+        State state{.series = "own", .keep = {1, 0, 0, 0}};
+        for (int day = 0; day <= 32; ++day) {
+            all.append(backupAt(kMonday + (day == 5 ? 400 : day) * 24 * kHour)); // a wrong clock
+            all.last().volumes = {{"new", "shop/data", {"4567abcd"}}};
+            const QSet<QString> volumes = noteDeletedVolumes(state, all, {"new"});
+            const Expiry plan = planExpiry(all, state, {}, volumes);
+            all.removeIf([&plan](const Manifest &each) { return !plan.kept.contains(each.id); });
+            QCOMPARE(plan.kept.contains(last), day <= 30);
+            QCOMPARE(
+                chooseVolumeSource({all}, "own", {"new", "shop/data"}, {}).has_value(), day > 30);
+            state = *decode<State>(encode(state));
+        }
+        QVERIFY(state.deleted.isEmpty());
     }
 
     void retriesAndReportsAMissedBackup()
@@ -193,20 +234,45 @@ private Q_SLOTS:
             kube::setAt(json, "metadata.name", name);
             kube::setAt(json, "status.nodeInfo.machineID", name);
             kube::setEntry(json, "metadata.annotations", kube::scheduling::kMemberAnnotation, name);
+            kube::setAt(json, "metadata.labels.host", name);
+            kube::setAt(
+                json, "status.allocatable",
+                QJsonObject{{"pods", "9"}, {"cpu", name == u"a" ? "8" : "1"}, {"memory", "1Gi"}});
             kube::setCondition(json, kube::makeCondition("Ready", "True", {}, {}), 0);
             state.put(kube::makeObject(kube::Kind::Node, json, 1));
         }
         putVolume(state, "wal", "a");
         const kube::ObjectPtr data = putVolume(state, "data", "gone");
-        const auto destination = [&](const char *pod) {
-            const auto node = chooseDestination(state, *data, *kube::parseJsonObject(pod), nodes);
+        const auto podOf = [](const QStringList &claims, const char *spec) {
+            QJsonObject pod{{"spec", *kube::parseJsonObject(spec)}};
+            QJsonArray list;
+            for (const QString &claim : claims)
+                list.append(
+                    QJsonObject{{"persistentVolumeClaim", QJsonObject{{"claimName", claim}}}});
+            kube::setAt(pod, "spec.volumes", list);
+            kube::setAt(pod, "metadata.labels.app", "db");
+            return schedulingPartOf(pod);
+        };
+        const auto destination = [&](const QList<QJsonObject> &pods) {
+            const auto node =
+                Destinations(state, nodes, pods, {state, {}, fleet::Policy::Spread}).choose(*data);
             return node ? (*node)->key.name : QString();
         };
-        QCOMPARE(destination(R"({"spec":{"nodeName":"gone"}})"), "b");
+        QCOMPARE(destination({}), "b");
         QCOMPARE(
-            destination(R"({"spec":{"volumes":[{"persistentVolumeClaim":{"claimName":"wal"}}]}})"),
-            "a");
-        QCOMPARE(destination(R"({"spec":{"nodeSelector":{"disk":"ssd"}}})"), "");
+            destination({podOf({"wal"}, "{}"), podOf({"data"}, R"({"nodeName":"gone"})")}), "b");
+        QCOMPARE(destination({podOf({"data", "wal"}, "{}")}), "a");
+        QCOMPARE(destination({podOf({"data"}, R"({"nodeSelector":{"disk":"ssd"}})")}), "");
+        const char *const large = R"({"containers":[{"resources":{"requests":{"cpu":"5"}}}]})";
+        QCOMPARE(destination({podOf({"data"}, large)}), "a");
+        QCOMPARE(destination({podOf({"wal"}, large), podOf({"data"}, large)}), "");
+        putVolume(state, "replica", "b");
+        const char *const apart =
+            R"({"affinity":{"podAntiAffinity":{)"
+            R"("requiredDuringSchedulingIgnoredDuringExecution":[{"topologyKey":"host",)"
+            R"("labelSelector":{"matchLabels":{"app":"db"}}}]}}})";
+        QCOMPARE(destination({podOf({"wal"}, apart), podOf({"data"}, apart)}), "b");
+        QCOMPARE(destination({podOf({"replica"}, apart), podOf({"data"}, apart)}), "a");
     }
 };
 
