@@ -210,6 +210,8 @@ Task<> restoreCluster(node::Config config, backup::RestoreOptions options)
     QD_CO_TRY_ASSIGN(manifest, backup::chooseBackup(*contents, options.id));
     if (!manifest->missing.isEmpty())
         printRestoreWarning("this backup is incomplete: " + manifest->missing);
+    if (!manifest->flaws.isEmpty())
+        printRestoreWarning("this backup is inconsistent: " + manifest->flaws);
     auto restored = co_await repository.restore(manifest->files, download);
     if (restored)
         restored = claimBlankState(config); // again, because the download takes long
