@@ -3,6 +3,7 @@
 #include "console/client/deploy/sources.h"
 #include "shared/base/invalid.h"
 #include "shared/formats/kube/labels.h"
+#include "shared/formats/kube/quantity.h"
 #include "shared/formats/kube/status.h"
 
 #include <QSet>
@@ -99,6 +100,15 @@ Task<Change> planObject(Client client, Plan &plan, QJsonObject object)
             plan.warnings += nameOf(object) + " already exists, and becomes part of " + app.name;
         else if (kube::annotationOf(*stored, kOwnerAnnotation) != ownerOf(object))
             co_return fail(code::conflict, "It belongs to the application or release " + owner);
+    }
+    // A claim cannot shrink, and health advises to enlarge one, which no Compose file records.
+    constexpr std::string_view size = "spec.resources.requests.storage";
+    if (kind == claimResource().kindName && kube::unitsOf(kube::valueAt(change.before, size)) >
+                                                kube::unitsOf(kube::valueAt(object, size))) {
+        kube::setAt(object, size, kube::valueAt(change.before, size));
+        change.object = object;
+        if (app.source != u"compose")
+            plan.warnings += nameOf(object) + " keeps its larger size, " + stringAt(object, size);
     }
     const auto trial = co_await client.apply(object, options);
     if (stored && (kind == u"Job" || kind == u"Pod") &&

@@ -312,6 +312,8 @@ class Tools(TrashCase):
         self.claim = "shop/data"
         wait_for(lambda: (self.directory() / "log").read_text() == "start\n" * 2, 40, "the second start")
         self.assertEqual([row for row in self.cluster.items("trash", "list") if row["name"].startswith("shop")], [])
+        larger = {"spec": {"resources": {"requests": {"storage": "5Gi"}}}}  # as health advises for a large volume
+        self.api.patch("PersistentVolumeClaim", "data", larger, "shop")
         uid = self.api.list("Pod", "shop")[0]["metadata"]["uid"]
         self.cluster.ctl("compose", "up", "--file", str(file), timeout=200)
         self.assertEqual([each["metadata"]["uid"] for each in self.api.list("Pod", "shop")], [uid])
