@@ -54,7 +54,7 @@ Result<void> checkRoomForCopy(const QString &directory, const QString &threshold
     kube::kubelet::PressureSignal pressure(kube::kubelet::Pressure::Disk, thresholds);
     pressure.observe({space.freeBytes, space.totalBytes}, 0);
     if (space.usableBytes() < 0 || pressure.isShort())
-        return fail(code::noSpace, "its node has no room for a copy");
+        return fail(code::noSpace, "its node lacks the disk space for a copy");
     return {};
 }
 

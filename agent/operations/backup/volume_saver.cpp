@@ -113,7 +113,8 @@ Task<> VolumeSaver::saveOrRetry(VolumeGroup group, std::optional<qint64> hookMs)
         if (!error.contains(kRepositoryInUse))
             continue;
         // Only a job may remove another job's lock. If it cannot, the error above stands.
-        if (const auto own = co_await m_open.repository.ofVolume(volume->key.name)) {
+        const auto own = co_await m_open.repository.ofVolume(volume->key.name);
+        if (own) {
             const auto unlocked = co_await own->unlock();
             repeats |= unlocked.has_value();
         }

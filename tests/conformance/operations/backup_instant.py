@@ -127,7 +127,7 @@ class Obstacles(PauseCase):
         staging = str(self.volumes / ".staging")
         self.cluster.in_node(1, "mount", "--mkdir", "-t", "tmpfs", "-o", "size=64m", "none", staging)
         self.backup("create")
-        self.assert_inconsistent("its node has no room for a copy")
+        self.assert_inconsistent("its node lacks the disk space for a copy")
         self.await_warning(True)
         self.stop_pod("large")
         self.wait_gone("Pod", "large")
