@@ -249,17 +249,12 @@ Wal::open(Disk &disk, SyncRunner &runner, Recovered *recovered, qint64 segmentSi
     if (!files)
         return fail(files.error());
     const QStringList names = segmentNames(*files);
-    auto all = readAll(names, disk, recovered);
+    const auto all = readAll(names, disk, recovered);
     if (!all)
         return fail(all.error());
     if (all->segments.empty())
         return fail(code::notFound, QStringLiteral("the log directory contains no log"));
     std::unique_ptr<Wal> wal(new Wal(disk, runner, segmentSize));
-    // The segment of a start that wrote nothing is replaced, so that failed starts do not add up.
-    // At most one file is removed, because a crash between two removals could leave a gap.
-    if (names.size() > 1 && all->segments.back().name == names.last() &&
-        all->segments.back().hasOnlyHead())
-        all->segments.pop_back();
     for (const FoundSegment &segment : all->segments)
         wal->m_segments.push_back({segment.name, segment.head.sequence, segment.head.nextIndex});
     wal->m_identity = recovered->identity;
@@ -275,7 +270,16 @@ Wal::open(Disk &disk, SyncRunner &runner, Recovered *recovered, qint64 segmentSi
     }
     for (const FoundSegment &segment : all->segments)
         QD_TRY(trim(disk, segment, &segment == &all->segments.back()));
-    // Always a new segment: what an unfinished write left behind stays behind the last good record,
+    // A start that wrote nothing leaves its segment to the next one, so that failed starts do not
+    // add up. The file must stay: its head proves that the previous segment is complete.
+    if (const FoundSegment &last = all->segments.back(); last.hasOnlyHead()) {
+        const auto resumed = wal->resumeSegment(last.end.offset);
+        if (resumed)
+            return wal;
+        if (resumed.error().code != code::noSpace)
+            return fail(resumed.error());
+    }
+    // Else a new segment: what an unfinished write left behind stays behind the last good record,
     // and nothing is written over bytes that a crash may have half changed.
     if (const auto started = wal->startFirstSegment(); !started)
         return fail(started.error());
@@ -304,22 +308,40 @@ Result<void> Wal::startSegment()
     return m_disk.syncFolder();
 }
 
+Result<void> Wal::resumeSegment(qint64 offset)
+{
+    auto file = m_disk.open(m_segments.back().name, Disk::Mode::OpenExisting);
+    QD_TRY(file);
+    QD_TRY(reserve(**file));
+    m_file = std::move(*file);
+    m_offset = offset;
+    m_durableOffset = offset;
+    keepSpare();
+    return m_disk.syncFolder(); // the process that created it may have died before this
+}
+
 /// With as much room as there is: a segment ends where it ends.
+Result<void> Wal::reserve(DiskFile &file)
+{
+    qint64 size = m_segmentSize;
+    Result<void> reserved = file.preallocate(size);
+    while (!reserved && reserved.error().code == code::noSpace && size > kLeastSegment) {
+        size /= 2;
+        reserved = file.preallocate(size);
+    }
+    if (reserved)
+        m_reserved = size;
+    return reserved;
+}
+
 Result<std::unique_ptr<DiskFile>> Wal::newFile(const QString &name)
 {
     auto file = m_disk.open(name, Disk::Mode::CreateNew);
     if (!file)
         return fail(file.error());
-    qint64 size = m_segmentSize;
-    Result<void> reserved = (*file)->preallocate(size);
-    while (!reserved && reserved.error().code == code::noSpace && size > kLeastSegment) {
-        size /= 2;
-        reserved = (*file)->preallocate(size);
-    }
-    if (reserved) {
-        m_reserved = size;
+    const Result<void> reserved = reserve(**file);
+    if (reserved)
         return file;
-    }
     // The segment before goes on: no later one may be found beside what it takes from now on.
     if (const auto removed = m_disk.remove(name); !removed)
         return fail(removed.error());

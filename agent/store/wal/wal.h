@@ -88,6 +88,8 @@ private:
     Wal(Disk &disk, SyncRunner &runner, qint64 segmentSize);
     QByteArray encode(const Batch &batch);
     Result<void> startSegment();
+    Result<void> resumeSegment(qint64 offset);
+    Result<void> reserve(DiskFile &file);
     Result<std::unique_ptr<DiskFile>> newFile(const QString &name);
     Result<void> startFirstSegment();
     void keepSpare();

@@ -414,6 +414,9 @@ private Q_SLOTS:
             }
         }
         QCOMPARE(sizes(), QList<qint64>(3, kSegmentSize));
+        // Its head vouches for the previous segment, so the file is never removed.
+        QFile last(folder.lastSegment());
+        QVERIFY(last.open(QIODevice::ReadOnly));
         for (int start = 0; start < 4; ++start) {
             Recovered recovered;
             QVERIFY(Wal::open(*folder.disk, folder.syncs, &recovered).has_value());
@@ -421,6 +424,10 @@ private Q_SLOTS:
             QCOMPARE(sizes().size(), 3);
             QVERIFY(sizes().at(0) + sizes().at(1) < 1'024);
         }
+        Recovered recovered;
+        folder.write(**Wal::open(*folder.disk, folder.syncs, &recovered), {entry(3, 1, "resumed")});
+        QVERIFY(last.read(1'024).contains("resumed"));
+        QCOMPARE(inspect(*folder.disk)->size(), size_t(3));
     }
 
     void filesAreForTheOwnerOnly()
