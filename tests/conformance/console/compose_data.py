@@ -183,6 +183,16 @@ class Disruptions(DataCase):
         self.assertIn("downloads is empty on node-1", self.compose("up"))
         self.assertEqual(self.pods("reader")[0]["spec"]["nodeName"], "node-1")
 
+    @proves()
+    def test_5_the_trash_restores_the_project_as_it_was(self) -> None:
+        self.ns = "shop"
+        self.compose("-p", "shop", "down", "-v", "--directories")
+        self.assertEqual(self.names(), [])
+        self.cluster.ctl("trash", "restore", "shop/shop", timeout=240)
+        self.wait_object("Deployment", "seed", lambda seed: seed["status"].get("readyReplicas"), namespace="shop")
+        self.pods("seed", 0)
+        self.assert_intact()
+
 
 if __name__ == "__main__":
     main()

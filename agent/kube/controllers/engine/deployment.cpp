@@ -154,6 +154,10 @@ bool Rollout::addCurrentRevision()
     for (const char *path :
          {"metadata.labels", "spec.selector.matchLabels", "spec.template.metadata.labels"})
         setEntry(set, path, kPodTemplateHash, hash);
+    // A Compose service that had ended must not run again over the data that is restored with it.
+    if (const QString succeeded = annotationOf(m_json, composepod::kSucceeded);
+        m_revisions.empty() && !succeeded.isEmpty())
+        setEntry(set, "metadata.annotations", composepod::kSucceeded, succeeded);
     m_current = &m_revisions.emplace_back(Revision{nullptr, set});
     scale(*m_current, 0);
     return true;
