@@ -36,7 +36,10 @@ Row {
     }
     readonly property string deletionWarning:
         actions.object.kind === "CustomResourceDefinition.apiextensions.k8s.io"
-        ? " " + qsTr("Deleting a definition deletes all objects of its kind.") : ""
+        ? " " + qsTr("Deleting a definition deletes all objects of its kind.")
+        : ["Namespace", "PersistentVolumeClaim"].includes(actions.object.kind)
+          && !actions.model.session?.kubernetesOnly
+          ? " " + qsTr("Its data stays in the trash for 7 days.") : ""
 
     signal editWanted(string key)
 

@@ -58,7 +58,7 @@ class Demo(ApplicationsCase):
         self.drive([
             "await Failing, billing", "key Down", "key Down", "key Space", "key Down", "picture cursor",
             "click button Remove…", "await Remove shop/api", "key Escape", "gone Remove shop/api",
-            "key /", "key Return", "key Space", "await 2 selected", "await Remove… [disabled]",
+            "key /", "key Return", "key Down", "key Space", "await 2 selected", "await Remove… [disabled]",
         ], "--demo", "--profile", "harbour")
 
 
