@@ -152,7 +152,7 @@ class Compose(ComposeCase):
 
 
 class ImageFiles(ComposeCase):
-    SERVICE = {"image": "site", "user": "70:71", "stop_grace_period": "1s",
+    SERVICE = {"image": "site", "user": "70:71", "restart": "always", "stop_grace_period": "1s",
                "command": ["sh", "-c", "until [ -e /dev/shm/end ]; do sleep 0.1; done; rm /dev/shm/end"],
                "volumes": ["html:/html", "plain:/plain:nocopy", "empty:/empty", "new:/new"]}
 
