@@ -364,6 +364,8 @@ private Q_SLOTS:
         QVERIFY(desk.says("Pulled alpine:latest"));
 
         desk.click("pullImage");
+        QVERIFY(desk.says("Pull [disabled]")); // the dialog starts empty
+        desk.type("alpine");
         desk.click("submitButton");
         QVERIFY(desk.says("Downloading layer"));
         desk.click("dismissTransfer");
