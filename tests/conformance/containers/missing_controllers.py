@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """On a node without the memory, cpu and pids controllers, workloads with limits run, with a warning."""
 from kube_case import IMAGE, KubeCase, container, pod
-from qdtest import main, wait_for
+from qdtest import main, proves, wait_for
 
 # Runs in the node's own mount namespace.
 HIDE_CONTROLLERS = """cd /sys/fs/cgroup
@@ -19,6 +19,7 @@ class MissingControllers(KubeCase):
         super().setUpClass()
         cls.cluster.in_node(1, "sh", "-c", HIDE_CONTROLLERS)
 
+    @proves()
     def test_a_pod(self) -> None:
         self.api.create(pod("limited", container(resources={"limits": {"memory": "64Mi", "cpu": "500m"}})))
         self.assertEqual(self.wait_ready("limited")["status"]["containerStatuses"][0]["restartCount"], 0)
@@ -26,6 +27,7 @@ class MissingControllers(KubeCase):
             wait_for(lambda: any(each["type"] == "Warning" and f"{limit} limit is not enforced" in each["message"]
                                  for each in self.api.events("limited")), 20, f"the warning about {limit}")
 
+    @proves()
     def test_a_container(self) -> None:
         run = self.cluster.ctl("container", "run", "--memory", "64m", "--cpus", "0.5", "--pids-limit", "50", IMAGE,
                                "echo", "running")

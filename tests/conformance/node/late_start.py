@@ -9,7 +9,7 @@ from pathlib import Path
 from bare_agents import BareAgent
 from external_etcd import ExternalEtcd
 from local_cluster import get, put
-from qdtest import SOURCE, Case, main, wait_for
+from qdtest import SOURCE, Case, main, proves, wait_for
 
 (FAKETIME,) = glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")
 
@@ -68,6 +68,7 @@ class LateStart(Case):
     def assert_serves(self, agent: BareAgent) -> None:
         self.assertEqual(get(agent.await_health(60).endpoint(), "/kept", query="?quorum=true"), "yes")
 
+    @proves()
     def test_a_voter_and_a_worker_wait_for_their_addresses(self) -> None:
         self.run_once()
         voter, worker = self.voter.start().await_health(), self.agent(2)
@@ -91,6 +92,7 @@ class LateStart(Case):
         worker.notified("STATUS=\n")
         self.assert_serves(voter)
 
+    @proves()
     def test_a_waiting_agent_stops_and_takes_a_new_address(self) -> None:
         self.run_once()
         ip("address flush dev lan")
@@ -102,6 +104,7 @@ class LateStart(Case):
         self.voter.address = self.voter.environment["QD_ETCD_ADDRESS"] = "10.77.1.9"
         self.assert_serves(self.voter.start("--address", "10.77.1.9"))
 
+    @proves()
     def test_an_address_that_was_never_used_is_an_error(self) -> None:
         self.run_once()
         new = self.agent(2).init("--address", "10.77.9.9")
@@ -110,6 +113,7 @@ class LateStart(Case):
             self.assertEqual(run.returncode, 1)
             self.assertIn("cannot listen on the address 10.77.9.9; this machine has 10.77.1.1", run.stderr)
 
+    @proves()
     def test_failed_starts_take_no_more_space(self) -> None:
         self.run_once()
         sizes = []
@@ -120,6 +124,7 @@ class LateStart(Case):
         self.assertEqual(sizes, sizes[:1] * 4)
         self.assert_serves(self.voter.start())
 
+    @proves()
     def test_file_systems_of_the_state_and_of_volumes(self) -> None:
         self.run_once()
         root = Path(self.voter.dir)
@@ -139,6 +144,7 @@ class LateStart(Case):
                             "mount", "--bind", source, point], check=True)
         self.assert_serves(self.voter)
 
+    @proves()
     def test_a_late_external_etcd(self) -> None:
         etcd = ExternalEtcd()
         self.addCleanup(etcd.stop)
@@ -151,6 +157,7 @@ class LateStart(Case):
         self.voter.notified("STATUS=\n")
         self.assert_serves(self.voter)
 
+    @proves()
     def test_a_late_clock(self) -> None:
         self.run_once()
         second = self.agent(2).join(self.voter.start().await_health()).start().await_health()
@@ -166,6 +173,7 @@ class LateStart(Case):
         second.notified("STATUS=\n")
         self.assert_serves(second)
 
+    @proves()
     def test_no_service_has_a_start_limit(self) -> None:
         units = list(Path(SOURCE, "resources/systemd").glob("*.service"))
         self.assertGreater(len(units), 3)

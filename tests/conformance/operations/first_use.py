@@ -14,7 +14,7 @@ from alert_receivers import Webhooks
 from kube_case import IDLE, IMAGE, KUBECTL
 from local_cluster import LocalCluster, call
 from monitoring import SYSLOG, Receiver
-from qdtest import Case, main, program, wait_for
+from qdtest import Case, main, program, proves, wait_for
 
 
 class NewCluster(Case):
@@ -50,6 +50,7 @@ class NewCluster(Case):
 
 
 class WithoutContainers(NewCluster):
+    @proves()
     def test_alerts(self) -> None:
         hooks = self.enterContext(Webhooks())
         hooks.statuses["/broken"] = 503
@@ -59,6 +60,7 @@ class WithoutContainers(NewCluster):
         wait_for(lambda: hooks.changes("/hook", "unit.failed"), 90, "the notification")
         self.await_output("cluster health --json", "alert.delivery")
 
+    @proves()
     def test_automations(self) -> None:
         script = self.file("mark.js", 'cluster.store.set(args[0], "ran")')
         triggers = {"timed": "--schedule *:*:0/5", "event": "--on unit.failed", "always": "--always"}
@@ -70,12 +72,14 @@ class WithoutContainers(NewCluster):
             self.await_output(f"store get /{name}", "ran")
         self.await_output("cluster health --json", "automation.failed")
 
+    @proves()
     def test_autonomy(self) -> None:
         self.ctl("autonomy enable")
         self.start_unit("idle.service", "sleep 100000")
         wait_for(lambda: {"state": "Ready", "units": 1}.items() <= json.loads(
             self.ctl("autonomy status --json"))["nodes"][0].items(), 60, "the checkpoint has the unit")
 
+    @proves()
     def test_scheduled_backups(self) -> None:
         target = Path(self.cluster.dir, "backups")
         target.mkdir()
@@ -85,11 +89,13 @@ class WithoutContainers(NewCluster):
         self.ctl("backup schedule off")
         self.await_output("backup verify --json", '"verified"')
 
+    @proves()
     def test_key_rotations(self) -> None:
         self.ctl("encryption rotate")
         self.ctl("access rotate-ca")
         self.await_output("encryption status --json", '"on"')
 
+    @proves()
     def test_metrics(self) -> None:
         files = Path(self.cluster.dir, "prometheus")
         self.ctl(f"monitoring metrics enable {files}")
@@ -101,12 +107,14 @@ class WithoutContainers(NewCluster):
         wait_for(lambda: "unit.failed" in call(
             f"https://{self.cluster.addresses[0]}:7445", "GET", "/metrics", context=context)[1], 60, "a health metric")
 
+    @proves()
     def test_log_forwarding(self) -> None:
         receiver = self.enterContext(Receiver())
         self.ctl("monitoring logs enable tcp://%s:%d" % SYSLOG)
         self.start_unit("talk.service", "while echo forwarded; do sleep 1; done")
         self.assertTrue(receiver.wait(b"forwarded$"))
 
+    @proves()
     def test_a_user_of_a_namespace(self) -> None:
         config = self.file("kubeconfig", self.ctl("access invite maria --role operator --namespace shop"))
         for namespace, status in (("shop", 0), ("default", 1)):
@@ -114,6 +122,7 @@ class WithoutContainers(NewCluster):
                                   "create", "configmap", "mine"], capture_output=True, text=True, timeout=60)
             self.assertEqual(run.returncode, status, run.stderr)
 
+    @proves()
     def test_a_drain(self) -> None:
         self.assertEqual(self.cluster.items("volume", "list"), [])
         self.ctl("node drain node-1")
@@ -123,11 +132,13 @@ class WithoutContainers(NewCluster):
 class WithContainers(NewCluster):
     NETWORK = "own"
 
+    @proves()
     def test_a_floating_address(self) -> None:
         self.ctl("address pool set lan 192.168.231.100/30")
         self.ctl("address api set 192.168.231.101")
         wait_for(lambda: "192.168.231.101" in self.cluster.in_node(1, "ip", "address").stdout, 60, "the node has it")
 
+    @proves()
     def test_a_compose_project_with_a_volume(self) -> None:
         self.ctl("image import", sample_images.save(f"{self.cluster.dir}/image.tar", sample_images.image(IMAGE)))
         service = {"image": IMAGE, "pull_policy": "never", "command": ["sh", "-c", f"echo kept >/data/note; {IDLE}"],
@@ -142,11 +153,13 @@ class WithAWorker(NewCluster):
     NETWORK = "own"
     WORKERS = 1
 
+    @proves()
     def test_wireguard(self) -> None:
         nodes = json.loads(self.ctl("network backend wireguard --json"))["nodes"]
         self.assertEqual([node["backend"] for node in nodes], ["wireguard"] * 2)
         self.ctl("network test")
 
+    @proves()
     def test_autonomy_across_a_reboot(self) -> None:
         self.ctl("autonomy enable")
         self.ctl("node cordon node-1")
