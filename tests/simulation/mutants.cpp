@@ -91,7 +91,7 @@ constexpr NamedMutant kMutants[] = {
      [](Mutant &m) { m.replica.snapshotWithoutMembership = true; }, 11},
     {"snapshot-uncommitted-members",
      "a snapshot with a membership that is not committed (R-27)",
-     [](Mutant &m) { m.replica.snapshotWithNewestMembership = true; }, 228},
+     [](Mutant &m) { m.replica.snapshotWithNewestMembership = true; }, 7810},
     {"snapshot-too-low",
      "an entry is applied twice after a restart (R-34)",
      [](Mutant &m) { m.replica.snapshotOneTooLow = true; }, 0},
