@@ -6,6 +6,7 @@
 #include "agent/kube/kinds/storage.h"
 #include "agent/kube/kubelet/pod_worker.h"
 #include "shared/async/async.h"
+#include "shared/base/log.h"
 #include "shared/base/string_utils.h"
 #include "shared/formats/kube/compose_pod.h"
 #include "shared/formats/kube/pod.h"
@@ -138,7 +139,14 @@ QFileInfoList unclaimedVolumes(const PodPaths &paths, const QJsonObject &pod)
 /// A running container's mount follows a rename. Fails with code::conflict if it needs a copy.
 Result<void> moveIntoClaim(const QFileInfo &volume, const QFileInfo &claim, bool isRunning)
 {
-    const QByteArray target = QFile::encodeName(claim.filePath() + u'/' + volume.fileName());
+    QString kept = claim.filePath() + u'/' + volume.fileName();
+    // After a crash, or a run under 0.2 without the claim. Either set of files may be needed.
+    if (!isRunning && (QFileInfo::exists(kept) || QFileInfo(kept).isSymLink())) {
+        kept += ".unclaimed-" + randomHex(4);
+        qCWarning(lcNode).noquote()
+            << "The claim already has this volume; the pod's own files are kept in" << kept;
+    }
+    const QByteArray target = QFile::encodeName(kept);
     const auto moveFrom = [&target](const QString &path) {
         const QByteArray source = QFile::encodeName(path);
         return renameat2(
@@ -160,7 +168,7 @@ Result<void> moveIntoClaim(const QFileInfo &volume, const QFileInfo &claim, bool
         error = moveFrom(staged);
         QD_TRY(nativeruntime::removeTree(staged));
     }
-    if (error != 0 && (error != EEXIST || isRunning)) // EEXIST: a crash came after the copy
+    if (error != 0)
         return fail(errnoError("Cannot move " + volume.filePath(), error));
     QD_TRY(syncPath(claim.filePath()));
     return nativeruntime::removeTree(volume.filePath());

@@ -25,6 +25,12 @@ inline QString serviceOf(const QJsonObject &pod)
     return objectAt(pod, "metadata.labels").value(u"app.kubernetes.io/component").toString();
 }
 
+/// Followed by a number for each replica. The converter's claims have no dot in their names.
+inline QString ownClaimPrefix(const QJsonObject &pod)
+{
+    return serviceOf(pod) + ".volumes-";
+}
+
 inline bool endsOnSuccess(const QJsonObject &object)
 {
     return annotationOf(object, kRestart) == u"on-failure";

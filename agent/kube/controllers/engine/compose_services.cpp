@@ -8,11 +8,10 @@
 namespace qd::kube::controllers {
 namespace {
 
-/// Followed by a number for each replica. The converter's claims have no dot in their names.
-QString ownClaimPrefix(const QJsonObject &pod)
-{
-    return composepod::serviceOf(pod) + ".volumes-";
-}
+using composepod::ownClaimPrefix;
+
+/// Marks a claim that no replica had while all of them ran. A new pod takes such a claim last.
+constexpr const char *kSpareClaim = "quarterdeck/spare";
 
 QJsonObject withClaimVolume(QJsonObject pod, const QString &volume, const QString &claim)
 {
@@ -125,6 +124,21 @@ void maintainServicePod(const State &state, const ObjectPtr &pod, Plan &plan)
     plan.update(pod, withRestartRule(*plan.subject, pod->json));
 }
 
+void markSpareClaims(const State &state, Plan &plan)
+{
+    const QString prefix = ownClaimPrefix(objectAt(plan.subject->json, "spec.template"));
+    for (const ObjectPtr &claim : state.inNamespace(kinds::kClaim, plan.subject->key.ns)) {
+        if (!claim->key.name.startsWith(prefix))
+            continue;
+        const bool isSpare = isClaimFree(state, plan, *claim);
+        if (isSpare == (annotationOf(claim->json, kSpareClaim) == u"true"))
+            continue;
+        QJsonObject json = claim->json;
+        setEntry(json, "metadata.annotations", kSpareClaim, isSpare ? "true" : "false");
+        plan.update(claim, json);
+    }
+}
+
 } // namespace
 
 qint64 succeededReplicas(const Input &input, const Object &set)
@@ -144,7 +158,11 @@ QJsonObject withServiceState(const State &state, const Plan &plan, QJsonObject p
     const QString &ns = plan.subject->key.ns;
     if (composepod::endsOnSuccess(plan.subject->json))
         setEntry(pod, "metadata.annotations", composepod::kRestart, "on-failure");
-    for (const ObjectPtr &claim : state.inNamespace(kinds::kClaim, ns)) {
+    std::vector<ObjectPtr> claims = state.inNamespace(kinds::kClaim, ns);
+    std::ranges::stable_partition(claims, [](const ObjectPtr &claim) {
+        return annotationOf(claim->json, kSpareClaim) != u"true";
+    });
+    for (const ObjectPtr &claim : claims) {
         if (claim->key.name.startsWith(ownClaimPrefix(pod)) && isClaimFree(state, plan, *claim))
             return withClaimVolume(pod, composepod::kOwnVolume, claim->key.name);
     }
@@ -166,7 +184,9 @@ void maintainServicePods(const Input &input, Plan &plan)
     const Object &workload = *plan.subject;
     if (composepod::serviceOf(objectAt(workload.json, "spec.template")).isEmpty())
         return;
+    qint64 withClaim = 0;
     for (const auto &[name, pod] : input.index.podsOf(workload)) {
+        withClaim += pod.isActive() && !composepod::ownVolumeOf(pod.object->json).isEmpty();
         if (!plan.actions.empty())
             return;
         if (pod.isActive())
@@ -176,6 +196,9 @@ void maintainServicePods(const Input &input, Plan &plan)
             workload.key.kind != Kind::Job && !keepsSucceededReplicas(workload))
             plan.remove(pod.object);
     }
+    if (plan.actions.empty() && withClaim > 0 &&
+        withClaim == integerAt(workload.json, "spec.replicas", 1))
+        markSpareClaims(input.state, plan);
 }
 
 } // namespace qd::kube::controllers
