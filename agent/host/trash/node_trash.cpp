@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/host/trash/node_trash.h"
 
-#include "agent/cluster/control/disk_space.h"
 #include "agent/cluster/control/event_sink.h"
 #include "agent/host/trash/item_files.h"
 #include "agent/store/client/operations.h"
@@ -19,12 +18,6 @@ constexpr qint64 kReconcileIntervalMs = 600'000;
 /// Above the kubelet's default threshold for evictions.
 constexpr qint64 kMinFreeBytes = qint64(2560) << 20;
 
-bool isDiskShort(const QString &path)
-{
-    const control::DiskSpace disk = control::diskSpace(path);
-    return disk.freeBytes < std::min(kMinFreeBytes, disk.totalBytes / 10) || disk.usableBytes() < 0;
-}
-
 dev_t deviceOf(const QString &path)
 {
     struct stat about {};
@@ -32,6 +25,11 @@ dev_t deviceOf(const QString &path)
 }
 
 } // namespace
+
+bool isDiskShort(const control::DiskSpace &disk)
+{
+    return disk.freeBytes < std::min(kMinFreeBytes, disk.totalBytes / 10) || disk.usableBytes() < 0;
+}
 
 NodeTrash::NodeTrash(const control::FeatureContext &agent)
     : m_agent(agent)
@@ -120,6 +118,16 @@ Task<bool> NodeTrash::freeSpace(QString path)
     }
     co_return outcome;
 }
+
+Task<> NodeTrash::purgeMovedCopies(QString why)
+{
+    const QList<Item> items = m_items.values();
+    for (const Item &item : items) {
+        if (item.reason == reason::kMoved)
+            QD_CO_TRY(co_await purge(item.id, why));
+    }
+    co_return {};
+}
 // NOLINTEND(performance-unnecessary-value-param)
 
 void NodeTrash::report(const Item &item, const QString &kind, const QString &what) const
@@ -183,7 +191,7 @@ Task<> NodeTrash::relieveDisks()
     const QStringList areas{kVolumeTrash, kContainerTrash};
     for (const QString &area : areas) {
         const QString path = m_stateDirectory + u'/' + area;
-        for (bool hasFreed = true; hasFreed && isDiskShort(path);) {
+        for (bool hasFreed = true; hasFreed && isDiskShort(control::diskSpace(path));) {
             QD_CO_TRY_ASSIGN(freed, co_await freeSpace(path));
             hasFreed = *freed;
         }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "agent/cluster/control/disk_space.h"
 #include "agent/cluster/control/feature.h"
 #include "agent/host/trash/engine/items.h"
 #include "shared/async/task.h"
@@ -8,6 +9,9 @@
 #include <QThreadPool>
 
 namespace qd::trash {
+
+/// Whether the trash on such a disk would give up its items.
+bool isDiskShort(const control::DiskSpace &disk);
 
 /// The deleted volumes of one node. All code that removes a user's volume calls put(). Only this
 /// class deletes such files, and never while they are mounted. An empty trash has no timer.
@@ -24,6 +28,9 @@ public:
     Task<> purge(QString id, QString why);
     /// Purges the next item on the file system of `path`. False if there is none.
     Task<bool> freeSpace(QString path);
+    /// Purges the items whose data another node has too.
+    Task<> purgeMovedCopies(QString why);
+    bool isEmpty() const { return m_items.isEmpty(); }
     /// Why items cannot be read, listed or deleted; usually empty.
     QString error() const { return m_error.isEmpty() ? m_loadError : m_error; }
 

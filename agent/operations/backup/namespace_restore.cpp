@@ -6,6 +6,7 @@
 #include "agent/operations/backup/engine/policy.h"
 #include "agent/operations/backup/volume_restore.h"
 #include "agent/operations/saved_objects/recreate.h"
+#include "agent/operations/trash/engine/records.h"
 #include "agent/operations/volumes/assignment.h"
 #include "shared/base/invalid.h"
 #include "shared/formats/kube/labels.h"
@@ -105,6 +106,13 @@ Task<> applyRestore(Job job, OpenTarget *open, PreparedRestore prepared, QString
     QD_CO_TRY_ASSIGN(
         outcome, co_await saved_objects::recreate(
                      job.context.kubernetes, plan.objects, prepared.scope.into));
+    for (const kube::ObjectPtr &object : plan.objects) {
+        if (object->key.kind == kube::kinds::kClaim && object->key.ns == prepared.scope.into &&
+            job.context.agent.store.getLocal({trash::kObjectRoot + u'/' + object->uid}))
+            job.report(
+                "The trash may have newer data; to use it, run qdctl trash restore " +
+                object->key.ns + u'/' + object->key.name + " --replace");
+    }
     if (job.summarize && prepared.scope.claim.isEmpty())
         job.summarize({abridged(outcome->restored), abridged(plan.skipped + outcome->notes)});
     co_return {};

@@ -132,8 +132,15 @@ struct RestoreRun {
             co_return co_await take(source, item.volume, item.id);
         }
         QD_CO_TRY_ASSIGN(volume, volumes::findVolume(state(), item.name));
-        QD_CO_TRY(co_await take(source, (*volume)->key.name, item.id));
-        const kinds::VolumeCopy copy{node, source.machineId, item.id};
+        co_return co_await take(source, (*volume)->key.name, item.id);
+    }
+
+    Task<> switchToItem(NodeItem source)
+    {
+        const Item &item = source.item;
+        QD_CO_TRY_ASSIGN(volume, volumes::findVolume(state(), item.name));
+        const kinds::VolumeCopy copy{
+            volumes::nodeNameOfMachine(state(), source.machineId), source.machineId, item.id};
         QD_CO_TRY(co_await volumes::reassign(context.kubernetes, *volume, copy));
         restore.notes += item.name + " has the data from the trash; its previous data is fenced";
         co_return {};
@@ -166,12 +173,17 @@ struct RestoreRun {
         QD_CO_TRY(co_await context.kubernetes.api.remove(live->key, options));
         restore.notes +=
             saved_objects::describe(live->key) + " is replaced; restart the pods that have read it";
+        const saved_objects::Objects replacement{saved};
+        QD_CO_TRY(co_await saved_objects::recreate(context.kubernetes, replacement));
         co_return {};
     }
 
     Task<> restoreVolumes()
     {
         QD_CO_TRY_ASSIGN(objects, load());
+        // A running application stays as it is until all nodes have provided their data.
+        for (const NodeItem &item : std::as_const(restore.items))
+            QD_CO_TRY(co_await restoreItem(item));
         for (const ObjectPtr &object : *objects) {
             const Kind kind = object->key.kind;
             if (kind == kinds::kClaim)
@@ -179,8 +191,10 @@ struct RestoreRun {
             else if (restore.replace && (kind == Kind::Secret || kind == Kind::ConfigMap))
                 QD_CO_TRY(co_await replaceSettings(object));
         }
-        for (const NodeItem &item : std::as_const(restore.items))
-            QD_CO_TRY(co_await restoreItem(item));
+        for (const NodeItem &each : std::as_const(restore.items)) {
+            if (restore.replacing.contains(each.item.id))
+                QD_CO_TRY(co_await switchToItem(each));
+        }
         co_return {};
     }
 

@@ -302,8 +302,6 @@ private:
         QList<Entry> chosen = *all;
         if (!request.all) {
             QD_CO_TRY_ASSIGN(entry, findEntry(*all, request.name));
-            if (entry->name != request.name && entry->id != request.name)
-                co_return invalid(request.name + " is part of the entry " + entry->name);
             chosen = QList<Entry>{*entry};
         }
         const QList<TrashEntry> rows = rowsOf(chosen);

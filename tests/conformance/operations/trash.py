@@ -146,6 +146,13 @@ class Mistakes(TrashCase):
         self.restore(copy["id"], "--replace")
         self.wait_log("new", PASSWORD)
 
+        # A volume with a fenced copy outlives its namespace.
+        wait_for(lambda: self.volume()["fenced"], 30, "a fenced copy")
+        self.delete("namespace", self.ns)
+        self.assertIn("qdctl volume prune", self.wait_entry(self.ns)["message"])
+        self.restore(self.ns)
+        self.wait_log("new", PASSWORD, PASSWORD)
+
     @proves()
     def test_a_retained_volume_is_bound_again(self):
         self.deploy()

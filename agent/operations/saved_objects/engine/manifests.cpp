@@ -45,8 +45,13 @@ bool hasManualAddresses(const Object &endpoints)
 void dropGeneratedFields(Kind kind, QJsonObject &json)
 {
     if (kind == Kind::Pod) {
-        for (const char *path : {"spec.nodeName", "spec.ephemeralContainers", "spec.priority"})
+        for (const char *path : {"spec.ephemeralContainers", "spec.priority"})
             removeAt(json, path);
+        const auto isOnNode = [](const QJsonObject &volume) {
+            return volume.contains(u"hostPath");
+        };
+        if (std::ranges::none_of(objectsAt(json, "spec.volumes"), isOnNode))
+            removeAt(json, "spec.nodeName");
     } else if (kind == Kind::Job && !boolAt(json, "spec.manualSelector")) {
         removeAt(json, "spec.selector");
         for (const char *path : {"metadata.labels", "spec.template.metadata.labels"})
@@ -101,12 +106,15 @@ Phase phaseOf(Kind kind)
         {"StatefulSet", Phase::Workloads},
         {"Job", Phase::Workloads},
         {"CronJob", Phase::Workloads},
+        {"Ingress", Phase::Served},
+        {"HorizontalPodAutoscaler", Phase::Served},
+        {"PodDisruptionBudget", Phase::Served},
         {"ResourceQuota", Phase::Admission},
         {"APIService", Phase::Admission},
         {"MutatingWebhookConfiguration", Phase::Admission},
         {"ValidatingWebhookConfiguration", Phase::Admission}};
     const Resource &resource = resourceOf(kind);
-    return resource.has(Resource::Custom) ? Phase::Custom
+    return resource.has(Resource::Custom) ? Phase::Served
                                           : phases.value(resource.kindName, Phase::Configuration);
 }
 

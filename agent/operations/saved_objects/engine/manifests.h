@@ -13,8 +13,9 @@ using Objects = std::vector<kube::ObjectPtr>;
 /// Has the UID of the saved object, so that a repeated restore recognizes its own work.
 inline const QString kOriginAnnotation = QStringLiteral("quarterdeck/restored-from");
 
-/// The order of creation. Pods start only after their policies, Secrets and claims exist.
-enum class Phase { Scope, Accounts, Storage, Configuration, Workloads, Custom, Admission };
+/// The order of creation. Pods start only after their policies, Secrets and claims exist. Served
+/// objects may need one of those pods as their webhook.
+enum class Phase { Scope, Accounts, Storage, Configuration, Workloads, Served, Admission };
 Phase phaseOf(kube::Kind kind);
 
 /// False for what a controller creates again, and for finished work, which must not run twice.

@@ -3,6 +3,7 @@
 
 #include "agent/kube/kinds/storage.h"
 #include "agent/operations/saved_objects/engine/manifests.h"
+#include "agent/operations/trash/engine/restore_plan.h"
 
 #include <QSet>
 
@@ -123,6 +124,23 @@ int matchOf(const Entry &entry, const QString &word)
     return entry.kind == u"copy" || entry.kind == u"objects" ? 1 : 2;
 }
 
+/// A claim's name means only that claim, not the namespace or application that it was deleted with.
+Entry partNamed(Entry entry, const QString &word)
+{
+    if (entry.id == word || (entry.name == word && entry.kind != u"claim"))
+        return entry;
+    const auto isOther = [&word](const Deleted &record) {
+        return !isClaimRecord(record) || qualifiedNameOf(record.key) != word;
+    };
+    if (entry.objects.removeIf(isOther) == 0)
+        return entry;
+    Q_ASSERT(!entry.objects.isEmpty());
+    const Deleted &claim = entry.objects.first();
+    entry.items.removeIf(
+        [&claim](const NodeItem &each) { return each.item.claimUid != claim.uid; });
+    return {entryIdOf(claim.uid), "claim", word, claim.deletedMs, entry.objects, entry.items};
+}
+
 /// Its share of the limits, as bytes.
 qsizetype costOf(const Entry &entry)
 {
@@ -188,10 +206,15 @@ TrashEntry rowOf(const State &state, const Entry &entry, const NodeNames &nodes)
         const ObjectPtr live = state.find(record.key);
         const bool lacksData =
             record.isReclaimed && record.isUsed && !withData.contains(record.uid);
-        if (lacksData && !state.find({kinds::kVolume, {}, record.volume})) {
+        const ObjectPtr volume = state.find({kinds::kVolume, {}, record.volume});
+        const bool isLive = live && live->uid == record.uid;
+        if (lacksData && !isLive && volume && !awaitsNode(*volume)) {
+            row.message = "its volume stays until you run qdctl volume prune " + record.volume;
+        } else if (
+            lacksData && (!volume || stringAt(volume->json, "spec.claimRef.uid") != record.uid)) {
             row.state = "incomplete";
             row.message = "the data of " + record.key.name + " is not in the trash";
-        } else if (row.state == u"ready" && (lacksData || (live && live->uid == record.uid))) {
+        } else if (row.state == u"ready" && (lacksData || isLive)) {
             row.state = "deleting";
         }
     }
@@ -225,7 +248,7 @@ Result<Entry> findEntry(const QList<Entry> &entries, const QString &word)
         return fail(code::notFound, "The trash has no \"" + word + "\"; see qdctl trash list");
     const QList<Entry> &best = matches.rbegin()->second;
     if (best.size() == 1)
-        return best.first();
+        return partNamed(best.first(), word);
     QStringList choices;
     for (const Entry &entry : best.mid(0, kMaxListed))
         choices += entry.id + " (deleted " + formatTime(entry.deletedMs) + u')';

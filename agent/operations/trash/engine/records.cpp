@@ -7,6 +7,7 @@
 #include "agent/kube/kubelet/engine/pod_inputs.h"
 #include "agent/operations/saved_objects/engine/manifests.h"
 #include "agent/store/client/requests.h"
+#include "shared/formats/kube/compose_pod.h"
 
 namespace qd::trash {
 
@@ -49,6 +50,9 @@ QStringList needsOf(const Object &object)
     for (const QJsonObject &claim : objectsAt(object.json, "spec.volumeClaimTemplates"))
         keys.append(
             {kinds::kClaim, ns, stringAt(claim, "metadata.name") + u'-' + object.key.name + "-#"});
+    if (const QJsonObject pod = objectAt(object.json, "spec.template");
+        !composepod::serviceOf(pod).isEmpty())
+        keys.append({kinds::kClaim, ns, composepod::ownClaimPrefix(pod) + u'#'});
     for (const char *path : {"spec", "spec.template.spec", "spec.jobTemplate.spec.template.spec"}) {
         QJsonObject pod{{"spec", objectAt(object.json, path)}};
         if (arrayAt(pod, "spec.containers").isEmpty())

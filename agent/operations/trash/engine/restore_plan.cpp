@@ -31,17 +31,6 @@ QMultiHash<QString, const Deleted *> indexOf(const Contents &contents)
     return index;
 }
 
-/// Whether its node is about to move it to the trash. Fenced copies and finalizers prevent that.
-bool awaitsNode(const Object &volume)
-{
-    QJsonObject released = volume.json;
-    setAt(released, "status.phase", "Released");
-    return kinds::isReclaimable(*makeObject(kinds::kVolume, released, 0)) &&
-           std::ranges::none_of(kinds::VolumePlace::of(volume.json).old, [](const auto &old) {
-               return old.fate == kinds::OldCopy::Fate::Fenced;
-           });
-}
-
 Result<void>
 planClaim(const State &state, const Contents &contents, const Deleted &claim, Restore &restore)
 {
@@ -92,10 +81,7 @@ Result<void> planItem(const State &state, const Item &item, Restore &restore)
     if (!bound || kinds::managingNodeOf(*bound).isEmpty())
         return invalid("A new claim " + item.name + " exists; delete it first");
     restore.replacing += item.id;
-    return require(
-        restore.replace, "The claim " + item.name +
-                             " exists, with other data. Pass --replace to give it the data from "
-                             "the trash; its present data is kept as a fenced copy");
+    return {};
 }
 
 QJsonObject storageObject(Kind kind, const Item &item, const QString &name, const QString &uid)
@@ -110,6 +96,16 @@ QJsonObject storageObject(Kind kind, const Item &item, const QString &name, cons
 }
 
 } // namespace
+
+bool awaitsNode(const Object &volume)
+{
+    QJsonObject released = volume.json;
+    setAt(released, "status.phase", "Released");
+    return kinds::isReclaimable(*makeObject(kinds::kVolume, released, 0)) &&
+           std::ranges::none_of(kinds::VolumePlace::of(volume.json).old, [](const auto &old) {
+               return old.fate == kinds::OldCopy::Fate::Fenced;
+           });
+}
 
 QList<Deleted>
 objectsToRestore(const State &state, const Contents &contents, const Restore &restore)
@@ -167,11 +163,18 @@ Result<Restore> planRestore(const State &state, const Contents &contents, Restor
         if (record.key.kind == kinds::kClaim)
             QD_TRY(planClaim(state, contents, record, restore));
     }
+    QStringList replaced;
     for (const NodeItem &each : std::as_const(restore.items)) {
         if (each.item.reason != reason::kContainer)
             QD_TRY(planItem(state, each.item, restore));
+        if (restore.replacing.contains(each.item.id))
+            replaced += each.item.name;
     }
-    Q_ASSERT(restore.replace || restore.replacing.isEmpty());
+    if (!replaced.isEmpty() && !restore.replace)
+        return invalid(
+            "These claims exist, with other data: " + replaced.join(u", ") +
+            ". Pass --replace to give them the data from the trash; their present data is kept as "
+            "fenced copies");
     restore.hasBegun = true;
     return restore;
 }

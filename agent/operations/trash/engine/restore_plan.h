@@ -6,6 +6,10 @@
 /// Decides what a restore brings back. Pure.
 namespace qd::trash {
 
+/// Whether its node is about to move a released volume to the trash. Fenced copies and finalizers
+/// prevent that.
+bool awaitsNode(const kube::Object &volume);
+
 /// The requested objects, with the deleted ones that they need or own.
 QList<Deleted>
 objectsToRestore(const kube::State &state, const Contents &contents, const Restore &restore);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/kinds/storage.h"
 #include "agent/kube/kinds/workloads.h"
+#include "agent/operations/saved_objects/engine/manifests.h"
 #include "agent/operations/trash/engine/entries.h"
 #include "agent/operations/trash/engine/restore_plan.h"
 #include "shared/base/random.h"
@@ -73,6 +74,43 @@ private Q_SLOTS:
         bin.add(kinds::kClaim, "a/data", 1);
         QCOMPARE(findEntry(bin.entries(), "a/data").error().code, code::conflict);
         QCOMPARE(findEntry(bin.entries(), entryIdOf(first))->objects.first().uid, first);
+    }
+
+    void aClaimsNameMeansOnlyThatClaim()
+    {
+        Bin bin;
+        const QString uid = bin.add(kinds::kClaim, "a/one", 0);
+        bin.add(kinds::kClaim, "a/two", 1);
+        bin.add(Kind::Namespace, "/a", 2);
+        const Entry part = findEntry(bin.entries(), "a/one").value();
+        QCOMPARE(part.objects.size(), 1);
+        QCOMPARE(part.objects.first().uid, uid);
+        QVERIFY(part.namespaceUid.isEmpty());
+        QCOMPARE(findEntry(bin.entries(), "a")->objects.size(), 3);
+    }
+
+    void aComposeServiceBringsTheVolumesOfItsImage()
+    {
+        Bin bin;
+        const QString service = bin.add(
+            Kind::Deployment, "a/db", 0,
+            "'spec': {'template': {'metadata': {'labels': {'app.kubernetes.io/component': 'db'}, "
+            "'annotations': {'quarterdeck/keep-image-volumes': 'true'}}}}");
+        const QString claim = bin.add(kinds::kClaim, "a/db.volumes-0", 500);
+        QVERIFY(
+            planRestore(bin.state, bin.contents, {.objects = {service}})->objects.contains(claim));
+    }
+
+    void aPodStaysWithItsHostPath()
+    {
+        const auto nodeWith = [](const QString &source) {
+            const QJsonObject pod =
+                looseJson("'spec': {'nodeName': 'a', 'volumes': [{'" + source + "': {}}]}");
+            return stringAt(
+                saved_objects::manifestOf(*makeObject(Kind::Pod, pod, 0), {}), "spec.nodeName");
+        };
+        QCOMPARE(nodeWith("hostPath"), "a");
+        QCOMPARE(nodeWith("emptyDir"), "");
     }
 
     void aWorkloadBringsWhatItUsed()
