@@ -3,6 +3,7 @@
 
 #include "agent/cluster/config/config.h"
 #include "agent/cluster/control/disk_space.h"
+#include "agent/host/trash/node_trash.h"
 #include "agent/kube/kubelet/engine/pressure.h"
 #include "agent/kube/kubelet/node_pods.h"
 #include "agent/operations/backup/cluster_files.h"
@@ -46,14 +47,15 @@ Task<Survey> survey(const QList<VolumeToSave> &sources)
     });
 }
 
-/// A copy must neither take the store's reserve nor get a pod evicted.
-Result<void> checkRoomForCopy(const QString &directory, const QString &thresholds, qint64 bytes)
+/// A copy must not take the store's reserve, get a pod evicted or displace the trash.
+Result<void>
+checkRoomForCopy(const QString &directory, const QString &thresholds, bool hasTrash, qint64 bytes)
 {
     control::DiskSpace space = control::diskSpace(directory);
     space.freeBytes -= bytes + std::min(kMaxRoomMargin, space.totalBytes / 20);
     kube::kubelet::PressureSignal pressure(kube::kubelet::Pressure::Disk, thresholds);
     pressure.observe({space.freeBytes, space.totalBytes}, 0);
-    if (space.usableBytes() < 0 || pressure.isShort())
+    if (space.usableBytes() < 0 || pressure.isShort() || (hasTrash && trash::isDiskShort(space)))
         return fail(code::noSpace, "its node lacks the disk space for a copy");
     return {};
 }
@@ -209,9 +211,18 @@ Task<Outcomes> saveInstant(operations::Context context, QList<VolumeToSave> sour
     }
     const QString state = QDir(context.agent.workloads.stateDirectory).absolutePath();
     QD_CO_TRY_ASSIGN(paths, volumes::CopyPaths::of(state, "backup", volumes::newCopyId()));
+    if (!checkRoomForCopy(
+            sources.first().path, context.config.evictionHard, true, first->allocatedBytes)) {
+        auto purging =
+            shielded(&context.trash, context.trash.purgeMovedCopies("a backup needs the space"));
+        if (const auto purged = co_await purging; !purged)
+            qCWarning(lcNode).noquote() << "backup:" << purged.error().text();
+    }
     const TreeCopy::Setup setup{
         rootsOf(sources), paths->staging, first->allocatedBytes,
-        std::bind_front(checkRoomForCopy, paths->staging, context.config.evictionHard)};
+        std::bind_front(
+            checkRoomForCopy, paths->staging, context.config.evictionHard,
+            !context.trash.isEmpty())};
     const auto copied = co_await saveFromCopy(context, sources, setup);
     if (const auto removed = co_await removeDirectory(paths->staging); !removed)
         qCWarning(lcNode).noquote() << "backup:" << removed.error().text();
