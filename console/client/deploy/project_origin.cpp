@@ -44,10 +44,10 @@ QList<QJsonObject> objectsWithOrigin(const compose::Project &project)
     return objects;
 }
 
-Task<> checkOrigin(kubeclient::Client client, compose::Project project)
+Task<QStringList> checkOrigin(kubeclient::Client client, compose::Project project)
 {
     if (!project.isNamedByDirectory)
-        co_return {};
+        co_return QStringList();
     const Application app{project.name, project.name, "compose"};
     auto stored = co_await ownedObjects(client, app, kube::resourceOf(kube::Kind::Service));
     Deployed deployed{.isDown = stored && stored->isEmpty()};
@@ -57,14 +57,20 @@ Task<> checkOrigin(kubeclient::Client client, compose::Project project)
     for (const QJsonObject &object : std::as_const(*stored)) {
         const QString directory = kube::annotationOf(object, kOriginAnnotation);
         if (QFileInfo(directory) == QFileInfo(project.directory))
-            co_return {};
+            co_return QStringList();
         if (!directory.isEmpty())
             deployed.directory = directory;
         deployed.services += kube::stringMapAt(object, "metadata.labels")[compose::kServiceLabel];
     }
     deployed.services.remove({});
-    if (!isAnotherProject(deployed, project))
-        co_return {};
+    if (!isAnotherProject(deployed, project)) {
+        QStringList warnings;
+        if (QFileInfo(deployed.directory).isDir())
+            warnings += "The project " + project.name + " was deployed from " + deployed.directory +
+                        ". This changes its services and uses its volumes; if it is another "
+                        "project, give this one its own name with -p";
+        co_return warnings;
+    }
     QStringList services = deployed.services.values();
     services.sort();
     const QString from = deployed.directory.isEmpty() ? QString() : " from " + deployed.directory;

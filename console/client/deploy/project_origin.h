@@ -10,6 +10,7 @@ namespace qd::deploy {
 /// The project's objects, with its directory recorded on the Services and claims.
 QList<QJsonObject> objectsWithOrigin(const compose::Project &project);
 /// Fails with code::conflict if what is deployed under the project's name is another project.
-Task<> checkOrigin(kubeclient::Client client, compose::Project project);
+/// Returns a warning if it may be.
+Task<QStringList> checkOrigin(kubeclient::Client client, compose::Project project);
 
 } // namespace qd::deploy

@@ -192,7 +192,8 @@ Task<deploy::Plan> DeployFlow::planSource(deploy::Application app)
     } else if (app.source == u"compose") {
         QD_CO_TRY_ASSIGN(project, composeProject(app.input));
         app.ns = app.name = project->name;
-        QD_CO_TRY(co_await deploy::checkOrigin(m_kube, *project));
+        QD_CO_TRY_ASSIGN(doubts, co_await deploy::checkOrigin(m_kube, *project));
+        m_warnings += *doubts;
         app.objects = deploy::objectsWithOrigin(*project);
         for (const compose::Warning &warning : project->warnings)
             m_warnings += warning.text();

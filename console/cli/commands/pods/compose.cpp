@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/client/compose/compose.h"
 #include "console/cli/core/applets.h"
+#include "console/cli/core/confirm.h"
 #include "console/cli/core/container_options.h"
 #include "console/cli/core/workload_output.h"
 #include "console/client/compose/loader.h"
@@ -90,7 +91,9 @@ Task<> composeApply(Invocation *run, compose::Project project)
         removal.keptClaims += compose::kProjectClaim;
     else if (!removal.deletesVolumes)
         co_return fail(code::badInput, "--directories needs --volumes");
-    QD_CO_TRY(co_await deploy::checkOrigin(client, project));
+    QD_CO_TRY_ASSIGN(doubts, co_await deploy::checkOrigin(client, project));
+    if (!confirmLosses(*run, *doubts, "Is it the same project?"))
+        co_return fail(code::cancelled, "Cancelled");
     if (isUp) {
         application.objects = deploy::objectsWithOrigin(project);
         QD_CO_TRY_ASSIGN(warnings, co_await keepDomain(client, &application));
