@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 import Quarterdeck
-import Quarterdeck.Models
 
 OperationsPage {
     CollectionPanel {
