@@ -4,6 +4,7 @@ import base64
 import json
 import os
 import subprocess
+import tempfile
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
@@ -288,6 +289,25 @@ class Faults(TrashCase):
 
 
 class Tools(TrashCase):
+    HOME = "node-1"
+
+    @proves()
+    def test_a_restore_from_a_backup_points_to_the_newer_data(self):
+        self.deploy()
+        password = Path(self.cluster.dir, "password")
+        password.write_text(PASSWORD)
+        self.cluster.ctl("backup", "target", self.enterContext(tempfile.TemporaryDirectory()),
+                         "--password-file", str(password))
+        self.cluster.ctl("backup", "create", timeout=200)
+        (self.directory() / "log").write_text("newer\n")
+        self.delete("namespace", self.ns)
+        self.wait_entry(self.ns)
+        restored = self.cluster.ctl("backup", "restore", "--namespace", self.ns, timeout=200)
+        self.assertIn(f"qdctl trash restore {self.claim} --replace", restored.stderr)
+        self.wait_log(PASSWORD, PASSWORD)
+        self.restore(self.claim, "--replace")
+        self.wait_log("newer", PASSWORD)
+
     @proves()
     def test_a_helm_release_can_be_upgraded_after_its_restore(self):
         tools = os.environ.get("QD_KUBE_TOOLS", f"{SOURCE}/build/kube-tools/bin")
