@@ -1398,6 +1398,7 @@ interface Backup {
     readonly releases: number;
     readonly volumes: string[];
     readonly verified: Time;
+    readonly sequence: number;
 }
 
 interface BackupStatus {
@@ -1661,6 +1662,7 @@ interface LocalVolume {
     readonly target: string;
     readonly message: string;
     readonly fenced: string[];
+    readonly usedBytes: number;
 }
 
 interface MachineVerdict {
@@ -2017,6 +2019,20 @@ interface TlsCertificate {
     readonly failures: number;
 }
 
+interface TrashEntry {
+    readonly id: string;
+    readonly kind: string;
+    readonly name: string;
+    readonly state: string;
+    readonly deleted: Time;
+    readonly expires: Time;
+    readonly objectCount: number;
+    readonly objects: string[];
+    readonly directories: string[];
+    readonly bytes: number;
+    readonly message: string;
+}
+
 interface Unit {
     readonly name: string;
     readonly description: string;
@@ -2272,6 +2288,8 @@ interface Collections {
     versionHistory: {row: VersionSample, parameters: {}};
     /** The entries below a key. Role: viewer. */
     store: {row: StoreEntry, parameters: {key?: string}};
+    /** What was deleted and can be restored. Role: operator. */
+    trash: {row: TrashEntry, parameters: {}};
     /** The fleet units. Role: viewer. */
     units: {row: Unit, parameters: {}};
     /** The update state of all nodes. Role: viewer. */
@@ -2382,6 +2400,8 @@ interface Api {
         verify(request: {id?: string}, onLine: (line: any) => void, node?: string): Stoppable;
         /** Restore a volume from a backup. Role: admin. */
         restore(request: {id?: string, name?: string, node?: string, replace?: boolean}, onLine: (line: any) => void, node?: string): Stoppable;
+        /** Restore the missing objects and volumes of a namespace from a backup. Role: admin. */
+        restoreNamespace(request: {id?: string, name?: string, as?: string, application?: string, node?: string}, onLine: (line: any) => void, node?: string): Stoppable;
     };
     readonly certificate: {
         /** Replace the issuer of the ingress's certificates. Role: admin. */
@@ -2667,6 +2687,14 @@ interface Api {
         /** Stream the activity of a node's processes. Role: operator. */
         capture(request: {node?: string, filter?: string, sources?: string[]}, onLine: (line: any) => void, node?: string): Stoppable;
     };
+    readonly trash: {
+        /** List what was deleted and can be restored. Role: operator. */
+        list(request?: {}, node?: string): {items: TrashEntry[]};
+        /** Restore an entry of the trash with its objects and data. Role: admin. */
+        restore(request?: {name?: string, replace?: boolean, partial?: boolean}, node?: string): {name: string, restored: string[], notes: string[]};
+        /** Delete entries of the trash permanently, and list them. Role: admin. */
+        empty(request?: {name?: string, all?: boolean}, node?: string): {items: TrashEntry[]};
+    };
     readonly unit: {
         /** Roll out a template or global unit. Role: operator. */
         rollout(request?: {name?: string, atOnce?: number, pause?: number, rollback?: boolean, text?: string, canary?: number, minHealthy?: number}, node?: string): FleetTask;
@@ -2728,7 +2756,7 @@ interface Api {
         move(request?: {name?: string, node?: string}, node?: string): LocalVolume;
         /** Cancel the requested move of a volume. Role: operator. */
         cancel(request?: {name?: string}, node?: string): {};
-        /** Delete the fenced copies of a volume, and list them. Role: admin. */
+        /** Move the fenced copies of a volume to the trash, and list them. Role: admin. */
         prune(request?: {name?: string}, node?: string): {items: string[]};
     };
 }
