@@ -93,6 +93,26 @@ class OneNode(DataCase):
         self.assertIn("replicas/db.volumes-1", self.cluster.items("backup", "list")[0]["volumes"])
         self.compose("down", "-v")
 
+    @proves()
+    def test_a_similar_project_from_another_directory_gets_a_warning(self) -> None:
+        for parent in ("wiki", "blog"):
+            self.write({f"{parent}/site/c.yaml": json.dumps({"services": {"app": SERVER}})})
+        self.assertNotIn("was deployed from", self.compose("-f", "wiki/site/c.yaml", "up"))
+        self.assertIn("wiki/site. This changes", self.compose("-f", "blog/site/c.yaml", "down"))
+
+    @proves()
+    def test_a_surviving_replica_keeps_its_image_volume(self) -> None:
+        self.project("survivor", db={**DATABASE, "scale": "${N:-1}"})
+        self.compose("up", N="2")
+        self.shell("db", "hostname >/db/a", 2)
+        first, = [pod["metadata"]["name"] for pod in self.pods("db", 2) if "db.volumes-0" in str(pod["spec"])]
+        self.kubectl("-n", self.ns, "annotate", "pod", first, "controller.kubernetes.io/pod-deletion-cost=-1")
+        self.compose("up")
+        kept = self.shell("db", "cat /db/a")
+        self.assertNotEqual(kept.strip(), first)
+        self.compose("up", V="2")
+        self.assertEqual(self.shell("db", "cat /db/a"), kept)
+
     def gets_its_claim_late(self, name: str, restarts: int) -> None:
         """A quota leaves the data in the pod's directory, where 0.2 kept it."""
         self.project(name, db=DATABASE)

@@ -11,7 +11,7 @@ namespace qd::saved_objects {
 using Objects = std::vector<kube::ObjectPtr>;
 
 /// Has the UID of the saved object, so that a repeated restore recognizes its own work.
-inline const QString kOriginAnnotation = QStringLiteral("quarterdeck/restored-from");
+inline const QString kOriginAnnotation = QStringLiteral("restore.quarterdeck/origin");
 
 /// The order of creation. Pods start only after their policies, Secrets and claims exist. Served
 /// objects may need one of those pods as their webhook.
