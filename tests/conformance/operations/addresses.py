@@ -242,7 +242,12 @@ class Addresses(AddressCase):
         self.await_voters()
         old = self.holder(API)
         agent = self.cluster.agent_pid(old)
-        self.measure_handover("stop", old, lambda: os.kill(agent, signal.SIGTERM))
+        supervisor = int(subprocess.check_output(["ps", "-o", "ppid=", str(agent)]))
+        os.kill(supervisor, signal.SIGSTOP)  # a restarted agent could win the address back
+        try:
+            self.measure_handover("stop", old, lambda: os.kill(agent, signal.SIGTERM))
+        finally:
+            os.kill(supervisor, signal.SIGCONT)
         self.await_voters()
 
     @proves()
