@@ -330,7 +330,7 @@ Task<> Instance::trashVolumes()
             .name = m_record.name,
             .volume = m_record.launch.mounts.at(i).target.left(200)};
         if (!QDir(directory).isEmpty(QDir::AllEntries | QDir::Hidden | QDir::NoDotAndDotDot))
-            QD_CO_TRY(co_await m_services.trash.put(directory, item));
+            QD_CO_TRY(co_await m_services.trash->put(directory, item));
     }
     co_return {};
 }

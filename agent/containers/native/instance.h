@@ -20,10 +20,10 @@ struct Services {
     Layout layout;
     const Clock &clock;
     control::EventSink &events;
-    trash::NodeTrash &trash;
     ContainerUnits units;
     NodeNetwork network;
     QThreadPool workers;
+    trash::NodeTrash *trash = nullptr; ///< the runtime's; set before any container is loaded
 
     /// Records a warning event.
     void report(const QString &container, const Error &error) const;

@@ -87,10 +87,10 @@ NativeRuntime::NativeRuntime(const control::FeatureContext &context, images::Nat
         layout,
         context.clock,
         context.events,
-        *m_trash,
         ContainerUnits(context.engineSocket),
         {},
         QThreadPool()});
+    m_services->trash = m_trash.get();
     m_services->workers.setMaxThreadCount(kMaxWorkers);
     m_logThread.setObjectName(QStringLiteral("container-logs"));
     if (QFileInfo::exists(layout.containers()))

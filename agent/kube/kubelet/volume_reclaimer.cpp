@@ -77,7 +77,7 @@ Task<> VolumeReclaimer::reclaim(Key key)
     }
     const QString path = currentVolumePath(m_services.layout.stateDirectory, *volume);
     const trash::Item item = trashItemOf(*volume, trash::reason::kDeleted);
-    const auto removed = co_await m_services.trash.put(path, item);
+    const auto removed = co_await m_services.trash->put(path, item);
     if (!removed) {
         m_context.events.record(
             *volume, "kubelet", EventType::Warning, "VolumeFailedDelete", removed.error().text());
