@@ -39,7 +39,7 @@ Panel {
         const value = panel.valueIn(row, column);
         if (column.kind === "state" || column.kind === "word")
             return words.text(value);
-        if (column.kind === "time" || column.kind === "bytes")
+        if (column.kind === "time" || (column.kind === "bytes" && value !== ""))
             return column.kind === "time" ? Format.moment(value) : Format.bytes(value);
         return typeof value === "object" ? Array.from(value).join(", ") : String(value);
     }

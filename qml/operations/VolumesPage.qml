@@ -10,8 +10,8 @@ OperationsPage {
         columns: [
             {"title": qsTr("State"), "field": "state", "kind": "state", "width": 130},
             {"title": qsTr("Claim"), "value": row => row.claim || row.name},
-            {"title": qsTr("Used"), "kind": "number", "width": 100,
-             "value": row => row.usedBytes >= 0 ? Format.bytes(row.usedBytes) : ""},
+            {"title": qsTr("Used"), "kind": "bytes", "width": 100,
+             "value": row => row.usedBytes >= 0 ? row.usedBytes : ""},
             {"title": qsTr("Size"), "field": "capacity", "kind": "number", "width": 80},
             {"title": qsTr("Node"), "width": 180,
              "value": row => row.target ? `${row.nodeName} → ${row.target}` : row.nodeName},

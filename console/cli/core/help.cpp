@@ -169,6 +169,7 @@ QList<HelpSection> declaredSections()
           {"address", "Manage floating addresses and their pools."},
           {"backup", "Take, schedule and verify backups."},
           {"volume", "List, move and restore persistent volumes."},
+          {"trash", "Restore deleted namespaces, applications and volumes."},
           {"encryption", "Encrypt the secrets in the store, and rotate the key."},
           {"alert", "Send alerts to webhooks or by mail, and silence them."},
           {"autonomy", "Let nodes run their workloads without a quorum."},
@@ -297,10 +298,10 @@ QString helpOfGroup(const QList<Applet> &applets, const QStringList &group)
     if (group.isEmpty())
         out += overviewOf(applets);
     else
-        out +=
-            QStringLiteral("\ncommands (see qdctl COMMAND --help for details):\n") + columns(rows);
-    out += QStringLiteral("\nglobal options (allowed in any position):\n") +
-           columns(globalOptionRows());
+        out += QStringLiteral("\ncommands (see qdctl COMMAND --help for details):\n") +
+               columns(rows) + u'\n';
+    out +=
+        QStringLiteral("global options (allowed in any position):\n") + columns(globalOptionRows());
     if (!group.isEmpty()) // the overview must fit one screen
         out += QStringLiteral("\nexit status:\n") + columns(exitsOf({}));
     return out;

@@ -3,6 +3,7 @@
 import os
 
 from console import ConsoleCase
+from kube_case import KubeCase, manifest
 from local_cluster import LocalCluster
 from qdtest import main, proves
 
@@ -28,6 +29,25 @@ class Operations(ConsoleCase):
             "key 7", "await Checkpoint", "key 8", "await Metrics port: None", "await Last scrape",
         ], "--config", os.path.join(cluster.dir, "console"), "--profile", "local").finish()
         self.assertEqual([each["state"] for each in cluster.items("backup", "list")], ["complete"])
+
+
+class Trash(ConsoleCase, KubeCase):
+    def delete_and_open(self, *acts):
+        self.kubectl("delete", "namespace", "wiki")
+        self.console(["await text: live", "key G", "key B", "await No routes", "key 5", "await No volumes",
+                      "click button Trash", "await row: ready", "click row ready", *acts, "await The trash is empty"],
+                     "--config", self.config_directory(), "--profile", "local").finish()
+
+    @proves()
+    def test_an_entry_is_restored_and_is_erased_only_by_its_name(self):
+        self.api.create(manifest("Namespace", "wiki"))
+        self.api.create(manifest("ConfigMap", "settings", namespace="wiki", data={"a": "b"}))
+        self.delete_and_open("click button Restore", "await dialog: Restore", *["key Tab"] * 3, "key Space",
+                             "await Restored from the trash")
+        self.assertEqual(self.api.get("ConfigMap", "settings", "wiki")["data"], {"a": "b"})
+        self.delete_and_open("click button Delete permanently", "await field: Type its name", "key Return",
+                             "await The name does not match", "type wiki", "key Return")
+        self.assertEqual(self.cluster.items("trash", "list"), [])
 
 
 if __name__ == "__main__":

@@ -159,7 +159,7 @@ QJsonObject withServiceState(const State &state, const Plan &plan, QJsonObject p
     if (composepod::endsOnSuccess(plan.subject->json))
         setEntry(pod, "metadata.annotations", composepod::kRestart, "on-failure");
     std::vector<ObjectPtr> claims = state.inNamespace(kinds::kClaim, ns);
-    std::ranges::stable_partition(claims, [](const ObjectPtr &claim) {
+    std::stable_partition(claims.begin(), claims.end(), [](const ObjectPtr &claim) {
         return annotationOf(claim->json, kSpareClaim) != u"true";
     });
     for (const ObjectPtr &claim : claims) {
