@@ -110,11 +110,11 @@ bool awaitsNode(const Object &volume)
 QList<Deleted>
 objectsToRestore(const State &state, const Contents &contents, const Restore &restore)
 {
-    QList<Deleted> chosen;
+    std::deque<Deleted> chosen; // it grows while its elements are in use
     QSet<QString> paths;
     const auto add = [&](const Deleted &record) {
         if (!paths.contains(record.path))
-            chosen.append(record);
+            chosen.push_back(record);
         paths.insert(record.path);
     };
     const QSet<QString> requested(restore.objects.begin(), restore.objects.end());
@@ -124,8 +124,8 @@ objectsToRestore(const State &state, const Contents &contents, const Restore &re
             add(record);
     }
     const auto index = indexOf(contents);
-    for (qsizetype i = 0; i < chosen.size(); ++i) {
-        const Deleted user = chosen.at(i);
+    for (size_t i = 0; i < chosen.size(); ++i) {
+        const Deleted &user = chosen.at(i);
         QList<const Deleted *> related = index.values(user.uid);
         // What an owner has deleted during its life stays deleted.
         related.removeIf(
@@ -143,7 +143,7 @@ objectsToRestore(const State &state, const Contents &contents, const Restore &re
                 add(*each);
         }
     }
-    return chosen;
+    return {chosen.begin(), chosen.end()};
 }
 
 Result<Restore> planRestore(const State &state, const Contents &contents, Restore restore)
