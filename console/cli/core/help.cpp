@@ -64,15 +64,18 @@ QString optionsInUsage(const Applet &applet)
         out += option.value.isEmpty() ? QStringLiteral(" [%1]").arg(name)
                                       : QStringLiteral(" [%1 %2]").arg(name, value);
     }
-    constexpr qsizetype kMaxWidth = 120;
-    return out.size() > kMaxWidth ? QStringLiteral(" [OPTIONS]") : out;
+    return out;
 }
 
 QString usageOf(const Applet &applet)
 {
-    QString out = QStringLiteral("usage: qdctl ") + applet.name() + optionsInUsage(applet);
+    constexpr qsizetype kMaxWidth = 130;
+    const QString options = optionsInUsage(applet);
+    QString out = QStringLiteral("usage: qdctl ") + applet.name() + options;
     for (const Argument &argument : applet.arguments)
         out += QLatin1Char(' ') + shown(argument);
+    if (out.size() > kMaxWidth && !options.isEmpty())
+        out.replace(options, QStringLiteral(" [OPTIONS]"));
     return out + QLatin1Char('\n');
 }
 
