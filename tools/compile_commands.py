@@ -8,10 +8,12 @@ import json
 import os
 import re
 import shlex
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Collection, Iterator, Optional, Sequence
 
+# The version of the presets' compiler, so that it can read the build's precompiled headers.
+CLANG_TIDY = "clang-tidy-19"
 SOURCE_INCLUDE = re.compile(r'^\s*#\s*include\s*"([^"]+\.(?:cpp|cxx))"', re.MULTILINE)
 # Compiler warnings are the build's concern; clang would fail on warning options that only GCC knows.
 DROPPED_FLAGS = {"-c", "-MD", "-MMD", "-Werror", "-Winvalid-pch", "-fpch-preprocess", "-fno-pch-timestamp"}
@@ -26,12 +28,16 @@ class Command:
     flags: tuple[str, ...]
     # The generated file that compiles it together with other sources, if any.
     unit: Optional[Path] = None
+    # The header that clang precompiled for it, if any. `flags` include that header as text.
+    precompiled: Optional[str] = None
 
-    def without_precompiled_header(self) -> "Command":
+    def without_header_text(self) -> "Command":
+        """A faster command that may fail: it loads the precompiled header if there is one, or else omits it."""
         if "-include" not in self.flags:
             return self
         start = self.flags.index("-include")
-        return Command(self.directory, self.flags[:start] + self.flags[start + 2:], self.unit)
+        load = ("-include-pch", self.precompiled) if self.precompiled else ()
+        return replace(self, flags=self.flags[:start] + load + self.flags[start + 2:])
 
     def clang_tidy(self, program: str, file: Path, *options: str) -> list[str]:
         """The clang-tidy command line for `file`. Run it in `directory`."""
@@ -85,7 +91,9 @@ def load(build_dir: Path) -> dict[Path, Command]:
         file = (directory / entry["file"]).resolve()
         sources = list(_real_sources(file, build_dir))
         if sources:
-            flags = tuple(_clang_flags(shlex.split(entry["command"]), entry["file"], directory, build_dir))
+            words = shlex.split(entry["command"])
+            flags = tuple(_clang_flags(words, entry["file"], directory, build_dir))
+            precompiled = next((word for word in words if word.endswith(".pch") and (directory / word).exists()), None)
             for source in sources:
-                commands.setdefault(source, Command(directory, flags, file if len(sources) > 1 else None))
+                commands.setdefault(source, Command(directory, flags, file if len(sources) > 1 else None, precompiled))
     return commands

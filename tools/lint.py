@@ -22,17 +22,18 @@ from pathlib import Path
 from typing import Iterable, Iterator, Mapping, Optional, Sequence
 
 import compile_commands
-from compile_commands import Command
+from compile_commands import CLANG_TIDY, Command
 
 BASELINE = "bd92175"
 MAX_LINE_LENGTH = 120
 MAX_CACHE_AGE_SECONDS = 60 * 24 * 3600
+ANALYZER_CHECKS = "-*,clang-analyzer-*," + ",".join(f"-clang-analyzer-{name}" for name in (
+    "optin.cplusplus.VirtualCall", "cplusplus.NewDeleteLeaks",
+    "optin.core.EnumCastOutOfRange"))  # It reports combinations of Qt's flags.
 # Paths that the static analyzer explores per function. Its default of 225,000 nodes can triple the time of a file.
 ANALYZER_LIMIT = [f"--extra-arg={word}" for word in ("-Xclang", "-analyzer-config", "-Xclang", "max-nodes=20000")]
 # From tests/tidy/lint_scope.cpp.
 PLUGIN = "liblint_scope.so"
-# Precompiling a header takes about as long as parsing it twice.
-MIN_RUNS_TO_PRECOMPILE = 3
 COMPILE_ERROR = "[clang-diagnostic-error]"
 INCLUDE = re.compile(r'^\s*#\s*include\s*["<]([^">]+)[">]', re.MULTILINE)
 DIAGNOSTIC = re.compile(r"^(?:(\S.*?):\d+:\d+: )?(?:warning|error|fatal error): ", re.MULTILINE)
@@ -157,7 +158,7 @@ def command_for(file: Path, commands: Mapping[Path, Command]) -> Command:
     return commands[next((source for source in nearest if file in with_includes(source, commands[source])), nearest[0])]
 
 
-def clang_tidy_jobs(root: Path, build_dir: Path, files: Sequence[Path]) -> Iterator[Job]:
+def clang_tidy_jobs(root: Path, build_dir: Path, files: Sequence[Path], analyzer: bool) -> Iterator[Job]:
     """One job per source file, which also covers the new headers it includes, and one per remaining header."""
     sources = [file for file in files if file.suffix == ".cpp"]
     headers = [file for file in files if file.suffix == ".h"]
@@ -168,8 +169,10 @@ def clang_tidy_jobs(root: Path, build_dir: Path, files: Sequence[Path]) -> Itera
     except OSError as error:
         raise SetupError(f"Cannot read the compile commands: {error}. Run `./qd build`.") from error
     config = root / ".clang-tidy"
-    options = [f"--config-file={config}", "--header-filter=.*", *ANALYZER_LIMIT]
-    if (build_dir / PLUGIN).exists():
+    options = [f"--config-file={config}", "--header-filter=.*"]
+    if analyzer:
+        options += [f"--checks={ANALYZER_CHECKS}", *ANALYZER_LIMIT]
+    elif (build_dir / PLUGIN).exists():
         options += [f"--load={build_dir / PLUGIN}", "--checks=quarterdeck-skip-system-headers"]
     covered: set[Path] = set()
     for file in sources + headers:
@@ -179,9 +182,8 @@ def clang_tidy_jobs(root: Path, build_dir: Path, files: Sequence[Path]) -> Itera
         inputs = with_includes(file, command)
         reported = frozenset({file} | inputs.intersection(headers))
         covered |= reported
-        # Most files compile without the precompiled header's text, which is slow to check.
-        full, shortcut = (variant.clang_tidy(find_tool("clang-tidy"), file, *options)
-                          for variant in (command, command.without_precompiled_header()))
+        full, shortcut = (variant.clang_tidy(find_tool(CLANG_TIDY), file, *options)
+                          for variant in (command, command.without_header_text()))
         yield Job(full, command.directory, [config, *inputs], reported, shortcut, file,
                   command.unit if file in commands else None)
 
@@ -234,7 +236,7 @@ class Cache:
 
 
 def is_coroutine_parameter(finding: str, directory: Path) -> bool:
-    """A coroutine must take its parameters by value, which clang-tidy 14 reports as a needless copy."""
+    """A coroutine must take its parameters by value, which clang-tidy reports as a needless copy."""
     match = re.match(r"(.*?):(\d+):\d+: .*\[performance-unnecessary-value-param", finding)
     if not match:
         return False
@@ -291,35 +293,6 @@ def run_batch(jobs: Sequence[Job]) -> list[list[str]]:
     return [run(job) for job in jobs]
 
 
-def forced_header(job: Job) -> Optional[str]:
-    return job.command[job.command.index("-include") + 1] if "-include" in job.command else None
-
-
-def precompile(job: Job, directory: Path) -> list[str]:
-    """Precompiles the system headers that the build precompiles for this job. Returns the flags that load the result,
-    or none if clang-tidy's own compiler cannot make it."""
-    compiler = Path(job.command[0]).resolve().with_name("clang")
-    header = forced_header(job)
-    if not header or not job.shortcut or not compiler.exists():
-        return []
-    text = directory / Path(header).name
-    text.write_text("".join(re.findall(r"(?m)^#include <.*\n", Path(header).read_text(encoding="utf-8"))))
-    flags = [flag for flag in job.shortcut[job.shortcut.index("--") + 1:] if not re.match(r"-D(?!QT_\w+$)", flag)]
-    command = [str(compiler), *flags, "-x", "c++-header", "-fpch-instantiate-templates", str(text), "-o", f"{text}.pch"]
-    result = subprocess.run(command, cwd=job.directory, capture_output=True, check=False)
-    return ["-include-pch", f"{text}.pch"] if result.returncode == 0 else []
-
-
-def with_precompiled_headers(batches: Sequence[list[Job]], directory: Path) -> list[list[Job]]:
-    users: dict[Optional[str], list[Job]] = {}
-    for batch in batches:
-        users.setdefault(forced_header(batch[0]), []).append(batch[0])
-    flags = {header: precompile(jobs[0], directory) for header, jobs in users.items()
-             if len(jobs) >= MIN_RUNS_TO_PRECOMPILE}
-    return [[replace(job, shortcut=job.shortcut and [*job.shortcut, *flags.get(forced_header(job), ())])
-             for job in batch] for batch in batches]
-
-
 def run_all(jobs: Iterable[Job], cache: Cache, workers: int) -> tuple[int, int, int]:
     """Prints each finding once. Returns the numbers of jobs that ran, that were cached and that had findings."""
     batches: dict[object, list[tuple[Job, Path]]] = {}
@@ -333,9 +306,8 @@ def run_all(jobs: Iterable[Job], cache: Cache, workers: int) -> tuple[int, int, 
             batches.setdefault(job.unit or entry, []).append((job, entry))
     pending = [item for batch in batches.values() for item in batch]
     printed = set()
-    with tempfile.TemporaryDirectory() as scratch, ThreadPoolExecutor(workers) as pool:
-        runs = with_precompiled_headers([[job for job, _ in batch] for batch in batches.values()], Path(scratch))
-        results = pool.map(run_batch, runs)
+    with ThreadPoolExecutor(workers) as pool:
+        results = pool.map(run_batch, [[job for job, _ in batch] for batch in batches.values()])
         for (job, entry), findings in zip(pending, itertools.chain.from_iterable(results)):
             if findings:
                 failed += 1
@@ -353,6 +325,7 @@ def main() -> int:
     parser.add_argument("--build-dir", type=Path, default=Path("build/dev"), help="a finished build (build/dev)")
     parser.add_argument("--source-dir", type=Path, default=Path(__file__).parent.parent, help="the repository")
     parser.add_argument("--baseline", default=BASELINE, help=f"files of this commit are not linted ({BASELINE})")
+    parser.add_argument("--analyzer", action="store_true", help="run clang's static analyzer instead of the linters")
     parser.add_argument("--list", action="store_true", help="print the new C++ and Python files and exit")
     parser.add_argument("-j", "--jobs", type=int, default=os.environ.get("QD_JOBS") or len(os.sched_getaffinity(0)),
                         help="linters to run in parallel (one per CPU)")
@@ -366,7 +339,9 @@ def main() -> int:
             print("".join(f"{file.relative_to(root)}\n" for file in files), end="")
             return 0
         cache = Cache(root, build_dir)
-        jobs = [*clang_tidy_jobs(root, build_dir, files), *python_jobs(root, files)]
+        jobs = list(clang_tidy_jobs(root, build_dir, files, options.analyzer))
+        if not options.analyzer:
+            jobs += python_jobs(root, files)
         ran, cached, failed = run_all(jobs, cache, options.jobs)
     except SetupError as error:
         print(f"lint: {error}", file=sys.stderr)

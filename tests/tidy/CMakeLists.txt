@@ -9,8 +9,8 @@ qd_python_test(translations SCRIPT ../../tools/translations.py LABEL tidy ARGS -
 qd_python_test(lint_tool SCRIPT test_lint.py TIMEOUT 120 LABEL tidy FULL)
 
 # The linter's plug-in, built against the headers of the installed clang-tidy. The linter also works without it.
-find_program(QD_CLANG_TIDY clang-tidy HINTS /usr/bin)
-file(REAL_PATH ${QD_CLANG_TIDY} llvm)
+find_program(QD_CLANG_TIDY_19 clang-tidy-19 HINTS /usr/bin)
+file(REAL_PATH ${QD_CLANG_TIDY_19} llvm)
 cmake_path(SET llvm_headers NORMALIZE ${llvm}/../../include)
 if(EXISTS ${llvm_headers}/clang-tidy/ClangTidyCheck.h)
     add_library(lint_scope MODULE lint_scope.cpp)

@@ -19,7 +19,7 @@ import compile_commands
 
 def check(path, command):
     """What clang-tidy says of a file; empty when it is clean."""
-    run = subprocess.run(command.clang_tidy("clang-tidy", Path(SOURCE, path)), cwd=command.directory,
+    run = subprocess.run(command.clang_tidy(compile_commands.CLANG_TIDY, Path(SOURCE, path)), cwd=command.directory,
                          capture_output=True, text=True, check=False)
     return run.stdout + (run.stderr if "error:" in run.stderr else "") if run.returncode else ""
 

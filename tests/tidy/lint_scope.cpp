@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-// A clang-tidy plug-in for tools/lint.py. clang-tidy 14 runs its checks over all of Qt and the
+// A clang-tidy plug-in for tools/lint.py. clang-tidy 19 runs its checks over all of Qt and the
 // standard library and then discards those findings, which takes most of its time.
 #include <clang-tidy/ClangTidyCheck.h>
 #include <clang-tidy/ClangTidyModule.h>

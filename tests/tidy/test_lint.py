@@ -110,24 +110,27 @@ class Lint(Case):
             self.assertNotRegex(output, r"old\.(h|cpp):|new\.moc:|clang-diagnostic")
 
     def test_a_batch_reports_and_caches_each_file(self):
-        self.write(".clang-tidy", CONFIG.replace("nullptr", "nullptr,clang-analyzer-core.DivideZero"))
         self.write("src/new.cpp", "int clean;\n")
         self.write("src/style.cpp", "int *style = 0;\n")
         self.write("src/paths.cpp", "int divide() { int zero = 0; return 1 / zero; }\n")
         self.configure()
         self.write("build/unity_0_cxx.cxx", "".join(
             f'#include "{self.root}/src/{name}.cpp"\n\n' for name in ("new", "old", "paths", "style")))
-        output = self.lint(status=1)
-        self.assertRegex(output, r"src/paths\.cpp:1:.*DivideZero")
-        self.assertRegex(output, r"src/style\.cpp:1:.*use-nullptr")
-        self.assertIn("3 checks run, 0 cached, 2 with findings", output)
-        self.assertIn("2 checks run, 1 cached, 2 with findings", self.lint(status=1))
+        for arguments, finding in (([], r"style\.cpp:1:.*use-nullptr"), (["--analyzer"], r"paths\.cpp:1:.*DivideZero")):
+            output = self.lint(*arguments, status=1)
+            self.assertRegex(output, finding)
+            self.assertIn("3 checks run, 0 cached, 1 with findings", output)
+            self.assertIn("1 checks run, 2 cached, 1 with findings", self.lint(*arguments, status=1))
 
     def test_precompiled_system_headers_hide_no_finding(self):
         self.write(".clang-tidy", CONFIG.replace("nullptr", "nullptr,bugprone-use-after-move"))
         self.add_clean_source()
+        self.configure("-Xclang -include-pch -Xclang system.pch")
         # Falling back to the header's text would fail.
         self.write("build/pch.dir/cmake_pch.hxx", "#include <string>\n#error not precompiled\n")
+        self.write("build/system.h", "#include <string>\n")
+        subprocess.run(["clang++-19", "-x", "c++-header", "system.h", "-o", "system.pch"], cwd=self.root / "build",
+                       check=True)
         names = ("new.cpp", "a.h", "b.h")
         for name in names:
             self.write(f"src/{name}", "namespace std { int *style = 0; }\n"
