@@ -130,7 +130,7 @@ function(_qd_test_properties name timeout label)
     math(EXPR timeout "${timeout} * ${QD_TIMEOUT_FACTOR}")
     set(environment
         # The script engine's memory limit must fail an allocation rather than abort, and it has its own signal stack.
-        ASAN_OPTIONS=use_sigaltstack=0:allocator_may_return_null=1
+        ASAN_OPTIONS=use_sigaltstack=0:allocator_may_return_null=1:handle_abort=1
         UBSAN_OPTIONS=halt_on_error=1:print_stacktrace=1
         TSAN_OPTIONS=suppressions=${CMAKE_SOURCE_DIR}/tests/support/tsan.supp
         QT_QPA_PLATFORM=offscreen
@@ -141,4 +141,7 @@ function(_qd_test_properties name timeout label)
         QD_PROOFS=${CMAKE_BINARY_DIR}/proofs
         PYTHONPATH=${CMAKE_SOURCE_DIR}/tests/support)
     set_tests_properties(${name} PROPERTIES TIMEOUT ${timeout} LABELS "${labels}" ENVIRONMENT "${environment}")
+    if(QD_SANITIZE) # a test may ignore the exit status of a program that it starts
+        set_property(TEST ${name} PROPERTY FAIL_REGULAR_EXPRESSION "ERROR: [A-Za-z]+Sanitizer" "[0-9]: runtime error: ")
+    endif()
 endfunction()

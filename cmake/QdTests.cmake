@@ -46,7 +46,7 @@ function(qd_test name)
     target_sources(${program} PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/moc/${stem}.moc)
     qd_add_test(NAME ${name} COMMAND ${CMAKE_CROSSCOMPILING_EMULATOR} ${CMAKE_BINARY_DIR}/tests/${name} ${A_ARGS}
         TIMEOUT ${A_TIMEOUT} LABEL ${A_LABEL} ${A_UNPARSED_ARGUMENTS})
-    set_property(TEST ${name} PROPERTY FAIL_REGULAR_EXPRESSION "SKIP +: [^\n]* is not installed")
+    set_property(TEST ${name} APPEND PROPERTY FAIL_REGULAR_EXPRESSION "SKIP +: [^\n]* is not installed")
 endfunction()
 
 function(_qd_test_program program)

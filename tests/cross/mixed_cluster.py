@@ -12,7 +12,7 @@ from pathlib import Path
 from bare_agents import await_votes
 from image_nodes import ImageNode, small_image
 from kv_gateway import put_v3, v3
-from local_cluster import call, catch_up, get, has_crashed, put
+from local_cluster import call, catch_up, crash_report, get, put
 from qdtest import Case, main, wait_for
 
 # BareAgent appends the path of this machine's agent.
@@ -71,7 +71,7 @@ class MixedCluster(Case):
         for agent in self.agents:  # a member whose checksum differs stops, and the others raise an alarm
             agent.await_health()
             self.assertNotIn("differ", agent.log())
-            self.assertFalse(has_crashed(agent.log_path()))
+            self.assertFalse(crash_report(agent.log_path()))
 
     def test_1_writes_through_either_architecture_give_the_same_state(self):
         for prefix, agent in (("amd", self.first), ("arm", self.arm)):

@@ -3,6 +3,7 @@
 import glob
 import json
 import os
+import re
 import shutil
 import subprocess
 import tempfile
@@ -25,10 +26,12 @@ NODE_TOOLS = os.path.join(os.path.dirname(os.path.dirname(os.path.dirname(os.pat
 ETCDCTL_TIMEOUTS = "--timeout 15s --total-timeout 15s"
 
 
-def has_crashed(log):
-    """Whether a program of ours wrote there that it ended by a fault of its own (shared/base/crash_report.h)."""
-    with open(log, "rb") as file:
-        return b"crashed by signal" in file.read()
+def crash_report(log):
+    """The first report of a crash (shared/base/crash_report.h) or of a sanitizer in the log, or else ""."""
+    with open(log, encoding="utf-8", errors="replace") as file:
+        text = file.read()
+    found = re.search(r"crashed by signal|ERROR: \w+Sanitizer|\d: runtime error: ", text)
+    return text[max(0, found.start() - 500):found.end() + 30_000] if found else ""
 
 
 class LocalCluster:
@@ -65,8 +68,8 @@ class LocalCluster:
 
     def stop(self):
         """A test that did not notice the crash of an agent or of an engine, since it is started again, still fails."""
-        crashes = [path for path in glob.glob(f"{self.dir}/node-*/log/*.log") if has_crashed(path)]
-        told = self.told() if crashes else ""
+        crashes = [path for path in glob.glob(f"{self.dir}/node-*/log/*.log") if crash_report(path)]
+        told = self.told() + crash_report(crashes[0]) if crashes else ""
         self.end()
         if crashes:
             raise AssertionError(f"crashed, as {crashes} tell: {told}")

@@ -7,6 +7,7 @@ import subprocess
 import sys
 import tempfile
 
+from local_cluster import LocalCluster
 from qdtest import SOURCE, Case, main, proves
 
 SUPPORT = os.path.join(SOURCE, "tests", "support")
@@ -157,6 +158,17 @@ class Runner(Case):
                                 capture_output=True, text=True, timeout=120, check=False)
         self.assertEqual(result.returncode, 1, result.stderr)
         self.assertRegex(result.stdout, r"\n\+ link stray\n- mount \d+ /dev/pts\n$")
+
+
+class NodeLogs(Case):
+    @proves()
+    def test_a_report_in_a_log_fails_the_test(self):
+        for report in ("crashed by signal 11", "==7==ERROR: AddressSanitizer: SEGV", "a.cpp:1:2: runtime error: shift"):
+            cluster = LocalCluster(1)
+            os.makedirs(f"{cluster.dir}/node-1/log")
+            with open(f"{cluster.dir}/node-1/log/agent.log", "w", encoding="utf-8") as log:
+                log.write(report + "\nrestarted" * 1000)
+            self.assertRaisesRegex(AssertionError, report, cluster.stop)
 
 
 if __name__ == "__main__":
