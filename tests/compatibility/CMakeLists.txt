@@ -1,15 +1,12 @@
 qd_python_test(compatibility_stored_state SCRIPT stored_state.py TIMEOUT 120 LABEL conformance AREA compatibility)
-# The first run compiles the old qdctl.
-qd_python_test(compatibility_old_qdctl SCRIPT old_qdctl.py TIMEOUT 900 COST 300 LABEL conformance AREA compatibility
-               FULL CPU_BOUND)
+qd_python_test(compatibility_old_qdctl SCRIPT old_qdctl.py TIMEOUT 300 LABEL conformance AREA compatibility upgrade FULL)
 qd_python_test(compatibility_old_consoles SCRIPT old_consoles.py TIMEOUT 120 LABEL conformance AREA compatibility)
 qd_python_test(compatibility_own_network SCRIPT own_network.py TIMEOUT 300 LABEL conformance AREA compatibility containers)
-# The first run compiles the old agent.
-qd_python_test(compatibility_mixed_versions AREA compatibility update SCRIPT mixed_versions.py TIMEOUT 1800 COST 400
-               LABEL conformance FULL CPU_BOUND)
+qd_python_test(compatibility_mixed_versions AREA compatibility update upgrade SCRIPT mixed_versions.py TIMEOUT 600
+               LABEL conformance FULL)
 qd_python_test(compatibility_stored_release AREA compatibility operations SCRIPT stored_release.py TIMEOUT 300
                LABEL conformance)
 qd_python_test(compatibility_stored_v3 AREA compatibility SCRIPT stored_v3.py TIMEOUT 120 LABEL conformance)
-qd_python_test(compatibility_mixed_v3 AREA compatibility SCRIPT mixed_v3.py TIMEOUT 1800 COST 60 LABEL conformance FULL)
+qd_python_test(compatibility_mixed_v3 AREA compatibility upgrade SCRIPT mixed_v3.py TIMEOUT 600 LABEL conformance FULL)
 qd_python_test(compatibility_stored_operations AREA compatibility operations SCRIPT stored_operations.py TIMEOUT 300
                LABEL conformance)

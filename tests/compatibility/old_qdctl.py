@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The current agent serves the qdctl of commit bd92175 (docs/compatibility.md).
 
-The first run builds that qdctl and caches it. QD_OLD_QDCTL names an existing binary instead.
+tools/released_builds.py builds that qdctl. QD_OLD_QDCTL names an existing binary instead.
 """
 import json
 import subprocess

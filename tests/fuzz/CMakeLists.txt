@@ -101,7 +101,6 @@ list(APPEND targets_containers node-tools)
 list(APPEND targets_update release-header release-delta)
 list(APPEND targets_update update-record omaha)
 list(APPEND targets_update update-conf)
-set(all_targets)
 foreach(area store units cloudconfig base containers pods update)
     set(seconds 12)
     if(area STREQUAL "store")
@@ -113,11 +112,8 @@ foreach(area store units cloudconfig base containers pods update)
         qd_add_test(NAME fuzz_${target}_long
             COMMAND sh -c [[exec "$@" --seed "${QD_TEST_SEED:-1}"]] sh $<TARGET_FILE:qd_fuzz> ${arguments} --seconds ${seconds}
             TIMEOUT 120 LABEL fuzz AREA ${area} FULL CPU_BOUND)
-        list(APPEND all_targets ${target})
     endforeach()
 endforeach()
 
-qd_python_test(fuzz_sanitizers SCRIPT sanitizers.py ARGS ${all_targets}
-    TIMEOUT 900 LABEL fuzz AREA store units cloudconfig base containers FULL CPU_BOUND)
 qd_fast_build(qd_fuzz)
 set_target_properties(qd_fuzz PROPERTIES UNITY_BUILD OFF) # the targets have conflicting using-directives

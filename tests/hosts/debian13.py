@@ -5,6 +5,7 @@ import re
 from pathlib import Path
 
 import checkout
+import debian_root
 import packages
 from automations import create_the_first_automation
 from guide import Section
@@ -14,6 +15,7 @@ from stock_host import log
 
 RELEASE = "trixie"
 BUILD_TIMEOUT = 4 * 3600
+COMPILER_CACHE = "/var/cache/ccache"
 # What tools/fetch_node_tools.sh downloads, besides the dependencies of these.
 NODE_TOOLS = ("docker.io", "docker-cli", "docker-registry", "busybox-static", "kubernetes-client", "nginx")
 
@@ -35,13 +37,18 @@ class Debian13(HostCase):
 
     @classmethod
     def install(cls) -> None:
+        cache = debian_root.CACHE.parent / f"ccache-{RELEASE}"  # a later or resumed run compiles only what is new
+        cache.mkdir(exist_ok=True)
+        cls.cluster.site.shares[COMPILER_CACHE] = cache
         cls.builder = cls.cluster.new_host(9)
         checkout.create(cls.builder)
+        cls.builder.run(f"chown {checkout.USER}: {COMPILER_CACHE}")
 
     def as_user(self, command: str) -> str:
         log(f"{checkout.USER}$ {command}")
         jobs = os.environ.get("QD_JOBS") or len(os.sched_getaffinity(0))
-        result = self.builder.attempt(checkout.as_user(f"export QD_JOBS={jobs} && {command}"), BUILD_TIMEOUT)
+        script = f"export QD_JOBS={jobs} CCACHE_DIR={COMPILER_CACHE} && {command}"
+        result = self.builder.attempt(checkout.as_user(script), BUILD_TIMEOUT)
         self.assertEqual(result.returncode, 0, result.stdout[-6000:])
         return result.stdout
 

@@ -1,20 +1,17 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The Debian packages under test, and those of the previous release."""
+"""The Debian packages under test, and those of earlier releases."""
 import functools
 import os
-import platform
 import re
-import shutil
 import subprocess
+import sys
 import tempfile
 from pathlib import Path
 
-import debian_root
 from qdtest import BUILD, SOURCE
 
-RELEASED = "3c7ed355"
-PROGRAMS = ("quarterdeckd", "quarterdeck-unitd", "quarterdeck-cloudinit", "quarterdeck-update", "quarterdeck-balancer",
-            "qdctl")
+sys.path.append(f"{SOURCE}/tools")
+import released_builds  # noqa: E402
 
 
 @functools.cache
@@ -29,34 +26,14 @@ def current() -> Path:
     return directory
 
 
-def released_file(path: str) -> str:
-    result = subprocess.run(["git", "show", f"{RELEASED}:{path}"], cwd=SOURCE, capture_output=True, text=True)
-    assert result.returncode == 0, f"Cannot read commit {RELEASED}. Run `git fetch --unshallow`. {result.stderr}"
+def released_file(commit: str, path: str) -> str:
+    result = subprocess.run(["git", "show", f"{commit}:{path}"], cwd=SOURCE, capture_output=True, text=True)
+    assert result.returncode == 0, f"Cannot read commit {commit}. Run `git fetch --unshallow`. {result.stderr}"
     return result.stdout
 
 
-@functools.cache
-def released() -> Path:
-    """The directory in QD_HOSTS_RELEASED_PACKAGES, or else the release's packages, which are built once."""
-    if os.environ.get("QD_HOSTS_RELEASED_PACKAGES"):
-        return Path(os.environ["QD_HOSTS_RELEASED_PACKAGES"]).resolve(strict=True)
-    cache = debian_root.CACHE.parent / f"{RELEASED}-{debian_root.OWN_RELEASE}-{platform.machine()}"
-    directory, tree = cache / "packages", cache / "package-tree"
-    if not directory.exists():
-        if not (tree / "build/build.ninja").exists():  # an interrupted build continues
-            shutil.rmtree(tree, ignore_errors=True)
-            subprocess.run(["git", "clone", "--quiet", "--no-checkout", SOURCE, tree], check=True)
-            subprocess.run(["git", "checkout", "--quiet", "--detach", RELEASED], cwd=tree, check=True)
-            subprocess.run(["cmake", "-S", ".", "-B", "build", "-G", "Ninja", "-DCMAKE_BUILD_TYPE=None",
-                            "-DCMAKE_CXX_FLAGS=-O0 -w"], cwd=tree, check=True)
-        jobs = os.environ.get("QD_JOBS") or str(len(os.sched_getaffinity(0)))
-        subprocess.run(["cmake", "--build", "build", "--parallel", jobs, "--target", *PROGRAMS], cwd=tree, check=True)
-        script = tree / "packaging/build.sh"  # no host installs the console
-        script.write_text(script.read_text().replace("in agent cli console;", "in agent cli;"))
-        subprocess.run(["packaging/build.sh", "build", "dist"], cwd=tree, check=True)
-        (tree / "dist").rename(directory)
-        shutil.rmtree(tree)
-    return directory
+def released(commit: str) -> Path:
+    return released_builds.require(commit) / "packages"
 
 
 def offer_newer(repository: Path, suffix: str, agent_script: str = "") -> str:

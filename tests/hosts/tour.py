@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Runs ./qd run and the README's tour as a user with sudo, on a host in QEMU with cgroup v2 and swap.
+"""Runs ./qd run and the README's tour as a user with sudo.
 
-Compiling under emulation would take a day, so the programs come from the packages and the build step is skipped.
+The programs come from the packages, and the build step is skipped; debian13.py covers it.
 """
 import platform
 import shutil
@@ -22,6 +22,7 @@ from stock_host import Host, Site, log
 # What ./qd would install with its build and test packages, and the tour uses.
 TOUR_PACKAGES = ("binutils", "curl", "etcd-client", "openssl")
 CONSOLE_PACKAGES = ("qml6-", "qt6-", "fonts-", "bpftrace")
+COMMAND_SECONDS = 600
 FOLLOW_SECONDS = 5
 # By this machine's clock, which runs much faster than the guest's.
 FETCH_SECONDS = 100
@@ -42,9 +43,8 @@ def skip_the_build(host: Host) -> None:
     host.run(f"chmod +x /usr/local/bin/cmake /home/*/bin/dpkg-query && chown -R {checkout.USER}: {checkout.DIRECTORY}")
 
 
-@unittest.skipUnless(platform.machine() == "x86_64", KERNEL_LACKS + "x86-64 programs to run in the guest")
-class Tour(Case):
-    """The tests run in name order."""
+class Tour:
+    """The steps that run on both kinds of host, in name order."""
     maxDiff = None
 
     @classmethod
@@ -60,14 +60,13 @@ class Tour(Case):
         checkout.create(host)
         skip_the_build(host)
         shutil.copy(tool("helm"), host.root / "usr/local/bin")
-        cls.host = virtual_host.VirtualHost(site, host)
-        log("The virtual machine has booted")
+        cls.host = cls.prepare(site, host)
         cls.state_before = cls.host.output(HOST_STATE)
         cls.tour = Section("README.md", "A short tour")
 
     def as_user(self, command: str, status: int = 0) -> str:
         log(f"{checkout.USER}$ {command}")
-        result = self.host.attempt(checkout.as_user(command))
+        result = self.host.attempt(checkout.as_user(command), COMMAND_SECONDS)
         self.assertEqual(result.returncode, status, f"{command}:\n{result.stdout[-3000:]}")
         return result.stdout
 
@@ -82,11 +81,6 @@ class Tour(Case):
             else:
                 output += self.as_user(command, 1 if command.endswith("--wait 1.0.1") else 0)
         return output
-
-    def test_0_the_host_is_like_a_stock_machine(self) -> None:
-        self.assertEqual(self.host.output("stat --file-system --format=%T /sys/fs/cgroup"), "cgroup2fs")
-        self.assertEqual(self.host.output("findmnt --noheadings --output PROPAGATION /"), "shared")
-        self.assertIn("/dev/vdb", self.host.output("cat /proc/swaps"))
 
     def test_1_the_cluster_starts_and_leaves_the_host_alone(self) -> None:
         output = self.as_user(Section("README.md", "Quarterdeck").command("./qd run --headless"))
@@ -104,23 +98,49 @@ class Tour(Case):
         self.assertEqual(self.follow("kubectl apply").count("Hello from web-"), 2)
         self.assertRegex(self.follow("helm install"), r"(?s)/board +1/1.*Bound.*Hello from Helm")
 
-    def test_5_a_memory_limit_stops_a_container_despite_swap(self) -> None:
-        command = "./qd ctl container run --rm --memory 16M busybox dd if=/dev/zero of=/dev/null count=1"
-        self.as_user(f"{command} bs=1M")
-        self.as_user(f"{command} bs=64M", 137)
-
-    def test_6_example_script_and_crash(self) -> None:
-        self.assertIn("http://", self.follow("example nginx"))
+    def test_6_script_and_crash(self) -> None:
         self.assertIn("loaded units listed", self.follow("node crash"))
-
-    def test_7_releases_and_events(self) -> None:
-        self.assertIn("1.0.0", self.follow("release publish"))
-        self.assertIn("release.publish", self.follow("ctl audit"))
 
     def test_8_stopping_leaves_the_host_as_it_was(self) -> None:
         self.as_user(self.tour.command("./qd stop"))
         self.assertEqual(self.host.output(HOST_STATE), self.state_before)
         self.assertNotRegex(self.host.output("ps -e -o comm="), "quarterdeck|dockerd|containerd|slirp")
+
+
+class Native(Tour, Case):
+    """The whole tour, on this machine's kernel."""
+
+    @staticmethod
+    def prepare(site: Site, host: Host) -> Host:
+        return host
+
+    def test_5_example(self) -> None:
+        self.assertIn("http://", self.follow("example nginx"))
+
+    def test_7_releases_and_events(self) -> None:
+        self.assertIn("1.0.0", self.follow("release publish"))
+        self.assertIn("release.publish", self.follow("ctl audit"))
+
+
+@unittest.skipUnless(platform.machine() == "x86_64", KERNEL_LACKS + "x86-64 programs to run in the guest")
+class Emulated(Tour, Case):
+    """The steps that depend on the kernel, on Debian's in QEMU, with cgroup v2 and swap."""
+
+    @staticmethod
+    def prepare(site: Site, host: Host) -> virtual_host.VirtualHost:
+        guest = virtual_host.VirtualHost(site, host)
+        log("The virtual machine has booted")
+        return guest
+
+    def test_0_the_host_is_like_a_stock_machine(self) -> None:
+        self.assertEqual(self.host.output("stat --file-system --format=%T /sys/fs/cgroup"), "cgroup2fs")
+        self.assertEqual(self.host.output("findmnt --noheadings --output PROPAGATION /"), "shared")
+        self.assertIn("/dev/vdb", self.host.output("cat /proc/swaps"))
+
+    def test_5_a_memory_limit_stops_a_container_despite_swap(self) -> None:
+        command = "./qd ctl container run --rm --memory 16M busybox dd if=/dev/zero of=/dev/null count=1"
+        self.as_user(f"{command} bs=1M")
+        self.as_user(f"{command} bs=64M", 137)
 
 
 if __name__ == "__main__":

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Installs the previous release by its own guides, and upgrades it under load by today's."""
+"""Installs a release by its own guides, and upgrades it under load by today's."""
 import contextlib
 import threading
 from collections.abc import Iterator
@@ -12,33 +12,33 @@ from qdtest import main
 from stock_host import Host, log, on_each
 
 NETWORK_GUIDE = "docs/guide/network.md"
-# The release's guide lists these in a sentence, and omits nftables.
+# The guide of 3c7ed355 lists these in a sentence, and omits nftables.
 CONTAINER_PACKAGES = ("runc", "skopeo", "umoci", "containernetworking-plugins", "iproute2", "iptables", "nftables")
 REQUEST_PAUSE_SECONDS = 0.1
 WRITE_PAUSE_SECONDS = 1
 REQUEST_TIMEOUT_SECONDS = 10
 
 
-def released_section(page: str, heading: str) -> Section:
-    return Section(page, heading, packages.released_file(page))
+def released_section(commit: str, page: str, heading: str) -> Section:
+    return Section(page, heading, packages.released_file(commit, page))
 
 
-def install_release(cluster: HostCluster) -> None:
-    """Sets up the voters and the sample application, without an overlay."""
-    install, init, join, _ = released_section(INSTALL_GUIDE, "Set up a cluster").steps[:4]
+def install_without_overlay(cluster: HostCluster, commit: str) -> None:
+    """Sets up the voters and the sample application."""
+    install, init, join, _ = released_section(commit, INSTALL_GUIDE, "Set up a cluster").steps[:4]
     cluster.follow([install, init])
     for host in cluster.voters[1:]:
         token = cluster.first.run("quarterdeckd token 2>/dev/null")
         host.run(join.code.replace("TOKEN", token).replace("10.0.0.12", host.address))
     cluster.await_members()
     cluster.first.write("/usr/share/quarterdeck/examples/web.yaml",
-                        packages.released_file("resources/manifests/web.yaml"))
+                        packages.released_file(commit, "resources/manifests/web.yaml"))
 
 
-def start_released_overlay(cluster: HostCluster) -> None:
+def start_released_overlay(cluster: HostCluster, commit: str) -> None:
     """The release's `systemctl enable` fails, so the overlay lasts until the next boot."""
     cluster.first.install("etcd-client")
-    cluster.first.run("ETCDCTL_API=2 " + released_section(NETWORK_GUIDE, "Start it").command("etcdctl set"))
+    cluster.first.run("ETCDCTL_API=2 " + released_section(commit, NETWORK_GUIDE, "Start it").command("etcdctl set"))
     on_each(cluster.nodes, lambda host: host.run("systemctl start flanneld.service"))
 
 
@@ -88,23 +88,14 @@ def runs_installed_program(host: Host, service: str) -> bool:
     return not path.endswith("(deleted)")
 
 
-class Upgrade(HostCase):
-    """Each test continues the upgrade of the one before."""
+class Upgrade:
+    """The part of a HostCase that all releases share. Each test continues the upgrade of the one before."""
+    COMMIT: str
 
     @classmethod
     def create_cluster(cls) -> HostCluster:
-        return HostCluster(packages.dependencies(packages.released()) + packages.dependencies(packages.current()))
-
-    @classmethod
-    def install(cls) -> None:
-        cls.cluster.start(packages.released())
-        on_each(cls.cluster.nodes, lambda host: host.install(*CONTAINER_PACKAGES))
-        install_release(cls.cluster)
-        start_released_overlay(cls.cluster)
-        cls.cluster.deploy_sample()
-        cls.cluster.await_working()
-        # The new CLI package ships this file.
-        (cls.cluster.first.root / "usr/share/quarterdeck/examples/web.yaml").unlink()
+        old, new = packages.released(cls.COMMIT), packages.current()
+        return HostCluster(packages.dependencies(old) + packages.dependencies(new))
 
     def test_1_the_programs_are_replaced_while_the_pods_serve(self) -> None:
         def containers() -> list[object]:
@@ -133,13 +124,44 @@ class Upgrade(HostCase):
             show = f"qdctl systemctl show {unit} --node {pod['spec']['nodeName']} -p CPUWeight --value"
             eventually(lambda show=show: self.assertEqual(self.cluster.first.output(show), "1"), 10, "the CPU weight")
 
-    def test_2_one_command_makes_the_overlay_survive_reboots(self) -> None:
-        self.cluster.first.run("qdctl network enable")
+    def check_reboot(self) -> None:
         on_each(self.cluster.nodes, Host.reboot)
         self.cluster.await_members()
         self.cluster.await_working()
         eventually(lambda: self.cluster.first.output("qdctl network test"), 15, "the nodes reach each other")
         self.cluster.await_healthy()
+
+
+class From3c7ed355(Upgrade, HostCase):
+    COMMIT = "3c7ed355"
+
+    @classmethod
+    def install(cls) -> None:
+        cls.cluster.start(packages.released(cls.COMMIT))
+        on_each(cls.cluster.nodes, lambda host: host.install(*CONTAINER_PACKAGES))
+        install_without_overlay(cls.cluster, cls.COMMIT)
+        start_released_overlay(cls.cluster, cls.COMMIT)
+        cls.cluster.deploy_sample()
+        cls.cluster.await_working()
+        # The new CLI package ships this file.
+        (cls.cluster.first.root / "usr/share/quarterdeck/examples/web.yaml").unlink()
+
+    def test_2_one_command_makes_the_overlay_survive_reboots(self) -> None:
+        self.cluster.first.run("qdctl network enable")
+        self.check_reboot()
+
+
+class Fromd7ef3b7e(Upgrade, HostCase):
+    COMMIT = "d7ef3b7e"
+
+    @classmethod
+    def install(cls) -> None:
+        cls.cluster.start(packages.released(cls.COMMIT))
+        cls.cluster.follow(released_section(cls.COMMIT, INSTALL_GUIDE, "Set up a cluster").steps)
+        cls.cluster.await_working()
+
+    def test_2_the_cluster_survives_a_reboot(self) -> None:
+        self.check_reboot()
 
 
 if __name__ == "__main__":
