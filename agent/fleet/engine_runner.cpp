@@ -33,6 +33,7 @@ EngineRunner::EngineRunner(
     connect(&m_mirror, &StoreMirror::changed, this, [this](bool decisive) {
         noticeOutage();
         m_lastChangeMs = m_clock.monotonicMs();
+        updateLeader();
         const auto &lease = m_mirror.state().lease();
         if (m_podsSinceMs && lease && lease->version < kVersionWithPods)
             claim(); // now, because a tick in step with the holder's would always lose the race
@@ -55,7 +56,7 @@ EngineRunner::EngineRunner(
 
 void EngineRunner::start()
 {
-    m_startedMs = m_graceFromMs = m_lastChangeMs = m_clock.monotonicMs();
+    m_startedMs = m_vacantSinceMs = m_graceFromMs = m_lastChangeMs = m_clock.monotonicMs();
     m_timer.start();
     m_renewalTimer.start(m_setup.intervalMs / 4);
     m_graceOver.start(m_setup.graceMs);
@@ -72,6 +73,7 @@ void EngineRunner::stop()
     m_renewalTimer.stop();
     m_graceOver.stop();
     m_soon.stop();
+    updateLeader();
     if (!leads())
         return;
     m_leadsUntilMs = 0;
@@ -128,7 +130,8 @@ void EngineRunner::claim()
             return;
     }
     auto request = store::ifUnchanged(
-        putRequest(key, encode(LeaseDocument{m_setup.machineId, version}), m_setup.leaseSeconds),
+        putRequest(
+            key, encode(LeaseDocument{m_setup.machineId, version, true}), m_setup.leaseSeconds),
         held ? held->node.modifiedIndex : 0);
     request.keepAlive = leads();
     m_claiming = true;
@@ -156,8 +159,25 @@ void EngineRunner::claimed(const Result<store::Event> &event, qint64 sentMs)
 void EngineRunner::noticeRenewal()
 {
     const auto lease = m_store.getLocal({.key = m_mirror.state().keys().lease()});
-    if (lease && std::exchange(m_leaseEndUs, lease->node.expirationUs) != lease->node.expirationUs)
+    const bool isRenewed =
+        lease && std::exchange(m_leaseEndUs, lease->node.expirationUs) != lease->node.expirationUs;
+    if (isRenewed || !m_store.isLeader())
+        m_vacantSinceMs = m_clock.monotonicMs();
+    if (isRenewed)
         m_mirror.noteRenewal();
+    updateLeader();
+}
+
+void EngineRunner::updateLeader()
+{
+    const auto &lease = m_mirror.state().lease();
+    const bool holdsLease = leads() && lease && lease->machineId == m_setup.machineId;
+    // Alerts must still be sent when the store refuses writes, and the lease with them.
+    const bool isVacant = (lease && !lease->leads) ||
+                          m_clock.monotonicMs() - m_vacantSinceMs > m_setup.leaseSeconds * 1200LL;
+    const bool isLeader = !m_stopped && (holdsLease || (isVacant && m_store.isLeader()));
+    if (std::exchange(m_isLeader, isLeader) != isLeader)
+        Q_EMIT leaderChanged();
 }
 
 /// While the store works, every renewal of the scheduler's lease is a change. After an outage,
@@ -284,6 +304,7 @@ void EngineRunner::forgetPlans()
 void EngineRunner::round()
 {
     plan();
+    updateLeader();
     Q_EMIT planned();
 }
 

@@ -38,6 +38,9 @@ public:
     void stop();
     bool leads() const { return m_clock.monotonicMs() < m_leadsUntilMs; }
 
+    /// Whether this node is the cluster's leader, which runs every controller: the holder of the
+    /// lease, or while no current agent can hold it, the store's leader.
+    bool isLeader() const { return m_isLeader; }
     /// The cluster uses pods. From now on, this engine takes the lease from one that cannot
     /// schedule them.
     void enablePods();
@@ -54,6 +57,7 @@ public:
 Q_SIGNALS:
     /// After each round, including the empty rounds of an engine that does not lead.
     void planned();
+    void leaderChanged();
 
 private:
     void tick();
@@ -67,6 +71,7 @@ private:
     template <class Listener>
     void tell(Listener &listener, const QSet<QString> &machines, const QSet<QString> &units) const;
     void noticeRenewal();
+    void updateLeader();
     void noticeOutage();
     bool isStarting() const;
     bool awaitsMachines() const;
@@ -107,6 +112,8 @@ private:
     qint64 m_lastChangeMs = 0;
     qint64 m_balanceAtMs = 0; ///< when to look next whether the load is even
     qint64 m_leadsUntilMs = 0;
+    qint64 m_vacantSinceMs = 0; ///< since then, this node has led the store and seen no renewal
+    bool m_isLeader = false;
     quint64 m_leaseIndex = 0;
     bool m_wasStarting = true; ///< as of the last round
     bool m_isAutonomyDefault = false;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/node/update_features.h"
 
+#include "agent/fleet/service.h"
 #include "agent/node/http_access.h"
 #include "agent/store/etcd_api/service.h"
 #include "agent/update/client/start.h"
@@ -30,8 +31,9 @@ control::Feature startUpdates(const control::FeatureContext &context, const Core
 
     auto all = std::make_unique<Updates>();
     all->settings = update::startSettings(context, boot);
-    all->server =
-        update::startUpdateServer(context, {core.config.updateListen, boot, *all->settings});
+    const auto isLeader = [&engine = core.fleet.engine()] { return engine.isLeader(); };
+    all->server = update::startUpdateServer(
+        context, {core.config.updateListen, boot, *all->settings, isLeader});
     core.etcd.setFallbackHandler([server = QPointer(all->server.get())](
                                      const http::Request &request, const http::Answer &answer) {
         return server && server->handleHttp(request, answer);

@@ -167,7 +167,8 @@ std::optional<StateDocument> readState(const QByteArray &json)
 QByteArray encode(const LeaseDocument &document)
 {
     return "{\"MachineID\":" + jsonText(document.machineId) +
-           ",\"Version\":" + QByteArray::number(document.version) + '}';
+           ",\"Version\":" + QByteArray::number(document.version) +
+           (document.leads ? ",\"Leads\":true}" : "}");
 }
 
 LeaseDocument readLease(const QByteArray &value)
@@ -175,7 +176,9 @@ LeaseDocument readLease(const QByteArray &value)
     const auto object = parsed(value);
     if (!object)
         return {QString::fromUtf8(value), 0};
-    return {field(*object, "MachineID"), object->value(QLatin1String("Version")).toInt()};
+    return {
+        field(*object, "MachineID"), object->value(QLatin1String("Version")).toInt(),
+        object->value(u"Leads").toBool()};
 }
 
 QByteArray encode(const ReasonDocument &document)

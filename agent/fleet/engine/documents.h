@@ -142,6 +142,7 @@ std::optional<StateDocument> readState(const QByteArray &json);
 struct LeaseDocument {
     QString machineId;
     int version = 1;
+    bool leads = false; ///< it does all of the leader's work, unlike fleetd and agents before 0.3
 
     bool operator==(const LeaseDocument &) const = default;
 };

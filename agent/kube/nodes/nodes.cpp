@@ -8,7 +8,7 @@
 namespace qd::kube::nodes {
 namespace {
 
-/// The holder of fleet's scheduler lease leads, unless pods are held after a restore.
+/// The cluster's leader, while it has the lease to schedule with and pods are not held.
 class FleetLeadership : public Leadership {
 public:
     FleetLeadership(const Context &context, fleet::Service &fleet)
@@ -16,6 +16,8 @@ public:
         , m_fleet(fleet)
     {
         connect(&fleet.engine(), &fleet::EngineRunner::planned, this, &FleetLeadership::update);
+        connect(
+            &fleet.engine(), &fleet::EngineRunner::leaderChanged, this, &FleetLeadership::update);
         connect(&fleet, &fleet::Service::stateChanged, this, &FleetLeadership::update);
         connect(&context.cache, &Cache::changed, this, [this](const Change &change) {
             if (change.kind() == Kind::Namespace)
@@ -32,8 +34,9 @@ private:
         if (isActive)
             m_fleet.engine().enablePods();
         const auto &lease = m_fleet.state().lease();
-        const bool leads = isActive && m_fleet.isEngineLeader() && lease &&
-                           lease->machineId == m_context.machineId && m_fleet.podHold().isEmpty();
+        const bool leads = isActive && m_fleet.engine().isLeader() && m_fleet.isEngineLeader() &&
+                           lease && lease->machineId == m_context.machineId &&
+                           m_fleet.podHold().isEmpty();
         if (std::exchange(m_isLeader, leads) != leads)
             Q_EMIT changed();
     }

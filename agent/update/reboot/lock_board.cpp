@@ -159,7 +159,8 @@ void LockBoard::refresh()
     }
     m_knownMembers = known;
     for (auto machine = known.keyBegin(); machine != known.keyEnd(); ++machine) {
-        if (!now.members.contains(*machine) && m_store.isLeader() && !m_eviction.isRunning())
+        if (!now.members.contains(*machine) && m_fleet.engine().isLeader() &&
+            !m_eviction.isRunning())
             m_eviction = evict(*machine).spawn(this, ignore);
     }
     if (!known.isEmpty())

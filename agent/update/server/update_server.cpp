@@ -73,6 +73,7 @@ private:
     control::EventSink &m_events;
     control::NodeLookup m_nodes;
     bool m_isWorker;
+    std::function<bool()> m_isLeader;
     store::StoreClient &m_store;
     QStringList m_keyDirectories;
     StoredState m_stored;
@@ -98,6 +99,7 @@ Service::Service(const control::FeatureContext &context, const ServerSettings &s
     , m_events(context.events)
     , m_nodes(context)
     , m_isWorker(context.isWorker)
+    , m_isLeader(settings.isLeader)
     , m_store(context.store)
     , m_keyDirectories(settings.boot.keyDirectories)
     , m_stored(context.store)
@@ -455,7 +457,7 @@ void Service::tick()
     if (m_isWorker)
         return;
     m_files.maintain();
-    m_upstream.maintain(m_store.isLeader());
+    m_upstream.maintain(m_isLeader());
     if (!m_maintenance.isRunning())
         m_maintenance = m_rollouts.maintain().spawn(&m_tasks, ignore);
 }

@@ -35,6 +35,7 @@ struct ServerSettings {
     QString listen;             ///< HOST:PORT of a listener for Omaha alone; empty: none
     BootRecord boot;            ///< a published release must be signed by one of its keys
     const SettingsSource &node; ///< the proxy and the rate limit for upstream servers
+    std::function<bool()> isLeader;
 };
 
 /// Also serves the methods and collections of shared/protocol/api/methods/releases.h.

@@ -22,7 +22,7 @@ private Q_SLOTS:
         FleetNode &newer = cluster[state.lease()->machineId == cluster[1].id() ? 2 : 1];
         newer.service->engine().enablePods();
         cluster.clock.advanceMs(3'000); // the old lease is still valid
-        const fleet::LeaseDocument expected{newer.id(), 2};
+        const fleet::LeaseDocument expected{newer.id(), 2, true};
         QTRY_VERIFY_WITH_TIMEOUT(state.lease() == expected, kPatientMs);
     }
 
