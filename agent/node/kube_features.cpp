@@ -27,6 +27,7 @@
 #include "agent/node/registered_features.h"
 #include "agent/operations/core/context.h"
 #include "agent/operations/core/feature.h"
+#include "agent/operations/core/leader.h"
 #include "agent/operations/trash/engine/records.h"
 #include "agent/store/etcd_api/service.h"
 #include "shared/base/log.h"
@@ -150,10 +151,13 @@ void startOperations(
     Kubernetes &all, const control::FeatureContext &agent, const CoreServices &core,
     images::ImageService &images, const metrics::Service &metrics, trash::NodeTrash &trash)
 {
+    auto runtime = std::make_unique<operations::Runtime>(all.cache, agent.clock);
+    operations::followLeader(*runtime, core.fleet.engine(), *all.leadership);
     operations::Context context{agent,        all.context,    core.config,       *all.leadership,
-                                core.fleet,   images,         all.kubelet.get(), all.streams.get(),
+                                core.fleet,   &images,        all.kubelet.get(), all.streams.get(),
                                 core.access,  all.operations, core.saveStore,    all.view,
-                                *all.kubelet, trash};
+                                *all.kubelet, trash,          *runtime};
+    all.operations.add(std::move(runtime));
     context.figures = {
         std::bind_front(&etcd::Service::metricsPage, &core.etcd),
         std::bind_front(&metrics::Service::usage, &metrics),

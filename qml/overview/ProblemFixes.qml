@@ -18,7 +18,7 @@ RequestDialog {
         [qsTr("Uncordon"), "node.cordoned node.drained", fixes.uncordon],
         [qsTr("Enable network"), "overlay.missing overlay.off", fixes.enableNetwork],
         [qsTr("Diagnose"), "node.silent overlay.unreachable overlay.link service.rules dns.down "
-         + "overlay.mtu check.node check.failed", "doctor"],
+         + "overlay.mtu check.node check.failed controller.failing", "doctor"],
         [qsTr("Open network"), "overlay.down overlay.warning overlay.firewall overlay.unencrypted",
          "overlayNode"],
         [qsTr("Open settings"), "site.checkpoint", "autonomy"],

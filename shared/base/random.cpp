@@ -1,20 +1,26 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/base/random.h"
+#include "shared/base/effect.h"
 
 #include <QRandomGenerator>
 
 namespace qd {
 
-quint64 SystemRandom::next()
+QD_EFFECT quint64 kernelRandom()
 {
     return QRandomGenerator::system()->generate64();
+}
+
+quint64 SystemRandom::next()
+{
+    return kernelRandom();
 }
 
 QByteArray SystemRandom::bytes(int count)
 {
     QByteArray out(count, Qt::Uninitialized);
     for (char &c : out)
-        c = char(QRandomGenerator::system()->generate() & 0xff);
+        c = char(kernelRandom() & 0xff);
     return out;
 }
 

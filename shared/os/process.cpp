@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/os/process.h"
 
+#include "shared/base/effect.h"
 #include "shared/os/file_descriptor.h"
 
 #include <QDeadlineTimer>
@@ -271,7 +272,8 @@ private:
 
 } // namespace
 
-Task<Output> run(Command command) // NOLINT(performance-unnecessary-value-param): a coroutine
+QD_EFFECT Task<Output>
+run(Command command) // NOLINT(performance-unnecessary-value-param): a coroutine
 {
     ChildProcess child(command);
     QD_CO_TRY(child.start());
@@ -303,7 +305,7 @@ Result<Output> runBlocking(const Command &command)
     return child.result();
 }
 
-QString findProgram(const QString &name)
+QD_EFFECT QString findProgram(const QString &name)
 {
     const QString path = QStandardPaths::findExecutable(name);
     return path.isEmpty() ? QStandardPaths::findExecutable(name, {"/usr/sbin", "/sbin"}) : path;

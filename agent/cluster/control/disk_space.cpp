@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/cluster/control/disk_space.h"
 
+#include "shared/base/effect.h"
 #include "shared/base/string_utils.h"
 
 #include <QFile>
@@ -8,7 +9,7 @@
 
 namespace qd::control {
 
-DiskSpace diskSpace(const QString &path)
+QD_EFFECT DiskSpace diskSpace(const QString &path)
 {
     struct statvfs info {};
     if (::statvfs(QFile::encodeName(path).constData(), &info) != 0)

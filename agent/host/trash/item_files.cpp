@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/host/trash/item_files.h"
 
+#include "shared/base/effect.h"
 #include "shared/os/files.h"
 #include "shared/os/process.h"
 #include "shared/os/replace_file.h"
@@ -12,7 +13,7 @@ namespace {
 
 Result<void> checkUnmounted(const QString &directory)
 {
-    const QByteArray table = readOrEmpty("/proc/self/mountinfo");
+    const QByteArray table = mountTable();
     if (table.isEmpty())
         return fail(code::io, "Cannot read /proc/self/mountinfo");
     const QString path = QFileInfo(directory).canonicalFilePath();
@@ -31,6 +32,11 @@ Result<void> renameDurably(const QString &from, const QString &to)
 }
 
 } // namespace
+
+QD_EFFECT QByteArray mountTable()
+{
+    return readOrEmpty("/proc/self/mountinfo");
+}
 
 StoredItems loadItems(const QString &stateDirectory)
 {

@@ -14,6 +14,7 @@ struct StoredItems {
     QString error;         ///< about a record that cannot be read; its directory stays
 };
 
+QByteArray mountTable();
 StoredItems loadItems(const QString &stateDirectory);
 Result<void> saveRecord(const QString &place, const Item &item);
 /// code::conflict if the directory is mounted.

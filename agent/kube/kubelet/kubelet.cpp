@@ -100,7 +100,9 @@ Kubelet::Kubelet(
             m_logTimer.schedule();
         });
     if (m_node.runtime.services()) {
-        m_reclaimer.emplace(m_node.context, *m_node.runtime.services());
+        m_reclaimer.emplace(
+            m_node.context, m_node.runtime.trash(),
+            m_node.runtime.services()->layout.stateDirectory);
         recover();
         if (QFileInfo::exists(m_logSetup.cursorFile)) {
             m_logExport.emplace(m_logSetup);

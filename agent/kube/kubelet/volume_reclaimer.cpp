@@ -24,9 +24,11 @@ trash::Item trashItemOf(const Object &volume, const QString &reason)
         .accessModes = modes};
 }
 
-VolumeReclaimer::VolumeReclaimer(const Context &context, nativeruntime::Services &services)
+VolumeReclaimer::VolumeReclaimer(
+    const Context &context, trash::NodeTrash &trash, QString stateDirectory)
     : m_context(context)
-    , m_services(services)
+    , m_trash(trash)
+    , m_stateDirectory(std::move(stateDirectory))
 {
     connect(&context.cache, &Cache::changed, this, [this](const Change &change) {
         note(change.after);
@@ -75,9 +77,9 @@ Task<> VolumeReclaimer::reclaim(Key key)
             kinds::claimsOf(pod->json).contains(claim))
             co_return fail(code::conflict, "A pod still uses the volume");
     }
-    const QString path = currentVolumePath(m_services.layout.stateDirectory, *volume);
+    const QString path = currentVolumePath(m_stateDirectory, *volume);
     const trash::Item item = trashItemOf(*volume, trash::reason::kDeleted);
-    const auto removed = co_await m_services.trash->put(path, item);
+    const auto removed = co_await m_trash.put(path, item);
     if (!removed) {
         m_context.events.record(
             *volume, "kubelet", EventType::Warning, "VolumeFailedDelete", removed.error().text());

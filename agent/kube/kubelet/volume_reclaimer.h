@@ -15,7 +15,7 @@ trash::Item trashItemOf(const Object &volume, const QString &reason);
 /// backup.
 class VolumeReclaimer : public QObject {
 public:
-    VolumeReclaimer(const Context &context, nativeruntime::Services &services);
+    VolumeReclaimer(const Context &context, trash::NodeTrash &trash, QString stateDirectory);
 
 private:
     bool isDue(const ObjectPtr &volume) const;
@@ -24,7 +24,8 @@ private:
     Task<> reclaim(Key key);
 
     Context m_context;
-    nativeruntime::Services &m_services;
+    trash::NodeTrash &m_trash;
+    QString m_stateDirectory;
     QSet<QString> m_running; ///< the names of volumes
 };
 

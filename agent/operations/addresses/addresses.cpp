@@ -2,9 +2,9 @@
 #include "agent/operations/addresses/addresses.h"
 
 #include "agent/cluster/control/node_lookup.h"
+#include "agent/fleet/service.h"
 #include "agent/operations/addresses/allocator.h"
 #include "agent/operations/addresses/holder.h"
-#include "agent/operations/core/leader.h"
 #include "agent/store/client/operations.h"
 #include "shared/async/retry.h"
 #include "shared/net/rpc/serve.h"
@@ -274,7 +274,7 @@ void Addresses::publish()
 QList<HealthProblem> Addresses::problems() const
 {
     using Severity = HealthProblem::Severity;
-    if (!operations::isLeader(m_context))
+    if (!m_context.runtime.isLeader())
         return {};
     if (!m_readable)
         return {health::failedCheck("floating addresses", m_readable.error().text())};
@@ -301,7 +301,7 @@ QList<operations::Sample> Addresses::samples() const
              "This node holds the floating address.",
              1,
              {{"address", address}}});
-    if (!operations::isLeader(m_context))
+    if (!m_context.runtime.isLeader())
         return all;
     for (const FloatingAddress &row : addressRows())
         all.append(

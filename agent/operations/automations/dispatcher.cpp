@@ -2,7 +2,7 @@
 #include "agent/operations/automations/dispatcher.h"
 
 #include "agent/cluster/control/event_sink.h"
-#include "agent/operations/core/leader.h"
+#include "agent/fleet/service.h"
 #include "shared/base/log.h"
 #include "shared/base/string_utils.h"
 #include "shared/protocol/api/methods/events.h"
@@ -47,7 +47,7 @@ void Dispatcher::dispatch()
                 sleepMs = std::min(sleepMs, dueMs > nowMs() ? dueMs - nowMs() : kFollowerDelayMs);
             continue;
         }
-        if (progress.notBeforeMs == 0 && !operations::isLeader(m_context))
+        if (progress.notBeforeMs == 0 && !m_context.runtime.isLeader())
             progress.notBeforeMs = monotonicMs + kFollowerDelayMs;
         if (progress.notBeforeMs > monotonicMs) {
             sleepMs = std::min(sleepMs, progress.notBeforeMs - monotonicMs);

@@ -2,8 +2,8 @@
 #include "agent/operations/automations/service.h"
 
 #include "agent/cluster/access/service.h"
+#include "agent/fleet/service.h"
 #include "agent/operations/automations/dispatcher.h"
-#include "agent/operations/core/leader.h"
 #include "shared/base/invalid.h"
 #include "shared/base/string_utils.h"
 #include "shared/net/rpc/serve.h"
@@ -273,7 +273,7 @@ Task<api::AutomationVerdict> Service::renew(api::AutomationLease lease)
 QList<HealthProblem> Service::problems() const
 {
     QList<HealthProblem> found;
-    if (!operations::isLeader(m_context))
+    if (!m_context.runtime.isLeader())
         return found;
     for (const auto &[name, entry] : m_ledger.entries().asKeyValueRange()) {
         if (entry.record)
@@ -287,7 +287,7 @@ QList<HealthProblem> Service::problems() const
 QList<operations::Sample> Service::samples() const
 {
     QList<operations::Sample> all;
-    for (const Automation &row : operations::isLeader(m_context) ? rows() : QList<Automation>())
+    for (const Automation &row : m_context.runtime.isLeader() ? rows() : QList<Automation>())
         all.append(
             {"quarterdeck_automation_failing",
              "Whether an automation's last run failed or was missed.",

@@ -229,7 +229,7 @@ void Site::noteNoQuorum()
             QStringLiteral("No quorum: running the last known workloads (units: %1, pods: %2)")
                 .arg(m_checkpoint.units.size())
                 .arg(m_checkpoint.pods.size()));
-        m_context.images.proceedWithoutCatalog();
+        m_context.images->proceedWithoutCatalog();
         applyCheckpoint();
         m_resuming = resumeUnits().spawn(&m_tasks, ignore);
     }

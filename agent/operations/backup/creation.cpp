@@ -27,7 +27,7 @@ Task<> commitBackup(Job job, OpenTarget *open, Manifest manifest)
     QD_CO_TRY(co_await open->repository.commit(manifest));
     open->contents.backups.append(manifest);
     const StoredRow row = StoredRow::of(manifest);
-    co_return co_await job.ledger.saveRow(row);
+    co_return co_await job.catalog.saveRow(row);
 }
 
 /// While slow hooks run, everything else is available as an interim, incomplete backup.
@@ -59,7 +59,7 @@ Task<> forgetInterim(Job job, OpenTarget *open, QString id)
     const QStringList carriers{interim->carrier};
     QD_CO_TRY(co_await open->repository.forget(carriers, false));
     open->contents.backups.removeIf([&id](const Manifest &each) { return each.id == id; });
-    co_return co_await job.ledger.saveRows(open->contents.backups);
+    co_return co_await job.catalog.saveRows(open->contents.backups);
 }
 
 /// Deletes this cluster's snapshots that no backup names, also those of interrupted backups.
@@ -76,7 +76,7 @@ Task<> expireBackups(Job job, OpenTarget *open)
     if (!open->contents.unreadable.isEmpty())
         co_return fail(code::corrupt, "a backup is unreadable: " + open->contents.unreadable);
     QSet<QString> damaged;
-    for (const StoredRow &row : job.ledger.rows()) {
+    for (const StoredRow &row : job.catalog.rows()) {
         if (!row.damage.isEmpty())
             damaged.insert(row.manifest.id);
     }
@@ -88,7 +88,7 @@ Task<> expireBackups(Job job, OpenTarget *open)
     // The manifests go first, so that no backup is ever listed without its data.
     QD_CO_TRY(co_await open->repository.forget(plan.carriers, false));
     QD_CO_TRY_ASSIGN(left, co_await open->repository.list());
-    QD_CO_TRY(co_await job.ledger.saveRows(left->backups));
+    QD_CO_TRY(co_await job.catalog.saveRows(left->backups));
     // restic succeeds although a deletion fails.
     if (left->backups.size() + plan.carriers.size() != open->contents.backups.size())
         co_return fail(code::conflict, "the target refused a deletion, or was changed meanwhile");
@@ -137,7 +137,7 @@ Task<Backup> takeBackup(Job job, qint64 startMs, std::optional<Manifest> *writte
 Task<Backup> createBackup(Job job)
 {
     const qint64 startMs = job.context.kubernetes.nowMs();
-    auto begin = job.ledger.edit([startMs](State &state) {
+    auto begin = job.catalog.edit([startMs](State &state) {
         state.attemptMs = startMs;
         state.isUnfinished = true;
         return state.target.isEmpty() ? fail(backupsOff()) : Result<void>();
@@ -148,7 +148,7 @@ Task<Backup> createBackup(Job job)
     job.record("created", backup.value_or(Backup()).id, backup.map([](const Backup &row) {
         return "Created the backup " + row.id;
     }));
-    auto end = job.ledger.edit([&](State &state) {
+    auto end = job.catalog.edit([&](State &state) {
         state.isUnfinished = false;
         state.error = backup ? QString() : backup.error().text();
         if (written && written->missing.isEmpty())

@@ -12,6 +12,7 @@
 #include "agent/operations/backup/tree_copy.h"
 #include "agent/operations/backup/tree_survey.h"
 #include "agent/operations/volumes/assignment.h"
+#include "shared/base/effect.h"
 #include "shared/base/log.h"
 
 #include <QDir>
@@ -198,7 +199,7 @@ saveDirectory(operations::Context context, VolumeToSave source, Repository::Sour
     co_return saved;
 }
 
-Task<Outcomes> saveInstant(operations::Context context, QList<VolumeToSave> sources)
+QD_EFFECT Task<Outcomes> saveInstant(operations::Context context, QList<VolumeToSave> sources)
 {
     if (sources.isEmpty())
         co_return Outcomes();

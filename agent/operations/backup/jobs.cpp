@@ -25,7 +25,7 @@ Task<> probeNodes(Job job, Repository repository)
         QD_CO_TRY_ASSIGN(digest, co_await repositoryDigest(repository.location().target));
         probe = {repository.location().target, *digest};
     }
-    QD_CO_TRY_ASSIGN(state, job.ledger.state());
+    QD_CO_TRY_ASSIGN(state, job.catalog.state());
     QStringList needed = control::votingPeersOf(control::NodeLookup(job.context.agent));
     for (const kube::ObjectPtr &volume : chosenVolumes(job.objects(), state->volumes))
         needed.append(machineOf(*volume));
@@ -74,14 +74,14 @@ void Job::record(const char *kind, const QString &subject, const Result<QString>
 
 Task<OpenTarget> openTarget(Job job)
 {
-    QD_CO_TRY_ASSIGN(target, co_await job.ledger.target());
+    QD_CO_TRY_ASSIGN(target, co_await job.catalog.target());
     const Repository repository = job.repositoryAt(*target);
     const auto contents = co_await repository.list();
     if (!contents)
         co_return fail(contents.error().during("Cannot open " + target->target));
-    QD_CO_TRY(co_await job.ledger.saveRows(contents->backups));
+    QD_CO_TRY(co_await job.catalog.saveRows(contents->backups));
     QD_CO_TRY(co_await job.context.kubernetes.cache.sync());
-    QD_CO_TRY_ASSIGN(state, job.ledger.state());
+    QD_CO_TRY_ASSIGN(state, job.catalog.state());
     co_return OpenTarget{repository, *contents, *state};
 }
 
@@ -91,7 +91,7 @@ Task<QSet<QString>> protectedVolumes(Job job, QList<Manifest> backups)
     for (const auto &entry : job.objects().all(kube::kinds::kVolume))
         existing.insert(entry.first.name);
     QSet<QString> kept;
-    auto note = job.ledger.edit([&](State &state) {
+    auto note = job.catalog.edit([&](State &state) {
         kept = noteDeletedVolumes(state, backups, existing);
         return Result<void>();
     });
@@ -112,16 +112,16 @@ Task<Backup> changeTarget(Job job, api::BackupTarget target)
     const auto probed = co_await probeNodes(job, repository);
     if (!probed)
         co_return fail(probed.error().during(what));
-    auto change = job.ledger.edit([&target](State &state) {
+    auto change = job.catalog.edit([&target](State &state) {
         if (std::exchange(state.target, target.target) != target.target)
             state.verifyError.clear();
         if (state.series.isEmpty())
             state.series = randomHex(8);
         return Result<void>();
     });
-    QD_CO_TRY(co_await job.ledger.saveTarget(target));
+    QD_CO_TRY(co_await job.catalog.saveTarget(target));
     QD_CO_TRY(co_await change);
-    QD_CO_TRY(co_await job.ledger.saveRows(contents->backups));
+    QD_CO_TRY(co_await job.catalog.saveRows(contents->backups));
     job.record("target", target.target, "Backups go to " + target.target);
     co_return Backup();
 }
@@ -147,9 +147,9 @@ Task<Backup> verifyBackup(Job job, QString id)
     else if (read.error().code == code::corrupt || read.error().code == code::notFound)
         row.damage = read.error().text();
     if (read || !row.damage.isEmpty())
-        QD_CO_TRY(co_await job.ledger.saveRow(row));
+        QD_CO_TRY(co_await job.catalog.saveRow(row));
     // Later backups may share the damaged data, so only a verification of the newest clears it.
-    auto note = job.ledger.edit([&](State &state) {
+    auto note = job.catalog.edit([&](State &state) {
         if (!outcome || manifest->id == newest)
             state.verifyError = outcome ? QString() : outcome.error().text();
         return Result<void>();

@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/operations/backup/ledger.h"
+#include "agent/operations/backup/catalog.h"
 #include "agent/operations/backup/node_steps.h"
 #include "agent/operations/backup/repository.h"
 
-/// The long operations, on a voter. Run each through Ledger::exclusively().
+/// The long operations, on a voter. Run each through Catalog::exclusively().
 namespace qd::backup {
 
 /// What a job uses. The objects outlive it.
 struct Job {
     const operations::Context &context;
-    Ledger &ledger;
+    Catalog &catalog;
     NodeSteps &steps;
     std::function<void(const QString &)> report;
     std::function<void(const api::BackupRestoredObjects &)> summarize = {}; ///< may be empty

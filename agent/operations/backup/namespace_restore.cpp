@@ -163,13 +163,13 @@ Task<Backup> restoreNamespace(Job job, api::BackupRestoreNamespace request)
     }
     QD_CO_TRY_ASSIGN(prepared, co_await prepareRestore(job, &*open, scope, request.id));
     request.id = prepared->manifest.id;
-    auto begin = job.ledger.edit([&request](State &state) {
+    auto begin = job.catalog.edit([&request](State &state) {
         state.namespaceRestore = request;
         return Result<void>();
     });
     QD_CO_TRY(co_await begin);
     const auto restored = co_await runRestore(job, &*open, *prepared, request.node);
-    const auto ended = co_await job.ledger.endNamespaceRestore(QString());
+    const auto ended = co_await job.catalog.endNamespaceRestore(QString());
     QD_CO_TRY(restored);
     QD_CO_TRY(ended);
     co_return restored;
@@ -177,8 +177,8 @@ Task<Backup> restoreNamespace(Job job, api::BackupRestoreNamespace request)
 
 Task<Backup> resumeNamespaceRestore(Job job, bool isLastAttempt)
 {
-    QD_CO_TRY(co_await job.ledger.sync());
-    QD_CO_TRY_ASSIGN(state, job.ledger.state());
+    QD_CO_TRY(co_await job.catalog.sync());
+    QD_CO_TRY_ASSIGN(state, job.catalog.state());
     const auto request = state->namespaceRestore;
     if (!request)
         co_return Backup();
@@ -187,7 +187,7 @@ Task<Backup> resumeNamespaceRestore(Job job, bool isLastAttempt)
         restored ? QString()
                  : restored.error().during("Gave up the restore of " + request->name).text();
     if (restored || isLastAttempt)
-        QD_CO_TRY(co_await job.ledger.endNamespaceRestore(error));
+        QD_CO_TRY(co_await job.catalog.endNamespaceRestore(error));
     co_return restored;
 }
 

@@ -2,18 +2,13 @@
 #include "agent/operations/backup/service.h"
 
 #include "agent/cluster/control/progress_stream.h"
-#include "agent/kube/core/leader_loop.h"
 #include "agent/operations/backup/cluster_files.h"
 #include "agent/operations/backup/creation.h"
 #include "agent/operations/backup/engine/policy.h"
 #include "agent/operations/backup/engine/volume_choice.h"
 #include "agent/operations/backup/namespace_restore.h"
 #include "agent/operations/backup/volume_restore.h"
-#include "agent/operations/core/leader.h"
-#include "agent/operations/volumes/assignment.h"
-#include "shared/async/retry.h"
 #include "shared/base/log.h"
-#include "shared/base/single_shot_timer.h"
 #include "shared/net/rpc/serve.h"
 #include "shared/os/text_file.h"
 #include "shared/protocol/api/backup_target.h"
@@ -27,6 +22,7 @@ namespace {
 constexpr qint64 kMinTickMs = 2'000;
 constexpr qint64 kMaxTickMs = 60'000; ///< also notices a change of the wall clock
 constexpr std::chrono::seconds kRestoreRetry{30};
+constexpr std::chrono::seconds kBackupRetry{2}; ///< of an attempt that could not be recorded
 constexpr int kMaxResumptions = 20;
 
 struct WorkerService final : operations::Feature {
@@ -46,7 +42,6 @@ public:
     QList<operations::Sample> samples() const override;
 
 private:
-    void serveMethods();
     void stream(
         const rpc::CallPtr &call, const QString &activity, const char *done,
         const std::function<Task<Backup>(Job)> &make);
@@ -54,11 +49,13 @@ private:
     Task<BackupStatus> statusAfter(Task<> change);
     BackupStatus status() const;
     QList<Backup> backups() const;
-    void refresh();
+    void publish(operations::Step &step);
+    void planRestores(operations::Step &step);
+    void planSchedule(operations::Step &step);
     Task<> adoptRestoredTarget();
-    Task<> runWhatIsDue();
-    Task<> continueRestore(State state);
-    Task<> resumeNamespace();
+    Task<> startIfIdle(Task<Backup> job);
+    Task<Backup> restoreAwaited();
+    Task<Backup> resumeNamespace();
     qint64 nowMs() const { return m_context.kubernetes.nowMs(); }
 
     operations::Context m_context;
@@ -66,20 +63,32 @@ private:
     NodeSteps m_steps{m_context};
     rpc::Collection<Backup> m_backups{&Backup::id};
     rpc::Collection<BackupStatus> m_status{&BackupStatus::id};
-    SingleShotTimer m_tick{[this] { refresh(); }};
-    Ledger m_ledger{m_context.agent.store, [this] { m_tick.start(0); }};
-    Job m_job{m_context, m_ledger, m_steps, [](const QString &) {}};
-    QDeadlineTimer m_nextRestore;
-    QDeadlineTimer m_nextResumption;
+    bool m_isAdopting = QFile::exists(m_targetFile);
+    Catalog m_catalog{m_context.agent.store};
+    Job m_job{m_context, m_catalog, m_steps, [](const QString &) {}};
     int m_resumptions = 0;
-    kube::LeaderLoop m_reassignments{
-        m_context.kubernetes.cache, m_context.leadership,
-        [](const kube::Change &change) {
-            return change.kind() == kube::kinds::kVolume && volumes::hasStalePods(change.object());
-        },
-        [this] { return volumes::finishReassignments(m_context.kubernetes); }};
     TaskHandle m_background;
     QObject m_tasks;
+    operations::Controller m_publisher{
+        m_context.runtime,
+        {.name = "backup status",
+         .scope = operations::Scope::EveryNode,
+         .records = m_catalog.records(),
+         .step = std::bind_front(&Service::publish, this)}};
+    operations::Controller m_restores{
+        m_context.runtime,
+        {.name = "restores",
+         .records = m_catalog.records(),
+         .kinds = {kube::kinds::kVolume},
+         .backoff = {kRestoreRetry, kRestoreRetry},
+         .step = std::bind_front(&Service::planRestores, this)}};
+    operations::Controller m_schedule{
+        m_context.runtime,
+        {.name = "scheduled backups",
+         .records = m_catalog.records(),
+         .backoff = {kBackupRetry, kBackupRetry},
+         .reportsFailures = false,
+         .step = std::bind_front(&Service::planSchedule, this)}};
 };
 
 /// Empty if the last backup and verification succeeded.
@@ -99,23 +108,14 @@ QString failureOf(const Result<State> &state, bool isRunning)
 Service::Service(const operations::Context &context)
     : m_context(context)
 {
-    serveMethods();
-    connect(&context.leadership, &kube::Leadership::changed, &m_tick, [this] { m_tick.start(0); });
-    if (QFile::exists(m_targetFile))
-        m_background = retry(std::chrono::seconds(1), &Service::adoptRestoredTarget, this)
-                           .spawn(&m_tasks, ignore);
-}
-
-void Service::serveMethods()
-{
     rpc::Methods &methods = m_context.agent.methods;
     rpc::serve(methods, api::kBackups, m_backups);
     rpc::serve(methods, api::kBackupStatus, m_status);
     rpc::serve(methods, api::kBackupGetStatus, [this](const auto &call) {
-        statusAfter(m_ledger.sync()).spawn(&m_tasks, call);
+        statusAfter(m_catalog.sync()).spawn(&m_tasks, call);
     });
     rpc::serve(methods, api::kBackupList, [this](const auto &call) {
-        m_ledger.sync().spawn(&m_tasks, [this, call](const Result<void> &synced) {
+        m_catalog.sync().spawn(&m_tasks, [this, call](const Result<void> &synced) {
             call.reply(synced.map([this] { return api::Items<Backup>{backups()}; }));
         });
     });
@@ -123,7 +123,7 @@ void Service::serveMethods()
         const auto change = [request = call.request(), now = nowMs()](State &state) {
             return state.target.isEmpty() ? fail(backupsOff()) : applyChange(state, request, now);
         };
-        statusAfter(m_ledger.edit(change)).spawn(&m_tasks, call);
+        statusAfter(m_catalog.edit(change)).spawn(&m_tasks, call);
     });
     rpc::serve(methods, api::kBackupSetTarget, [this](const auto &call) {
         if (const auto checked = api::checkBackupTarget(call.request()); !checked)
@@ -134,10 +134,10 @@ void Service::serveMethods()
             });
     });
     rpc::serve(methods, api::kBackupDisable, [this](const auto &call) {
-        m_ledger.disable().spawn(&m_tasks, call);
+        m_catalog.disable().spawn(&m_tasks, call);
     });
     rpc::serve(methods, api::kBackupCancel, [this](const auto &call) {
-        m_ledger.cancel().spawn(&m_tasks, call);
+        m_catalog.cancel().spawn(&m_tasks, call);
     });
     rpc::serve(methods, api::kBackupCreate, [this](const auto &call) {
         stream(call.raw(), "backup", "Created", createBackup);
@@ -190,20 +190,20 @@ void Service::stream(
 
 Task<Backup> Service::exclusively(const QString &activity, Task<Backup> job)
 {
-    return m_ledger.exclusively(activity + " on " + m_context.agent.nodeName, std::move(job));
+    return m_catalog.exclusively(activity + " on " + m_context.agent.nodeName, std::move(job));
 }
 
 Task<BackupStatus> Service::statusAfter(Task<> change)
 {
     QD_CO_TRY(co_await change);
-    QD_CO_TRY(co_await m_ledger.sync());
-    QD_CO_TRY(m_ledger.state());
+    QD_CO_TRY(co_await m_catalog.sync());
+    QD_CO_TRY(m_catalog.state());
     co_return status();
 }
 
 BackupStatus Service::status() const
 {
-    const State state = m_ledger.state().value_or(State());
+    const State state = m_catalog.state().value_or(State());
     BackupStatus row{
         .id = "backup",
         .target = state.target,
@@ -215,8 +215,8 @@ BackupStatus Service::status() const
         .keepMonthly = state.keep.monthly,
         .nextRun = dateOf(nextRunMs(state, nowMs())),
         .lastSuccess = dateOf(state.successMs),
-        .activity = m_ledger.activity()};
-    row.error = failureOf(m_ledger.state(), !row.activity.isEmpty());
+        .activity = m_catalog.activity()};
+    row.error = failureOf(m_catalog.state(), !row.activity.isEmpty());
     for (const AwaitedVolume &each : awaitedVolumes(m_job, state)) {
         row.pendingVolumes.append(claimNameOf(*each.volume));
         if (!state.restoreError.isEmpty())
@@ -230,31 +230,47 @@ BackupStatus Service::status() const
 QList<Backup> Service::backups() const
 {
     QList<Backup> all;
-    for (const StoredRow &row : m_ledger.rows())
+    for (const StoredRow &row : m_catalog.rows())
         all.append(row.toBackup());
     std::ranges::stable_sort(all, {}, &Backup::sequence);
     return all;
 }
 
-void Service::refresh()
+void Service::publish(operations::Step &step)
 {
     m_backups.assign(backups());
     m_status.set(status());
-    const State state = m_ledger.state().value_or(State());
+    if (m_isAdopting)
+        step.act("restored target", adoptRestoredTarget(), operations::Step::kForever);
+    const State state = m_catalog.state().value_or(State());
     if (!state.namespaceRestore)
         m_resumptions = 0;
-    const bool isRestoring = !state.pending.isEmpty() || state.namespaceRestore;
-    const qint64 next = isRestoring ? nowMs() : nextRunMs(state, nowMs());
-    if (next == 0)
+    if (!state.pending.isEmpty()) // the status says what each volume waits for
+        step.repeatIn(kMinTickMs);
+}
+
+void Service::planRestores(operations::Step &step)
+{
+    const State state = m_catalog.state().value_or(State());
+    if (!state.pending.isEmpty())
+        step.act("volumes", startIfIdle(restoreAwaited()), operations::Step::kForever);
+    if (state.namespaceRestore)
+        step.act("namespace", startIfIdle(resumeNamespace()), operations::Step::kForever);
+    if (!state.pending.isEmpty() || state.namespaceRestore)
+        step.repeatIn(kMinTickMs);
+}
+
+void Service::planSchedule(operations::Step &step)
+{
+    const State state = m_catalog.state().value_or(State());
+    const qint64 nextMs = nextRunMs(state, step.wallMs);
+    if (nextMs == 0 || state.namespaceRestore) // a backup now would have half of the namespace
         return;
-    m_tick.start(int(std::clamp(next - nowMs(), kMinTickMs, kMaxTickMs)));
-    if (next > nowMs() || !operations::isLeader(m_context) || m_background.isRunning() ||
-        !m_ledger.activity().isEmpty())
-        return;
-    m_background = runWhatIsDue().spawn(&m_tasks, [](const Result<void> &result) {
-        if (!result)
-            qCWarning(lcNode).noquote() << "backup:" << result.error().text();
-    });
+    if (nextMs <= step.wallMs)
+        step.act(
+            {}, startIfIdle(exclusively("backup", createBackup(m_job))),
+            operations::Step::kForever);
+    step.repeatIn(std::clamp(nextMs - step.wallMs, kMinTickMs, kMaxTickMs));
 }
 
 /// Only the agent can store it encrypted.
@@ -262,71 +278,60 @@ Task<> Service::adoptRestoredTarget()
 {
     QD_CO_TRY_ASSIGN(bytes, readFileBytes(m_targetFile, kMaxConfigFileBytes));
     QD_CO_TRY_ASSIGN(target, decode<api::BackupTarget>(*bytes));
-    QD_CO_TRY(co_await m_ledger.saveTarget(*target));
+    QD_CO_TRY(co_await m_catalog.saveTarget(*target));
     if (!QFile::remove(m_targetFile))
         qCWarning(lcNode).noquote() << "backup: cannot remove" << m_targetFile;
     const auto open = co_await openTarget(m_job);
     m_job.record("restored", target->target, open.map([](const OpenTarget &opened) {
         return "Restored the cluster from " + opened.state.restoredFrom;
     }));
+    m_isAdopting = false;
     co_return {};
 }
 
-Task<> Service::runWhatIsDue()
+/// The job has a lock of its own, so it need not end with the leader's term.
+Task<> Service::startIfIdle(Task<Backup> job)
 {
-    QD_CO_TRY(co_await m_ledger.sync());
-    QD_CO_TRY_ASSIGN(state, m_ledger.state());
-    if (!state->pending.isEmpty() && m_nextRestore.hasExpired())
-        QD_CO_TRY(co_await continueRestore(*state));
-    if (state->namespaceRestore) // a backup now would have half of the namespace
-        co_return co_await resumeNamespace();
-    const qint64 next = nextRunMs(*state, nowMs());
-    if (next == 0 || next > nowMs())
+    if (m_isAdopting || m_background.isRunning() || !m_catalog.activity().isEmpty())
         co_return {};
-    const auto created = co_await exclusively("backup", createBackup(m_job));
-    if (!created) // the attempt itself may not have been recorded
-        co_await sleepFor(std::chrono::milliseconds(kMinTickMs));
-    co_return created.map([](const Backup &) {});
+    auto running = fromCallback<Backup>(
+        [&](const auto &done) { m_background = std::move(job).spawn(&m_tasks, done); });
+    QD_CO_TRY(co_await running);
+    co_return {};
 }
 
-// NOLINTNEXTLINE(performance-unnecessary-value-param): a coroutine
-Task<> Service::continueRestore(State state)
+Task<Backup> Service::restoreAwaited()
 {
-    QD_CO_TRY(co_await m_context.kubernetes.cache.sync());
-    const auto awaited = awaitedVolumes(m_job, state);
+    QD_CO_TRY_ASSIGN(state, m_catalog.state());
+    const auto awaited = awaitedVolumes(m_job, *state);
     Result<Backup> restored;
     if (std::ranges::any_of(
             awaited, [](const AwaitedVolume &each) { return each.destination.has_value(); }))
         restored = co_await exclusively("restore", restoreAwaitedVolumes(m_job));
-    if (!restored)
-        m_nextRestore.setRemainingTime(kRestoreRetry);
-    auto note = m_ledger.edit([&](State &stored) {
+    else if (!awaited.empty() && state->restoreError.isEmpty())
+        co_return restored;
+    auto note = m_catalog.edit([&](State &stored) {
         stored.restoreError = restored ? QString() : restored.error().text();
         if (awaited.empty())
             stored.pending.clear();
         return Result<void>();
     });
-    co_return co_await note;
+    QD_CO_TRY(co_await note);
+    co_return restored;
 }
 
-Task<> Service::resumeNamespace()
+Task<Backup> Service::resumeNamespace()
 {
-    if (!m_nextResumption.hasExpired())
-        co_return {};
     const bool isLastAttempt = ++m_resumptions >= kMaxResumptions;
-    const auto resumed =
-        co_await exclusively("restore", resumeNamespaceRestore(m_job, isLastAttempt));
-    if (!resumed)
-        m_nextResumption.setRemainingTime(kRestoreRetry);
-    co_return resumed.map([](const Backup &) {});
+    co_return co_await exclusively("restore", resumeNamespaceRestore(m_job, isLastAttempt));
 }
 
 QList<HealthProblem> Service::problems() const
 {
-    if (!operations::isLeader(m_context))
+    if (!m_context.runtime.isLeader())
         return {};
-    const auto state = m_ledger.state();
-    const bool isRunning = !m_ledger.activity().isEmpty();
+    const auto state = m_catalog.state();
+    const bool isRunning = !m_catalog.activity().isEmpty();
     const health::Subject subject{"backup", "backup"};
     QList<HealthProblem> found;
     if (const QString failure = failureOf(state, isRunning); !failure.isEmpty())
@@ -343,10 +348,10 @@ QList<HealthProblem> Service::problems() const
 
 QList<operations::Sample> Service::samples() const
 {
-    const auto state = m_ledger.state();
-    if (!operations::isLeader(m_context) || !state || state->target.isEmpty())
+    const auto state = m_catalog.state();
+    if (!m_context.runtime.isLeader() || !state || state->target.isEmpty())
         return {};
-    const bool isRunning = !m_ledger.activity().isEmpty();
+    const bool isRunning = !m_catalog.activity().isEmpty();
     return {
         {"quarterdeck_backup_last_success_timestamp_seconds",
          "The start of the last complete backup; 0 if there is none.",

@@ -126,7 +126,7 @@ Result<Backup> finishRestore(
         outcome = fail(restored.error().during("Cannot restore" + what));
     job.record("restored", subject, outcome);
     QD_TRY(outcome);
-    return job.ledger.rows().value(manifest.id, StoredRow::of(manifest)).toBackup();
+    return job.catalog.rows().value(manifest.id, StoredRow::of(manifest)).toBackup();
 }
 
 Task<Backup> restoreVolume(Job job, api::BackupRestore request)

@@ -2,11 +2,11 @@
 #include "agent/operations/certificates/manager.h"
 
 #include "agent/cluster/control/event_sink.h"
+#include "agent/fleet/service.h"
 #include "agent/kube/core/leadership.h"
 #include "agent/operations/certificates/engine/records.h"
 #include "agent/operations/certificates/lego.h"
 #include "agent/operations/core/keys.h"
-#include "agent/operations/core/leader.h"
 #include "agent/store/client/operations.h"
 #include "shared/async/file_worker.h"
 #include "shared/base/invalid.h"
@@ -318,7 +318,7 @@ QList<HealthProblem> Manager::problems() const
     using State = TlsCertificate::State;
     using Severity = HealthProblem::Severity;
     QList<HealthProblem> found;
-    if (!operations::isLeader(m_context))
+    if (!m_context.runtime.isLeader())
         return found;
     if (!m_issuerRead)
         found << health::failedCheck("certificates", m_issuerRead.error().text());

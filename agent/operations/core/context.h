@@ -3,6 +3,7 @@
 
 #include "agent/cluster/control/feature.h"
 #include "agent/kube/core/context.h"
+#include "agent/operations/core/controller.h"
 #include "agent/store/replica/store_image.h"
 
 namespace qd {
@@ -35,8 +36,6 @@ class NodeTrash;
 
 namespace qd::operations {
 
-class Features;
-
 /// What the layer above this group measures.
 struct NodeFigures {
     std::function<QByteArray()> storeMetrics; ///< a voter's /metrics
@@ -51,15 +50,16 @@ struct Context {
     const node::Config &config;
     kube::Leadership &leadership; ///< a worker never leads
     fleet::Service &fleet;
-    images::ImageService &images;
-    kube::LocalPods *pods;    ///< null if this node cannot run containers
-    kube::PodAccess *streams; ///< likewise
-    access::Service *access;  ///< null on a worker
+    images::ImageService *images; ///< null in the simulator
+    kube::LocalPods *pods;        ///< null if this node cannot run containers
+    kube::PodAccess *streams;     ///< likewise
+    access::Service *access;      ///< null on a worker
     const Features &features;
     std::function<store::StoreImage()> saveStore; ///< secrets stay encrypted; empty on a worker
     kube::NodeView &view;
     kube::kubelet::NodePods &kubelet;
     trash::NodeTrash &trash;
+    Runtime &runtime;
     NodeFigures figures = {};
 };
 

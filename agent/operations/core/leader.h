@@ -1,18 +1,13 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/fleet/service.h"
+#include "agent/fleet/engine_runner.h"
 #include "agent/kube/core/leadership.h"
-#include "agent/operations/core/context.h"
+#include "agent/operations/core/controller.h"
 
 namespace qd::operations {
 
-/// Whether this node acts and reports for the whole cluster. Context::leadership alone has no
-/// leader in a cluster that has never used Kubernetes.
-inline bool isLeader(const Context &context)
-{
-    return context.kubernetes.cache.isActive() ? context.leadership.isLeader()
-                                               : context.fleet.isEngineLeader();
-}
+/// Gives the runtime the scope that this node has, from now on.
+void followLeader(Runtime &runtime, fleet::EngineRunner &engine, kube::Leadership &pods);
 
 } // namespace qd::operations

@@ -6,7 +6,6 @@
 #include "agent/kube/core/leadership.h"
 #include "agent/kube/kinds/definition.h"
 #include "agent/kube/kinds/ingress.h"
-#include "agent/operations/core/leader.h"
 #include "agent/store/client/operations.h"
 #include "shared/formats/kube/status.h"
 #include "shared/net/rpc/serve.h"
@@ -346,7 +345,7 @@ QList<HealthProblem> Controller::problems() const
 {
     using Severity = HealthProblem::Severity;
     QList<HealthProblem> found;
-    if (!operations::isLeader(m_context))
+    if (!m_context.runtime.isLeader())
         return found;
     const health::Subject all{"ingress", "all nodes"};
     const auto hasTable = [this](const QString &node) {

@@ -141,7 +141,7 @@ Task<QByteArray> Exporter::scrape()
     add(api::kNodeOverlay, api::kNodeUpdate);
     if (!m_context.agent.isWorker)
         add(api::kQuorum);
-    if (m_context.fleet.isEngineLeader())
+    if (m_context.runtime.isLeader())
         add(api::kNodes, api::kUnits, api::kPodGroups, api::kUpdateGroups, api::kAccess);
     Samples all = nodeSamples(m_context);
     for (const Task<Samples> &collector : collectors) {

@@ -1,39 +1,47 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/cluster/control/feature.h"
+#include "agent/cluster/control/interfaces.h"
+#include "agent/operations/core/records.h"
 #include "agent/operations/trash/engine/entries.h"
-#include "agent/store/client/key_mirror.h"
 
 namespace qd::trash {
 
-/// A voter's mirror of the trash, without the objects' bodies.
-class Catalog : public QObject {
-    Q_OBJECT
-public:
-    explicit Catalog(const control::FeatureContext &agent);
+/// The records of the trash on a voter, without the objects' bodies.
+struct Catalog {
+    store::StoreClient &store;
+    const control::Membership &membership;
+    operations::Records<Deleted> objects{
+        store, kObjectRoot, [](const store::Node &node) { return decodeDeleted(node.value); }};
+    operations::Records<NodeItem> items{
+        store, itemDirectory("*"), [](const store::Node &node) -> Result<NodeItem> {
+            QD_TRY_ASSIGN(item, decodeItem(node.value));
+            return NodeItem{node.key.section(u'/', -3, -3), *item};
+        }};
+    operations::Records<Restore> restores{store, kRestoreRoot, kFormat};
 
-    /// Fails until the store has been listed.
-    Result<void> checkReady() const;
+    QList<const operations::RecordMirror *> all() const { return {&objects, &items, &restores}; }
+
     /// Without the items of nodes that have left the cluster.
-    Contents contents() const;
-    const QMap<QString, StoredRestore> &restores() const { return m_contents.restores; }
-    bool hasObject(const QString &uid) const { return m_contents.objects.contains(uid); }
-    NodeNames nodeNames() const;
-    /// Why a record cannot be read; usually empty.
-    QString error() const { return m_errors.isEmpty() ? QString() : m_errors.first(); }
+    Contents contents() const
+    {
+        Contents current{objects.all(), items.all(), restores.all()};
+        current.items.removeIf(
+            [nodes = nodeNames()](const QMap<QString, NodeItem>::iterator &each) {
+                return !nodes.contains(each->machineId);
+            });
+        return current;
+    }
 
-Q_SIGNALS:
-    void changed();
-
-private:
-    Result<void> put(const store::Node &node);
-    void remove(const QString &key);
-
-    const control::Membership &m_membership;
-    Contents m_contents;
-    QMap<QString, QString> m_errors; ///< by key
-    std::deque<store::KeyMirror> m_mirrors;
+    NodeNames nodeNames() const
+    {
+        NodeNames names;
+        if (!items.all().isEmpty() || !restores.all().isEmpty()) {
+            for (const control::Member &member : membership.members())
+                names.insert(member.nodeId, member.name);
+        }
+        return names;
+    }
 };
 
 } // namespace qd::trash

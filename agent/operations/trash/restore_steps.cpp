@@ -227,7 +227,7 @@ struct RestoreRun {
         case Restore::Objects:
             return restoreObjects();
         default:
-            return deleteKeys(&context.agent.store, kObjectRoot, restore.objects);
+            return forgetObjects(&catalog, restore.objects);
         }
     }
 };
@@ -236,12 +236,9 @@ struct RestoreRun {
 
 Task<> advanceRestore(operations::Context context, const Catalog *catalog, QString id)
 {
-    QD_CO_TRY(co_await context.kubernetes.cache.sync());
-    // The mirror may not have this voter's last write yet.
-    QD_CO_TRY_ASSIGN(
-        stored, co_await store::quorumGet(context.agent.store, kRestoreRoot + u'/' + id));
-    QD_CO_TRY_ASSIGN(before, kFormat.decode<Restore>(stored->node.value));
-    if (!before->isRunning())
+    const quint64 index = catalog->restores.indexOf(id);
+    QD_CO_TRY_ASSIGN(before, catalog->restores.get(id));
+    if (index == 0 || !before->isRunning())
         co_return {};
     RestoreRun run{context, *catalog, *before};
     const auto performed = co_await run.perform();
@@ -254,7 +251,8 @@ Task<> advanceRestore(operations::Context context, const Catalog *catalog, QStri
         after.step = Restore::Failed;
     else if (after.message == before->message)
         co_return {};
-    QD_CO_TRY(co_await saveRestore(&context.agent.store, id, after, stored->node.modifiedIndex));
+    const qint64 ttl = after.step == Restore::Done ? kOutcomeSeconds : kRetentionSeconds;
+    QD_CO_TRY(co_await catalog->restores.put(id, after, index, ttl));
     if (after.step == Restore::Done)
         context.agent.events.record(
             {.kind = "trash.restored",
@@ -263,23 +261,10 @@ Task<> advanceRestore(operations::Context context, const Catalog *catalog, QStri
     co_return {};
 }
 
-Task<quint64> saveRestore(store::StoreClient *store, QString id, Restore restore, quint64 index)
+Task<> forgetObjects(const Catalog *catalog, QStringList uids)
 {
-    const qint64 ttl = restore.step == Restore::Done ? kOutcomeSeconds : kRetentionSeconds;
-    const auto request = store::ifUnchanged(
-        store::putRequest(kRestoreRoot + u'/' + id, kFormat.encode(restore), ttl), index);
-    QD_CO_TRY_ASSIGN(written, co_await store::write(*store, request));
-    co_return written->node.modifiedIndex;
-}
-
-Task<> deleteKeys(store::StoreClient *store, QString directory, QStringList names)
-{
-    for (const QString &name : std::as_const(names)) {
-        const auto request = store::deleteRequest(directory + u'/' + name);
-        const auto deleted = co_await store::write(*store, request);
-        if (!isOkOrKeyNotFound(deleted))
-            co_return fail(deleted.error());
-    }
+    for (const QString &uid : std::as_const(uids))
+        QD_CO_TRY(co_await catalog->objects.remove(uid));
     co_return {};
 }
 // NOLINTEND(performance-unnecessary-value-param)

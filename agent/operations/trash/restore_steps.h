@@ -10,9 +10,6 @@ namespace qd::trash {
 /// or has failed. Any voter can repeat a step that another has begun.
 Task<> advanceRestore(operations::Context context, const Catalog *catalog, QString id);
 
-/// Stores a restore if its key still has the index that it was read at. Returns the new index.
-Task<quint64> saveRestore(store::StoreClient *store, QString id, Restore restore, quint64 index);
-/// Deletes keys, unless they are gone already.
-Task<> deleteKeys(store::StoreClient *store, QString directory, QStringList names);
+Task<> forgetObjects(const Catalog *catalog, QStringList uids);
 
 } // namespace qd::trash

@@ -8,10 +8,8 @@
 #include "agent/host/trash/node_trash.h"
 #include "agent/operations/trash/restore_steps.h"
 #include "agent/operations/volumes/assignment.h"
-#include "agent/store/client/operations.h"
 #include "shared/async/async.h"
 #include "shared/base/invalid.h"
-#include "shared/base/single_shot_timer.h"
 #include "shared/net/rpc/serve.h"
 #include "shared/protocol/api/methods/trash.h"
 #include "shared/protocol/health/problems.h"
@@ -24,6 +22,7 @@ namespace {
 
 constexpr int kRefreshMs = 200;
 constexpr int kRetryMs = 1'000;
+constexpr qint64 kStepDeadlineMs = 1'800'000;
 /// How long a call waits for its restore, which continues afterwards.
 constexpr std::chrono::minutes kMaxRestoreWait{5};
 /// Keeps a reply within one frame.
@@ -88,13 +87,12 @@ private:
     }
 };
 
-/// What a voter adds: the operators' methods, and on the store's leader, restores and the limits.
+/// What a voter adds: the operators' methods, and on the leader, restores and the limits.
 class VoterService : public NodeService {
 public:
     explicit VoterService(const operations::Context &context)
         : NodeService(context)
-        , m_store(context.agent.store)
-        , m_catalog(context.agent)
+
     {
         rpc::Methods &methods = context.agent.methods;
         rpc::serve(methods, api::kTrash, m_rows);
@@ -106,10 +104,13 @@ public:
         rpc::serve(methods, api::kTrashEmpty, [this](const auto &call) {
             empty(call.request()).spawn(this, call);
         });
-        connect(&m_catalog, &Catalog::changed, &m_refresh, &SingleShotTimer::schedule);
+        for (const operations::RecordMirror *records : m_catalog.all())
+            connect(
+                records, &operations::RecordMirror::changed, &m_refresh,
+                &SingleShotTimer::schedule);
         connect(&context.kubernetes.cache, &Cache::changed, this, [this](const Change &change) {
-            if (m_catalog.hasObject(change.object().uid) || change.kind() == kinds::kVolume ||
-                (change.kind() == Kind::Node && !change.after))
+            if (m_catalog.objects.all().contains(change.object().uid) ||
+                change.kind() == kinds::kVolume || (change.kind() == Kind::Node && !change.after))
                 m_refresh.schedule();
         });
     }
@@ -117,13 +118,13 @@ public:
     QList<HealthProblem> problems() const override
     {
         QList<HealthProblem> found = NodeService::problems();
-        if (!m_store.isLeader())
+        if (!m_context.runtime.isLeader())
             return found;
         for (const Item &item : unnoticedLosses(state(), m_catalog.contents()))
             found += health::problemOf(
                 "volume.emptied", health::Severity::Error, {item.id, item.name},
                 "Its pod has restarted since the claim was deleted. The data is in the trash");
-        for (const auto &[id, each] : m_catalog.restores().asKeyValueRange()) {
+        for (const auto &[id, each] : m_catalog.restores.all().asKeyValueRange()) {
             if (!each.message.isEmpty() && (each.isRunning() || each.hasBegun))
                 found += health::problemOf(
                     "trash.restore", health::Severity::Warning, {id, each.name}, each.message);
@@ -133,13 +134,20 @@ public:
 
 private:
     const State &state() const { return m_context.kubernetes.state(); }
-    QString voterError() const override { return health::joinFacts({m_catalog.error(), m_error}); }
+    QString voterError() const override
+    {
+        for (const operations::RecordMirror *records : m_catalog.all()) {
+            if (const auto &errors = records->errors(); !errors.isEmpty())
+                return errors.first().during(records->keyOf(errors.firstKey())).text();
+        }
+        return m_controller.error();
+    }
 
     /// With the restores that have not finished, although nothing of them is in the trash.
     QList<Entry> entries() const
     {
         QList<Entry> all = entriesOf(state(), m_catalog.contents());
-        for (const auto &[id, each] : m_catalog.restores().asKeyValueRange()) {
+        for (const auto &[id, each] : m_catalog.restores.all().asKeyValueRange()) {
             if (each.hasBegun && each.step != Restore::Done && !each.items.isEmpty() &&
                 std::ranges::count(all, id, &Entry::id) == 0)
                 all.append(
@@ -154,8 +162,8 @@ private:
         QList<TrashEntry> rows;
         for (const Entry &entry : all) {
             TrashEntry &row = rows.emplace_back(rowOf(state(), entry, nodes));
-            const auto restore = m_catalog.restores().constFind(entry.id);
-            if (restore == m_catalog.restores().cend() || restore->step == Restore::Done)
+            const auto restore = m_catalog.restores.all().constFind(entry.id);
+            if (restore == m_catalog.restores.all().cend() || restore->step == Restore::Done)
                 continue;
             if (restore->isRunning() || restore->hasBegun)
                 row.state = restore->isRunning() ? "restoring" : "failed";
@@ -166,7 +174,8 @@ private:
 
     bool isRestoring(const QString &id) const
     {
-        return m_catalog.restores().contains(id) && m_catalog.restores().value(id).isRunning();
+        return m_catalog.restores.all().contains(id) &&
+               m_catalog.restores.all().value(id).isRunning();
     }
 
     void refresh()
@@ -174,30 +183,32 @@ private:
         const qint64 startMs = m_context.agent.clock.monotonicMs();
         const QList<Entry> all = entries();
         m_rows.assign(rowsOf(all));
-        const QList<Entry> surplus = surplusEntries(all);
+        m_isFull = !surplusEntries(all).isEmpty();
+        m_controller.wake();
         // A large trash that keeps changing takes at most a twentieth of the event loop.
         const qint64 spentMs = m_context.agent.clock.monotonicMs() - startMs;
         m_refresh.setInterval(std::clamp(20 * int(spentMs), kRefreshMs, 10 * kRetryMs));
-        if (surplus.isEmpty() && std::ranges::none_of(m_catalog.restores(), &Restore::isRunning))
-            return m_error.clear();
-        m_retry.schedule(); // also until this voter leads
-        if (m_store.isLeader() && m_catalog.checkReady() && !m_work.isRunning())
-            m_work = work(surplus).spawn(this, [this](const Result<void> &done) {
-                m_error = done || isLostRace(done.error()) ? QString() : done.error().text();
-            });
     }
 
-    Task<> work(QList<Entry> surplus)
+    /// One action, because restores and purges may concern the same objects.
+    void decide(operations::Step &step)
     {
-        const QStringList ids = m_catalog.restores().keys();
-        for (const QString &id : ids) {
-            if (isRestoring(id))
-                QD_CO_TRY(co_await advanceRestore(m_context, &m_catalog, id));
-        }
-        for (const Entry &entry : std::as_const(surplus)) {
+        if (!m_isFull && std::ranges::none_of(m_catalog.restores.all(), &Restore::isRunning))
+            return;
+        step.act({}, work(), kStepDeadlineMs);
+        step.repeatIn(kRetryMs); // a restore stores why it waits
+    }
+
+    Task<> work()
+    {
+        const QStringList ids = m_catalog.restores.all().keys();
+        for (const QString &id : ids)
+            QD_CO_TRY(co_await advanceRestore(m_context, &m_catalog, id));
+        const QList<Entry> surplus = m_isFull ? surplusEntries(entries()) : QList<Entry>();
+        for (const Entry &entry : surplus) {
             if (isRestoring(entry.id))
                 continue;
-            QD_CO_TRY(co_await deleteKeys(&m_store, kObjectRoot, uidsOf(entry)));
+            QD_CO_TRY(co_await forgetObjects(&m_catalog, uidsOf(entry)));
             m_context.agent.events.record(
                 {.severity = ClusterEvent::Severity::Warning,
                  .kind = "trash.purged",
@@ -219,8 +230,8 @@ private:
     Task<QList<Entry>> currentEntries()
     {
         QD_CO_TRY(co_await m_context.kubernetes.cache.sync());
-        co_await yield(); // the mirrors receive the same writes
-        QD_CO_TRY(m_catalog.checkReady());
+        if (!std::ranges::all_of(m_catalog.all(), &operations::RecordMirror::isFollowing))
+            co_return fail(code::noLeader, "This voter has not yet been able to read the trash");
         co_return entries();
     }
 
@@ -241,7 +252,7 @@ private:
         const auto record =
             recordDeletion(state(), *claim, claim->json, m_context.kubernetes.nowMs());
         if (record)
-            QD_CO_TRY(co_await store::write(m_store, *record));
+            QD_CO_TRY(co_await store::write(m_catalog.store, *record));
         co_return Entry{
             .id = entryIdOf(claim->uid), .name = name, .objects = {Deleted{{.uid = claim->uid}}}};
     }
@@ -250,8 +261,8 @@ private:
     {
         QD_CO_TRY_ASSIGN(entry, co_await entryToRestore(request.name));
         const QString id = entry->id;
-        const StoredRestore earlier = m_catalog.restores().value(id);
-        quint64 index = earlier.index;
+        const Restore earlier = m_catalog.restores.all().value(id);
+        const quint64 index = m_catalog.restores.indexOf(id);
         if (!earlier.isRunning() || !earlier.hasBegun) {
             const Restore wanted{
                 .name = entry->name,
@@ -260,18 +271,17 @@ private:
                 .namespaceUid = entry->namespaceUid,
                 .objects = uidsOf(*entry),
                 .items = entry->objects.isEmpty() ? entry->items : QList<NodeItem>()};
-            QD_CO_TRY_ASSIGN(saved, co_await saveRestore(&m_store, id, wanted, index));
-            index = *saved;
+            QD_CO_TRY(co_await m_catalog.restores.put(id, wanted, index, kRetentionSeconds));
         } else if (request.replace && !earlier.replace) {
             co_return fail(code::conflict, entry->name + " is being restored without --replace");
         }
         const std::function<bool()> hasEnded = [this, id, index] {
-            const StoredRestore now = m_catalog.restores().value(id);
-            return now.index >= index && !now.isRunning();
+            return m_catalog.restores.indexOf(id) > index && !isRestoring(id);
         };
         const QDeadlineTimer deadline(kMaxRestoreWait);
-        const auto ended = co_await waitUntil(&m_catalog, &Catalog::changed, hasEnded, deadline);
-        const StoredRestore outcome = m_catalog.restores().value(id);
+        const auto ended = co_await waitUntil<operations::RecordMirror>(
+            &m_catalog.restores, &operations::RecordMirror::changed, hasEnded, deadline);
+        const Restore outcome = m_catalog.restores.all().value(id);
         if (!ended)
             co_return fail(code::deadline, "The restore continues. It waits: " + outcome.message);
         if (outcome.step == Restore::Failed)
@@ -287,12 +297,11 @@ private:
             QD_CO_TRY(co_await control::callPeer(
                 &m_context.agent.links, each.machineId, api::kNodeTrashPurge.name, request,
                 control::kNoDeadline));
-            QD_CO_TRY(co_await deleteKeys(
-                &m_store, itemDirectory(each.machineId), QStringList(each.item.id)));
+            QD_CO_TRY(co_await m_catalog.items.remove(each.machineId + "/trash/" + each.item.id));
         }
-        if (m_catalog.restores().contains(entry.id))
-            QD_CO_TRY(co_await deleteKeys(&m_store, kRestoreRoot, QStringList(entry.id)));
-        co_return co_await deleteKeys(&m_store, kObjectRoot, uidsOf(entry));
+        if (m_catalog.restores.all().contains(entry.id))
+            QD_CO_TRY(co_await m_catalog.restores.remove(entry.id));
+        co_return co_await forgetObjects(&m_catalog, uidsOf(entry));
     }
 
     Task<api::Items<TrashEntry>> empty(api::TrashEmpty request)
@@ -316,13 +325,18 @@ private:
         co_return outcome;
     }
 
-    store::StoreClient &m_store;
-    Catalog m_catalog;
+    Catalog m_catalog{m_context.agent.store, m_context.agent.membership};
     rpc::Collection<TrashEntry> m_rows{&TrashEntry::id};
-    QString m_error; ///< of the last work
-    TaskHandle m_work;
+    bool m_isFull = false;
     SingleShotTimer m_refresh{[this] { refresh(); }, kRefreshMs};
-    SingleShotTimer m_retry{[this] { m_refresh.schedule(); }, kRetryMs};
+    operations::Controller m_controller{
+        m_context.runtime,
+        {.name = "trash",
+         .records = m_catalog.all(),
+         .kinds = {kinds::kVolume},
+         .delayMs = kRefreshMs,
+         .reportsFailures = false,
+         .step = std::bind_front(&VoterService::decide, this)}};
 };
 // NOLINTEND(performance-unnecessary-value-param)
 

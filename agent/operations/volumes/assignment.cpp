@@ -35,6 +35,8 @@ QString stalePodsRecord(const State &state, const Object &volume, const kinds::V
     return words.join(u' ');
 }
 
+} // namespace
+
 // NOLINTNEXTLINE(performance-unnecessary-value-param): a coroutine
 Task<> deleteStalePods(Context context, Key key)
 {
@@ -67,8 +69,6 @@ Task<> deleteStalePods(Context context, Key key)
     QD_CO_TRY(co_await context.api.mutate(key, volume->uid, clear));
     co_return {};
 }
-
-} // namespace
 
 Result<ObjectPtr> findVolume(const State &state, const QString &name)
 {
@@ -176,22 +176,6 @@ Task<> reassign(Context context, ObjectPtr volume, kinds::VolumeCopy target)
 bool hasStalePods(const Object &volume)
 {
     return !annotationOf(volume.json, kStalePodsAnnotation).isEmpty();
-}
-
-// NOLINTNEXTLINE(performance-unnecessary-value-param): a coroutine
-Task<bool> finishReassignments(Context context)
-{
-    Result<bool> outcome = false;
-    const State::Objects all = context.state().all(kinds::kVolume);
-    for (const auto &entry : all) {
-        if (!hasStalePods(*entry.second))
-            continue;
-        QD_CO_TRY(co_await context.cache.sync());
-        const auto deleted = co_await deleteStalePods(context, entry.first);
-        if (!deleted)
-            outcome = fail(deleted.error());
-    }
-    co_return outcome;
 }
 
 } // namespace qd::volumes

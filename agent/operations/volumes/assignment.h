@@ -63,7 +63,7 @@ Task<> reassign(kube::Context context, kube::ObjectPtr volume, kube::kinds::Volu
 
 /// Whether pods may still use the copy that reassign() has replaced.
 bool hasStalePods(const kube::Object &volume);
-/// A step of the leader: completes every reassign() that has been interrupted.
-Task<bool> finishReassignments(kube::Context context);
+/// The last part of reassign(), which the leader repeats.
+Task<> deleteStalePods(kube::Context context, kube::Key key);
 
 } // namespace qd::volumes

@@ -13,25 +13,26 @@ using namespace kube;
 
 Mover::Mover(const operations::Context &context)
     : m_context(context)
-    , m_loop(
-          context.kubernetes.cache, context.leadership,
-          [this](const Change &change) { return isRelevant(change); }, [this] { return step(); })
+    , m_controller(
+          context.runtime, {.name = "volume moves",
+                            .scope = operations::Scope::LeaderWithPods,
+                            .kinds = {kinds::kVolume},
+                            .isRelevant =
+                                [this](const Change &change) {
+                                    const Kind kind = change.kind();
+                                    return m_isBusy && (kind == Kind::Pod || kind == Kind::Node ||
+                                                        kind == kinds::kClaim);
+                                },
+                            .delayMs = 50,
+                            .step = std::bind_front(&Mover::decide, this)})
 {
     m_input.addUnits = [this](scheduling::Ledger &ledger) {
         addFleetUnits(m_context.fleet, ledger);
     };
     connect(&context.fleet, &fleet::Service::stateChanged, this, [this] {
-        if (m_context.leadership.isLeader() && drains() != m_input.drains)
-            m_loop.wake();
+        if (m_controller.isActive() && drains() != m_input.drains)
+            m_controller.wake();
     });
-    connect(&context.leadership, &Leadership::changed, this, [this] { runTransfers({}); });
-}
-
-bool Mover::isRelevant(const Change &change) const
-{
-    const Kind kind = change.kind();
-    return kind == kinds::kVolume ||
-           (m_isBusy && (kind == Kind::Pod || kind == Kind::Node || kind == kinds::kClaim));
 }
 
 QMap<QString, Drain> Mover::drains() const
@@ -50,24 +51,36 @@ QMap<QString, Drain> Mover::drains() const
     return running;
 }
 
-Task<bool> Mover::step()
+void Mover::decide(operations::Step &step)
 {
-    constexpr std::chrono::milliseconds coalescing{50};
-    const Context &context = m_context.kubernetes;
-    if (!context.state().all(kinds::kVolume).empty()) {
-        co_await sleepFor(coalescing);
-        QD_CO_TRY(co_await context.cache.sync());
-        if (!m_context.leadership.isLeader() || !m_context.fleet.engine().planner())
-            co_return true;
-    }
+    constexpr qint64 recheckMs = 5'000; // for budgets and retry delays
     m_input.drains = drains();
-    m_input.nowMs = context.clock.monotonicMs();
+    m_input.nowMs = step.monotonicMs;
     m_input.newCopyId = newCopyId();
     m_input.policy = m_context.fleet.state().policy();
-    const MovePlan plan = planMoves(context.state(), m_input);
+    const MovePlan plan = planMoves(m_context.kubernetes.state(), m_input);
     m_isBusy = !plan.pending.isEmpty() || !m_input.drains.isEmpty();
     m_input.log.keepOnly(plan.pending);
-    runTransfers(plan.transfers);
+    for (const Transfer &transfer : plan.transfers)
+        step.sustain(transfer.key(), copy(transfer));
+    if (!plan.writes.isEmpty() || !plan.evictions.empty())
+        step.act({}, carryOut(plan));
+    if (m_isBusy)
+        step.repeatIn(recheckMs);
+}
+
+/// A failure is an input of the next plan, which abandons the move and says why.
+Task<> Mover::copy(Transfer transfer)
+{
+    const auto outcome = co_await relay(m_context.agent.links, transfer);
+    m_input.log.record(transfer, outcome, m_context.agent.clock.monotonicMs());
+    m_controller.wake();
+    co_return {};
+}
+
+Task<> Mover::carryOut(MovePlan plan)
+{
+    const Context &context = m_context.kubernetes;
     for (const PlaceWrite &write : plan.writes) {
         const Mutation mutation = [write](QJsonObject &json) { return write.applyTo(json); };
         QD_CO_TRY(co_await context.api.mutate(write.volume->key, write.volume->uid, mutation));
@@ -79,24 +92,7 @@ Task<bool> Mover::step()
         context.events.record(
             *pod, "volume-mover", EventType::Normal, "Evicted", "Its volume is moving");
     }
-    co_return m_isBusy;
-}
-
-void Mover::runTransfers(const QList<Transfer> &transfers)
-{
-    QHash<QString, TaskHandle> obsolete = std::exchange(m_transfers, {});
-    for (const Transfer &transfer : transfers) {
-        const auto record = [this, transfer](const Result<void> &outcome) {
-            m_input.log.record(transfer, outcome, m_context.agent.clock.monotonicMs());
-            m_loop.wake();
-        };
-        TaskHandle handle = obsolete.take(transfer.key());
-        if (!handle.isRunning())
-            handle = relay(m_context.agent.links, transfer).spawn(this, record);
-        m_transfers.insert(transfer.key(), handle);
-    }
-    for (const TaskHandle &handle : std::as_const(obsolete))
-        handle.cancel();
+    co_return {};
 }
 
 void Mover::report(const PlaceWrite &write) const

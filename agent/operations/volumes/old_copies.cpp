@@ -28,40 +28,52 @@ QString fencedLocation(const QString &volume, const kinds::VolumeCopy &copy)
 
 OldCopies::OldCopies(const operations::Context &context)
     : m_context(context)
-    , m_loop(
-          context.kubernetes.cache, context.leadership,
-          [](const Change &change) {
-              return change.kind() == kinds::kVolume || change.kind() == Kind::Node;
-          },
-          [this] { return step(); })
+    , m_controller(
+          context.runtime, {.name = "old volume copies",
+                            .scope = operations::Scope::LeaderWithPods,
+                            .kinds = {kinds::kVolume, Kind::Node},
+                            .step = std::bind_front(&OldCopies::decide, this)})
 {
 }
 
-Task<bool> OldCopies::step()
+void OldCopies::decide(operations::Step &step)
 {
-    Result<bool> outcome = false;
-    const State::Objects volumes = m_context.kubernetes.state().all(kinds::kVolume);
-    for (const auto &entry : volumes) {
-        const auto place = kinds::VolumePlace::of(entry.second->json);
-        for (const kinds::OldCopy &old : place.old) {
-            const auto settled = co_await settle(entry.second, old);
-            if (!settled)
-                outcome =
-                    fail(settled.error().during("Cannot retire a copy of " + entry.first.name));
+    constexpr qint64 deadlineMs = 3'600'000; // a node may have to delete a large staged copy
+    const State &state = m_context.kubernetes.state();
+    QMap<QString, Copies> byNode;
+    for (const auto &[key, volume] : state.all(kinds::kVolume)) {
+        if (hasStalePods(*volume))
+            step.act("pods of " + key.name, deleteStalePods(m_context.kubernetes, key));
+        for (const kinds::OldCopy &old : kinds::VolumePlace::of(volume->json).old) {
+            const QString node = nodeNameOfMachine(state, old.copy.machineId);
+            if (node.isEmpty() ? old.fate != Fate::Outdated
+                               : old.fate != Fate::Fenced && reachableNode(state, node))
+                byNode[node].append({volume, old});
         }
+    }
+    for (const auto &[node, copies] : byNode.asKeyValueRange())
+        step.act(node, settleAll(copies), deadlineMs);
+}
+
+// NOLINTBEGIN(performance-unnecessary-value-param): coroutines
+Task<> OldCopies::settleAll(Copies copies)
+{
+    Result<void> outcome;
+    for (const auto &each : std::as_const(copies)) {
+        const auto settled = co_await settle(each.first, each.second);
+        if (!settled)
+            outcome =
+                fail(settled.error().during("Cannot retire a copy of " + each.first->key.name));
     }
     co_return outcome;
 }
 
-// NOLINTBEGIN(performance-unnecessary-value-param): coroutines
 Task<> OldCopies::settle(ObjectPtr volume, kinds::OldCopy old)
 {
     const State &state = m_context.kubernetes.state();
     const QString node = nodeNameOfMachine(state, old.copy.machineId);
-    if (node.isEmpty() && old.fate != Fate::Outdated) // it is fenced if the machine joins again
+    if (node.isEmpty()) // it is fenced if the machine joins again
         co_return co_await setFate(volume, old.copy, Fate::Outdated);
-    if (old.fate == Fate::Fenced || !reachableNode(state, node))
-        co_return {};
     const auto exists = co_await call(api::kNodeVolumeFence.name, volume, old.copy);
     // An agent that is too old for this call has not received a copy either.
     if (exists ? !*exists : exists.error().code == code::unsupported && old.fate == Fate::Redundant)

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/kube/core/leader_loop.h"
 #include "agent/kube/kinds/volume_place.h"
 #include "agent/operations/core/context.h"
 #include "shared/protocol/api/method.h"
@@ -13,7 +12,8 @@ QString nodeNameOfMachine(const kube::State &state, const QString &machineId);
 /// "NODE:DIRECTORY" of a copy that has been set aside.
 QString fencedLocation(const QString &volume, const kube::kinds::VolumeCopy &copy);
 
-/// On the leader, deletes the copies that moves have left, and has the outdated ones set aside.
+/// On the leader, deletes the copies that moves have left, has the outdated ones set aside, and
+/// deletes the pods that still use those.
 /// A copy is deleted only after the volume's node has confirmed that it has the current one.
 class OldCopies {
 public:
@@ -26,7 +26,10 @@ private:
     using Copy = kube::kinds::VolumeCopy;
     using Fate = kube::kinds::OldCopy::Fate;
 
-    Task<bool> step();
+    using Copies = QList<std::pair<kube::ObjectPtr, kube::kinds::OldCopy>>;
+
+    void decide(operations::Step &step);
+    Task<> settleAll(Copies copies);
     Task<> settle(kube::ObjectPtr volume, kube::kinds::OldCopy old);
     Task<bool> hasCurrentCopy(kube::ObjectPtr volume);
     Task<> discard(kube::ObjectPtr volume, Copy copy, QString reason);
@@ -37,7 +40,7 @@ private:
     call(const char *method, kube::ObjectPtr volume, Copy copy, QByteArray description = {});
 
     operations::Context m_context;
-    kube::LeaderLoop m_loop;
+    operations::Controller m_controller;
 };
 
 } // namespace qd::volumes

@@ -3,6 +3,7 @@
 
 #include "agent/cluster/control/disk_space.h"
 #include "agent/containers/native/blocking.h"
+#include "shared/base/effect.h"
 #include "shared/os/process.h"
 
 #include <QDir>
@@ -80,7 +81,7 @@ Task<> removeHardLinks(QString directory)
 } // namespace
 
 // NOLINTNEXTLINE(performance-unnecessary-value-param): a coroutine
-Task<> sendDirectory(int socket, QString directory, QString runDirectory)
+QD_EFFECT Task<> sendDirectory(int socket, QString directory, QString runDirectory)
 {
     const QString configuration = runDirectory + "/rsyncd.conf";
     QD_CO_TRY(nativeruntime::writeFile(configuration, kSenderConfiguration));
@@ -99,7 +100,7 @@ Task<> sendDirectory(int socket, QString directory, QString runDirectory)
 }
 
 // NOLINTNEXTLINE(performance-unnecessary-value-param): a coroutine
-Task<> receiveDirectory(int socket, QString directory, bool isLast)
+QD_EFFECT Task<> receiveDirectory(int socket, QString directory, bool isLast)
 {
     os::Command command{
         {"rsync", "--archive", "--hard-links", "--acls", "--xattrs", "--sparse", "--numeric-ids",

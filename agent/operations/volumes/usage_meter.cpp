@@ -4,8 +4,6 @@
 #include "agent/host/trash/item_files.h"
 #include "agent/operations/volumes/assignment.h"
 #include "agent/operations/volumes/engine/usage_report.h"
-#include "agent/store/client/operations.h"
-#include "shared/base/log.h"
 #include "shared/formats/kube/quantity.h"
 
 namespace qd::volumes {
@@ -24,54 +22,46 @@ constexpr qint64 kNegligibleMs = 200;
 
 UsageMeter::UsageMeter(const operations::Context &context)
     : m_context(context)
+    , m_controller(
+          context.runtime, {.name = "volume usage",
+                            .scope = operations::Scope::EveryNode,
+                            .kinds = {kinds::kVolume},
+                            .backoff = {std::chrono::seconds(2), std::chrono::minutes(1)},
+                            .needsQuorum = false,
+                            .step = std::bind_front(&UsageMeter::decide, this)})
 {
-    connect(&context.kubernetes.cache, &Cache::changed, this, [this](const Change &change) {
-        if (change.kind() == kinds::kVolume)
-            note(change.after);
-    });
-    for (const auto &entry : context.kubernetes.state().all(kinds::kVolume))
-        note(entry.second);
 }
 
-void UsageMeter::note(const ObjectPtr &volume)
+void UsageMeter::decide(operations::Step &step)
 {
-    if (!volume || kinds::managingNodeOf(*volume) != m_context.kubernetes.nodeName)
-        return;
-    if (std::exchange(m_pauseMs, kFirstMeasurementMs) != kFirstMeasurementMs)
-        m_timer.start(m_pauseMs);
+    Objects own;
+    for (const auto &entry : m_context.kubernetes.state().all(kinds::kVolume)) {
+        if (kinds::managingNodeOf(*entry.second) == m_context.kubernetes.nodeName)
+            own.push_back(entry.second);
+    }
+    if (std::exchange(m_volumes, own) != own) {
+        m_pauseMs = kFirstMeasurementMs;
+        m_dueMs = std::min(m_dueMs, step.monotonicMs + m_pauseMs);
+    }
+    if (const qint64 leftMs = std::max(m_dueMs, m_restUntilMs) - step.monotonicMs; leftMs > 0)
+        step.repeatIn(leftMs);
+    else
+        step.act({}, measure(own), kMaxRestMs);
 }
 
-void UsageMeter::run()
-{
-    m_pauseMs = std::min(2 * m_pauseMs, kMeasurementIntervalMs);
-    m_timer.start(m_pauseMs);
-    if (m_running.isRunning() || m_context.agent.clock.monotonicMs() < m_restUntilMs)
-        return;
-    m_running = measure().spawn(this, [this](const Result<bool> &hasVolumes) {
-        if (!hasVolumes)
-            qCWarning(lcNode).noquote()
-                << "Cannot report the volumes' usage:" << hasVolumes.error().text();
-        else if (!*hasVolumes && m_pauseMs == kMeasurementIntervalMs)
-            m_timer.stop();
-    });
-}
-
-Task<bool> UsageMeter::measure()
+Task<> UsageMeter::measure(Objects volumes)
 {
     const control::FeatureContext &agent = m_context.agent;
     const QString key = usageKey(agent.machineId);
     const QByteArray stored = agent.store.getLocal({key}).value_or(store::Event()).node.value;
     const auto before = kUsageFormat.decode<UsageReport>(stored).value_or(UsageReport());
     const qint64 startMs = agent.clock.monotonicMs();
-    const State::Objects all = m_context.kubernetes.state().all(kinds::kVolume);
+
     UsageReport report;
-    bool hasVolumes = false;
+
     bool isNotable = false;
-    for (const auto &entry : all) {
-        const Object &volume = *entry.second;
-        if (kinds::managingNodeOf(volume) != m_context.kubernetes.nodeName)
-            continue;
-        hasVolumes = true;
+    for (const ObjectPtr &each : volumes) {
+        const Object &volume = *each;
         const auto bytes =
             co_await trash::diskUsage(directoryOf(agent.workloads.stateDirectory, volume));
         if (!bytes) // its usage is shown as unknown
@@ -86,9 +76,11 @@ Task<bool> UsageMeter::measure()
         const auto request = report.volumes.isEmpty()
                                  ? store::deleteRequest(key)
                                  : store::putRequest(key, kUsageFormat.encode(report));
-        QD_CO_TRY(co_await store::write(agent.store, request));
+        QD_CO_TRY(co_await operations::commit(agent.store, request));
     }
-    co_return hasVolumes;
+    m_pauseMs = std::min<qint64>(2 * m_pauseMs, kMeasurementIntervalMs);
+    m_dueMs = volumes.empty() && m_volumes.empty() ? operations::Step::kForever : endMs + m_pauseMs;
+    co_return {};
 }
 
 } // namespace qd::volumes

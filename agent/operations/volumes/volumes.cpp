@@ -8,7 +8,6 @@
 #include "agent/operations/volumes/node_copies.h"
 #include "agent/operations/volumes/old_copies.h"
 #include "agent/operations/volumes/usage_meter.h"
-#include "agent/store/client/key_mirror.h"
 #include "shared/base/string_utils.h"
 #include "shared/formats/kube/quantity.h"
 #include "shared/net/rpc/serve.h"
@@ -110,9 +109,10 @@ public:
     explicit ClusterVolumes(const operations::Context &context)
         : NodeVolumes(context)
         , m_kube(context.kubernetes)
-        , m_store(context.agent.store)
+
         , m_membership(context.agent.membership)
-        , m_leadership(context.leadership)
+        , m_runtime(context.runtime)
+        , m_usage(context.agent.store, usageKey("*"), kUsageFormat)
         , m_mover(context)
         , m_oldCopies(context)
     {
@@ -134,15 +134,15 @@ public:
             if (change.kind() == kinds::kVolume || change.kind() == Kind::Node)
                 m_refresh.schedule();
         });
-        m_usageMirror.start();
+        connect(
+            &m_usage, &operations::RecordMirror::changed, &m_refresh, &SingleShotTimer::schedule);
         m_rows.assign(rows());
     }
 
     QList<HealthProblem> problems() const override
     {
         using Severity = HealthProblem::Severity;
-        // The controllers have no leader until the lease of a lost or removed one has expired.
-        if (!m_store.isLeader())
+        if (!m_runtime.isLeader())
             return {};
         QList<HealthProblem> found = deletedClaims(m_kube.state());
         for (const LocalVolume &row : rows()) {
@@ -168,7 +168,7 @@ public:
     QList<operations::Sample> samples() const override
     {
         QList<operations::Sample> all;
-        for (const LocalVolume &row : reportedRows()) {
+        for (const LocalVolume &row : m_runtime.isLeader() ? rows() : QList<LocalVolume>()) {
             const QString state = QMetaEnum::fromType<RowState>().valueToKey(int(row.state));
             all.append(
                 {"quarterdeck_volume_state",
@@ -196,17 +196,9 @@ private:
         Members all;
         if (!m_kube.state().all(kinds::kVolume).empty()) {
             for (const control::Member &member : m_membership.members())
-                all.insert(member.nodeId, m_usage.value(usageKey(member.nodeId)));
+                all.insert(member.nodeId, m_usage.all().value(member.nodeId + kUsageSuffix));
         }
         return all;
-    }
-
-    void noteUsage(const store::Node &node)
-    {
-        // An unreadable report leaves the usage unknown.
-        if (node.key == usageKey(node.key.section(u'/', -2, -2)))
-            m_usage[node.key] =
-                kUsageFormat.decode<UsageReport>(node.value).value_or(UsageReport());
     }
 
     QList<LocalVolume> rows() const
@@ -218,11 +210,6 @@ private:
                 all.append(rowOf(m_kube.state(), *entry.second, current));
         }
         return all;
-    }
-
-    QList<LocalVolume> reportedRows() const
-    {
-        return m_leadership.isLeader() ? rows() : QList<LocalVolume>();
     }
 
     Task<LocalVolume> edit(QString name, PlaceEdit change) // NOLINT(performance-*): a coroutine
@@ -267,19 +254,14 @@ private:
     }
 
     Context m_kube;
-    store::StoreClient &m_store;
+
     const control::Membership &m_membership;
-    const Leadership &m_leadership;
+    const operations::Runtime &m_runtime;
+    operations::Records<UsageReport> m_usage; ///< an unreadable report leaves the usage unknown
     Mover m_mover;
     OldCopies m_oldCopies;
     rpc::Collection<LocalVolume> m_rows{&LocalVolume::name};
     SingleShotTimer m_refresh{[this] { m_rows.assign(rows()); }};
-    QHash<QString, UsageReport> m_usage; ///< by key
-    store::KeyMirror m_usageMirror{
-        m_store,
-        operations::kNodeRoot,
-        {[this](const store::Node &node) { noteUsage(node); },
-         [this](const QString &key) { m_usage.remove(key); }, [this] { m_refresh.schedule(); }}};
 };
 
 } // namespace

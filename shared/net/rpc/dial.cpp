@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/net/rpc/dial.h"
 
+#include "shared/base/effect.h"
+
 #include "shared/base/host_port.h"
 
 #include <QCborArray>
@@ -118,7 +120,7 @@ private:
 
 } // namespace
 
-void dial(const Target &target, QObject *context, DialAnswer done)
+QD_EFFECT void dial(const Target &target, QObject *context, DialAnswer done)
 {
     new Attempt(target, context, std::move(done));
 }

@@ -140,6 +140,8 @@ inline constexpr Rule kRules[] = {
     {"volume.usage", "volume",
      QT_TRANSLATE_NOOP("Health", "Volume %1 has outgrown its claim"),
      QT_TRANSLATE_NOOP("Health", "Delete files in it, or raise the claim's size.")},
+    {"controller.failing", "", QT_TRANSLATE_NOOP("Health", "The controller %1 keeps failing"),
+     QT_TRANSLATE_NOOP("Health", "Remove the cause. The controller tries again by itself.")},
     {"trash.restore", "trash",
      QT_TRANSLATE_NOOP("Health", "The restore of %1 from the trash is incomplete"),
      QT_TRANSLATE_NOOP("Health",

@@ -75,14 +75,10 @@ struct Restore {
     bool isRunning() const { return step < Done; }
 };
 
-struct StoredRestore : Restore {
-    quint64 index = 0; ///< of its key
-};
-
 struct Contents {
-    QMap<QString, Deleted> objects;        ///< by UID
-    QMap<QString, NodeItem> items;         ///< by key
-    QMap<QString, StoredRestore> restores; ///< by ID
+    QMap<QString, Deleted> objects;  ///< by UID
+    QMap<QString, NodeItem> items;   ///< by key
+    QMap<QString, Restore> restores; ///< by ID
 };
 
 /// The claim named "NAMESPACE/NAME".

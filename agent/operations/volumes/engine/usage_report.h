@@ -27,9 +27,11 @@ struct UsageReport {
     }
 };
 
+inline const QString kUsageSuffix = QStringLiteral("/volume-usage");
+
 inline QString usageKey(const QString &machineId)
 {
-    return QString(operations::kNodeRoot) + u'/' + machineId + "/volume-usage";
+    return QString(operations::kNodeRoot) + u'/' + machineId + kUsageSuffix;
 }
 
 /// Small changes are not worth a write, unless they cross the capacity.

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "agent/operations/backup/ledger.h"
+#include "agent/operations/backup/catalog.h"
 
-#include "agent/store/client/operations.h"
 #include "shared/base/string_utils.h"
 
 #include <QDeadlineTimer>
@@ -19,62 +18,15 @@ Error backupsOff()
     return {code::conflict, "Backups have no target; set one with `qdctl backup target`"};
 }
 
-Ledger::Ledger(store::StoreClient &store, std::function<void()> changed)
-    : m_store(store)
-    , m_mirror(
-          store, kRootKey,
-          {.put = [this](const store::Node &node) { m_values.insert(node.key, node.value); },
-           .remove =
-               [this](const QString &key) {
-                   m_values.removeIf([&key](const QMap<QString, QByteArray>::iterator &each) {
-                       return store::isAtOrBelow(each.key(), key);
-                   });
-               },
-           .changed = std::move(changed)})
+QMap<QString, StoredRow> Catalog::rows() const
 {
-    m_mirror.start();
-}
-
-QMap<QString, StoredRow> Ledger::rows() const
-{
-    QMap<QString, StoredRow> rows;
-    for (auto each = m_values.begin(); each != m_values.end(); ++each) {
-        if (!each.key().startsWith(kRowsKey + u'/'))
-            continue;
-        const QString id = each.key().section(u'/', -1);
-        const auto row = decode<StoredRow>(*each);
-        rows.insert(id, row ? *row : StoredRow{{.id = id}, {}, 0, row.error().text()});
-    }
+    QMap<QString, StoredRow> rows = m_rows.all();
+    for (const auto &[id, error] : m_rows.errors().asKeyValueRange())
+        rows.insert(id, {{.id = id}, {}, 0, error.text()});
     return rows;
 }
 
-QString Ledger::activity() const
-{
-    return QString::fromUtf8(m_values.value(kLockKey)).section(u' ', 1);
-}
-
-Task<> Ledger::sync()
-{
-    const auto read = co_await store::quorumGet(m_store, kStateKey);
-    if (!isOkOrKeyNotFound(read))
-        co_return fail(read.error());
-    if (!m_mirror.isReady())
-        co_return fail(code::noLeader, "This node has not read the store yet");
-    co_return {};
-}
-
-Task<> Ledger::edit(const std::function<Result<void>(State &)> &change)
-{
-    return store::editKey(
-        m_store, kStateKey, [change](const Result<QByteArray> &stored) -> Result<QByteArray> {
-            auto state = decode<State>(stored.value_or(QByteArray()));
-            QD_TRY(state);
-            QD_TRY(change(*state));
-            return encode(*state);
-        });
-}
-
-Task<> Ledger::endNamespaceRestore(const QString &error)
+Task<> Catalog::endNamespaceRestore(const QString &error)
 {
     return edit([error](State &state) {
         state.namespaceRestore.reset();
@@ -84,7 +36,7 @@ Task<> Ledger::endNamespaceRestore(const QString &error)
     });
 }
 
-Task<api::BackupTarget> Ledger::target()
+Task<api::BackupTarget> Catalog::target()
 {
     const auto stored = co_await store::quorumGet(m_store, kTargetKey);
     if (!stored)
@@ -92,26 +44,13 @@ Task<api::BackupTarget> Ledger::target()
     co_return decode<api::BackupTarget>(stored->node.value);
 }
 
-Task<> Ledger::saveTarget(const api::BackupTarget &target)
+Task<> Catalog::saveTarget(const api::BackupTarget &target)
 {
-    return write(store::putRequest(kTargetKey, encode(target)));
-}
-
-Task<> Ledger::saveRow(const StoredRow &row)
-{
-    return write(store::putRequest(kRowsKey + u'/' + row.manifest.id, encode(row)));
+    return operations::commit(m_store, store::putRequest(kTargetKey, encode(target)));
 }
 
 // NOLINTBEGIN(performance-unnecessary-value-param): coroutines
-Task<> Ledger::write(store::WriteRequest request)
-{
-    const auto written = co_await store::write(m_store, request);
-    if (!isOkOrKeyNotFound(written))
-        co_return fail(written.error());
-    co_return {};
-}
-
-Task<> Ledger::saveRows(QList<Manifest> backups)
+Task<> Catalog::saveRows(QList<Manifest> backups)
 {
     QD_CO_TRY(co_await sync());
     QMap<QString, StoredRow> gone = rows();
@@ -124,23 +63,23 @@ Task<> Ledger::saveRows(QList<Manifest> backups)
     }
     const QStringList ids = gone.keys();
     for (const QString &id : ids)
-        QD_CO_TRY(co_await write(store::deleteRequest(kRowsKey + u'/' + id)));
+        QD_CO_TRY(co_await m_rows.remove(id));
     co_return {};
 }
 
-Task<> Ledger::disable()
+Task<> Catalog::disable()
 {
     auto reset = edit([](State &state) {
         state = {.series = state.series, .volumes = state.volumes, .keep = state.keep};
         return Result<void>();
     });
-    QD_CO_TRY(co_await write(store::deleteRequest(kLockKey)));
-    QD_CO_TRY(co_await write(store::deleteRequest(kTargetKey)));
+    QD_CO_TRY(co_await m_lock.remove());
+    QD_CO_TRY(co_await operations::commit(m_store, store::deleteRequest(kTargetKey)));
     QD_CO_TRY(co_await reset);
     co_return co_await saveRows(QList<Manifest>());
 }
 
-Task<> Ledger::cancel()
+Task<> Catalog::cancel()
 {
     // The job ends at its next renewal, and no other may start before that.
     constexpr std::chrono::seconds pause = kLockRenewal + std::chrono::seconds(2);
@@ -157,10 +96,10 @@ Task<> Ledger::cancel()
         QD_CO_TRY(co_await endNamespaceRestore(QString()));
     store::WriteRequest release = store::deleteRequest(kLockKey);
     release.prevValue = takeover.value;
-    co_return co_await write(release);
+    co_return co_await operations::commit(m_store, release);
 }
 
-Task<Backup> Ledger::renewLock(QByteArray value)
+Task<Backup> Catalog::renewLock(QByteArray value)
 {
     store::WriteRequest renewal = store::putRequest(kLockKey, value, kLockTime.count());
     renewal.prevValue = value;
@@ -179,10 +118,11 @@ Task<Backup> Ledger::renewLock(QByteArray value)
     }
 }
 
-Task<Backup> Ledger::exclusively(QString activity, Task<Backup> job)
+Task<Backup> Catalog::exclusively(QString activity, Task<Backup> job)
 {
     const QByteArray value = (randomHex(8) + u' ' + activity).toUtf8();
-    const auto locked = co_await write(store::createRequest(kLockKey, value, kLockTime.count()));
+    const auto locked = co_await operations::commit(
+        m_store, store::createRequest(kLockKey, value, kLockTime.count()));
     if (!locked && locked.error().code == code::keyExists)
         co_return fail(code::conflict, "Another operation is in progress: " + this->activity());
     QD_CO_TRY(locked);
@@ -195,7 +135,7 @@ Task<Backup> Ledger::exclusively(QString activity, Task<Backup> job)
     owner.reset();
     store::WriteRequest release = store::deleteRequest(kLockKey);
     release.prevValue = value;
-    ignore(co_await write(release)); // otherwise it expires
+    ignore(co_await operations::commit(m_store, release)); // otherwise it expires
     co_return result;
 }
 // NOLINTEND(performance-unnecessary-value-param)
