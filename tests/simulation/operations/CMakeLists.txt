@@ -1,0 +1,26 @@
+# The objects are linked as they are, so that their definitions replace those marked QD_EFFECT.
+file(GLOB_RECURSE sources CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} *.cpp)
+add_library(qd_operations_simulator OBJECT ${sources})
+set_target_properties(qd_operations_simulator PROPERTIES AUTOMOC OFF)
+target_link_libraries(qd_operations_simulator PUBLIC
+    qd_addresses qd_alerts qd_automations qd_backup qd_encryption qd_ingress qd_trash qd_volumes
+    qd_fleet_methods qd_kube_controllers qd_kube_nodes qd_kube_registry qd_kube_scheduling)
+qd_fast_build(qd_operations_simulator)
+
+add_executable(qd-simulate-operations)
+set_target_properties(qd-simulate-operations PROPERTIES AUTOMOC OFF)
+target_link_libraries(qd-simulate-operations PRIVATE qd_operations_simulator)
+
+set(options LABEL simulation AREA operations CPU_BOUND)
+qd_add_test(NAME operations_simulation COMMAND qd-simulate-operations --sweep --sample 1 --seeds 8 ${options})
+qd_add_test(NAME operations_simulation_crashes COMMAND qd-simulate-operations --sweep TIMEOUT 900 FULL ${options})
+qd_add_test(NAME operations_simulation_seeds COMMAND qd-simulate-operations --seeds 500 TIMEOUT 600 FULL ${options})
+
+# The mutated sources come first, and the linker ignores the originals. An optimizer would have inlined those.
+if(CMAKE_BUILD_TYPE STREQUAL "Debug" AND NOT QD_SANITIZE)
+    add_custom_command(OUTPUT mutated.cxx DEPFILE mutated.cxx.d DEPENDS mutants.py
+        COMMAND ${QD_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/mutants.py --write ${CMAKE_CURRENT_BINARY_DIR}/mutated.cxx)
+    qd_program(qd-simulate-mutants SOURCES mutated.cxx LINKS qd_operations_simulator)
+    target_link_options(qd-simulate-mutants PRIVATE LINKER:--allow-multiple-definition)
+    qd_python_test(operations_simulation_mutants SCRIPT mutants.py TIMEOUT 600 FULL ${options})
+endif()

@@ -1,0 +1,265 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "tests/simulation/operations/world.h"
+
+#include <QCommandLineParser>
+#include <QLoggingCategory>
+#include <QTemporaryDir>
+
+#include <sys/mman.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+namespace qd::opsim {
+namespace {
+
+/// Consecutive seeds share their workflows and their prepared cluster.
+constexpr int kSeedsPerCluster = 20;
+constexpr qint64 kMaxRunMs = 1'200'000;
+/// Without faults, a wish must have finished or be reported within this time.
+constexpr qint64 kMaxSettleMs = 180'000;
+
+/// In memory that the children share.
+struct Totals {
+    int effects; ///< of the latest run
+    int runs;
+    int failures;
+    int excused;
+    qint64 simulatedMs;
+};
+Totals *g_totals = nullptr;
+int g_maxFailures = 1;
+
+/// Crashed agents are never destroyed, so each run needs a process.
+void inChild(const QString &arguments, const std::function<void()> &body)
+{
+    if (g_totals->failures >= g_maxFailures)
+        return;
+    const pid_t child = fork();
+    if (child == 0) {
+        body();
+        _exit(0);
+    }
+    if (int status = 0; child < 0 || waitpid(child, &status, 0) != child || status != 0) {
+        ++g_totals->failures;
+        printf(
+            "FAILED (%s): ./qd simulate operations %s --trace\n",
+            WIFSIGNALED(status) ? strsignal(WTERMSIG(status)) : "see above", qPrintable(arguments));
+    }
+}
+
+void runTasks(Task<> (Workflow::*task)(), int maxDelayMs)
+{
+    size_t running = world().workflows.size();
+    for (const auto &workflow : world().workflows) {
+        after(between(0, maxDelayMs), outside(), [&running, &workflow, task] {
+            (*workflow.*task)().spawn(qApp, [&running](const Result<void> &done) {
+                if (!done)
+                    violated("a command keeps failing: " + done.error().text());
+                --running;
+            });
+        });
+    }
+    const qint64 startMs = nowMs();
+    while (running > 0) {
+        advance(500);
+        if (nowMs() - startMs > kMaxRunMs)
+            violated("a user waits for ever");
+    }
+}
+
+/// Every wish finishes. Beside other workflows, it may instead show in health.
+void settle()
+{
+
+    const auto isFinished = [](const auto &workflow) { return workflow->unfinished().isEmpty(); };
+    int stableSeconds = 0;
+    for (const qint64 startMs = nowMs();
+         stableSeconds < 3 && nowMs() < std::max(startMs, world().calmAtMs) + kMaxSettleMs;
+         advance(1'000))
+        stableSeconds = world().isCalm() && world().leader() >= 0 &&
+                                std::ranges::all_of(world().workflows, isFinished)
+                            ? stableSeconds + 1
+                            : 0;
+    if (stableSeconds == 3)
+        return;
+    QStringList rules;
+    for (const HealthProblem &problem : world().problems()) {
+        rules += problem.rule;
+        trace("health: " + problem.summary + ": " + problem.cause);
+    }
+    if (world().leader() < 0)
+        violated("no node leads");
+    for (const auto &workflow : world().workflows) {
+        const bool isReported = std::ranges::any_of(
+            workflow->excuses(), [&rules](const QString &rule) { return rules.contains(rule); });
+        if (!isFinished(workflow) && (!isReported || world().workflows.size() == 1))
+            violated(
+                "unfinished: " + workflow->unfinished() + "; health shows [" + rules.join(u' ') +
+                u']');
+    }
+    ++g_totals->excused;
+}
+
+/// Starts the cluster, and returns its files.
+Files prepareCluster(const QString &directory, const QStringList &workflows)
+{
+    after(0, outside(), [&] { new World(directory, workflows); });
+    advance(5'000);
+    runTasks(&Workflow::prepare, 0);
+    advance(5'000);
+    trace("prepared " + workflows.join(u", "));
+    return readTree(directory);
+}
+
+void runOnce(const Files &files, int maxDelayMs)
+{
+    const qint64 startMs = nowMs();
+    ++g_totals->runs;
+    writeTree(world().directory, files);
+    runTasks(&Workflow::run, maxDelayMs);
+
+    settle();
+    g_totals->simulatedMs += nowMs() - startMs;
+}
+
+/// Each write and effect has three cases: its agent restarts at once; the leader is gone for longer
+/// than its lease; the response is lost.
+void sweep(const QString &directory, const QString &name, int onlyCase, int sample)
+{
+    const Files files = prepareCluster(directory, {name});
+    const auto runCase = [&](int number) {
+        inChild(QStringLiteral("--sweep --workflows %1 --case %2").arg(name).arg(number), [&] {
+            g_totals->effects = 0;
+            world().onEffect = [number](int actor) {
+                if (++g_totals->effects != (number + 2) / 3)
+                    return true;
+                if (number % 3 == 1)
+                    world().inject(Fault::Crash, actor, 1'000);
+                else if (number % 3 == 2)
+                    world().inject(
+                        Fault::PowerCut, world().leader() < 0 ? actor : world().leader(), 25'000);
+                return number % 3 != 0;
+            };
+            runOnce(files, 0);
+        });
+    };
+    runCase(std::max(onlyCase, 0));
+    const int effects = g_totals->effects;
+    const int cases = onlyCase >= 0 ? 0 : sample > 0 ? sample : 3 * effects;
+    for (int i = 1; i <= cases; ++i)
+        runCase(sample > 0 ? 3 * effects * i / (sample + 1) : i);
+    printf("%s: %d writes and effects\n", qPrintable(name), effects);
+}
+
+QStringList chooseWorkflows()
+{
+    const QStringList names = workflowTypes().keys();
+    QMap<QString, QString> byGroup;
+    for (const int count = between(2, 4); byGroup.size() < count;) {
+        const QString &name = names[between(0, int(names.size()) - 1)];
+        byGroup.insert(workflowTypes().value(name).group, name);
+    }
+    return byGroup.values();
+}
+
+void injectAny(int node)
+{
+    const int victim = oneIn(3) && world().leader() >= 0 ? world().leader() : node;
+    world().inject(
+        Fault(between(0, int(Fault::Snapshot))), victim, between(200, oneIn(2) ? 4'000 : 30'000));
+}
+
+/// Faults strike at random times, and just after writes and effects.
+void runSeed(const Files &files, int seed)
+{
+    constexpr int faultyMs = 20'000;
+    reseed(seed);
+    const qint64 endMs = world().calmAtMs = nowMs() + faultyMs;
+    for (int count = between(0, 4); count > 0; --count)
+        after(between(0, faultyMs), outside(), [] { injectAny(between(0, kNodes - 1)); });
+    world().onEffect = [left = between(1, 4), endMs](int actor) mutable {
+        if (nowMs() < endMs + faultyMs && oneIn(30) && left-- > 0)
+            injectAny(actor);
+        return true;
+    };
+    runOnce(files, 6'000);
+}
+
+void runSeeds(const QString &directory, const QStringList &chosen, int first, int count)
+{
+    const QString arguments =
+        "--first %1 --seeds 1" + (chosen.isEmpty() ? "" : " --workflows " + chosen.join(u','));
+    for (int begin = first, end = 0; begin < first + count; begin = end) {
+        end = std::min(first + count, (begin / kSeedsPerCluster + 1) * kSeedsPerCluster);
+        inChild(arguments.arg(begin), [&] {
+            reseed(~quint64(begin / kSeedsPerCluster));
+            const Files files =
+                prepareCluster(directory, chosen.isEmpty() ? chooseWorkflows() : chosen);
+            for (int seed = begin; seed < end; ++seed)
+                inChild(arguments.arg(seed), [&] { runSeed(files, seed); });
+        });
+    }
+}
+
+} // namespace
+} // namespace qd::opsim
+
+int main(int argc, char **argv)
+{
+    using namespace qd::opsim;
+    installEventLoop();
+    qputenv("LC_ALL", "C.UTF-8");
+    const QCoreApplication application(argc, argv);
+    QCommandLineParser options;
+    options.addHelpOption();
+    options.addOptions(
+        {{"workflows", "Only these, with commas: " + workflowTypes().keys().join(u", "), "NAMES"},
+         {"sweep", "Run each workflow alone, with a fault after each of its writes and effects."},
+         {"sample", "Only this many cases of each sweep.", "N", "0"},
+         {"case", "Only this case; 0 has no fault.", "N", "-1"},
+         {"seeds", "Run several workflows together under random faults, this many times.", "N",
+          "0"},
+         {"first", "The first seed.", "SEED", "0"},
+         {"failures", "Stop after this many.", "N", "1"},
+         {"trace", "Print every command, fault, write, effect and log line."}});
+    options.process(application);
+    const auto number = [&options](const char *name) {
+        bool isNumber = false;
+        const int value = options.value(name).toInt(&isNumber);
+        if (!isNumber)
+            options.showHelp(2);
+        return value;
+    };
+    const QStringList chosen = options.value("workflows").split(u',', Qt::SkipEmptyParts);
+    if ((!options.isSet("sweep") && number("seeds") <= 0) ||
+        !options.positionalArguments().isEmpty() ||
+        !std::ranges::all_of(
+            chosen, [](const QString &name) { return workflowTypes().contains(name); }))
+        options.showHelp(2);
+    g_isTracing = options.isSet("trace");
+    g_maxFailures = std::max(number("failures"), 1);
+    setvbuf(stdout, nullptr, _IOLBF, 0);
+    qInstallMessageHandler([](QtMsgType type, const QMessageLogContext &, const QString &text) {
+        if (type == QtFatalMsg)
+            violated(text);
+        trace("log: " + text);
+    });
+    g_totals = static_cast<Totals *>(
+        mmap(nullptr, sizeof(Totals), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0));
+    const QTemporaryDir directory("/dev/shm/qd-simulate-XXXXXX");
+    if (g_totals == MAP_FAILED || !directory.isValid())
+        violated("cannot use shared memory");
+    const QString root = directory.filePath("world");
+
+    for (const QString &name : workflowTypes().keys()) {
+        if (options.isSet("sweep") && (chosen.isEmpty() || chosen.contains(name)))
+            inChild("--sweep --case 0 --workflows " + name, [&] {
+                sweep(root, name, number("case"), number("sample"));
+            });
+    }
+    runSeeds(root, chosen, number("first"), number("seeds"));
+    printf(
+        "%d runs, %d failed, %d ended with a wish that health reports; %lld simulated seconds\n",
+        g_totals->runs, g_totals->failures, g_totals->excused, g_totals->simulatedMs / 1000);
+    return g_totals->failures == 0 ? 0 : 1;
+}

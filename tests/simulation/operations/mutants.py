@@ -1,0 +1,69 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Puts defects into the product's sources, and requires the simulator to find each one.
+
+With --write, it generates the source of qd-simulate-mutants, in which QD_MUTANT selects one defect.
+"""
+import os
+import re
+import subprocess
+import sys
+from pathlib import Path
+from typing import NamedTuple
+
+SOURCE = Path(__file__).resolve().parents[3]
+
+
+class Mutant(NamedTuple):
+    name: str
+    path: str
+    original: str  # occurs once; white space may differ
+    replacement: str  # MUTANT is true if this one is selected, and ORIGINAL is the original
+    arguments: str
+    finding: str
+
+
+MUTANTS = [
+    Mutant("interrupted-restore", "agent/operations/volumes/old_copies.cpp",
+           "hasStalePods(*volume)", "!MUTANT && ORIGINAL",
+           "--sweep --workflows restore-volume", "writes to an outdated copy"),
+    Mutant("drain-of-deleted-claim", "agent/kube/nodes/engine/node_plan.cpp",
+           "state.find(key); claim && claim->deleting", "ORIGINAL && !MUTANT",
+           "--sweep --workflows drain-deleted-claim", "a drain stopped the last user of a deleted claim"),
+    Mutant("switch-under-a-pod", "agent/operations/volumes/engine/move_plan.cpp",
+           "placed.empty() && !needsTransfer(move, group, true)", "MUTANT || (ORIGINAL)",
+           "--sweep --workflows move", "violated"),
+    Mutant("removal-of-a-mounted-copy", "agent/host/trash/item_files.cpp",
+           "isMountedIn(table, path)", "!MUTANT && ORIGINAL",
+           "--sweep --workflows restore-volume", "a mounted copy was removed"),
+]
+
+
+def write(output: Path) -> None:
+    texts = {mutant.path: (SOURCE / mutant.path).read_text() for mutant in MUTANTS}
+    for mutant in MUTANTS:
+        pattern = r"\s*".join(map(re.escape, re.findall(r"\w+|\S", mutant.original)))
+        replacement = mutant.replacement.replace("MUTANT", f'(qgetenv("QD_MUTANT") == "{mutant.name}")')
+        replacement = replacement.replace("ORIGINAL", mutant.original)
+        texts[mutant.path], count = re.subn(pattern, lambda _: replacement, texts[mutant.path])
+        if count != 1:
+            sys.exit(f"{mutant.path} has {count} places for the mutant {mutant.name}; update {__file__}")
+    output.write_text("".join(f'#line 1 "{path}"\n{text}' for path, text in texts.items()))
+    paths = [str(path).replace(" ", "\\ ") for path in [output, *(SOURCE / each for each in texts)]]
+    Path(f"{output}.d").write_text(f"{paths[0]}: {' '.join(paths[1:])}\n")
+
+
+def is_found(mutant: Mutant) -> bool:
+    command = [f"{os.environ['QD_BUILD_DIR']}/bin/qd-simulate-mutants", *mutant.arguments.split()]
+    result = subprocess.run(command, env=os.environ | {"QD_MUTANT": mutant.name}, text=True,
+                            stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+    found = result.returncode == 1 and mutant.finding in result.stdout
+    print(f"{mutant.name}: {'found' if found else 'NOT FOUND'}\n{result.stdout}", flush=True)
+    return found
+
+
+if __name__ == "__main__":
+    if sys.argv[1:2] == ["--write"]:
+        write(Path(sys.argv[2]))
+    else:
+        outcomes = [is_found(mutant) for mutant in MUTANTS if mutant.name in sys.argv or len(sys.argv) == 1]
+        sys.exit(0 if outcomes and all(outcomes) else 1)

@@ -1,0 +1,144 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/operations/backup/engine/records.h"
+#include "agent/operations/backup/service.h"
+#include "shared/protocol/api/methods/volumes.h"
+#include "tests/simulation/operations/agent.h"
+#include "tests/simulation/operations/network.h"
+#include "tests/simulation/operations/workflows/data_tools.h"
+#include "tests/simulation/operations/workflows/shop.h"
+
+namespace qd::opsim {
+namespace {
+
+const QString kBucket = QStringLiteral("s3:https://storage.invalid/backups");
+bool g_hasTarget = false;
+
+backup::State backupState()
+{
+    return *backup::decode<backup::State>(
+        world().log.truth.getLocal({backup::kStateKey}).value_or(store::Event()).node.value);
+}
+
+/// Begins with one backup, and keeps only the last.
+class BackupWorkflow : public ShopWorkflow {
+    void extend(Agent &agent) override
+    {
+        ShopWorkflow::extend(agent);
+        agent.use(backup::start);
+    }
+
+    Task<> prepare() override
+    {
+        QD_CO_TRY(co_await ShopWorkflow::prepare());
+        if (std::exchange(g_hasTarget, true))
+            co_return {};
+        const api::BackupTarget target{kBucket, "a long password", "id", "secret"};
+        const api::BackupPolicyChange policy{
+            .keepLast = 1, .keepDaily = 0, .keepWeekly = 0, .keepMonthly = 0};
+        QD_CO_TRY(co_await insist(api::kBackupSetTarget, target));
+        QD_CO_TRY(co_await insist(api::kBackupSchedule, policy));
+        QD_CO_TRY(co_await insist(api::kBackupCreate));
+        m_hasBackup = true;
+        co_return {};
+    }
+
+    /// Every listed backup has its data, and each claim is in one.
+    void check() override
+    {
+        ShopWorkflow::check();
+        qsizetype count = 0;
+        for (const auto &repository : std::as_const(g_repositories))
+            count += repository.size();
+        if (!m_hasBackup || std::exchange(m_snapshots, count) == count)
+            return;
+        QSet<QString> claims;
+        const auto contents = backup::parseContents(listSnapshots(kBucket + "/cluster"));
+        for (const backup::Manifest &manifest : contents->backups) {
+            if (!g_repositories.value(kBucket + "/cluster").contains(manifest.files))
+                violated("the backup " + manifest.id + " lacks the store");
+            for (const backup::SavedVolume &volume : manifest.volumes) {
+                const Snapshot data = g_repositories.value(kBucket + "/volumes/" + volume.name)
+                                          .value(volume.data.snapshot);
+                if (!data.files.contains(volume.data.directory + "/rows"))
+                    violated("the backup " + manifest.id + " lacks the data of " + volume.claim);
+                claims.insert(volume.claim);
+            }
+        }
+        if (!claims.contains("shop/db") || !claims.contains("shop/files"))
+            violated("the last backup of a claim was deleted");
+    }
+
+    bool m_hasBackup = false;
+    qsizetype m_snapshots = 0;
+};
+
+class ScheduledBackup final : public BackupWorkflow {
+    Task<> run() override
+    {
+        const int second = QDateTime::currentDateTimeUtc().addSecs(3).time().second();
+        const api::BackupPolicyChange policy{.schedule = QString::asprintf("*:*:%02d", second)};
+        m_previousMs = backupState().successMs;
+        QD_CO_TRY(co_await insist(api::kBackupSchedule, policy));
+        co_return {};
+    }
+    QString unfinished() override
+    {
+        const backup::State state = backupState();
+        return state.successMs == m_previousMs ? "no backup has succeeded: " + state.error
+                                               : ShopWorkflow::unfinished();
+    }
+    QStringList excuses() const override { return ShopWorkflow::excuses() << "backup.failed"; }
+
+    qint64 m_previousMs = 0;
+};
+
+/// The user does not repeat a restore that fails: it must have happened whole or not at all.
+class RestoreVolume final : public BackupWorkflow {
+    Task<> run() override
+    {
+        const api::BackupRestore request{.name = "shop/db", .replace = true};
+        const api::Name name{request.name};
+        allowRollback();
+        const auto restored = co_await command(api::kBackupRestore, request);
+        if (!restored)
+            co_return {};
+        co_await sleepBetween(100, 200);
+        ignore(co_await command(api::kVolumePrune, name)); // the old pod may still run
+        co_return {};
+    }
+};
+
+class RestoreNamespace final : public BackupWorkflow {
+    Task<> run() override
+    {
+        const kube::Key shop{kube::Kind::Namespace, {}, "shop"};
+        const api::BackupRestoreNamespace request{.name = "shop"};
+        QD_CO_TRY(co_await deleteObject(shop));
+        auto deleted = until([shop] {
+            const kube::ObjectPtr left = world().objects().find(shop);
+            return !left || !left->deleting;
+        });
+        QD_CO_TRY(co_await deleted);
+        allowRollback();
+        for (int failures = 0;; failures += world().isCalm()) {
+            const auto restored = co_await command(api::kBackupRestoreNamespace, request);
+            if (restored || (backupState().namespaceRestore && world().workflows.size() == 1))
+                co_return {}; // the leader must finish it
+            if (failures == 15)
+                QD_CO_TRY(restored);
+            co_await sleepBetween(5'000, 10'000);
+        }
+    }
+    QString unfinished() override
+    {
+        return backupState().namespaceRestore ? "the namespace's restore"
+                                              : ShopWorkflow::unfinished();
+    }
+};
+
+const bool kHasBackup = addWorkflow<ScheduledBackup>("backup");
+const bool kHasVolumeRestore = addWorkflow<RestoreVolume>("restore-volume");
+const bool kHasNamespaceRestore = addWorkflow<RestoreNamespace>("restore-namespace", "deletion");
+
+} // namespace
+} // namespace qd::opsim
