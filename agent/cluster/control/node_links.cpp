@@ -150,6 +150,9 @@ void NodeLinks::dialled(const QString &nodeId, const Result<rpc::Dialled> &resul
 void NodeLinks::ended(const QString &nodeId)
 {
     const Link gone = m_links.take(nodeId);
+    // The callback of a call that has just failed may have begun a new connection.
+    if (!gone.waiting.isEmpty())
+        m_links[nodeId].waiting = gone.waiting;
     // It must not die inside its own signal.
     QMetaObject::invokeMethod(
         this, [keep = gone.connection] {}, Qt::QueuedConnection);

@@ -204,6 +204,7 @@ Task<> NodeTrash::reconcile()
     while (const auto surplus = surplusOf(m_items.values()))
         QD_CO_TRY(co_await purge(surplus->id, "newer entries have displaced it"));
     const QList<Item> items = m_items.values();
+    QD_CO_TRY(co_await publish()); // first, so that a stored size shows that the item had a key
     for (const Item &item : items) {
         if (!QFileInfo::exists(placeOf(item))) { // a user has moved it
             m_items.remove(item.id);
@@ -221,8 +222,8 @@ Task<> NodeTrash::reconcile()
     co_return {};
 }
 
-/// Makes the store list the items, and returns the IDs of those that have expired. Both this node's
-/// clock and the key's TTL must say so, so that a wrong clock deletes nothing.
+/// An item has expired only if both this node's clock and the key's TTL say so, so that a wrong
+/// clock deletes nothing.
 Task<QStringList> NodeTrash::publish()
 {
     const QString directory = itemDirectory(m_agent.machineId);
@@ -237,8 +238,9 @@ Task<QStringList> NodeTrash::publish()
     for (const Item &item : std::as_const(m_items)) {
         const QString key = directory + u'/' + item.id;
         const store::Node stored = listed.take(key);
-        const qint64 ttl = stored.ttl.value_or(remainingSeconds(item, nowMs()));
-        if (remainingSeconds(item, nowMs()) == 0 && stored.key.isEmpty())
+        const qint64 left = item.bytes < 0 ? kRetentionSeconds : remainingSeconds(item, nowMs());
+        const qint64 ttl = stored.ttl.value_or(left);
+        if (left == 0 && stored.key.isEmpty())
             expired += item.id;
         else if (const QByteArray value = kItemFormat.encode(item); value != stored.value)
             writes += store::putRequest(key, value, std::clamp<qint64>(ttl, 1, kRetentionSeconds));

@@ -30,6 +30,8 @@ public:
     Task<bool> freeSpace(QString path);
     /// Purges the items whose data another node has too.
     Task<> purgeMovedCopies(QString why);
+    /// Makes the store list the items, and returns the IDs of those that have expired.
+    Task<QStringList> publish();
     bool isEmpty() const { return m_items.isEmpty(); }
     /// Why items cannot be read, listed or deleted; usually empty.
     QString error() const { return m_error.isEmpty() ? m_loadError : m_error; }
@@ -43,7 +45,6 @@ private:
     Task<> maintain();
     Task<> relieveDisks();
     Task<> reconcile();
-    Task<QStringList> publish();
 
     control::FeatureContext m_agent;
     QString m_stateDirectory;

@@ -2,7 +2,7 @@
 #include "agent/kube/kubelet/volume_reclaimer.h"
 
 #include "agent/host/trash/node_trash.h"
-#include "agent/kube/kinds/volume_place.h"
+#include "agent/kube/kinds/kept_copies.h"
 #include "agent/kube/kubelet/engine/claimed_volume.h"
 #include "shared/async/retry.h"
 #include "shared/formats/kube/pod.h"
@@ -67,7 +67,8 @@ Task<> VolumeReclaimer::reclaim(Key key)
         co_return {};
     // The object is the only record of the other copies.
     const auto place = kinds::VolumePlace::of(volume->json);
-    if (place.move || std::ranges::any_of(place.old, [](const kinds::OldCopy &old) {
+    if (place.move || kinds::hasKeptCopies(m_context.state(), *volume) ||
+        std::ranges::any_of(place.old, [](const kinds::OldCopy &old) {
             return old.fate != kinds::OldCopy::Fate::Outdated;
         }))
         co_return fail(code::conflict, "The volume has other copies");
@@ -85,6 +86,11 @@ Task<> VolumeReclaimer::reclaim(Key key)
             *volume, "kubelet", EventType::Warning, "VolumeFailedDelete", removed.error().text());
         co_return removed;
     }
+    // Without the object or the item, a restore would report the data as lost. Voters of 0.2 deny
+    // it.
+    const auto listed = co_await m_trash.publish();
+    if (!listed && listed.error().code != code::denied)
+        co_return fail(listed.error());
     // One write, because a worker may delete its volume but not change it.
     const Mutation finish = [nowMs = m_context.nowMs()](QJsonObject &json) {
         removeAt(json, "metadata.finalizers");

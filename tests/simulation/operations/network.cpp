@@ -50,9 +50,8 @@ private:
     /// Without bytes, it closes the connection.
     void send(const EndPtr &to, const std::optional<QByteArray> &bytes) const
     {
-        to->isBroken |= !m_own->process->isAlive ||
-                        !world().canReach(m_own->process->node, m_peer->process->node);
-        if (to->isBroken)
+        to->isBroken |= !world().canReach(m_own->process->node, m_peer->process->node);
+        if (to->isBroken || !m_own->process->isAlive)
             return;
         to->arrivalMs = std::max(to->arrivalMs, nowMs() + world().latencyMs(to->process->node));
         after(to->arrivalMs - nowMs(), *to->process, [to, bytes] {

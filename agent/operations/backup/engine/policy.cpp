@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/operations/backup/engine/policy.h"
 
+#include "agent/store/raft/check.h"
 #include "shared/base/invalid.h"
 #include "shared/formats/unitfile/calendar.h"
 
@@ -177,6 +178,16 @@ Expiry planExpiry(
                 plan.volumes.insert(volume.name);
         }
     }
+    QSet<QString> lost;
+    for (const Manifest &backup : std::as_const(own)) {
+        for (const SavedVolume &volume : backup.volumes) {
+            if (plan.kept.contains(backup.id))
+                lost.remove(volume.name);
+            else if (!damaged.contains(backup.id))
+                lost.insert(volume.name);
+        }
+    }
+    QD_INVARIANT(!lost.intersects(volumes), "a volume keeps its newest good backup");
     return plan;
 }
 

@@ -208,7 +208,7 @@ TrashEntry rowOf(const State &state, const Entry &entry, const NodeNames &nodes)
             record.isReclaimed && record.isUsed && !withData.contains(record.uid);
         const ObjectPtr volume = state.find({kinds::kVolume, {}, record.volume});
         const bool isLive = live && live->uid == record.uid;
-        if (lacksData && !isLive && volume && !awaitsNode(*volume)) {
+        if (lacksData && !isLive && volume && !awaitsNode(state, *volume)) {
             row.message = "its volume stays until you run qdctl volume prune " + record.volume;
         } else if (
             lacksData && (!volume || stringAt(volume->json, "spec.claimRef.uid") != record.uid)) {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/operations/trash/engine/restore_plan.h"
 
-#include "agent/kube/kinds/volume_place.h"
+#include "agent/kube/kinds/kept_copies.h"
 #include "agent/operations/saved_objects/engine/manifests.h"
 #include "shared/base/invalid.h"
 #include "shared/base/string_utils.h"
@@ -41,7 +41,7 @@ planClaim(const State &state, const Contents &contents, const Deleted &claim, Re
         return {};
     if (volume && stringAt(volume->json, "spec.claimRef.uid") == claim.uid) {
         const QString node = kinds::managingNodeOf(*volume);
-        if (!awaitsNode(*volume) && !volume->deleting)
+        if (!awaitsNode(state, *volume) && !volume->deleting)
             return require(!live, "A new claim " + name + " exists; delete it first");
         if (node.isEmpty() || state.find({Kind::Node, {}, node}))
             return fail(
@@ -73,7 +73,7 @@ Result<void> planItem(const State &state, const Item &item, Restore &restore)
     const ObjectPtr claim = state.find(claimNamed(item.name));
     if (claim && claim->deleting)
         return invalid("The claim " + item.name + " is being deleted, and a pod still uses it");
-    if (!claim && volume && awaitsNode(*volume))
+    if (!claim && volume && awaitsNode(state, *volume))
         return fail(code::conflict, "The volume of " + item.name + " has yet to be released");
     if (!claim)
         return require(!volume, "The volume " + item.volume + " still exists");
@@ -97,14 +97,12 @@ QJsonObject storageObject(Kind kind, const Item &item, const QString &name, cons
 
 } // namespace
 
-bool awaitsNode(const Object &volume)
+bool awaitsNode(const State &state, const Object &volume)
 {
     QJsonObject released = volume.json;
     setAt(released, "status.phase", "Released");
     return kinds::isReclaimable(*makeObject(kinds::kVolume, released, 0)) &&
-           std::ranges::none_of(kinds::VolumePlace::of(volume.json).old, [](const auto &old) {
-               return old.fate == kinds::OldCopy::Fate::Fenced;
-           });
+           !kinds::hasKeptCopies(state, volume);
 }
 
 QList<Deleted>

@@ -8,7 +8,7 @@ namespace qd::trash {
 
 /// Whether its node is about to move a released volume to the trash. Fenced copies and finalizers
 /// prevent that.
-bool awaitsNode(const kube::Object &volume);
+bool awaitsNode(const kube::State &state, const kube::Object &volume);
 
 /// The requested objects, with the deleted ones that they need or own.
 QList<Deleted>

@@ -1,1 +1,1 @@
-qd_library(qd_volumes_engine LINKS qd_kube_nodes_engine)
+qd_library(qd_volumes_engine LINKS qd_raft qd_kube_nodes_engine)

@@ -3,6 +3,7 @@
 
 #include "agent/kube/kinds/disruption_budget.h"
 #include "agent/kube/nodes/engine/node_plan.h"
+#include "agent/store/raft/check.h"
 #include "shared/formats/kube/pod.h"
 
 namespace qd::volumes {
@@ -249,6 +250,7 @@ private:
     bool needsTransfer(const kinds::VolumeMove &move, const Objects &group, bool isLast)
     {
         for (const QString &name : move.group) {
+            QD_INVARIANT(isLast == move.isHeld, "only a held volume is copied for the last time");
             const Transfer transfer{name, machineOf(sourceOf(group)), move.target, isLast};
             if (!m_input.log.done.contains(transfer.key())) {
                 m_plan.transfers.append(transfer);
@@ -323,6 +325,7 @@ private:
 
     void commit(const kinds::VolumeMove &move, const Objects &group)
     {
+        QD_INVARIANT(move.isHeld, "no pod can start on a volume that switches");
         note(group, {}, false, [&move](VolumePlace &place) {
             place.switchTo(move.target, kinds::OldCopy::Fate::Redundant);
         });
@@ -337,6 +340,24 @@ private:
     std::optional<TargetChoice> m_choice;
     MovePlan m_plan;
 };
+
+/// Each of these holds for any stored state.
+void checkWrite(const PlaceWrite &write)
+{
+    const VolumePlace before = placeOf(write.volume);
+    const auto isListed = [&place = write.place](const kinds::VolumeCopy &copy) {
+        return copy == place.current ||
+               std::ranges::count(place.old, copy, &kinds::OldCopy::copy) > 0;
+    };
+    QD_INVARIANT(
+        isListed(before.current) &&
+            std::ranges::all_of(before.old, isListed, &kinds::OldCopy::copy),
+        "a move forgets no copy");
+    QD_INVARIANT(
+        write.place.current == before.current ||
+            (before.move && before.move->target.id == write.place.current.id),
+        "a volume switches only to the target of its move");
+}
 
 } // namespace
 
@@ -372,7 +393,9 @@ Result<void> PlaceWrite::applyTo(QJsonObject &current) const
 
 MovePlan planMoves(const State &state, const MoveInput &input)
 {
-    return MovePlanner(state, input).run();
+    const MovePlan plan = MovePlanner(state, input).run();
+    std::ranges::for_each(plan.writes, checkWrite);
+    return plan;
 }
 
 } // namespace qd::volumes
