@@ -2,7 +2,7 @@
 #include "agent/kube/kubelet/volume_reclaimer.h"
 
 #include "agent/host/trash/node_trash.h"
-#include "agent/kube/kinds/kept_copies.h"
+#include "agent/kube/kinds/volume_place.h"
 #include "agent/kube/kubelet/engine/claimed_volume.h"
 #include "shared/async/retry.h"
 #include "shared/formats/kube/pod.h"
@@ -67,10 +67,7 @@ Task<> VolumeReclaimer::reclaim(Key key)
         co_return {};
     // The object is the only record of the other copies.
     const auto place = kinds::VolumePlace::of(volume->json);
-    if (place.move || kinds::hasKeptCopies(m_context.state(), *volume) ||
-        std::ranges::any_of(place.old, [](const kinds::OldCopy &old) {
-            return old.fate != kinds::OldCopy::Fate::Outdated;
-        }))
+    if (place.move || !place.old.isEmpty())
         co_return fail(code::conflict, "The volume has other copies");
     const Key claim = kinds::claimKeyOf(*volume);
     for (const ObjectPtr &pod : m_context.state().podsOnNode(m_context.nodeName)) {

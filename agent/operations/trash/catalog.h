@@ -20,6 +20,10 @@ struct Catalog {
         }};
     operations::Records<Restore> restores{store, kRestoreRoot, kFormat};
 
+    static QString nameOf(const NodeItem &each)
+    {
+        return each.machineId + "/trash/" + each.item.id;
+    }
     QList<const operations::RecordMirror *> all() const { return {&objects, &items, &restores}; }
 
     /// Without the items of nodes that have left the cluster.

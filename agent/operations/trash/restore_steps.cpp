@@ -7,7 +7,7 @@
 #include "agent/operations/trash/engine/restore_plan.h"
 #include "agent/operations/volumes/assignment.h"
 #include "agent/operations/volumes/old_copies.h"
-#include "agent/store/client/operations.h"
+#include "shared/base/invalid.h"
 #include "shared/formats/kube/status.h"
 #include "shared/protocol/api/methods/trash.h"
 
@@ -129,7 +129,14 @@ struct RestoreRun {
         if (!restore.replacing.contains(item.id)) {
             const saved_objects::Objects volume{volumeFor(source, node)};
             QD_CO_TRY(co_await saved_objects::recreate(context.kubernetes, volume));
-            co_return co_await take(source, item.volume, item.id);
+            QD_CO_TRY_ASSIGN(live, volumes::findVolume(state(), item.volume));
+            if (kinds::VolumePlace::of((*live)->json).current.id == item.id)
+                co_return co_await take(source, item.volume, item.id);
+            // It may have got the data in an earlier attempt, and moved since.
+            co_return require(
+                catalog.items.indexOf(Catalog::nameOf(source)) == 0,
+                item.name + " has got other data meanwhile. Pass --replace to give it the data "
+                            "from the trash");
         }
         QD_CO_TRY_ASSIGN(volume, volumes::findVolume(state(), item.name));
         co_return co_await take(source, (*volume)->key.name, item.id);

@@ -297,7 +297,7 @@ private:
             QD_CO_TRY(co_await control::callPeer(
                 &m_context.agent.links, each.machineId, api::kNodeTrashPurge.name, request,
                 control::kNoDeadline));
-            QD_CO_TRY(co_await m_catalog.items.remove(each.machineId + "/trash/" + each.item.id));
+            QD_CO_TRY(co_await m_catalog.items.remove(Catalog::nameOf(each)));
         }
         if (m_catalog.restores.all().contains(entry.id))
             QD_CO_TRY(co_await m_catalog.restores.remove(entry.id));

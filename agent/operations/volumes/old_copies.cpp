@@ -46,7 +46,7 @@ void OldCopies::decide(operations::Step &step)
             step.act("pods of " + key.name, deleteStalePods(m_context.kubernetes, key));
         for (const kinds::OldCopy &old : kinds::VolumePlace::of(volume->json).old) {
             const QString node = nodeNameOfMachine(state, old.copy.machineId);
-            if (node.isEmpty() ? old.fate != Fate::Outdated
+            if (node.isEmpty() ? old.fate != Fate::Outdated || kinds::isReclaimable(*volume)
                                : old.fate != Fate::Fenced && reachableNode(state, node))
                 byNode[node].append({volume, old});
         }
@@ -72,6 +72,8 @@ Task<> OldCopies::settle(ObjectPtr volume, kinds::OldCopy old)
 {
     const State &state = m_context.kubernetes.state();
     const QString node = nodeNameOfMachine(state, old.copy.machineId);
+    if (node.isEmpty() && kinds::isReclaimable(*volume))
+        co_return co_await setFate(volume, old.copy, std::nullopt);
     if (node.isEmpty()) // it is fenced if the machine joins again
         co_return co_await setFate(volume, old.copy, Fate::Outdated);
     const auto exists = co_await call(api::kNodeVolumeFence.name, volume, old.copy);

@@ -272,11 +272,16 @@ class Faults(TrashCase):
         unlisted.mkdir()
         record = json.loads(listed.with_suffix(".json").read_text())
         for each in (listed, unlisted):
-            each.with_suffix(".json").write_text(json.dumps({**record, "id": each.name, "deletedMs": 1000}))
+            each.with_suffix(".json").write_text(json.dumps({**record, "id": each.name, "deletedMs": 1000, "bytes": 1}))
+        never_listed = listed.with_name("1" * 12)
+        never_listed.mkdir()
+        never_listed.with_suffix(".json").write_text(json.dumps({
+            **record, "id": never_listed.name, "name": "other/data", "claimUid": "", "deletedMs": 1000, "bytes": -1}))
         self.cluster.start_node(4)
         wait_for(lambda: not unlisted.exists(), 60, "the expired item is deleted")
         self.restore(self.ns)
         self.wait_log(PASSWORD, PASSWORD)
+        self.assertTrue(never_listed.exists())
 
     @proves()
     def test_4_the_volume_of_a_removed_node_is_unavailable_at_once(self):

@@ -23,6 +23,12 @@ class Mutant(NamedTuple):
 
 
 MUTANTS = [
+    Mutant("action-outlives-its-term", "agent/operations/core/controller.cpp",
+           "before >= controller->m_spec.scope", "!MUTANT && ORIGINAL",
+           "--seeds 60 --workflows runtime", "outlived its term"),
+    Mutant("call-lost-with-its-link", "agent/cluster/control/node_links.cpp",
+           "!gone.waiting.isEmpty()", "!MUTANT && ORIGINAL",
+           "--sweep --workflows move", "unfinished"),
     Mutant("interrupted-restore", "agent/operations/volumes/old_copies.cpp",
            "hasStalePods(*volume)", "!MUTANT && ORIGINAL",
            "--sweep --workflows restore-volume", "writes to an outdated copy"),

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "tests/simulation/operations/world.h"
 
+#include "shared/protocol/health/problems.h"
 #include "tests/simulation/operations/agent.h"
 
 namespace qd::opsim {
@@ -140,6 +141,10 @@ int World::leader() const
 QList<HealthProblem> World::problems() const
 {
     QList<HealthProblem> all;
+    for (const kube::ObjectPtr &pod :
+         objects().podsOnNode({})) // agent/node/health is not simulated
+        all += health::problemOf(
+            "pod.unschedulable", health::Severity::Warning, {pod->uid, pod->key.name}, {});
     for (const Machine &machine : machines) {
         if (machine.isVoting())
             all += machine.agent->runtime.problems() + machine.agent->features.problems();

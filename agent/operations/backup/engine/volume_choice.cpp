@@ -52,6 +52,12 @@ std::vector<kube::ObjectPtr> chosenVolumes(const kube::State &state, const QStri
             kube::kinds::isReclaimable(*volume))
             continue;
         const kube::ObjectPtr claim = state.find(kube::kinds::claimKeyOf(*volume));
+        // A volume keeps its last backup, which must be one that still has its workloads.
+        const kube::ObjectPtr ns =
+            state.find({kube::Kind::Namespace, {}, kube::kinds::claimKeyOf(*volume).ns});
+        if (ns && ns->deleting &&
+            kube::stringAt(volume->json, "spec.persistentVolumeReclaimPolicy") == u"Delete")
+            continue;
         const QString mark =
             kube::annotationOf((claim ? claim : volume)->json, "quarterdeck/backup");
         if (mark.isEmpty() ? choice == u"all" : mark != u"false")

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/operations/trash/engine/restore_plan.h"
 
-#include "agent/kube/kinds/kept_copies.h"
+#include "agent/kube/kinds/volume_place.h"
 #include "agent/operations/saved_objects/engine/manifests.h"
 #include "shared/base/invalid.h"
 #include "shared/base/string_utils.h"
@@ -101,8 +101,13 @@ bool awaitsNode(const State &state, const Object &volume)
 {
     QJsonObject released = volume.json;
     setAt(released, "status.phase", "Released");
+    const auto isKept = [&state](const kinds::OldCopy &old) {
+        const ObjectPtr node = state.find({Kind::Node, {}, old.copy.node});
+        return old.fate != kinds::OldCopy::Fate::Redundant && node &&
+               stringAt(node->json, "status.nodeInfo.machineID") == old.copy.machineId;
+    };
     return kinds::isReclaimable(*makeObject(kinds::kVolume, released, 0)) &&
-           !kinds::hasKeptCopies(state, volume);
+           std::ranges::none_of(kinds::VolumePlace::of(volume.json).old, isKept);
 }
 
 QList<Deleted>

@@ -6,8 +6,8 @@
 /// Decides what a restore brings back. Pure.
 namespace qd::trash {
 
-/// Whether its node is about to move a released volume to the trash. Fenced copies and finalizers
-/// prevent that.
+/// Whether its node is about to move a released volume to the trash. Finalizers prevent that, and
+/// so do outdated copies on nodes of the cluster.
 bool awaitsNode(const kube::State &state, const kube::Object &volume);
 
 /// The requested objects, with the deleted ones that they need or own.

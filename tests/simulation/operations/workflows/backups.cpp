@@ -112,7 +112,8 @@ class RestoreNamespace final : public BackupWorkflow {
     Task<> run() override
     {
         const kube::Key shop{kube::Kind::Namespace, {}, "shop"};
-        const api::BackupRestoreNamespace request{.name = "shop"};
+        api::BackupRestoreNamespace request{.name = "shop"};
+        allowSplit();
         QD_CO_TRY(co_await deleteObject(shop));
         auto deleted = until([shop] {
             const kube::ObjectPtr left = world().objects().find(shop);
@@ -121,6 +122,14 @@ class RestoreNamespace final : public BackupWorkflow {
         QD_CO_TRY(co_await deleted);
         allowRollback();
         for (int failures = 0;; failures += world().isCalm()) {
+            request.id.clear();
+            // The newest backup may be of a namespace that only has another workflow's claim.
+            const auto contents = backup::parseContents(listSnapshots(kBucket + "/cluster"));
+            for (const backup::Manifest &manifest : contents->backups) {
+                if (manifest.findVolume("shop/files") &&
+                    (request.id.isEmpty() || manifest.findVolume("shop/db")))
+                    request.id = manifest.id;
+            }
             const auto restored = co_await command(api::kBackupRestoreNamespace, request);
             if (restored || (backupState().namespaceRestore && world().workflows.size() == 1))
                 co_return {}; // the leader must finish it

@@ -48,6 +48,7 @@ spec:
 
 bool g_hasShop = false;
 bool g_mayRollBack = false;
+bool g_maySplit = false;
 int g_lastRow = 0;
 QMap<QString, QByteArray> g_acknowledged; ///< by claim
 /// The latest row of each directory that a pod has written, which stands for those before it.
@@ -197,6 +198,19 @@ QString ShopWorkflow::unfinished()
         return "the shop lacks its Secret";
     const QString lost = findLoss(listedCopies());
     return lost.isEmpty() ? lost : "no list has the rows of " + lost;
+}
+
+QStringList ShopWorkflow::excuses() const
+{
+    const auto files = volumes::findVolume(world().objects(), "shop/files");
+    if (g_maySplit && files && kube::kinds::managingNodeOf(**files) != home().name)
+        return {"pod.unschedulable", "volume.move", "trash.restore"};
+    return {"volume.move", "trash.restore"};
+}
+
+void ShopWorkflow::allowSplit()
+{
+    g_maySplit = true;
 }
 
 void ShopWorkflow::allowRollback()

@@ -14,12 +14,14 @@ public:
     void check() override;
     /// Until the pod runs on the current copies, and no volume has work left.
     QString unfinished() override;
-    QStringList excuses() const override { return {"volume.move", "trash.restore"}; }
+    QStringList excuses() const override;
 
 protected:
     /// From now on, the pod may find older data. The newer data must still exist.
     static void allowRollback();
     static bool mayRollBack();
+    /// Without a pod, nothing keeps the two volumes on one node.
+    static void allowSplit();
     /// The machine of the volume "shop/db"; the first if it has none.
     static const Machine &home();
 

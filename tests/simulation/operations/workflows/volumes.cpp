@@ -98,6 +98,7 @@ class UndoDeletion final : public TrashWorkflow {
     Task<> run() override
     {
         const kube::Key shop{kube::Kind::Namespace, {}, "shop"};
+        allowSplit();
         QD_CO_TRY(co_await deleteObject(shop));
         co_await sleepBetween(0, 10'000);
         co_return co_await restoreFromTrash("shop");
@@ -115,6 +116,7 @@ class DrainDeletedClaim final : public TrashWorkflow {
         // One that begins after the deletion is refused.
         if (!isOnlyWorkflow())
             ignore(co_await command(api::kNodeDrain, drain));
+        allowSplit();
         QD_CO_TRY(co_await deleteObject(claim));
         ignore(co_await command(api::kNodeDrain, drain));
         co_await sleepBetween(8'000, 10'000);
