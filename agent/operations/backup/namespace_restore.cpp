@@ -169,6 +169,10 @@ Task<Backup> restoreNamespace(Job job, api::BackupRestoreNamespace request)
     });
     QD_CO_TRY(co_await begin);
     const auto restored = co_await runRestore(job, &*open, *prepared, request.node);
+    // The request stays. Otherwise the next backup, and a restore from it, would have half of it.
+    if (!restored &&
+        (restored.error().code == code::unknownOutcome || restored.error().code == code::noLeader))
+        co_return fail(restored.error().during("The restore was interrupted, and is retried"));
     const auto ended = co_await job.catalog.endNamespaceRestore(QString());
     QD_CO_TRY(restored);
     QD_CO_TRY(ended);

@@ -14,10 +14,14 @@ target_link_libraries(qd-simulate-operations PRIVATE qd_operations_simulator)
 set(options LABEL simulation AREA operations CPU_BOUND)
 qd_add_test(NAME operations_simulation COMMAND qd-simulate-operations --sweep --sample 1 --seeds 8 ${options})
 qd_add_test(NAME operations_simulation_crashes COMMAND qd-simulate-operations --sweep TIMEOUT 900 FULL ${options})
-qd_add_test(NAME operations_simulation_seeds COMMAND qd-simulate-operations --seeds 500 TIMEOUT 600 FULL ${options})
+set(seeds $<IF:$<CONFIG:Release>,2500,100>)
+foreach(first 0 2500 5000 7500)
+    qd_add_test(NAME operations_simulation_seeds_${first} COMMAND qd-simulate-operations --first ${first} --seeds ${seeds}
+        TIMEOUT 600 FULL ${options})
+endforeach()
 
 # The mutated sources come first, and the linker ignores the originals. An optimizer would have inlined those.
-if(CMAKE_BUILD_TYPE STREQUAL "Debug" AND NOT QD_SANITIZE)
+if(CMAKE_BUILD_TYPE STREQUAL "Debug")
     add_custom_command(OUTPUT mutated.cxx DEPFILE mutated.cxx.d DEPENDS mutants.py
         COMMAND ${QD_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/mutants.py --write ${CMAKE_CURRENT_BINARY_DIR}/mutated.cxx)
     qd_program(qd-simulate-mutants SOURCES mutated.cxx LINKS qd_operations_simulator)

@@ -18,8 +18,8 @@ class Mutant(NamedTuple):
     path: str
     original: str  # occurs once; white space may differ
     replacement: str  # MUTANT is true if this one is selected, and ORIGINAL is the original
-    arguments: str
-    finding: str
+    arguments: str = ""  # empty for a further edit of the same mutant
+    finding: str = ""
 
 
 MUTANTS = [
@@ -35,6 +35,8 @@ MUTANTS = [
     Mutant("drain-of-deleted-claim", "agent/kube/nodes/engine/node_plan.cpp",
            "state.find(key); claim && claim->deleting", "ORIGINAL && !MUTANT",
            "--sweep --workflows drain-deleted-claim", "a drain stopped the last user of a deleted claim"),
+    Mutant("drain-of-deleted-claim", "agent/kube/nodes/engine/node_plan.cpp",
+           "claim->deleting) // it goes", "!MUTANT && ORIGINAL"),
     Mutant("switch-under-a-pod", "agent/operations/volumes/engine/move_plan.cpp",
            "placed.empty() && !needsTransfer(move, group, true)", "MUTANT || (ORIGINAL)",
            "--sweep --workflows move", "violated"),
@@ -71,5 +73,6 @@ if __name__ == "__main__":
     if sys.argv[1:2] == ["--write"]:
         write(Path(sys.argv[2]))
     else:
-        outcomes = [is_found(mutant) for mutant in MUTANTS if mutant.name in sys.argv or len(sys.argv) == 1]
+        chosen = [mutant for mutant in MUTANTS if mutant.name in sys.argv or len(sys.argv) == 1]
+        outcomes = [is_found(mutant) for mutant in chosen if mutant.arguments]
         sys.exit(0 if outcomes and all(outcomes) else 1)

@@ -119,7 +119,7 @@ class DrainDeletedClaim final : public TrashWorkflow {
         allowSplit();
         QD_CO_TRY(co_await deleteObject(claim));
         ignore(co_await command(api::kNodeDrain, drain));
-        co_await sleepBetween(8'000, 10'000);
+        co_await sleepBetween(10'000, 12'000);
         if (isOnlyWorkflow() && world().calmAtMs == 0 && !world().objects().find(claim))
             violated("a drain stopped the last user of a deleted claim");
         QD_CO_TRY(co_await restoreFromTrash("shop/db"));
