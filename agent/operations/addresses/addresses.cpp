@@ -5,8 +5,6 @@
 #include "agent/fleet/service.h"
 #include "agent/operations/addresses/allocator.h"
 #include "agent/operations/addresses/holder.h"
-#include "agent/store/client/operations.h"
-#include "shared/async/retry.h"
 #include "shared/net/rpc/serve.h"
 #include "shared/protocol/health/problems.h"
 
@@ -22,6 +20,7 @@ using AddressState = FloatingAddress::State;
 constexpr qint64 kDownGraceMs = 4'000;
 /// A candidate bids at least twice in this time.
 constexpr qint64 kSuccessorSilenceMs = 1'500;
+constexpr qint64 kRefreshMs = 1'000;
 constexpr qsizetype kMaxObstacleLength = 200;
 constexpr qsizetype kMaxShownObstacles = 3;
 
@@ -47,8 +46,6 @@ private:
         bool isWorker = false;
     };
 
-    void serve(rpc::Methods &methods);
-    void load();
     Task<> catchUp();
     Result<api::AddressLeaseReply>
     vote(const QString &node, bool isWorker, const api::AddressLease &request);
@@ -58,55 +55,59 @@ private:
     QList<FloatingAddress> addressRows() const;
     FloatingAddress rowOf(const Allocation &allocation) const;
     QString whyDown(const Allocation &allocation) const;
-    void publish();
+    void decide(operations::Step &step);
     qint64 nowMs() const { return m_context.agent.clock.monotonicMs(); }
 
     const operations::Context m_context;
     control::NodeLookup m_nodes;
-    QByteArray m_stored;
+    operations::Records<Table> m_stored;
     Table m_table; ///< the last one that was readable
-    Result<void> m_readable;
     Arbiter m_arbiter;
     bool m_isCurrent = false; ///< the table and the membership have caught up since the start
-    TaskHandle m_catchingUp;
     QMap<QString, Report> m_reports;     ///< by node
     QMap<QString, qint64> m_downSinceMs; ///< by owner
     rpc::Collection<AddressPool> m_poolRows{&AddressPool::name};
     rpc::Collection<FloatingAddress> m_addressRows{&FloatingAddress::owner};
-    SingleShotTimer m_publishTimer{[this] { publish(); }, 1'000};
     Allocator m_allocator;
     Holder m_holder;
-    store::KeyMirror m_mirror;
+    operations::Controller m_controller{
+        m_context.runtime,
+        {.name = "address votes",
+         .scope = operations::Scope::EveryNode,
+         .records = {&m_stored},
+         .backoff = {250ms, 250ms},
+         .needsQuorum = false,
+         .reportsFailures = false,
+         .step = std::bind_front(&Addresses::decide, this)}};
 };
 
 Addresses::Addresses(const operations::Context &context)
     : m_context(context)
     , m_nodes(context.agent)
-    , m_allocator(m_context, m_table)
+    , m_stored(
+          context.agent.store, kTableKey, [](const auto &key) { return parseTable(key.value); })
+    , m_allocator(m_context, m_stored)
     , m_holder(
           m_context, m_table,
           std::bind_front(&Addresses::vote, this, context.agent.machineId, context.agent.isWorker))
-    , m_mirror(
-          context.agent.store, kTableKey,
-          {[this](const store::Node &key) { m_stored = key.value; },
-           [this](const QString &) { m_stored.clear(); }, [this] { load(); }})
 {
-    serve(context.agent.methods);
-    m_mirror.start();
-}
-
-void Addresses::serve(rpc::Methods &methods)
-{
+    connect(&m_stored, &operations::RecordMirror::changed, this, [this] {
+        m_table = m_stored.get().value_or(m_table);
+        m_holder.noteTableChange();
+    });
+    rpc::Methods &methods = context.agent.methods;
     const auto replyTo = [](const auto &call) {
         return [call](const Result<Table> &table) { call.reply(table.map([](const Table &) {})); };
     };
     rpc::serve(methods, api::kAddressPools, m_poolRows);
     rpc::serve(methods, api::kAddresses, m_addressRows);
     rpc::serve(methods, api::kAddressListPools, [this](const auto &call) {
-        call.reply(m_readable.map([this] { return api::Items<AddressPool>{poolRows()}; }));
+        call.reply(m_stored.get().map(
+            [this](const Table &) { return api::Items<AddressPool>{poolRows()}; }));
     });
     rpc::serve(methods, api::kAddressList, [this](const auto &call) {
-        call.reply(m_readable.map([this] { return api::Items<FloatingAddress>{addressRows()}; }));
+        call.reply(m_stored.get().map(
+            [this](const Table &) { return api::Items<FloatingAddress>{addressRows()}; }));
     });
     rpc::serve(methods, api::kAddressSetPool, [this](const auto &call) {
         m_allocator.setPool(call.request()).spawn(this, [call](const Result<Table> &table) {
@@ -132,21 +133,9 @@ void Addresses::serve(rpc::Methods &methods)
     });
 }
 
-void Addresses::load()
-{
-    m_readable = parseTable(m_stored).map([this](const Table &table) { m_table = table; });
-    m_holder.noteTableChange();
-    if (m_context.agent.isWorker)
-        return;
-    if (!m_isCurrent && !m_table.allocations.isEmpty() && !m_catchingUp.isRunning())
-        m_catchingUp = retry(250ms, &Addresses::catchUp, this).spawn(this, ignore);
-    m_allocator.noteTableChange();
-    publish();
-}
-
 Task<> Addresses::catchUp()
 {
-    QD_CO_TRY(co_await store::quorumGet(m_context.agent.store, kTableKey));
+    QD_CO_TRY(co_await m_stored.sync());
     m_isCurrent = true;
     co_return {};
 }
@@ -255,8 +244,12 @@ QString Addresses::whyDown(const Allocation &allocation) const
     return causes.isEmpty() ? "No node has the votes of a quorum" : causes.join("; ");
 }
 
-void Addresses::publish()
+void Addresses::decide(operations::Step &step)
 {
+    if (m_context.agent.isWorker)
+        return;
+    if (!m_isCurrent && !m_table.allocations.isEmpty())
+        step.act({}, catchUp());
     m_reports.removeIf(
         [this](QMap<QString, Report>::iterator it) { return nowMs() > it->receivedMs + kVoteMs; });
     const QList<FloatingAddress> rows = addressRows();
@@ -268,7 +261,7 @@ void Addresses::publish()
     m_addressRows.assign(rows);
     m_poolRows.assign(poolRows());
     if (!rows.isEmpty())
-        m_publishTimer.start();
+        step.repeatIn(kRefreshMs);
 }
 
 QList<HealthProblem> Addresses::problems() const
@@ -276,8 +269,8 @@ QList<HealthProblem> Addresses::problems() const
     using Severity = HealthProblem::Severity;
     if (!m_context.runtime.isLeader())
         return {};
-    if (!m_readable)
-        return {health::failedCheck("floating addresses", m_readable.error().text())};
+    if (const auto stored = m_stored.get(); !stored)
+        return {health::failedCheck("floating addresses", stored.error().text())};
     QList<HealthProblem> problems;
     for (const FloatingAddress &row : addressRows()) {
         if (row.state == AddressState::Pending)

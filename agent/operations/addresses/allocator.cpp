@@ -7,10 +7,8 @@
 #include "agent/network/overlay/engine/network_config.h"
 #include "agent/operations/addresses/engine/allocation.h"
 #include "agent/operations/addresses/engine/services.h"
-#include "agent/store/client/operations.h"
 #include "shared/async/run_all.h"
 #include "shared/base/invalid.h"
-#include "shared/formats/kube/status.h"
 #include "shared/net/rpc/unknown_method.h"
 
 namespace qd::addresses {
@@ -19,28 +17,7 @@ namespace {
 constexpr char kClaimDirectory[] = "/_qd/operations/shared/address-claims";
 constexpr char kGrantDirectory[] = "/_qd/operations/shared/address-grants";
 constexpr int kVoterCheckMs = 3'000;
-
-using NamedValues = QMap<QString, QByteArray>;
-
-NamedValues valuesIn(const Result<store::Event> &directory)
-{
-    NamedValues values;
-    if (directory) {
-        store::forEachNode(directory->node, [&values](const store::Node &each) {
-            if (!each.dir)
-                values.insert(each.key.section(u'/', -1), each.value);
-        });
-    }
-    return values;
-}
-
-Task<NamedValues> readDirectory(store::StoreClient &store, QString key)
-{
-    const auto listing = co_await store::quorumList(store, key);
-    if (!isOkOrKeyNotFound(listing))
-        co_return fail(listing.error());
-    co_return valuesIn(listing);
-}
+constexpr int kAllocationDelayMs = 20;
 
 Result<void> checkApart(const Pool &pool, const network::Subnet &subnet, const QString &name)
 {
@@ -49,24 +26,31 @@ Result<void> checkApart(const Pool &pool, const network::Subnet &subnet, const Q
         "The ranges overlap the " + name + " network " + subnet.text());
 }
 
+bool needsMode(const kube::State &state, const QString &mode)
+{
+    return state.find(kube::poolModeKey()) && kube::poolModeOf(state) != mode;
+}
+
 } // namespace
 
-Allocator::Allocator(const operations::Context &context, const Table &table)
+Allocator::Allocator(const operations::Context &context, const operations::Records<Table> &table)
     : m_context(context)
     , m_table(table)
     , m_store(context.agent.store)
-    , m_loop(
-          context.kubernetes.cache, context.leadership,
-          [this](const kube::Change &change) {
-              return !m_table.pools.isEmpty() &&
-                     concernsAddresses(m_context.kubernetes.state(), change);
-          },
-          [this] { return reconcile(); })
-    , m_claims(
-          m_store, kClaimDirectory,
-          {[](const store::Node &) {}, [](const QString &) {}, [this] { m_loop.wake(); }})
+    , m_claims(m_store, kClaimDirectory)
+    , m_grants(m_store, kGrantDirectory)
+    , m_controller(
+          context.runtime, {.name = "addresses",
+                            .scope = operations::Scope::LeaderWithPods,
+                            .records = {&m_table, &m_claims, &m_grants},
+                            .isRelevant =
+                                [this](const kube::Change &change) {
+                                    return m_table.indexOf() != 0 &&
+                                           concernsAddresses(m_context.kubernetes.state(), change);
+                                },
+                            .delayMs = kAllocationDelayMs,
+                            .step = std::bind_front(&Allocator::decide, this)})
 {
-    m_claims.start();
 }
 
 Task<Table> Allocator::edit(Decide change)
@@ -169,57 +153,67 @@ QSet<QString> Allocator::nodeAddresses(const Table &table) const
     return all;
 }
 
-bool Allocator::isUnused() const
+void Allocator::decide(operations::Step &step)
 {
-    return !m_store.getLocal({.key = kTableKey}) &&
-           valuesIn(m_store.getLocal({.key = kClaimDirectory})).isEmpty();
+    const Result<Table> stored = m_table.get(); // health reports an error
+    if (!stored || (m_table.indexOf() == 0 && m_claims.all().isEmpty()))
+        return;
+    Table table = *stored;
+    QList<Allocation> requests;
+    if (const Allocation *own = table.find(kApiOwner))
+        requests.append(Allocation{own->owner, own->request});
+    for (const auto &[owner, claim] : m_claims.all().asKeyValueRange())
+        requests.append(parseClaim(owner, claim));
+    requests += serviceRequests(m_context.kubernetes.state(), table);
+    allocate(table, requests, nodeAddresses());
+    if (formatTable(table) != formatTable(*stored))
+        step.act("table", replace(*stored, table, m_table.indexOf()));
+    else
+        publish(step, table);
 }
 
-Task<bool> Allocator::reconcile()
+Task<> Allocator::replace(Table before, Table after, quint64 index)
 {
-    if (isUnused())
-        co_return false;
-    QD_CO_TRY(co_await m_context.kubernetes.cache.sync());
-    QD_CO_TRY_ASSIGN(claims, co_await readDirectory(m_store, kClaimDirectory));
-    const Decide change = [&](Table &table) -> Result<void> {
-        QList<Allocation> requests;
-        if (const Allocation *own = table.find(kApiOwner))
-            requests.append(Allocation{own->owner, own->request});
-        for (auto it = claims->begin(); it != claims->end(); ++it)
-            requests.append(parseClaim(it.key(), *it));
-        requests += serviceRequests(m_context.kubernetes.state(), table);
-        allocate(table, requests, nodeAddresses());
-        return {};
-    };
-    QD_CO_TRY_ASSIGN(table, co_await edit(change));
-    QD_CO_TRY(co_await publishGrants(*table));
-    QD_CO_TRY(co_await publishMode(table->mode()));
-    QD_CO_TRY(co_await publishServices(*table));
-    co_return false;
-}
-
-Task<> Allocator::publishGrants(Table table)
-{
-    auto surplus = co_await readDirectory(m_store, kGrantDirectory);
-    QD_CO_TRY(surplus);
-    const QString prefix = QString(kGrantDirectory) + u'/';
-    QList<store::WriteRequest> writes;
-    for (const Allocation &each : std::as_const(table.allocations)) {
-        const QByteArray address = each.address.toLatin1();
-        if (!each.isService() && !address.isEmpty() && surplus->take(each.owner) != address)
-            writes.append(store::putRequest(prefix + each.owner, address));
-    }
-    for (const QString &owner : surplus->keys())
-        writes.prepend(store::deleteRequest(prefix + owner));
-    for (const store::WriteRequest &write : std::as_const(writes))
-        QD_CO_TRY(co_await store::write(m_store, write));
+    const auto write = store::ifUnchanged(store::putRequest(kTableKey, formatTable(after)), index);
+    QD_CO_TRY(co_await store::write(m_store, write));
+    recordChanges(before, after);
     co_return {};
+}
+
+void Allocator::publish(operations::Step &step, const Table &table)
+{
+    QMap<QString, QByteArray> grants;
+    for (const Allocation &each : table.allocations) {
+        if (!each.isService() && !each.address.isEmpty())
+            grants.insert(each.owner, each.address.toLatin1());
+    }
+    // One at a time, and removals first, because their addresses may have new owners.
+    for (const QString &owner : m_grants.all().keys()) {
+        if (!grants.contains(owner))
+            return step.act(owner, m_grants.remove(owner));
+    }
+    for (const auto &[owner, address] : grants.asKeyValueRange()) {
+        if (m_grants.all().value(owner) != address)
+            return step.act(
+                owner,
+                operations::commit(m_store, store::putRequest(m_grants.keyOf(owner), address)));
+    }
+    const kube::State &state = m_context.kubernetes.state();
+    if (needsMode(state, table.mode()))
+        return step.act("mode", publishMode(table.mode()));
+    for (const auto &[key, service] : state.all(kube::Kind::Service)) {
+        const auto update = [table, owner = ownerOf(key), nowMs = step.wallMs](QJsonObject &json) {
+            setServiceStatus(json, table.find(owner), nowMs);
+            return Result<void>();
+        };
+        if (QJsonObject json = service->json; update(json) && json != service->json)
+            step.act(ownerOf(key), publishStatus(service, update));
+    }
 }
 
 Task<> Allocator::publishMode(QString mode)
 {
-    const kube::State &state = m_context.kubernetes.state();
-    if (!state.find(kube::poolModeKey()) || kube::poolModeOf(state) == mode)
+    if (!needsMode(m_context.kubernetes.state(), mode))
         co_return {};
     auto writing = m_context.kubernetes.api.mutate(
         kube::poolModeKey(), {}, [mode](QJsonObject &object) -> Result<void> {
@@ -232,26 +226,10 @@ Task<> Allocator::publishMode(QString mode)
     co_return {};
 }
 
-Task<> Allocator::publishServices(Table table)
+Task<> Allocator::publishStatus(kube::ObjectPtr service, kube::Mutation update)
 {
-    const kube::Context &kubernetes = m_context.kubernetes;
-    const kube::State::Objects services = kubernetes.state().all(kube::Kind::Service);
-    Result<void> outcome;
-    for (const auto &entry : services) {
-        const kube::Object &service = *entry.second;
-        const kube::Mutation update =
-            [table, owner = ownerOf(service.key),
-             nowMs = kubernetes.nowMs()](QJsonObject &object) -> Result<void> {
-            setServiceStatus(object, table.find(owner), nowMs);
-            return {};
-        };
-        if (QJsonObject json = service.json; update(json) && json == service.json)
-            continue;
-        const auto written = co_await kubernetes.api.mutate(service.key, service.uid, update);
-        if (!written && !kube::hasReason(written.error(), "NotFound"))
-            outcome = fail(written.error().during("Cannot update " + ownerOf(service.key)));
-    }
-    co_return outcome;
+    QD_CO_TRY(co_await m_context.kubernetes.api.mutate(service->key, service->uid, update));
+    co_return {};
 }
 
 void Allocator::recordChanges(const Table &before, const Table &after)

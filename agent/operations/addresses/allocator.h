@@ -1,10 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/kube/core/leader_loop.h"
 #include "agent/operations/addresses/engine/table.h"
 #include "agent/operations/core/context.h"
-#include "agent/store/client/key_mirror.h"
 
 namespace qd::addresses {
 
@@ -15,9 +13,8 @@ inline constexpr QLatin1String kTableKey("/_qd/operations/shared/addresses");
 class Allocator {
 public:
     /// `context` and `table`, this node's copy, must outlive it.
-    Allocator(const operations::Context &context, const Table &table);
+    Allocator(const operations::Context &context, const operations::Records<Table> &table);
 
-    void noteTableChange() { m_loop.wake(); }
     /// Each produces the new table.
     Task<Table> setPool(api::AddressPoolSet settings);
     Task<Table> removePool(api::AddressPoolRemove request);
@@ -31,18 +28,19 @@ private:
     Task<> checkRanges(Pool pool);
     Task<> checkVoter(QString nodeId, QString name);
     QSet<QString> nodeAddresses(const Table &table = {}) const;
-    bool isUnused() const;
-    Task<bool> reconcile();
-    Task<> publishGrants(Table table);
+    void decide(operations::Step &step);
+    Task<> replace(Table before, Table after, quint64 index);
+    void publish(operations::Step &step, const Table &table);
     Task<> publishMode(QString mode);
-    Task<> publishServices(Table table);
+    Task<> publishStatus(kube::ObjectPtr service, kube::Mutation update);
     void recordChanges(const Table &before, const Table &after);
 
     const operations::Context &m_context;
-    const Table &m_table;
+    const operations::Records<Table> &m_table;
     store::StoreClient &m_store;
-    kube::LeaderLoop m_loop;
-    store::KeyMirror m_claims;
+    operations::Records<QByteArray> m_claims;
+    operations::Records<QByteArray> m_grants;
+    operations::Controller m_controller;
 };
 
 } // namespace qd::addresses

@@ -7,6 +7,7 @@
 #include "agent/network/overlay/node_status.h"
 #include "shared/async/async.h"
 #include "shared/async/timeout.h"
+#include "shared/base/effect.h"
 
 #include <QNetworkProxy>
 #include <QTcpSocket>
@@ -15,8 +16,11 @@ namespace qd::addresses {
 namespace {
 
 constexpr std::chrono::seconds kPortTimeout{2};
+constexpr qint64 kCheckIntervalMs = 1'000;
 
-Task<> connectLocally(quint16 port)
+} // namespace
+
+QD_EFFECT Task<> connectLocally(quint16 port)
 {
     // The task resumes inside the socket's signals, so the socket is deleted later.
     const QScopedPointer<QTcpSocket, QScopedPointerDeleteLater> socket(new QTcpSocket);
@@ -30,8 +34,6 @@ Task<> connectLocally(quint16 port)
     });
     co_return co_await connected;
 }
-
-} // namespace
 
 bool isVacating(const operations::Context &context, const QString &machineId)
 {
@@ -50,14 +52,12 @@ Holder::Holder(const operations::Context &context, const Table &table, LocalVote
     connect(&context.fleet, &fleet::Service::stopping, this, [this](const auto &delay) {
         m_isStopping = true;
         m_stopDelay = m_held.isEmpty() ? nullptr : delay;
-        check();
+        m_kernel.wake();
     });
 }
 
 Holder::~Holder()
 {
-    m_syncing.cancel();
-    m_probing.cancel();
     m_worker.waitForDone();
     if (m_isActive)
         ignore(m_interfaces.sync({})); // otherwise they expire
@@ -97,15 +97,25 @@ QString Holder::obstacleTo(const Allocation &allocation) const
     return {};
 }
 
-void Holder::check()
+/// Repeats the action while this node is a candidate, and until it has released its addresses.
+operations::Controller::Spec Holder::specFor(const QString &name, Task<> (Holder::*action)())
 {
-    if (!m_isActive && candidacies().isEmpty())
-        return;
-    m_isActive = true;
-    m_checkTimer.start();
-    if (!m_probing.isRunning())
-        m_probing = probePorts().spawn(this, ignore);
-    requestSync();
+    return {
+        .name = "address " + name,
+        .scope = operations::Scope::EveryNode,
+        .needsQuorum = false,
+        .step = [this, action](operations::Step &step) {
+            if (!m_isActive && candidacies().isEmpty())
+                return;
+            step.act({}, (this->*action)(), operations::Step::kForever);
+            step.repeatIn(kCheckIntervalMs);
+        }};
+}
+
+void Holder::noteTableChange()
+{
+    m_ports.wake();
+    m_kernel.wake();
 }
 
 Task<> Holder::probePorts()
@@ -121,52 +131,43 @@ Task<> Holder::probePorts()
             open.insert(each.port);
     }
     if (std::exchange(m_openPorts, open) != open)
-        requestSync();
+        m_kernel.wake();
     co_return {};
-}
-
-void Holder::requestSync()
-{
-    m_needsSync = true;
-    if (!m_syncing.isRunning())
-        m_syncing = sync().spawn(this, ignore);
 }
 
 Task<> Holder::sync()
 {
-    co_await yield();
-    while (std::exchange(m_needsSync, false)) {
-        Obstacles obstacles;
-        Interfaces::Placements placements;
-        const QList<Allocation> own = candidacies();
-        for (const Allocation &each : own) {
-            if (const QString obstacle = obstacleTo(each); !obstacle.isEmpty())
-                obstacles.insert(each.address, obstacle);
-            else
-                placements.insert(
-                    each.address, {m_table.pools.value(each.pool).settings.device,
-                                   m_claimant.renewableUntilMs(each.address)});
-        }
-        auto syncing = inWorker(m_worker, &Interfaces::sync, &m_interfaces, placements);
-        const auto found = co_await syncing;
-        if (!found) // what may be left in the kernel must expire before it is released
-            co_await sleepFor(std::chrono::milliseconds(kVoteMs));
-        QSet<QString> wanted;
-        for (const QString &address : placements.keys()) {
-            if (found && !found->contains(address))
-                wanted.insert(address);
-            else
-                obstacles.insert(address, found ? found->value(address) : found.error().text());
-        }
-        m_obstacles = obstacles;
-        m_claimant.setWanted(wanted);
-        reportHeld();
-        m_isActive = !own.isEmpty();
-        if (m_isActive)
-            scheduleRequest();
+    m_isActive = true;
+    Obstacles obstacles;
+    Interfaces::Placements placements;
+    const QList<Allocation> own = candidacies();
+    for (const Allocation &each : own) {
+        if (const QString obstacle = obstacleTo(each); !obstacle.isEmpty())
+            obstacles.insert(each.address, obstacle);
         else
-            requestVotes(); // releases them
+            placements.insert(
+                each.address, {m_table.pools.value(each.pool).settings.device,
+                               m_claimant.renewableUntilMs(each.address)});
     }
+    auto syncing = inWorker(m_worker, &Interfaces::sync, &m_interfaces, placements);
+    const auto found = co_await syncing;
+    if (!found) // what may be left in the kernel must expire before it is released
+        co_await sleepFor(std::chrono::milliseconds(kVoteMs));
+    QSet<QString> wanted;
+    for (const QString &address : placements.keys()) {
+        if (found && !found->contains(address))
+            wanted.insert(address);
+        else
+            obstacles.insert(address, found ? found->value(address) : found.error().text());
+    }
+    m_obstacles = obstacles;
+    m_claimant.setWanted(wanted);
+    reportHeld();
+    m_isActive = !own.isEmpty();
+    if (m_isActive)
+        scheduleRequest();
+    else
+        requestVotes(); // releases them
     co_return {};
 }
 
@@ -216,7 +217,7 @@ void Holder::noteReply(
 {
     const bool isExtended = reply && m_claimant.noteReply(voter, sequence, *reply, nowMs());
     if (isExtended || (!m_held.isEmpty() && isVacating(m_context, m_context.agent.machineId)))
-        requestSync();
+        m_kernel.wake();
     scheduleRequest();
 }
 

@@ -11,6 +11,7 @@
 
 namespace qd::addresses {
 
+Task<> connectLocally(quint16 port);
 /// From the start of its drain until it is uncordoned, a node is an address's last resort.
 bool isVacating(const operations::Context &context, const QString &machineId);
 
@@ -24,15 +25,14 @@ public:
     /// Removes its addresses.
     ~Holder() override;
 
-    void noteTableChange() { check(); }
+    void noteTableChange();
     const QSet<QString> &held() const { return m_held; }
 
 private:
     QList<Allocation> candidacies() const;
     QString obstacleTo(const Allocation &allocation) const;
-    void check();
+    operations::Controller::Spec specFor(const QString &name, Task<> (Holder::*action)());
     Task<> probePorts();
-    void requestSync();
     Task<> sync();
     void reportHeld();
     void requestVotes();
@@ -49,15 +49,13 @@ private:
     QSet<int> m_openPorts;
     QSet<QString> m_held;
     bool m_isActive = false;
-    bool m_needsSync = false;
     bool m_isStopping = false;
     std::shared_ptr<void> m_stopDelay;
-    TaskHandle m_syncing;
-    TaskHandle m_probing;
-    SingleShotTimer m_checkTimer{[this] { check(); }, 1'000};
     SingleShotTimer m_requestTimer{[this] { requestVotes(); }};
     Interfaces m_interfaces; ///< used only on the worker thread
     QThreadPool m_worker;
+    operations::Controller m_ports{m_context.runtime, specFor("ports", &Holder::probePorts)};
+    operations::Controller m_kernel{m_context.runtime, specFor("interfaces", &Holder::sync)};
 };
 
 } // namespace qd::addresses

@@ -2,6 +2,7 @@
 #include "agent/operations/addresses/interfaces.h"
 
 #include "agent/operations/addresses/engine/lease.h"
+#include "shared/base/effect.h"
 #include "shared/os/files.h"
 
 #include <arpa/inet.h>
@@ -79,7 +80,7 @@ Result<void> checkCarrier(const FileDescriptor &socket, const Address &address)
 
 } // namespace
 
-Result<Obstacles> Interfaces::sync(const Placements &placements)
+QD_EFFECT Result<Obstacles> Interfaces::sync(const Placements &placements)
 {
     if (placements.isEmpty()) {
         m_packets = {};

@@ -77,7 +77,7 @@ private:
     /// timeout.
     Task<api::AutonomyStatus> change(bool isEnabled)
     {
-        const auto request = settingRequest(isEnabled);
+        const auto request = store::putRequest(kSettingKey, kFormat.encode(Setting{isEnabled}));
         QD_CO_TRY(co_await store::write(m_agent.store, request));
         const QString outcome = isEnabled ? "enabled" : "disabled";
         m_agent.events.record(

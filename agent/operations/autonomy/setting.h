@@ -3,17 +3,17 @@
 
 #include "agent/operations/core/keys.h"
 #include "agent/store/client/operations.h"
-#include "shared/formats/kube/json.h"
+#include "shared/protocol/api/stored_record.h"
 
 namespace qd::autonomy {
 
 inline const QString kSettingKey = operations::kSharedRoot + QStringLiteral("/autonomy");
+inline constexpr api::RecordFormat kFormat{"autonomy", 1, 4096};
 
-inline store::WriteRequest settingRequest(bool isEnabled)
-{
-    return store::putRequest(
-        kSettingKey, kube::toCompactJson({{"version", 1}, {"enabled", isEnabled}}));
-}
+struct Setting {
+    bool enabled = false;
+    QD_FIELDS(enabled)
+};
 
 /// The cluster setting in this node's copy of the store.
 inline Result<bool> readSetting(const store::StoreClient &store)
@@ -21,12 +21,12 @@ inline Result<bool> readSetting(const store::StoreClient &store)
     const auto stored = store.getLocal({kSettingKey});
     if (!stored)
         return isOkOrKeyNotFound(stored) ? Result<bool>(false) : fail(stored.error());
-    const auto json = kube::parseJsonObject(stored->node.value);
-    if (!json || kube::integerAt(*json, "version") != 1)
+    const auto setting = kFormat.decode<Setting>(stored->node.value);
+    if (!setting)
         return fail(
             code::corrupt,
             "The autonomy setting has an unknown format; run qdctl autonomy enable or disable");
-    return kube::boolAt(*json, "enabled");
+    return setting->enabled;
 }
 
 } // namespace qd::autonomy

@@ -15,6 +15,7 @@
 #include "agent/operations/autonomy/setting.h"
 #include "agent/operations/core/keys.h"
 #include "shared/async/async.h"
+#include "shared/async/retry.h"
 #include "shared/base/log.h"
 
 #include <QFile>
@@ -44,19 +45,22 @@ QStringList savedRoots(const QString &machineId)
         QString(operations::kNodeSecretRoot) + u'/' + machineId};
 }
 
-store::KeyMirror::Handlers onAnyChange(std::function<void()> changed)
-{
-    return {[](const store::Node &) {}, [](const QString &) {}, std::move(changed)};
-}
-
 } // namespace
 
 Site::Site(operations::Context context, std::function<void()> changed)
     : m_context(std::move(context))
     , m_changed(std::move(changed))
     , m_file(m_context.agent.workloads.stateDirectory, m_context.agent.machineId)
-    , m_setting(m_context.agent.store, kSettingKey, onAnyChange([this] { noteSetting(); }))
+    , m_setting(m_context.agent.store, kSettingKey)
+    , m_controller(
+          m_context.runtime, {.name = "autonomy",
+                              .scope = operations::Scope::EveryNode,
+                              .backoff = {kRetryDelay, kRetryDelay},
+                              .needsQuorum = false,
+                              .reportsFailures = false,
+                              .step = std::bind_front(&Site::decide, this)})
 {
+    connect(&m_setting, &operations::RecordMirror::changed, this, &Site::noteSetting);
     m_writer.setMaxThreadCount(1);
     m_viewTimer.setInterval(kViewDelayMs);
     connect(&m_context.kubernetes.cache, &kube::Cache::changed, this, &Site::noteObject);
@@ -71,7 +75,6 @@ Site::Site(operations::Context context, std::function<void()> changed)
 
 void Site::start()
 {
-    m_setting.start();
     if (!m_file.exists())
         return m_changed();
     // After a restore, the original cluster may still run these workloads.
@@ -94,7 +97,7 @@ AutonomyNode Site::row() const
     using State = AutonomyNode::State;
     AutonomyNode row;
     row.enabled = m_checkpoint.isEnabled;
-    if (!isActive())
+    if (!m_isActive)
         return row;
     row.units = qint32(m_checkpoint.units.size());
     row.pods = qint32(m_checkpoint.pods.size());
@@ -118,21 +121,23 @@ AutonomyNode Site::row() const
 
 void Site::activate()
 {
-    if (!isActive() && !m_hasLeft) {
+    if (!m_isActive && !m_hasLeft) {
         for (const QString &root : savedRoots(m_context.agent.machineId))
-            m_keyMirrors
-                .emplace_back(m_context.agent.store, root, onAnyChange([this] { saveLater(); }))
-                .start();
-        m_probing = probe().spawn(&m_tasks, ignore);
+            connect(
+                &m_savedKeys.emplace_back(m_context.agent.store, root),
+                &operations::RecordMirror::changed, this, &Site::saveLater);
+        m_isActive = true;
+        m_controller.wake();
     }
     saveSoon();
 }
 
 void Site::deactivate()
 {
-    m_probing.cancel();
+    m_isActive = false;
+    m_controller.wake();
     m_resuming.cancel();
-    m_keyMirrors.clear();
+    m_savedKeys.clear();
     for (QTimer *timer : {&m_quorumTimer, &m_saveTimer, &m_assignmentTimer})
         timer->stop();
     m_checkpoint = {};
@@ -155,7 +160,7 @@ void Site::leave()
 
 void Site::noteSetting()
 {
-    if (isActive() || readSetting(m_context.agent.store).value_or(true)) // save() reports an error
+    if (m_isActive || readSetting(m_context.agent.store).value_or(true)) // save() reports an error
         activate();
 }
 
@@ -185,22 +190,26 @@ void Site::noteUnits(const QSet<QString> &units)
         if (!m_context.fleet.agent().has(unit))
             continue;
         const fleet::ClusterState::Job *job = m_context.fleet.state().job(unit);
-        if (isActive() || (job && fleet::isAutonomous(job->need, false)))
+        if (m_isActive || (job && fleet::isAutonomous(job->need, false)))
             return activate();
+    }
+}
+
+void Site::decide(operations::Step &step)
+{
+    if (m_isActive) {
+        step.sustain({}, probe());
+        step.repeatIn(kProbeInterval.count());
     }
 }
 
 Task<> Site::probe()
 {
-    for (;;) {
-        if (!m_aloneSince.isValid() && !m_quorumTimer.isActive())
-            m_quorumTimer.start(kQuorumTimeoutMs);
-        const auto synced = co_await m_context.kubernetes.cache.sync();
-        if (synced)
-            noteQuorum();
-        const auto pause = synced ? kProbeInterval : kRetryDelay;
-        co_await sleepFor(pause);
-    }
+    if (!m_aloneSince.isValid() && !m_quorumTimer.isActive())
+        m_quorumTimer.start(kQuorumTimeoutMs);
+    QD_CO_TRY(co_await m_context.kubernetes.cache.sync());
+    noteQuorum();
+    co_return {};
 }
 
 void Site::noteQuorum()
@@ -231,22 +240,18 @@ void Site::noteNoQuorum()
                 .arg(m_checkpoint.pods.size()));
         m_context.images->proceedWithoutCatalog();
         applyCheckpoint();
-        m_resuming = resumeUnits().spawn(&m_tasks, ignore);
+        m_resuming = retry(kResumeRetryDelay, &Site::resumeUnits, this).spawn(&m_tasks, ignore);
     }
     m_changed();
 }
 
 Task<> Site::resumeUnits()
 {
-    for (;;) {
-        const auto resumed = co_await m_context.fleet.agent().resume(m_checkpoint.units);
-        setError(
-            m_unitError,
-            resumed ? QString() : resumed.error().during("Cannot start the saved units").text());
-        if (resumed)
-            co_return {};
-        co_await sleepFor(kResumeRetryDelay);
-    }
+    const auto resumed = co_await m_context.fleet.agent().resume(m_checkpoint.units);
+    setError(
+        m_unitError,
+        resumed ? QString() : resumed.error().during("Cannot start the saved units").text());
+    co_return resumed;
 }
 
 void Site::applyCheckpoint()
@@ -272,7 +277,7 @@ void Site::updateView()
 
 void Site::saveSoon()
 {
-    if (!isActive())
+    if (!m_isActive)
         return;
     if (!std::exchange(m_isDirty, true) || !m_saveTimer.isActive()) {
         m_saveTimer.start(kSaveDelayMs);
@@ -282,7 +287,7 @@ void Site::saveSoon()
 
 void Site::saveLater()
 {
-    if (isActive() && !m_saveTimer.isActive())
+    if (m_isActive && !m_saveTimer.isActive())
         m_saveTimer.start(kLateSaveDelayMs);
 }
 

@@ -3,8 +3,6 @@
 
 #include "agent/operations/autonomy/checkpoint_file.h"
 #include "agent/operations/core/context.h"
-#include "agent/store/client/key_mirror.h"
-#include "shared/base/single_shot_timer.h"
 #include "shared/protocol/model/autonomy_node.h"
 #include "shared/protocol/model/cluster_event.h"
 
@@ -25,7 +23,6 @@ public:
     bool isAlone() const { return m_aloneSince.isValid() && m_checkpoint.isNeeded(); }
 
 private:
-    bool isActive() const { return m_probing.isRunning(); }
     void activate();
     void deactivate();
     void leave();
@@ -33,6 +30,7 @@ private:
     void noteObject(const kube::Change &change);
     void noteUnits(const QSet<QString> &units);
 
+    void decide(operations::Step &step);
     Task<> probe();
     void noteQuorum();
     void noteNoQuorum();
@@ -60,18 +58,19 @@ private:
     QString m_unitError;
     bool m_hasSynced = false; ///< this agent's copy of the store is at least as new as the file
     bool m_isDirty = false;   ///< a workload may have changed since the last capture
+    bool m_isActive = false;
     bool m_hasLeft = false;
-    store::KeyMirror m_setting;
-    std::list<store::KeyMirror> m_keyMirrors;
+    operations::Records<QByteArray> m_setting;
+    std::list<operations::Records<QByteArray>> m_savedKeys;
     SingleShotTimer m_quorumTimer{[this] { noteNoQuorum(); }};
     SingleShotTimer m_saveTimer{[this] { save(); }};
     SingleShotTimer m_assignmentTimer{[this] { awaitAssignment(); }};
     SingleShotTimer m_viewTimer{[this] { updateView(); }};
     SingleShotTimer m_handoverTimer{[this] { updateView(); }};
     QThreadPool m_writer;
-    TaskHandle m_probing;
     TaskHandle m_saving;
     TaskHandle m_resuming;
+    operations::Controller m_controller;
     QObject m_tasks; ///< last, so that the tasks are cancelled first
 };
 

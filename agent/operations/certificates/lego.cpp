@@ -2,6 +2,7 @@
 #include "agent/operations/certificates/lego.h"
 
 #include "shared/async/file_worker.h"
+#include "shared/base/effect.h"
 #include "shared/base/visible.h"
 #include "shared/os/files.h"
 #include "shared/os/process.h"
@@ -105,7 +106,7 @@ Result<QString> requireProgram(const QString &name, const QString &nodeName)
         QStringLiteral("%1 is not installed on %2; run apt install %1 there").arg(name, nodeName));
 }
 
-Task<security::WebCertificate> runLego(
+QD_EFFECT Task<security::WebCertificate> runLego(
     const QString &program, const QString &directory, const Issuer &issuer,
     const QStringList &hosts)
 {

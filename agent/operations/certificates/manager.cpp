@@ -2,15 +2,10 @@
 #include "agent/operations/certificates/manager.h"
 
 #include "agent/cluster/control/event_sink.h"
-#include "agent/fleet/service.h"
-#include "agent/kube/core/leadership.h"
-#include "agent/operations/certificates/engine/records.h"
 #include "agent/operations/certificates/lego.h"
 #include "agent/operations/core/keys.h"
-#include "agent/store/client/operations.h"
 #include "shared/async/file_worker.h"
 #include "shared/base/invalid.h"
-#include "shared/base/log.h"
 #include "shared/formats/kube/status.h"
 #include "shared/net/rpc/serve.h"
 #include "shared/protocol/health/problems.h"
@@ -20,7 +15,6 @@ namespace {
 
 const QString kIssuerKey = QString(operations::kSecretRoot) + "/certificates/issuer";
 const QString kAttemptsRoot = QString(operations::kVoterRoot) + "/certificates/attempts";
-const QString kAttemptsName = QStringLiteral("certificate history");
 
 constexpr qint64 kAttemptsTtlSeconds = 14 * 86'400;
 constexpr int kOwnCaDays = 20 * 365;
@@ -52,38 +46,27 @@ Result<Issuer> withSettings(Issuer issuer, const api::IssuerSettings &settings)
     return Issuer{settings, account->pem, account->thumbprint, ca->certificatePem(), ca->keyPem()};
 }
 
-store::WriteRequest
-replaceAttempts(const QString &key, const QByteArray &stored, const Attempts &attempts)
-{
-    auto request = store::putRequest(key, encodeRecord(attempts), kAttemptsTtlSeconds);
-    if (stored.isEmpty())
-        request.prevExist = false;
-    else
-        request.prevValue = stored;
-    return request;
-}
-
 } // namespace
 
 Manager::Manager(const operations::Context &context, Callbacks callbacks)
     : m_context(context)
     , m_callbacks(std::move(callbacks))
-    , m_storedIssuer(context.agent.store, kIssuerKey, [this] { readIssuer(); })
-    , m_attempts(context.agent.store, kAttemptsRoot, [this] { m_timer.start(0); })
+    , m_issuer(context.agent.store, kIssuerKey, kFormat)
+    , m_attempts(context.agent.store, kAttemptsRoot, kFormat)
 {
-    serveMethods();
-}
-
-void Manager::serveMethods()
-{
+    connect(&m_issuer, &operations::RecordMirror::changed, this, [this] {
+        m_issuerRows.set(rowOf(currentIssuer()));
+        m_callbacks.issuerChanged();
+    });
     rpc::Methods &methods = m_context.agent.methods;
     rpc::serve(methods, api::kTlsCertificates, m_rows);
     rpc::serve(methods, api::kCertificateIssuer, m_issuerRows);
     rpc::serve(methods, api::kCertificateList, [this](const auto &call) {
-        call.reply(m_issuerRead.map([this] { return api::Items<TlsCertificate>{m_assessed}; }));
+        call.reply(m_issuer.get().map(
+            [this](const Issuer &) { return api::Items<TlsCertificate>{m_assessed}; }));
     });
     rpc::serve(methods, api::kCertificateGetIssuer, [this](const auto &call) {
-        call.reply(m_issuerRead.map([this] { return rowOf(m_issuer); }));
+        call.reply(m_issuer.get().map(rowOf));
     });
     rpc::serve(methods, api::kCertificateSetIssuer, [this](const auto &call) {
         setIssuer(call.request()).spawn(this, call);
@@ -91,15 +74,6 @@ void Manager::serveMethods()
     rpc::serve(methods, api::kCertificateRenew, [this](const auto &call) {
         requestRenewal(call->name).spawn(this, call);
     });
-}
-
-void Manager::readIssuer()
-{
-    const auto issuer = decodeRecord<Issuer>(m_storedIssuer.value(kIssuerKey), "issuer");
-    m_issuerRead = issuer ? Result<void>() : fail(issuer.error());
-    m_issuer = issuer.value_or(Issuer());
-    m_issuerRows.set(rowOf(m_issuer));
-    m_callbacks.issuerChanged();
 }
 
 Task<QList<Demand>> Manager::setDemands(QList<Demand> demands)
@@ -115,13 +89,14 @@ Task<QList<Demand>> Manager::setDemands(QList<Demand> demands)
         byId.insert(demand.id(), demand);
     }
     m_demands = byId;
-    m_timer.start(0);
+    m_controller.wake();
     co_return demands;
 }
 
 bool Manager::usesHttpChallenges(const Demand &demand) const
 {
-    return issuerOf(demand, m_issuer) == u"acme" && m_issuer.settings.dnsProvider.isEmpty();
+    return issuerOf(demand, currentIssuer()) == u"acme" &&
+           currentIssuer().settings.dnsProvider.isEmpty();
 }
 
 QStringList Manager::challengeHosts() const
@@ -134,42 +109,36 @@ QStringList Manager::challengeHosts() const
     return hosts;
 }
 
-QString Manager::attemptsKey(const Demand &demand) const
+QString Manager::attemptsName(const Demand &demand) const
 {
-    const QStringList parts = QStringList{demand.id(), originOf(demand, m_issuer)} + demand.hosts;
-    return kAttemptsRoot + u'/' + digestOf(parts.join(u' ').toUtf8());
+    const QStringList parts =
+        QStringList{demand.id(), originOf(demand, currentIssuer())} + demand.hosts;
+    return digestOf(parts.join(u' ').toUtf8());
 }
 
-void Manager::refresh()
+void Manager::decide(operations::Step &step)
 {
-    const qint64 nowMs = m_context.kubernetes.nowMs();
-    qint64 delayMs = kMaxRefreshMs;
     QList<Demand> due;
     m_assessed.clear();
     for (const Demand &demand : std::as_const(m_demands)) {
-        const auto attempts =
-            decodeRecord<Attempts>(m_attempts.value(attemptsKey(demand)), kAttemptsName);
-        TlsCertificate row = assess(demand, m_issuer, attempts.value_or(Attempts()), nowMs);
+        step.repeatIn(kMaxRefreshMs);
+        const auto attempts = m_attempts.get(attemptsName(demand));
+        TlsCertificate row =
+            assess(demand, currentIssuer(), attempts.value_or(Attempts()), step.wallMs);
         if (!attempts) {
             row.state = TlsCertificate::State::Failed;
             row.message = attempts.error().text();
         } else if (row.nextAttempt.isValid()) {
-            const qint64 leftMs = row.nextAttempt.toMSecsSinceEpoch() - nowMs;
-            delayMs = std::min<qint64>(delayMs, leftMs > 0 ? leftMs : kRetryMs);
+            const qint64 leftMs = row.nextAttempt.toMSecsSinceEpoch() - step.wallMs;
+            step.repeatIn(leftMs > 0 ? leftMs : kRetryMs);
             if (leftMs <= 0)
                 due.append(demand);
         }
         m_assessed.append(row);
     }
     m_rows.assign(m_assessed);
-    if (!m_demands.isEmpty())
-        m_timer.start(int(delayMs));
-    if (due.isEmpty() || m_issuing.isRunning() || !m_context.leadership.isLeader())
-        return;
-    m_issuing = attemptFirst(due).spawn(this, [](const Result<void> &result) {
-        if (!result)
-            qCWarning(lcNode).noquote() << "Cannot issue a certificate:" << result.error().text();
-    });
+    if (!due.isEmpty() && m_callbacks.isPublisher())
+        step.act({}, attemptFirst(due), operations::Step::kForever); // lego has its own timeout
 }
 
 /// Skips those that wait for the ingress, whose health reports why.
@@ -197,16 +166,15 @@ Task<> Manager::attemptFirst(QList<Demand> due)
 Task<> Manager::attempt(Demand demand)
 {
     const kube::Context &kubernetes = m_context.kubernetes;
-    const Issuer issuer = m_issuer;
-    const QString key = attemptsKey(demand);
-    QD_CO_TRY_ASSIGN(stored, decodeRecord<Attempts>(m_attempts.value(key), kAttemptsName));
+    const Issuer issuer = currentIssuer();
+    const QString key = attemptsName(demand);
+    QD_CO_TRY_ASSIGN(stored, m_attempts.get(key));
     const TlsCertificate row = assess(demand, issuer, *stored, kubernetes.nowMs());
     if (!row.nextAttempt.isValid() || row.nextAttempt.toMSecsSinceEpoch() > kubernetes.nowMs())
         co_return {};
     Attempts attempts = *stored;
     noteStart(attempts, issuer, kubernetes.nowMs());
-    const auto claim = replaceAttempts(key, m_attempts.value(key), attempts);
-    QD_CO_TRY(co_await store::write(m_context.agent.store, claim));
+    QD_CO_TRY(co_await m_attempts.put(key, attempts, m_attempts.indexOf(key), kAttemptsTtlSeconds));
 
     const auto issued = co_await issue(demand, issuer);
     if (issued && row.issuer == u"acme")
@@ -223,10 +191,7 @@ Task<> Manager::attempt(Demand demand)
          .subject = demand.id(),
          .message =
              result ? "Issued a certificate for " + demand.hosts.join(", ") : attempts.error});
-    const auto outcome = store::putRequest(key, encodeRecord(attempts), kAttemptsTtlSeconds);
-    QD_CO_TRY(co_await store::write(m_context.agent.store, outcome));
-    m_timer.start(0);
-    co_return {};
+    co_return co_await m_attempts.put(key, attempts, std::nullopt, kAttemptsTtlSeconds);
 }
 
 Task<security::WebCertificate> Manager::issue(Demand demand, Issuer issuer)
@@ -269,13 +234,12 @@ Task<CertificateIssuer> Manager::setIssuer(api::IssuerSettings settings)
     if (settings.kind == u"acme")
         QD_CO_TRY(requireProgram("lego", m_context.agent.nodeName));
     CertificateIssuer row;
-    const store::KeyEdit edit = [&](const Result<QByteArray> &stored) -> Result<QByteArray> {
-        QD_TRY_ASSIGN(current, decodeRecord<Issuer>(stored.value_or(QByteArray()), "issuer"));
-        QD_TRY_ASSIGN(next, withSettings(*current, settings));
-        row = rowOf(*next);
-        return encodeRecord(*next);
-    };
-    auto write = store::editKey(m_context.agent.store, kIssuerKey, edit);
+    auto write = m_issuer.edit([&](Issuer &issuer) {
+        return withSettings(issuer, settings).map([&](const Issuer &next) {
+            issuer = next;
+            row = rowOf(next);
+        });
+    });
     QD_CO_TRY(co_await write);
     m_context.agent.events.record(
         {.kind = "tls.issuerChanged",
@@ -292,11 +256,11 @@ Task<> Manager::requestRenewal(QString name)
     if (!m_demands.contains(name))
         co_return fail(code::notFound, "No route names the Secret " + name);
     const Demand demand = m_demands.value(name);
-    const QString key = attemptsKey(demand);
-    auto attempts = decodeRecord<Attempts>(m_attempts.value(key), kAttemptsName);
+    const QString key = attemptsName(demand);
+    auto attempts = m_attempts.get(key);
     QD_CO_TRY(attempts);
     const qint64 nowMs = m_context.kubernetes.nowMs();
-    const TlsCertificate row = assess(demand, m_issuer, *attempts, nowMs);
+    const TlsCertificate row = assess(demand, currentIssuer(), *attempts, nowMs);
     if (row.issuer == u"user")
         co_return invalid(
             "The cluster does not renew " + name + ": a user supplied it, or it has no issuer");
@@ -308,9 +272,7 @@ Task<> Manager::requestRenewal(QString name)
     attempts->requested = true;
     attempts->notBeforeMs = 0;
     attempts->error.clear();
-    const auto request = replaceAttempts(key, m_attempts.value(key), *attempts);
-    QD_CO_TRY(co_await store::write(m_context.agent.store, request));
-    co_return {};
+    co_return co_await m_attempts.put(key, *attempts, m_attempts.indexOf(key), kAttemptsTtlSeconds);
 }
 
 QList<HealthProblem> Manager::problems() const
@@ -320,8 +282,8 @@ QList<HealthProblem> Manager::problems() const
     QList<HealthProblem> found;
     if (!m_context.runtime.isLeader())
         return found;
-    if (!m_issuerRead)
-        found << health::failedCheck("certificates", m_issuerRead.error().text());
+    for (const Error &error : m_issuer.errors())
+        found << health::failedCheck("certificates", error.text());
     for (const TlsCertificate &row : m_assessed) {
         const bool works =
             row.expires.isValid() && row.expires.toMSecsSinceEpoch() > m_context.kubernetes.nowMs();
@@ -338,7 +300,7 @@ QList<HealthProblem> Manager::problems() const
 QList<operations::Sample> Manager::samples() const
 {
     QList<operations::Sample> all;
-    if (!m_context.leadership.isLeader())
+    if (!m_context.runtime.isLeader())
         return all;
     for (const TlsCertificate &row : m_assessed) {
         const QMap<QString, QString> labels{{"secret", row.id}, {"issuer", row.issuer}};

@@ -2,10 +2,7 @@
 #pragma once
 
 #include "agent/operations/certificates/engine/renewal.h"
-#include "agent/operations/certificates/stored_values.h"
 #include "agent/operations/core/context.h"
-#include "agent/operations/core/feature.h"
-#include "shared/base/single_shot_timer.h"
 #include "shared/net/rpc/collection.h"
 
 namespace qd::certificates {
@@ -15,6 +12,7 @@ class Manager : public operations::Feature {
 public:
     struct Callbacks {
         std::function<void()> issuerChanged;
+        std::function<bool()> isPublisher; ///< this node publishes the routes
         /// Fails unless the ingress responds to the HTTP challenges for these hosts.
         std::function<Task<>(QStringList hosts)> checkChallenges;
     };
@@ -25,17 +23,16 @@ public:
     Task<QList<Demand>> setDemands(QList<Demand> demands);
     /// The hosts whose HTTP challenges the ingress must respond to, with thumbprint().
     QStringList challengeHosts() const;
-    QString thumbprint() const { return m_issuer.thumbprint; }
+    QString thumbprint() const { return currentIssuer().thumbprint; }
 
     QList<HealthProblem> problems() const override;
     QList<operations::Sample> samples() const override;
 
 private:
-    void serveMethods();
-    void readIssuer();
+    Issuer currentIssuer() const { return m_issuer.get().value_or(Issuer()); }
     bool usesHttpChallenges(const Demand &demand) const;
-    QString attemptsKey(const Demand &demand) const;
-    void refresh();
+    QString attemptsName(const Demand &demand) const;
+    void decide(operations::Step &step);
     Task<> attemptFirst(QList<Demand> due);
     Task<> attempt(Demand demand);
     Task<security::WebCertificate> issue(Demand demand, Issuer issuer);
@@ -45,17 +42,20 @@ private:
 
     operations::Context m_context;
     Callbacks m_callbacks;
-    Issuer m_issuer;
-    Result<void> m_issuerRead;
     QMap<QString, Demand> m_demands; ///< by ID
     QList<TlsCertificate> m_assessed;
     rpc::Collection<TlsCertificate> m_rows{&TlsCertificate::id};
     rpc::Collection<CertificateIssuer> m_issuerRows{&CertificateIssuer::id};
     QString m_lastNamespace; ///< of the latest attempt
-    TaskHandle m_issuing;
-    SingleShotTimer m_timer{[this] { refresh(); }};
-    StoredValues m_storedIssuer;
-    StoredValues m_attempts;
+    operations::Records<Issuer> m_issuer;
+    operations::Records<Attempts> m_attempts;
+    operations::Controller m_controller{
+        m_context.runtime,
+        {.name = "certificates",
+         .scope = operations::Scope::EveryNode, // an order outlasts the leader's term
+         .records = {&m_attempts},
+         .needsQuorum = false,
+         .step = std::bind_front(&Manager::decide, this)}};
 };
 
 } // namespace qd::certificates

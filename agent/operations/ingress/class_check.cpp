@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/operations/ingress/class_check.h"
 
-#include "agent/kube/core/leadership.h"
 #include "agent/kube/kinds/definition.h"
 #include "agent/kube/kinds/ingress.h"
 #include "agent/operations/ingress/engine/sources.h"
@@ -28,29 +27,20 @@ QString whyUnserved(const QString &name, bool isEnabled)
 
 ClassCheck::ClassCheck(const operations::Context &context)
     : m_context(context)
-    , m_timer([this] { check(); }, kClassCheckDelayMs)
+    , m_controller(
+          context.runtime, {.name = "ingress classes",
+                            .scope = operations::Scope::LeaderWithPods,
+                            .kinds = {kube::kinds::kIngress, kube::kinds::kIngressClass},
+                            .delayMs = kClassCheckDelayMs,
+                            .termEnded = [this] { m_reported.clear(); },
+                            .step = std::bind_front(&ClassCheck::decide, this)})
 {
-    connect(&context.leadership, &kube::Leadership::changed, this, &ClassCheck::wake);
-    connect(
-        &context.kubernetes.cache, &kube::Cache::changed, this, [this](const kube::Change &change) {
-            if (change.kind() == kube::kinds::kIngress ||
-                change.kind() == kube::kinds::kIngressClass)
-                wake();
-        });
 }
 
-void ClassCheck::wake()
-{
-    if (!m_context.kubernetes.state().all(kube::kinds::kIngress).empty())
-        m_timer.schedule();
-}
-
-void ClassCheck::check()
+void ClassCheck::decide(operations::Step &step)
 {
     using namespace kube::kinds;
     const QHash<QString, QString> known = std::exchange(m_reported, {});
-    if (!m_context.leadership.isLeader())
-        return;
     const kube::State &state = m_context.kubernetes.state();
     const QString defaultClass = defaultClassOf(state, kIngressClass, kDefaultIngressAnnotation);
     const bool isEnabled = state.find({kIngressClass, {}, kClassName}) != nullptr;
@@ -61,11 +51,19 @@ void ClassCheck::check()
             !kube::objectsAt(object->json, "status.loadBalancer.ingress").isEmpty())
             continue;
         const QString message = whyUnserved(name, isEnabled);
-        m_reported.insert(object->uid, message);
-        if (known.value(object->uid) != message)
-            m_context.kubernetes.events.record(
-                *object, "ingress-controller", kube::EventType::Warning, "ClassNotServed", message);
+        if (known.value(object->uid) == message)
+            m_reported.insert(object->uid, message);
+        else
+            step.act(key.ns + u'/' + key.name, report(object, message));
     }
+}
+
+Task<> ClassCheck::report(kube::ObjectPtr ingress, QString message)
+{
+    m_reported.insert(ingress->uid, message);
+    m_context.kubernetes.events.record(
+        *ingress, "ingress-controller", kube::EventType::Warning, "ClassNotServed", message);
+    co_return {};
 }
 
 } // namespace qd::ingress

@@ -3,10 +3,8 @@
 
 #include "agent/cluster/control/event_sink.h"
 #include "agent/fleet/service.h"
-#include "agent/kube/core/leadership.h"
 #include "agent/kube/kinds/definition.h"
 #include "agent/kube/kinds/ingress.h"
-#include "agent/store/client/operations.h"
 #include "shared/formats/kube/status.h"
 #include "shared/net/rpc/serve.h"
 #include "shared/protocol/api/methods/ingress.h"
@@ -28,6 +26,7 @@ constexpr std::string_view kStatusPath = "status.loadBalancer.ingress";
 constexpr int kCompileDelayMs = 50;
 /// Notices changes of the membership, and expired certificates.
 constexpr int kRecompileMs = 15'000;
+constexpr int kFleetWaitMs = 500;
 
 struct AddressClaim {
     QString request;
@@ -48,18 +47,27 @@ QMap<QString, QString> nodeIps(const kube::State &state)
     return ips;
 }
 
+/// Fails if the record has changed since this call. An empty value deletes it.
+store::WriteRequest
+replacement(const operations::RecordMirror &records, const QString &name, const QByteArray &value)
+{
+    const QString key = records.keyOf(name);
+    return store::ifUnchanged(
+        value.isEmpty() ? store::deleteRequest(key) : store::putRequest(key, value),
+        records.indexOf(name));
+}
+
 } // namespace
 
 Controller::Controller(const operations::Context &context, certificates::Manager &certificates)
     : m_context(context)
     , m_certificates(certificates)
     , m_nodes(context.agent)
-    , m_records(context.agent.store, kRoot, [this] { wake(); })
-    , m_tables(
-          context.agent.store, operations::kNodeSecretRoot, [this] { wake(); }, "/ingress/")
-    , m_claim(context.agent.store, kClaimKey, [this] { wake(); })
-    , m_grant(context.agent.store, kGrantKey, [this] { wake(); })
-    , m_loop([this] { return step(); }, kCompileDelayMs, kRecompileMs)
+    , m_stored(context.agent.store, kSettingsKey, kFormat)
+    , m_owners(context.agent.store, kOwnersKey, kFormat)
+    , m_tables(context.agent.store, nodeDirectory("*"))
+    , m_claim(context.agent.store, kClaimKey)
+    , m_grant(context.agent.store, kGrantKey)
 {
     m_settingsRows.set(m_settings);
     rpc::serve(context.agent.methods, api::kIngressSettings, m_settingsRows);
@@ -67,48 +75,50 @@ Controller::Controller(const operations::Context &context, certificates::Manager
     rpc::serve(context.agent.methods, api::kIngressRouteList, [this](const auto &call) {
         call.reply(api::Items<IngressRoute>{m_plan.rows});
     });
-    follow();
-}
-
-void Controller::follow()
-{
-    const kube::Cache *cache = &m_context.kubernetes.cache;
-    connect(&m_context.leadership, &kube::Leadership::changed, this, &Controller::wake);
-    connect(cache, &kube::Cache::listed, this, &Controller::wake);
-    connect(cache, &kube::Cache::changed, this, [this](const kube::Change &change) {
-        using kube::Kind;
-        const std::array kinds{kIngress,   kIngressClass, Kind::Service, Kind::EndpointSlice,
-                               Kind::Node, Kind::Secret};
-        if (std::ranges::count(kinds, change.kind()) > 0)
-            wake();
-    });
     connect(
         &m_context.fleet, &fleet::Service::unitsChanged, this, [this](const QSet<QString> &units) {
             const auto hasRoute = [this](const QString &unit) {
                 return m_sourceNames.contains("unit/" + unit) ||
                        m_context.fleet.text(unit).value_or(QString()).contains(u"[X-Ingress]");
             };
-            if (m_records.all().contains(kSettingsKey) && std::ranges::any_of(units, hasRoute))
+            if (isUsed() && std::ranges::any_of(units, hasRoute))
                 wake();
         });
 }
 
-void Controller::wake()
+operations::Controller::Spec Controller::specFor(operations::Scope scope)
 {
-    if (m_records.all().contains(kSettingsKey) || m_settings.enabled || !m_tables.all().isEmpty())
-        m_loop.wake();
+    using enum kube::Kind;
+    static const QList kinds{kIngress, kIngressClass, Service, EndpointSlice, Node, Secret};
+    const bool leads = scope != operations::Scope::EveryNode;
+    return {
+        .name = "ingress",
+        .scope = scope,
+        .records = {&m_stored, &m_owners, &m_tables, &m_claim, &m_grant},
+        .isRelevant =
+            [this](const auto &change) { return isUsed() && kinds.contains(change.kind()); },
+        .delayMs = kCompileDelayMs,
+        .needsQuorum = leads,
+        .reportsFailures = false,
+        .step = std::bind_front(&Controller::decide, this, leads)};
 }
 
-Result<Settings> Controller::storedSettings() const
+bool Controller::isUsed() const
 {
-    return decodeRecord<Settings>(m_records.value(kSettingsKey), "ingress settings");
+    return m_stored.indexOf() != 0 || m_settings.enabled || !m_tables.all().isEmpty() ||
+           m_claim.indexOf() != 0;
+}
+
+void Controller::wake()
+{
+    m_leader.wake();
+    m_follower.wake();
 }
 
 QString Controller::revision() const
 {
-    return m_compiledSettings == m_records.value(kSettingsKey)
-               ? digestOf(encodeRecord(m_plan.table))
-               : QString();
+    return m_compiledIndex == m_stored.indexOf() ? digestOf(kFormat.encode(m_plan.table))
+                                                 : QString();
 }
 
 IngressSettings Controller::describe(const Settings &settings) const
@@ -131,7 +141,7 @@ IngressSettings Controller::describe(const Settings &settings) const
             row.addresses << ips.value(member.nodeId);
     }
     if (!settings.address.isEmpty())
-        row.addresses = QStringList{QString::fromLatin1(m_grant.value(kGrantKey)).trimmed()};
+        row.addresses = QStringList{QString::fromLatin1(m_grant.all().value({})).trimmed()};
     row.addresses.removeIf([](const QString &ip) { return !network::parseIpv4(ip); });
     return row;
 }
@@ -158,23 +168,26 @@ QList<Source> Controller::unitSources() const
     return sources;
 }
 
-Task<bool> Controller::step()
+void Controller::decide(bool leads, operations::Step &step)
+{
+    if (!isUsed() || leads != isPublisher())
+        return;
+    step.repeatIn(m_context.fleet.isReady() ? kRecompileMs : kFleetWaitMs);
+    if (m_context.fleet.isReady())
+        step.act({}, reconcile(leads));
+}
+
+Task<> Controller::reconcile(bool leads)
 {
     const kube::Context &kubernetes = m_context.kubernetes;
-    const bool leads = m_context.leadership.isLeader();
-    if (leads)
-        QD_CO_TRY(co_await kubernetes.cache.sync());
-    if (!m_records.isReady() || !m_tables.isReady() || !m_claim.isReady() || !m_grant.isReady() ||
-        !kubernetes.cache.isReady() || !m_context.fleet.isReady())
-        co_return true;
-    const QByteArray stored = m_records.value(kSettingsKey);
-    QD_CO_TRY_ASSIGN(settings, storedSettings());
+    const std::pair indexes(m_stored.indexOf(), m_owners.indexOf());
+    QD_CO_TRY_ASSIGN(settings, m_stored.get());
     // Until Kubernetes is active, there is no leader to publish the routes.
     if (settings->enabled && !kubernetes.cache.isActive()) {
         QD_CO_TRY(co_await kubernetes.cache.sync());
         QD_CO_TRY(co_await kubernetes.api.activate());
     }
-    QD_CO_TRY_ASSIGN(owners, decodeRecord<Owners>(m_records.value(kOwnersKey), "owners of hosts"));
+    QD_CO_TRY_ASSIGN(owners, m_owners.get());
     const QList<Source> sources = ingressSources(kubernetes.state()) + unitSources();
     m_sourceNames.clear();
     for (const Source &source : sources)
@@ -182,6 +195,8 @@ Task<bool> Controller::step()
 
     Plan plan = settings->enabled ? compile(sources, *owners, kubernetes.state()) : Plan();
     QD_CO_TRY_ASSIGN(demands, co_await m_certificates.setDemands(plan.demands.values()));
+    if (leads != isPublisher() || indexes != std::pair(m_stored.indexOf(), m_owners.indexOf()))
+        co_return {}; // another step follows
     attachCertificates(plan, *demands, kubernetes.nowMs());
     plan.table.httpPort = settings->httpPort;
     plan.table.httpsPort = settings->httpsPort;
@@ -190,13 +205,13 @@ Task<bool> Controller::step()
     if (leads)
         recordEvents(plan, sources);
     m_plan = std::move(plan);
-    m_compiledSettings = stored;
+    m_compiledIndex = m_stored.indexOf();
     m_settings = describe(*settings);
     m_settingsRows.set(m_settings);
     m_routeRows.assign(m_plan.rows);
-    if (leads && m_context.leadership.isLeader())
+    if (leads)
         QD_CO_TRY(co_await publish(sources));
-    co_return settings->enabled;
+    co_return {};
 }
 
 void Controller::recordEvents(const Plan &next, const QList<Source> &sources)
@@ -224,58 +239,50 @@ void Controller::recordEvents(const Plan &next, const QList<Source> &sources)
     }
 }
 
-/// An empty value deletes the key.
-Task<> Controller::put(QString key, QByteArray value, const certificates::StoredValues *stored)
-{
-    if (stored->value(key) == value)
-        co_return {};
-    const auto request =
-        value.isEmpty() ? store::deleteRequest(key) : store::putRequest(key, value);
-    const auto written = co_await store::write(m_context.agent.store, request);
-    if (!isOkOrKeyNotFound(written))
-        co_return fail(written.error().during("Cannot publish the routes"));
-    co_return {};
-}
-
 Task<> Controller::publish(QList<Source> sources)
 {
+    QList<store::WriteRequest> writes = tableWrites();
     // Before the routes, so that the next leader cannot give a served host to another namespace.
-    if (m_settings.enabled)
-        QD_CO_TRY(co_await put(kOwnersKey, encodeRecord(m_plan.owners), &m_records));
-    QD_CO_TRY(co_await publishTables());
+    if (m_settings.enabled && m_plan.owners.namespaces != m_owners.get()->namespaces)
+        writes.prepend(replacement(m_owners, {}, kFormat.encode(m_plan.owners)));
     const AddressClaim claim{m_settings.addressRequest, m_settings.nodes, m_settings.httpPort};
-    const QByteArray encoded = claim.request.isEmpty() ? QByteArray() : encodeRecord(claim);
-    QD_CO_TRY(co_await put(kClaimKey, encoded, &m_claim));
+    const QByteArray encoded = claim.request.isEmpty() ? QByteArray() : kFormat.encode(claim);
+    if (encoded != m_claim.all().value({}))
+        writes << replacement(m_claim, {}, encoded);
+    for (const store::WriteRequest &write : std::as_const(writes)) {
+        if (const auto done = co_await operations::commit(m_context.agent.store, write); !done)
+            co_return fail(done.error().during("Cannot publish the routes"));
+    }
     QD_CO_TRY(co_await publishStatus(std::move(sources)));
     QD_CO_TRY(co_await publishClass());
-    if (!m_settings.enabled && !m_compiledSettings.isEmpty()) {
-        auto request = store::deleteRequest(kSettingsKey);
-        request.prevValue = m_compiledSettings;
-        QD_CO_TRY(co_await store::write(m_context.agent.store, request));
-    }
+    const store::WriteRequest cleanUp = replacement(m_stored, {}, {});
+    if (!m_settings.enabled && m_compiledIndex != 0 && m_compiledIndex == m_stored.indexOf())
+        QD_CO_TRY(co_await operations::commit(m_context.agent.store, cleanUp));
     co_return {};
 }
 
-/// Digests sort before "table". Writing in ascending and deleting in descending order therefore
-/// gives a node no table without its certificates.
-Task<> Controller::publishTables()
+/// In an order that gives a node no table without its certificates. A certificate is rewritten
+/// before it enters the table, and the table before one is deleted, so that a deposed leader's
+/// conflicting write fails.
+QList<store::WriteRequest> Controller::tableWrites() const
 {
-    const QByteArray table = encodeRecord(m_plan.table);
-    Values desired;
-    for (const QString &node : std::as_const(m_settings.nodes)) {
-        desired.insert(nodeDirectory(node) + "/table", table);
-        for (const auto &[digest, pem] : m_plan.pems.asKeyValueRange())
-            desired.insert(nodeDirectory(node) + u'/' + digest, pem);
+    const QByteArray table = kFormat.encode(m_plan.table);
+    QMap<QString, QByteArray> surplus = m_tables.all();
+    QList<store::WriteRequest> writes;
+    for (const QString &node : m_settings.nodes) {
+        const QString directory = node + "/ingress/";
+        const QByteArray stored = surplus.take(directory + "table");
+        for (const auto &[digest, pem] : m_plan.pems.asKeyValueRange()) {
+            if (surplus.take(directory + digest) != pem || !stored.contains(digest.toLatin1()))
+                writes << replacement(m_tables, directory + digest, pem);
+        }
+        const auto rest = surplus.lowerBound(directory);
+        if (stored != table || (rest != surplus.end() && rest.key().startsWith(directory)))
+            writes << replacement(m_tables, directory + "table", table);
     }
-    QStringList keys = m_tables.all().keys();
-    keys.removeIf([&desired](const QString &key) { return desired.contains(key); });
-    std::ranges::reverse(keys);
-    keys = desired.keys() + keys;
-    for (const QString &key : std::as_const(keys)) {
-        if (const QByteArray value = desired.value(key); value != m_tables.value(key))
-            QD_CO_TRY(co_await put(key, value, &m_tables));
-    }
-    co_return {};
+    for (QStringList names = surplus.keys(); !names.isEmpty();) // digests sort before "table"
+        writes << replacement(m_tables, names.takeLast(), {});
+    return writes;
 }
 
 Task<> Controller::publishClass()
@@ -372,7 +379,7 @@ QList<operations::Sample> Controller::samples() const
 {
     using State = IngressRoute::State;
     QList<operations::Sample> all;
-    if (!m_context.leadership.isLeader() || !m_settings.enabled)
+    if (!m_context.runtime.isLeader() || !m_settings.enabled)
         return all;
     for (const State state : {State::Active, State::Degraded, State::Rejected}) {
         const QString name = QMetaEnum::fromType<State>().valueToKey(int(state));

@@ -4,7 +4,6 @@
 #include "agent/cluster/control/node_lookup.h"
 #include "agent/operations/certificates/manager.h"
 #include "agent/operations/ingress/engine/plan.h"
-#include "agent/operations/ingress/loop.h"
 
 namespace qd::ingress {
 
@@ -14,7 +13,8 @@ public:
     Controller(const operations::Context &context, certificates::Manager &certificates);
 
     void wake();
-    Result<Settings> storedSettings() const;
+    bool isPublisher() const { return m_leader.isActive(); }
+    const operations::Records<Settings> &storedSettings() const { return m_stored; }
     /// Without the nodes that have left the cluster.
     IngressSettings describe(const Settings &settings) const;
     const Table &table() const { return m_plan.table; }
@@ -22,20 +22,19 @@ public:
     /// Of table(); empty until that reflects the stored settings.
     QString revision() const;
     /// What keeps the routes from being compiled or published; usually empty.
-    const QString &error() const { return m_loop.error(); }
+    QString error() const { return (isPublisher() ? m_leader : m_follower).error(); }
 
     QList<HealthProblem> problems() const override;
     QList<operations::Sample> samples() const override;
 
 private:
-    using Values = certificates::StoredValues::Values;
-
-    void follow();
     QList<Source> unitSources() const;
-    Task<bool> step();
+    bool isUsed() const;
+    operations::Controller::Spec specFor(operations::Scope scope);
+    void decide(bool leads, operations::Step &step);
+    Task<> reconcile(bool leads);
     void recordEvents(const Plan &next, const QList<Source> &sources);
-    Task<> put(QString key, QByteArray value, const certificates::StoredValues *stored);
-    Task<> publishTables();
+    QList<store::WriteRequest> tableWrites() const;
     Task<> publishClass();
     Task<> publishStatus(QList<Source> sources);
     Task<> publish(QList<Source> sources);
@@ -43,18 +42,20 @@ private:
     operations::Context m_context;
     certificates::Manager &m_certificates;
     control::NodeLookup m_nodes;
-    QByteArray m_compiledSettings;
+    quint64 m_compiledIndex = 0; ///< of the settings
     IngressSettings m_settings;
     Plan m_plan;
     QSet<QString> m_sourceNames;
     std::map<kube::Key, QJsonValue> m_statuses; ///< that this leader has given to Ingresses
     rpc::Collection<IngressSettings> m_settingsRows{&IngressSettings::id};
     rpc::Collection<IngressRoute> m_routeRows{&IngressRoute::id};
-    certificates::StoredValues m_records;
-    certificates::StoredValues m_tables;
-    certificates::StoredValues m_claim;
-    certificates::StoredValues m_grant;
-    Loop m_loop;
+    operations::Records<Settings> m_stored;
+    operations::Records<Owners> m_owners;
+    operations::Records<QByteArray> m_tables;
+    operations::Records<QByteArray> m_claim;
+    operations::Records<QByteArray> m_grant;
+    operations::Controller m_leader{m_context.runtime, specFor(operations::Scope::LeaderWithPods)};
+    operations::Controller m_follower{m_context.runtime, specFor(operations::Scope::EveryNode)};
 };
 
 } // namespace qd::ingress

@@ -4,6 +4,7 @@
 #include "agent/host/nodeunits/settings.h"
 #include "agent/operations/certificates/lego.h"
 #include "shared/async/file_worker.h"
+#include "shared/base/effect.h"
 #include "shared/base/invalid.h"
 #include "shared/os/files.h"
 #include "shared/os/process.h"
@@ -93,7 +94,7 @@ bool Haproxy::exists() const
     return QFile::exists(m_directory);
 }
 
-Task<QString> Haproxy::command(const QString &line) const
+QD_EFFECT Task<QString> Haproxy::command(const QString &line) const
 {
     return exchangeLine(m_directory + "/admin.sock", line);
 }
@@ -107,7 +108,7 @@ Task<Haproxy::Info> Haproxy::info() const
     co_return fields;
 }
 
-Task<> Haproxy::checkNode(QList<int> ports) const
+QD_EFFECT Task<> Haproxy::checkNode(QList<int> ports) const
 {
     QD_CO_TRY(certificates::requireProgram("haproxy", m_nodeName));
     const auto running = co_await info();
@@ -149,7 +150,7 @@ Task<> Haproxy::save(const Configuration &configuration) const
     return inWorker(fileWorkers(), &installFiles, m_directory, configuration);
 }
 
-Task<QVariantList> Haproxy::callEngine(const char *method, const QVariantList &arguments)
+QD_EFFECT Task<QVariantList> Haproxy::callEngine(const char *method, const QVariantList &arguments)
 {
     if (!m_engine.isOpen())
         m_engine.open();

@@ -4,7 +4,6 @@
 #include "agent/cluster/control/event_sink.h"
 #include "agent/kube/core/node_view.h"
 #include "agent/kube/core/service_ports.h"
-#include "agent/store/client/operations.h"
 #include "shared/base/invalid.h"
 #include "shared/protocol/api/methods/ingress.h"
 #include "shared/protocol/health/problems.h"
@@ -22,18 +21,26 @@ constexpr int kMaxUnusedServers = 2'000;
 
 NodeProxy::NodeProxy(const operations::Context &context)
     : m_context(context)
-    , m_root(nodeDirectory(context.agent.machineId))
     , m_haproxy(context.agent)
     , m_rows(
           context.agent.methods, control::NodeLookup(context.agent), api::kIngressProxies,
           api::kNodeIngressProxies, &IngressNode::node)
-    , m_stored(context.agent.store, m_root, [this] { invalidate(); })
-    , m_loop([this] { return step(); }, kApplyDelayMs, kProbeIntervalMs)
+    , m_stored(context.agent.store, nodeDirectory(context.agent.machineId))
+    , m_controller(
+          context.runtime, {.name = "ingress proxy",
+                            .scope = operations::Scope::EveryNode,
+                            .delayMs = kApplyDelayMs,
+                            .backoff = {std::chrono::milliseconds(500), std::chrono::seconds(8)},
+                            .needsQuorum = false,
+                            .reportsFailures = false,
+                            .step = std::bind_front(&NodeProxy::decide, this)})
 {
+    // These are not in the spec, because a node that runs from its checkpoint cannot wait for them.
+    connect(&m_stored, &operations::RecordMirror::changed, this, &NodeProxy::invalidate);
     connect(&context.kubernetes.cache, &kube::Cache::listed, this, &NodeProxy::invalidate);
     connect(&context.view, &kube::NodeView::switched, this, &NodeProxy::invalidate);
     connect(&context.view, &kube::NodeView::changed, this, [this](const kube::Change &change) {
-        if (!values().isEmpty() &&
+        if (!value("table").isEmpty() &&
             (change.kind() == kube::Kind::Service || change.kind() == kube::Kind::EndpointSlice))
             invalidate();
     });
@@ -42,55 +49,60 @@ NodeProxy::NodeProxy(const operations::Context &context)
     });
 }
 
-const certificates::StoredValues::Values &NodeProxy::values() const
+QByteArray NodeProxy::value(const QString &name) const
 {
     const auto &saved = m_context.view.savedKeys();
-    return saved ? *saved : m_stored.all();
+    return saved ? saved->value(m_stored.keyOf(name)) : m_stored.all().value(name);
 }
 
 void NodeProxy::invalidate()
 {
     m_desired.reset();
-    m_loop.wake();
+    m_controller.wake();
 }
 
-Task<bool> NodeProxy::step()
+void NodeProxy::decide(operations::Step &step)
 {
-    const QString key = m_root + "/table";
     if (!m_context.view.savedKeys() &&
         (!m_stored.isReady() || !m_context.kubernetes.cache.isReady()))
-        co_return false;
-    if (!values().contains(key)) {
-        if (m_haproxy.exists()) {
-            // The local copy of the store may be behind.
-            const auto table = co_await store::quorumGet(m_context.agent.store, key);
-            if (table)
-                co_return true;
-            if (table.error().code != code::keyNotFound)
-                co_return fail(table.error());
-            QD_CO_TRY(co_await m_haproxy.remove());
-        }
+        return;
+    const bool hasTable = !value("table").isEmpty();
+    if (!hasTable && !m_haproxy.exists()) {
         m_row = {};
-        m_rows.assignLocal({});
-        co_return false;
+        return m_rows.assignLocal({});
     }
+    step.act({}, hasTable ? serve() : remove());
+    if (m_controller.error().isEmpty())
+        step.repeatIn(kProbeIntervalMs);
+}
+
+Task<> NodeProxy::remove()
+{
+    // The local copy of the store may be behind.
+    const auto table = co_await store::quorumGet(m_context.agent.store, m_stored.keyOf("table"));
+    if (isKeyNotFound(table))
+        co_return co_await m_haproxy.remove();
+    QD_CO_TRY(table);
+    co_return {};
+}
+
+Task<> NodeProxy::serve()
+{
     if (m_row.state == NodeState::Unknown)
         report(NodeState::Starting, {});
     const auto applied = co_await apply();
-    if (!applied) {
+    if (!applied)
         report(m_info.isEmpty() ? NodeState::Down : NodeState::Degraded, applied.error().text());
-        co_return fail(applied.error());
-    }
-    co_return true;
+    co_return applied;
 }
 
 Result<NodeProxy::Desired> NodeProxy::readDesired() const
 {
-    const QByteArray stored = values().value(m_root + "/table");
-    QD_TRY_ASSIGN(table, decodeRecord<Table>(stored, "routes"));
+    const QByteArray stored = value("table");
+    QD_TRY_ASSIGN(table, kFormat.decode<Table>(stored));
     Pems pems;
     for (const QString &digest : table->certificates) {
-        const QByteArray pem = values().value(m_root + u'/' + digest);
+        const QByteArray pem = value(digest);
         if (!pem.isEmpty() && m_isAccepted.value(digest, true))
             pems.insert(digest, pem);
     }
@@ -106,7 +118,7 @@ Task<> NodeProxy::apply()
     if (running && !m_hasSynced && !m_context.view.savedKeys())
         QD_CO_TRY(co_await m_context.kubernetes.cache.sync());
     m_hasSynced = true;
-    if (!values().contains(m_root + "/table"))
+    if (value("table").isEmpty())
         co_return {};
     if (!m_desired) {
         QD_CO_TRY_ASSIGN(read, readDesired());
@@ -222,7 +234,7 @@ QList<HealthProblem> NodeProxy::problems() const
     const auto node = health::Subject::ofNode(m_context.agent.machineId, m_context.agent.nodeName);
     if (m_row.state == NodeState::Down)
         return {health::problemOf("ingress.down", Severity::Error, node, m_row.message)};
-    const QString cause = m_loop.error().isEmpty() ? m_row.message : m_loop.error();
+    const QString cause = m_controller.error().isEmpty() ? m_row.message : m_controller.error();
     if (!cause.isEmpty())
         return {health::problemOf("ingress.stale", Severity::Warning, node, cause)};
     return {};

@@ -2,11 +2,8 @@
 #pragma once
 
 #include "agent/cluster/control/cluster_collection.h"
-#include "agent/operations/certificates/stored_values.h"
 #include "agent/operations/core/context.h"
-#include "agent/operations/core/feature.h"
 #include "agent/operations/ingress/haproxy.h"
-#include "agent/operations/ingress/loop.h"
 #include "shared/protocol/model/ingress.h"
 
 namespace qd::ingress {
@@ -32,9 +29,11 @@ private:
     };
 
     /// From the store or, after a start without a quorum, from the node's checkpoint.
-    const certificates::StoredValues::Values &values() const;
+    QByteArray value(const QString &name) const;
     void invalidate();
-    Task<bool> step();
+    void decide(operations::Step &step);
+    Task<> serve();
+    Task<> remove();
     Result<Desired> readDesired() const;
     Task<> apply();
     Task<> reload(Desired desired);
@@ -43,7 +42,6 @@ private:
     void report(IngressNode::State state, const QString &message);
 
     operations::Context m_context;
-    QString m_root;
     Haproxy m_haproxy;
     Haproxy::Info m_info;             ///< empty while it does not respond
     std::optional<Desired> m_desired; ///< empty after a change of its inputs
@@ -52,8 +50,8 @@ private:
     bool m_hasSynced = false;
     IngressNode m_row; ///< its state is Unknown while this is not an ingress node
     control::ClusterCollection<IngressNode> m_rows;
-    certificates::StoredValues m_stored;
-    Loop m_loop;
+    operations::Records<QByteArray> m_stored;
+    operations::Controller m_controller;
 };
 
 } // namespace qd::ingress

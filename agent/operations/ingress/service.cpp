@@ -53,8 +53,8 @@ VoterService::VoterService(const operations::Context &context)
     , m_nodes(context.agent)
     , m_proxy(context)
     , m_certificates(
-          context,
-          {[this] { m_controller.wake(); }, std::bind_front(&VoterService::checkChallenges, this)})
+          context, {[this] { m_controller.wake(); }, [this] { return m_controller.isPublisher(); },
+                    std::bind_front(&VoterService::checkChallenges, this)})
     , m_controller(context, m_certificates)
 {
     rpc::Methods &methods = context.agent.methods;
@@ -114,17 +114,14 @@ Task<> VoterService::checkNodes(Settings settings)
 
 Task<api::IngressStatus> VoterService::enable(api::IngressEnable request)
 {
-    const auto stored = co_await store::quorumGet(m_context.agent.store, kSettingsKey);
-    if (!isOkOrKeyNotFound(stored))
-        co_return fail(stored.error());
-    const store::Node previous = stored ? stored->node : store::Node();
-    QD_CO_TRY_ASSIGN(current, decodeRecord<Settings>(previous.value, "ingress settings"));
+    const operations::Records<Settings> &stored = m_controller.storedSettings();
+    QD_CO_TRY(co_await stored.sync());
+    QD_CO_TRY_ASSIGN(current, stored.get());
+    // The leader may be deleting the record of a disabled ingress.
+    const auto index = current->enabled ? std::optional(stored.indexOf()) : std::nullopt;
     QD_CO_TRY_ASSIGN(settings, merged(*current, request));
     QD_CO_TRY(co_await checkNodes(*settings));
-    auto write = store::putRequest(kSettingsKey, encodeRecord(*settings));
-    if (current->enabled) // otherwise the leader may be deleting the record
-        write = store::ifUnchanged(write, previous.modifiedIndex);
-    QD_CO_TRY(co_await store::write(m_context.agent.store, write));
+    QD_CO_TRY(co_await stored.put(QString(), *settings, index));
     m_context.agent.events.record(
         {.kind = "ingress.enabled",
          .subject = "ingress",
@@ -144,7 +141,7 @@ Task<> VoterService::disable()
     auto write = store::editKey(
         m_context.agent.store, kSettingsKey, [&wasEnabled](const Result<QByteArray> &stored) {
             wasEnabled = stored.has_value();
-            return Result<QByteArray>(stored ? encodeRecord(Settings()) : QByteArray());
+            return Result<QByteArray>(stored ? kFormat.encode(Settings()) : QByteArray());
         });
     QD_CO_TRY(co_await write);
     if (wasEnabled)
@@ -156,7 +153,7 @@ Task<> VoterService::disable()
 Task<api::IngressStatus> VoterService::status()
 {
     using State = IngressNode::State;
-    QD_CO_TRY_ASSIGN(settings, m_controller.storedSettings());
+    QD_CO_TRY_ASSIGN(settings, m_controller.storedSettings().get());
     api::IngressStatus result{m_controller.describe(*settings)};
     if (!settings->enabled)
         co_return result;

@@ -2,6 +2,7 @@
 #include "agent/operations/addresses/engine/allocation.h"
 
 #include "agent/network/overlay/engine/json_object.h"
+#include "agent/store/raft/check.h"
 
 namespace qd::addresses {
 namespace {
@@ -109,6 +110,7 @@ void allocate(Table &table, QList<Allocation> requests, const QSet<QString> &nod
 {
     QSet<QString> taken = nodeAddresses;
     const auto assign = [&](Allocation &each, const QString &address) {
+        QD_INVARIANT(!taken.contains(address), "an address has one owner");
         each.address = address;
         each.pool = poolWith(table, address);
         taken.insert(address);

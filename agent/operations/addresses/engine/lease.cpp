@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/operations/addresses/engine/lease.h"
 
+#include "agent/store/raft/check.h"
+
 #include <algorithm>
 
 namespace qd::addresses {
@@ -43,6 +45,7 @@ api::AddressLeaseReply Arbiter::vote(
         } else if (!isHeld && nowMs < m_opensMs) {
             reply.retryMs = std::min(reply.retryMs, m_opensMs - nowMs);
         } else if (cast == m_votes.end() || cast->second.sequence < request.sequence) {
+            QD_INVARIANT(cast == m_votes.end() || isOwn(cast->second), "a vote has one claimant");
             m_votes[address] = {node, request.session, request.sequence, nowMs, isHeld};
             reply.granted.append(address);
         }

@@ -3,9 +3,8 @@
 
 #include "agent/network/overlay/engine/json_object.h"
 #include "shared/base/invalid.h"
-#include "shared/base/json_text.h"
-#include "shared/formats/kube/json.h"
 #include "shared/formats/kube/labels.h"
+#include "shared/protocol/api/stored_record.h"
 
 #include <QRegularExpression>
 
@@ -14,34 +13,21 @@ namespace {
 
 constexpr qsizetype kMaxRangesLength = 1024;
 constexpr qint64 kMaxPoolSize = 65'536;
-constexpr qsizetype kMaxTableBytes = 1 << 20;
+constexpr api::RecordFormat kFormat{"the floating addresses", 1, 1 << 20};
 constexpr qsizetype kMaxRequestLength = 63;
 
 struct StoredTable {
-    int version = 0;
     QList<api::AddressPoolSet> pools;
     QList<Allocation> allocations;
-    QD_FIELDS(version, pools, allocations)
+    QD_FIELDS(pools, allocations)
 };
 
 struct StoredClaim {
-    int version = 0;
     QString request;
     QStringList nodes;
     int port = 0;
-    QD_FIELDS(version, request, nodes, port)
+    QD_FIELDS(request, nodes, port)
 };
-
-template <class Record>
-Result<Record> parseVersioned(const QByteArray &json)
-{
-    if (json.size() > kMaxTableBytes)
-        return fail(code::limit, "it is larger than 1 MiB");
-    QD_TRY_ASSIGN(object, kube::parseJsonObject(json));
-    if (object->value(u"version").toInt() != 1)
-        return fail(code::unsupported, "its format version is unknown");
-    return api::fromCbor<Record>(QCborMap::fromJsonObject(*object));
-}
 
 Result<Range> parseRange(const QString &text)
 {
@@ -131,9 +117,7 @@ Result<Table> parseTable(const QByteArray &json)
 {
     if (json.isEmpty())
         return Table();
-    const auto stored = parseVersioned<StoredTable>(json);
-    if (!stored)
-        return fail(stored.error().during("Cannot read the table of floating addresses"));
+    QD_TRY_ASSIGN(stored, kFormat.decode<StoredTable>(json));
     Table table{{}, stored->allocations};
     for (const api::AddressPoolSet &settings : stored->pools) {
         QD_TRY_ASSIGN(pool, parsePool(settings));
@@ -145,15 +129,15 @@ Result<Table> parseTable(const QByteArray &json)
 QByteArray formatTable(const Table &table)
 {
     // Pending requests come last. A Service that is cut off here still has its condition.
-    StoredTable stored{1, {}, table.allocations.mid(0, 2 * kMaxAddresses)};
+    StoredTable stored{{}, table.allocations.mid(0, 2 * kMaxAddresses)};
     for (const Pool &pool : table.pools)
         stored.pools.append(pool.settings);
-    return compactJson(api::toMap(stored).toJsonObject());
+    return kFormat.encode(stored);
 }
 
 Allocation parseClaim(const QString &owner, const QByteArray &json)
 {
-    const auto claim = parseVersioned<StoredClaim>(json);
+    const auto claim = kFormat.decode<StoredClaim>(json);
     if (!claim)
         return {.owner = owner, .message = "Invalid claim: " + claim.error().text()};
     if (claim->port < 0 || claim->port > 65535 || claim->request.size() > kMaxRequestLength)

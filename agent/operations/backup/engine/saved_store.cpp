@@ -102,11 +102,11 @@ Result<QStringList> adaptFeatures(OfflineStore &offline)
 {
     QStringList notes;
     auto settings =
-        ingress::decodeRecord<ingress::Settings>(offline.value(ingress::kSettingsKey), "ingress");
+        ingress::kFormat.decode<ingress::Settings>(offline.value(ingress::kSettingsKey));
     if (settings && settings->enabled)
         notes.append("the ingress runs on all voters, which need haproxy and, for ACME, lego");
     if (settings && !std::exchange(settings->nodes, {}).isEmpty())
-        QD_TRY(offline.put(ingress::kSettingsKey, ingress::encodeRecord(*settings)));
+        QD_TRY(offline.put(ingress::kSettingsKey, ingress::kFormat.encode(*settings)));
     const auto overlay = network::parseNetworkConfig(offline.value("/coreos.com/network/config"));
     if (overlay && overlay->backend == network::Backend::WireGuard)
         notes.append("the pod network is encrypted, so every node needs wireguard-tools");

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/operations/certificates/engine/renewal.h"
 
-#include "agent/operations/certificates/engine/records.h"
+#include "agent/store/raft/check.h"
 #include "shared/base/host_port.h"
 #include "shared/base/invalid.h"
 
+#include <QCryptographicHash>
 #include <QRegularExpression>
 #include <QSslCertificate>
 #include <QUrl>
@@ -102,13 +103,19 @@ Result<void> checkDnsSettings(const api::IssuerSettings &settings)
 
 } // namespace
 
+QString digestOf(const QByteArray &bytes)
+{
+    return QString::fromLatin1(
+        QCryptographicHash::hash(bytes, QCryptographicHash::Sha256).left(16).toHex());
+}
+
 Result<void> checkIssuer(const api::IssuerSettings &settings)
 {
-    const QByteArray encoded = encodeRecord(settings);
+    const QByteArray encoded = kFormat.encode(settings);
     QD_TRY(require(encoded.size() <= kMaxSettingsBytes, "The issuer's settings exceed 256 KiB"));
     if (settings.kind == u"none" || settings.kind == u"cluster")
         return require(
-            encoded == encodeRecord(api::IssuerSettings{settings.kind}),
+            encoded == kFormat.encode(api::IssuerSettings{settings.kind}),
             "Only the issuer acme takes options");
     QD_TRY(require(settings.kind == u"acme", "Unknown issuer. Available: acme, cluster, none"));
     const QUrl server(settings.server, QUrl::StrictMode);
@@ -159,6 +166,7 @@ QString originOf(const Demand &demand, const Issuer &issuer)
 QJsonObject
 issuedSecret(const Demand &demand, const Issuer &issuer, const security::WebCertificate &issued)
 {
+    QD_INVARIANT(issuerOf(demand, issuer) != u"user", "a user's Secret is never overwritten");
     QJsonObject secret{{"apiVersion", "v1"}, {"kind", "Secret"}, {"type", "kubernetes.io/tls"}};
     if (demand.secret)
         secret = demand.secret->json;
@@ -191,7 +199,7 @@ assess(const Demand &demand, const Issuer &issuer, const Attempts &attempts, qin
     else
         dueMs = pointInLife(demand.certificate->validity, 4);
 
-    const bool backsOff = attempts.settings == digestOf(encodeRecord(issuer.settings));
+    const bool backsOff = attempts.settings == digestOf(kFormat.encode(issuer.settings));
     row.nextAttempt = QDateTime::fromMSecsSinceEpoch(
         std::max({dueMs, attempts.limitedUntilMs, backsOff ? attempts.notBeforeMs : 0}));
     if (dueMs <= nowMs &&
@@ -213,7 +221,7 @@ void takeTurns(QList<Demand> &due, const QString &lastNamespace)
 
 void noteStart(Attempts &attempts, const Issuer &issuer, qint64 nowMs)
 {
-    const QString settings = digestOf(encodeRecord(issuer.settings));
+    const QString settings = digestOf(kFormat.encode(issuer.settings));
     if (std::exchange(attempts.settings, settings) != settings) {
         attempts.failures = 0;
         attempts.error.clear();

@@ -4,9 +4,12 @@
 #include "agent/kube/core/object.h"
 #include "shared/net/security/web_certificates.h"
 #include "shared/protocol/api/methods/certificates.h"
+#include "shared/protocol/api/stored_record.h"
 
 /// Decides who issues a certificate, and when.
 namespace qd::certificates {
+
+inline constexpr api::RecordFormat kFormat{"the certificates", 1, 1 << 20};
 
 struct Issuer {
     api::IssuerSettings settings;
@@ -41,6 +44,8 @@ struct Attempts {
     QD_FIELDS(failures, notBeforeMs, limitedUntilMs, settings, error, requested, issuedMs)
 };
 
+/// 32 hexadecimal digits.
+QString digestOf(const QByteArray &bytes);
 Result<void> checkIssuer(const api::IssuerSettings &settings);
 
 /// "*.example.com" for "www.example.com" and for itself; empty for a single label.

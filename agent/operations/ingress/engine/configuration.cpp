@@ -143,9 +143,9 @@ QString backendName(Route route)
 {
     route.backend.addresses.clear();
     if (!route.backend.service.isEmpty())
-        return digestOf(encodeRecord(route.backend));
+        return digestOf(kFormat.encode(route.backend));
     route.backend.port.clear();
-    return digestOf(encodeRecord(route));
+    return digestOf(kFormat.encode(route));
 }
 
 QString backendSection(

@@ -3,6 +3,7 @@
 
 #include "agent/kube/core/service_endpoints.h"
 #include "agent/operations/ingress/engine/shares.h"
+#include "agent/store/raft/check.h"
 #include "shared/base/invalid.h"
 #include "shared/base/visible.h"
 #include "shared/protocol/health/problems.h"
@@ -182,6 +183,10 @@ void Compiler::addRoutes(const Source &source)
             row.message = added.error().text();
             continue;
         }
+        QD_INVARIANT(
+            m_owners.value(route.host, source.ns) == source.ns ||
+                m_owners.value(route.host).isEmpty(),
+            "a host has one namespace");
         row.state = IngressRoute::State::Active;
         row.tlsSecret = m_plan.secrets.value(route.host);
         if (const auto servers = serversOf(route.backend, m_state))
@@ -250,6 +255,8 @@ void attachCertificates(Plan &plan, const QList<certificates::Demand> &demands, 
         if (digests.contains(id))
             plan.table.certificates.insert(host, digests.value(id));
     }
+    for (const QString &digest : std::as_const(plan.table.certificates))
+        QD_INVARIANT(plan.pems.contains(digest), "a table has its certificates");
     for (IngressRoute &row : plan.rows) {
         if (row.tlsSecret.isEmpty())
             continue;

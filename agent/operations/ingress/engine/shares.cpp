@@ -51,7 +51,7 @@ public:
             route.backend = {.ns = source.ns};
         if (!checkMatch(route)) // it still takes its host
             route = {route.host.left(kMaxHostLength)};
-        return m_totals[source.ns] += encodeRecord(route).size();
+        return m_totals[source.ns] += kFormat.encode(route).size();
     }
 
     const BytesByNamespace &totals() const { return m_totals; }

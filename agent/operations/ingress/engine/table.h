@@ -1,16 +1,15 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/operations/certificates/engine/records.h"
+#include "agent/operations/certificates/engine/renewal.h"
 #include "agent/operations/core/keys.h"
 
 /// The stored records of the ingress.
 namespace qd::ingress {
 
-using certificates::decodeRecord;
 using certificates::digestOf;
-using certificates::encodeRecord;
 
+inline constexpr api::RecordFormat kFormat{"the ingress", 1, 16 << 20};
 inline const QString kRoot = QString(operations::kVoterRoot) + "/ingress";
 inline const QString kSettingsKey = kRoot + "/settings";
 /// Matches every host that has no routes of its own.

@@ -140,7 +140,7 @@ private Q_SLOTS:
         const Plan plan = compile(sources << siteOf("shop", "a.test"), {}, {});
         QVERIFY(plan.rows[799].message.contains("too many routes"));
         QCOMPARE(plan.table.routes.last().host, "a.test");
-        QVERIFY(encodeRecord(plan.table).size() < 300 << 10);
+        QVERIFY(ingress::kFormat.encode(plan.table).size() < 300 << 10);
     }
 
     void severalNamespacesExhaustOnlyTheirOwnShares()
@@ -166,8 +166,8 @@ private Q_SLOTS:
             plan.table.challengeHosts = plan.secrets.keys();
             for (const QString &host : std::as_const(plan.table.challengeHosts))
                 plan.table.certificates.insert(host, digestOf({}));
-            QVERIFY(encodeRecord(plan.table).size() < 768 << 10);
-            QVERIFY(encodeRecord(plan.owners).size() < 768 << 10);
+            QVERIFY(ingress::kFormat.encode(plan.table).size() < 768 << 10);
+            QVERIFY(ingress::kFormat.encode(plan.owners).size() < 768 << 10);
         }
         QVERIFY(plan.fullNamespaces.contains("large"));
     }
@@ -236,9 +236,10 @@ private Q_SLOTS:
         const QByteArray stored =
             R"({"address":"lan","enabled":true,"httpPort":80,"httpsPort":8443,)"
             R"("nodes":["a"],"version":1})";
-        QCOMPARE(encodeRecord(decodeRecord<Settings>(stored, "settings").value()), stored);
-        QVERIFY(!decodeRecord<Settings>(R"({"version":2})", "settings"));
-        QVERIFY(!decodeRecord<Table>(R"({"version":1,"routes":3})", "routes"));
+        QCOMPARE(
+            ingress::kFormat.encode(ingress::kFormat.decode<Settings>(stored).value()), stored);
+        QVERIFY(!ingress::kFormat.decode<Settings>(R"({"version":2})"));
+        QVERIFY(!ingress::kFormat.decode<Table>(R"({"version":1,"routes":3})"));
     }
 
     void onlyItsOwnSecretIsRenewed()
@@ -273,7 +274,9 @@ private Q_SLOTS:
                 failed.prepend(now);
             }
             QVERIFY(now - failed.value(4) > kHour && now - issued.value(5) >= 7 * kDay);
-            attempts = decodeRecord<Attempts>(encodeRecord(attempts), "history").value();
+            attempts =
+                certificates::kFormat.decode<Attempts>(certificates::kFormat.encode(attempts))
+                    .value();
         }
     }
 
