@@ -88,12 +88,28 @@ void Registry::load(Unit &unit, const FoundUnit &found)
     for (const WantedDependency &wanted : loaded.dependencies)
         link(unit, wanted.kind, wanted.unit);
     linkMounts(unit);
+    linkSnapshot(unit);
     if (loaded.messages.isEmpty())
         return;
     const auto before = m_said.constFind(unit.id);
     if (before == m_said.constEnd() || *before != found.stamp)
         m_parts.said(unit, loaded.messages);
     m_said.insert(unit.id, found.stamp);
+}
+
+/// A snapshot does not require what other programs created and may since have removed. It cannot
+/// start a device or a scope, and only tries to restore a mount or swap that has no unit file.
+void Registry::linkSnapshot(Unit &unit)
+{
+    for (const QString &name : std::as_const(unit.snapshot.units)) {
+        const UnitType type = unitTypeOf(name);
+        if (type == UnitType::Device || type == UnitType::Scope)
+            continue;
+        const bool isExternal = (type == UnitType::Mount || type == UnitType::Swap) &&
+                                findUnit(*m_parts.source, name).state == FoundUnit::Missing;
+        link(unit, isExternal ? Dependency::Wants : Dependency::Requires, name);
+        link(unit, Dependency::After, name);
+    }
 }
 
 /// RequiresMountsFor=: a unit comes after all mounts above its paths, and needs those that have a

@@ -59,6 +59,7 @@ private:
     void drain();
     void load(Unit &unit, const FoundUnit &found);
     void link(Unit &unit, Dependency kind, const QString &name);
+    void linkSnapshot(Unit &unit);
     void linkMounts(Unit &unit);
     void linkMount(Unit &unit, const QString &path);
     void orderTarget(Unit &target, Unit &other);

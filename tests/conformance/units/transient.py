@@ -3,6 +3,8 @@
 import json
 import os
 import re
+import subprocess
+import tempfile
 import unittest
 
 from qdtest import main, proves, wait_for
@@ -242,6 +244,25 @@ class Transient(MachineCase):
         wait_for(lambda: self.row("snapshot-0.snapshot")[0]["sub"] == "active", 5, "the snapshot to be active")
         self.call("StopUnit", "ss", "snapshot-0.snapshot", "replace")
         self.await_gone("snapshot-0.snapshot")
+
+    @unittest.skipIf(os.geteuid() != 0, "only root may swap")
+    @proves("S93")
+    def test_8_a_snapshot_outlives_a_swap_file_of_another_program(self):
+        with tempfile.NamedTemporaryFile(prefix="qdswap", dir="/var/tmp") as file:
+            swap = f"var-tmp-{os.path.basename(file.name)}.swap"
+            self.sh(f"dd if=/dev/zero of={file.name} bs=1M count=2 && /sbin/mkswap {file.name}")
+            subprocess.run(["/sbin/swapon", file.name], check=True)
+            try:
+                self.await_sub(swap, "active")
+                self.call("CreateSnapshot", "sb", "swapping", "true")
+            finally:
+                subprocess.run(["/sbin/swapoff", file.name], check=True)
+        self.await_sub(swap, "dead")
+        self.call("StartUnit", "ss", "swapping.snapshot", "replace")
+        wait_for(lambda: self.row("swapping.snapshot")[0]["sub"] == "active", 5, "the snapshot to be active")
+        self.call("StopUnit", "ss", "swapping.snapshot", "replace")
+        self.machine.systemctl("reset-failed", swap)
+        self.await_gone(swap)
 
     @proves("S93")
     def test_9_scopes_and_slices_are_made_by_the_engine(self):

@@ -301,10 +301,6 @@ void addImplicit(Loading &loading)
         addAutomountDependencies(loading);
     if (unit.type == UnitType::Swap)
         addSwapDependencies(loading);
-    for (const QString &name : std::as_const(unit.snapshot.units)) {
-        add(Dependency::Requires, name);
-        add(Dependency::After, name);
-    }
     if (!unit.settings.defaultDependencies || unit.id == shutdown)
         return;
     if (triggers) {

@@ -54,6 +54,8 @@ class TestPlaces : public QObject {
     Q_OBJECT
 
 private Q_SLOTS:
+    void aSnapshotOutlivesExternalUnits();
+    void aSnapshotRequiresConfiguredMounts();
     void whoLooksWaitsForTheMount();
     void whoLooksIsToldThatItFailed();
     void nobodyThereUnmountsIt();
@@ -319,6 +321,44 @@ void TestPlaces::aScopeNeedsProcessesAndGroups()
     tree.driver.tracksByDescent = true;
     QCOMPARE(startScope(tree, {4001}), "failed");
     QCOMPARE(toText(tree.unit(kScope).result), "resources");
+}
+
+void TestPlaces::aSnapshotOutlivesExternalUnits()
+{
+    World w;
+    w.file("a.service", "ExecStart=/bin/sleep\n[Unit]\nAfter=dev-sdb1.device\n");
+    QCOMPARE(w.start("a.service"), "done");
+    QCOMPARE(w.state("dev-sdb1.device"), "active/plugged");
+    w.mounted("/dev/sdb1", "/media/disk");
+    w.swapped("/swapfile", true);
+    aScope(w);
+    QCOMPARE(startScope(w, {4711}), "done");
+    QVERIFY(w.manager.createSnapshot("before", false));
+    QVERIFY(w.unit("dev-sdb1.device").of(Dependency::RequiredBy).isEmpty());
+
+    w.stop("a.service");
+    w.stop(kScope);
+    w.unmounted("/media/disk");
+    w.swapped("/swapfile", false);
+    QCOMPARE(w.start("before.snapshot"), "pending");
+    ends(w, kMount, 32);
+    ends(w, kSwap, 255);
+    QCOMPARE(w.state("before.snapshot"), "active/active");
+    QCOMPARE(w.state("a.service"), "active/running");
+    QCOMPARE(w.state(kMount), "failed/failed");
+}
+
+void TestPlaces::aSnapshotRequiresConfiguredMounts()
+{
+    World w;
+    w.file(kMount, "[Mount]\nWhat=tmpfs\nWhere=/media/disk\n");
+    w.mounted("tmpfs", "/media/disk");
+    QVERIFY(w.manager.createSnapshot("before", false));
+    w.unmounted("/media/disk");
+    const JobId job = w.ask(JobType::Start, "before.snapshot").value();
+    w.settle();
+    ends(w, kMount, 32);
+    QCOMPARE(w.resultOf(job), "dependency");
 }
 
 QD_TEST_MAIN(TestPlaces)
