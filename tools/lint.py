@@ -34,6 +34,9 @@ ANALYZER_CHECKS = "-*,clang-analyzer-*," + ",".join(f"-clang-analyzer-{name}" fo
 ANALYZER_LIMIT = [f"--extra-arg={word}" for word in ("-Xclang", "-analyzer-config", "-Xclang", "max-nodes=20000")]
 # From tests/tidy/lint_scope.cpp.
 PLUGIN = "liblint_scope.so"
+LONG_LIVED_TYPES = "tests/tidy/long-lived-types.txt"
+# As for the compiler in ./qd: a heap of huge pages makes clang faster.
+HEAP_TUNABLES = "glibc.malloc.hugetlb=1:glibc.malloc.top_pad=67108864:glibc.malloc.tcache_count=1000"
 COMPILE_ERROR = "[clang-diagnostic-error]"
 INCLUDE = re.compile(r'^\s*#\s*include\s*["<]([^">]+)[">]', re.MULTILINE)
 DIAGNOSTIC = re.compile(r"^(?:(\S.*?):\d+:\d+: )?(?:warning|error|fatal error): ", re.MULTILINE)
@@ -57,6 +60,8 @@ class Job:
     # For clang-tidy: the source file, and the unit in which the build compiles it together with others.
     source: Optional[Path] = None
     unit: Optional[Path] = None
+    # For clang-tidy: the rows of LONG_LIVED_TYPES that apply to the reported files.
+    long_lived: frozenset[tuple[str, str]] = frozenset()
 
 
 def git(root: Path, *arguments: str, environment: Optional[Mapping[str, str]] = None) -> str:
@@ -158,6 +163,13 @@ def command_for(file: Path, commands: Mapping[Path, Command]) -> Command:
     return commands[next((source for source in nearest if file in with_includes(source, commands[source])), nearest[0])]
 
 
+def long_lived_types(root: Path) -> list[tuple[str, str]]:
+    """The types that coroutines may take by reference, as (prefix of absolute paths, type)."""
+    file = root / LONG_LIVED_TYPES
+    text = file.read_text(encoding="utf-8") if file.exists() else ""
+    return [(f"{root}/{prefix}", name) for prefix, name in re.findall(r"(?m)^(\w\S*) +(\S+) +\S", text)]
+
+
 def clang_tidy_jobs(root: Path, build_dir: Path, files: Sequence[Path], analyzer: bool) -> Iterator[Job]:
     """One job per source file, which also covers the new headers it includes, and one per remaining header."""
     sources = [file for file in files if file.suffix == ".cpp"]
@@ -174,6 +186,7 @@ def clang_tidy_jobs(root: Path, build_dir: Path, files: Sequence[Path], analyzer
         options += [f"--checks={ANALYZER_CHECKS}", *ANALYZER_LIMIT]
     elif (build_dir / PLUGIN).exists():
         options += [f"--load={build_dir / PLUGIN}", "--checks=quarterdeck-skip-system-headers"]
+    long_lived = [] if analyzer else long_lived_types(root)
     covered: set[Path] = set()
     for file in sources + headers:
         if file in covered:
@@ -185,7 +198,8 @@ def clang_tidy_jobs(root: Path, build_dir: Path, files: Sequence[Path], analyzer
         full, shortcut = (variant.clang_tidy(find_tool(CLANG_TIDY), file, *options)
                           for variant in (command, command.without_header_text()))
         yield Job(full, command.directory, [config, *inputs], reported, shortcut, file,
-                  command.unit if file in commands else None)
+                  command.unit if file in commands else None,
+                  frozenset(row for row in long_lived if any(str(path).startswith(row[0]) for path in reported)))
 
 
 def python_jobs(root: Path, files: Sequence[Path]) -> Iterator[Job]:
@@ -196,9 +210,11 @@ def python_jobs(root: Path, files: Sequence[Path]) -> Iterator[Job]:
         names = [str(file.relative_to(root)) for file in typed if file.parent == directory]
         yield Job([find_tool("mypy"), "--strict", "--follow-imports=silent", "--config-file=", "--cache-dir=/dev/null",
                    "--no-error-summary", *names], root, list(directory.rglob("*.py")))
-    for file in scripts:
-        yield Job([find_tool("flake8"), "--isolated", f"--max-line-length={MAX_LINE_LENGTH}",
-                   str(file.relative_to(root))], root, [file])
+    # Starting flake8 takes longer than checking a file.
+    for directory in sorted({file.parent for file in scripts}):
+        siblings = [file for file in scripts if file.parent == directory]
+        yield Job([find_tool("flake8"), "--isolated", "--jobs=1", f"--max-line-length={MAX_LINE_LENGTH}",
+                   *(str(file.relative_to(root)) for file in siblings)], root, siblings)
 
 
 class Cache:
@@ -214,7 +230,7 @@ class Cache:
 
     def entry(self, job: Job) -> Path:
         parts = [Path(__file__).read_text(encoding="utf-8"), tool_version(job.command[0]), *job.command]
-        parts += sorted(map(self._portable, job.reported or ()))
+        parts += sorted(map(self._portable, [*(job.reported or ()), *job.long_lived]))
         for file in sorted(job.inputs, key=self._portable):
             parts += [str(file), file.read_text(encoding="latin-1")]
         return self.directory / hashlib.sha256(self._portable("\0".join(parts)).encode()).hexdigest()
@@ -235,21 +251,33 @@ class Cache:
                 pass  # Removed by a concurrent run, or the cache is read-only.
 
 
-def is_coroutine_parameter(finding: str, directory: Path) -> bool:
-    """A coroutine must take its parameters by value, which clang-tidy reports as a needless copy."""
-    match = re.match(r"(.*?):(\d+):\d+: .*\[performance-unnecessary-value-param", finding)
+def is_intended_copy(finding: str, directory: Path) -> bool:
+    """A coroutine must take its parameters by value, and generic code takes its callbacks so."""
+    match = re.match(r"(.*?):(\d+):(\d+): .*\[performance-unnecessary-value-param", finding)
     if not match:
         return False
     lines = (directory / match[1]).read_text(encoding="utf-8", errors="replace").splitlines()[:int(match[2])]
     declaration = re.split(r"[;{}]\n", "\n".join(line for line in lines if not line.lstrip().startswith("//")))[-1]
-    return re.search(r"\bTask<", declaration.split("(")[0]) is not None
+    generic = "|".join(["auto", *re.findall(r"\b(?:class|typename) (\w+)[,>]", declaration)])
+    return bool(re.search(r"\bTask<", declaration.split("(")[0])
+                or re.search(rf"\b({generic}) $", lines[-1][:int(match[3]) - 1]))
+
+
+def is_long_lived_reference(finding: str, job: Job) -> bool:
+    match = re.match(r"(.*?):(\d+):(\d+): .*\[cppcoreguidelines-avoid-reference-coroutine-parameters", finding)
+    if not match:
+        return False
+    file = (job.directory / match[1]).resolve()
+    parameter = file.read_bytes().splitlines()[int(match[2]) - 1][int(match[3]) - 1:].decode(errors="replace")
+    return any(str(file).startswith(prefix) and re.match(rf"(const )?{re.escape(name)} &(?!&)", parameter)
+               for prefix, name in job.long_lived)
 
 
 def run(job: Job) -> list[str]:
     """Returns the findings; a linter that fails without any is a finding too."""
     for command in filter(None, (job.shortcut, job.command)):
         result = subprocess.run(command, cwd=job.directory, capture_output=True, text=True, errors="replace",
-                                check=False)
+                                check=False, env={"GLIBC_TUNABLES": HEAP_TUNABLES, **os.environ})
         if COMPILE_ERROR not in result.stdout:
             break
     if result.returncode == 0 and job.reported is None:
@@ -263,7 +291,8 @@ def run(job: Job) -> list[str]:
         # A compile error counts wherever it is, because it leaves the new file unchecked.
         if not match[1] or COMPILE_ERROR in text or (job.directory / match[1]).resolve() in (job.reported or ()):
             findings.append(text)
-    return [finding for finding in findings if not is_coroutine_parameter(finding, job.directory)]
+    return [finding for finding in findings
+            if not is_intended_copy(finding, job.directory) and not is_long_lived_reference(finding, job)]
 
 
 def run_batch(jobs: Sequence[Job]) -> list[list[str]]:
@@ -284,6 +313,7 @@ def run_batch(jobs: Sequence[Job]) -> list[list[str]]:
                 return [merged.name if word == str(first.source) else word for word in command]
 
             findings = run(replace(first, command=retarget(first.command), shortcut=retarget(first.shortcut or ()),
+                                   long_lived=frozenset().union(*(job.long_lived for job in jobs)),
                                    reported=frozenset().union(*(job.reported or () for job in jobs))))
     if findings is not None and not any(COMPILE_ERROR in finding for finding in findings):
         prefixes = [tuple(f"{file}:" for file in job.reported or ()) for job in jobs]

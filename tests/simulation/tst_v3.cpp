@@ -17,7 +17,9 @@ Result<kv::Response> executeOn(Cluster &cluster, raft::NodeId id, const kv::Requ
     std::optional<Result<kv::Response>> response;
     SimNode &node = cluster.node(id);
     node.act([&] {
-        store::LocalKv(node.replica()).execute(request, [&](auto result) { response = result; });
+        store::LocalKv(node.replica()).execute(request, [&](const auto &result) {
+            response = result;
+        });
     });
     require(cluster.runUntil([&] { return response.has_value(); }, 10'000'000), "it responds");
     return *response;

@@ -30,6 +30,6 @@ int main(int argc, char **argv)
         return found->second(argc, argv);
     std::fputs("Start this program through one of the links beside it:\n", stderr);
     for (const auto &test : tests())
-        std::fprintf(stderr, "  %s\n", test.first.data());
+        std::fprintf(stderr, "  %.*s\n", int(test.first.size()), test.first.data());
     return 2;
 }

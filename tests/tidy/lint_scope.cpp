@@ -4,6 +4,8 @@
 #include <clang-tidy/ClangTidyCheck.h>
 #include <clang-tidy/ClangTidyModule.h>
 #include <clang-tidy/ClangTidyModuleRegistry.h>
+#include <clang/AST/ASTConsumer.h>
+#include <clang/Frontend/FrontendPluginRegistry.h>
 
 namespace {
 
@@ -21,26 +23,40 @@ public:
 
     void check(const MatchFinder::MatchResult &result) override
     {
-        m_context = result.Context;
         std::vector<clang::Decl *> scope;
         // A precompiled header has only system headers, so its declarations need not be loaded.
-        for (clang::Decl *declaration : m_context->getTranslationUnitDecl()->noload_decls()) {
+        for (clang::Decl *declaration : result.Context->getTranslationUnitDecl()->noload_decls()) {
             const clang::SourceLocation location = declaration->getLocation();
             if (location.isValid() && !result.SourceManager->isInSystemHeader(location))
                 scope.push_back(declaration);
         }
-        m_context->setTraversalScope(scope);
+        result.Context->setTraversalScope(scope);
     }
+};
 
-    /// The static analyzer runs next, on the whole translation unit.
-    void onEndOfTranslationUnit() override
+/// Keeps the parser from instantiating function bodies that no check will traverse. Those of
+/// constexpr functions and deduced return types are still instantiated.
+class SkipSystemTemplates : public clang::PluginASTAction {
+    struct Consumer : clang::ASTConsumer {
+        void HandleCXXImplicitFunctionInstantiation(clang::FunctionDecl *function) override
+        {
+            const clang::SourceManager &sources = function->getASTContext().getSourceManager();
+            if (!function->isDefined() && !function->getReturnType()->isUndeducedType() &&
+                sources.isInSystemHeader(function->getLocation()))
+                function->setHasSkippedBody();
+        }
+    };
+
+    std::unique_ptr<clang::ASTConsumer>
+    CreateASTConsumer(clang::CompilerInstance &, llvm::StringRef) override
     {
-        if (m_context)
-            m_context->setTraversalScope({m_context->getTranslationUnitDecl()});
+        return std::make_unique<Consumer>();
     }
-
-private:
-    clang::ASTContext *m_context = nullptr;
+    bool ParseArgs(const clang::CompilerInstance &, const std::vector<std::string> &) override
+    {
+        return true;
+    }
+    ActionType getActionType() override { return AddBeforeMainAction; }
 };
 
 class Module : public clang::tidy::ClangTidyModule {
@@ -52,5 +68,7 @@ public:
 };
 
 const clang::tidy::ClangTidyModuleRegistry::Add<Module> kModule("quarterdeck", "Faster linting");
+const clang::FrontendPluginRegistry::Add<SkipSystemTemplates>
+    kAction("quarterdeck", "Faster parsing");
 
 } // namespace

@@ -12,6 +12,21 @@ from qdtest import BUILD, SOURCE, Case, main
 
 CONFIG = "Checks: '-*,modernize-use-nullptr'\nWarningsAsErrors: '*'\n"
 OLD_SCRIPT = "import os\n" + "".join(f"value_{number}={number}\n" for number in range(20))
+COROUTINE_TYPES = """#include <coroutine>
+#include <mutex>
+using Wait = std::suspend_always;
+struct Store;
+struct Text;
+struct Job {
+    struct promise_type {
+        Job get_return_object();
+        Wait initial_suspend();
+        Wait final_suspend() noexcept;
+        void return_void();
+        void unhandled_exception();
+    };
+};
+"""
 
 
 class Lint(Case):
@@ -144,11 +159,36 @@ class Lint(Case):
     def test_a_task_may_take_parameters_by_value(self):
         self.write(".clang-tidy", CONFIG.replace("modernize-use-nullptr", "performance-unnecessary-value-param"))
         self.write("src/new.cpp", "struct Big { Big(const Big &); };\ntemplate <class T> struct Task {};\n"
-                                  "Task<int> task(\n    Big first)\n{\n    return {};\n}\nvoid plain(Big second) {}\n")
+                                  "Task<int> task(\n    Big first)\n{\n    return {};\n}\nvoid plain(Big second) {}\n"
+                                  "template <class F> void call(F third) {}\nvoid use(Big &b) { call(b); }\n")
         self.configure()
         output = self.lint(status=1)
         self.assertIn("'second'", output)
         self.assertNotIn("'first'", output)
+        self.assertNotIn("'third'", output)
+
+    def test_the_project_configuration_finds_hazards_of_coroutines(self):
+        shutil.copy(Path(SOURCE, ".clang-tidy"), self.root)
+        self.write("tests/tidy/long-lived-types.txt", "src/ Store lives long\nother/ Text lives long elsewhere\n")
+        cases = {
+            "Job allowed(const Store &) { co_return; }": None,
+            "Job second(Store &, const Text &) { co_return; }": "avoid-reference-coroutine-parameters",
+            "Job temporary(Store &&) { co_return; }": "avoid-reference-coroutine-parameters",
+            "void capture(int n) { [&n]() -> Job { ++n; co_return; }(); }": "avoid-capturing-lambda-coroutines",
+            "Job lock(std::mutex *m) { std::unique_lock<std::mutex> l(*m); co_await Wait(); }": "no-suspend-with-lock",
+            "Job guard(std::mutex *m) { std::lock_guard l(*m); co_await Wait(); }": "coroutine-hostile-raii",
+            "int _Reserved;": "reserved-identifier",
+            "template <class T> T *own() { return (int *)0; } int *used = own<int>();": "use-nullptr",
+        }
+        self.write("src/old.h", COROUTINE_TYPES)
+        self.write("src/new.cpp", "\n".join(['#include "src/old.h"', *cases, ""]))
+        self.configure("-std=c++20")
+        output = self.lint(status=1)
+        for line, check in enumerate(cases.values(), 2):
+            if check:
+                self.assertRegex(output, rf"new\.cpp:{line}:.*{check}")
+            else:
+                self.assertNotIn(f"new.cpp:{line}:", output)
 
     def test_a_compile_error_in_an_old_header_is_reported(self):
         self.add_clean_source()
@@ -171,6 +211,7 @@ class Lint(Case):
         self.assertIn("0 checks run, 1 cached", self.lint())
         for change in (lambda: self.write("src/old.h", "// included indirectly\n"),
                        lambda: self.configure("-DFLAG"),
+                       lambda: self.write("tests/tidy/long-lived-types.txt", "src/ Store lives long\n"),
                        lambda: self.write(".clang-tidy", CONFIG + "# edited\n")):
             change()
             self.assertIn("1 checks run, 0 cached", self.lint())

@@ -108,6 +108,7 @@ private:
 };
 
 /// Reads the response to a /wait request.
+// NOLINTNEXTLINE(*-reference-coroutine-parameters): the attachment owns it and the task
 Task<ExitCode> awaitExit(Connection &waiting)
 {
     const auto body = co_await waiting.readAll();

@@ -65,7 +65,7 @@ Task<containers::Started> ContainerRuntime::run(api::ContainerRun request)
         QStringLiteral("The container %1 was removed right after its start").arg(request.name));
 }
 
-Task<QJsonValue> ContainerRuntime::create(const api::ContainerRun &request)
+Task<QJsonValue> ContainerRuntime::create(api::ContainerRun request)
 {
     QD_CO_TRY_ASSIGN(settings, createRequest(request));
     const Request creation(
@@ -81,8 +81,7 @@ Task<QJsonValue> ContainerRuntime::create(const api::ContainerRun &request)
     co_return co_await m_daemon.call(creation);
 }
 
-Task<std::optional<RunStreams>>
-ContainerRuntime::startCreated(const QJsonValue &created, bool attaches)
+Task<std::optional<RunStreams>> ContainerRuntime::startCreated(QJsonValue created, bool attaches)
 {
     // Docker only warns when it drops a limit that the kernel lacks.
     const QStringList warnings = created[u"Warnings"].toVariant().toStringList();

@@ -25,8 +25,8 @@ public:
 
 private:
     /// Pulls as the request says. Produces Docker's response.
-    Task<QJsonValue> create(const api::ContainerRun &request);
-    Task<std::optional<RunStreams>> startCreated(const QJsonValue &created, bool attaches);
+    Task<QJsonValue> create(api::ContainerRun request);
+    Task<std::optional<RunStreams>> startCreated(QJsonValue created, bool attaches);
 
     Daemon &m_daemon;
     Inventory &m_inventory;

@@ -71,6 +71,7 @@ Task<> ImageStore::load(QString archivePath)
     co_return co_await transfer;
 }
 
+// NOLINTNEXTLINE(*-reference-coroutine-parameters): a local of the awaiting task
 Task<> ImageStore::finishTransfer(Connection &connection, images::ProgressHandler progress)
 {
     connection.setTimeout(kTransferTimeout);

@@ -71,6 +71,7 @@ std::vector<Field> Field::elements() const
 {
     const QJsonArray array = m_value.toArray();
     std::vector<Field> result;
+    result.reserve(size_t(array.size()));
     for (qsizetype i = 0; i < array.size(); ++i)
         result.push_back(derived(array.at(i), m_path + '[' + QString::number(i) + ']'));
     return result;

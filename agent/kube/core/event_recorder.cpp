@@ -20,11 +20,12 @@ bool isNormalEvent(const QJsonObject &event)
 
 /// Events last an hour, and every voter holds all of them in memory. Deletes the oldest when there
 /// are too many for the size of the cluster.
-Task<> removeSurplusEvents(const State &state, Api &api)
+Task<> removeSurplusEvents(const Cache &cache, Api &api)
 {
     constexpr size_t kMinKeptEvents = 4096;
     constexpr size_t kKeptEventsPerPod = 8;
     constexpr ptrdiff_t kRemovedAtOnce = 64;
+    const State &state = cache.state();
     const State::Objects &events = state.all(Kind::Event);
     if (events.size() <= std::max(kMinKeptEvents, kKeptEventsPerPod * state.all(Kind::Pod).size()))
         co_return {};
@@ -130,7 +131,7 @@ Task<> EventRecorder::drain()
         m_queue.pop_front();
         if (const auto written = co_await write(std::move(event)); !written)
             qCDebug(lcKubeEvents) << "Dropped an event:" << written.error().text();
-        if (const auto removed = co_await removeSurplusEvents(m_cache.state(), m_api); !removed)
+        if (const auto removed = co_await removeSurplusEvents(m_cache, m_api); !removed)
             qCDebug(lcKubeEvents) << "Cannot remove old events:" << removed.error().text();
     }
     co_return {};

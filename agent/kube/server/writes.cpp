@@ -105,6 +105,7 @@ struct Deletions {
     Result<void> result;
 };
 
+// NOLINTNEXTLINE(*-reference-coroutine-parameters): a local of the awaiting task
 Task<> deletePending(Api &api, Deletions &deletions)
 {
     while (!deletions.pending.empty() && deletions.result) {

@@ -58,7 +58,7 @@ public:
             connect(m_packages.get(), &PackageEngine::changed, this, publish);
         publish();
         m_rows.serveListing(context.methods, api::kUpdateStatus);
-        serve(context.methods, api::kUpdateCheck, [this](auto) {
+        serve(context.methods, api::kUpdateCheck, [this](const auto &) {
             return m_packages ? m_packages->check() : m_engine.check();
         });
         serve(context.methods, api::kUpdateConfigure, [this](const auto &request) {

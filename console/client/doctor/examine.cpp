@@ -45,6 +45,7 @@ Task<ClockOffset> readClock(session::Client &client, QString nodeId)
     co_return best.value_or(ClockOffset());
 }
 
+// NOLINTNEXTLINE(*-reference-coroutine-parameters): a local of the awaiting task
 Task<> inspectNode(session::Client &client, Examination &own)
 {
     own.clock = co_await readClock(client, own.node.id);

@@ -100,6 +100,7 @@ Task<> Run::perform(Machine &machine, Step step)
     co_return failures();
 }
 
+// NOLINTNEXTLINE(*-reference-coroutine-parameters): a local of the awaiting task
 Task<> Run::performQueue(Machines &queue, Step step)
 {
     while (!queue.isEmpty())

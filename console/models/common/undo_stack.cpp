@@ -29,7 +29,7 @@ void UndoStack::undo(int id)
     const auto found = std::ranges::find(m_steps, id == 0 ? m_steps.back().id : id, &Step::id);
     if (found == m_steps.end())
         return;
-    const Step step = *found;
+    const Step step = std::move(*found);
     m_steps.erase(found);
     Q_EMIT changed();
     step.undo([self = QPointer(this), step, generation = m_generation](bool finished) {

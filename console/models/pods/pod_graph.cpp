@@ -26,6 +26,7 @@ public:
     QSizeF place()
     {
         std::vector<Box *> order;
+        order.reserve(m_boxes.size());
         for (auto &entry : m_boxes)
             order.push_back(&entry.second);
         const auto meanRow = [](const Box *box) { return box->rowSum / box->pods; };

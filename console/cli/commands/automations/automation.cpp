@@ -198,7 +198,8 @@ Applet runAutomationApplet()
         "automation run", api::kAutomationRun.help, {kAutomationName}, "backup",
         [](Invocation &run) {
             run.then(
-                run.call(api::kAutomationRun, {run.values().text("NAME")}), [&run](auto queued) {
+                run.call(api::kAutomationRun, {run.values().text("NAME")}),
+                [&run](const auto &queued) {
                     if (!run.values().has("no-wait"))
                         return awaitAutomationRun(run, queued);
                     run.succeed(codec::toJson(queued), "Queued the run " + queued.id);

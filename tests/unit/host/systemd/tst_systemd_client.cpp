@@ -114,7 +114,7 @@ private Q_SLOTS:
             const QString path = m_directory.filePath(QString::number(round) + ".sock");
             const sockaddr_un address = unixAddress(path.toUtf8()).value_or(sockaddr_un());
             const FileDescriptor peer(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0));
-            const auto connected = std::async(std::launch::async, [&] {
+            [[maybe_unused]] const auto connected = std::async(std::launch::async, [&] {
                 const auto *const to = reinterpret_cast<const sockaddr *>(&address);
                 const QDeadlineTimer deadline(20'000);
                 while (::connect(peer.get(), to, sizeof address) != 0 && !deadline.hasExpired()) {

@@ -219,6 +219,7 @@ private:
         if (m_inFlight.empty())
             return;
         const auto at = m_inFlight.begin() + qsizetype(m_random.below(m_inFlight.size()));
+        // NOLINTNEXTLINE(performance-unnecessary-copy-initialization): it is erased next
         const Decision decision = *at;
         m_inFlight.erase(at);
         const bool isBind = !decision.nodeName.isEmpty();
