@@ -4,6 +4,7 @@
 #include "agent/cluster/access/gatekeeper.h"
 #include "agent/cluster/control/node_links.h"
 #include "shared/base/log.h"
+#include "shared/base/effect.h"
 
 namespace qd::access {
 namespace {
@@ -49,7 +50,7 @@ LocalCa::LocalCa(Setup setup, Registry &registry, const Clock &clock, UseKey use
     connect(&m_registry, &Registry::changed, this, &LocalCa::reconcileSoon);
 }
 
-Result<void> LocalCa::load()
+QD_EFFECT Result<void> LocalCa::load()
 {
     auto credentials = m_pki.node();
     auto authority = m_pki.authority();

@@ -4,6 +4,7 @@
 #include "shared/base/log.h"
 #include "shared/net/rpc/serve.h"
 #include "shared/net/security/verify.h"
+#include "shared/base/effect.h"
 
 #include <algorithm>
 
@@ -197,7 +198,7 @@ Task<> Service::recordPairing(QByteArray certificatePem)
 }
 
 // NOLINTBEGIN(performance-unnecessary-value-param): coroutines
-Task<QByteArray>
+QD_EFFECT Task<QByteArray>
 Service::certify(security::Identity identity, QByteArray keyPem, QByteArray existing)
 {
     QD_CO_TRY(co_await m_registry.sync());

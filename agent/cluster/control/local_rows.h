@@ -60,6 +60,8 @@ public:
     }
 
     const QMap<QString, Row> &rows() const { return m_rows; }
+    /// Null until refresh() has found it.
+    const rpc::CollectionPtr &source() const { return m_source; }
 
 private:
     /// Batches are small, because a client's subscription advances by one page per turn of the

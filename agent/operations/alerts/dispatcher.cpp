@@ -13,15 +13,15 @@ constexpr std::chrono::seconds kSaveTimeout(5);
 } // namespace
 
 Dispatcher::Dispatcher(
-    const control::FeatureContext &agent, const Records &records, Deliveries known, Save save)
-    : m_agent(agent)
+    const Catalog &records, Deliveries known, Save save)
+    : m_agent(records.agent)
     , m_records(records)
     , m_deliveries(std::move(known))
     , m_save(std::move(save))
 {
 }
 
-void Dispatcher::dispatch(const Alerts &firing, const Deliveries &keptAlive)
+void Dispatcher::dispatch(operations::Step &step, const Alerts &firing, const Deliveries &keptAlive)
 {
     for (const QString &name : m_deliveries.keys()) {
         if (m_deliveries.value(name).receiverId != m_records.receivers.value(name).id) {
@@ -29,16 +29,14 @@ void Dispatcher::dispatch(const Alerts &firing, const Deliveries &keptAlive)
             m_deliveries.remove(name);
         }
     }
-    for (const Receiver &receiver : m_records.receivers)
-        dispatchTo(receiver, firing, keptAlive.value(receiver.settings.name).notified);
+    for (const auto &[name, receiver] : m_records.receivers.asKeyValueRange())
+        step.sustain(name + u'/' + receiver.id, dispatchTo(receiver, firing, keptAlive.value(name).notified));
 }
 
-void Dispatcher::dispatchTo(const Receiver &receiver, const Alerts &firing, const Alerts &keptAlive)
+Task<> Dispatcher::dispatchTo(Receiver receiver, Alerts firing, Alerts keptAlive)
 {
     const api::SetAlertReceiver &settings = receiver.settings;
     Channel &channel = m_channels[settings.name];
-    if (channel.isBusy)
-        return;
     if (const QByteArray encoded = kFormat.encode(settings);
         std::exchange(channel.settings, encoded) != encoded)
         channel.schedule.skipRetryDelay();
@@ -47,21 +45,17 @@ void Dispatcher::dispatchTo(const Receiver &receiver, const Alerts &firing, cons
     Plan plan = planDelivery(settings, known, firing);
     plan.notification.muted += keptAlive;
 
-    const auto run = [&channel](Task<> task) {
-        channel.isBusy = true;
-        std::move(task).spawn(
-            &channel.tasks, [&channel](const Result<void> &) { channel.isBusy = false; });
-    };
     if (channel.schedule.isDue(settings, plan, currentTime(m_agent), m_agent.clock.monotonicMs()))
-        return run(attempt(settings, plan));
+        co_return co_await attempt(settings, plan);
     // Without resolution notices, an alert that has ended is forgotten here.
     Delivery next = known;
     const auto hasEnded = [&](const Alert &alert) { return !findAlert(firing, alert.id); };
     const bool isChanged =
         !settings.sendResolved &&
         next.notified.removeIf(hasEnded) + next.unconfirmed.removeIf(hasEnded) > 0;
-    if (isChanged || !channel.saveError.isEmpty())
-        run(remember(settings.name, next));
+    if (isChanged || channel.isUnsaved)
+        QD_CO_TRY(co_await remember(settings.name, next));
+    co_return {};
 }
 
 Task<> Dispatcher::attempt(api::SetAlertReceiver settings, Plan plan)
@@ -70,7 +64,7 @@ Task<> Dispatcher::attempt(api::SetAlertReceiver settings, Plan plan)
     if (plan.before.unconfirmed != m_deliveries.value(name).unconfirmed)
         QD_CO_TRY(co_await remember(name, plan.before));
     const auto sent = co_await sendNotification(m_agent, settings, plan.notification);
-    Channel &channel = m_channels.at(name);
+    Channel &channel = m_channels[name];
     channel.schedule.finish(sent.has_value(), m_agent.clock.monotonicMs());
     ++(sent ? channel.sent : channel.failed);
 
@@ -90,9 +84,12 @@ Task<> Dispatcher::attempt(api::SetAlertReceiver settings, Plan plan)
 Task<> Dispatcher::remember(QString name, Delivery delivery)
 {
     m_deliveries.insert(name, delivery);
+    Channel &channel = m_channels[name];
+    channel.isUnsaved = false;
     auto saving = withTimeout(m_save(name, delivery), kSaveTimeout);
     const auto saved = co_await saving;
-    m_channels.at(name).saveError =
+    channel.isUnsaved |= !saved;
+    channel.saveError =
         saved ? QString() : saved.error().during("Cannot record what was sent").text();
     co_return {};
 }
@@ -111,17 +108,12 @@ void Dispatcher::recordOutcome(const QString &name, const QString &error) const
 
 void Dispatcher::resume(const QString &receiver)
 {
-    const auto channel = m_channels.find(receiver);
-    Delivery next = m_deliveries.value(receiver);
-    if (channel == m_channels.end() || std::exchange(next.error, {}).isEmpty())
+    if (m_deliveries.value(receiver).error.isEmpty())
         return;
-    channel->second.schedule.skipRetryDelay();
-    if (std::exchange(channel->second.isBusy, true)) // that attempt decides
-        return;
+    m_deliveries[receiver].error.clear();
+    m_channels[receiver].schedule.skipRetryDelay();
+    m_channels[receiver].isUnsaved = true;
     recordOutcome(receiver, {});
-    remember(receiver, next).spawn(&channel->second.tasks, [channel](const Result<void> &) {
-        channel->second.isBusy = false;
-    });
 }
 
 bool Dispatcher::isIdle() const
@@ -131,7 +123,7 @@ bool Dispatcher::isIdle() const
     };
     return std::ranges::all_of(m_deliveries, isSettled) &&
            std::ranges::none_of(m_channels, [](const auto &each) {
-               return each.second.isBusy || !each.second.saveError.isEmpty();
+               return each.second.isUnsaved;
            });
 }
 

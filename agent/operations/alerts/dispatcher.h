@@ -2,7 +2,8 @@
 #pragma once
 
 #include "agent/operations/alerts/transport.h"
-#include "agent/operations/core/feature.h"
+#include "agent/operations/alerts/catalog.h"
+#include "agent/operations/core/controller.h"
 
 #include <map>
 
@@ -15,17 +16,17 @@ public:
     /// Makes what a receiver knows survive this object.
     using Save = std::function<Task<>(const QString &receiver, const Delivery &delivery)>;
 
-    /// `agent` and `records` must outlive it.
+    /// `records` must outlive it.
     Dispatcher(
-        const control::FeatureContext &agent, const Records &records, Deliveries known, Save save);
+        const Catalog &records, Deliveries known, Save save);
 
-    /// Starts the attempts that are due; call it every second. Alertmanager also gets the notified
-    /// alerts of `keptAlive`, which belong to another dispatcher.
-    void dispatch(const Alerts &firing, const Deliveries &keptAlive = {});
+    /// Call it in each step, and wake the controller every second. Alertmanager also gets the
+    /// notified alerts of `keptAlive`, which belong to another dispatcher.
+    void dispatch(operations::Step &step, const Alerts &firing, const Deliveries &keptAlive = {});
     /// After a successful test: clears the error, and retries at once.
     void resume(const QString &receiver);
 
-    /// No receiver awaits a resolution, and nothing is in flight or unsaved.
+    /// No receiver awaits a resolution, and nothing is unsaved.
     bool isIdle() const;
     const Deliveries &deliveries() const { return m_deliveries; }
     QList<HealthProblem> problems() const;
@@ -35,21 +36,20 @@ private:
     struct Channel {
         Schedule schedule;
         QByteArray settings; ///< of the last dispatch, encoded
-        bool isBusy = false;
-        QString saveError; ///< not empty: the delivery must be saved again
+        bool isUnsaved = false;
+        QString saveError;
         qint64 sent = 0;
         qint64 failed = 0;
-        QObject tasks; ///< last, so that the task is cancelled first
     };
 
-    void dispatchTo(const Receiver &receiver, const Alerts &firing, const Alerts &keptAlive);
+    Task<> dispatchTo(Receiver receiver, Alerts firing, Alerts keptAlive);
     Task<> attempt(api::SetAlertReceiver settings, Plan plan);
     /// A failure is remembered, not returned: a store that is full must not stop notifications.
     Task<> remember(QString name, Delivery delivery);
     void recordOutcome(const QString &name, const QString &error) const;
 
     const control::FeatureContext &m_agent;
-    const Records &m_records;
+    const Catalog &m_records;
     Deliveries m_deliveries;
     Save m_save;
     std::map<QString, Channel> m_channels;

@@ -2,9 +2,10 @@
 #include "agent/operations/alerts/evaluator.h"
 
 #include "agent/operations/alerts/engine/health_tracker.h"
-#include "agent/store/client/key_mirror.h"
-#include "agent/store/client/operations.h"
 #include "shared/protocol/api/methods/health.h"
+#include "agent/cluster/control/local_rows.h"
+
+#include <span>
 
 namespace qd::alerts {
 namespace {
@@ -13,12 +14,6 @@ constexpr std::chrono::seconds kEvaluationPause(1);
 /// Texts such as a count of restarts change often, and are stored only this often.
 constexpr qint64 kTextRefreshMs = 300'000;
 
-Task<> putRecord(store::StoreClient &store, QString key, QByteArray value)
-{
-    const auto request = store::putRequest(key, value);
-    QD_CO_TRY(co_await store::write(store, request));
-    co_return {};
-}
 
 bool hasSameState(const Alert &a, const Alert &b)
 {
@@ -27,91 +22,84 @@ bool hasSameState(const Alert &a, const Alert &b)
 
 } // namespace
 
-Evaluator::Evaluator(
-    const control::FeatureContext &agent, const Records &records, Complete complete)
-    : m_agent(agent)
+Evaluator::Evaluator(operations::Runtime &runtime, const Catalog &records, Complete complete)
+    : m_agent(records.agent)
     , m_records(records)
     , m_complete(std::move(complete))
-    , m_health(agent.methods, api::kHealth)
+    , m_controller(runtime, {.name = "alerts", .backoff = {kEvaluationPause, kEvaluationPause}, .needsQuorum = false, .reportsFailures = false, .termEnded = [this] { m_dispatcher.reset(); }, .step = std::bind_front(&Evaluator::step, this)})
 {
-    run().spawn(&m_tasks, [](const Result<void> &) {});
 }
 
-Task<Records> Evaluator::load()
+void Evaluator::step(operations::Step &step)
 {
-    const auto listing = co_await store::quorumList(m_agent.store, kStateKey);
-    Records stored;
-    if (listing) {
-        store::forEachNode(listing->node, [&stored](const store::Node &node) {
-            if (!node.dir)
-                stored.put(node.key, node.value);
-        });
-    } else if (listing.error().code != code::keyNotFound) {
-        co_return fail(listing.error().during("Cannot read the state of alerts"));
+    if (!m_dispatcher)
+        return step.act("load", load());
+    step.sustain("health", followHealth());
+    if (!m_health)
+        return;
+    if (!m_saved || !std::ranges::equal(*m_health, *m_saved, hasSameState) ||
+        (step.monotonicMs - m_savedMs >= kTextRefreshMs && m_health != m_saved))
+        step.act("save", saveHealth(*m_health));
+    Alerts firing = m_complete(*m_health);
+    const QMap<QString, QString> errors = m_records.errors();
+    for (const Delivery &known : m_dispatcher->deliveries()) {
+        for (const Alert &alert : known.notified) { // an unreadable report resolves nothing
+            if (errors.contains(kReportsKey + u'/' + alert.source) && !findAlert(firing, alert.id))
+                firing += alert;
+        }
     }
-    co_return stored;
+    m_dispatcher->dispatch(step, firing);
 }
 
-Task<> Evaluator::run()
+Task<> Evaluator::load()
 {
-    Result<Records> stored = co_await load();
-    while (!stored) {
-        m_storeError = stored.error().text();
-        co_await sleepFor(kEvaluationPause);
-        stored = co_await load();
-    }
-    m_storeError.clear();
-    m_saved = stored->health;
+    // A receiver that cannot be decrypted stops the first mirror, and must not stop the others.
+    for (const auto &mirror : std::span(m_records.mirrors).subspan(1))
+        QD_CO_TRY(co_await mirror->sync());
+    m_health.reset();
+    m_saved = m_records.health.value({}).alerts;
     m_savedMs = m_agent.clock.monotonicMs();
-    HealthTracker tracker(m_saved);
-    m_dispatcher = std::make_unique<Dispatcher>(
-        m_agent, m_records, stored->deliveries, [this](const QString &name, const Delivery &known) {
-            return putRecord(m_agent.store, kDeliveriesKey + u'/' + name, kFormat.encode(known));
-        });
+    const auto save = [this](const QString &name, const Delivery &known) {
+        return operations::commit(m_agent.store, store::putRequest(kDeliveriesKey + u'/' + name, kFormat.encode(known)));
+    };
+    m_dispatcher = std::make_unique<Dispatcher>(m_records, m_records.deliveries, save);
+    co_return {};
+}
+
+Task<> Evaluator::followHealth()
+{
+    control::LocalRows<HealthProblem> rows(m_agent.methods, api::kHealth);
+    HealthTracker tracker(m_records.health.value({}).alerts);
     for (;;) {
-        const auto refreshed = co_await m_health.refresh();
-        health::Problems problems = m_health.rows().values();
+        const auto refreshed = co_await rows.refresh();
+        health::Problems problems = rows.rows().values();
         if (!refreshed) {
             problems += health::failedCheck("health", refreshed.error().text());
             problems.last().since = currentTime(m_agent);
         }
-        const Alerts health = tracker.update(problems, m_agent.clock.monotonicMs());
-        saveHealth(health);
-        Alerts firing = m_complete(health);
-        for (const Delivery &known : m_dispatcher->deliveries()) {
-            for (const Alert &alert : known.notified) { // an unreadable report resolves nothing
-                if (m_records.errors.contains(kReportsKey + u'/' + alert.source) &&
-                    !findAlert(firing, alert.id))
-                    firing += alert;
-            }
-        }
-        m_dispatcher->dispatch(firing);
+        m_health = tracker.update(problems, m_agent.clock.monotonicMs());
+        m_controller.wake();
         co_await sleepFor(kEvaluationPause);
     }
 }
 
-void Evaluator::saveHealth(const Alerts &alerts)
+Task<> Evaluator::saveHealth(Alerts alerts)
 {
-    const qint64 nowMs = m_agent.clock.monotonicMs();
-    const bool isCurrent = nowMs - m_savedMs < kTextRefreshMs
-                               ? std::ranges::equal(alerts, m_saved, hasSameState)
-                               : alerts == m_saved;
-    if ((isCurrent && m_storeError.isEmpty()) || m_saving.isRunning())
-        return;
-    const auto finish = [this, alerts, nowMs](const Result<void> &saved) {
-        m_storeError = saved ? QString() : saved.error().during("Cannot save the alerts").text();
-        m_saved = alerts;
-        m_savedMs = nowMs;
-    };
-    m_saving = putRecord(m_agent.store, kHealthKey, kFormat.encode(Report{alerts}))
-                   .spawn(&m_tasks, finish);
+    m_saved.reset();
+    const auto request = store::putRequest(kHealthKey, kFormat.encode(Report{alerts}));
+    const auto saved = co_await store::write(m_agent.store, request);
+    if (!saved)
+        co_return fail(saved.error().during("Cannot save the alerts"));
+    m_saved = alerts;
+    m_savedMs = m_agent.clock.monotonicMs();
+    co_return {};
 }
 
 QList<HealthProblem> Evaluator::problems() const
 {
     QList<HealthProblem> all = m_dispatcher ? m_dispatcher->problems() : QList<HealthProblem>();
-    if (!m_storeError.isEmpty())
-        all += health::failedCheck("alerts", m_storeError);
+    if (!m_controller.error().isEmpty())
+        all += health::failedCheck("alerts", m_controller.error());
     return all;
 }
 

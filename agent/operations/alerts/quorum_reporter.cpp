@@ -32,10 +32,10 @@ Alert quorumAlert(const QuorumStatus &status, const QString &node, const QDateTi
 
 } // namespace
 
-QuorumReporter::QuorumReporter(const control::FeatureContext &agent, const Records &records)
-    : m_agent(agent)
+QuorumReporter::QuorumReporter(const Catalog &records)
+    : m_agent(records.agent)
     , m_records(records)
-    , m_path(agent.workloads.stateDirectory + "/quorum_alert.json")
+    , m_path(m_agent.workloads.stateDirectory + "/quorum_alert.json")
 {
     if (!QFile::exists(m_path))
         return;
@@ -52,14 +52,15 @@ QuorumReporter::QuorumReporter(const control::FeatureContext &agent, const Recor
     startReporting(known);
 }
 
-void QuorumReporter::update(const QuorumStatus &status)
+void QuorumReporter::update(operations::Step &step, const QuorumStatus &status)
 {
-    const qint64 nowMs = m_agent.clock.monotonicMs();
+    const qint64 nowMs = step.monotonicMs;
     const QDateTime now = currentTime(m_agent);
     if (status.quorum) {
         m_lostMs.reset();
         m_alerts.clear();
-        m_election.cancel();
+        if (m_dispatcher && m_dispatcher->isIdle())
+            m_dispatcher.reset();
     } else {
         m_lostMs = m_lostMs.value_or(nowMs);
         if (m_dispatcher || nowMs - *m_lostMs >= kGraceMs) {
@@ -69,24 +70,16 @@ void QuorumReporter::update(const QuorumStatus &status)
         }
     }
     if (m_dispatcher) {
-        m_dispatcher->dispatch(
+        m_dispatcher->dispatch(step,
             withSilences(m_alerts, m_records.silences.values(), now),
             status.quorum ? Dispatcher::Deliveries() : m_records.deliveries);
-        if (status.quorum && m_dispatcher->isIdle())
-            m_dispatcher.reset();
-    } else if (!m_alerts.isEmpty() && !m_election.isRunning()) {
-        m_election = isChosen().spawn(&m_tasks, [this](const Result<bool> &chosen) {
-            const qint64 decidedMs = m_agent.clock.monotonicMs();
-            if (!chosen.value_or(true))
-                m_takeoverMs = decidedMs + kGraceMs;
-            else if (decidedMs >= m_takeoverMs)
-                startReporting({});
-        });
+    } else if (!m_alerts.isEmpty()) {
+        step.sustain("election", elect());
     }
 }
 
 /// A voter that does not respond, or is too old to know the method, does not report either.
-Task<bool> QuorumReporter::isChosen()
+Task<> QuorumReporter::elect()
 {
     const QList<control::Member> members = m_agent.membership.members();
     for (const control::Member &member : members) {
@@ -98,16 +91,20 @@ Task<bool> QuorumReporter::isChosen()
         const auto reply = co_await asking;
         const auto peer = reply ? api::fromCbor<api::AlertProbe>(*reply) : fail(reply.error());
         if (peer && peer->hasReceivers &&
-            (peer->hasQuorum || peer->isReporting || member.nodeId < m_agent.machineId))
-            co_return false;
+            (peer->hasQuorum || peer->isReporting || member.nodeId < m_agent.machineId)) {
+ m_takeoverMs = m_agent.clock.monotonicMs() + kGraceMs;
+ co_return {};
+}
     }
-    co_return true;
+    if (m_agent.clock.monotonicMs() >= m_takeoverMs)
+ startReporting({});
+ co_return {};
 }
 
 void QuorumReporter::startReporting(const Dispatcher::Deliveries &known)
 {
     m_dispatcher = std::make_unique<Dispatcher>(
-        m_agent, m_records, known,
+        m_records, known,
         [this](const QString &, const Delivery &) { return saveDeliveries(); });
 }
 

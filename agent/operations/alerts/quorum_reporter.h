@@ -14,30 +14,28 @@ public:
     /// Longer than an election or the restart of an agent.
     static constexpr qint64 kGraceMs = 10'000;
 
-    /// `agent` and `records` must outlive it.
-    QuorumReporter(const control::FeatureContext &agent, const Records &records);
+    /// `records` must outlive it.
+    explicit QuorumReporter(const Catalog &records);
 
-    /// Call it every second.
-    void update(const QuorumStatus &status);
+    /// Call it in each step, and wake the controller every second.
+    void update(operations::Step &step, const QuorumStatus &status);
     /// The alert, once this node has had no quorum for the grace period.
     const Alerts &alerts() const { return m_alerts; }
     /// Null unless this node reports a loss or its end.
     Dispatcher *dispatcher() const { return m_dispatcher.get(); }
 
 private:
-    Task<bool> isChosen();
+    Task<> elect();
     void startReporting(const Dispatcher::Deliveries &known);
     Task<> saveDeliveries();
 
     const control::FeatureContext &m_agent;
-    const Records &m_records;
+    const Catalog &m_records;
     QString m_path;
     std::optional<qint64> m_lostMs;
     qint64 m_takeoverMs = 0; ///< until then, a reporter that is silent may only be restarting
     Alerts m_alerts;
     std::unique_ptr<Dispatcher> m_dispatcher;
-    TaskHandle m_election;
-    QObject m_tasks; ///< last, so that the task is cancelled first
 };
 
 } // namespace qd::alerts

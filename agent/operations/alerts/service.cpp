@@ -2,76 +2,63 @@
 #include "agent/operations/alerts/service.h"
 
 #include "agent/cluster/control/node_links.h"
-#include "agent/operations/alerts/changes.h"
 #include "agent/operations/alerts/evaluator.h"
 #include "agent/operations/alerts/quorum_reporter.h"
-#include "agent/store/client/key_mirror.h"
-#include "shared/base/single_shot_timer.h"
 #include "shared/net/rpc/serve.h"
 #include "shared/protocol/api/methods/quorum.h"
 #include "shared/protocol/health/problems.h"
+#include "agent/cluster/control/local_rows.h"
 
 namespace qd::alerts {
 namespace {
 
-constexpr std::chrono::seconds kRolePause(1);
+constexpr std::chrono::seconds kQuorumPause(1);
 constexpr int kNoticeMs = 5'000;
-constexpr qint64 kMaxStaleCheckMs = 3'600'000;
 
 class AlertService : public operations::Feature {
 public:
-    explicit AlertService(const control::FeatureContext &agent);
+    explicit AlertService(const operations::Context &context);
 
     QList<HealthProblem> problems() const override;
     QList<operations::Sample> samples() const override;
 
 private:
-    store::KeyMirror::Handlers handlers();
     void serveMethods();
     void apply();
-    Task<> followRole();
+    void step(operations::Step &step);
+    Task<> followQuorum();
     Alerts complete(Alerts alerts) const;
+    bool hasQuorum() const { return !m_quorum || m_quorum->quorum; }
     api::AlertStatus status() const;
-    void publish();
+    void publish(operations::Step &step);
     Task<> test(QString name);
     void announce(const api::AlertNotice &notice);
     void takeNotice(const api::AlertNotice &notice);
 
     control::FeatureContext m_agent;
-    Records m_records;
-    Changes m_changes{m_agent, m_records};
+    operations::Runtime &m_runtime;
+    Catalog m_records{m_agent};
     QMap<QString, qint64> m_heardMs; ///< when each source last reported to any voter
-    bool m_hasQuorum = true;
+    std::optional<QuorumStatus> m_quorum; ///< while a receiver exists, after the first second
     rpc::Collection<Alert> m_alertRows{&Alert::id};
     rpc::Collection<AlertReceiver> m_receiverRows{&AlertReceiver::name};
     rpc::Collection<AlertSilence> m_silenceRows{&AlertSilence::id};
-    SingleShotTimer m_staleTimer{[this] { publish(); }};
     std::optional<QuorumReporter> m_quorumReporter; ///< while a receiver exists
-    std::optional<Evaluator> m_evaluator;           ///< likewise, on the leader
-    store::KeyMirror m_receivers;
-    store::KeyMirror m_state;
-    TaskHandle m_role;
+    std::optional<Evaluator> m_evaluator;           ///< likewise, with a quorum
+    operations::Controller m_publisher;
+    operations::Controller m_controller;
     QObject m_tasks; ///< last, so that the tasks are cancelled first
 };
 
-AlertService::AlertService(const control::FeatureContext &agent)
-    : m_agent(agent)
-    , m_receivers(agent.store, kReceiversKey, handlers())
-    , m_state(agent.store, kStateKey, handlers())
+AlertService::AlertService(const operations::Context &context)
+    : m_agent(context.agent)
+    , m_runtime(context.runtime)
+    , m_publisher(m_runtime, {.name = "alert rows", .scope = operations::Scope::EveryNode, .step = std::bind_front(&AlertService::publish, this)})
+    , m_controller(m_runtime, {.name = "quorum alert", .scope = operations::Scope::EveryNode, .needsQuorum = false, .step = std::bind_front(&AlertService::step, this)})
 {
     serveMethods();
-    m_receivers.start();
-    m_state.start();
-}
-
-store::KeyMirror::Handlers AlertService::handlers()
-{
-    return {
-        [this](const store::Node &node) {
-            if (!node.dir)
-                m_records.put(node.key, node.value);
-        },
-        [this](const QString &key) { m_records.remove(key); }, [this] { apply(); }};
+    for (const auto &mirror : m_records.mirrors)
+        connect(mirror.get(), &operations::RecordMirror::changed, this, &AlertService::apply);
 }
 
 void AlertService::serveMethods()
@@ -81,25 +68,25 @@ void AlertService::serveMethods()
     rpc::serve(methods, api::kAlertReceivers, m_receiverRows);
     rpc::serve(methods, api::kAlertSilences, m_silenceRows);
     rpc::serve(methods, api::kAlertStatus, [this](const auto &call) {
-        if (m_receivers.isReady() && m_state.isReady())
+        if (m_records.isReady())
             call.reply(status());
         else
             call.reply(fail(code::io, QStringLiteral("The alerts have not been read yet")));
     });
     rpc::serve(methods, api::kAlertSetReceiver, [this](const auto &call) {
-        m_changes.setReceiver(call.request()).spawn(&m_tasks, call);
+        m_records.setReceiver(call.request()).spawn(&m_tasks, call);
     });
     rpc::serve(methods, api::kAlertRemoveReceiver, [this](const auto &call) {
-        m_changes.removeReceiver(call->name).spawn(&m_tasks, call);
+        m_records.removeReceiver(call->name).spawn(&m_tasks, call);
     });
     rpc::serve(methods, api::kAlertTestReceiver, [this](const auto &call) {
         test(call->name).spawn(&m_tasks, call);
     });
     rpc::serve(methods, api::kAlertAddSilence, [this](const auto &call) {
-        m_changes.addSilence(call.request(), call.caller().text()).spawn(&m_tasks, call);
+        m_records.addSilence(call.request(), call.caller().text()).spawn(&m_tasks, call);
     });
     rpc::serve(methods, api::kAlertRemoveSilence, [this](const auto &call) {
-        m_changes.removeSilence(call->id).spawn(&m_tasks, call);
+        m_records.removeSilence(call->id).spawn(&m_tasks, call);
     });
     rpc::serve(methods, api::kAlertReport, [this](const auto &call) {
         const auto finish = [this, call](const Result<void> &stored) {
@@ -107,7 +94,7 @@ void AlertService::serveMethods()
                 announce({.source = call->source});
             call.reply(stored);
         };
-        m_changes.report(call.request(), call.caller()).spawn(&m_tasks, finish);
+        m_records.report(call.request(), call.caller()).spawn(&m_tasks, finish);
     });
     rpc::serve(methods, api::kAlertNotice, [this](const auto &call) {
         takeNotice(call.request());
@@ -115,7 +102,7 @@ void AlertService::serveMethods()
     });
     rpc::serve(methods, api::kAlertProbe, [this](const auto &call) {
         call.reply(api::AlertProbe{
-            m_quorumReporter.has_value(), m_hasQuorum,
+            m_quorumReporter.has_value(), hasQuorum(),
             m_quorumReporter && m_quorumReporter->dispatcher() != nullptr});
     });
 }
@@ -126,35 +113,41 @@ void AlertService::apply()
     for (const QString &source : m_records.reports.keys())
         heardMs.insert(source, m_heardMs.value(source, m_agent.clock.monotonicMs()));
     m_heardMs = heardMs;
-    if (m_records.receivers.isEmpty()) {
-        m_role.cancel();
-        m_evaluator.reset();
-        m_quorumReporter.reset();
-        m_hasQuorum = true;
-    } else if (!m_role.isRunning()) {
-        m_quorumReporter.emplace(m_agent, m_records);
-        m_role = followRole().spawn(&m_tasks, [](const Result<void> &) {});
-    }
-    publish();
+    m_controller.wake();
+    m_publisher.wake();
 }
 
-Task<> AlertService::followRole()
+void AlertService::step(operations::Step &step)
+{
+    if (m_records.receivers.isEmpty() || !m_records.isReady()) {
+        m_evaluator.reset();
+        m_quorumReporter.reset();
+        return m_quorum.reset();
+    }
+    if (!m_quorumReporter)
+        m_quorumReporter.emplace(m_records);
+    step.sustain("quorum", followQuorum());
+    if (!m_quorum)
+        return;
+    m_quorumReporter->update(step, *m_quorum);
+    if (!hasQuorum())
+        m_evaluator.reset();
+    else if (!m_evaluator)
+        m_evaluator.emplace(m_runtime, m_records, std::bind_front(&AlertService::complete, this));
+}
+
+Task<> AlertService::followQuorum()
 {
     control::LocalRows<QuorumStatus> quorum(m_agent.methods, api::kQuorum);
     for (;;) {
-        co_await sleepFor(kRolePause);
+        co_await sleepFor(kQuorumPause);
         const auto refreshed = co_await quorum.refresh();
-        if (!refreshed || !m_state.isReady()) // health reports an unreadable collection
-            continue;
-        const QuorumStatus own = quorum.rows().value(m_agent.machineId);
-        const bool hadQuorum = std::exchange(m_hasQuorum, own.quorum);
-        if (!m_hasQuorum || !m_agent.store.isLeader())
-            m_evaluator.reset();
-        else if (!m_evaluator)
-            m_evaluator.emplace(m_agent, m_records, std::bind_front(&AlertService::complete, this));
-        m_quorumReporter->update(own);
-        if (!hadQuorum || !m_hasQuorum)
-            publish();
+        const bool hadQuorum = hasQuorum();
+        if (refreshed) // health reports an unreadable collection
+            m_quorum = quorum.rows().value(m_agent.machineId);
+        m_controller.wake();
+        if (!hadQuorum || !hasQuorum())
+            m_publisher.wake(); // it runs after that step
     }
 }
 
@@ -174,9 +167,9 @@ api::AlertStatus AlertService::status() const
 {
     api::AlertStatus all{.silences = m_records.silences.values()};
     all.alerts =
-        complete(m_quorumReporter ? m_quorumReporter->alerts() + m_records.health : Alerts());
+        complete(m_quorumReporter ? m_quorumReporter->alerts() + m_records.health.value({}).alerts : Alerts());
     for (Alert &alert : all.alerts)
-        alert.stale |= !m_hasQuorum && alert.id != u"health/cluster.quorum";
+        alert.stale |= !hasQuorum() && alert.id != u"health/cluster.quorum";
     for (const Receiver &receiver : m_records.receivers) {
         const api::SetAlertReceiver &settings = receiver.settings;
         Delivery known = m_records.deliveries.value(settings.name);
@@ -198,28 +191,22 @@ api::AlertStatus AlertService::status() const
     return all;
 }
 
-void AlertService::publish()
+void AlertService::publish(operations::Step &step)
 {
     const api::AlertStatus all = status();
     m_alertRows.assign(all.alerts);
     m_receiverRows.assign(all.receivers);
     m_silenceRows.assign(all.silences);
-    m_staleTimer.stop();
-    for (auto report = m_records.reports.begin(); report != m_records.reports.end(); ++report) {
-        const qint64 leftMs = std::min(
-            m_heardMs.value(report.key()) + 1'000LL * report->ttlSeconds -
-                m_agent.clock.monotonicMs(),
-            kMaxStaleCheckMs);
-        const bool isShownFresh =
-            !report->alerts.isEmpty() && !findAlert(all.alerts, report->alerts.first().id)->stale;
-        if (isShownFresh && (!m_staleTimer.isActive() || leftMs < m_staleTimer.interval()))
-            m_staleTimer.start(int(std::max<qint64>(leftMs, 0)));
+    for (const auto &[source, report] : m_records.reports.asKeyValueRange()) {
+        const qint64 staleAtMs = m_heardMs.value(source) + 1'000LL * report.ttlSeconds;
+        if (staleAtMs > step.monotonicMs)
+            step.repeatIn(staleAtMs - step.monotonicMs);
     }
 }
 
 Task<> AlertService::test(QString name)
 {
-    QD_CO_TRY_ASSIGN(receiver, co_await m_changes.readReceiver(name));
+    QD_CO_TRY_ASSIGN(receiver, co_await m_records.readReceiver(name));
     const Notification message = testNotification(originOf(m_agent));
     const auto sent = co_await sendNotification(m_agent, receiver->settings, message);
     if (!sent)
@@ -245,7 +232,7 @@ void AlertService::takeNotice(const api::AlertNotice &notice)
 {
     if (m_heardMs.contains(notice.source)) {
         m_heardMs.insert(notice.source, m_agent.clock.monotonicMs());
-        publish();
+        m_publisher.wake();
     }
     if (m_evaluator && m_evaluator->dispatcher())
         m_evaluator->dispatcher()->resume(notice.receiver);
@@ -256,7 +243,8 @@ QList<HealthProblem> AlertService::problems() const
     QList<HealthProblem> all = m_evaluator ? m_evaluator->problems() : QList<HealthProblem>();
     if (m_quorumReporter && m_quorumReporter->dispatcher())
         all += m_quorumReporter->dispatcher()->problems();
-    for (auto error = m_records.errors.begin(); error != m_records.errors.end(); ++error) {
+    const QMap<QString, QString> errors = m_records.errors();
+    for (auto error = errors.begin(); error != errors.end(); ++error) {
         const QString name = error.key().section(u'/', -1);
         all += store::isAtOrBelow(error.key(), kReceiversKey)
                    ? health::problemOf(
@@ -288,7 +276,7 @@ operations::FeaturePtr start(const operations::Context &context)
 {
     if (context.agent.isWorker)
         return nullptr;
-    return std::make_unique<AlertService>(context.agent);
+    return std::make_unique<AlertService>(context);
 }
 
 } // namespace qd::alerts

@@ -2,121 +2,80 @@
 #include "agent/operations/automations/dispatcher.h"
 
 #include "agent/cluster/control/event_sink.h"
-#include "agent/fleet/service.h"
-#include "shared/base/log.h"
 #include "shared/base/string_utils.h"
 #include "shared/protocol/api/methods/events.h"
-#include "shared/protocol/model/etcd_error.h"
 
 namespace qd::automations {
 namespace {
 
 constexpr qint64 kFollowerDelayMs = 2'000;
-constexpr qint64 kRetryMs = 1'000;
 constexpr qint64 kMaxSleepMs = 30'000; ///< also notices a change of the wall clock
 constexpr std::chrono::seconds kAbstention{10};
 
 } // namespace
 
-Dispatcher::Dispatcher(const operations::Context &context, Ledger &ledger)
+Dispatcher::Dispatcher(const operations::Context &context, Catalog &catalog)
     : m_context(context)
-    , m_ledger(ledger)
+    , m_catalog(catalog)
+    , m_controller(context.runtime, {.name = "automations", .scope = operations::Scope::EveryNode, .records = {&catalog.records, &catalog.leases, &catalog.history}, .backoff = {std::chrono::seconds(1), std::chrono::seconds(5)}, .step = std::bind_front(&Dispatcher::dispatch, this)})
+    , m_eventReader(context.runtime, {.name = "automation triggers", .scope = operations::Scope::EveryNode, .records = {&catalog.records}, .needsQuorum = false, .step = std::bind_front(&Dispatcher::followEvents, this)})
 {
 }
 
-void Dispatcher::dispatch()
+void Dispatcher::dispatch(operations::Step &step)
 {
-    const auto &entries = m_ledger.entries();
-    followEvents(std::ranges::any_of(entries, [](const Ledger::Entry &each) {
-        return each.record && !each.record->paused && !each.record->definition.events.isEmpty();
-    }));
-    std::erase_if(m_progress, [&entries](const auto &each) {
-        return !entries.contains(each.first) && !each.second.step.isRunning();
-    });
-    const qint64 monotonicMs = m_context.agent.clock.monotonicMs();
-    qint64 sleepMs = kMaxSleepMs;
-    for (const QString &name : entries.keys()) {
-        const Ledger::Entry entry = entries.value(name);
-        Progress &progress = m_progress[name];
-        if (!entry.record || progress.step.isRunning())
-            continue;
-        auto step = plan(name, entry);
-        if (!step) {
-            progress.notBeforeMs = 0;
-            if (const qint64 dueMs = nextDueMs(*entry.record))
-                sleepMs = std::min(sleepMs, dueMs > nowMs() ? dueMs - nowMs() : kFollowerDelayMs);
-            continue;
+    const QMap<QString, qint64> dueSinceMs = std::exchange(m_dueSinceMs, {});
+    for (const auto &[name, record] : m_catalog.records.all().asKeyValueRange()) {
+        step.repeatIn(kMaxSleepMs);
+        if (auto action = plan(name, record, step.wallMs)) {
+            m_dueSinceMs[name] = dueSinceMs.value(name, step.monotonicMs);
+            const qint64 waitMs = m_dueSinceMs[name] + kFollowerDelayMs - step.monotonicMs;
+            if (waitMs <= 0 || m_context.runtime.isLeader())
+                step.act(name, std::move(*action));
+            else
+                step.repeatIn(waitMs);
+        } else if (const qint64 dueMs = nextDueMs(record)) {
+            step.repeatIn(dueMs > step.wallMs ? dueMs - step.wallMs : kFollowerDelayMs);
         }
-        if (progress.notBeforeMs == 0 && !m_context.runtime.isLeader())
-            progress.notBeforeMs = monotonicMs + kFollowerDelayMs;
-        if (progress.notBeforeMs > monotonicMs) {
-            sleepMs = std::min(sleepMs, progress.notBeforeMs - monotonicMs);
-            continue;
-        }
-        progress.step = std::move(*step).spawn(&m_tasks, [this, name](const Result<void> &done) {
-            if (!done && !isLostRace(done.error()))
-                qCInfo(lcNode).noquote() << "Automation" << name + ':' << done.error().text();
-            m_progress[name].notBeforeMs =
-                m_context.agent.clock.monotonicMs() + (done ? 0 : kRetryMs);
-            wake();
-        });
     }
-    if (!entries.isEmpty() && !(m_timer.isActive() && m_timer.interval() == 0))
-        m_timer.start(int(sleepMs));
 }
 
-std::optional<Task<>> Dispatcher::plan(const QString &name, const Ledger::Entry &entry)
+std::optional<Task<>> Dispatcher::plan(const QString &name, const Record &stored, qint64 wallMs)
 {
-    const Record &stored = *entry.record;
-    if (stored.last && !m_ledger.isArchived(*stored.last))
-        return m_ledger.archive(*stored.last);
+    if (stored.last && !m_catalog.history.indexOf(name + u'/' + QString::number(stored.last->number)))
+        return m_catalog.archive(*stored.last);
     Record record = stored;
-    const Notices notices = advance(record, m_ledger.lease(name), m_events, nowMs());
+    const QString lease = m_catalog.lease(name);
+    const Notices notices = advance(record, lease, m_events, wallMs);
     if (hasAdvanced(stored, record))
-        return saveAdvanced(record, entry.index, notices);
-    if (canStart(record, nowMs()) && m_ledger.lease(name).isEmpty() && m_abstention.hasExpired() &&
+        return saveAdvanced(record, m_catalog.records.indexOf(name), notices);
+    if (canStart(record, wallMs) && lease.isEmpty() && m_abstention.hasExpired() &&
         !hostProgram().isEmpty())
-        return start(record, entry.index);
+        return start(record, m_catalog.records.indexOf(name));
     return std::nullopt;
 }
 
-void Dispatcher::followEvents(bool isNeeded)
+void Dispatcher::followEvents(operations::Step &step)
 {
-    if (!isNeeded) {
-        m_following.reset();
-        m_eventRows.reset();
-        m_events = {};
-    } else if (!m_following) {
-        m_following = std::make_unique<QObject>();
-        const auto follow = [this, owner = QPointer(m_following.get())](const auto &rows) {
-            if (!owner)
-                return;
-            if (!rows) {
-                qCWarning(lcNode).noquote() << "Automations:" << rows.error().text();
-                return m_following.reset();
-            }
-            m_eventRows = *rows;
-            m_eventRevision = -1;
-            connect(rows->get(), &rpc::LiveCollection::advanced, owner, [this] { readEvents(); });
-            readEvents();
-        };
-        m_context.agent.methods.askCollection(api::kEvents.name, {}, follow);
+    for (const Record &record : m_catalog.records.all()) {
+        if (!record.paused && !record.definition.events.isEmpty())
+            return step.sustain({}, readEvents());
     }
+    m_eventRows.reset();
+    m_events = {};
 }
 
-void Dispatcher::readEvents()
+Task<> Dispatcher::readEvents()
 {
-    const auto changed =
-        m_eventRevision < 0 ? std::nullopt : m_eventRows->changedSince(m_eventRevision);
-    m_eventRevision = m_eventRows->revision();
-    m_events.removeIf([&](const auto &each) { return !changed || changed->contains(each.id); });
-    for (const QString &id : changed ? changed->values() : m_eventRows->keys()) {
-        const QCborValue row = QCborValue::fromCbor(m_eventRows->rows().value(id));
-        if (const auto event = codec::fromCbor<ClusterEvent>(row.toMap()); event && row.isMap())
-            m_events.insert(
-                std::ranges::upper_bound(m_events, event->time, {}, &ClusterEvent::time), *event);
-    }
-    wake();
+    if (!m_eventRows)
+        m_eventRows.emplace(m_context.agent.methods, api::kEvents);
+    QD_CO_TRY(co_await m_eventRows->refresh());
+    if (QObject::connect(m_eventRows->source().get(), &rpc::LiveCollection::advanced, &m_eventReader, &operations::Controller::wake, Qt::UniqueConnection))
+        m_eventReader.wake(); // for the events that arrived during the first refresh
+    m_events = m_eventRows->rows().values();
+    std::ranges::stable_sort(m_events, {}, &ClusterEvent::time);
+    m_controller.wake();
+    co_return {};
 }
 
 void Dispatcher::report(const Notices &notices) const
@@ -125,10 +84,9 @@ void Dispatcher::report(const Notices &notices) const
         m_context.agent.events.record(notice);
 }
 
-// NOLINTBEGIN(performance-unnecessary-value-param): coroutines
 Task<> Dispatcher::saveAdvanced(Record record, quint64 index, Notices notices)
 {
-    QD_CO_TRY(co_await m_ledger.save(record, index));
+    QD_CO_TRY(co_await m_catalog.records.put(record.definition.name, record, index));
     report(notices);
     co_return {};
 }
@@ -137,11 +95,11 @@ Task<> Dispatcher::start(Record record, quint64 index)
 {
     const QString name = record.definition.name;
     const QString token = randomHex(16);
-    QD_CO_TRY(co_await m_ledger.acquire(name, token));
+    QD_CO_TRY(co_await m_catalog.acquire(name, token));
     startRun(record, token, m_context.agent.nodeName, nowMs());
-    const auto saved = co_await m_ledger.save(record, index);
+    const auto saved = co_await m_catalog.records.put(record.definition.name, record, index);
     if (!saved) {
-        ignore(co_await m_ledger.release(name, token)); // otherwise it expires
+        ignore(co_await m_catalog.release(name, token)); // otherwise it expires
         co_return saved;
     }
     const auto launched = co_await m_launcher.launch(record);
@@ -160,7 +118,7 @@ Task<> Dispatcher::finish(api::AutomationOutcome outcome)
 {
     Notices notices;
     bool wasCancelled = false;
-    auto edit = m_ledger.edit(outcome.name, [&](Record &record) {
+    auto edit = m_catalog.edit(outcome.name, [&](Record &record) {
         wasCancelled = record.token == outcome.token && record.isCancelling &&
                        (record.paused || !record.definition.always);
         notices = record.token == outcome.token ? finishRun(record, outcome, nowMs()) : Notices();
@@ -171,10 +129,9 @@ Task<> Dispatcher::finish(api::AutomationOutcome outcome)
         co_return edited;
     report(notices);
     if (wasCancelled) // the script may have reported again since the cancellation
-        QD_CO_TRY(co_await m_ledger.clearAlerts(outcome.name));
-    ignore(co_await m_ledger.release(outcome.name, outcome.token)); // otherwise it expires
+        QD_CO_TRY(co_await m_catalog.clearAlerts(outcome.name));
+    ignore(co_await m_catalog.release(outcome.name, outcome.token)); // otherwise it expires
     co_return {};
 }
-// NOLINTEND(performance-unnecessary-value-param)
 
 } // namespace qd::automations

@@ -8,6 +8,7 @@
 #include "shared/os/files.h"
 #include "shared/os/process.h"
 #include "shared/os/replace_file.h"
+#include "shared/base/effect.h"
 
 #include <QCoreApplication>
 #include <QDir>
@@ -52,9 +53,9 @@ QString hostProgram()
     return QFileInfo(sibling).isExecutable() ? sibling : os::findProgram("qdctl");
 }
 
-Launcher::Launcher(const operations::Context &context, Ledger &ledger)
+Launcher::Launcher(const operations::Context &context, Catalog &catalog)
     : m_context(context)
-    , m_ledger(ledger)
+    , m_catalog(catalog)
     , m_engine({.socket = context.agent.engineSocket}, systemd::Client::Subscription::JobResults)
 {
 }
@@ -92,11 +93,10 @@ QStringList Launcher::voterAddresses() const
     return addresses;
 }
 
-// NOLINTBEGIN(performance-unnecessary-value-param): coroutines
 Task<Job> Launcher::prepare(Record record)
 {
     const Definition &definition = record.definition;
-    QD_CO_TRY_ASSIGN(payload, co_await m_ledger.payload(definition.name, record.revision));
+    QD_CO_TRY_ASSIGN(payload, co_await m_catalog.payload(definition.name, record.revision));
     if (!definition.secrets.isEmpty())
         QD_CO_TRY(co_await m_context.kubernetes.cache.sync());
     QD_CO_TRY_ASSIGN(secrets, secretsOf(definition));
@@ -121,12 +121,17 @@ Task<Job> Launcher::prepare(Record record)
 Task<> Launcher::launch(Record record)
 {
     QD_CO_TRY_ASSIGN(job, co_await prepare(record));
+    co_return co_await startUnit(*job);
+}
+
+QD_EFFECT Task<> Launcher::startUnit(Job job)
+{
     const QString unit = unitNameOf(
-        job->run.name, QStringLiteral("%1.%2").arg(job->run.number).arg(job->run.attempt));
+        job.run.name, QStringLiteral("%1.%2").arg(job.run.number).arg(job.run.attempt));
     const QString directory = m_context.agent.workloads.runDirectory + "/automations/" + unit;
-    QD_CO_TRY_ASSIGN(settings, nodeunits::settingsOf(unit, unitLines(job->definition, directory)));
+    QD_CO_TRY_ASSIGN(settings, nodeunits::settingsOf(unit, unitLines(job.definition, directory)));
     QD_CO_TRY(makeDirectory(directory));
-    QD_CO_TRY(replaceFile(directory + "/job", api::toMap(*job).toCborValue().toCbor(), 0600));
+    QD_CO_TRY(replaceFile(directory + "/job", api::toMap(job).toCborValue().toCbor(), 0600));
 
     if (!m_engine.isOpen())
         m_engine.open();
@@ -149,6 +154,5 @@ Task<> Launcher::launch(Record record)
     co_return fail(
         code::io, "Cannot start " + unit + ": " + (result ? *result : result.error().text()));
 }
-// NOLINTEND(performance-unnecessary-value-param)
 
 } // namespace qd::automations

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "agent/host/systemd/client.h"
-#include "agent/operations/automations/ledger.h"
+#include "agent/operations/automations/catalog.h"
 #include "agent/operations/core/context.h"
 #include "shared/net/security/identity.h"
 
@@ -16,7 +16,7 @@ QString hostProgram();
 /// Starts runs on this voter, each as a transient unit.
 class Launcher {
 public:
-    Launcher(const operations::Context &context, Ledger &ledger);
+    Launcher(const operations::Context &context, Catalog &catalog);
 
     /// Starts the record's current run. code::badInput and code::denied mean that no other node
     /// could start it either.
@@ -24,11 +24,12 @@ public:
 
 private:
     Task<Job> prepare(Record record);
+    Task<> startUnit(Job job);
     Result<QMap<QString, QString>> secretsOf(const Definition &definition) const;
     QStringList voterAddresses() const;
 
     const operations::Context &m_context;
-    Ledger &m_ledger;
+    Catalog &m_catalog;
     systemd::Client m_engine;
 };
 

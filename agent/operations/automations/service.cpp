@@ -2,12 +2,10 @@
 #include "agent/operations/automations/service.h"
 
 #include "agent/cluster/access/service.h"
-#include "agent/fleet/service.h"
 #include "agent/operations/automations/dispatcher.h"
 #include "shared/base/invalid.h"
 #include "shared/base/string_utils.h"
 #include "shared/net/rpc/serve.h"
-#include "shared/protocol/model/etcd_error.h"
 
 namespace qd::automations {
 namespace {
@@ -36,9 +34,9 @@ private:
     using Change = std::function<Result<void>(Record &)>;
 
     void serveMethods();
-    void refresh();
+    void refresh(operations::Step &step);
     void refreshRuns(const QString &name);
-    Automation rowOfEntry(const QString &name, const Ledger::Entry &entry) const;
+    Automation rowNamed(const QString &name) const;
     QList<Automation> rows() const;
     Task<> change(const rpc::Caller &caller, const QString &name, const Change &apply);
     Task<Automation> create(rpc::Caller caller, Definition request);
@@ -53,21 +51,23 @@ private:
     rpc::Collection<AutomationRun> m_runs{&AutomationRun::id};
     QSet<QString> m_changed;            ///< since the last refresh
     QHash<QString, QString> m_messages; ///< of m_rows, by name
-    SingleShotTimer m_refresh{[this] { refresh(); }};
-    Ledger m_ledger{m_context.agent.store, [this](const QSet<QString> &names) {
-                        m_changed += names;
-                        m_refresh.start(0);
-                        m_dispatcher.wake();
-                    }};
-    Dispatcher m_dispatcher{m_context, m_ledger};
+    Catalog m_catalog{m_context.agent.store};
+    Dispatcher m_dispatcher{m_context, m_catalog};
+    operations::Controller m_publisher;
     QObject m_tasks;
 };
 
 Service::Service(const operations::Context &context)
     : m_context(context)
+, m_publisher(context.runtime, {.name = "automation rows", .scope = operations::Scope::EveryNode, .records = {&m_catalog.records, &m_catalog.history}, .step = std::bind_front(&Service::refresh, this)})
 {
     serveMethods();
-    m_ledger.start();
+    const auto note = [this](const QSet<QString> &names) {
+        for (const QString &name : names)
+            m_changed.insert(name.section(u'/', 0, 0));
+    };
+    connect(&m_catalog.records, &operations::RecordMirror::namesChanged, this, note);
+    connect(&m_catalog.history, &operations::RecordMirror::namesChanged, this, note);
 }
 
 void Service::serveMethods()
@@ -79,14 +79,14 @@ void Service::serveMethods()
         create(call.caller(), call.request()).spawn(&m_tasks, call);
     });
     rpc::serve(methods, api::kAutomationList, [this](const auto &call) {
-        m_ledger.sync().spawn(&m_tasks, [this, call](const Result<void> &synced) {
+        m_catalog.records.sync().spawn(&m_tasks, [this, call](const Result<void> &synced) {
             call.reply(synced.map([this] { return api::Items<Automation>{rows()}; }));
         });
     });
     rpc::serve(methods, api::kAutomationHistory, [this](const auto &call) {
-        m_ledger.sync().spawn(&m_tasks, [this, call](const Result<void> &synced) {
-            call.reply(synced.and_then([&] { return m_ledger.find(call->name); }).map([&](auto &&) {
-                return api::Items<AutomationRun>{m_ledger.runs(call->name)};
+        m_catalog.records.sync().spawn(&m_tasks, [this, call](const Result<void> &synced) {
+            call.reply(synced.and_then([&] { return m_catalog.find(call->name); }).map([&](auto &&) {
+                return api::Items<AutomationRun>{m_catalog.runs(call->name)};
             }));
         });
     });
@@ -120,51 +120,47 @@ void Service::serveMethods()
     });
 }
 
-Automation Service::rowOfEntry(const QString &name, const Ledger::Entry &entry) const
+Automation Service::rowNamed(const QString &name) const
 {
-    if (entry.record)
-        return rowOf(*entry.record, nowMs());
-    return {.name = name, .state = kFailed, .message = entry.record.error().text()};
+    const auto record = m_catalog.find(name);
+    return record ? rowOf(*record, nowMs()) : Automation{.name = name, .state = kFailed, .message = record.error().text()};
 }
 
 QList<Automation> Service::rows() const
 {
     QList<Automation> all;
-    for (const auto &[name, entry] : m_ledger.entries().asKeyValueRange())
-        all.append(rowOfEntry(name, entry));
+    for (const QString &name : m_catalog.names())
+        all.append(rowNamed(name));
     return all;
 }
 
 /// Encodes only what has changed. Time alone changes a row only through its problem.
-void Service::refresh()
+void Service::refresh(operations::Step &step)
 {
-    const QSet<QString> changed = std::exchange(m_changed, {});
-    for (const QString &name : changed) {
+    for (const auto &[name, record] : m_catalog.records.all().asKeyValueRange()) {
+        step.repeatIn(kRefreshMs);
+        if (problemsOf(record, step.wallMs).value(0).cause != m_messages.value(name))
+            m_changed.insert(name);
+    }
+    for (const QString &name : std::exchange(m_changed, {})) {
         refreshRuns(name);
-        if (!m_ledger.entries().contains(name)) {
+        if (m_catalog.records.indexOf(name) != 0) {
+            const Automation row = rowNamed(name);
+            m_rows.set(row);
+            m_messages[name] = row.message;
+        } else {
             m_rows.remove(name);
             m_messages.remove(name);
         }
     }
-    for (const auto &[name, entry] : m_ledger.entries().asKeyValueRange()) {
-        const bool isOutdated =
-            entry.record && problemsOf(*entry.record, nowMs()).value(0).cause != m_messages[name];
-        if (isOutdated || changed.contains(name)) {
-            const Automation row = rowOfEntry(name, entry);
-            m_rows.set(row);
-            m_messages[name] = row.message;
-        }
-    }
-    if (m_rows.size() > 0)
-        m_refresh.start(kRefreshMs);
 }
 
 void Service::refreshRuns(const QString &name)
 {
     QStringList gone = m_runs.keys();
     gone.removeIf([prefix = name + u'/'](const QString &id) { return !id.startsWith(prefix); });
-    if (m_ledger.entries().contains(name)) {
-        for (const AutomationRun &run : m_ledger.runs(name)) {
+    if (m_catalog.records.indexOf(name) != 0) {
+        for (const AutomationRun &run : m_catalog.runs(name)) {
             m_runs.set(run);
             gone.removeOne(run.id);
         }
@@ -175,29 +171,29 @@ void Service::refreshRuns(const QString &name)
 
 Task<> Service::change(const rpc::Caller &caller, const QString &name, const Change &apply)
 {
-    return m_ledger.edit(name, [caller, apply](Record &record) {
+    return m_catalog.edit(name, [caller, apply](Record &record) {
         return requireRole(caller, record.definition).and_then([&] { return apply(record); });
     });
 }
 
-// NOLINTBEGIN(performance-unnecessary-value-param): coroutines
 Task<Automation> Service::create(rpc::Caller caller, Definition request)
 {
     QD_CO_TRY_ASSIGN(definition, normalized(request, nowMs()));
     const QString &name = definition->name;
     QD_CO_TRY(requireRole(caller, *definition));
-    QD_CO_TRY(co_await m_ledger.sync());
-    const bool exists = m_ledger.entries().contains(name);
+    QD_CO_TRY(co_await m_catalog.records.sync());
+    const bool exists = m_catalog.records.indexOf(name) != 0;
     if (exists && !request.replace)
         co_return fail(code::conflict, "The automation " + name + " exists; use --replace");
-    if (!exists && m_ledger.entries().size() >= kMaxAutomations)
+    if (!exists && m_catalog.names().size() >= kMaxAutomations)
         co_return fail(code::limit, "A cluster can have at most 100 automations");
-    QD_CO_TRY_ASSIGN(old, exists ? m_ledger.find(name) : Record());
+    QD_CO_TRY_ASSIGN(old, m_catalog.records.get(name));
     QD_CO_TRY(requireRole(caller, old->definition));
 
     const QString revision = randomHex(8);
     QD_CO_TRY_ASSIGN(payload, co_await payloadFor(*definition, old->revision));
-    QD_CO_TRY(co_await m_ledger.savePayload(name, revision, *payload));
+    const auto upload = store::putRequest(kPayloads + name + u'/' + revision, kFormat.encode(*payload));
+    QD_CO_TRY(co_await store::write(m_catalog.store, upload));
     Record record;
     const Change install = [&](Record &stored) -> Result<void> {
         if (stored.revision != old->revision && stored.revision != revision)
@@ -211,12 +207,13 @@ Task<Automation> Service::create(rpc::Caller caller, Definition request)
     if (exists) {
         QD_CO_TRY(co_await change(caller, name, install));
         if (!definition->always) // otherwise the next run takes them over
-            QD_CO_TRY(co_await m_ledger.clearAlerts(name));
-        ignore(co_await m_ledger.removePayload(name, old->revision)); // or with the automation
+            QD_CO_TRY(co_await m_catalog.clearAlerts(name));
+        const auto removal = store::deleteRequest(kPayloads + name + u'/' + old->revision);
+        ignore(co_await store::write(m_catalog.store, removal)); // or with the automation
     } else {
         QD_CO_TRY(install(record));
-        QD_CO_TRY(co_await m_ledger.clearHistory(name));
-        QD_CO_TRY(co_await m_ledger.save(record, 0));
+        QD_CO_TRY(co_await m_catalog.history.remove(name));
+        QD_CO_TRY(co_await m_catalog.records.put(name, record, 0));
     }
     co_return rowOf(record, nowMs());
 }
@@ -225,7 +222,7 @@ Task<Payload> Service::payloadFor(Definition definition, QString oldRevision)
 {
     Result<Payload> payload;
     if (!oldRevision.isEmpty())
-        payload = co_await m_ledger.payload(definition.name, oldRevision);
+        payload = co_await m_catalog.payload(definition.name, oldRevision);
     QD_CO_TRY(payload);
     QD_CO_TRY_ASSIGN(key, payload->key.isEmpty() ? security::makeKey() : payload->key.toLatin1());
     auto certify = m_context.access->certify(identityOf(definition), *key, {});
@@ -241,46 +238,43 @@ Task<> Service::pause(rpc::Caller caller, QString name, bool paused)
     };
     QD_CO_TRY(co_await change(caller, name, apply));
     if (paused)
-        QD_CO_TRY(co_await m_ledger.clearAlerts(name));
+        QD_CO_TRY(co_await m_catalog.clearAlerts(name));
     co_return {};
 }
 
 Task<> Service::remove(rpc::Caller caller, QString name)
 {
-    QD_CO_TRY(co_await m_ledger.sync());
-    const auto record = m_ledger.find(name);
+    QD_CO_TRY(co_await m_catalog.records.sync());
+    const auto record = m_catalog.find(name);
     // An admin can also remove one whose record cannot be read.
     if (!record && (record.error().code == code::notFound || caller.role < security::Role::Admin))
         co_return fail(record.error());
     QD_CO_TRY(requireRole(caller, record.value_or(Record()).definition));
     QD_CO_TRY(co_await m_context.access->revokeNamed(kIdentityPrefix + name));
-    co_return co_await m_ledger.remove(name);
+    co_return co_await m_catalog.remove(name);
 }
 
 Task<api::AutomationVerdict> Service::renew(api::AutomationLease lease)
 {
     QD_CO_TRY(require(
         isAutomationName(lease.name) && !lease.token.isEmpty(), "Invalid name or token of a run"));
-    const auto renewed = co_await m_ledger.renew(lease.name, lease.token);
+    const auto renewed = co_await m_catalog.renew(lease.name, lease.token);
     if (!renewed && !isLostRace(renewed.error()))
         co_return fail(renewed.error());
-    const auto record = m_ledger.find(lease.name);
+    const auto record = m_catalog.find(lease.name);
     co_return api::AutomationVerdict{
         !renewed || !record || record->token != lease.token || record->isCancelling};
 }
-// NOLINTEND(performance-unnecessary-value-param)
 
 QList<HealthProblem> Service::problems() const
 {
     QList<HealthProblem> found;
     if (!m_context.runtime.isLeader())
         return found;
-    for (const auto &[name, entry] : m_ledger.entries().asKeyValueRange()) {
-        if (entry.record)
-            found += problemsOf(*entry.record, nowMs());
-        else
-            found.append(health::failedCheck("automation " + name, entry.record.error().text()));
-    }
+    for (const Record &record : m_catalog.records.all())
+        found += problemsOf(record, nowMs());
+    for (const auto &[name, error] : m_catalog.records.errors().asKeyValueRange())
+        found += health::failedCheck("automation " + name, error.text());
     return found;
 }
 

@@ -4,7 +4,6 @@
 #include "agent/cluster/access/service.h"
 #include "agent/cluster/control/event_sink.h"
 #include "agent/cluster/control/peers.h"
-#include "agent/operations/encryption/inventory.h"
 #include "agent/operations/encryption/rewrite.h"
 #include "agent/store/client/operations.h"
 #include "shared/async/run_all.h"
@@ -16,8 +15,22 @@ namespace qd::encryption {
 namespace {
 
 constexpr int kCoalesceMs = 50;
-constexpr int kReconcileRetryMs = 1'000;
 constexpr int kVoterStatusMs = 2'000;
+
+/// The key that each value is stored with: empty for plaintext, and none if it is no secret. The
+/// errors are the secrets that this voter cannot decrypt.
+using KeyIds = operations::Records<std::optional<QByteArray>>;
+
+KeyIds keyIdsBelow(const EncryptedStore &secrets, const QString &root)
+{
+    const auto decode = [&secrets](const store::Node &node) -> Result<std::optional<QByteArray>> {
+        if (node.value.isEmpty() || !isSecretPath(node.key))
+            return std::nullopt;
+        QD_TRY(secrets.keys().open(node.key, node.value));
+        return keyIdOf(node.value);
+    };
+    return {secrets.raw(), root, decode};
+}
 
 class Service final : public operations::Feature {
 public:
@@ -33,6 +46,11 @@ private:
     {
         return recordIn(m_secrets.raw().getLocal({.key = kRecordKey}));
     }
+    /// Counts the readable secrets, except those with this key.
+    int countReadable(const std::optional<QByteArray> &exceptKeyId = {}) const;
+    QList<Error> unreadable() const { return m_agents.errors().values() + m_kubernetes.errors().values(); }
+    void retryUnreadable();
+    QString lastError() const { return health::joinFacts({m_voter.error(), m_leader.error()}); }
     QByteArray purgeName(const Record &record) const;
     bool needsRewrite(const Record &record) const;
     bool needsPurge(const Record &record) const;
@@ -41,8 +59,11 @@ private:
     Task<EncryptionStatus> statusOf(control::Member voter);
     Task<api::Items<EncryptionStatus>> statusOfVoters();
     Task<EncryptionStatus> changeKey(Change change);
-    void reconcile();
-    Task<> runStep();
+    void stepAsVoter(operations::Step &step);
+    void stepAsLeader(operations::Step &step);
+    Task<> adopt(Record record);
+    Task<> purge(Record record);
+    Task<> rewrite(Record record);
     void report(const QString &kind, const QString &message);
 
     control::FeatureContext m_agent;
@@ -50,12 +71,11 @@ private:
     EncryptedStore &m_secrets;
     QByteArray m_lastPurge;
     QByteArray m_adoptedKeyId;
-    QString m_lastError;
     rpc::Collection<EncryptionStatus> m_rows{&EncryptionStatus::nodeId};
-    SingleShotTimer m_soon{[this] { reconcile(); }, kCoalesceMs};
-    SingleShotTimer m_retry{[this] { reconcile(); }, kReconcileRetryMs};
-    Inventory m_inventory;
-    TaskHandle m_step;
+    KeyIds m_kubernetes = keyIdsBelow(m_secrets, kKubernetesSecrets);
+    KeyIds m_agents = keyIdsBelow(m_secrets, kAgentSecrets); ///< it also reports the record's changes
+    operations::Controller m_leader;
+    operations::Controller m_voter;
     QObject m_tasks; ///< declared last, so that the tasks are cancelled first
 };
 
@@ -64,7 +84,8 @@ Service::Service(const operations::Context &context, EncryptedStore &secrets)
     , m_access(*context.access)
     , m_secrets(secrets)
     , m_lastPurge(secrets.directory().lastPurge())
-    , m_inventory(secrets, [this] { m_soon.schedule(); })
+    , m_leader(context.runtime, {.name = "encryption", .records = {&m_kubernetes, &m_agents}, .delayMs = kCoalesceMs, .reportsFailures = false, .step = std::bind_front(&Service::stepAsLeader, this)})
+    , m_voter(context.runtime, {.name = "encryption keys", .scope = operations::Scope::EveryNode, .records = {&m_kubernetes, &m_agents}, .delayMs = kCoalesceMs, .needsQuorum = false, .reportsFailures = false, .step = std::bind_front(&Service::stepAsVoter, this)})
 {
     rpc::Methods &methods = m_agent.methods;
     rpc::serve(methods, api::kEncryption, m_rows);
@@ -79,11 +100,25 @@ Service::Service(const operations::Context &context, EncryptedStore &secrets)
     rpc::serve(methods, api::kEncryptionRotate, [this](const auto &call) {
         changeKey(Change::Rotate).spawn(&m_tasks, call);
     });
-    connect(&m_access, &access::Service::caInstalled, this, [this] {
-        m_inventory.retryUnreadable();
-        m_soon.schedule();
-    });
-    reconcile();
+    connect(&m_access, &access::Service::caInstalled, this, &Service::retryUnreadable);
+    m_rows.assign({status()});
+}
+
+int Service::countReadable(const std::optional<QByteArray> &exceptKeyId) const
+{
+    const auto counts = [&](const auto &keyId) { return keyId && keyId != exceptKeyId; };
+    return int(std::ranges::count_if(m_kubernetes.all(), counts) + std::ranges::count_if(m_agents.all(), counts));
+}
+
+/// Call it when the keyring has grown.
+void Service::retryUnreadable()
+{
+    if (!unreadable().isEmpty()) {
+        m_kubernetes.reload();
+        m_agents.reload();
+    }
+    m_voter.wake();
+    m_leader.wake();
 }
 
 /// It includes the member, because a restored directory says nothing about the new member's files.
@@ -95,7 +130,7 @@ QByteArray Service::purgeName(const Record &record) const
 
 bool Service::needsRewrite(const Record &record) const
 {
-    return record.isRewriting || m_inventory.countOutdated(record.keyId) > 0;
+    return record.isRewriting || countReadable(record.keyId) > 0;
 }
 
 bool Service::needsPurge(const Record &record) const
@@ -106,7 +141,7 @@ bool Service::needsPurge(const Record &record) const
 bool Service::isSettled(const Record &record) const
 {
     if (record.keyId.isEmpty())
-        return m_inventory.count() == 0;
+        return countReadable() == 0 && unreadable().isEmpty();
     return m_secrets.isOfCurrentCa(record.keyId) && !needsRewrite(record) && !needsPurge(record);
 }
 
@@ -115,11 +150,11 @@ EncryptionStatus Service::status() const
     EncryptionStatus row;
     row.nodeId = m_agent.machineId;
     row.nodeName = m_agent.nodeName;
-    row.secrets = m_inventory.count();
-    row.unreadable = int(m_inventory.errors().size());
+    row.unreadable = int(unreadable().size());
+    row.secrets = countReadable() + row.unreadable;
     const auto record = localRecord();
     const bool hasKey = record && !record->keyId.isEmpty();
-    row.pending = hasKey ? m_inventory.countOutdated(record->keyId) : row.secrets - row.unreadable;
+    row.pending = hasKey ? countReadable(record->keyId) : row.secrets - row.unreadable;
     if (hasKey) {
         row.keyId = QString::fromLatin1(record->keyId.mid(kRootIdBytes).toHex());
         row.keyCreated = QDateTime::fromSecsSinceEpoch(record->createdSeconds, Qt::UTC);
@@ -129,10 +164,10 @@ EncryptionStatus Service::status() const
         row.message = message;
         return row;
     };
-    if (!m_inventory.isReady() || (!record && record.error().code == code::noLeader))
+    if (!m_kubernetes.isReady() || !m_agents.isReady() || (!record && record.error().code == code::noLeader))
         return inState("unknown", "The store is not loaded yet");
     if (row.unreadable > 0)
-        return inState("failed", m_inventory.errors().first());
+        return inState("failed", unreadable().first().text());
     if (isKeyNotFound(record))
         return inState(m_secrets.directory().isNewCluster() ? "on" : "off");
     if (!record)
@@ -141,8 +176,8 @@ EncryptionStatus Service::status() const
         return inState("failed", "The key belongs to a CA that this node does not have");
     if (isSettled(*record))
         return inState("on");
-    if (!m_lastError.isEmpty())
-        return inState("encrypting", m_lastError);
+    if (!lastError().isEmpty())
+        return inState("encrypting", lastError());
     return inState(
         "encrypting",
         needsPurge(*record) ? "Deleting old log entries and snapshots" : "Rewriting the secrets");
@@ -217,58 +252,59 @@ Task<EncryptionStatus> Service::changeKey(Change change)
     co_return status();
 }
 
-/// No timer runs once everything is settled.
-void Service::reconcile()
+/// Reading must not depend on a quorum, so the root keys come from the local record.
+void Service::stepAsVoter(operations::Step &step)
 {
     m_rows.assign({status()});
     const auto record = localRecord();
-    const bool hasWork = m_secrets.directory().isNewCluster() ||
-                         (record && (!isSettled(*record) || record->keyId != m_adoptedKeyId));
-    if (!hasWork)
-        m_lastError.clear();
-    if (!hasWork || m_step.isRunning())
-        return;
-    m_step = runStep().spawn(&m_tasks, [this](const Result<void> &done) {
-        m_lastError = done || isLostRace(done.error()) ? QString() : done.error().text();
-        m_rows.assign({status()});
-        m_retry.start();
-    });
+    if (m_secrets.directory().isNewCluster())
+        step.act("enable", m_secrets.recordNewCluster());
+    else if (record && record->keyId != m_adoptedKeyId)
+        step.act("adopt", adopt(*record));
+    else if (record && needsPurge(*record) && !needsRewrite(*record))
+        step.act("purge", purge(*record), operations::Step::kForever);
 }
 
-Task<> Service::runStep()
+void Service::stepAsLeader(operations::Step &step)
 {
-    QD_CO_TRY(co_await m_secrets.recordNewCluster());
-    // Reading must not depend on a quorum, so the root keys come from the local record.
-    if (const auto local = localRecord(); local && local->keyId != m_adoptedKeyId) {
-        const auto adopted = m_secrets.adoptRoots(*local);
-        m_inventory.retryUnreadable();
-        QD_CO_TRY(adopted);
-        m_adoptedKeyId = local->keyId;
-    }
-    const auto read = co_await store::quorumGet(m_secrets.raw(), kRecordKey);
-    QD_CO_TRY_ASSIGN(record, recordIn(read));
-    if (record->keyId != m_adoptedKeyId || isSettled(*record))
+    m_rows.assign({status()});
+    const auto record = localRecord();
+    if (record && record->keyId == m_adoptedKeyId && !isSettled(*record) &&
+        (needsRewrite(*record) || !m_secrets.isOfCurrentCa(record->keyId)))
+        step.act({}, rewrite(*record), operations::Step::kForever);
+}
+
+Task<> Service::adopt(Record record)
+{
+    QD_CO_TRY(m_secrets.adoptRoots(record));
+    m_adoptedKeyId = record.keyId;
+    retryUnreadable();
+    co_return {};
+}
+
+Task<> Service::purge(Record record)
+{
+    QD_CO_TRY(co_await m_agents.sync());
+    if (localRecord() != record || needsRewrite(record)) // the replica was behind
         co_return {};
-    if (needsPurge(*record) && !needsRewrite(*record)) {
-        QD_CO_TRY(co_await m_secrets.setup().purge());
-        QD_CO_TRY(m_secrets.directory().setLastPurge(purgeName(*record)));
-        m_lastPurge = purgeName(*record);
-    } else if (m_secrets.isLeader() && !m_secrets.isOfCurrentCa(record->keyId)) {
+    QD_CO_TRY(co_await m_secrets.setup().purge());
+    QD_CO_TRY(m_secrets.directory().setLastPurge(purgeName(record)));
+    m_lastPurge = purgeName(record);
+    co_return {};
+}
+
+Task<> Service::rewrite(Record record)
+{
+    if (!m_secrets.isOfCurrentCa(record.keyId))
         QD_CO_TRY(co_await changeKey(Change::Rotate));
-    } else if (m_secrets.isLeader()) {
-        QD_CO_TRY(co_await rewriteSecrets(&m_secrets));
-        report("encryption.rewritten", "The secrets were rewritten with the current key");
-    }
+    QD_CO_TRY(co_await rewriteSecrets(&m_secrets));
+    report("encryption.rewritten", "The secrets were rewritten with the current key");
     co_return {};
 }
 
 void Service::report(const QString &kind, const QString &message)
 {
-    ClusterEvent event;
-    event.kind = kind;
-    event.subject = QStringLiteral("encryption");
-    event.message = message;
-    m_agent.events.record(event);
+    m_agent.events.record({.kind = kind, .subject = "encryption", .message = message});
 }
 
 QList<HealthProblem> Service::problems() const
@@ -276,11 +312,11 @@ QList<HealthProblem> Service::problems() const
     using health::Severity;
     const EncryptionStatus row = status();
     const auto self = health::Subject::ofNode(row.nodeId, row.nodeName);
-    const bool isLeader = m_secrets.isLeader();
+    const bool isLeader = m_leader.isActive();
     QList<HealthProblem> found;
     if (row.state == u"failed")
         found << health::problemOf("encryption.key", Severity::Error, self, row.message);
-    if (row.state == u"encrypting" && (!m_lastError.isEmpty() || (isLeader && row.pending > 0)))
+    if (row.state == u"encrypting" && (!lastError().isEmpty() || (isLeader && row.pending > 0)))
         found << health::problemOf("encryption.pending", Severity::Warning, self, row.message);
     if (!isLeader || row.keyId.isEmpty())
         return found;

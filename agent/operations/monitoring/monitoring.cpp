@@ -8,8 +8,6 @@
 #include "agent/operations/monitoring/exporter.h"
 #include "agent/operations/monitoring/forwarder.h"
 #include "agent/operations/monitoring/scrape_setup.h"
-#include "agent/store/client/key_mirror.h"
-#include "agent/store/client/operations.h"
 #include "shared/base/invalid.h"
 #include "shared/protocol/api/methods/monitoring.h"
 #include "shared/protocol/health/problems.h"
@@ -63,7 +61,6 @@ private:
     Task<> enableLogs(api::EnableLogs request);
 
     operations::Context m_context;
-    QByteArray m_stored;
     Settings m_settings; ///< the last that could be read
     QString m_settingsError = QStringLiteral("The settings have not been read yet");
     rpc::Collection<MonitoringSettings> m_settingsRows{&MonitoringSettings::id};
@@ -71,7 +68,7 @@ private:
     SingleShotTimer m_publishTimer{[this] { publish(); }, 500};
     std::optional<Exporter> m_exporter;
     std::optional<Forwarder> m_forwarder;
-    store::KeyMirror m_mirror;
+    operations::Records<QByteArray> m_stored{m_context.agent.store, kMonitoringKey};
     QObject m_tasks; ///< last, so that the tasks are cancelled first
 };
 
@@ -80,10 +77,6 @@ Monitoring::Monitoring(const operations::Context &context)
     , m_nodes(
           context.agent.methods, control::NodeLookup(context.agent), api::kMonitoringNodes,
           api::kNodeMonitoring, &MonitoringNode::node)
-    , m_mirror(
-          context.agent.store, kMonitoringKey,
-          {[this](const store::Node &node) { m_stored = node.value; },
-           [this](const QString &) { m_stored.clear(); }, [this] { apply(); }})
 {
     rpc::Methods &methods = context.agent.methods;
     rpc::serve(methods, api::kMonitoringSettings, m_settingsRows);
@@ -103,12 +96,12 @@ Monitoring::Monitoring(const operations::Context &context)
         change("Log forwarding is off", [](Settings &all) { all.logs = {}; }).spawn(&m_tasks, call);
     });
     publish();
-    m_mirror.start();
+    connect(&m_stored, &operations::RecordMirror::changed, this, &Monitoring::apply);
 }
 
 void Monitoring::apply()
 {
-    const auto next = readSettings(m_stored);
+    const auto next = m_stored.get().and_then(readSettings);
     m_settingsError = next ? QString() : next.error().text();
     const Settings before = std::exchange(m_settings, next.value_or(m_settings));
     const auto onChange = [this] { m_publishTimer.schedule(); };
@@ -160,7 +153,7 @@ QList<HealthProblem> Monitoring::problems() const
     const auto node = health::Subject::ofNode(m_context.agent.machineId, m_context.agent.nodeName);
     // Other rules report a store that cannot be read.
     const QString metrics = health::joinFacts(
-        {m_mirror.isReady() ? metricsError() : QString(), m_context.figures.historyError()});
+        {m_stored.isReady() ? metricsError() : QString(), m_context.figures.historyError()});
     QList<HealthProblem> all;
     if (!metrics.isEmpty())
         all += health::problemOf("metrics.failed", health::Severity::Warning, node, metrics);

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/operations/alerts/engine/grouping.h"
 
+#include "agent/store/raft/check.h"
+
 namespace qd::alerts {
 namespace {
 
@@ -66,6 +68,8 @@ Plan planDelivery(
     Alerts &unconfirmed = plan.before.unconfirmed;
     unconfirmed.remove(0, std::max<qsizetype>(0, unconfirmed.size() - kMaxUnconfirmed));
     plan.after.notified = message.fresh + message.ongoing + message.muted;
+    for (const Alert &alert : known.notified)
+        QD_INVARIANT(!settings.sendResolved || !findAlert(plan.after.notified, alert.id) != !findAlert(message.resolved, alert.id), "an announced alert is either remembered or resolved");
     return plan;
 }
 

@@ -42,21 +42,6 @@ struct Delivery {
     QD_FIELDS(receiverId, notified, unconfirmed, lastSent, error)
 };
 
-/// The decoded keys below kReceiversKey and kStateKey. The maps are by the key's last segment.
-struct Records {
-    void put(const QString &key, const QByteArray &value);
-    /// Also removes everything below the key.
-    void remove(const QString &key);
-
-    QMap<QString, Receiver> receivers;
-    QMap<QString, Report> reports;
-    QMap<QString, AlertSilence> silences;
-    QMap<QString, Delivery> deliveries;
-    Alerts health;
-    /// Why a key cannot be decoded. Its last readable value stays in effect.
-    QMap<QString, QString> errors;
-};
-
 /// 0 for "info" up to 2 for "error"; -1 for any other text.
 int rankOf(const QString &severity);
 /// Null if there is no such alert. Points into `alerts`.

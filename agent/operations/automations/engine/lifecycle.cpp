@@ -3,6 +3,7 @@
 
 #include "shared/base/json_text.h"
 #include "shared/formats/codec/codec.h"
+#include "agent/store/raft/check.h"
 
 namespace qd::automations {
 namespace {
@@ -192,6 +193,7 @@ advance(Record &record, const QString &lease, const QList<ClusterEvent> &events,
             "Its process on " + record.current->nodeName + " was lost, or could not reach a quorum";
         notices = finishRun(record, {.state = kInterrupted, .message = cause}, nowMs);
     }
+    QD_INVARIANT(!record.current || record.token == lease, "the current run holds the lease");
     if (record.paused)
         return notices;
     followSchedule(record, nowMs, notices);
@@ -219,6 +221,7 @@ bool canStart(const Record &record, qint64 nowMs)
 
 void startRun(Record &record, const QString &token, const QString &nodeName, qint64 nowMs)
 {
+    QD_INVARIANT(!record.current && !record.queue.isEmpty(), "runs start one at a time");
     AutomationRun run = record.queue.takeFirst();
     run.state = kRunning;
     run.nodeName = nodeName;

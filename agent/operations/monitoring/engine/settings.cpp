@@ -2,30 +2,24 @@
 #include "agent/operations/monitoring/engine/settings.h"
 
 #include "shared/base/invalid.h"
-#include "shared/base/json_text.h"
 #include "shared/base/string_utils.h"
 #include "shared/base/visible.h"
+#include "shared/protocol/api/stored_record.h"
 
 namespace qd::monitoring {
+
+constexpr api::RecordFormat kSettingsFormat{"monitoring", 1, 4 * kMaxCaBytes};
 
 QByteArray encodeSettings(const Settings &settings)
 {
     if (settings.metrics.port == 0 && settings.logs.target.isEmpty())
         return {};
-    return compactJson(api::toMap(settings).toJsonObject());
+    return kSettingsFormat.encode(settings);
 }
 
 Result<Settings> decodeSettings(const QByteArray &stored)
 {
-    if (stored.isEmpty())
-        return {};
-    QD_TRY(require(stored.size() <= 4 * kMaxCaBytes, "The record is too large"));
-    QD_TRY_ASSIGN(document, parseJsonDocument(stored));
-    const QJsonObject record = document->object();
-    QD_TRY(require(
-        record.value(u"version").toInt() == Settings().version,
-        "Unknown format version; upgrade this agent"));
-    return api::fromCbor<Settings>(QCborMap::fromJsonObject(record));
+    return stored.isEmpty() ? Settings() : kSettingsFormat.decode<Settings>(stored);
 }
 
 Result<LogTarget> parseLogTarget(const QString &text)

@@ -153,6 +153,13 @@ private Q_SLOTS:
         const auto backup = health::problemOf("backup.failed", Severity::Error, {"b", "b"}, {});
         const Alert first = alertOf(health::reportedBy(backup, "n1", "n1"));
         QCOMPARE(alertOf(health::reportedBy(backup, "n2", "n2")), first);
+        for (const auto rule :
+             std::array<health::RuleId, 2>{"trash.restore", "controller.failing"}) {
+            const auto problem = health::problemOf(rule, Severity::Warning, {"b", "b"}, {});
+            QCOMPARE(
+                alertOf(health::reportedBy(problem, "n1", "n1")).id,
+                alertOf(health::reportedBy(problem, "n2", "n2")).id);
+        }
         HealthTracker tracker({first});
         tracker.update({}, 0);
         QCOMPARE(keys(tracker.update({}, HealthTracker::kHandoverClearMs - 1)), "b");
@@ -264,28 +271,35 @@ private Q_SLOTS:
 
     void version1IsReadAndANewerOneKeepsTheLastValue()
     {
-        Records records;
-        records.put(
-            kReceiversKey + "/team", R"({"version":1,"id":"1","settings":{"kind":"ntfy"}})");
-        records.put(
-            kReportsKey + "/s", R"({"version":1,"alerts":[{"key":"a","since":1800000000000}]})");
-        records.put(kDeliveriesKey + "/team", R"({"version":1,"notified":[{"key":"a"}]})");
-        records.put(kSilencesKey + "/1", R"({"version":1,"rule":"r","until":1800000000000})");
-        QCOMPARE(records.errors.values(), QStringList());
-        QCOMPARE(records.receivers.value("team").settings.kind, "ntfy");
-        QCOMPARE(keys(records.deliveries.value("team").notified), "a");
-        QCOMPARE(records.silences.value("1").until, kNow);
-        Records copy;
-        copy.put(kReportsKey + "/s", kFormat.encode(records.reports.value("s")));
-        QCOMPARE(copy.reports.value("s").alerts.value(0).since, kNow);
-        records.put(kReportsKey + "/s", R"({"version":2})");
-        QCOMPARE(records.errors.size(), 1);
-        QCOMPARE(keys(records.reports.value("s").alerts), "a");
-        records.remove(kStateKey);
-        QVERIFY(
-            records.errors.isEmpty() && records.reports.isEmpty() && records.receivers.size() == 1);
+        const auto team =
+            kFormat.decode<Receiver>(R"({"version":1,"id":"1","settings":{"kind":"ntfy"}})");
+        const auto known = kFormat.decode<Delivery>(R"({"version":1,"notified":[{"key":"a"}]})");
+        const auto silence =
+            kFormat.decode<AlertSilence>(R"({"version":1,"rule":"r","until":1800000000000})");
+        QCOMPARE(team.value().settings.kind, "ntfy");
+        QCOMPARE(keys(known.value().notified), "a");
+        QCOMPARE(silence.value().until, kNow);
+
+        const QTemporaryDir directory;
+        test::SingleStore node(directory.path());
+        QMap<QString, Report> reports;
+        const auto mirror = mirrorInto(reports, node.store(), kReportsKey);
+        const auto put = [&](const QByteArray &value) {
+            node.store().write(store::putRequest(kReportsKey + "/s", value), ignore);
+        };
+        put(R"({"version":1,"alerts":[{"key":"a","since":1800000000000}]})");
+        QTRY_COMPARE_WITH_TIMEOUT(reports.size(), 1, 60'000);
+        const auto copy = kFormat.decode<Report>(kFormat.encode(reports.value("s")));
+        QCOMPARE(copy.value().alerts.value(0).since, kNow);
+        put(R"({"version":2})");
+        QTRY_COMPARE_WITH_TIMEOUT(mirror->errors().size(), 1, 60'000);
+        QCOMPARE(keys(reports.value("s").alerts), "a");
+        mirror->remove("s").spawn(this, ignore);
+        QTRY_VERIFY_WITH_TIMEOUT(mirror->errors().isEmpty() && reports.isEmpty(), 60'000);
     }
 };
 
 QD_TEST_MAIN(AlertEngineTest)
+#include "agent/operations/alerts/catalog.h"
+#include "tests/support/single_store.h"
 #include "tst_alert_engine.moc"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/operations/automations/catalog.h"
 #include "agent/operations/automations/engine/keys.h"
 #include "agent/operations/automations/engine/lifecycle.h"
-#include "agent/operations/automations/ledger.h"
 #include "tests/support/proof.h"
 #include "tests/support/single_store.h"
 
@@ -237,14 +237,17 @@ private Q_SLOTS:
         }
     }
 
-    void theLedgerReportsWhatChangedButNoRenewal()
+    void theCatalogReportsWhatChangedButNoRenewal()
     {
         const QTemporaryDir directory;
         test::SingleStore node(directory.path());
         QStringList reported;
-        Ledger ledger(
-            node.store(), [&](const QSet<QString> &names) { reported += names.values(); });
-        ledger.start();
+        const Catalog catalog{node.store()};
+        for (const auto *mirror : QList<const operations::RecordMirror *>{
+                 &catalog.records, &catalog.leases, &catalog.history})
+            connect(
+                mirror, &operations::RecordMirror::namesChanged, this,
+                [&](const QSet<QString> &names) { reported += names.values(); });
         const auto await = [&](Task<> write) {
             std::optional<bool> succeeded;
             std::move(write).spawn(this, [&](const Result<void> &done) { succeeded = bool(done); });
@@ -255,17 +258,17 @@ private Q_SLOTS:
             QTRY_COMPARE(reported, names);
             reported.clear();
         };
-        await(ledger.save(defined({}), 0));
+        await(catalog.records.put("job", defined({}), 0));
         expect({"job"});
-        await(ledger.acquire("job", "token"));
+        await(catalog.acquire("job", "token"));
         expect({"job"});
-        await(ledger.renew("job", "token"));
-        await(ledger.archive({.name = "other", .number = 1}));
-        expect({"other"});
-        await(ledger.release("job", "token"));
+        await(catalog.renew("job", "token"));
+        await(catalog.archive({.name = "other", .number = 1}));
+        expect({"other/1"});
+        await(catalog.release("job", "token"));
         expect({"job"});
-        await(ledger.clearHistory("other"));
-        expect({"other"});
+        await(catalog.history.remove("other"));
+        expect({"other/1"});
     }
 
     void aRecordOfVersionOneOpens()

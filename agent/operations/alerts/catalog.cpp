@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "agent/operations/alerts/changes.h"
+#include "agent/operations/alerts/catalog.h"
 
 #include "agent/cluster/control/event_sink.h"
 #include "agent/operations/alerts/engine/requests.h"
 #include "agent/operations/alerts/transport.h"
-#include "agent/store/client/operations.h"
 #include "shared/base/string_utils.h"
 
 namespace qd::alerts {
@@ -25,12 +24,29 @@ tl::unexpected<Error> unknownReceiver(const QString &name)
     return fail(code::notFound, "Unknown receiver \"" + name + "\"; see qdctl alert receiver list");
 }
 
+QString describeUnreadable(const QString &key, const Error &error)
+{
+    if (store::isAtOrBelow(key, kReceiversKey)) // the cause could quote a secret
+        return "Cannot read " + key + "; upgrade this node, or set the receiver again";
+    return error.during("Cannot read " + key).text();
+}
+
 } // namespace
 
-Task<> Changes::setReceiver(api::SetAlertReceiver settings) const
+QMap<QString, QString> Catalog::errors() const
+{
+    QMap<QString, QString> all;
+    for (const auto &mirror : mirrors) {
+        for (const auto &[name, error] : mirror->errors().asKeyValueRange())
+            all.insert(mirror->keyOf(name), describeUnreadable(mirror->keyOf(name), error));
+    }
+    return all;
+}
+
+Task<> Catalog::setReceiver(api::SetAlertReceiver settings) const
 {
     QD_CO_TRY(checkReceiver(settings));
-    if (!records.receivers.contains(settings.name) && records.receivers.size() >= kMaxReceivers)
+    if (!receivers.contains(settings.name) && receivers.size() >= kMaxReceivers)
         co_return fail(code::limit, QStringLiteral("A cluster can have at most 20 receivers"));
     const QString key = kReceiversKey + u'/' + settings.name;
     auto editing = store::editKey(agent.store, key, [&](const Result<QByteArray> &stored) {
@@ -43,7 +59,7 @@ Task<> Changes::setReceiver(api::SetAlertReceiver settings) const
     co_return co_await editing;
 }
 
-Task<Receiver> Changes::readReceiver(QString name) const
+Task<Receiver> Catalog::readReceiver(QString name) const
 {
     QD_CO_TRY(checkName(name));
     const QString key = kReceiversKey + u'/' + name;
@@ -51,14 +67,11 @@ Task<Receiver> Changes::readReceiver(QString name) const
     if (!stored && stored.error().code == code::keyNotFound)
         co_return unknownReceiver(name);
     QD_CO_TRY(stored);
-    Records one;
-    one.put(key, stored->node.value);
-    if (!one.errors.isEmpty())
-        co_return fail(code::corrupt, one.errors.first());
-    co_return one.receivers.first();
+    const auto receiver = kFormat.decode<Receiver>(stored->node.value);
+    co_return receiver ? receiver : fail(code::corrupt, describeUnreadable(key, receiver.error()));
 }
 
-Task<> Changes::removeReceiver(QString name) const
+Task<> Catalog::removeReceiver(QString name) const
 {
     QD_CO_TRY(checkName(name));
     const QString receiverKey = kReceiversKey + u'/' + name;
@@ -73,10 +86,10 @@ Task<> Changes::removeReceiver(QString name) const
     co_return {};
 }
 
-Task<AlertSilence> Changes::addSilence(api::AddAlertSilence request, QString creator) const
+Task<AlertSilence> Catalog::addSilence(api::AddAlertSilence request, QString creator) const
 {
     QD_CO_TRY_ASSIGN(checked, silenceFrom(request, currentTime(agent)));
-    if (records.silences.size() >= kMaxSilences)
+    if (silences.size() >= kMaxSilences)
         co_return fail(code::limit, QStringLiteral("A cluster can have at most 100 silences"));
     AlertSilence silence = *checked;
     silence.id = randomHex(4);
@@ -87,7 +100,7 @@ Task<AlertSilence> Changes::addSilence(api::AddAlertSilence request, QString cre
     co_return silence;
 }
 
-Task<> Changes::removeSilence(QString id) const
+Task<> Catalog::removeSilence(QString id) const
 {
     QD_CO_TRY(checkName(id));
     const QString key = kSilencesKey + u'/' + id;
@@ -97,7 +110,7 @@ Task<> Changes::removeSilence(QString id) const
     co_return {};
 }
 
-Task<> Changes::report(api::AlertReport request, rpc::Caller caller) const
+Task<> Catalog::report(api::AlertReport request, rpc::Caller caller) const
 {
     QD_CO_TRY(checkReporter(caller, request.source));
     const QDateTime now = currentTime(agent);
@@ -112,7 +125,7 @@ Task<> Changes::report(api::AlertReport request, rpc::Caller caller) const
         isChanged = *existed;
     } else {
         qsizetype otherBytes = 0;
-        for (auto each = records.reports.begin(); each != records.reports.end(); ++each)
+        for (auto each = reports.begin(); each != reports.end(); ++each)
             otherBytes += each.key() == request.source ? 0 : kFormat.encode(*each).size();
         const auto edit = [&](const Result<QByteArray> &stored) -> Result<QByteArray> {
             QD_TRY_ASSIGN(old, stored ? kFormat.decode<Report>(*stored) : Report());
