@@ -224,6 +224,8 @@ def run_phases(options: Options, tests: Sequence[Test]) -> dict[str, str]:
     missed_file = options.build_dir / "missed-time-bounds.txt"
     missed_file.write_text("")
     environment = {"QD_TEST_TIER": "full" if options.full else "default", "QD_MISSED_BOUNDS": str(missed_file)}
+    # Prefer the distribution's Python: a version manager's launcher takes longer to start than many tests run.
+    environment["PATH"] = os.pathsep.join(["/usr/bin", *os.get_exec_path()])
     if any(FULL_LABEL in test.labels and HOSTS_LABEL not in test.labels for test in tests):
         seed = environment["QD_TEST_SEED"] = os.environ.get("QD_TEST_SEED") or str(secrets.randbelow(10**9) + 1)
         report(f"Random seed: QD_TEST_SEED={seed}")

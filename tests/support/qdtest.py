@@ -22,6 +22,9 @@ FULL = os.environ.get("QD_TEST_TIER") == "full"
 TIME_BOUNDS = os.environ.get("QD_TIME_BOUNDS") == "1"
 # How much longer than its deadline a wait may take while time bounds are not enforced.
 DEADLINE_FACTOR = 1 if TIME_BOUNDS else 4
+# Many conditions start a program, so a long wait polls less often, unless its duration may be measured.
+MIN_POLL_SECONDS = 0.02
+MAX_POLL_SECONDS = 0.25 if "QD_TEST_TIER" in os.environ and not TIME_BOUNDS else MIN_POLL_SECONDS
 _proved = []
 # Keeps a suite that is started by hand out of the developer's keychain.
 os.environ["QD_KEYCHAIN"] = "off"
@@ -80,8 +83,9 @@ def wait_for(condition, seconds, what):
         late = now - began > seconds
         if now - began > seconds * DEADLINE_FACTOR:
             raise AssertionError(f"not within {seconds * DEADLINE_FACTOR} s: {what}")
-        time.sleep(0.02)
-        began += time.monotonic() - now - 0.02
+        pause = min(max((now - began) / 10, MIN_POLL_SECONDS), MAX_POLL_SECONDS)
+        time.sleep(pause)
+        began += time.monotonic() - now - pause
 
 
 class Case(unittest.TestCase):
