@@ -48,7 +48,10 @@ private:
     }
     /// Counts the readable secrets, except those with this key.
     int countReadable(const std::optional<QByteArray> &exceptKeyId = {}) const;
-    QList<Error> unreadable() const { return m_agents.errors().values() + m_kubernetes.errors().values(); }
+    QList<Error> unreadable() const
+    {
+        return m_agents.errors().values() + m_kubernetes.errors().values();
+    }
     void retryUnreadable();
     QString lastError() const { return health::joinFacts({m_voter.error(), m_leader.error()}); }
     QByteArray purgeName(const Record &record) const;
@@ -73,7 +76,8 @@ private:
     QByteArray m_adoptedKeyId;
     rpc::Collection<EncryptionStatus> m_rows{&EncryptionStatus::nodeId};
     KeyIds m_kubernetes = keyIdsBelow(m_secrets, kKubernetesSecrets);
-    KeyIds m_agents = keyIdsBelow(m_secrets, kAgentSecrets); ///< it also reports the record's changes
+    KeyIds m_agents =
+        keyIdsBelow(m_secrets, kAgentSecrets); ///< it also reports the record's changes
     operations::Controller m_leader;
     operations::Controller m_voter;
     QObject m_tasks; ///< declared last, so that the tasks are cancelled first
@@ -84,8 +88,20 @@ Service::Service(const operations::Context &context, EncryptedStore &secrets)
     , m_access(*context.access)
     , m_secrets(secrets)
     , m_lastPurge(secrets.directory().lastPurge())
-    , m_leader(context.runtime, {.name = "encryption", .records = {&m_kubernetes, &m_agents}, .delayMs = kCoalesceMs, .reportsFailures = false, .step = std::bind_front(&Service::stepAsLeader, this)})
-    , m_voter(context.runtime, {.name = "encryption keys", .scope = operations::Scope::EveryNode, .records = {&m_kubernetes, &m_agents}, .delayMs = kCoalesceMs, .needsQuorum = false, .reportsFailures = false, .step = std::bind_front(&Service::stepAsVoter, this)})
+    , m_leader(
+          context.runtime, {.name = "encryption",
+                            .records = {&m_kubernetes, &m_agents},
+                            .delayMs = kCoalesceMs,
+                            .reportsFailures = false,
+                            .step = std::bind_front(&Service::stepAsLeader, this)})
+    , m_voter(
+          context.runtime, {.name = "encryption keys",
+                            .scope = operations::Scope::EveryNode,
+                            .records = {&m_kubernetes, &m_agents},
+                            .delayMs = kCoalesceMs,
+                            .needsQuorum = false,
+                            .reportsFailures = false,
+                            .step = std::bind_front(&Service::stepAsVoter, this)})
 {
     rpc::Methods &methods = m_agent.methods;
     rpc::serve(methods, api::kEncryption, m_rows);
@@ -107,7 +123,9 @@ Service::Service(const operations::Context &context, EncryptedStore &secrets)
 int Service::countReadable(const std::optional<QByteArray> &exceptKeyId) const
 {
     const auto counts = [&](const auto &keyId) { return keyId && keyId != exceptKeyId; };
-    return int(std::ranges::count_if(m_kubernetes.all(), counts) + std::ranges::count_if(m_agents.all(), counts));
+    return int(
+        std::ranges::count_if(m_kubernetes.all(), counts) +
+        std::ranges::count_if(m_agents.all(), counts));
 }
 
 /// Call it when the keyring has grown.
@@ -164,7 +182,8 @@ EncryptionStatus Service::status() const
         row.message = message;
         return row;
     };
-    if (!m_kubernetes.isReady() || !m_agents.isReady() || (!record && record.error().code == code::noLeader))
+    if (!m_kubernetes.isReady() || !m_agents.isReady() ||
+        (!record && record.error().code == code::noLeader))
         return inState("unknown", "The store is not loaded yet");
     if (row.unreadable > 0)
         return inState("failed", unreadable().first().text());
@@ -276,10 +295,12 @@ void Service::stepAsLeader(operations::Step &step)
 
 Task<> Service::adopt(Record record)
 {
-    QD_CO_TRY(m_secrets.adoptRoots(record));
-    m_adoptedKeyId = record.keyId;
-    retryUnreadable();
-    co_return {};
+    const auto adopted = m_secrets.adoptRoots(record);
+    if (adopted)
+        m_adoptedKeyId = record.keyId;
+    if (adopted || m_secrets.keys().has(record.keyId)) // also if the roots could not be saved
+        retryUnreadable();
+    co_return adopted;
 }
 
 Task<> Service::purge(Record record)
