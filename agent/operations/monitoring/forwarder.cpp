@@ -101,6 +101,7 @@ Task<> Forwarder::forwardBatches(LogTarget target)
     }
 }
 
+// NOLINTNEXTLINE(*-reference-coroutine-parameters): a local of the awaiting task
 Task<> Forwarder::flush(LogSink &sink)
 {
     const qsizetype before = m_unsent.size();

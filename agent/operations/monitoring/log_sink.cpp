@@ -55,6 +55,7 @@ public:
     {
     }
 
+    // NOLINTNEXTLINE(*-reference-coroutine-parameters): the forwarder owns them and the task
     Task<> send(QByteArrayList &messages) override
     {
         FileDescriptor socket;
@@ -78,6 +79,7 @@ public:
     {
     }
 
+    // NOLINTNEXTLINE(*-reference-coroutine-parameters): the forwarder owns them and the task
     Task<> send(QByteArrayList &messages) override
     {
         if (m_addressExpiry.hasExpired()) {
@@ -153,6 +155,7 @@ public:
         m_socket.setSslConfiguration(tls);
     }
 
+    // NOLINTNEXTLINE(*-reference-coroutine-parameters): the forwarder owns them and the task
     Task<> send(QByteArrayList &messages) override
     {
         if (!isReady())
