@@ -3,8 +3,8 @@
 
 #include "agent/cluster/access/gatekeeper.h"
 #include "agent/cluster/control/node_links.h"
-#include "shared/base/log.h"
 #include "shared/base/effect.h"
+#include "shared/base/log.h"
 
 namespace qd::access {
 namespace {

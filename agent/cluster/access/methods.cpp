@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // The handlers of the access.* methods.
 #include "agent/cluster/access/service.h"
+#include "shared/base/effect.h"
 #include "shared/base/log.h"
 #include "shared/net/rpc/serve.h"
 #include "shared/net/security/verify.h"
-#include "shared/base/effect.h"
 
 #include <algorithm>
 

@@ -12,8 +12,7 @@ constexpr std::chrono::seconds kSaveTimeout(5);
 
 } // namespace
 
-Dispatcher::Dispatcher(
-    const Catalog &records, Deliveries known, Save save)
+Dispatcher::Dispatcher(const Catalog &records, Deliveries known, Save save)
     : m_agent(records.agent)
     , m_records(records)
     , m_deliveries(std::move(known))
@@ -30,7 +29,22 @@ void Dispatcher::dispatch(operations::Step &step, const Alerts &firing, const De
         }
     }
     for (const auto &[name, receiver] : m_records.receivers.asKeyValueRange())
-        step.sustain(name + u'/' + receiver.id, dispatchTo(receiver, firing, keptAlive.value(name).notified));
+        step.sustain(
+            name + u'/' + receiver.id,
+            dispatchTo(receiver, firing, keptAlive.value(name).notified));
+}
+
+bool Dispatcher::flush(operations::Step &step)
+{
+    for (const auto &[name, known] : m_deliveries.asKeyValueRange()) {
+        if (!m_channels[name].saveError.isEmpty() &&
+            known.receiverId == m_records.receivers.value(name).id) {
+            step.sustain(name, remember(name, known));
+            step.repeatIn(1'000);
+            return true;
+        }
+    }
+    return false;
 }
 
 Task<> Dispatcher::dispatchTo(Receiver receiver, Alerts firing, Alerts keptAlive)
@@ -42,6 +56,9 @@ Task<> Dispatcher::dispatchTo(Receiver receiver, Alerts firing, Alerts keptAlive
         channel.schedule.skipRetryDelay();
     Delivery &known = m_deliveries[settings.name];
     known.receiverId = receiver.id;
+    known = merged(known, std::exchange(channel.foreign, {}));
+    channel.isUnsaved |=
+        !m_save && merged(known, m_records.deliveries.value(settings.name)) != known;
     Plan plan = planDelivery(settings, known, firing);
     plan.notification.muted += keptAlive;
 
@@ -76,21 +93,38 @@ Task<> Dispatcher::attempt(api::SetAlertReceiver settings, Plan plan)
         next.lastSent = currentTime(m_agent);
     if (next.error.isEmpty() != known.error.isEmpty())
         recordOutcome(name, next.error);
-    if (kFormat.encode(next) == kFormat.encode(known))
+    if (next == known)
         co_return {};
     co_return co_await remember(name, next);
 }
 
 Task<> Dispatcher::remember(QString name, Delivery delivery)
 {
-    m_deliveries.insert(name, delivery);
     Channel &channel = m_channels[name];
+    channel.own = merged(std::exchange(m_deliveries[name], delivery), channel.own);
     channel.isUnsaved = false;
-    auto saving = withTimeout(m_save(name, delivery), kSaveTimeout);
+    auto saving = withTimeout(m_save ? m_save() : saveInStore(name), kSaveTimeout);
     const auto saved = co_await saving;
     channel.isUnsaved |= !saved;
     channel.saveError =
         saved ? QString() : saved.error().during("Cannot record what was sent").text();
+    co_return {};
+}
+
+/// A former leader may record its messages late. Their alerts are kept, and get their resolutions.
+Task<> Dispatcher::saveInStore(QString name)
+{
+    Channel &channel = m_channels[name];
+    const Delivery known = m_deliveries.value(name);
+    const store::KeyEdit edit = [&](const Result<QByteArray> &stored) {
+        const auto old = kFormat.decode<Delivery>(stored.value_or(QByteArray()));
+        channel.foreign =
+            merged({known.receiverId}, old.value_or(Delivery()), merged(known, channel.own));
+        return kFormat.encode(merged(known, channel.foreign));
+    };
+    auto editing = store::editKey(m_agent.store, kDeliveriesKey + u'/' + name, edit);
+    QD_CO_TRY(co_await editing);
+    channel.own = {};
     co_return {};
 }
 
@@ -122,9 +156,7 @@ bool Dispatcher::isIdle() const
         return each.notified.isEmpty() && each.unconfirmed.isEmpty();
     };
     return std::ranges::all_of(m_deliveries, isSettled) &&
-           std::ranges::none_of(m_channels, [](const auto &each) {
-               return each.second.isUnsaved;
-           });
+           std::ranges::none_of(m_channels, [](const auto &each) { return each.second.isUnsaved; });
 }
 
 QList<HealthProblem> Dispatcher::problems() const

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/operations/alerts/evaluator.h"
 
+#include "agent/cluster/control/local_rows.h"
 #include "agent/operations/alerts/engine/health_tracker.h"
 #include "shared/protocol/api/methods/health.h"
-#include "agent/cluster/control/local_rows.h"
 
 #include <span>
 
@@ -13,7 +13,6 @@ namespace {
 constexpr std::chrono::seconds kEvaluationPause(1);
 /// Texts such as a count of restarts change often, and are stored only this often.
 constexpr qint64 kTextRefreshMs = 300'000;
-
 
 bool hasSameState(const Alert &a, const Alert &b)
 {
@@ -26,7 +25,18 @@ Evaluator::Evaluator(operations::Runtime &runtime, const Catalog &records, Compl
     : m_agent(records.agent)
     , m_records(records)
     , m_complete(std::move(complete))
-    , m_controller(runtime, {.name = "alerts", .backoff = {kEvaluationPause, kEvaluationPause}, .needsQuorum = false, .reportsFailures = false, .termEnded = [this] { m_dispatcher.reset(); }, .step = std::bind_front(&Evaluator::step, this)})
+    , m_flusher(
+          runtime, {.name = "sent alerts",
+                    .scope = operations::Scope::EveryNode,
+                    .needsQuorum = false,
+                    .step = std::bind_front(&Evaluator::flush, this)})
+    , m_controller(
+          runtime, {.name = "alerts",
+                    .backoff = {kEvaluationPause, kEvaluationPause},
+                    .needsQuorum = false,
+                    .reportsFailures = false,
+                    .termEnded = [this] { endTerm(); },
+                    .step = std::bind_front(&Evaluator::step, this)})
 {
 }
 
@@ -51,6 +61,22 @@ void Evaluator::step(operations::Step &step)
     m_dispatcher->dispatch(step, firing);
 }
 
+/// When a full store accepts writes again, another node may get the leader's lease.
+void Evaluator::endTerm()
+{
+    if (m_dispatcher)
+        m_former.push_back(std::exchange(m_dispatcher, nullptr));
+    m_flusher.wake();
+}
+
+void Evaluator::flush(operations::Step &step)
+{
+    if (!m_former.empty() && !m_former.front()->flush(step)) {
+        m_former.erase(m_former.begin());
+        m_flusher.wake();
+    }
+}
+
 Task<> Evaluator::load()
 {
     // A receiver that cannot be decrypted stops the first mirror, and must not stop the others.
@@ -59,10 +85,7 @@ Task<> Evaluator::load()
     m_health.reset();
     m_saved = m_records.health.value({}).alerts;
     m_savedMs = m_agent.clock.monotonicMs();
-    const auto save = [this](const QString &name, const Delivery &known) {
-        return operations::commit(m_agent.store, store::putRequest(kDeliveriesKey + u'/' + name, kFormat.encode(known)));
-    };
-    m_dispatcher = std::make_unique<Dispatcher>(m_records, m_records.deliveries, save);
+    m_dispatcher = std::make_unique<Dispatcher>(m_records, m_records.deliveries);
     co_return {};
 }
 

@@ -21,6 +21,8 @@ public:
 
 private:
     void step(operations::Step &step);
+    void endTerm();
+    void flush(operations::Step &step);
     Task<> load();
     Task<> followHealth();
     Task<> saveHealth(Alerts alerts);
@@ -30,8 +32,11 @@ private:
     Complete m_complete;
     std::unique_ptr<Dispatcher> m_dispatcher;
     std::optional<Alerts> m_health; ///< none before a term's first evaluation
-    std::optional<Alerts> m_saved; ///< none while the outcome of a write is unknown
+    std::optional<Alerts> m_saved;  ///< none while the outcome of a write is unknown
     qint64 m_savedMs = 0;
+    std::vector<std::unique_ptr<Dispatcher>>
+        m_former; ///< of earlier terms, with unsaved deliveries
+    operations::Controller m_flusher;
     operations::Controller m_controller;
 };
 

@@ -70,8 +70,8 @@ void QuorumReporter::update(operations::Step &step, const QuorumStatus &status)
         }
     }
     if (m_dispatcher) {
-        m_dispatcher->dispatch(step,
-            withSilences(m_alerts, m_records.silences.values(), now),
+        m_dispatcher->dispatch(
+            step, withSilences(m_alerts, m_records.silences.values(), now),
             status.quorum ? Dispatcher::Deliveries() : m_records.deliveries);
     } else if (!m_alerts.isEmpty()) {
         step.sustain("election", elect());
@@ -92,20 +92,19 @@ Task<> QuorumReporter::elect()
         const auto peer = reply ? api::fromCbor<api::AlertProbe>(*reply) : fail(reply.error());
         if (peer && peer->hasReceivers &&
             (peer->hasQuorum || peer->isReporting || member.nodeId < m_agent.machineId)) {
- m_takeoverMs = m_agent.clock.monotonicMs() + kGraceMs;
- co_return {};
-}
+            m_takeoverMs = m_agent.clock.monotonicMs() + kGraceMs;
+            co_return {};
+        }
     }
     if (m_agent.clock.monotonicMs() >= m_takeoverMs)
- startReporting({});
- co_return {};
+        startReporting({});
+    co_return {};
 }
 
 void QuorumReporter::startReporting(const Dispatcher::Deliveries &known)
 {
-    m_dispatcher = std::make_unique<Dispatcher>(
-        m_records, known,
-        [this](const QString &, const Delivery &) { return saveDeliveries(); });
+    m_dispatcher =
+        std::make_unique<Dispatcher>(m_records, known, [this] { return saveDeliveries(); });
 }
 
 Task<> QuorumReporter::saveDeliveries()

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/operations/alerts/service.h"
 
+#include "agent/cluster/control/local_rows.h"
 #include "agent/cluster/control/node_links.h"
 #include "agent/operations/alerts/evaluator.h"
 #include "agent/operations/alerts/quorum_reporter.h"
 #include "shared/net/rpc/serve.h"
 #include "shared/protocol/api/methods/quorum.h"
 #include "shared/protocol/health/problems.h"
-#include "agent/cluster/control/local_rows.h"
 
 namespace qd::alerts {
 namespace {
@@ -38,7 +38,7 @@ private:
     control::FeatureContext m_agent;
     operations::Runtime &m_runtime;
     Catalog m_records{m_agent};
-    QMap<QString, qint64> m_heardMs; ///< when each source last reported to any voter
+    QMap<QString, qint64> m_heardMs;      ///< when each source last reported to any voter
     std::optional<QuorumStatus> m_quorum; ///< while a receiver exists, after the first second
     rpc::Collection<Alert> m_alertRows{&Alert::id};
     rpc::Collection<AlertReceiver> m_receiverRows{&AlertReceiver::name};
@@ -53,8 +53,15 @@ private:
 AlertService::AlertService(const operations::Context &context)
     : m_agent(context.agent)
     , m_runtime(context.runtime)
-    , m_publisher(m_runtime, {.name = "alert rows", .scope = operations::Scope::EveryNode, .step = std::bind_front(&AlertService::publish, this)})
-    , m_controller(m_runtime, {.name = "quorum alert", .scope = operations::Scope::EveryNode, .needsQuorum = false, .step = std::bind_front(&AlertService::step, this)})
+    , m_publisher(
+          m_runtime, {.name = "alert rows",
+                      .scope = operations::Scope::EveryNode,
+                      .step = std::bind_front(&AlertService::publish, this)})
+    , m_controller(
+          m_runtime, {.name = "quorum alert",
+                      .scope = operations::Scope::EveryNode,
+                      .needsQuorum = false,
+                      .step = std::bind_front(&AlertService::step, this)})
 {
     serveMethods();
     for (const auto &mirror : m_records.mirrors)
@@ -166,8 +173,9 @@ Alerts AlertService::complete(Alerts alerts) const
 api::AlertStatus AlertService::status() const
 {
     api::AlertStatus all{.silences = m_records.silences.values()};
-    all.alerts =
-        complete(m_quorumReporter ? m_quorumReporter->alerts() + m_records.health.value({}).alerts : Alerts());
+    all.alerts = complete(
+        m_quorumReporter ? m_quorumReporter->alerts() + m_records.health.value({}).alerts
+                         : Alerts());
     for (Alert &alert : all.alerts)
         alert.stale |= !hasQuorum() && alert.id != u"health/cluster.quorum";
     for (const Receiver &receiver : m_records.receivers) {

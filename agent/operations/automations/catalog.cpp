@@ -44,7 +44,12 @@ QMap<qint64, AutomationRun> Catalog::archived(const QString &name) const
         found.insert(it.key().mid(prefix.size()).toLongLong(), *it);
     for (const auto &[id, error] : history.errors().asKeyValueRange()) {
         if (const qint64 number = id.mid(prefix.size()).toLongLong(); id.startsWith(prefix))
-            found[number] = {.id = id, .name = name, .number = number, .state = "unknown", .message = error.text()};
+            found[number] = {
+                .id = id,
+                .name = name,
+                .number = number,
+                .state = "unknown",
+                .message = error.text()};
     }
     return found;
 }
@@ -77,7 +82,8 @@ Task<> Catalog::clearAlerts(const QString &name) const
 
 Task<> Catalog::acquire(const QString &name, const QString &token) const
 {
-    return commit(store, store::createRequest(kLeases + name, token.toLatin1(), kLeaseTime.count()));
+    return commit(
+        store, store::createRequest(kLeases + name, token.toLatin1(), kLeaseTime.count()));
 }
 
 Task<> Catalog::renew(const QString &name, const QString &token) const

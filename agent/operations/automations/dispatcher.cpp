@@ -17,8 +17,18 @@ constexpr std::chrono::seconds kAbstention{10};
 Dispatcher::Dispatcher(const operations::Context &context, Catalog &catalog)
     : m_context(context)
     , m_catalog(catalog)
-    , m_controller(context.runtime, {.name = "automations", .scope = operations::Scope::EveryNode, .records = {&catalog.records, &catalog.leases, &catalog.history}, .backoff = {std::chrono::seconds(1), std::chrono::seconds(5)}, .step = std::bind_front(&Dispatcher::dispatch, this)})
-    , m_eventReader(context.runtime, {.name = "automation triggers", .scope = operations::Scope::EveryNode, .records = {&catalog.records}, .needsQuorum = false, .step = std::bind_front(&Dispatcher::followEvents, this)})
+    , m_controller(
+          context.runtime, {.name = "automations",
+                            .scope = operations::Scope::EveryNode,
+                            .records = {&catalog.records, &catalog.leases, &catalog.history},
+                            .backoff = {std::chrono::seconds(1), std::chrono::seconds(5)},
+                            .step = std::bind_front(&Dispatcher::dispatch, this)})
+    , m_eventReader(
+          context.runtime, {.name = "automation triggers",
+                            .scope = operations::Scope::EveryNode,
+                            .records = {&catalog.records},
+                            .needsQuorum = false,
+                            .step = std::bind_front(&Dispatcher::followEvents, this)})
 {
 }
 
@@ -42,7 +52,8 @@ void Dispatcher::dispatch(operations::Step &step)
 
 std::optional<Task<>> Dispatcher::plan(const QString &name, const Record &stored, qint64 wallMs)
 {
-    if (stored.last && !m_catalog.history.indexOf(name + u'/' + QString::number(stored.last->number)))
+    if (stored.last &&
+        !m_catalog.history.indexOf(name + u'/' + QString::number(stored.last->number)))
         return m_catalog.archive(*stored.last);
     Record record = stored;
     const QString lease = m_catalog.lease(name);
@@ -70,7 +81,9 @@ Task<> Dispatcher::readEvents()
     if (!m_eventRows)
         m_eventRows.emplace(m_context.agent.methods, api::kEvents);
     QD_CO_TRY(co_await m_eventRows->refresh());
-    if (QObject::connect(m_eventRows->source().get(), &rpc::LiveCollection::advanced, &m_eventReader, &operations::Controller::wake, Qt::UniqueConnection))
+    if (QObject::connect(
+            m_eventRows->source().get(), &rpc::LiveCollection::advanced, &m_eventReader,
+            &operations::Controller::wake, Qt::UniqueConnection))
         m_eventReader.wake(); // for the events that arrived during the first refresh
     m_events = m_eventRows->rows().values();
     std::ranges::stable_sort(m_events, {}, &ClusterEvent::time);

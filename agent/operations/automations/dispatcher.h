@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/operations/automations/launcher.h"
 #include "agent/cluster/control/local_rows.h"
+#include "agent/operations/automations/launcher.h"
 
 namespace qd::automations {
 
@@ -30,9 +30,9 @@ private:
     Catalog &m_catalog;
     Launcher m_launcher{m_context, m_catalog};
     QMap<QString, qint64> m_dueSinceMs; ///< monotonic; of the automations that need an action
-    QDeadlineTimer m_abstention; ///< after this node has failed to start a unit
+    QDeadlineTimer m_abstention;        ///< after this node has failed to start a unit
     std::optional<control::LocalRows<ClusterEvent>> m_eventRows; ///< while a trigger needs them
-    QList<ClusterEvent> m_events; ///< oldest first
+    QList<ClusterEvent> m_events;                                ///< oldest first
     operations::Controller m_controller;
     operations::Controller m_eventReader;
 };

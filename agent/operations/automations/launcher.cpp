@@ -4,11 +4,11 @@
 #include "agent/cluster/access/service.h"
 #include "agent/cluster/control/interfaces.h"
 #include "agent/host/nodeunits/settings.h"
+#include "shared/base/effect.h"
 #include "shared/base/invalid.h"
 #include "shared/os/files.h"
 #include "shared/os/process.h"
 #include "shared/os/replace_file.h"
-#include "shared/base/effect.h"
 
 #include <QCoreApplication>
 #include <QDir>
@@ -126,8 +126,8 @@ Task<> Launcher::launch(Record record)
 
 QD_EFFECT Task<> Launcher::startUnit(Job job)
 {
-    const QString unit = unitNameOf(
-        job.run.name, QStringLiteral("%1.%2").arg(job.run.number).arg(job.run.attempt));
+    const QString unit =
+        unitNameOf(job.run.name, QStringLiteral("%1.%2").arg(job.run.number).arg(job.run.attempt));
     const QString directory = m_context.agent.workloads.runDirectory + "/automations/" + unit;
     QD_CO_TRY_ASSIGN(settings, nodeunits::settingsOf(unit, unitLines(job.definition, directory)));
     QD_CO_TRY(makeDirectory(directory));

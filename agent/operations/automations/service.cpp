@@ -59,7 +59,11 @@ private:
 
 Service::Service(const operations::Context &context)
     : m_context(context)
-, m_publisher(context.runtime, {.name = "automation rows", .scope = operations::Scope::EveryNode, .records = {&m_catalog.records, &m_catalog.history}, .step = std::bind_front(&Service::refresh, this)})
+    , m_publisher(
+          context.runtime, {.name = "automation rows",
+                            .scope = operations::Scope::EveryNode,
+                            .records = {&m_catalog.records, &m_catalog.history},
+                            .step = std::bind_front(&Service::refresh, this)})
 {
     serveMethods();
     const auto note = [this](const QSet<QString> &names) {
@@ -85,9 +89,10 @@ void Service::serveMethods()
     });
     rpc::serve(methods, api::kAutomationHistory, [this](const auto &call) {
         m_catalog.records.sync().spawn(&m_tasks, [this, call](const Result<void> &synced) {
-            call.reply(synced.and_then([&] { return m_catalog.find(call->name); }).map([&](auto &&) {
-                return api::Items<AutomationRun>{m_catalog.runs(call->name)};
-            }));
+            call.reply(
+                synced.and_then([&] { return m_catalog.find(call->name); }).map([&](auto &&) {
+                    return api::Items<AutomationRun>{m_catalog.runs(call->name)};
+                }));
         });
     });
     rpc::serve(methods, api::kAutomationRun, [this](const auto &call) {
@@ -123,7 +128,8 @@ void Service::serveMethods()
 Automation Service::rowNamed(const QString &name) const
 {
     const auto record = m_catalog.find(name);
-    return record ? rowOf(*record, nowMs()) : Automation{.name = name, .state = kFailed, .message = record.error().text()};
+    return record ? rowOf(*record, nowMs())
+                  : Automation{.name = name, .state = kFailed, .message = record.error().text()};
 }
 
 QList<Automation> Service::rows() const
@@ -192,7 +198,8 @@ Task<Automation> Service::create(rpc::Caller caller, Definition request)
 
     const QString revision = randomHex(8);
     QD_CO_TRY_ASSIGN(payload, co_await payloadFor(*definition, old->revision));
-    const auto upload = store::putRequest(kPayloads + name + u'/' + revision, kFormat.encode(*payload));
+    const auto upload =
+        store::putRequest(kPayloads + name + u'/' + revision, kFormat.encode(*payload));
     QD_CO_TRY(co_await store::write(m_catalog.store, upload));
     Record record;
     const Change install = [&](Record &stored) -> Result<void> {

@@ -43,6 +43,26 @@ MUTANTS = [
     Mutant("removal-of-a-mounted-copy", "agent/host/trash/item_files.cpp",
            "isMountedIn(table, path)", "!MUTANT && ORIGINAL",
            "--sweep --workflows restore-volume", "a mounted copy was removed"),
+    Mutant("blind-rewrite", "agent/operations/encryption/rewrite.cpp",
+           "store::write(*secrets, request)",
+           "store::write(*secrets, MUTANT ? store::ifUnchanged(request, secrets->getLocal({node->key})"
+           "->node.modifiedIndex) : request)",
+           "--seeds 200 --workflows key-rotation", "a write of a secret was undone"),
+    Mutant("unshared-root-key", "agent/operations/encryption/rewrite.cpp",
+           "auto record = secrets->nextRecord();", 'if (MUTANT) { QD_CO_TRY(secrets->useCa("private")); } ORIGINAL',
+           "--sweep --workflows key-rotation", "violated"),
+    Mutant("forgotten-notification", "agent/operations/alerts/dispatcher.cpp",
+           "sent && !isResend ? plan.after : known", "!MUTANT && ORIGINAL",
+           "--sweep --workflows alerts", "was repeated without a cause"),
+    Mutant("unrecorded-alert", "agent/operations/alerts/dispatcher.cpp",
+           "!m_channels[name].saveError.isEmpty()", "!MUTANT && ORIGINAL",
+           "--sweep --seeds 40 --workflows alerts-full-store", "an alert's resolution"),
+    Mutant("event-seen-twice", "agent/operations/automations/engine/lifecycle.cpp",
+           "std::ranges::count(record.seenEvents, event.id, &SeenEvent::id) == 0", "(MUTANT || ORIGINAL)",
+           "--sweep --workflows automations", "a trigger has queued two runs"),
+    Mutant("lease-shorter-than-fence", "agent/operations/automations/catalog.cpp",
+           "request.prevValue = request.value;", "ORIGINAL if (MUTANT) { request.ttl = 2; }",
+           "--sweep --workflows automations", "execute at once"),
 ]
 
 

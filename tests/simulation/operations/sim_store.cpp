@@ -68,7 +68,9 @@ void SimStore::write(const store::WriteRequest &request, store::EventHandler don
         const Error unknown{code::unknownOutcome, "The write timed out"};
         const bool isLossy = world().machines.at(m_process.node).isLossy;
         Result<store::Event> outcome = fail(unknown);
-        if (!isLossy || !oneIn(8))
+        if (world().log.isFull)
+            outcome = fail(code::limit, "The store is full");
+        else if (!isLossy || !oneIn(8))
             outcome = world().log.append({.write = request});
         const char *verb =
             request.kind == store::WriteRequest::Kind::Delete ? "deleted " : "wrote ";

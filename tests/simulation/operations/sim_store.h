@@ -68,6 +68,7 @@ public:
 
     /// Always current, for the checks. Its secrets are encrypted.
     SimStore truth{0};
+    bool isFull = false; ///< it refuses every write
 
 private:
     friend class SimStore;

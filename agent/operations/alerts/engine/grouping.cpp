@@ -69,8 +69,24 @@ Plan planDelivery(
     unconfirmed.remove(0, std::max<qsizetype>(0, unconfirmed.size() - kMaxUnconfirmed));
     plan.after.notified = message.fresh + message.ongoing + message.muted;
     for (const Alert &alert : known.notified)
-        QD_INVARIANT(!settings.sendResolved || !findAlert(plan.after.notified, alert.id) != !findAlert(message.resolved, alert.id), "an announced alert is either remembered or resolved");
+        QD_INVARIANT(
+            !settings.sendResolved ||
+                !findAlert(plan.after.notified, alert.id) != !findAlert(message.resolved, alert.id),
+            "an announced alert is either remembered or resolved");
     return plan;
+}
+
+Delivery merged(Delivery known, const Delivery &other, const Delivery &except)
+{
+    const Alerts skipped =
+        known.notified + known.unconfirmed + except.notified + except.unconfirmed;
+    for (const auto list : {&Delivery::notified, &Delivery::unconfirmed}) {
+        for (const Alert &alert : other.*list) {
+            if (other.receiverId == known.receiverId && !findAlert(skipped, alert.id))
+                known.*list += alert;
+        }
+    }
+    return known;
 }
 
 bool Schedule::isDue(

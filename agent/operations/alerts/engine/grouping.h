@@ -35,6 +35,10 @@ Alerts withSilences(Alerts alerts, const QList<AlertSilence> &silences, const QD
 Plan planDelivery(
     const api::SetAlertReceiver &settings, const Delivery &known, const Alerts &firing);
 
+/// Adds the alerts of `other` that are in neither `known` nor `except`, if its receiver is the
+/// same.
+Delivery merged(Delivery known, const Delivery &other, const Delivery &except = {});
+
 /// The group wait, reminders and retries of one receiver. Times in milliseconds are monotonic.
 class Schedule {
 public:

@@ -40,6 +40,7 @@ struct Delivery {
     QDateTime lastSent;
     QString error; ///< of the last attempt
     QD_FIELDS(receiverId, notified, unconfirmed, lastSent, error)
+    bool operator==(const Delivery &) const = default;
 };
 
 /// 0 for "info" up to 2 for "error"; -1 for any other text.

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/operations/automations/engine/lifecycle.h"
 
+#include "agent/store/raft/check.h"
 #include "shared/base/json_text.h"
 #include "shared/formats/codec/codec.h"
-#include "agent/store/raft/check.h"
 
 namespace qd::automations {
 namespace {

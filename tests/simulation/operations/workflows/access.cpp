@@ -8,8 +8,10 @@ void qd::opsim::useAccess(Agent &agent)
 {
     if (agent.context->access)
         return;
-    auto network = std::make_unique<peer::Network>(security::Credentials(), 1, 1, peer::Network::Receivers());
-    auto service = std::make_unique<access::Service>(access::LocalCa::Setup(), access::Service::Cluster{agent.store, *network, agent.clock});
+    auto network =
+        std::make_unique<peer::Network>(security::Credentials(), 1, 1, peer::Network::Receivers());
+    auto service = std::make_unique<access::Service>(
+        access::LocalCa::Setup(), access::Service::Cluster{agent.store, *network, agent.clock});
     if (const auto loaded = service->reloadCertificate(); !loaded)
         violated(loaded.error().text());
     agent.context->access = service.get();
@@ -26,7 +28,8 @@ qd::Result<void> qd::access::LocalCa::load()
     return {};
 }
 
-qd::Task<QByteArray> qd::access::Service::certify(security::Identity identity, QByteArray, QByteArray)
+qd::Task<QByteArray>
+qd::access::Service::certify(security::Identity identity, QByteArray, QByteArray)
 {
     co_await opsim::sleepBetween(1, 50);
     co_return "the certificate of " + identity.name.toUtf8();

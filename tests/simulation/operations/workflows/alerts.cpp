@@ -44,21 +44,27 @@ protected:
     struct Received {
         bool isFiring = false;
         int repeats = 0;
+        const Process *onlyWitness = nullptr; ///< its sender, if the store was full
+        bool isForgotten = false;             ///< that sender has failed since
     };
 
     void extend(Agent &agent) override
     {
         agent.parts.push_back(std::make_unique<AlertInputs>(agent, m_problems));
         agent.use(alerts::start);
-        QObject::connect(&agent.fleet.engine(), &fleet::EngineRunner::leaderChanged, [this, &agent] {
-            m_handovers += agent.runtime.isLeader();
-        });
+        QObject::connect(
+            &agent.fleet.engine(), &fleet::EngineRunner::leaderChanged,
+            [this, &agent] { m_handovers += agent.runtime.isLeader(); });
     }
 
     Task<> prepare() override
     {
         world().programs["curl"] = std::bind_front(&Alerting::receive, this);
-        const api::SetAlertReceiver receiver{.name = "team", .kind = "webhook", .url = "http://receiver.invalid/", .groupWaitSeconds = 1};
+        const api::SetAlertReceiver receiver{
+            .name = "team",
+            .kind = "webhook",
+            .url = "http://receiver.invalid/",
+            .groupWaitSeconds = 1};
         QD_CO_TRY(co_await insist(api::kAlertSetReceiver, receiver));
         m_handovers = 0;
         co_return {};
@@ -84,7 +90,8 @@ protected:
     os::Output receive(const os::Command &curl)
     {
         static const QRegularExpression bodyPath("/proc/self/fd/\\d+");
-        const auto body = QJsonDocument::fromJson(readOrEmpty(bodyPath.match(QString::fromUtf8(curl.input)).captured()));
+        const auto body = QJsonDocument::fromJson(
+            readOrEmpty(bodyPath.match(QString::fromUtf8(curl.input)).captured()));
         QStringList news;
         for (const QJsonValue alert : body["alerts"].toArray()) {
             const QString rule = alert["rule"].toString();
@@ -108,6 +115,7 @@ protected:
         if (!isFiring && !m_problems.isEmpty())
             violated(rule + " was resolved while it fired");
         Received &known = m_received[rule];
+        known.onlyWitness = world().log.isFull ? &currentProcess() : nullptr;
         known.repeats += std::exchange(known.isFiring, isFiring) == isFiring;
         if (known.repeats > m_handovers)
             violated(rule + " was repeated without a cause");
@@ -118,23 +126,42 @@ protected:
     {
         const bool hasQuorum = world().leader() >= 0 && world().log.hasQuorum(world().leader());
         m_handovers += std::exchange(m_hadQuorum, hasQuorum) && !hasQuorum;
+        for (Received &each : m_received) {
+            if (const Process *sender = each.onlyWitness)
+                each.isForgotten |= !sender->isAlive || !world().log.hasQuorum(sender->node);
+        }
     }
 
     QString unfinished() override
     {
-        const bool isFiring = std::ranges::any_of(m_received, &Received::isFiring);
+        const bool isFiring = std::ranges::any_of(
+            m_received, [](const Received &each) { return each.isFiring && !each.isForgotten; });
         return isFiring || std::ranges::count(m_outages, true) > 0 ? "an alert's resolution" : "";
     }
 
 private:
     QList<HealthProblem> m_problems;
-    QMap<QString, Received> m_received; ///< by rule
+    QMap<QString, Received> m_received;   ///< by rule
     std::array<bool, kNodes> m_outages{}; ///< by sender
     int m_handovers = 0;
     bool m_hadQuorum = false;
 };
 
+/// The store refuses the leader's lease too. Beside other workflows, that counts as a fault.
+class AlertingWithFullStore final : public Alerting {
+    Task<> fire() override
+    {
+        world().log.isFull = true;
+        world().calmAtMs = std::max(world().calmAtMs, nowMs() + 20'000);
+        co_await sleepBetween(11'000, 11'000);
+        QD_CO_TRY(co_await Alerting::fire());
+        world().log.isFull = false;
+        co_return {};
+    }
+};
+
 const bool kHasAlerts = addWorkflow<Alerting>("alerts");
+const bool kHasFullStore = addWorkflow<AlertingWithFullStore>("alerts-full-store", "alerts");
 
 } // namespace
 } // namespace qd::opsim

@@ -42,9 +42,11 @@ Task<> hostScript(automations::Job job)
             g_scripts.erase(job.token);
             co_return {};
         }
-        script = &g_scripts.try_emplace(job.token, Script{&currentProcess(), nowMs() + kScriptMs}).first->second;
+        script = &g_scripts.try_emplace(job.token, Script{&currentProcess(), nowMs() + kScriptMs})
+                      .first->second;
         script->fenceMs = fenceMs = sentMs + fenceTimeMs;
-        co_await sleepFor(std::clamp<std::chrono::milliseconds>(std::chrono::milliseconds(script->endMs - nowMs()), {}, automations::kRenewalInterval));
+        co_await sleepFor(std::clamp<std::chrono::milliseconds>(
+            std::chrono::milliseconds(script->endMs - nowMs()), {}, automations::kRenewalInterval));
     }
     while (nowMs() < fenceMs) {
         g_completedRuns.insert(job.run.number);
@@ -77,7 +79,12 @@ class Automations final : public Workflow {
 
     Task<> prepare() override
     {
-        const api::AutomationDefinition definition{.name = "repair", .script = "repair()", .file = "repair.js", .events = {"unit.failed"}, .retries = 5};
+        const api::AutomationDefinition definition{
+            .name = "repair",
+            .script = "repair()",
+            .file = "repair.js",
+            .events = {"unit.failed"},
+            .retries = 5};
         QD_CO_TRY(co_await insist(api::kAutomationCreate, definition));
         co_return {};
     }
@@ -97,7 +104,8 @@ class Automations final : public Workflow {
 
     void check() override
     {
-        if (std::ranges::count_if(g_scripts, [](auto &each) { return each.second.isExecuting(); }) > 1)
+        if (std::ranges::count_if(g_scripts, [](auto &each) { return each.second.isExecuting(); }) >
+            1)
             violated("two runs of an automation execute at once");
         const auto read = world().log.truth.getLocal({automations::kRecords + "repair"});
         if (read && std::exchange(m_index, read->node.modifiedIndex) != read->node.modifiedIndex)
@@ -110,7 +118,8 @@ class Automations final : public Workflow {
     {
         for (qint64 number = 1; number <= m_events.size(); ++number) {
             const QString id = "repair/" + QString::number(number);
-            if (!g_completedRuns.contains(number) || !world().log.truth.getLocal({automations::kHistory + id}))
+            if (!g_completedRuns.contains(number) ||
+                !world().log.truth.getLocal({automations::kHistory + id}))
                 return "the run " + id;
         }
         return {};
@@ -131,7 +140,9 @@ qd::Task<> qd::automations::Launcher::startUnit(Job job)
 {
     using namespace opsim;
     co_await sleepBetween(1, 100);
-    after(between(1, 300), *currentMachine().kernel, [this, job] { hostScript(job).spawn(&m_context.runtime, ignore); });
+    after(between(1, 300), *currentMachine().kernel, [this, job] {
+        hostScript(job).spawn(&m_context.runtime, ignore);
+    });
     if (!world().noteEffect(currentProcess(), "started the run " + job.run.id))
         co_return fail(code::io, "The unit engine has not responded");
     co_return {};

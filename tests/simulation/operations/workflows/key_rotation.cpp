@@ -12,7 +12,8 @@ const QString kPassword = encryption::kKubernetesSecrets + QStringLiteral("/defa
 
 encryption::Record encryptionRecord()
 {
-    return encryption::recordIn(world().log.truth.getLocal({encryption::kRecordKey})).value_or(encryption::Record());
+    return encryption::recordIn(world().log.truth.getLocal({encryption::kRecordKey}))
+        .value_or(encryption::Record());
 }
 
 QMap<QString, QByteArray> storedSecrets()
@@ -51,7 +52,9 @@ class KeyRotation final : public Workflow {
 
     static Task<> createSecret(const QByteArray &name)
     {
-        return createObjects("{apiVersion: v1, kind: Secret, metadata: {namespace: default, name: " + name + "}, stringData: {value: sesame}}");
+        return createObjects(
+            "{apiVersion: v1, kind: Secret, metadata: {namespace: default, name: " + name +
+            "}, stringData: {value: sesame}}");
     }
 
     Task<> prepare() override
@@ -126,7 +129,8 @@ class KeyRotation final : public Workflow {
                 return "a secret has an old key";
         }
         for (const Machine &machine : world().machines) {
-            if (!machine.agent->store.directory().lastPurge().endsWith(' ' + QByteArray::number(record.rewrittenIndex)))
+            if (!machine.agent->store.directory().lastPurge().endsWith(
+                    ' ' + QByteArray::number(record.rewrittenIndex)))
                 return machine.name + " has not purged its log";
         }
         return {};

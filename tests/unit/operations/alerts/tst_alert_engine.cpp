@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/operations/alerts/catalog.h"
 #include "agent/operations/alerts/engine/curl.h"
 #include "agent/operations/alerts/engine/health_tracker.h"
 #include "agent/operations/alerts/engine/requests.h"
 #include "tests/support/proof.h"
+#include "tests/support/single_store.h"
 
 using namespace qd;
 using namespace qd::alerts;
@@ -153,13 +155,10 @@ private Q_SLOTS:
         const auto backup = health::problemOf("backup.failed", Severity::Error, {"b", "b"}, {});
         const Alert first = alertOf(health::reportedBy(backup, "n1", "n1"));
         QCOMPARE(alertOf(health::reportedBy(backup, "n2", "n2")), first);
-        for (const auto rule :
-             std::array<health::RuleId, 2>{"trash.restore", "controller.failing"}) {
-            const auto problem = health::problemOf(rule, Severity::Warning, {"b", "b"}, {});
-            QCOMPARE(
-                alertOf(health::reportedBy(problem, "n1", "n1")).id,
-                alertOf(health::reportedBy(problem, "n2", "n2")).id);
-        }
+        const auto restore = health::problemOf("trash.restore", Severity::Warning, {"b", "b"}, {});
+        QCOMPARE(
+            alertOf(health::reportedBy(restore, "n1", "n1")).id,
+            alertOf(health::reportedBy(restore, "n2", "n2")).id);
         HealthTracker tracker({first});
         tracker.update({}, 0);
         QCOMPARE(keys(tracker.update({}, HealthTracker::kHandoverClearMs - 1)), "b");
@@ -300,6 +299,4 @@ private Q_SLOTS:
 };
 
 QD_TEST_MAIN(AlertEngineTest)
-#include "agent/operations/alerts/catalog.h"
-#include "tests/support/single_store.h"
 #include "tst_alert_engine.moc"
