@@ -48,6 +48,11 @@ qint64 pointInLife(const security::Validity &validity, int sixths)
     return validity.from.toMSecsSinceEpoch() + validity.from.msecsTo(validity.until) / 6 * sixths;
 }
 
+qint64 backoffMs(int failures)
+{
+    return std::min(kFirstDelayMs << std::clamp(failures, 0, 16), kMaxDelayMs);
+}
+
 void assessContent(TlsCertificate &row, const Demand &demand, qint64 nowMs)
 {
     using State = TlsCertificate::State;
@@ -199,7 +204,10 @@ assess(const Demand &demand, const Issuer &issuer, const Attempts &attempts, qin
     else
         dueMs = pointInLife(demand.certificate->validity, 4);
 
-    const bool backsOff = attempts.settings == digestOf(kFormat.encode(issuer.settings));
+    // A back-off that ends implausibly late was set by a clock that was ahead.
+    const bool backsOff =
+        attempts.settings == digestOf(kFormat.encode(issuer.settings)) &&
+        attempts.notBeforeMs <= nowMs + backoffMs(attempts.failures) + kFirstDelayMs;
     row.nextAttempt = QDateTime::fromMSecsSinceEpoch(
         std::max({dueMs, attempts.limitedUntilMs, backsOff ? attempts.notBeforeMs : 0}));
     if (dueMs <= nowMs &&
@@ -226,8 +234,7 @@ void noteStart(Attempts &attempts, const Issuer &issuer, qint64 nowMs)
         attempts.failures = 0;
         attempts.error.clear();
     }
-    attempts.notBeforeMs =
-        nowMs + std::min(kFirstDelayMs << std::clamp(attempts.failures, 0, 16), kMaxDelayMs);
+    attempts.notBeforeMs = nowMs + backoffMs(attempts.failures);
     ++attempts.failures;
 }
 

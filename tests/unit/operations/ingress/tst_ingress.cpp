@@ -46,9 +46,10 @@ security::WebCertificate sampleCertificate()
         .value();
 }
 
-qint64 nextAttemptMs(const Demand &demand, const Issuer &issuer, const Attempts &attempts)
+qint64 nextAttemptMs(
+    const Demand &demand, const Issuer &issuer, const Attempts &attempts, qint64 now = kNow)
 {
-    return assess(demand, issuer, attempts, kNow).nextAttempt.toMSecsSinceEpoch();
+    return assess(demand, issuer, attempts, now).nextAttempt.toMSecsSinceEpoch();
 }
 
 } // namespace
@@ -262,8 +263,9 @@ private Q_SLOTS:
         QRandomGenerator random(3);
         Attempts attempts;
         QList<qint64> failed, issued;
+        qint64 now = kNow;
         for (int round = 0; round < 500; ++round) {
-            const qint64 now = nextAttemptMs(missingSecret(), acmeIssuer(), attempts);
+            now = nextAttemptMs(missingSecret(), acmeIssuer(), attempts, now);
             noteStart(attempts, acmeIssuer(), now);
             if (random.bounded(4) == 0) {
                 noteAcmeCertificate(attempts, now);
@@ -278,6 +280,15 @@ private Q_SLOTS:
                 certificates::kFormat.decode<Attempts>(certificates::kFormat.encode(attempts))
                     .value();
         }
+    }
+
+    void aClockThatWasAheadDoesNotProlongTheBackoff()
+    {
+        Attempts attempts;
+        noteStart(attempts, acmeIssuer(), kNow + 10 * kDay);
+        QCOMPARE(nextAttemptMs(missingSecret(), acmeIssuer(), attempts), kNow);
+        noteStart(attempts, acmeIssuer(), kNow + 60'000);
+        QCOMPARE(nextAttemptMs(missingSecret(), acmeIssuer(), attempts), attempts.notBeforeMs);
     }
 
     void aRateLimitOutlastsNewSettings()
