@@ -356,7 +356,7 @@ QList<HealthProblem> Controller::problems() const
         return found;
     const health::Subject all{"ingress", "all nodes"};
     const auto hasTable = [this](const QString &node) {
-        return m_tables.all().contains(nodeDirectory(node) + "/table");
+        return m_tables.all().contains(node + "/ingress/table");
     };
     if (!error().isEmpty())
         found << health::problemOf("ingress.stale", Severity::Warning, all, error());

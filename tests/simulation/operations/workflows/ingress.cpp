@@ -42,6 +42,9 @@ class HandOverHost final : public SiteWorkflow {
             return "the route is not served";
         if (nodesServing("/red") > 0 || nodesServing(m_red.key) > 0)
             return "the deleted route is still served";
+        if (std::ranges::count(world().problems(), QString("ingress.stale"), &HealthProblem::rule) >
+            0)
+            return "health shows the routes as stale";
         return addressesOfSite("blue") == kNodes ? "" : "the Ingress lacks its addresses";
     }
 
@@ -52,6 +55,58 @@ class HandOverHost final : public SiteWorkflow {
 
     const security::WebCertificate m_red = certificateFor({"www.test"});
     const security::WebCertificate m_blue = certificateFor({"www.test"});
+};
+
+/// The leader stalls while it publishes a route, and continues after the route has been deleted.
+class DeposePublisher final : public SiteWorkflow {
+    Task<> prepare() override
+    {
+        QD_CO_TRY(co_await insist(api::kIngressEnable));
+        co_return {};
+    }
+
+    Task<> run() override
+    {
+        const kube::Key site{kube::kinds::kIngress, "red", "www"};
+        QD_CO_TRY(co_await createSite(site.ns, site.name));
+        auto published = until([] { return tablesWithSite() == kNodes; });
+        QD_CO_TRY(co_await published);
+        QD_CO_TRY(co_await deleteObject(site));
+        co_return {};
+    }
+
+    void check() override
+    {
+        SiteWorkflow::check();
+        if (world().log.truth.getLocal({ingress::kRoot + "/owners"}) && world().leader() >= 0 &&
+            !std::exchange(m_hasStalled, true))
+            after(between(0, 40), outside(), [node = world().leader()] {
+                world().inject(Fault::Pause, node, 40'000);
+            });
+        const int count = tablesWithSite();
+        if (m_isWithdrawn && count > 0)
+            violated("a deleted route has come back");
+        m_isPublished |= count == kNodes;
+        m_isWithdrawn |= m_isPublished && count == 0;
+    }
+
+    QString unfinished() override
+    {
+        return nodesServing("www.test") > 0 ? "the deleted route is still served" : "";
+    }
+
+    static int tablesWithSite()
+    {
+        return int(std::ranges::count_if(world().machines, [](const Machine &machine) {
+            const QString key = ingress::nodeDirectory(machine.id) + "/table";
+            const auto table = latestAgent().store.getLocal({key});
+            return table && table->node.value.contains("www.test");
+        }));
+    }
+
+    bool m_hasStalled = false;
+    bool m_isPublished = false;
+    bool m_isWithdrawn = false;
 };
 
 /// Nothing stays behind of an ingress with a certificate and a floating address.
@@ -101,6 +156,7 @@ class DisableIngress final : public SiteWorkflow {
 };
 
 const bool kHasIngress = addWorkflow<HandOverHost>("ingress");
+const bool kHasDeposing = addWorkflow<DeposePublisher>("ingress-deposed", "ingress");
 const bool kHasDisabling = addWorkflow<DisableIngress>("ingress-disable", "ingress");
 
 } // namespace
