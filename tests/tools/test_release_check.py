@@ -99,10 +99,10 @@ class Decisions(Case):
         self.assertEqual(table.exit_status([passed, table.Row("empty", {})]), 3)
 
     def test_references(self):
-        files = {"tests/a.py": '"""See other.md"""\nfrom b import x', "tests/support/b.py": 'run(f"{x}/c.py -v")',
+        files = {"tests/a.py": '"""See other.md"""\nfrom b import x', "tests/support/b.py": 'run(f"{x}/c.py run")',
                  "tests/c.py": 'import a, release_check\nopen(join("docs", "page.md"))', "docs/page.md": "other.md",
                  "tools/release_check/x.py": "", "docs/other.md": "", "tests/d.cpp": 'open(root + "/other.md");'}
-        references = inputs.References(files, files.get)
+        references = inputs.References([*files, ".ci/run"], files.get)
         self.assertEqual(references.reachable(["tests/d.cpp"]), {"tests/d.cpp", "docs/other.md"})
         self.assertEqual(references.reachable(["tests/a.py"]), files.keys() - {"tests/d.cpp", "docs/other.md"})
 

@@ -55,7 +55,7 @@ class References:
         self._direct: dict[str, set[str]] = {}
         self._by_name: dict[str, set[str]] = defaultdict(set)
         for path in filter(NAMED.fullmatch, paths):
-            self._by_name[PurePosixPath(path).name].add(path)
+            self._by_name[".ci" if path.startswith(".ci/") else PurePosixPath(path).name].add(path)  # not "run"
             if path.startswith("tools/"):  # a package is imported as a whole
                 self._by_name[f"{PurePosixPath(path).parent.name}.py"].add(path)
 
