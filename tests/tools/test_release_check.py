@@ -8,10 +8,12 @@ import sys
 import tempfile
 from dataclasses import replace
 from pathlib import Path
+from unittest import mock
 
 from qdtest import SOURCE, Case, main, wait_for
 
 sys.path.append(f"{SOURCE}/tools")
+import released_builds  # noqa: E402
 from release_check import inputs, plan, stages, table  # noqa: E402
 from release_check.plan import Attempt, Job, State  # noqa: E402
 
@@ -159,8 +161,8 @@ class Runs(Case):
     def test_a_commit_repeats_what_it_can_affect(self):
         self.check(0, "build a b c")
         for name, text, runs in (
-                ("README.md", "", ""), ("guide.md", "", "c"), ("tests/a.py", "import helper\n", "a"),
-                ("tests/helper.py", HELPER + "\n", "a b c"), ("main.cpp", "", "build a b c"),
+                ("README.md", "", ""), ("guide.md", "", "c"), ("tests/a.py", "import helper\n", "build a"),
+                ("tests/helper.py", HELPER + "\n", "build a b c"), ("main.cpp", "", "build a b c"),
                 ("tests/helper.cpp", "new", "build a b c"),
                 ("tests/CMakeLists.txt", REGISTRATION.replace("b.py", "b.py -v"), "build b")):
             self.commit({name: text})
@@ -184,7 +186,7 @@ class Runs(Case):
         self.assertIn("FLAKY: a", self.check(1, "a"))
         self.assertIn("FLAKY: a", self.check(1, ""))
         self.commit({"tests/a.py": "import helper\n"})
-        self.check(0, "a", "--commit", "HEAD")
+        self.check(0, "build a", "--commit", "HEAD")
 
     def test_a_missed_time_bound_is_enforced_alone(self):
         for name in "ac":
@@ -215,6 +217,25 @@ class Runs(Case):
         self.assertIn("one: left to another run", self.check(3, "c"))
         (self.control / "hold-b").unlink()
         self.assertEqual((first.wait(), self.runs()), (0, "c"))
+
+    def test_a_released_build_exists_only_when_it_is_complete(self):
+        script = self.source / "packaging/build.sh"
+        script.parent.mkdir()
+        script.touch(0o755)
+        targets = "".join(f'add_custom_target({name} mkdir -p bin COMMAND touch bin/{name})\n'
+                          for name in released_builds.PACKAGED_PROGRAMS)
+        self.commit({"CMakeLists.txt": f"cmake_minimum_required(VERSION 3.25)\nproject(Old NONE)\n{targets}",
+                     script: f"#!/bin/sh -e\nmkdir $2; cd $2; touch agent cli console; test -e {self.control}/go"})
+        self.enterContext(mock.patch.dict(os.environ, XDG_CACHE_HOME=str(self.control)))
+        self.enterContext(mock.patch.multiple(released_builds, SOURCE_DIR=self.source,
+                                              RELEASES={"HEAD": released_builds.Release("g++")}))
+        self.enterContext(mock.patch("sys.argv", ["released_builds.py", "all"]))
+        self.assertRaises(SystemExit, released_builds.main)
+        self.assertRaises(FileNotFoundError, released_builds.require, "HEAD")
+        (self.control / "go").touch()
+        released_builds.main()
+        self.assertEqual({path.name for path in released_builds.require("HEAD").glob("*/*")},
+                         {"agent", "cli", *released_builds.PACKAGED_PROGRAMS})
 
 
 if __name__ == "__main__":

@@ -12,10 +12,11 @@ from collections import defaultdict
 from collections.abc import Callable, Iterable
 from pathlib import PurePosixPath
 
+PAGES = re.compile(r"docs/.*|(?!resources/).*\.md")
 # These affect only the tests that import or name them, directly or through each other.
-NAMED = re.compile(r"docs/.*|(?!resources/).*\.md|tests/.*\.py|tests/tidy/[^/]*allow\.txt|\.ci/.*|\.clang-\w+"
+NAMED = re.compile(rf"{PAGES.pattern}|tests/.*\.py|tests/tidy/[a-z-]+\.txt|\.ci/.*|\.clang-\w+"
                    r"|tools/(release_check/.*|(lint|run_tests|released_builds)\.py)"
-                   r"|build/.*/(tst_\w+|tests_\w+|qd-fuzz|qd-simulate)")
+                   r"|build/.*/(tst_\w+|tests_\w+|qd-fuzz|qd-simulate[\w-]*)")
 # These affect a test only through the built programs and its registration, which are both in its key.
 COMPILED = re.compile(r"tests/(.*\.(cpp|h|cmake)|(.*/)?CMakeLists\.txt)")
 
@@ -25,11 +26,12 @@ def digest(*values: object) -> str:
 
 
 def affects_builds(path: str) -> bool:
-    return not NAMED.fullmatch(path)
+    """Even a test's script may generate a source."""
+    return not PAGES.fullmatch(path)
 
 
 def affects_all_tests(path: str) -> bool:
-    return affects_builds(path) and not COMPILED.fullmatch(path)
+    return not NAMED.fullmatch(path) and not COMPILED.fullmatch(path)
 
 
 def python_strings(text: str) -> list[str]:
