@@ -7,6 +7,7 @@ has run a check and passed. Nothing sleeps to wait: `wait_for` polls a condition
 import contextlib
 import json
 import os
+import signal
 import sys
 import time
 import unittest
@@ -102,6 +103,15 @@ class Case(unittest.TestCase):
 
 
 class _Result(unittest.TextTestResult):
+    def startTestRun(self):
+        signal.signal(signal.SIGINT, self.interrupt)
+
+    def interrupt(self, *_):
+        """KeyboardInterrupt would skip the cleanups, and leave the nodes' disks behind. A second Ctrl+C still does."""
+        signal.signal(signal.SIGINT, signal.default_int_handler)
+        self.stop()
+        raise RuntimeError("Interrupted")
+
     def addFailure(self, test, err):
         super().addFailure(test, err)
         self.tell(test)
@@ -113,7 +123,7 @@ class _Result(unittest.TextTestResult):
     def tell(self, test):
         """What the test's machines have to say, as they are gone when somebody reads of the failure."""
         told = getattr(getattr(test, "cluster", None), "told", None)
-        if told:
+        if told and not self.shouldStop:
             self.stream.writeln(told())
 
     def addSuccess(self, test):
@@ -146,4 +156,4 @@ def main():
         name = os.environ.get("QD_TEST_NAME") or os.path.splitext(os.path.basename(sys.argv[0]))[0]
         with open(os.path.join(folder, f"py_{name}.json"), "w", encoding="utf-8") as out:
             json.dump(_proved, out, indent=1)
-    sys.exit(0 if result.wasSuccessful() and not result.skipped else 1)
+    sys.exit(0 if result.wasSuccessful() and not result.skipped and not result.shouldStop else 1)

@@ -27,6 +27,15 @@ class Failing(qdtest.Case):
         self.fail("the reason")
 qdtest.main()
 """
+INTERRUPTED_TEST = """import qdtest, signal
+class Interrupted(qdtest.Case):
+    def test_1(self):
+        self.addClassCleanup(print, "cleaned up")
+        signal.raise_signal(signal.SIGINT)
+    def test_2(self):
+        print("continued")
+qdtest.main()
+"""
 QT_CRASH = """FAIL!  : TestIt::compares() Compared values are not the same
    Loc: [tst_it.cpp(7)]
 Received signal 11 (SIGSEGV)
@@ -158,6 +167,14 @@ class Runner(Case):
                                 capture_output=True, text=True, timeout=120, check=False)
         self.assertEqual(result.returncode, 1, result.stderr)
         self.assertRegex(result.stdout, r"\n\+ link stray\n- mount \d+ /dev/pts\n$")
+
+
+class Interruption(Case):
+    @proves()
+    def test_an_interrupted_suite_cleans_up_and_fails(self):
+        result = subprocess.run([sys.executable, "-Bc", INTERRUPTED_TEST], env={"PYTHONPATH": SUPPORT},
+                                capture_output=True, text=True, check=False)
+        self.assertEqual((result.returncode, result.stdout), (1, "cleaned up\n"), result.stderr)
 
 
 class NodeLogs(Case):
