@@ -215,8 +215,11 @@ bool hasAdvanced(const Record &before, const Record &after)
 
 bool canStart(const Record &record, qint64 nowMs)
 {
-    return !record.current && !record.queue.isEmpty() &&
-           record.queue.first().due.toMSecsSinceEpoch() <= nowMs;
+    if (record.current || record.queue.isEmpty())
+        return false;
+    // A time that was stored while a clock was ahead must not block the queue.
+    const qint64 waitMs = record.queue.first().due.toMSecsSinceEpoch() - nowMs;
+    return waitMs <= 0 || waitMs > 2 * kMaxDelayMs;
 }
 
 void startRun(Record &record, const QString &token, const QString &nodeName, qint64 nowMs)

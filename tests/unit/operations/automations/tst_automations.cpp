@@ -271,6 +271,15 @@ private Q_SLOTS:
         expect({"other/1"});
     }
 
+    void aRunThatWasQueuedByAFastClockStarts()
+    {
+        const qint64 queuedMs = 1'800'000'000'000;
+        Record record = defined({});
+        QVERIFY(requestRun(record, queuedMs));
+        QVERIFY(!canStart(record, queuedMs - 300'000));
+        QVERIFY(canStart(record, queuedMs - 86'400'000));
+    }
+
     void aRecordOfVersionOneOpens()
     {
         const auto record = kFormat.decode<Record>(R"({"version":1,"revision":"0123","runs":7,
