@@ -29,10 +29,10 @@ qdtest.main()
 """
 INTERRUPTED_TEST = """import qdtest, signal
 class Interrupted(qdtest.Case):
-    def test_1(self):
+    def testFirst(self):
         self.addClassCleanup(print, "cleaned up")
         signal.raise_signal(signal.SIGINT)
-    def test_2(self):
+    def testSecond(self):
         print("continued")
 qdtest.main()
 """
