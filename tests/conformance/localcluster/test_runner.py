@@ -28,10 +28,13 @@ class Failing(qdtest.Case):
 qdtest.main()
 """
 INTERRUPTED_TEST = """import qdtest, signal
+from qdtest import proves
 class Interrupted(qdtest.Case):
+    @proves()
     def testFirst(self):
         self.addClassCleanup(print, "cleaned up")
         signal.raise_signal(signal.SIGINT)
+    @proves()
     def testSecond(self):
         print("continued")
 qdtest.main()
