@@ -153,10 +153,10 @@ void startOperations(
 {
     auto runtime = std::make_unique<operations::Runtime>(all.cache, agent.clock);
     operations::followLeader(*runtime, core.fleet.engine(), *all.leadership);
-    operations::Context context{agent,        all.context,    core.config,       *all.leadership,
-                                core.fleet,   &images,        all.kubelet.get(), all.streams.get(),
-                                core.access,  all.operations, core.saveStore,    all.view,
-                                *all.kubelet, trash,          *runtime};
+    operations::Context context{agent,          all.context,       core.config,       core.fleet,
+                                &images,        all.kubelet.get(), all.streams.get(), core.access,
+                                all.operations, core.saveStore,    all.view,          *all.kubelet,
+                                trash,          *runtime};
     all.operations.add(std::move(runtime));
     context.figures = {
         std::bind_front(&etcd::Service::metricsPage, &core.etcd),

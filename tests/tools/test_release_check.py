@@ -58,6 +58,11 @@ Totals: 9 passed, 1 failed
 
 
 class Decisions(Case):
+    def test_a_failed_seed_outlasts_other_changes_until_it_passes(self):
+        history = [Attempt("b", State.FAILED), Attempt("c", State.FAILED)]
+        self.assertEqual(plan.seed(TEST, history), plan.seed(replace(TEST, key="b"), []))
+        self.assertEqual(plan.seed(TEST, history + [Attempt("d", State.PASSED)]), plan.seed(TEST, []))
+
     def test_a_result_follows_from_the_attempts_under_its_key(self):
         for states, expected in (("", "NOT_RUN"), ("NOT_RUN PASSED", "PASSED"), ("LATE PASSED", "PASSED"),
                                  ("FAILED NOT_RUN", "FAILED"), ("FAILED LATE", "FAILED"), ("LATE NOT_RUN", "LATE"),

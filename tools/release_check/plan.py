@@ -62,6 +62,17 @@ def verdict(job: Job, history: Sequence[Attempt]) -> Attempt:
     return failures[-1] if failures else last
 
 
+def seed(job: Job, history: Sequence[Attempt]) -> str:
+    """A seed that has failed is repeated until it passes, whatever else changes."""
+    failed = ""
+    for attempt in history:
+        if attempt.state in COMPLETE:
+            failed = ""
+        elif attempt.state == State.FAILED:
+            failed = failed or attempt.key
+    return str(int(failed or job.key, 16) % 10**9 + 1)
+
+
 def runs_alone(job: Job, history: Sequence[Attempt]) -> bool:
     return job.serial or any(attempt.key == job.key and attempt.state == State.LATE for attempt in history)
 

@@ -31,7 +31,8 @@ class Limits:
 
 
 class Process:
-    def __init__(self, workspace: Workspace, job: Job, log: str, held: Sequence[int], enforce_bounds: bool) -> None:
+    def __init__(self, workspace: Workspace, job: Job, log: str, held: Sequence[int], enforce_bounds: bool,
+                 seed: str) -> None:
         self.job = job
         self._log = workspace.directory / log
         self._missed = self._log.with_suffix(".bounds")
@@ -40,7 +41,6 @@ class Process:
         self._stopped: tuple[State, str] | None = None
         self._log.parent.mkdir(parents=True, exist_ok=True)
         self._missed.write_text("")
-        seed = str(int(job.key, 16) % 10**9 + 1)  # a second attempt repeats the first
         inherited = {name: value for name, value in os.environ.items() if not NOT_INHERITED.fullmatch(name)}
         environment = {**inherited, **job.environment, "QD_TEST_SEED": seed,
                        "QD_MISSED_BOUNDS": str(self._missed), "QD_TIME_BOUNDS": str(int(enforce_bounds)),
@@ -117,7 +117,7 @@ class StageRun:
             self._record(job, Attempt(job.key, State.NOT_RUN))
             enforce_bounds = job.serial and job.has_time_bounds and not self._limits.busy
             log = f"logs/{self._stage}/{job.name}.{len(history)}.log"
-            process = Process(self._workspace, job, log, self._held, enforce_bounds)
+            process = Process(self._workspace, job, log, self._held, enforce_bounds, plan.seed(job, history))
             self._running[process] = locks.pop_all()
 
     def _collect(self) -> None:

@@ -2,6 +2,7 @@
 #include "agent/operations/backup/service.h"
 
 #include "agent/cluster/control/progress_stream.h"
+#include "agent/fleet/service.h"
 #include "agent/operations/backup/cluster_files.h"
 #include "agent/operations/backup/creation.h"
 #include "agent/operations/backup/engine/policy.h"
@@ -90,6 +91,11 @@ private:
          .reportsFailures = false,
          .step = std::bind_front(&Service::planSchedule, this)}};
 };
+
+bool hasDestination(const AwaitedVolume &volume)
+{
+    return volume.destination.has_value();
+}
 
 /// Empty if the last backup and verification succeeded.
 QString failureOf(const Result<State> &state, bool isRunning)
@@ -253,7 +259,7 @@ void Service::planRestores(operations::Step &step)
 {
     const State state = m_catalog.state().value_or(State());
     if (!state.pending.isEmpty())
-        step.act("volumes", startIfIdle(restoreAwaited()), operations::Step::kForever);
+        step.act("awaited volumes", startIfIdle(restoreAwaited()), operations::Step::kForever);
     if (state.namespaceRestore)
         step.act("namespace", startIfIdle(resumeNamespace()), operations::Step::kForever);
     if (!state.pending.isEmpty() || state.namespaceRestore)
@@ -266,7 +272,9 @@ void Service::planSchedule(operations::Step &step)
     const qint64 nextMs = nextRunMs(state, step.wallMs);
     if (nextMs == 0 || state.namespaceRestore) // a backup now would have half of the namespace
         return;
-    if (nextMs <= step.wallMs)
+    if (nextMs <= step.wallMs &&
+        !(state.restoreError.isEmpty() &&
+          std::ranges::any_of(awaitedVolumes(m_job, state), hasDestination)))
         step.act(
             {}, startIfIdle(exclusively("backup", createBackup(m_job))),
             operations::Step::kForever);
@@ -292,7 +300,10 @@ Task<> Service::adoptRestoredTarget()
 /// The job has a lock of its own, so it need not end with the leader's term.
 Task<> Service::startIfIdle(Task<Backup> job)
 {
-    if (m_isAdopting || m_background.isRunning() || !m_catalog.activity().isEmpty())
+    // A held cluster may be a copy, which must not expire the original's backups.
+    const bool isHeld =
+        m_context.kubernetes.cache.isActive() && !m_context.fleet.podHold().isEmpty();
+    if (isHeld || m_isAdopting || m_background.isRunning() || !m_catalog.activity().isEmpty())
         co_return {};
     auto running = fromCallback<Backup>(
         [&](const auto &done) { m_background = std::move(job).spawn(&m_tasks, done); });
@@ -305,8 +316,7 @@ Task<Backup> Service::restoreAwaited()
     QD_CO_TRY_ASSIGN(state, m_catalog.state());
     const auto awaited = awaitedVolumes(m_job, *state);
     Result<Backup> restored;
-    if (std::ranges::any_of(
-            awaited, [](const AwaitedVolume &each) { return each.destination.has_value(); }))
+    if (std::ranges::any_of(awaited, hasDestination))
         restored = co_await exclusively("restore", restoreAwaitedVolumes(m_job));
     else if (!awaited.empty() && state->restoreError.isEmpty())
         co_return restored;

@@ -19,7 +19,6 @@ namespace qd::images {
 class ImageService;
 }
 namespace qd::kube {
-class Leadership;
 class LocalPods;
 class NodeView;
 class PodAccess;
@@ -48,7 +47,6 @@ struct Context {
     control::FeatureContext agent;
     kube::Context kubernetes;
     const node::Config &config;
-    kube::Leadership &leadership; ///< a worker never leads
     fleet::Service &fleet;
     images::ImageService *images; ///< null in the simulator
     kube::LocalPods *pods;        ///< null if this node cannot run containers

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/operations/core/controller.h"
 
+#include "shared/async/timeout.h"
 #include "shared/base/log.h"
 #include "shared/protocol/health/problems.h"
 
@@ -9,6 +10,7 @@ namespace {
 
 /// Outlasts an election.
 constexpr qint64 kReportAfterMs = 30'000;
+constexpr std::chrono::seconds kSyncTimeout{15};
 constexpr qint64 kMaxSleepMs = 3'600'000;
 
 } // namespace
@@ -36,13 +38,17 @@ QList<HealthProblem> Runtime::problems() const
 {
     QList<HealthProblem> found;
     for (const Controller *controller : m_controllers) {
-        for (const auto &[key, attempt] : controller->m_attempts) {
+        const auto report = [&](const QString &key, qint64 sinceMs, const QString &cause) {
             const QString name = controller->m_spec.name + (key.isEmpty() ? "" : " (" + key + u')');
-            if (controller->m_spec.reportsFailures && attempt.error &&
-                m_clock.monotonicMs() - attempt.failingSinceMs >= kReportAfterMs)
+            if (m_clock.monotonicMs() - sinceMs >= kReportAfterMs)
                 found += health::problemOf(
-                    "controller.failing", health::Severity::Warning, {name, name},
-                    attempt.error->text());
+                    "controller.failing", health::Severity::Warning, {name, name}, cause);
+        };
+        if (isLeader() && controller->isActive() && !controller->hasInputs())
+            report({}, m_startMs, "It cannot read its records");
+        for (const auto &[key, attempt] : controller->m_attempts) {
+            if (attempt.error && controller->m_spec.reportsFailures)
+                report(key, attempt.failingSinceMs, attempt.error->text());
         }
     }
     return found;
@@ -108,6 +114,12 @@ QString Controller::error() const
     return {};
 }
 
+bool Controller::hasInputs() const
+{
+    return std::ranges::all_of(m_spec.records, &RecordMirror::isReady) &&
+           (!usesObjects() || m_runtime.m_cache.isReady());
+}
+
 void Controller::endTerm()
 {
     m_syncing.cancel();
@@ -121,8 +133,7 @@ void Controller::endTerm()
 
 void Controller::run(const std::optional<Result<void>> &synced)
 {
-    if (m_syncing.isRunning() || !std::ranges::all_of(m_spec.records, &RecordMirror::isReady) ||
-        (usesObjects() && !m_runtime.m_cache.isReady()))
+    if (m_syncing.isRunning() || !hasInputs())
         return; // each of these ends with another run
     m_soon.stop();
     Step step(m_runtime.m_clock);
@@ -149,7 +160,10 @@ void Controller::run(const std::optional<Result<void>> &synced)
         if (!isDue(attempt, nowMs))
             continue;
         if (m_spec.needsQuorum && !synced) {
-            m_syncing = sync().spawn(this, [this](const Result<void> &read) { run(read); });
+            m_syncing =
+                withTimeout(sync(), kSyncTimeout).spawn(this, [this](const Result<void> &read) {
+                    run(read);
+                });
             return;
         }
         attempt.generation = generation;

@@ -37,6 +37,7 @@ private:
     kube::Cache &m_cache;
     const Clock &m_clock;
     Scope m_scope = Scope::EveryNode;
+    const qint64 m_startMs = m_clock.monotonicMs();
     QList<Controller *> m_controllers;
 };
 
@@ -116,6 +117,7 @@ private:
     };
 
     bool usesObjects() const { return !m_spec.kinds.isEmpty() || m_spec.isRelevant; }
+    bool hasInputs() const;
     void endTerm();
     /// `synced` is the outcome of a linearizable read, if one has just ended.
     void run(const std::optional<Result<void>> &synced);

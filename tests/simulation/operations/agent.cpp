@@ -128,7 +128,7 @@ Agent::Agent(const Machine &machine, size_t appliedEntries)
         .agent = base,
         .kubernetes = kubernetes,
         .config = config,
-        .leadership = leadership,
+
         .fleet = fleet,
         .pods = &kubelet,
         .features = features,
@@ -137,6 +137,15 @@ Agent::Agent(const Machine &machine, size_t appliedEntries)
         .kubelet = kubelet,
         .trash = trash,
         .runtime = runtime});
+    methods.add("etcdctl.set", security::Role::Admin, [this](const rpc::CallPtr &call) {
+        const QString key = call->params().value(0).toString();
+        const QByteArray value = call->params().value(1).toByteArray();
+        operations::commit(
+            store, value.isEmpty() ? store::deleteRequest(key) : store::putRequest(key, value))
+            .spawn(this, [call](const Result<void> &stored) {
+                call->reply(stored.map([] { return QCborMap(); }));
+            });
+    });
     for (const bool creates : {true, false}) {
         methods.add(
             creates ? "kubectl.create" : "kubectl.delete", security::Role::Admin,

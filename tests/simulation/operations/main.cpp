@@ -67,36 +67,49 @@ void runTasks(Task<> (Workflow::*task)(), int maxDelayMs)
     }
 }
 
+/// Empty once every wish is fulfilled, and health is clean again.
+QString whatRemains()
+{
+    QStringList expected;
+    for (const auto &workflow : world().workflows) {
+        if (const QString left = workflow->unfinished(); !left.isEmpty())
+            return left;
+        expected += workflow->leftovers();
+    }
+    for (const HealthProblem &problem : world().problems()) {
+        if (!expected.contains(problem.rule))
+            return problem.summary + ": " + problem.cause;
+    }
+    return world().leader() < 0 ? "no node leads" : "";
+}
+
 /// Every wish finishes. Beside other workflows, it may instead show in health.
 void settle()
 {
-
-    const auto isFinished = [](const auto &workflow) { return workflow->unfinished().isEmpty(); };
-    int stableSeconds = 0;
-    for (const qint64 startMs = nowMs();
-         stableSeconds < 3 && nowMs() < std::max(startMs, world().calmAtMs) + kMaxSettleMs;
-         advance(1'000))
-        stableSeconds = world().isCalm() && world().leader() >= 0 &&
-                                std::ranges::all_of(world().workflows, isFinished)
-                            ? stableSeconds + 1
-                            : 0;
-    if (stableSeconds == 3)
-        return;
+    const qint64 startMs = nowMs();
+    for (int stableSeconds = 0; nowMs() < std::max(startMs, world().calmAtMs) + kMaxSettleMs;
+         advance(1'000)) {
+        stableSeconds = world().isCalm() && whatRemains().isEmpty() ? stableSeconds + 1 : 0;
+        if (stableSeconds == 3)
+            return;
+    }
     QStringList rules;
-    for (const HealthProblem &problem : world().problems()) {
+    for (const HealthProblem &problem : world().problems())
         rules += problem.rule;
-        trace("health: " + problem.summary + ": " + problem.cause);
-    }
-    if (world().leader() < 0)
-        violated("no node leads");
+    const QString health = "; health shows [" + rules.join(u' ') + u']';
+    bool isExcused = false;
     for (const auto &workflow : world().workflows) {
-        const bool isReported = std::ranges::any_of(
-            workflow->excuses(), [&rules](const QString &rule) { return rules.contains(rule); });
-        if (!isFinished(workflow) && (!isReported || world().workflows.size() == 1))
-            violated(
-                "unfinished: " + workflow->unfinished() + "; health shows [" + rules.join(u' ') +
-                u']');
+        if (workflow->unfinished().isEmpty())
+            continue;
+        isExcused = world().workflows.size() > 1 &&
+                    std::ranges::any_of(workflow->excuses(), [&rules](const QString &rule) {
+                        return rules.contains(rule);
+                    });
+        if (!isExcused)
+            violated("unfinished: " + workflow->unfinished() + health);
     }
+    if (!isExcused)
+        violated("it does not settle: " + whatRemains() + health);
     ++g_totals->excused;
 }
 

@@ -31,5 +31,10 @@ Task<QCborMap> insist(const api::Method<Request, Reply> &method, const Request &
 /// As kubectl, with insistOn(). An object that already exists, or is already gone, is no error.
 Task<> createObjects(QByteArray yaml);
 Task<QCborMap> deleteObject(const kube::Key &key);
+/// An empty value deletes the key.
+inline Task<QCborMap> setKey(const QString &key, const QByteArray &value)
+{
+    return insistOn("etcdctl.set", {{0, key}, {1, value}});
+}
 
 } // namespace qd::opsim

@@ -24,6 +24,8 @@ public:
     virtual QString unfinished() = 0;
     /// The health rules that may report why it stays unfinished beside other workflows.
     virtual QStringList excuses() const { return {}; }
+    /// The health rules that may remain when it has finished.
+    virtual QStringList leftovers() const { return {}; }
 };
 
 struct WorkflowType {

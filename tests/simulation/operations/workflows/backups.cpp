@@ -77,8 +77,18 @@ class ScheduledBackup final : public BackupWorkflow {
     {
         const int second = QDateTime::currentDateTimeUtc().addSecs(3).time().second();
         const api::BackupPolicyChange policy{.schedule = QString::asprintf("*:*:%02d", second)};
+        const QString hold = "/_coreos.com/fleet/held/pods";
+        const bool isHeld = world().workflows.size() == 1;
         m_previousMs = backupState().successMs;
+        if (isHeld)
+            QD_CO_TRY(co_await setKey(hold, "restored"));
         QD_CO_TRY(co_await insist(api::kBackupSchedule, policy));
+        if (isHeld) {
+            co_await sleepFor(std::chrono::seconds(5));
+            if (backupState().attemptMs != m_previousMs)
+                violated("a held cluster has begun a backup");
+            QD_CO_TRY(co_await setKey(hold, ""));
+        }
         co_return {};
     }
     QString unfinished() override

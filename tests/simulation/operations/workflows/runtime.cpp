@@ -6,6 +6,8 @@
 namespace qd::opsim {
 namespace {
 
+constexpr const char *kProbeKey = "/_qd/operations/probe";
+
 struct Seen {
     int once = 0;
     int hung = 0;
@@ -19,15 +21,6 @@ public:
     explicit Probe(const operations::Context &context)
         : m_context(context)
     {
-        context.agent.methods.add(
-            "probe.set", security::Role::Admin, [this](const rpc::CallPtr &call) {
-                const auto request =
-                    store::putRequest(m_wish.keyOf({}), call->params().value(0).toByteArray());
-                operations::commit(m_context.agent.store, request)
-                    .spawn(this, [call](const Result<void> &stored) {
-                        call->reply(stored.map([] { return QCborMap(); }));
-                    });
-            });
     }
 
 private:
@@ -63,7 +56,7 @@ private:
     }
 
     operations::Context m_context;
-    operations::Records<QByteArray> m_wish{m_context.agent.store, "/_qd/operations/probe"};
+    operations::Records<QByteArray> m_wish{m_context.agent.store, kProbeKey};
     operations::Controller m_controller{
         m_context.runtime,
         {.name = "probe", .records = {&m_wish}, .step = std::bind_front(&Probe::decide, this)}};
@@ -90,8 +83,8 @@ class RuntimePromises final : public Workflow {
 
     Task<> run() override
     {
-        const QCborMap on{{0, QByteArray("on")}};
-        QD_CO_TRY(co_await insistOn("probe.set", on));
+
+        QD_CO_TRY(co_await setKey(kProbeKey, "on"));
         auto reported = until([] {
             return reports() == QStringList{"probe (failing): broken", "probe (hung): Timed out"};
         });
@@ -100,7 +93,7 @@ class RuntimePromises final : public Workflow {
         if (world().calmAtMs == 0 && (g_seen.once > 2 || g_seen.hung < 2 || ms.size() > 13 ||
                                       ms[1] - ms[0] > 300 || g_seen.sustaining.size() != 1))
             violated("actions run too often or too seldom");
-        QD_CO_TRY(co_await insistOn("probe.set", QCborMap()));
+        QD_CO_TRY(co_await setKey(kProbeKey, ""));
         co_return {};
     }
 

@@ -202,6 +202,8 @@ QString ShopWorkflow::unfinished()
 
 QStringList ShopWorkflow::excuses() const
 {
+    if (!findLoss(listedCopies()).isEmpty())
+        return {};
     const auto files = volumes::findVolume(world().objects(), "shop/files");
     if (g_maySplit && files && kube::kinds::managingNodeOf(**files) != home().name)
         return {"pod.unschedulable", "volume.move", "trash.restore"};

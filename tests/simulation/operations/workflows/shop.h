@@ -15,6 +15,7 @@ public:
     /// Until the pod runs on the current copies, and no volume has work left.
     QString unfinished() override;
     QStringList excuses() const override;
+    QStringList leftovers() const override { return {"volume.fenced"}; }
 
 protected:
     /// From now on, the pod may find older data. The newer data must still exist.
