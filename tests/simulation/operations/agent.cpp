@@ -61,6 +61,38 @@ Task<> purgeNothing()
     co_return {};
 }
 
+encryption::EncryptedStore::Setup encryptionSetup(const Machine &machine)
+{
+    return {
+        pathsOn(machine).state, quint64(machine.index + 1), [] { return QStringList(); },
+        purgeNothing};
+}
+
+control::FeatureContext baseContext(Agent &agent, const Machine &machine)
+{
+    const node::NodePaths paths = pathsOn(machine);
+    return {
+        .methods = agent.methods,
+        .store = agent.store,
+        .links = agent.links,
+        .clock = agent.clock,
+        .machineId = machine.id,
+        .engineSocket = paths.unitBus(),
+        .events = world(),
+        .nodeName = machine.name,
+        .membership = g_members,
+        .workloads = {paths.state, paths.run, machine.address}};
+}
+
+fleet::Service::Setup fleetSetup(const Machine &machine)
+{
+    return {
+        .machineId = machine.id,
+        .address = machine.address,
+        .presenceTtl = 15,
+        .capacity = {qint64(8) << 30, 4'000}};
+}
+
 Task<QCborMap> kubectl(Agent *agent, bool creates, QJsonObject object)
 {
     const kube::Kind kind =
@@ -96,16 +128,17 @@ void install(const Machine &machine)
 
 Agent::Agent(const Machine &machine, size_t appliedEntries)
     : rawStore(appliedEntries)
-    , store({pathsOn(machine).state, quint64(machine.index + 1), [] { return QStringList(); }, purgeNothing}, rawStore, clock)
+    , store(encryptionSetup(machine), rawStore, clock)
     , links(security::Credentials(), machine.id, g_members)
-    , base{methods, store, links, clock, machine.id, {}, machine.directory + "/run/unitd.sock", world(), machine.name, g_members,
-           {pathsOn(machine).state, pathsOn(machine).run, machine.address}}
-    , fleet({.machineId = machine.id, .address = machine.address, .presenceTtl = 15, .capacity = {qint64(8) << 30, 4'000}},
-            store, std::make_unique<test::FakeBackend>(units), clock, machineNames)
+    , base(baseContext(*this, machine))
+    , fleet(
+          fleetSetup(machine), store, std::make_unique<test::FakeBackend>(units), clock,
+          machineNames)
     , api(kube::registry::start(store, cache, clock, {}, trash::recordDeletion))
     , events(cache, *api, clock, machine.name)
-    , kubernetes{cache, *api, events, clock, machine.name, machine.id, machine.address, nullptr, &network}
+    , kubernetes{cache, *api, events, clock, machine.name, machine.id, machine.address}
 {
+    kubernetes.networkStatus = &network;
     config.paths = pathsOn(machine);
     if (const auto used = store.useCa(readOrEmpty(config.paths.pki() + "/ca.key")); !used)
         violated(used.error().text());
