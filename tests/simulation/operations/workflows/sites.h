@@ -22,6 +22,9 @@ int nodesServing(const QByteArray &text);
 
 /// Checks the invariants of the published tables.
 class SiteWorkflow : public Workflow {
+    /// The routes name a Service that does not exist.
+    QStringList leftovers() const override { return {"ingress.route"}; }
+
 protected:
     void extend(Agent &agent) override;
     void check() override;
