@@ -23,7 +23,7 @@ FULL = os.environ.get("QD_TEST_TIER") == "full"
 TIME_BOUNDS = os.environ.get("QD_TIME_BOUNDS") == "1"
 # How much longer than its deadline a wait may take while time bounds are not enforced.
 DEADLINE_FACTOR = 1 if TIME_BOUNDS else 4
-# Many conditions start a program, so a long wait polls less often, unless its duration may be measured.
+# A long wait polls a costly condition less often, unless its duration may be measured. A cheap one may be brief.
 MIN_POLL_SECONDS = 0.02
 MAX_POLL_SECONDS = 0.25 if "QD_TEST_TIER" in os.environ and not TIME_BOUNDS else MIN_POLL_SECONDS
 _proved = []
@@ -75,6 +75,7 @@ def wait_for(condition, seconds, what):
     began = time.monotonic()
     late = False
     while True:
+        polled = time.monotonic()
         value = condition()
         if value:
             if late:
@@ -84,7 +85,7 @@ def wait_for(condition, seconds, what):
         late = now - began > seconds
         if now - began > seconds * DEADLINE_FACTOR:
             raise AssertionError(f"not within {seconds * DEADLINE_FACTOR} s: {what}")
-        pause = min(max((now - began) / 10, MIN_POLL_SECONDS), MAX_POLL_SECONDS)
+        pause = min(max(min((now - began) / 10, 4 * (now - polled)), MIN_POLL_SECONDS), MAX_POLL_SECONDS)
         time.sleep(pause)
         began += time.monotonic() - now - pause
 
