@@ -226,7 +226,8 @@ QList<Item> unnoticedLosses(const State &state, const Contents &contents)
     QList<Item> lost;
     for (const auto &[machineId, item] : contents.items) {
         const ObjectPtr successor = state.find(claimNamed(item.name));
-        if (item.reason != reason::kDeleted || !successor)
+        if (item.reason != reason::kDeleted || !successor ||
+            !annotationOf(successor->json, saved_objects::kOriginAnnotation).isEmpty())
             continue;
         const qint64 requestedMs = contents.objects.value(item.claimUid).deletedMs; // 0: expired
         const auto createdMs = parseTime(stringAt(successor->json, "metadata.creationTimestamp"));

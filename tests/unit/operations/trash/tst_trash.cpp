@@ -136,14 +136,18 @@ private Q_SLOTS:
         Bin bin;
         Item &item = bin.contents.items["key"].item;
         item = {"id", reason::kDeleted, "a/data", "v", bin.add(kinds::kClaim, "a/data", 1000)};
-        const auto losses = [&](qint64 releasedSecond, qint64 createdSecond) {
+        const auto losses = [&](qint64 releasedSecond, qint64 createdSecond,
+                                bool isRestored = false) {
             item.deletedMs = releasedSecond * 1000;
             QJsonObject claim = claimFor(item)->json;
             setAt(claim, "metadata.creationTimestamp", formatTime(createdSecond * 1000));
+            if (isRestored)
+                setEntry(claim, "metadata.annotations", saved_objects::kOriginAnnotation, "uid");
             bin.state.put(makeObject(kinds::kClaim, claim, 1));
             return unnoticedLosses(bin.state, bin.contents).size();
         };
         QCOMPARE(losses(9000, 9001), 1);
+        QCOMPARE(losses(9000, 9001, true), 0);
         QCOMPARE(losses(1030, 1031), 0);   // the user deleted the pod too
         QCOMPARE(losses(9000, 20'000), 0); // a new installation
     }
