@@ -28,7 +28,7 @@ MUTANTS = [
            "--seeds 60 --workflows runtime", "outlived its term"),
     Mutant("call-lost-with-its-link", "agent/cluster/control/node_links.cpp",
            "!gone.waiting.isEmpty()", "!MUTANT && ORIGINAL",
-           "--sweep --workflows move", "unfinished"),
+           "--seeds 2000 --workflows move", "unfinished"),
     Mutant("interrupted-restore", "agent/operations/volumes/old_copies.cpp",
            "hasStalePods(*volume)", "!MUTANT && ORIGINAL",
            "--sweep --workflows restore-volume", "writes to an outdated copy"),

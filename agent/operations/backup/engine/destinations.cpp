@@ -2,6 +2,7 @@
 #include "agent/operations/backup/engine/destinations.h"
 
 #include "agent/kube/kinds/storage.h"
+#include "agent/operations/backup/engine/namespace_plan.h"
 #include "agent/operations/backup/engine/volume_choice.h"
 #include "shared/formats/kube/pod.h"
 
@@ -36,10 +37,14 @@ Destinations::Destinations(
 {
     QHash<QString, int> counts;
     for (const auto &[key, volume] : state.all(kube::kinds::kVolume)) {
-        if (!liveMachines.contains(machineOf(*volume)) ||
+        const QString node = kube::kinds::managingNodeOf(*volume);
+        // An interrupted restore has filled it. Its pod's other volumes must wait for that node.
+        const bool isReserved = !kube::annotationOf(volume->json, kSnapshotAnnotation).isEmpty() &&
+                                kube::stringAt(volume->json, "spec.claimRef.uid").isEmpty() &&
+                                state.find({kube::Kind::Node, {}, node});
+        if ((!liveMachines.contains(machineOf(*volume)) && !isReserved) ||
             kube::stringAt(volume->json, "status.phase") == u"Released")
             continue;
-        const QString node = kube::kinds::managingNodeOf(*volume);
         ++counts[node];
         if (const kube::Key claim = kube::kinds::claimKeyOf(*volume); !claim.name.isEmpty())
             m_homes.insert(claim, node);
