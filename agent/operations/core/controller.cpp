@@ -47,7 +47,9 @@ QList<HealthProblem> Runtime::problems() const
         if (isLeader() && controller->isActive() && !controller->hasInputs())
             report({}, m_startMs, "It cannot read its records");
         for (const auto &[key, attempt] : controller->m_attempts) {
-            if (attempt.error && controller->m_spec.reportsFailures)
+            const bool hasRecovered = attempt.isSustained && attempt.task.isRunning() &&
+                                      m_clock.monotonicMs() - attempt.failedMs >= kReportAfterMs;
+            if (attempt.error && !hasRecovered && controller->m_spec.reportsFailures)
                 report(key, attempt.failingSinceMs, attempt.error->text());
         }
     }

@@ -29,7 +29,6 @@ bool needsUser(const Error &error)
             !hasReason(error, "Conflict"));
 }
 
-// NOLINTBEGIN(performance-unnecessary-value-param): coroutines
 struct RestoreRun {
     operations::Context context;
     const Catalog &catalog;
@@ -90,10 +89,16 @@ struct RestoreRun {
                 restore.objects.contains(item.claimUid))
                 continue;
             objects.push_back(claimFor(item));
-            const QString ns = objects.back()->key.ns;
-            const QJsonObject metadata{{"name", ns}, {"uid", item.id}};
-            if (!state().find({Kind::Namespace, {}, ns}))
+        }
+        // A namespace has no record if that has expired, or if the store was full.
+        QSet<QString> checked{QString()};
+        for (const ObjectPtr &object : saved_objects::Objects(objects)) {
+            const Key ns{Kind::Namespace, {}, object->key.ns};
+            const QJsonObject metadata{{"name", ns.name}, {"uid", "for-" + object->uid}};
+            if (!checked.contains(ns.name) && !state().find(ns) &&
+                std::ranges::count(objects, ns, &Object::key) == 0)
                 objects.push_back(makeObject(Kind::Namespace, {{"metadata", metadata}}, 0));
+            checked.insert(ns.name);
         }
         return objects;
     }
@@ -274,6 +279,5 @@ Task<> forgetObjects(const Catalog *catalog, QStringList uids)
         QD_CO_TRY(co_await catalog->objects.remove(uid));
     co_return {};
 }
-// NOLINTEND(performance-unnecessary-value-param)
 
 } // namespace qd::trash

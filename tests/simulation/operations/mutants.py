@@ -43,6 +43,21 @@ MUTANTS = [
     Mutant("removal-of-a-mounted-copy", "agent/host/trash/item_files.cpp",
            "isMountedIn(table, path)", "!MUTANT && ORIGINAL",
            "--sweep --workflows restore-volume", "a mounted copy was removed"),
+    Mutant("restore-without-namespace", "agent/operations/trash/restore_steps.cpp",
+           "!checked.contains(ns.name)", "!MUTANT && ORIGINAL",
+           "--sweep --workflows trash-without-namespace", "not found"),
+    Mutant("trash-expired-by-a-clock", "agent/host/trash/node_trash.cpp",
+           "item.bytes < 0 ? kRetentionSeconds", "!MUTANT && ORIGINAL",
+           "--seeds 1000 --workflows trash", "the last copy"),
+    Mutant("unlisted-old-copy", "agent/kube/kubelet/volume_reclaimer.cpp",
+           "!place.old.isEmpty()", "(!MUTANT && ORIGINAL)",
+           "--seeds 400 --workflows restore-volume,trash", "no list has the rows"),
+    Mutant("unlisted-restored-copy", "agent/operations/trash/restore_steps.cpp",
+           "kinds::VolumePlace::of((*live)->json).current.id == item.id", "MUTANT || ORIGINAL",
+           "--seeds 400 --workflows restore-volume,trash", "no list has the rows"),
+    Mutant("backup-of-a-dying-namespace", "agent/operations/backup/engine/volume_choice.cpp",
+           "ns && ns->deleting", "!MUTANT && ORIGINAL",
+           "--seeds 400 --workflows backup,restore-namespace", "violated"),
     Mutant("blind-rewrite", "agent/operations/encryption/rewrite.cpp",
            "store::write(*secrets, request)",
            "store::write(*secrets, MUTANT ? store::putRequest(node->key, *plaintext) : request)",
@@ -108,10 +123,13 @@ def write(output: Path) -> None:
 
 
 def is_found(mutant: Mutant) -> bool:
+    """Some run fails with the defect, and passes without it."""
     command = [f"{os.environ['QD_BUILD_DIR']}/bin/qd-simulate-mutants", *mutant.arguments.split()]
     result = subprocess.run(command, env=os.environ | {"QD_MUTANT": mutant.name}, text=True,
                             stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
     found = result.returncode == 1 and mutant.finding in result.stdout
+    for arguments in re.findall(r"simulate operations (.*) --trace", result.stdout):
+        found &= subprocess.run([command[0], *arguments.split()]).returncode == 0
     print(f"{mutant.name}: {'found' if found else 'NOT FOUND'}\n{result.stdout}", flush=True)
     return found
 

@@ -127,6 +127,10 @@ Task<QCborMap> callMethod(QString method, QCborMap request, QString caller)
     const auto reply = co_await call;
     co_await yield(); // leaves the stream's signal
     trace(method + ": " + (reply ? "done" : reply.error().text()));
+    // A request that has timed out may still take effect. A workflow's next one must come later.
+    const Process &server = world().machines[node % kNodes].agent->process;
+    while (!reply && server.isAlive && nowMs() < server.pausedUntilMs + 5'000)
+        co_await sleepFor(std::chrono::seconds(1));
     co_return reply;
 }
 

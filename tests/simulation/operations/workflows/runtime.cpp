@@ -11,6 +11,7 @@ constexpr const char *kProbeKey = "/_qd/operations/probe";
 struct Seen {
     int once = 0;
     int hung = 0;
+    bool hasStumbled = false;
     QList<qint64> failuresMs;
     QSet<const Process *> sustaining;
 };
@@ -49,6 +50,8 @@ private:
 
     static Task<> hold()
     {
+        if (!std::exchange(g_seen.hasStumbled, true)) // health must forget this
+            co_return fail(code::io, "once");
         g_seen.sustaining.insert(&currentProcess());
         const auto release = qScopeGuard([] { g_seen.sustaining.remove(&currentProcess()); });
         co_await sleepFor(std::chrono::hours(1));

@@ -105,6 +105,24 @@ class UndoDeletion final : public TrashWorkflow {
     }
 };
 
+/// As after a deletion in a full store, the namespace itself has no record.
+class UndoWithoutNamespace final : public TrashWorkflow {
+    Task<> run() override
+    {
+        const kube::Key shop{kube::Kind::Namespace, {}, "shop"};
+        const QString record = trash::kObjectRoot + u'/' + world().objects().find(shop)->uid;
+        allowSplit();
+        QD_CO_TRY(co_await deleteObject(shop));
+        auto deleted = until([shop] {
+            const kube::ObjectPtr left = world().objects().find(shop);
+            return !left || !left->deleting;
+        });
+        QD_CO_TRY(co_await deleted);
+        QD_CO_TRY(co_await setKey(record, ""));
+        co_return co_await restoreFromTrash("shop");
+    }
+};
+
 /// The pod keeps a deleted claim alive, so a drain must not evict it.
 class DrainDeletedClaim final : public TrashWorkflow {
     Task<> run() override
@@ -131,6 +149,7 @@ class DrainDeletedClaim final : public TrashWorkflow {
 const bool kHasMove = addWorkflow<MoveVolume>("move");
 const bool kHasDrain = addWorkflow<DrainNode>("drain");
 const bool kHasUndo = addWorkflow<UndoDeletion>("trash", "deletion");
+const bool kHasBareUndo = addWorkflow<UndoWithoutNamespace>("trash-without-namespace", "deletion");
 const bool kHasDeletedClaim = addWorkflow<DrainDeletedClaim>("drain-deleted-claim", "deletion");
 
 } // namespace
