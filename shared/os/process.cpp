@@ -272,8 +272,7 @@ private:
 
 } // namespace
 
-QD_EFFECT Task<Output>
-run(Command command) // NOLINT(performance-unnecessary-value-param): a coroutine
+QD_EFFECT Task<Output> run(Command command)
 {
     ChildProcess child(command);
     QD_CO_TRY(child.start());

@@ -37,9 +37,7 @@ void Service::addMethods(rpc::Methods &methods)
     rpc::serve(methods, api::kAccessList, [this](const auto &call) {
         list(call.caller()).spawn(&m_calls, call);
     });
-    rpc::serve(methods, api::kAccessRevoke, [this](const auto &call) {
-        revoke(call.request()).spawn(&m_calls, call);
-    });
+    rpc::serveTask(methods, api::kAccessRevoke, this, &Service::revoke, &m_calls);
     rpc::serve(methods, api::kAccessRenew, [this](const auto &call) {
         renew(call.caller()).spawn(&m_calls, call);
     });
@@ -197,7 +195,6 @@ Task<> Service::recordPairing(QByteArray certificatePem)
     co_return co_await m_registry.update(security::keyId(certificate), edit);
 }
 
-// NOLINTBEGIN(performance-unnecessary-value-param): coroutines
 QD_EFFECT Task<QByteArray>
 Service::certify(security::Identity identity, QByteArray keyPem, QByteArray existing)
 {
@@ -231,6 +228,5 @@ Task<> Service::revokeNamed(QString name)
     }
     co_return {};
 }
-// NOLINTEND(performance-unnecessary-value-param)
 
 } // namespace qd::access

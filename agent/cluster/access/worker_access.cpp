@@ -86,17 +86,12 @@ WorkerAccess::WorkerAccess(
     rpc::serve(methods, api::kWorkerFollow, this, &WorkerAccess::follow);
     rpc::serve(
         methods, api::kWorkerRenew, [this](const auto &call) { call.reply(renew(call.caller())); });
-    rpc::serve(
-        methods, api::kTokenList, [this](const auto &call) { listTokens().spawn(this, call); });
+    rpc::serveTask(methods, api::kTokenList, this, &WorkerAccess::listTokens, this);
     rpc::serve(methods, api::kTokenRevoke, [this](const auto &call) {
         revokeToken(call->id).spawn(this, call);
     });
-    rpc::serve(methods, api::kAccessInvite, [this](const auto &call) {
-        invite(call.request()).spawn(this, call);
-    });
-    rpc::serve(methods, api::kAccessTokens, [this](const auto &call) {
-        listAllTokens().spawn(this, call);
-    });
+    rpc::serveTask(methods, api::kAccessInvite, this, &WorkerAccess::invite, this);
+    rpc::serveTask(methods, api::kAccessTokens, this, &WorkerAccess::listAllTokens, this);
     const auto noteCa = [this] { m_caId = security::keyId(m_ca.credentials().authority); };
     noteCa();
     connect(&m_ca, &LocalCa::loaded, this, noteCa);

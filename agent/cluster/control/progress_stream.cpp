@@ -34,10 +34,8 @@ void ProgressStream::finish(const Result<QByteArray> &lastLine)
     m_stream->end();
 }
 
-// NOLINTBEGIN(performance-unnecessary-value-param): a coroutine
 Task<> ProgressStream::receive(
     std::shared_ptr<const QString> path, qint64 sizeBytes, std::function<void(qint64)> progress)
-// NOLINTEND(performance-unnecessary-value-param)
 {
     QTimer stalled;
     stalled.setSingleShot(true);

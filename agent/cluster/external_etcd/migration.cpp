@@ -43,9 +43,7 @@ Migration::Migration(Voter voter, rpc::Methods &methods)
             return call.reply(fail(code::conflict, QStringLiteral("A migration is in progress.")));
         m_running = migrate(call.request()).spawn(&m_tasks, call);
     });
-    rpc::serve(methods, api::kStorePrepareMigration, [this](const auto &call) {
-        prepare(call.request()).spawn(&m_tasks, call);
-    });
+    rpc::serveTask(methods, api::kStorePrepareMigration, this, &Migration::prepare, &m_tasks);
     connect(&m_abortTimer, &QTimer::timeout, this, [this] {
         abort(m_frozenId).spawn(&m_tasks, ignore);
     });

@@ -78,7 +78,7 @@ os::Command toolCommand(const ToolCall &call)
 
 } // namespace
 
-Task<QByteArray> runTool(ToolCall call) // NOLINT(performance-unnecessary-value-param): a coroutine
+Task<QByteArray> runTool(ToolCall call)
 {
     const os::Command command = toolCommand(call);
     const auto ran = co_await os::run(command);

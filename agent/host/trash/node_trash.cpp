@@ -47,7 +47,6 @@ NodeTrash::NodeTrash(const control::FeatureContext &agent)
         wake();
 }
 
-// NOLINTBEGIN(performance-unnecessary-value-param): coroutines
 Task<> NodeTrash::put(QString directory, Item item)
 {
     if (!QFileInfo::exists(directory))
@@ -128,7 +127,6 @@ Task<> NodeTrash::purgeMovedCopies(QString why)
     }
     co_return {};
 }
-// NOLINTEND(performance-unnecessary-value-param)
 
 void NodeTrash::report(const Item &item, const QString &kind, const QString &what) const
 {

@@ -14,7 +14,6 @@
 #include <QFileInfo>
 #include <QScopeGuard>
 
-// NOLINTBEGIN(performance-unnecessary-value-param): coroutines
 namespace qd::kube::kubelet {
 namespace {
 
@@ -170,4 +169,3 @@ Task<> PodPauses::probe(QJsonObject pod, std::function<Task<>()> attempt)
 }
 
 } // namespace qd::kube::kubelet
-// NOLINTEND(performance-unnecessary-value-param)

@@ -27,9 +27,7 @@ public:
         , m_calico(agent, m_enforcer, context.nodeName, std::move(calico))
     {
         m_rows.serveListing(agent.methods, api::kNetworkPolicyList);
-        rpc::serve(agent.methods, api::kNetworkCheck, [this](const auto &call) {
-            answer(call.request()).spawn(this, call);
-        });
+        rpc::serveTask(agent.methods, api::kNetworkCheck, this, &PolicyService::answer, this);
     }
 
     Enforcer &enforcer() { return m_enforcer; }

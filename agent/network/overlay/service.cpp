@@ -145,17 +145,12 @@ Service::~Service()
 
 void Service::serve(rpc::Methods &methods)
 {
-    rpc::serve(
-        methods, api::kNetworkStatus, [this](const auto &call) { status().spawn(this, call); });
+    rpc::serveTask(methods, api::kNetworkStatus, this, &Service::status, this);
     rpc::serve(methods, api::kNetworkEnable, [this](const auto &call) {
         enable(call->podNetwork).spawn(this, call);
     });
-    rpc::serve(methods, api::kNetworkSetBackend, [this](const auto &call) {
-        setBackend(call.request()).spawn(this, call);
-    });
-    rpc::serve(methods, api::kNodeNetworkCheck, [this](const auto &call) {
-        checkSwitch(call.request()).spawn(this, call);
-    });
+    rpc::serveTask(methods, api::kNetworkSetBackend, this, &Service::setBackend, this);
+    rpc::serveTask(methods, api::kNodeNetworkCheck, this, &Service::checkSwitch, this);
     rpc::serve(methods, api::kNetworkTest, [this](const auto &call) {
         if (call->node.isEmpty() && !m_setup.settings.unavailable.isEmpty())
             call.reply(fail(code::unsupported, m_setup.settings.unavailable));

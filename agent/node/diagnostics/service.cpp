@@ -70,12 +70,8 @@ public:
         rpc::serve(context.methods, api::kDoctorClock, [&clock = context.clock](const auto &call) {
             call.reply(api::ClockReading{clock.wallUs()});
         });
-        rpc::serve(context.methods, api::kDoctorOpen, [this](const auto &call) {
-            inspect().spawn(&m_tasks, call);
-        });
-        rpc::serve(context.methods, api::kDoctorProbe, [this](const auto &call) {
-            probe(call.request()).spawn(&m_tasks, call);
-        });
+        rpc::serveTask(context.methods, api::kDoctorOpen, this, &Service::inspect, &m_tasks);
+        rpc::serveTask(context.methods, api::kDoctorProbe, this, &Service::probe, &m_tasks);
         rpc::serve(context.methods, api::kDoctorClose, [this](const auto &call) {
             removePod(call->id).spawn(&m_tasks, call);
         });

@@ -176,7 +176,6 @@ Result<backup::RestoreOptions> extractRestoreOptions(QStringList &words)
         *target, id.value_or(QString()), nodes, words.removeAll(QStringLiteral("--hold")) > 0};
 }
 
-// NOLINTBEGIN(performance-unnecessary-value-param): coroutines
 Task<> listBackups(api::BackupTarget target)
 {
     const QTemporaryDir work;
@@ -231,6 +230,5 @@ Task<> restoreCluster(node::Config config, backup::RestoreOptions options)
         printf("The agent restores the volumes; follow that with `qdctl backup status`.\n");
     co_return {};
 }
-// NOLINTEND(performance-unnecessary-value-param)
 
 } // namespace qd::install

@@ -258,7 +258,6 @@ Task<> initAndStart(node::Config config, StartOptions options, CreateCluster cre
     co_return co_await activateFounder(config, options);
 }
 
-// NOLINTNEXTLINE(performance-unnecessary-value-param): a coroutine
 Task<> restoreAndStart(node::Config config, StartOptions options, backup::RestoreOptions restore)
 {
     QD_CO_TRY(requireInstalledSystem());

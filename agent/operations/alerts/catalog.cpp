@@ -139,16 +139,13 @@ Task<> Catalog::report(api::AlertReport request, rpc::Caller caller) const
         auto editing = store::editKey(agent.store, key, edit);
         QD_CO_TRY(co_await editing);
     }
-    if (isChanged) {
-        ClusterEvent event;
-        event.severity = ClusterEvent::Severity::Info;
-        event.kind = "alert.reported";
-        event.subject = request.source;
-        event.message =
-            QStringLiteral("Firing alerts of %1: %2, reported by %3")
-                .arg(request.source, QString::number(request.alerts.size()), caller.text());
-        agent.events.record(event);
-    }
+    if (isChanged)
+        agent.events.record(
+            {.kind = "alert.reported",
+             .subject = request.source,
+             .message =
+                 QStringLiteral("Firing alerts of %1: %2, reported by %3")
+                     .arg(request.source, QString::number(request.alerts.size()), caller.text())});
     co_return {};
 }
 

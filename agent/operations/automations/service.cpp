@@ -114,9 +114,7 @@ void Service::serveMethods()
     rpc::serve(methods, api::kAutomationRemove, [this](const auto &call) {
         remove(call.caller(), call->name).spawn(&m_tasks, call);
     });
-    rpc::serve(methods, api::kAutomationRenew, [this](const auto &call) {
-        renew(call.request()).spawn(&m_tasks, call);
-    });
+    rpc::serveTask(methods, api::kAutomationRenew, this, &Service::renew, &m_tasks);
     rpc::serve(methods, api::kAutomationFinish, [this](const auto &call) {
         if (!isAutomationName(call->name) || call->token.isEmpty() ||
             !QStringList{kSucceeded, kFailed, kInterrupted, kCancelled}.contains(call->state))

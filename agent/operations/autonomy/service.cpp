@@ -31,9 +31,7 @@ public:
         rpc::serve(m_agent.methods, api::kAutonomyDisable, [this](const auto &call) {
             change(false).spawn(this, call);
         });
-        rpc::serve(m_agent.methods, api::kAutonomyStatus, [this](const auto &call) {
-            status().spawn(this, call);
-        });
+        rpc::serveTask(m_agent.methods, api::kAutonomyStatus, this, &Service::status, this);
         m_site.start();
     }
 

@@ -49,7 +49,6 @@ Task<> Catalog::saveTarget(const api::BackupTarget &target)
     return operations::commit(m_store, store::putRequest(kTargetKey, encode(target)));
 }
 
-// NOLINTBEGIN(performance-unnecessary-value-param): coroutines
 Task<> Catalog::saveRows(QList<Manifest> backups)
 {
     QD_CO_TRY(co_await sync());
@@ -138,6 +137,5 @@ Task<Backup> Catalog::exclusively(QString activity, Task<Backup> job)
     ignore(co_await operations::commit(m_store, release)); // otherwise it expires
     co_return result;
 }
-// NOLINTEND(performance-unnecessary-value-param)
 
 } // namespace qd::backup

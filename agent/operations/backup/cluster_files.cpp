@@ -72,7 +72,6 @@ Task<> checkRelease(const QString &path, qint64 sizeBytes)
     });
 }
 
-// NOLINTBEGIN(performance-unnecessary-value-param): coroutines
 Task<> fetchRelease(control::NodeLookup nodes, QString holder, QString path, qint64 sizeBytes)
 {
     QD_CO_TRY(control::checkFreeSpace(QFileInfo(path).path(), sizeBytes));
@@ -163,6 +162,5 @@ readSavedObjects(operations::Context context, Repository repository, QString sna
     }
     co_return objects;
 }
-// NOLINTEND(performance-unnecessary-value-param)
 
 } // namespace qd::backup

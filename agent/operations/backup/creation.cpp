@@ -7,7 +7,6 @@
 #include "agent/operations/backup/engine/policy.h"
 #include "agent/operations/backup/volume_saver.h"
 
-// NOLINTBEGIN(performance-unnecessary-value-param): coroutines
 namespace qd::backup {
 namespace {
 
@@ -162,4 +161,3 @@ Task<Backup> createBackup(Job job)
 }
 
 } // namespace qd::backup
-// NOLINTEND(performance-unnecessary-value-param)

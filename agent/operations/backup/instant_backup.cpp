@@ -18,7 +18,6 @@
 #include <QDir>
 #include <QElapsedTimer>
 
-// NOLINTBEGIN(performance-unnecessary-value-param): coroutines
 namespace qd::backup {
 namespace {
 
@@ -243,4 +242,3 @@ QD_EFFECT Task<Outcomes> saveInstant(operations::Context context, QList<VolumeTo
 }
 
 } // namespace qd::backup
-// NOLINTEND(performance-unnecessary-value-param)

@@ -13,7 +13,6 @@
 
 #include <QDir>
 
-// NOLINTBEGIN(performance-unnecessary-value-param): coroutines
 namespace qd::backup {
 namespace {
 
@@ -164,4 +163,3 @@ Task<Backup> verifyBackup(Job job, QString id)
 }
 
 } // namespace qd::backup
-// NOLINTEND(performance-unnecessary-value-param)

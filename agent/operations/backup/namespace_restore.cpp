@@ -11,7 +11,6 @@
 #include "shared/base/invalid.h"
 #include "shared/formats/kube/labels.h"
 
-// NOLINTBEGIN(performance-unnecessary-value-param): coroutines
 namespace qd::backup {
 namespace {
 
@@ -210,4 +209,3 @@ Task<Backup> restoreClaim(Job job, OpenTarget *open, VolumeSource source, QStrin
 }
 
 } // namespace qd::backup
-// NOLINTEND(performance-unnecessary-value-param)

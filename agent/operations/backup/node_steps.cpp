@@ -22,7 +22,6 @@
 #include <QElapsedTimer>
 #include <QFileInfo>
 
-// NOLINTBEGIN(performance-unnecessary-value-param): coroutines
 namespace qd::backup {
 namespace {
 
@@ -101,15 +100,9 @@ NodeSteps::NodeSteps(const operations::Context &context)
     rpc::serve(methods, api::kNodeBackupProbe, [this](const auto &call) {
         probe(call.request()).spawn(&m_tasks, call);
     });
-    rpc::serve(methods, api::kNodeBackupSave, [this](const auto &call) {
-        save(call.request()).spawn(&m_tasks, call);
-    });
-    rpc::serve(methods, api::kNodeBackupSaveGroup, [this](const auto &call) {
-        saveGroup(call.request()).spawn(&m_tasks, call);
-    });
-    rpc::serve(methods, api::kNodeBackupFetch, [this](const auto &call) {
-        fetch(call.request()).spawn(&m_tasks, call);
-    });
+    rpc::serveTask(methods, api::kNodeBackupSave, this, &NodeSteps::save, &m_tasks);
+    rpc::serveTask(methods, api::kNodeBackupSaveGroup, this, &NodeSteps::saveGroup, &m_tasks);
+    rpc::serveTask(methods, api::kNodeBackupFetch, this, &NodeSteps::fetch, &m_tasks);
 }
 
 template <class Request, class Reply>
@@ -240,4 +233,3 @@ Task<> NodeSteps::fetch(api::VolumeBackupStep step)
 }
 
 } // namespace qd::backup
-// NOLINTEND(performance-unnecessary-value-param)

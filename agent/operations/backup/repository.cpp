@@ -128,7 +128,6 @@ Repository Repository::ofCluster(api::BackupTarget target, const QString &workDi
     return {target, workDirectory};
 }
 
-// NOLINTBEGIN(performance-unnecessary-value-param): coroutines
 Task<os::Output> Repository::runOnce(os::Command command) const
 {
     MemoryFiles files;
@@ -350,6 +349,5 @@ Task<> Repository::forget(QStringList snapshots, bool prunes) const
     QD_CO_TRY(co_await run(command));
     co_return {};
 }
-// NOLINTEND(performance-unnecessary-value-param)
 
 } // namespace qd::backup

@@ -9,7 +9,6 @@
 #include "agent/operations/backup/namespace_restore.h"
 #include "agent/operations/volumes/assignment.h"
 
-// NOLINTBEGIN(performance-unnecessary-value-param): coroutines
 namespace qd::backup {
 namespace {
 
@@ -197,4 +196,3 @@ Task<Backup> restoreAwaitedVolumes(Job job)
 }
 
 } // namespace qd::backup
-// NOLINTEND(performance-unnecessary-value-param)

@@ -7,7 +7,6 @@
 
 #include <QElapsedTimer>
 
-// NOLINTBEGIN(performance-unnecessary-value-param): coroutines
 namespace qd::backup {
 namespace {
 
@@ -225,4 +224,3 @@ Manifest VolumeSaver::describe(Manifest manifest, QStringList missing) const
 }
 
 } // namespace qd::backup
-// NOLINTEND(performance-unnecessary-value-param)

@@ -68,9 +68,7 @@ Manager::Manager(const operations::Context &context, Callbacks callbacks)
     rpc::serve(methods, api::kCertificateGetIssuer, [this](const auto &call) {
         call.reply(m_issuer.get().map(rowOf));
     });
-    rpc::serve(methods, api::kCertificateSetIssuer, [this](const auto &call) {
-        setIssuer(call.request()).spawn(this, call);
-    });
+    rpc::serveTask(methods, api::kCertificateSetIssuer, this, &Manager::setIssuer, this);
     rpc::serve(methods, api::kCertificateRenew, [this](const auto &call) {
         requestRenewal(call->name).spawn(this, call);
     });

@@ -107,9 +107,7 @@ Service::Service(const operations::Context &context, EncryptedStore &secrets)
     rpc::serve(methods, api::kEncryption, m_rows);
     rpc::serve(
         methods, api::kEncryptionLocalStatus, [this](const auto &call) { call.reply(status()); });
-    rpc::serve(methods, api::kEncryptionStatus, [this](const auto &call) {
-        statusOfVoters().spawn(&m_tasks, call);
-    });
+    rpc::serveTask(methods, api::kEncryptionStatus, this, &Service::statusOfVoters, &m_tasks);
     rpc::serve(methods, api::kEncryptionEnable, [this](const auto &call) {
         changeKey(Change::Enable).spawn(&m_tasks, call);
     });

@@ -58,13 +58,9 @@ VoterService::VoterService(const operations::Context &context)
     , m_controller(context, m_certificates)
 {
     rpc::Methods &methods = context.agent.methods;
-    rpc::serve(methods, api::kIngressEnable, [this](const auto &call) {
-        enable(call.request()).spawn(this, call);
-    });
-    rpc::serve(
-        methods, api::kIngressDisable, [this](const auto &call) { disable().spawn(this, call); });
-    rpc::serve(
-        methods, api::kIngressStatus, [this](const auto &call) { status().spawn(this, call); });
+    rpc::serveTask(methods, api::kIngressEnable, this, &VoterService::enable, this);
+    rpc::serveTask(methods, api::kIngressDisable, this, &VoterService::disable, this);
+    rpc::serveTask(methods, api::kIngressStatus, this, &VoterService::status, this);
 }
 
 Result<Settings> VoterService::merged(Settings settings, const api::IngressEnable &request) const

@@ -80,15 +80,10 @@ Monitoring::Monitoring(const operations::Context &context)
 {
     rpc::Methods &methods = context.agent.methods;
     rpc::serve(methods, api::kMonitoringSettings, m_settingsRows);
-    rpc::serve(methods, api::kMonitoringStatus, [this](const auto &call) {
-        status().spawn(&m_tasks, call);
-    });
-    rpc::serve(methods, api::kMonitoringEnableMetrics, [this](const auto &call) {
-        enableMetrics(call.request()).spawn(&m_tasks, call);
-    });
-    rpc::serve(methods, api::kMonitoringEnableLogs, [this](const auto &call) {
-        enableLogs(call.request()).spawn(&m_tasks, call);
-    });
+    rpc::serveTask(methods, api::kMonitoringStatus, this, &Monitoring::status, &m_tasks);
+    rpc::serveTask(
+        methods, api::kMonitoringEnableMetrics, this, &Monitoring::enableMetrics, &m_tasks);
+    rpc::serveTask(methods, api::kMonitoringEnableLogs, this, &Monitoring::enableLogs, &m_tasks);
     rpc::serve(methods, api::kMonitoringDisableMetrics, [this](const auto &call) {
         change("Metrics are off", [](Settings &all) { all.metrics = {}; }).spawn(&m_tasks, call);
     });

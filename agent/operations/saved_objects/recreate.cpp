@@ -9,7 +9,6 @@ using namespace kube;
 
 namespace {
 
-// NOLINTBEGIN(performance-unnecessary-value-param): coroutines
 struct Recreation {
     Context context;
     QString ns;
@@ -126,6 +125,5 @@ Task<Outcome> recreate(Context context, Objects objects, QString ns)
         QD_CO_TRY(co_await run.restoreOwners(object));
     co_return run.outcome;
 }
-// NOLINTEND(performance-unnecessary-value-param)
 
 } // namespace qd::saved_objects

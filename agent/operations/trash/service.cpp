@@ -44,15 +44,12 @@ api::Items<TrashEntry> replyOf(const QList<TrashEntry> &rows)
     return reply;
 }
 
-// NOLINTBEGIN(performance-unnecessary-value-param): coroutines
 class NodeService : public operations::Feature {
 public:
     explicit NodeService(const operations::Context &context)
         : m_context(context)
     {
-        rpc::serve(context.agent.methods, api::kNodeTrashTake, [this](const auto &call) {
-            take(call.request()).spawn(this, call);
-        });
+        rpc::serveTask(context.agent.methods, api::kNodeTrashTake, this, &NodeService::take, this);
         rpc::serve(context.agent.methods, api::kNodeTrashPurge, [this](const auto &call) {
             m_context.trash.purge(call->id, "the trash was emptied").spawn(this, call);
         });
@@ -96,14 +93,9 @@ public:
     {
         rpc::Methods &methods = context.agent.methods;
         rpc::serve(methods, api::kTrash, m_rows);
-        rpc::serve(
-            methods, api::kTrashList, [this](const auto &call) { list().spawn(this, call); });
-        rpc::serve(methods, api::kTrashRestore, [this](const auto &call) {
-            restore(call.request()).spawn(this, call);
-        });
-        rpc::serve(methods, api::kTrashEmpty, [this](const auto &call) {
-            empty(call.request()).spawn(this, call);
-        });
+        rpc::serveTask(methods, api::kTrashList, this, &VoterService::list, this);
+        rpc::serveTask(methods, api::kTrashRestore, this, &VoterService::restore, this);
+        rpc::serveTask(methods, api::kTrashEmpty, this, &VoterService::empty, this);
         for (const operations::RecordMirror *records : m_catalog.all())
             connect(
                 records, &operations::RecordMirror::changed, &m_refresh,
@@ -338,7 +330,6 @@ private:
          .reportsFailures = false,
          .step = std::bind_front(&VoterService::decide, this)}};
 };
-// NOLINTEND(performance-unnecessary-value-param)
 
 } // namespace
 

@@ -37,7 +37,6 @@ QString stalePodsRecord(const State &state, const Object &volume, const kinds::V
 
 } // namespace
 
-// NOLINTNEXTLINE(performance-unnecessary-value-param): a coroutine
 Task<> deleteStalePods(Context context, Key key)
 {
     const ObjectPtr volume = context.state().find(key);
@@ -151,7 +150,6 @@ Mutation placeMutation(PlaceEdit edit)
     };
 }
 
-// NOLINTNEXTLINE(performance-unnecessary-value-param): a coroutine
 Task<> reassign(Context context, ObjectPtr volume, kinds::VolumeCopy target)
 {
     const kinds::VolumeCopy previous = kinds::VolumePlace::of(volume->json).current;

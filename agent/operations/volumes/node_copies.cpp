@@ -46,7 +46,6 @@ Result<void> removeLeftovers(const QFileInfoList &directories)
     return {};
 }
 
-// NOLINTBEGIN(performance-unnecessary-value-param): coroutines
 class NodeCopies : public QObject {
 public:
     explicit NodeCopies(const operations::Context &context)
@@ -64,12 +63,8 @@ public:
                 return api::VolumeCopyFound{QFileInfo::exists(paths.installed)};
             }));
         });
-        rpc::serve(methods, api::kNodeVolumeFence, [this](const auto &call) {
-            fence(call.request()).spawn(this, call);
-        });
-        rpc::serve(methods, api::kNodeVolumeDelete, [this](const auto &call) {
-            remove(call.request()).spawn(this, call);
-        });
+        rpc::serveTask(methods, api::kNodeVolumeFence, this, &NodeCopies::fence, this);
+        rpc::serveTask(methods, api::kNodeVolumeDelete, this, &NodeCopies::remove, this);
         const QFileInfoList staged = QDir(kubelet::managedVolumePath(m_stateDirectory, ".staging"))
                                          .entryInfoList(QDir::Dirs | QDir::NoDotAndDotDot);
         if (!staged.isEmpty())
@@ -221,7 +216,6 @@ private:
     TaskHandle m_sweep;
     QSet<QString> m_installing; ///< staging directories
 };
-// NOLINTEND(performance-unnecessary-value-param)
 
 } // namespace
 

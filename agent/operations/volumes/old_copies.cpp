@@ -55,7 +55,6 @@ void OldCopies::decide(operations::Step &step)
         step.act(node, settleAll(copies), deadlineMs);
 }
 
-// NOLINTBEGIN(performance-unnecessary-value-param): coroutines
 Task<> OldCopies::settleAll(Copies copies)
 {
     Result<void> outcome;
@@ -159,6 +158,5 @@ Task<bool> OldCopies::call(const char *method, ObjectPtr volume, Copy copy, QByt
         co_return fail(reply.error().during(copy.node));
     co_return reply->exists;
 }
-// NOLINTEND(performance-unnecessary-value-param)
 
 } // namespace qd::volumes

@@ -80,7 +80,6 @@ Task<> removeHardLinks(QString directory)
 
 } // namespace
 
-// NOLINTNEXTLINE(performance-unnecessary-value-param): a coroutine
 QD_EFFECT Task<> sendDirectory(int socket, QString directory, QString runDirectory)
 {
     const QString configuration = runDirectory + "/rsyncd.conf";
@@ -99,7 +98,6 @@ QD_EFFECT Task<> sendDirectory(int socket, QString directory, QString runDirecto
     co_return {};
 }
 
-// NOLINTNEXTLINE(performance-unnecessary-value-param): a coroutine
 QD_EFFECT Task<> receiveDirectory(int socket, QString directory, bool isLast)
 {
     os::Command command{

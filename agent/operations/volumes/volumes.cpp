@@ -121,9 +121,7 @@ public:
         rpc::serve(methods, api::kVolumeList, [this](const auto &call) {
             call.reply(api::Items<LocalVolume>{rows()});
         });
-        rpc::serve(methods, api::kVolumeMove, [this](const auto &call) {
-            move(call.request()).spawn(this, call);
-        });
+        rpc::serveTask(methods, api::kVolumeMove, this, &ClusterVolumes::move, this);
         rpc::serve(methods, api::kVolumeCancel, [this](const auto &call) {
             cancel(call->name).spawn(this, call);
         });
@@ -212,7 +210,7 @@ private:
         return all;
     }
 
-    Task<LocalVolume> edit(QString name, PlaceEdit change) // NOLINT(performance-*): a coroutine
+    Task<LocalVolume> edit(QString name, PlaceEdit change)
     {
         QD_CO_TRY(co_await m_kube.cache.sync());
         QD_CO_TRY_ASSIGN(volume, findVolume(m_kube.state(), name));

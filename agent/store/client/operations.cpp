@@ -4,7 +4,6 @@
 namespace qd::store {
 namespace {
 
-// NOLINTNEXTLINE(performance-unnecessary-value-param): the coroutine's frame keeps them
 Task<> editWithRetries(StoreClient *store, QString key, KeyEdit edit, EditOptions options)
 {
     for (int attempt = 1;; ++attempt) {

@@ -143,7 +143,6 @@ Task<> StoredState::refresh(QString key)
     co_return checkReadable(key);
 }
 
-// NOLINTNEXTLINE(performance-unnecessary-value-param): a coroutine
 Task<> StoredState::swap(QString key, QByteArray value, qint64 ttl)
 {
     const Entry entry = m_entries.value(key);

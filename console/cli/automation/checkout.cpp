@@ -29,7 +29,6 @@ QStringList gitEnvironment(const automations::Job &job)
                      << "GIT_CONFIG_VALUE_1=false";
 }
 
-// NOLINTBEGIN(performance-unnecessary-value-param): coroutines
 Task<QString> runGit(QStringList arguments, QStringList environment)
 {
     const os::Command command{
@@ -59,6 +58,5 @@ Task<QString> cloneRepository(automations::Job job)
     const QStringList commit{"-C", job.checkout, "rev-parse", "HEAD"};
     co_return co_await runGit(commit, gitEnvironment(job));
 }
-// NOLINTEND(performance-unnecessary-value-param)
 
 } // namespace qd::cli

@@ -105,6 +105,19 @@ void serve(Methods &methods, const api::Method<Request, Reply> &method, Object *
     });
 }
 
+/// Replies with the result of a member coroutine, which takes the request or nothing. Destroying
+/// `owner` cancels it.
+template <class Method, class Object, class Member>
+void serveTask(Methods &methods, const Method &method, Object *object, Member run, QObject *owner)
+{
+    serve(methods, method, [object, run, owner](const auto &call) {
+        if constexpr (std::is_invocable_v<Member, Object *>)
+            (object->*run)().spawn(owner, call);
+        else
+            (object->*run)(call.request()).spawn(owner, call);
+    });
+}
+
 /// Serves the same rows to every subscriber. `rows` must outlive them.
 template <class Row>
 void serve(Methods &methods, const api::Collection<Row> &collection, Collection<Row> &rows)
