@@ -48,7 +48,7 @@ MUTANTS = [
            "--sweep --workflows trash-without-namespace", "not found"),
     Mutant("trash-expired-by-a-clock", "agent/host/trash/node_trash.cpp",
            "item.bytes < 0 ? kRetentionSeconds", "!MUTANT && ORIGINAL",
-           "--seeds 1000 --workflows trash", "the last copy"),
+           "--sweep --workflows trash-clock-step", "the last copy"),
     Mutant("unlisted-old-copy", "agent/kube/kubelet/volume_reclaimer.cpp",
            "!place.old.isEmpty()", "(!MUTANT && ORIGINAL)",
            "--seeds 400 --workflows restore-volume,trash", "no list has the rows"),

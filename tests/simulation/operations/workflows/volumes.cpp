@@ -123,6 +123,31 @@ class UndoWithoutNamespace final : public TrashWorkflow {
     }
 };
 
+/// The node's clock is weeks behind when the data enters the trash, and is corrected at once.
+class UndoAfterClockStep final : public TrashWorkflow {
+    Task<> run() override
+    {
+        const kube::Key shop{kube::Kind::Namespace, {}, "shop"};
+        m_late = isOnlyWorkflow() ? &home().agent->process : nullptr;
+        allowSplit();
+        QD_CO_TRY(co_await deleteObject(shop));
+        co_await sleepFor(std::chrono::seconds(15));
+        co_return co_await restoreFromTrash("shop");
+    }
+
+    void check() override
+    {
+        TrashWorkflow::check();
+        if (!m_late || !containers().isEmpty())
+            return;
+        const bool hasTrash = QFileInfo::exists(
+            world().machines[m_late->node].directory + "/state/kube/volumes/.trash");
+        m_late->clockErrorMs = hasTrash ? 0 : -2'000 * trash::kRetentionSeconds;
+    }
+
+    Process *m_late = nullptr;
+};
+
 /// The pod keeps a deleted claim alive, so a drain must not evict it.
 class DrainDeletedClaim final : public TrashWorkflow {
     Task<> run() override
@@ -150,6 +175,7 @@ const bool kHasMove = addWorkflow<MoveVolume>("move");
 const bool kHasDrain = addWorkflow<DrainNode>("drain");
 const bool kHasUndo = addWorkflow<UndoDeletion>("trash", "deletion");
 const bool kHasBareUndo = addWorkflow<UndoWithoutNamespace>("trash-without-namespace", "deletion");
+const bool kHasClockStep = addWorkflow<UndoAfterClockStep>("trash-clock-step", "deletion");
 const bool kHasDeletedClaim = addWorkflow<DrainDeletedClaim>("drain-deleted-claim", "deletion");
 
 } // namespace
