@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The ingress of a voter and a worker, from a cluster that has never used Kubernetes to the worker's removal."""
 import pathlib
+import re
 import ssl
 
 from ingress_case import NETWORKING, IngressCase, backend, site
@@ -63,8 +64,10 @@ class IngressLifecycle(IngressCase):
         self.cluster.ctl("node", "remove", "node-2")
         wait_for(lambda: not self.cluster.pid_of(2, "haproxy"), 60, "HAProxy has stopped")
         wait_for(lambda: "ingress" not in worker.sh("ls /run/quarterdeck"), 20, "its files are gone")
-        self.assertNotRegex(worker.sh("ss -ltn; ip link; nft list tables"), r":443\b|flannel|quarterdeck-guard")
-        self.assertFalse(key.exists())
+        self.assertNotRegex(worker.sh("ss -ltn"), r":443\b")
+        wait_for(lambda: not re.search("flannel|quarterdeck-guard", worker.sh("ip link; nft list tables")), 20,
+                 "its overlay is gone")
+        wait_for(lambda: not key.exists(), 20, "its key is erased")
         self.assertEqual(data.read_text(), "rows")
 
     @proves()
