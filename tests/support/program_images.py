@@ -18,6 +18,8 @@ def layer_of(programs, data=()):
     paths = [path for pattern in programs for path in APPS.glob(pattern)]
     if not paths:
         raise FileNotFoundError(f"{APPS} is missing; run ./qd test --full")
+    if bytes(APPS) not in (APPS / "bin/pg_config").read_bytes():
+        raise RuntimeError(f"{APPS} was installed at another path; delete it and run ./qd deps --full")
     # ldd lists nothing for a Go program, although that needs the loader.
     listing = subprocess.run(["ldd", "/bin/true", *paths], capture_output=True, text=True).stdout
     libraries = re.findall(r"(/\S+) \(0x", listing)
