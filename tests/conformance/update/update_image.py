@@ -53,7 +53,8 @@ def qdctl(*words, check=True):
     def connects():
         results.append(subprocess.run([program("qdctl"), "--config", SCRATCH / "qdctl", *words], capture_output=True,
                                       text=True, check=False))
-        return "Cannot reach the cluster" not in results[-1].stderr
+        is_unpaired = words[0] == "pair" and results[-1].returncode == 3
+        return not is_unpaired and "Cannot reach the cluster" not in results[-1].stderr
     wait_for_guest(connects, "a connection to the node")
     assert not check or results[-1].returncode == 0, f"qdctl {words}: {results[-1].stderr[-2000:]}"
     return results[-1].stdout
@@ -162,8 +163,8 @@ class Node(MachineCase):
         self.assertEqual(self.machine.run("systemctl --failed --no-legend"), "")
         self.assertEqual(self.machine.run("hostname; cat /etc/coreos/update.conf /etc/motd").splitlines(),
                          ["node-1", "GROUP=beta", "from the cloud-config"])
-        token = self.machine.run("sudo quarterdeckd token --kind console --role admin")
-        qdctl("pair", token, "--address", ADDRESS)
+        self.machine.wait_until("sudo quarterdeckd token --kind console --role admin >token", "a token")
+        qdctl("pair", self.machine.run("cat token"), "--address", ADDRESS)
         qdctl("cluster", "health", "--wait", "300", "--nodes", "1")
         self.assertIn("10.0.2.15", self.machine.run("etcdctl set /kept yes && sudo fleetctl list-machines"))
 
