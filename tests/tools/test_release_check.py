@@ -80,6 +80,11 @@ class Decisions(Case):
         self.assertEqual(plan.expected_seconds(TEST, history), 300)
         self.assertEqual(plan.expected_seconds(replace(TEST, output="build"), history), 0)
 
+    def test_an_interruption_hides_no_failed_case(self):
+        for output in ("test_1 ... FAIL\ntest_2 ... ", "test_1 ... booting\nERROR\n", MISS):
+            self.assertEqual(plan.judge_interrupted(TEST, output)[0], State.FAILED)
+        self.assertEqual(plan.judge_interrupted(TEST, "test_1 ... ok\nERROR: a server's log\n")[0], State.NOT_RUN)
+
     def test_slots_and_serial_jobs(self):
         wide, serial = replace(TEST, slots=3), replace(TEST, serial=True)
         for job, running, expected in ((TEST, [TEST], True), (TEST, [TEST, TEST], False), (wide, [], True),

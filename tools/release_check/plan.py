@@ -98,6 +98,13 @@ def judge(job: Job, status: int, output: str, missed_bounds: str) -> tuple[State
     return State.FAILED, f"exit status {status}"
 
 
+def judge_interrupted(job: Job, output: str) -> tuple[State, str]:
+    """`output` is from before the interruption, which can itself make a case fail."""
+    if not job.output and not job.known_misses and re.search(r"(?m)(^|\.\.\. )(FAIL|ERROR)$|^FAIL! ", output):
+        return State.FAILED, "a case had failed before the interruption"
+    return State.NOT_RUN, "interrupted"
+
+
 def can_start(job: Job, running: Sequence[Job], slots: int) -> bool:
     together = [job, *running]
     return not running or not any(each.serial for each in together) and sum(each.slots for each in together) <= slots

@@ -58,6 +58,10 @@ class Process:
             self._stopped, self._kill_at = (state, detail), time.monotonic() + STOP_SECONDS
             os.killpg(self._child.pid, signal.SIGINT)
 
+    def interrupt(self) -> None:
+        if not self._stopped:
+            self.stop(*plan.judge_interrupted(self.job, self._log.read_text(errors="replace")))
+
     def poll(self) -> Attempt | None:
         seconds = time.monotonic() - self._began
         if seconds > self.job.timeout:
@@ -123,7 +127,7 @@ class StageRun:
     def _collect(self) -> None:
         for process in list(self._running):
             if self._limits.seconds_left <= 0:
-                process.stop(State.NOT_RUN, "interrupted")
+                process.interrupt()
             if attempt := process.poll():
                 self._running.pop(process).close()
                 self._record(process.job, attempt)
