@@ -36,6 +36,16 @@ struct RestoreRun {
 
     const State &state() const { return context.kubernetes.state(); }
 
+    bool keepsLiveClaim(const Item &item) const
+    {
+        return restore.replacing.contains(item.id) && state().find(claimNamed(item.name));
+    }
+
+    Result<ObjectPtr> replacedVolume(const Item &item) const
+    {
+        return volumes::findVolume(state(), keepsLiveClaim(item) ? item.name : item.volume);
+    }
+
     /// A claim that a pod still uses is only marked. Without the mark, the pod need not restart.
     Task<> keepClaim(Deleted record)
     {
@@ -85,7 +95,7 @@ struct RestoreRun {
             objects.push_back(makeObject((*object)->key.kind, json, 0));
         }
         for (const auto &[machineId, item] : restore.items) {
-            if (item.reason == reason::kContainer || restore.replacing.contains(item.id) ||
+            if (item.reason == reason::kContainer || keepsLiveClaim(item) ||
                 restore.objects.contains(item.claimUid))
                 continue;
             objects.push_back(claimFor(item));
@@ -143,14 +153,14 @@ struct RestoreRun {
                 item.name + " has got other data meanwhile. Pass --replace to give it the data "
                             "from the trash");
         }
-        QD_CO_TRY_ASSIGN(volume, volumes::findVolume(state(), item.name));
+        QD_CO_TRY_ASSIGN(volume, replacedVolume(item));
         co_return co_await take(source, (*volume)->key.name, item.id);
     }
 
     Task<> switchToItem(NodeItem source)
     {
         const Item &item = source.item;
-        QD_CO_TRY_ASSIGN(volume, volumes::findVolume(state(), item.name));
+        QD_CO_TRY_ASSIGN(volume, replacedVolume(item));
         const kinds::VolumeCopy copy{
             volumes::nodeNameOfMachine(state(), source.machineId), source.machineId, item.id};
         QD_CO_TRY(co_await volumes::reassign(context.kubernetes, *volume, copy));
@@ -215,7 +225,7 @@ struct RestoreRun {
         auto objects = load();
         QD_CO_TRY(objects);
         for (const NodeItem &each : std::as_const(restore.items)) {
-            if (!restore.replacing.contains(each.item.id))
+            if (!keepsLiveClaim(each.item))
                 continue;
             std::erase_if(*objects, [&each](const ObjectPtr &object) {
                 return object->uid == each.item.claimUid;

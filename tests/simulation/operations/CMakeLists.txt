@@ -17,7 +17,7 @@ qd_add_test(NAME operations_simulation_crashes COMMAND qd-simulate-operations --
 set(seeds $<IF:$<CONFIG:Release>,2500,100>)
 foreach(first 0 2500 5000 7500)
     qd_add_test(NAME operations_simulation_seeds_${first} COMMAND qd-simulate-operations --first ${first} --seeds ${seeds}
-        TIMEOUT 600 FULL ${options})
+        --failures 5 TIMEOUT 600 FULL ${options})
 endforeach()
 
 # The mutated sources come first, and the linker ignores the originals. An optimizer would have inlined those.

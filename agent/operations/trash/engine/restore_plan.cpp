@@ -75,9 +75,12 @@ Result<void> planItem(const State &state, const Item &item, Restore &restore)
         return invalid("The claim " + item.name + " is being deleted, and a pod still uses it");
     if (!claim && volume && awaitsNode(state, *volume))
         return fail(code::conflict, "The volume of " + item.name + " has yet to be released");
-    if (!claim)
+    // An interrupted restore from a backup has created the volume, but not yet its claim.
+    const bool isReserved = volume && kinds::claimKeyOf(*volume) == claimNamed(item.name) &&
+                            stringAt(volume->json, "spec.claimRef.uid").isEmpty();
+    if (!claim && !isReserved)
         return require(!volume, "The volume " + item.volume + " still exists");
-    const ObjectPtr bound = kinds::boundVolumeOf(state, *claim);
+    const ObjectPtr bound = claim ? kinds::boundVolumeOf(state, *claim) : volume;
     if (!bound || kinds::managingNodeOf(*bound).isEmpty())
         return invalid("A new claim " + item.name + " exists; delete it first");
     restore.replacing += item.id;

@@ -67,6 +67,24 @@ private Q_SLOTS:
                            "objects a/early 1");
     }
 
+    void aVolumeThatAwaitsItsClaimCanBeReplaced()
+    {
+        const NodeItem deleted{"m", {"0123456789ab", reason::kDeleted, "a/data", "v", "old"}};
+        NodeItem downloaded = deleted;
+        downloaded.item.id = "ba9876543210";
+        test::ScheduledCluster cluster;
+        QJsonObject volume = volumeFor(downloaded, "n")->json;
+        cluster.put(kinds::kVolume, volume);
+        Restore restore{.items = {deleted}};
+        const auto plan = [&] { return planRestore(cluster.state, {}, restore); };
+        QVERIFY(plan().error().message.contains("--replace"));
+        restore.replace = true;
+        QCOMPARE(plan().value().replacing, QStringList{deleted.item.id});
+        setAt(volume, "spec.claimRef.name", "other");
+        cluster.put(kinds::kVolume, volume);
+        QVERIFY(plan().error().message.contains("still exists"));
+    }
+
     void twoDeletionsOfOneNameNeedAnId()
     {
         Bin bin;
