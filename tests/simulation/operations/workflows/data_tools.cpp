@@ -7,6 +7,8 @@
 #include "shared/base/string_utils.h"
 #include "tests/simulation/operations/world.h"
 
+#include <unistd.h>
+
 namespace qd::opsim {
 namespace {
 
@@ -84,6 +86,8 @@ void installDataTools()
         if (!isPathWithin(path, currentMachine().directory))
             violated("rm " + path);
         const bool isRemoved = QFile::remove(path) || QDir(path).removeRecursively();
+        fsync(-1); // counts in fileChanges()
+
         return os::Output{!world().noteEffect(currentProcess(), "ran rm") || !isRemoved};
     };
 }
