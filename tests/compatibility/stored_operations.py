@@ -124,7 +124,8 @@ class StoredOperations(FixtureCase):
         for name in ("before", "after"):
             body = call(f"http://{self.agent.address}:8080", "GET", path_of("Secret", name))[1]
             self.assertEqual(json.loads(body).get("data"), SECRET, body)
-        self.assertEqual(self.shown("encryption", "status")["items"][0]["state"], "on")
+        # A restored voter first deletes its old log entries and snapshots.
+        wait_for(lambda: self.shown("encryption", "status")["items"][0]["state"] == "on", 30, "encryption is on")
         for command, path, expected in SETTINGS:
             with self.subTest(command):
                 shown = functools.reduce(operator.getitem, path, self.shown(*command.split()))
