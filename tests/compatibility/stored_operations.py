@@ -6,7 +6,6 @@ checkpoint.
 """
 import base64
 import functools
-import glob
 import json
 import operator
 import os
@@ -17,6 +16,7 @@ import time
 import unittest
 from pathlib import Path
 
+import fake_clock
 from bare_agents import BareAgent
 from kube_case import KubeCase, container, manifest, path_of, pod
 from local_cluster import call
@@ -26,7 +26,6 @@ FIXTURE = Path(__file__).with_name("operations-format-1.tar.xz")
 PASSWORD = "fixture password"
 SECRET = {"word": base64.b64encode(b"sesame").decode()}
 STATE = ("identity.json", "pki", "wal", "encryption", "usage-history")
-(FAKETIME,) = glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")
 RECORDED_MEMORY_BYTES = 25_122_816
 MEMORY_SCRIPT = """const history = cluster.api.metrics.history({rangeSeconds: 7200});
 print(JSON.stringify(history.series.find(each => each.name === "memoryBytes").values.filter(value => value > 0)));"""
@@ -100,8 +99,7 @@ class FixtureCase(Case):
         subprocess.run(["tar", "--extract", "--no-same-owner", "--file", self.ARCHIVE], cwd=self.root, check=True)
         # Certificates and usage history expire, so the programs run half an hour after the recording.
         offset = int((self.root / "time").read_text()) + 1800 - int(time.time())
-        self.clock = {"LD_PRELOAD": FAKETIME, "FAKETIME": f"{offset:+d}", "FAKETIME_DONT_FAKE_MONOTONIC": "1",
-                      "ASAN_OPTIONS": "verify_asan_link_order=0"}
+        self.clock = fake_clock.environment(f"{offset:+d}")
         self.agent.environment = {**self.clock, "QD_KUBE_INSECURE_PORT": "8080", "QD_CONTAINERS": "off"}
 
     def ctl(self, *words: str, check: bool = True) -> str:

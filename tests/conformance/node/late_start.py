@@ -1,17 +1,15 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """An agent waits for what is late at boot, reports it, and then starts unaided. Needs its own network namespace."""
 import contextlib
-import glob
 import socket
 import subprocess
 from pathlib import Path
 
+import fake_clock
 from bare_agents import BareAgent
 from external_etcd import ExternalEtcd
 from local_cluster import get, put
 from qdtest import SOURCE, Case, main, proves, wait_for
-
-(FAKETIME,) = glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")
 
 
 def ip(command: str) -> None:
@@ -164,8 +162,7 @@ class LateStart(Case):
         second.kill()
         offset = Path(second.dir, "offset")
         offset.write_text("-3650d")
-        second.environment |= {"LD_PRELOAD": FAKETIME, "FAKETIME_TIMESTAMP_FILE": str(offset), "FAKETIME_NO_CACHE": "1",
-                               "FAKETIME_DONT_FAKE_MONOTONIC": "1", "ASAN_OPTIONS": "verify_asan_link_order=0"}
+        second.environment |= fake_clock.environment(offset)
         second.boot()
         second.notified("Waiting for the clock")
         offset.with_suffix(".new").write_text("+0d")

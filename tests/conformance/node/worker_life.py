@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The life of a worker: joining, what it may and may not do, role changes, CA rotation and removal."""
-import glob
 import json
 import os
 import re
@@ -12,6 +11,7 @@ import urllib.request
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+import fake_clock
 from bare_agents import BareAgent
 from control_client import ControlClient
 from local_cluster import LocalCluster, call, catch_up, etcdctl, get, put
@@ -290,15 +290,13 @@ class Renewal(Case):
         certificate = Path(worker.dir, "state/worker/node.crt")
         issued = certificate.read_text()
         voter.stop(keep=True)
-        (faketime,) = glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")
-        later = {"LD_PRELOAD": faketime, "FAKETIME": "+300d", "FAKETIME_DONT_FAKE_MONOTONIC": "1",
-                 "ASAN_OPTIONS": "verify_asan_link_order=0"}
+        later = fake_clock.environment("+300d")
         worker.start(env=later)  # while no voter is up
         self.assertEqual(call(worker.endpoint(), "GET", "/health")[0], 503)
         voter.start(env=later)
         wait_for(lambda: certificate.read_text() != issued, 30, "a new certificate")
         worker.stop(keep=True)
-        worker.start(env={**later, "FAKETIME": "+400d"}).await_health()
+        worker.start(env=fake_clock.environment("+400d")).await_health()
 
 
 if __name__ == "__main__":

@@ -1,18 +1,15 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Node certificates on bare agents: wrong clocks, members that lag, and joining after a CA rotation."""
-import glob
 import os
 import ssl
 import subprocess
 import time
 from pathlib import Path
 
+import fake_clock
 from bare_agents import BareAgent, await_votes
 from local_cluster import get, put
 from qdtest import Case, main, program, proves, wait_for
-
-# Changes the time of one process only.
-(FAKETIME,) = glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")
 
 
 class AccessNodes(Case):
@@ -47,8 +44,7 @@ class AccessNodes(Case):
         offset = Path(agent.dir, "clock")
         offset.write_text("+366d\n")
         agent.stop(keep=True)
-        agent.start(env={"LD_PRELOAD": FAKETIME, "FAKETIME_TIMESTAMP_FILE": str(offset), "FAKETIME_NO_CACHE": "1",
-                         "FAKETIME_DONT_FAKE_MONOTONIC": "1", "ASAN_OPTIONS": "verify_asan_link_order=0"})
+        agent.start(env=fake_clock.environment(offset))
         self.assertGreater(self.valid_from(agent), time.time() + 360 * 86400)
         return offset
 
