@@ -77,11 +77,15 @@ QString propertyLine(const QVariant &value)
     const auto in = value.value<QDBusArgument>();
     if (in.currentType() == QDBusArgument::ArrayType) {
         in.beginArray();
-        return partsOf(in).join(u' ');
+        const QStringList items = partsOf(in);
+        in.endArray(); // or Qt never frees the message
+        return items.join(u' ');
     }
     if (in.currentType() == QDBusArgument::StructureType) {
         in.beginStructure();
-        return QStringLiteral("{ %1 }").arg(partsOf(in).join(QLatin1String(" ; ")));
+        const QStringList fields = partsOf(in);
+        in.endStructure();
+        return QStringLiteral("{ %1 }").arg(fields.join(QLatin1String(" ; ")));
     }
     return {};
 }
