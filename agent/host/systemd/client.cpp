@@ -226,7 +226,13 @@ void Client::send(const QDBusMessage &message, ReplyHandler done)
     // Not a child of the client: `done` may hold the last reference to the client, and is
     // destroyed with the watcher.
     auto *watcher = new QDBusPendingCallWatcher(m_bus->asyncCall(message, m_setup.callMs));
-    connect(watcher, &QDBusPendingCallWatcher::finished, watcher, &QObject::deleteLater);
+    // QtDBus never finishes the calls of a released connection, so each call holds a reference.
+    connect(
+        watcher, &QDBusPendingCallWatcher::finished, watcher,
+        [watcher, bus = std::optional(*m_bus)]() mutable {
+            bus.reset();
+            watcher->deleteLater();
+        });
     connect(
         watcher, &QDBusPendingCallWatcher::finished, this,
         [this, done = std::move(done)](QDBusPendingCallWatcher *finished) {

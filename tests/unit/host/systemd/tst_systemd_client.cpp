@@ -126,6 +126,23 @@ private Q_SLOTS:
         }
     }
 
+    void aCallInFlightEndsAfterCloseAndThenReleasesTheConnection()
+    {
+        systemd::Client client({socket()}, systemd::Client::Subscription::JobResults);
+        QVERIFY(client.open());
+        m_engine->holdsReplies = true;
+        client.manager(
+            "Reload", {}, [this](const auto &reply) { m_events.append(outcome(reply)); });
+        QTRY_COMPARE(int(m_engine->held.size()), 1);
+        client.close();
+        QVERIFY(client.open()); // it waits for the QtDBus thread, which closes connections
+        std::exchange(m_engine->held, {}).front().reply({});
+        QTRY_COMPARE(m_events, QStringList("ok"));
+        client.close();
+        m_server->lookForGone(true);
+        QTRY_COMPARE(m_server->peers(), 0);
+    }
+
     void callsInFlightAreBoundedAndKeepTheirOrder()
     {
         constexpr int kCalls = 200;
