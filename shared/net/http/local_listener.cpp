@@ -42,8 +42,8 @@ int bindTo(int socket, const sockaddr_un &address)
     const auto *const place = reinterpret_cast<const sockaddr *>(&address);
     if (::bind(socket, place, sizeof address) == 0)
         return 0;
-    if (errno != EADDRINUSE || isAlive(address))
-        return EADDRINUSE;
+    if (const int reason = errno; reason != EADDRINUSE || isAlive(address))
+        return reason;
     ::unlink(address.sun_path);
     return ::bind(socket, place, sizeof address) == 0 ? 0 : errno;
 }

@@ -73,6 +73,15 @@ private Q_SLOTS:
         QVERIFY(m_server.listen(QHostAddress::LocalHost, 0));
         QVERIFY(m_server.listenLocal(m_directory.filePath("socket")));
     }
+    void namesWhyALocalSocketCannotBeBound()
+    {
+        for (const auto &[name, cause] :
+             {std::pair("socket", "in use"), std::pair("missing/socket", "No such file")}) {
+            const auto opened = LocalListener::open(m_directory.filePath(name), {});
+            QVERIFY(!opened);
+            QVERIFY2(opened.error().text().contains(cause), qPrintable(opened.error().text()));
+        }
+    }
     void formatsRequests()
     {
         QCOMPARE(formatRequest("GET", "/a", {}), "GET /a HTTP/1.1\r\n\r\n");
@@ -142,4 +151,5 @@ private Q_SLOTS:
 };
 
 QD_TEST_MAIN(TestHttpFetch)
+#include "shared/net/http/local_listener.h"
 #include "tst_http_fetch.moc"
