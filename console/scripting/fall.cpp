@@ -124,8 +124,9 @@ void watchStackOfThisThread()
     }
     pthread_attr_destroy(&attributes);
     stack_t own = {};
-    own.ss_sp = g_handlerStack;
-    own.ss_size = kHandlerStack;
+    if (sigaltstack(nullptr, &own) == 0 && !(own.ss_flags & SS_DISABLE))
+        return; // a sanitizer has set one, and unmaps the current one when the thread ends
+    own = {.ss_sp = g_handlerStack, .ss_flags = 0, .ss_size = kHandlerStack};
     sigaltstack(&own, nullptr);
 }
 
