@@ -8,7 +8,7 @@ import socket
 import subprocess
 import tempfile
 
-from local_cluster import call, put
+from local_cluster import call, crash_report, put
 from qdtest import on_test_net, program, wait_for
 
 
@@ -129,7 +129,10 @@ class BareAgent:
                 self.process.wait()
             self.process = None
         if not keep:
+            report = crash_report(self.log_path()) if os.path.exists(self.log_path()) else ""
             shutil.rmtree(self.dir, ignore_errors=True)
+            if report:
+                raise AssertionError(f"{self.name} crashed: {report}")
 
 
 def await_votes(agents):

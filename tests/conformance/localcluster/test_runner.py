@@ -7,6 +7,7 @@ import subprocess
 import sys
 import tempfile
 
+from bare_agents import BareAgent
 from local_cluster import LocalCluster
 from qdtest import SOURCE, Case, main, proves
 
@@ -189,6 +190,10 @@ class NodeLogs(Case):
             with open(f"{cluster.dir}/node-1/log/agent.log", "w", encoding="utf-8") as log:
                 log.write(report + "\nrestarted" * 1000)
             self.assertRaisesRegex(AssertionError, report, cluster.stop)
+            agent = BareAgent("crashed", "127.0.0.2")
+            with open(agent.log_path(), "w", encoding="utf-8") as log:
+                log.write(report)
+            self.assertRaisesRegex(AssertionError, report, agent.stop)
 
 
 if __name__ == "__main__":
