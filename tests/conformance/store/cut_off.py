@@ -145,8 +145,8 @@ class CutOff(Case):
             catch_up(one.endpoint())
             for node in born.values():
                 now = node_of(one, node["key"])
-                self.assertEqual(now["expiration"], node["expiration"])
-                with time_bound():
+                with time_bound():  # TTLs pause in a long election, and for as long as the new leader's log was behind
+                    self.assertEqual(now["expiration"], node["expiration"])
                     self.assertAlmostEqual(now["ttl"], 20 - (time.monotonic() - began), delta=ELECTION + 1)  # it is rounded up
         for one in others:
             wait_for(lambda o=one: node_of(o, short["key"]) is None, 20, "the end of the short one")

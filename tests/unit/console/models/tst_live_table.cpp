@@ -361,7 +361,7 @@ private Q_SLOTS:
         table.source->change({}, {units[5].name, units[6].name});
         table.model.flush();
         const qint64 settled = took([&] { table.model.setFilter(QStringLiteral("load-0001")); });
-        QVERIFY2(settled <= 50, qPrintable(QString::number(settled)));
+        QD_TIME_BOUND(settled <= 50);
         QCOMPARE(table.model.count(), 100);
     }
 };
