@@ -121,15 +121,8 @@ class RestoreVolume final : public BackupWorkflow {
 class RestoreNamespace final : public BackupWorkflow {
     Task<> run() override
     {
-        const kube::Key shop{kube::Kind::Namespace, {}, "shop"};
         api::BackupRestoreNamespace request{.name = "shop"};
-        allowSplit();
-        QD_CO_TRY(co_await deleteObject(shop));
-        auto deleted = until([shop] {
-            const kube::ObjectPtr left = world().objects().find(shop);
-            return !left || !left->deleting;
-        });
-        QD_CO_TRY(co_await deleted);
+        QD_CO_TRY(co_await deleteNamespace());
         allowRollback();
         for (int failures = 0;; failures += world().isCalm()) {
             request.id.clear();

@@ -215,6 +215,18 @@ void ShopWorkflow::allowSplit()
     g_maySplit = true;
 }
 
+Task<> ShopWorkflow::deleteNamespace()
+{
+    const kube::Key shop{kube::Kind::Namespace, {}, "shop"};
+    allowSplit();
+    QD_CO_TRY(co_await deleteObject(shop));
+    auto deleted = until([shop] {
+        const kube::ObjectPtr left = world().objects().find(shop);
+        return !left || !left->deleting;
+    });
+    co_return co_await deleted;
+}
+
 void ShopWorkflow::allowRollback()
 {
     g_mayRollBack = true;

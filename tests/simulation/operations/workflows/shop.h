@@ -23,6 +23,8 @@ protected:
     static bool mayRollBack();
     /// Without a pod, nothing keeps the two volumes on one node.
     static void allowSplit();
+    /// Ends when the namespace is gone, or another workflow has created it again.
+    static Task<> deleteNamespace();
     /// The machine of the volume "shop/db"; the first if it has none.
     static const Machine &home();
 

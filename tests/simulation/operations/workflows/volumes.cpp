@@ -111,13 +111,7 @@ class UndoWithoutNamespace final : public TrashWorkflow {
     {
         const kube::Key shop{kube::Kind::Namespace, {}, "shop"};
         const QString record = trash::kObjectRoot + u'/' + world().objects().find(shop)->uid;
-        allowSplit();
-        QD_CO_TRY(co_await deleteObject(shop));
-        auto deleted = until([shop] {
-            const kube::ObjectPtr left = world().objects().find(shop);
-            return !left || !left->deleting;
-        });
-        QD_CO_TRY(co_await deleted);
+        QD_CO_TRY(co_await deleteNamespace());
         QD_CO_TRY(co_await setKey(record, ""));
         co_return co_await restoreFromTrash("shop");
     }
