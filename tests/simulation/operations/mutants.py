@@ -125,7 +125,9 @@ def write(output: Path) -> None:
 def is_found(mutant: Mutant) -> bool:
     """Some run fails with the defect, and passes without it."""
     command = [f"{os.environ['QD_BUILD_DIR']}/bin/qd-simulate-mutants", *mutant.arguments.split()]
-    result = subprocess.run(command, env=os.environ | {"QD_MUTANT": mutant.name}, text=True,
+    # A mutant may end at an assertion, and ASan's report of that would fail this test.
+    asan = os.environ.get("ASAN_OPTIONS", "") + ":handle_abort=0"
+    result = subprocess.run(command, env=os.environ | {"QD_MUTANT": mutant.name, "ASAN_OPTIONS": asan}, text=True,
                             stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
     found = result.returncode == 1 and mutant.finding in result.stdout
     for arguments in re.findall(r"simulate operations (.*) --trace", result.stdout):
