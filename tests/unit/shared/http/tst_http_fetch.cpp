@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/net/http/blocking_exchange.h"
 #include "shared/net/http/fetch.h"
+#include "shared/net/http/local_listener.h"
 #include "shared/net/http/network_reply.h"
 #include "shared/net/http/server.h"
 #include "tests/support/proof.h"
@@ -151,5 +152,4 @@ private Q_SLOTS:
 };
 
 QD_TEST_MAIN(TestHttpFetch)
-#include "shared/net/http/local_listener.h"
 #include "tst_http_fetch.moc"
