@@ -50,7 +50,8 @@ FileDescriptor connectAsCaller(const Relay::Rule &rule, int caller)
 {
     const auto owner = rule.from->call([caller] { return http::tcpPeerOwner(caller); });
     FileDescriptor target = tcpSocketIn(*rule.to);
-    if (fchown(target.get(), owner.value_or(Relay::kUnidentifiedUid), gid_t(-1)) != 0)
+    if (!target.isValid() ||
+        fchown(target.get(), owner.value_or(Relay::kUnidentifiedUid), gid_t(-1)) != 0)
         return {};
     const sockaddr_in address = toSockaddr(rule.target);
     if (::connect(target.get(), reinterpret_cast<const sockaddr *>(&address), sizeof address) !=

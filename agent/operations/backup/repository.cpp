@@ -316,7 +316,10 @@ Task<QStringList> Repository::snapshotTags(QString snapshot) const
 Task<> Repository::verify(QString snapshot) const
 {
     os::Command command{{"dump", "--no-lock", "--no-cache", snapshot, "/"}, kTransferMs};
-    command.childSetup = [] { dup2(open("/dev/null", O_WRONLY | O_CLOEXEC), STDOUT_FILENO); };
+    command.childSetup = [] {
+        if (const int null = open("/dev/null", O_WRONLY | O_CLOEXEC); null >= 0)
+            dup2(null, STDOUT_FILENO);
+    };
     QD_CO_TRY(co_await run(command));
     co_return {};
 }

@@ -57,8 +57,9 @@ std::vector<gid_t> groupsOfUser(const passwd &user)
 /// The supplementary groups of the process that connected to a Unix socket.
 std::vector<gid_t> groupsOfProcess(int socket)
 {
+    gid_t unused = 0;
     socklen_t size = 0;
-    if (getsockopt(socket, SOL_SOCKET, SO_PEERGROUPS, nullptr, &size) == 0 || errno != ERANGE)
+    if (getsockopt(socket, SOL_SOCKET, SO_PEERGROUPS, &unused, &size) == 0 || errno != ERANGE)
         return {};
     std::vector<gid_t> groups(size / sizeof(gid_t));
     if (getsockopt(socket, SOL_SOCKET, SO_PEERGROUPS, groups.data(), &size) != 0)

@@ -64,7 +64,8 @@ inline FileDescriptor listenForTerminal()
     sockaddr_un address{};
     address.sun_family = AF_UNIX;
     memcpy(address.sun_path, kConsoleSocket, strlen(kConsoleSocket) + 1);
-    if (bind(listener.get(), reinterpret_cast<sockaddr *>(&address), sizeof address) == 0)
+    if (listener.isValid() &&
+        bind(listener.get(), reinterpret_cast<sockaddr *>(&address), sizeof address) == 0)
         listen(listener.get(), 1);
     return listener;
 }
