@@ -45,6 +45,11 @@ void writeTree(const QString &directory, const Files &files)
     }
 }
 
+void noteFileChange()
+{
+    ++g_syncs;
+}
+
 quint64 fileChanges()
 {
     return g_syncs;
@@ -61,11 +66,12 @@ qd::control::DiskSpace qd::control::diskSpace(const QString &)
 
 int fsync(int)
 {
-    ++qd::opsim::g_syncs;
+    qd::opsim::noteFileChange();
     return 0;
 }
 
 int syncfs(int) noexcept
 {
-    return fsync(-1);
+    qd::opsim::noteFileChange();
+    return 0;
 }

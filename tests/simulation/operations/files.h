@@ -14,6 +14,7 @@ Files readTree(const QString &directory);
 /// Replaces the directory's contents.
 void writeTree(const QString &directory, const Files &files);
 /// Counts the calls that make a change durable.
+void noteFileChange();
 quint64 fileChanges();
 
 } // namespace qd::opsim

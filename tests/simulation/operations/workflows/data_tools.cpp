@@ -7,8 +7,6 @@
 #include "shared/base/string_utils.h"
 #include "tests/simulation/operations/world.h"
 
-#include <unistd.h>
-
 namespace qd::opsim {
 namespace {
 
@@ -86,8 +84,7 @@ void installDataTools()
         if (!isPathWithin(path, currentMachine().directory))
             violated("rm " + path);
         const bool isRemoved = QFile::remove(path) || QDir(path).removeRecursively();
-        fsync(-1); // counts in fileChanges()
-
+        noteFileChange();
         return os::Output{!world().noteEffect(currentProcess(), "ran rm") || !isRemoved};
     };
 }

@@ -92,6 +92,8 @@ private Q_SLOTS:
     {
         FileDescriptor first(eventfd(1, 0));
         const int number = first.get();
+        if (number < 0)
+            QFAIL("eventfd failed");
         const FileDescriptor duplicate(dup(number));
         auto notifier = std::make_unique<QSocketNotifier>(number, QSocketNotifier::Read);
         QCoreApplication::processEvents();

@@ -97,6 +97,8 @@ private Q_SLOTS:
         int ends[2] = {-1, -1};
         QCOMPARE(openpty(&ends[0], &ends[1], nullptr, nullptr, nullptr), 0);
         const FileDescriptor master(ends[0]), slave(ends[1]), input(dup(STDIN_FILENO));
+        if (slave.get() < 0 || input.get() < 0)
+            QFAIL("no descriptor for the terminal or for standard input");
         const auto restoreInput = qScopeGuard([&input] { dup2(input.get(), STDIN_FILENO); });
         dup2(slave.get(), STDIN_FILENO);
         setWindowSize(master.get(), {100, 30});

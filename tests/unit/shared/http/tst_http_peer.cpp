@@ -39,7 +39,8 @@ struct Address {
 quint16 portOf(const FileDescriptor &socket)
 {
     Address address;
-    getsockname(socket.get(), address.get(), &address.size);
+    if (socket.get() >= 0)
+        getsockname(socket.get(), address.get(), &address.size);
     return ntohs(address.storage.sin6_port);
 }
 
@@ -47,8 +48,9 @@ FileDescriptor listenOn(const char *host, quint16 port)
 {
     Address address(host, port);
     FileDescriptor socket(::socket(address.storage.sin6_family, SOCK_STREAM, 0));
-    const bool isListening =
-        ::bind(socket.get(), address.get(), address.size) == 0 && ::listen(socket.get(), 1) == 0;
+    const bool isListening = socket.get() >= 0 &&
+                             ::bind(socket.get(), address.get(), address.size) == 0 &&
+                             ::listen(socket.get(), 1) == 0;
     return isListening ? std::move(socket) : FileDescriptor();
 }
 
@@ -65,6 +67,8 @@ struct Link {
         setfsuid(uid);
         client = FileDescriptor(::socket(address.storage.sin6_family, SOCK_STREAM, 0));
         setfsuid(geteuid());
+        if (client.get() < 0 || listener.get() < 0)
+            qFatal("Cannot create the sockets");
         if (::connect(client.get(), address.get(), address.size) == 0)
             server = FileDescriptor(::accept(listener.get(), nullptr, nullptr));
     }
