@@ -120,6 +120,12 @@ DetailPane {
                     }
                 }
             }
+            NodeRisks {
+                width: parent.width
+                visible: !details.isProxy
+                session: details.session
+                nodeId: details.isProxy ? "" : details.nodeId
+            }
             SectionTitle {
                 width: parent.width
                 text: qsTr("Metadata")

@@ -11,8 +11,11 @@ CollectionModel {
     readonly property string warning: {
         if (volumes.table.phase !== LiveTable.Ready)
             return qsTr("Any volumes on the node are lost, except what a backup has.") + "\n\n";
+        const goes = name => Array.from(volumes.nodeNames).includes(name);
         const names = Object.values(volumes.rows)
-            .filter(row => Array.from(volumes.nodeNames).includes(row.nodeName))
+            .filter(row => goes(row.nodeName)
+                    ? row.replication !== "current" || goes(row.replicaNode)
+                    : row.state === "Unavailable" && goes(row.replicaNode))
             .map(row => row.claim || row.name);
         const unlisted = names.splice(volumes.maxListed).length;
         if (unlisted > 0)

@@ -2,6 +2,19 @@
 import Quarterdeck
 
 OperationsPage {
+    id: page
+
+    function replicaText(row: var): string {
+        const node = row.replicaNode;
+        switch (row.replication) {
+        case "current": return node;
+        case "syncing": return qsTr("%1, %2% copied").arg(node).arg(row.syncPercent ?? 0);
+        case "degraded": return node ? qsTr("%1, not current").arg(node) : qsTr("missing");
+        case "pending": return qsTr("not yet");
+        default: return "";
+        }
+    }
+
     CollectionPanel {
         title: qsTr("Volumes")
         collection: "volumes"
@@ -15,6 +28,7 @@ OperationsPage {
             {"title": qsTr("Size"), "field": "capacity", "kind": "number", "width": 80},
             {"title": qsTr("Node"), "width": 180,
              "value": row => row.target ? `${row.nodeName} → ${row.target}` : row.nodeName},
+            {"title": qsTr("Second copy"), "width": 170, "value": row => page.replicaText(row)},
             {"title": qsTr("Fenced copies"), "value": row => row.fenced?.length || "",
              "kind": "number", "width": 130},
             {"title": qsTr("Details"), "field": "message"}
@@ -46,6 +60,39 @@ OperationsPage {
                 forOperators: true
                 needsRow: true
                 applies: row => row.state !== "Ready" && row.state !== "Unavailable"
+                initial: row => ({"name": row.name})
+            },
+            RequestAction {
+                text: qsTr("Replicate")
+                method: "volume.replicate"
+                description: qsTr("It gets a copy on a second node, and cannot exceed its size. "
+                                  + "Its pods restart once. The nodes need drbd-utils.")
+                doneText: qsTr("The conversion has started")
+                forOperators: true
+                needsRow: true
+                applies: row => !row.replication && row.state === "Ready"
+                initial: row => ({"name": row.name, "size": row.capacity})
+                fields: [{"name": "size", "label": qsTr("Size")}]
+            },
+            RequestAction {
+                text: qsTr("Stop replicating")
+                method: "volume.replicate"
+                description: qsTr("It becomes a directory on one node. Its pods restart once.")
+                doneText: qsTr("The conversion has started")
+                forOperators: true
+                needsRow: true
+                applies: row => !!row.replication && row.state !== "Unavailable"
+                initial: row => ({"name": row.name, "undo": true})
+            },
+            RequestAction {
+                text: qsTr("Use outdated copy")
+                method: "volume.acceptLoss"
+                description: qsTr("It lacks the latest writes. Turn off the node with the current "
+                                  + "copy first. If that returns, its copy is fenced.")
+                doneText: qsTr("The volume continues with the remaining copy")
+                danger: true
+                needsRow: true
+                applies: row => row.replication === "degraded" && row.state === "Unavailable"
                 initial: row => ({"name": row.name})
             },
             RequestAction {

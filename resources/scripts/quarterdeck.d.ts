@@ -1663,6 +1663,10 @@ interface LocalVolume {
     readonly message: string;
     readonly fenced: string[];
     readonly usedBytes: number;
+    readonly replication: string;
+    readonly replicaNode: string;
+    readonly syncPercent: number;
+    readonly repairedBytes: number;
 }
 
 interface MachineVerdict {
@@ -2604,6 +2608,8 @@ interface Api {
         shell(request: {unit?: string, user?: string, terminalType?: string, columns?: number, rows?: number}, onLine: (line: any) => void, node?: string): Stoppable;
         /** List the running and installed versions of present nodes. Role: viewer. */
         versions(request?: {}, node?: string): {items: {nodeId: string, agent: string, unitEngine: string, installed: string}[]};
+        /** List what stops and what is lost if a node fails now. Role: viewer. */
+        risks(request?: {nodeId?: string}, node?: string): {items: {subject: string, effect: string, message: string}[]};
         /** Demote a voter to worker. Role: admin. */
         demote(request?: {nodeId?: string}, node?: string): {};
     };
@@ -2758,6 +2764,10 @@ interface Api {
         cancel(request?: {name?: string}, node?: string): {};
         /** Move the fenced copies of a volume to the trash, and list them. Role: admin. */
         prune(request?: {name?: string}, node?: string): {items: string[]};
+        /** Start converting a volume to two copies, or back. Role: operator. */
+        replicate(request?: {name?: string, size?: string, undo?: boolean}, node?: string): {name: string};
+        /** Continue with an outdated copy of a replicated volume. Role: admin. */
+        acceptLoss(request?: {name?: string}, node?: string): {};
     };
 }
 // END GENERATED

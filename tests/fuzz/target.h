@@ -47,6 +47,7 @@ Target captureTarget();
 Target walSnapshotTarget();
 Target rebootTicketTarget();
 Target trashRecordTarget();
+Target replicaStateTarget();
 Target nodeToolsTarget();
 Target externalLogTarget();
 Target sealedValueTarget();

@@ -52,6 +52,9 @@ Task<> NodeTrash::put(QString directory, Item item)
     if (!QFileInfo::exists(directory))
         co_return {};
     item.id = randomHex(6);
+    // It becomes the ID of a restored copy, so it must show a disk image: see kinds::isImageId().
+    if (QFileInfo(directory).fileName().contains(u"@r"))
+        item.id[0] = u'r';
     item.deletedMs = nowMs();
     auto moved = co_await inWorker(m_files, moveIn, directory, placeOf(item), item);
     while (!moved && moved.error().code == code::noSpace && QFileInfo::exists(directory)) {

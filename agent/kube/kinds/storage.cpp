@@ -2,6 +2,7 @@
 #include "agent/kube/kinds/storage.h"
 #include "agent/kube/kinds/cells.h"
 #include "agent/kube/kinds/definition.h"
+#include "agent/kube/kinds/replication.h"
 #include "shared/formats/kube/labels.h"
 #include "shared/formats/kube/quantity.h"
 
@@ -132,6 +133,9 @@ void completeClaim(const Write &write, QJsonObject &claim)
 void validateClaim(const Field &claim, const QJsonObject &previous)
 {
     checkClaimSpec(claim["spec"]);
+    if (const QString mark = annotationOf(claim.value().toObject(), kReplicatedMark);
+        !mark.isEmpty() && mark != u"true" && mark != u"false")
+        claim["metadata.annotations"].invalid(kReplicatedMark + " must be true or false");
     if (previous.isEmpty())
         return;
     const QJsonObject spec = claim["spec"].value().toObject();
@@ -233,7 +237,7 @@ void validateStorageClass(const Field &object, const QJsonObject &previous)
     object["reclaimPolicy"].expectOneOf({"Delete", "Retain"});
     if (!object["allowedTopologies"].isEmpty())
         object["allowedTopologies"].warn("ignored: a volume is created on its first pod's node");
-    if (provisioner.text() == kLocalDriver) {
+    if (provisioner.text() == kLocalDriver || provisioner.text() == kReplicatedProvisioner) {
         object["volumeBindingMode"].expectOneOf({"WaitForFirstConsumer"});
         object.expectSupported(
             {{"parameters", kRefuseStorage, "this provisioner has none"},
@@ -252,13 +256,9 @@ QList<QJsonObject> initialStorageClasses(const State &state)
 {
     if (!state.all(kStorageClass).empty())
         return {};
-    QJsonObject object{
-        {"provisioner", kLocalDriver},
-        {"volumeBindingMode", "WaitForFirstConsumer"},
-        {"allowVolumeExpansion", true}};
-    setAt(object, "metadata.name", "local-path");
+    QJsonObject object = storageClassFor("local-path", kLocalDriver);
     setEntry(object, "metadata.annotations", kDefaultStorageAnnotation, "true");
-    return {object};
+    return {object, storageClassFor(kReplicatedClass, kReplicatedProvisioner)};
 }
 
 QString accessModesCell(const QJsonObject &json, std::string_view path)

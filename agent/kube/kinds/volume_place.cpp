@@ -2,11 +2,14 @@
 #include "agent/kube/kinds/volume_place.h"
 
 #include "shared/formats/kube/pod.h"
+#include "shared/protocol/api/method.h"
 
 namespace qd::kube::kinds {
 namespace {
 
 constexpr int kPlaceVersion = 1;
+/// Only for replicated volumes. It keeps an agent of 0.2 from taking an image for a directory.
+constexpr int kReplicatedPlaceVersion = 2;
 constexpr std::string_view kPlacePath = "spec.csi.volumeAttributes";
 const QStringList kFateNames{"redundant", "outdated", "fenced"};
 
@@ -43,7 +46,15 @@ VolumePlace VolumePlace::of(const QJsonObject &volume)
     if (!attributes.contains(u"moves"))
         return place;
     const auto record = parseJsonObject(stringAt(attributes, "moves").toUtf8());
-    place.isNewerFormat = !record || integerAt(*record, "version") != kPlaceVersion;
+    const qint64 version = record ? integerAt(*record, "version") : 0;
+    place.isNewerFormat = version != kPlaceVersion && version != kReplicatedPlaceVersion;
+    if (!place.isNewerFormat && record->contains(u"replication")) {
+        const auto decoded =
+            api::fromCbor<Replication>(QCborMap::fromJsonObject(objectAt(*record, "replication")));
+        if (decoded)
+            place.replication = *decoded;
+        place.isNewerFormat = !decoded;
+    }
     if (place.isNewerFormat)
         return place;
     if (const QJsonObject move = objectAt(*record, "move"); !move.isEmpty())
@@ -81,9 +92,12 @@ void VolumePlace::storeIn(QJsonObject &volume) const
         copies.append(withVolumeCopy({{"fate", kFateNames[int(each.fate)]}}, each.copy));
     if (!copies.isEmpty())
         record.insert(u"old", copies);
-    if (record.isEmpty())
+    if (replication)
+        record.insert(u"replication", api::toMap(*replication).toJsonObject());
+    const bool hasImage = replication || isImageId(current.id);
+    if (record.isEmpty() && !hasImage)
         return setEntry(volume, kPlacePath, "moves", QJsonValue::Undefined);
-    record.insert(u"version", kPlaceVersion);
+    record.insert(u"version", hasImage ? kReplicatedPlaceVersion : kPlaceVersion);
     setEntry(volume, kPlacePath, "moves", QString::fromUtf8(toCompactJson(record)));
 }
 
@@ -91,7 +105,31 @@ void VolumePlace::abandonMove()
 {
     if (move && move->target != current)
         old.append({move->target, OldCopy::Fate::Redundant});
+    if (replication && replication->id != current.id)
+        endReplication(OldCopy::Fate::Redundant);
     move.reset();
+}
+
+void VolumePlace::endReplication(OldCopy::Fate fate)
+{
+    const Replication ended = std::exchange(replication, std::nullopt).value_or(Replication());
+    if (!ended.peer.isEmpty())
+        old.append({{ended.peer, ended.peerMachineId, ended.id}, fate});
+    if (!ended.former.isEmpty())
+        old.append({{ended.former, ended.formerMachineId, ended.id}, fate});
+}
+
+void VolumePlace::switchSides()
+{
+    Q_ASSERT(replication && replication->isPeerCurrent && replication->id == current.id);
+    abandonMove();
+    std::swap(current.node, replication->peer);
+    std::swap(current.machineId, replication->peerMachineId);
+    std::swap(replication->address, replication->peerAddress);
+    ++replication->epoch;
+    replication->isMounted = replication->isTakeover = replication->isForced = false;
+    request.reset();
+    note.clear();
 }
 
 void VolumePlace::switchTo(VolumeCopy copy, OldCopy::Fate fateOfCurrent)
@@ -124,6 +162,20 @@ std::vector<ObjectPtr> podsOfVolume(const State &state, const Object &volume)
         return !claimsOf(pod->json).contains(claim->key) || isPodTerminal(pod->json);
     });
     return pods;
+}
+
+std::vector<ObjectPtr> siblingsOf(const State &state, const Object &volume)
+{
+    QMap<QString, ObjectPtr> siblings;
+    for (const ObjectPtr &pod : podsOfVolume(state, volume)) {
+        for (const Key &key : claimsOf(pod->json)) {
+            const ObjectPtr claim = state.find(key);
+            const ObjectPtr other = claim ? boundVolumeOf(state, *claim) : nullptr;
+            if (other && other->key != volume.key && !managingNodeOf(*other).isEmpty())
+                siblings.insert(other->key.name, other);
+        }
+    }
+    return {siblings.cbegin(), siblings.cend()};
 }
 
 } // namespace qd::kube::kinds

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/kube/kinds/storage.h"
+#include "agent/kube/kinds/replication.h"
 
 /// Where a managed volume's data is, and where it is going. All of it is kept in the volume's
 /// `spec.csi.volumeAttributes`, which users cannot change, so that one write switches a volume.
@@ -40,6 +40,8 @@ struct VolumePlace {
     bool isBlocked = false;         ///< the note needs an operator
     QList<OldCopy> old;
     bool isNewerFormat = false; ///< only `current` is known, and nothing may be changed
+    /// Of the current copy, or of the target of a conversion.
+    std::optional<Replication> replication;
 
     static VolumePlace of(const QJsonObject &volume);
     void storeIn(QJsonObject &volume) const;
@@ -49,6 +51,15 @@ struct VolumePlace {
     void abandonMove();
     /// Makes `copy` the current one, which ends a move and a request.
     void switchTo(VolumeCopy copy, OldCopy::Fate fateOfCurrent);
+    /// Exchanges the primary and its peer, which must be current. It ends a move.
+    void switchSides();
+    /// Lists the peers' copies as old ones.
+    void endReplication(OldCopy::Fate fate);
+    /// A replicated volume that its node has not mounted.
+    bool isOffline() const
+    {
+        return isImageId(current.id) && !(replication && replication->isMounted);
+    }
 };
 
 /// "VOLUME" or "VOLUME@ID". No ID can make it a path.
@@ -56,5 +67,7 @@ QString directoryNameOf(const QString &volume, const QString &copyId);
 
 /// The pods that have the volume's claim and have not finished, with or without a node.
 std::vector<ObjectPtr> podsOfVolume(const State &state, const Object &volume);
+/// The other managed volumes of those pods, sorted by name.
+std::vector<ObjectPtr> siblingsOf(const State &state, const Object &volume);
 
 } // namespace qd::kube::kinds

@@ -22,6 +22,14 @@ namespace {
 
 namespace fs = std::filesystem;
 
+Result<VolumeDirectories> missingIn(const QString &claim, VolumeDirectories kept)
+{
+    kept.removeIf([&claim](const VolumeDirectories::iterator &each) {
+        return QFileInfo::exists(claim + u'/' + QFileInfo(*each).fileName());
+    });
+    return kept;
+}
+
 /// `staged` exists only once it is complete and on disk.
 Result<void> stageImageFiles(const FileDescriptor &source, const QString &staged)
 {
@@ -287,9 +295,10 @@ Task<> PodWorker::reportEmptyNodePaths()
 Task<> PodWorker::fillVolumes(QString imageRoot, QList<VolumeMount> mounts, VolumeDirectories kept)
 {
     VolumeDirectories directories;
-    for (auto each = kept.cbegin(); each != kept.cend(); ++each) {
-        if (!QFileInfo::exists(ownClaimMount(m_paths) + u'/' + QFileInfo(*each).fileName()))
-            directories.insert(each.key(), *each);
+    if (!kept.isEmpty()) {
+        const QString claim = ownClaimMount(m_paths);
+        QD_CO_TRY_ASSIGN(missing, co_await inWorker(m_services.workers, missingIn, claim, kept));
+        directories = *missing;
     }
     mounts.removeIf([this](const auto &mount) { return !wantsImageFiles(m_machine.pod(), mount); });
     if (!mounts.isEmpty()) {

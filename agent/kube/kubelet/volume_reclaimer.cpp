@@ -7,6 +7,8 @@
 #include "shared/async/retry.h"
 #include "shared/formats/kube/pod.h"
 
+#include <QFileInfo>
+
 namespace qd::kube::kubelet {
 
 trash::Item trashItemOf(const Object &volume, const QString &reason)
@@ -67,7 +69,7 @@ Task<> VolumeReclaimer::reclaim(Key key)
         co_return {};
     // The object is the only record of the other copies.
     const auto place = kinds::VolumePlace::of(volume->json);
-    if (place.move || !place.old.isEmpty())
+    if (place.move || place.replication || !place.old.isEmpty())
         co_return fail(code::conflict, "The volume has other copies");
     const Key claim = kinds::claimKeyOf(*volume);
     for (const ObjectPtr &pod : m_context.state().podsOnNode(m_context.nodeName)) {
@@ -75,7 +77,10 @@ Task<> VolumeReclaimer::reclaim(Key key)
             kinds::claimsOf(pod->json).contains(claim))
             co_return fail(code::conflict, "A pod still uses the volume");
     }
-    const QString path = currentVolumePath(m_stateDirectory, *volume);
+    const QString name = kinds::directoryNameOf(key.name, place.current.id);
+    if (QFileInfo::exists(mountPointOf(m_stateDirectory, name)))
+        co_return fail(code::conflict, "DRBD still uses the volume");
+    const QString path = managedVolumePath(m_stateDirectory, name);
     const trash::Item item = trashItemOf(*volume, trash::reason::kDeleted);
     const auto removed = co_await m_trash.put(path, item);
     if (!removed) {

@@ -29,6 +29,14 @@ Result<void> unlessGone(const Result<T> &result)
     return result || hasReason(result.error(), "NotFound") ? Result<void>() : fail(result.error());
 }
 
+bool isOnlyCurrentCopy(const Object &volume)
+{
+    if (!kinds::isReplicated(volume) || kinds::isReclaimable(volume))
+        return false;
+    const auto record = kinds::VolumePlace::of(volume.json).replication;
+    return record && !record->isNew && !record->isPeerCurrent;
+}
+
 UnitMove moveOfVolume(const Object &volume, const QString &machineId)
 {
     const auto place = kinds::VolumePlace::of(volume.json);
@@ -38,7 +46,9 @@ UnitMove moveOfVolume(const Object &volume, const QString &machineId)
         move.to = place.move->target.machineId;
         move.state = UnitMove::State::Moving;
     }
-    if (!place.note.isEmpty())
+    if (isOnlyCurrentCopy(volume))
+        move.reason = kOnlyCopyReason;
+    if (!move.reason.isEmpty())
         move.state = UnitMove::State::Blocked;
     return move;
 }
@@ -57,8 +67,10 @@ fleet::DrainedPods podsToDrain(const State &state, const Object &node, const Mem
         step.move.from = machineId;
         pods.moves.append(step.move);
     }
-    if (member.drainMovesVolumes) {
-        for (const ObjectPtr &volume : volumesToDrain(state, node.key.name))
+    const auto leaving = volumesToDrain(state, node.key.name, member.drainMovesVolumes);
+    for (const auto &[key, volume] : state.all(kinds::kVolume)) {
+        if (kinds::managingNodeOf(*volume) == node.key.name &&
+            (isOnlyCurrentCopy(*volume) || std::ranges::count(leaving, volume) > 0))
             pods.moves.append(moveOfVolume(*volume, machineId));
     }
     return pods;

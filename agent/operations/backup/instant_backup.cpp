@@ -4,6 +4,7 @@
 #include "agent/cluster/config/config.h"
 #include "agent/cluster/control/disk_space.h"
 #include "agent/host/trash/node_trash.h"
+#include "agent/kube/kubelet/engine/claimed_volume.h"
 #include "agent/kube/kubelet/engine/pressure.h"
 #include "agent/kube/kubelet/node_pods.h"
 #include "agent/operations/backup/cluster_files.h"
@@ -37,6 +38,11 @@ QStringList rootsOf(const QList<VolumeToSave> &sources)
     for (const VolumeToSave &source : sources)
         roots.append(source.path);
     return roots;
+}
+
+Task<> checkDirectory(const QString &path)
+{
+    return onWorker<void>([path](const CancelFlag &) { return requireDirectory(path); });
 }
 
 /// Trees that cannot be surveyed count as busy. The attempt to copy them reports why.
@@ -178,7 +184,7 @@ Task<api::VolumeSnapshot>
 saveDirectory(operations::Context context, VolumeToSave source, Repository::Source options)
 {
     const QString path = source.path;
-    QD_CO_TRY(requireDirectory(path));
+    QD_CO_TRY(co_await checkDirectory(path));
     auto search = onWorker<QStringList>(
         [path](const CancelFlag &cancelled) { return rawLinkTags(path, cancelled); });
     const auto tags = co_await search;
@@ -190,7 +196,7 @@ saveDirectory(operations::Context context, VolumeToSave source, Repository::Sour
     auto saved = co_await repository.save(options, source.step.series);
     if (!saved && saved.error().code == code::notFound)
         co_return fail(saved.error().during(kUnsharedTarget));
-    QD_CO_TRY(requireDirectory(path)); // its files have not vanished all at once
+    QD_CO_TRY(co_await checkDirectory(path)); // its files have not vanished all at once
     QD_CO_TRY(saved);
     saved->hasRawLinks = !options.tags.isEmpty();
     if (!tags)
@@ -211,8 +217,8 @@ QD_EFFECT Task<Outcomes> saveInstant(operations::Context context, QList<VolumeTo
     }
     const QString state = QDir(context.agent.workloads.stateDirectory).absolutePath();
     QD_CO_TRY_ASSIGN(paths, volumes::CopyPaths::of(state, "backup", volumes::newCopyId()));
-    if (!checkRoomForCopy(
-            sources.first().path, context.config.evictionHard, true, first->allocatedBytes)) {
+    const QString disk = kube::kubelet::managedVolumePath(state, {});
+    if (!checkRoomForCopy(disk, context.config.evictionHard, true, first->allocatedBytes)) {
         auto purging =
             shielded(&context.trash, context.trash.purgeMovedCopies("a backup needs the space"));
         if (const auto purged = co_await purging; !purged)

@@ -152,7 +152,9 @@ Result<VolumeToSave> NodeSteps::sourceOf(const api::VolumeBackupStep &step) cons
     if (m_saving.contains(step.volume))
         return fail(code::conflict, "an earlier backup of this volume is still running");
     QD_TRY_ASSIGN(volume, volumes::findVolume(m_context.kubernetes.state(), step.volume));
-    VolumeToSave source{step, *volume, paths->installed};
+    VolumeToSave source{step, *volume, paths->data};
+    if (kube::kinds::isImageId(step.copy)) // a lookup in it can block while its I/O is suspended
+        return source;
     source.isUnused = !QFileInfo::exists(source.path) &&
                       kube::kubelet::isNewVolume(**volume, m_context.agent.machineId);
     if (source.isUnused) {

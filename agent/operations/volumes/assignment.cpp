@@ -35,6 +35,13 @@ QString stalePodsRecord(const State &state, const Object &volume, const kinds::V
     return words.join(u' ');
 }
 
+Result<void> checkMounted(const CopyPaths &paths)
+{
+    return require(
+        paths.mountPoint.isEmpty() || QFileInfo::exists(paths.mountPoint + "/lost+found"),
+        "The replicated copy is not mounted");
+}
+
 } // namespace
 
 Task<> deleteStalePods(Context context, Key key)
@@ -110,14 +117,19 @@ CopyPaths::of(const QString &stateDirectory, const QString &volume, const QStrin
 {
     QD_TRY(require(isDnsSubdomain(volume), "Invalid volume name"));
     const QString name = kinds::directoryNameOf(volume, copyId);
+    const QString mountPoint =
+        kinds::isImageId(copyId) ? kubelet::mountPointOf(stateDirectory, name) : QString();
     return CopyPaths{
-        kubelet::managedVolumePath(stateDirectory, ".staging/" + name),
+        mountPoint.isEmpty() ? kubelet::managedVolumePath(stateDirectory, ".staging/" + name)
+                             : mountPoint + "/staging",
         kubelet::managedVolumePath(stateDirectory, name),
-        kubelet::managedVolumePath(stateDirectory, ".fenced/" + name)};
+        kubelet::managedVolumePath(stateDirectory, ".fenced/" + name),
+        kubelet::dataPathOf(stateDirectory, volume, copyId), mountPoint};
 }
 
 Result<void> prepareStaging(const CopyPaths &paths)
 {
+    QD_TRY(checkMounted(paths));
     return makeDirectory(paths.staging);
 }
 
@@ -131,11 +143,12 @@ Result<void> syncStaging(const CopyPaths &paths)
 
 Result<void> installCopy(const CopyPaths &paths)
 {
+    QD_TRY(checkMounted(paths));
     QD_TRY(syncStaging(paths));
-    if (QFileInfo::exists(paths.installed))
-        return fail(code::conflict, paths.installed + " already exists");
-    QD_TRY(renamePath(paths.staging, paths.installed));
-    return syncPath(QFileInfo(paths.installed).path());
+    if (QFileInfo::exists(paths.data))
+        return fail(code::conflict, paths.data + " already exists");
+    QD_TRY(renamePath(paths.staging, paths.data));
+    return syncPath(QFileInfo(paths.data).path());
 }
 
 Mutation placeMutation(PlaceEdit edit)

@@ -35,6 +35,8 @@ struct CopyPaths {
     QString staging; ///< what is left here is deleted when the agent starts
     QString installed;
     QString fenced;
+    QString data;       ///< its files; `installed`, unless that has an image
+    QString mountPoint; ///< of an image, which then contains `staging` and `data`
 
     /// Refuses a name that is not a volume's.
     static Result<CopyPaths>

@@ -16,12 +16,11 @@ Mover::Mover(const operations::Context &context)
     , m_controller(
           context.runtime, {.name = "volume moves",
                             .scope = operations::Scope::LeaderWithPods,
-                            .kinds = {kinds::kVolume},
+                            .kinds = {kinds::kVolume, kinds::kClaim},
                             .isRelevant =
                                 [this](const Change &change) {
                                     const Kind kind = change.kind();
-                                    return m_isBusy && (kind == Kind::Pod || kind == Kind::Node ||
-                                                        kind == kinds::kClaim);
+                                    return m_isBusy && (kind == Kind::Pod || kind == Kind::Node);
                                 },
                             .delayMs = 50,
                             .step = std::bind_front(&Mover::decide, this)})
@@ -40,12 +39,13 @@ QMap<QString, Drain> Mover::drains() const
     QMap<QString, Drain> running;
     const fleet::ClusterState &fleet = m_context.fleet.state();
     for (const FleetTask &task : fleet.tasks()) {
-        if (!movesVolumes(task) || fleet.cordonOf(task.id) != qd::Node::Cordon::Draining)
+        if (fleet.cordonOf(task.id) != qd::Node::Cordon::Draining)
             continue;
         for (const auto &[key, node] : m_context.kubernetes.state().all(Kind::Node)) {
             if (scheduling::machineIdOf(node->json) == task.id)
                 running.insert(
-                    key.name, {std::max(1, task.atOnce), task.reason == kForcedDrainReason});
+                    key.name, {std::max(1, task.atOnce), task.reason == kForcedDrainReason,
+                               movesVolumes(task)});
         }
     }
     return running;
@@ -100,10 +100,14 @@ void Mover::report(const PlaceWrite &write) const
     const auto before = kinds::VolumePlace::of(write.volume->json);
     const kinds::VolumePlace &after = write.place;
     ClusterEvent event{.subject = write.volume->key.name, .node = before.current.node};
-    if (after.current != before.current) {
+    if (after.current != before.current && after.current.node == before.current.node) {
+        event.kind = "volume.converted";
+        event.message = "Volume " + event.subject +
+                        (after.replication ? " is replicated" : " is no longer replicated");
+    } else if (after.current != before.current) {
         event.kind = "volume.moved";
         event.message = "Volume " + event.subject + " has moved to " + after.current.node;
-    } else if (after.move && !before.move) {
+    } else if (after.move && !before.move && after.move->target.node != after.current.node) {
         event.kind = "volume.moving";
         event.message = "Volume " + event.subject + " is moving to " + after.move->target.node;
     } else if (before.move && !after.move) {

@@ -28,8 +28,16 @@ constexpr std::chrono::milliseconds kLocalPoll{100};
 /// For a pod that was deleted by force, and is still stopping.
 constexpr std::chrono::minutes kMaxUnmountWait{2};
 
+/// In a replicated volume, even a lookup blocks while I/O is suspended.
+Task<bool> hasDirectory(const QString &path)
+{
+    return inWorker(fileWorkers(), [path] { return Result<bool>(QFileInfo(path).isDir()); });
+}
+
 Result<api::VolumeCopyFound> setAside(const CopyPaths &paths)
 {
+    if (QFileInfo::exists(paths.mountPoint))
+        return fail(code::conflict, "DRBD still uses it");
     QD_TRY(nativeruntime::removeTree(paths.staging));
     if (QFileInfo::exists(paths.installed)) {
         QD_TRY(makeDirectory(QFileInfo(paths.fenced).path()));
@@ -116,7 +124,8 @@ private:
         const QString directory = directoryOf(m_stateDirectory, *volume);
         if (kubelet::isNewVolume(*volume, m_kube.machineId))
             QD_CO_TRY(makeDirectory(directory, 0777));
-        if (!QFileInfo(directory).isDir())
+        QD_CO_TRY_ASSIGN(exists, co_await hasDirectory(directory));
+        if (!*exists)
             co_return fail(code::notFound, directory + " is missing on " + m_kube.nodeName);
         co_return directory;
     }
@@ -172,12 +181,22 @@ private:
     Task<> fill(int socket, CopyPaths paths, bool isLast)
     {
         QD_CO_TRY(co_await awaitFileWork(paths));
-        if (QFileInfo::exists(paths.installed)) { // complete, and possibly in use by now
-            const QString parent = QFileInfo(paths.installed).path();
+        QD_CO_TRY_ASSIGN(exists, co_await hasDirectory(paths.data));
+        if (*exists) { // complete, and possibly in use by now
+            const QString parent = QFileInfo(paths.data).path();
             co_return co_await inWorker(fileWorkers(), syncPath, parent);
         }
-        QD_CO_TRY(prepareStaging(paths));
-        QD_CO_TRY(co_await receiveDirectory(socket, paths.staging, isLast));
+        const bool isImage = !paths.mountPoint.isEmpty();
+        if (isImage)
+            QD_CO_TRY(co_await inWorker(fileWorkers(), prepareStaging, paths));
+        else // at once, so that fence() cannot overtake it
+            QD_CO_TRY(prepareStaging(paths));
+        const auto received = co_await receiveDirectory(socket, paths.staging, isLast, isImage);
+        if (!received && isImage && received.error().text().contains(u"No space left"))
+            co_return fail(
+                code::noSpace,
+                "the data exceeds the volume's size; run qdctl volume replicate --size");
+        QD_CO_TRY(received);
         if (isLast)
             co_return co_await shielded(this, install(paths));
         // The bulk reaches the disk while the pods still run.
@@ -189,7 +208,7 @@ private:
         QD_CO_TRY_ASSIGN(paths, pathsOf(copy));
         QD_CO_TRY(co_await m_kube.cache.sync());
         const ObjectPtr volume = ownVolume(copy.name);
-        if (volume && directoryOf(m_stateDirectory, *volume) == paths->installed)
+        if (volume && directoryOf(m_stateDirectory, *volume) == paths->data)
             co_return fail(code::conflict, "It is the current copy");
         stopReceiver(*paths);
         QD_CO_TRY(co_await awaitFileWork(*paths));

@@ -98,7 +98,7 @@ QD_EFFECT Task<> sendDirectory(int socket, QString directory, QString runDirecto
     co_return {};
 }
 
-QD_EFFECT Task<> receiveDirectory(int socket, QString directory, bool isLast)
+QD_EFFECT Task<> receiveDirectory(int socket, QString directory, bool isLast, bool isImage)
 {
     os::Command command{
         {"rsync", "--archive", "--hard-links", "--acls", "--xattrs", "--sparse", "--numeric-ids",
@@ -112,7 +112,9 @@ QD_EFFECT Task<> receiveDirectory(int socket, QString directory, bool isLast)
     command.directory = directory;
     command.environment = rsyncEnvironment();
     command.childSetup = [socket] { fcntl(dup2(socket, kExtraDescriptor), F_SETFD, 0); };
-    command.check = [directory] { return control::checkFreeSpace(directory, 0); };
+    command.check = [=] {
+        return isImage ? Result<void>() : control::checkFreeSpace(directory, 0);
+    };
     QD_CO_TRY_ASSIGN(output, co_await runInGroup(command));
     const bool hasFailedHere =
         output->errors.contains("[receiver]") || output->errors.contains("[generator]");

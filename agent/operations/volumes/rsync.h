@@ -11,7 +11,7 @@ namespace qd::volumes {
 /// configuration is written to `runDirectory`.
 Task<> sendDirectory(int socket, QString directory, QString runDirectory);
 /// Makes the directory equal to the sender's. Unless `isLast`, that may change meanwhile. Stops
-/// before it takes the disk space that the store needs.
-Task<> receiveDirectory(int socket, QString directory, bool isLast);
+/// before it takes the disk space that the store needs, which it cannot do in an image.
+Task<> receiveDirectory(int socket, QString directory, bool isLast, bool isImage);
 
 } // namespace qd::volumes

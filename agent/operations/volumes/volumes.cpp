@@ -3,10 +3,14 @@
 
 #include "agent/cluster/control/interfaces.h"
 #include "agent/operations/volumes/assignment.h"
+#include "agent/operations/volumes/engine/replica_status.h"
 #include "agent/operations/volumes/engine/usage_report.h"
 #include "agent/operations/volumes/mover.h"
 #include "agent/operations/volumes/node_copies.h"
+#include "agent/operations/volumes/node_replicas.h"
 #include "agent/operations/volumes/old_copies.h"
+#include "agent/operations/volumes/replica_methods.h"
+#include "agent/operations/volumes/standby_images.h"
 #include "agent/operations/volumes/usage_meter.h"
 #include "shared/base/string_utils.h"
 #include "shared/formats/kube/quantity.h"
@@ -38,7 +42,8 @@ RowState stateOf(const kinds::VolumePlace &place)
 /// The usage on each member of the cluster, by machine ID.
 using Members = QHash<QString, UsageReport>;
 
-LocalVolume rowOf(const State &state, const Object &volume, const Members &members)
+LocalVolume rowOf(
+    const State &state, const Object &volume, const Members &members, const ReplicaReports &reports)
 {
     const auto place = kinds::VolumePlace::of(volume.json);
     const Key claim = kinds::claimKeyOf(volume);
@@ -62,6 +67,7 @@ LocalVolume rowOf(const State &state, const Object &volume, const Members &membe
         row.state = RowState::Blocked;
         row.message = "this release cannot read its record of moves";
     }
+    describeReplicas(state, volume, reports, row);
     if (row.state != RowState::Unavailable)
         row.usedBytes = members.value(place.current.machineId).bytesOf(row.name);
     for (const kinds::OldCopy &old : place.old) {
@@ -95,12 +101,14 @@ public:
     explicit NodeVolumes(const operations::Context &context)
         : m_copies(serveNodeCopies(context))
         , m_meter(context)
+        , m_replicas(context)
     {
     }
 
 private:
     control::Feature m_copies;
     UsageMeter m_meter;
+    NodeReplicas m_replicas;
 };
 
 /// What a voter adds: the operators' methods, the reports, and the leader's work.
@@ -115,6 +123,11 @@ public:
         , m_usage(context.agent.store, usageKey("*"), kUsageFormat)
         , m_mover(context)
         , m_oldCopies(context)
+        , m_arbiter(context)
+        , m_standbyImages(context)
+        , m_replicaMethods(serveReplicaMethods(context, m_arbiter, [this](const QString &name) {
+            return m_rows.value(name).value_or(LocalVolume()).usedBytes;
+        }))
     {
         rpc::Methods &methods = context.agent.methods;
         rpc::serve(methods, api::kVolumes, m_rows);
@@ -129,11 +142,15 @@ public:
             m_oldCopies.prune(call->name).spawn(this, call);
         });
         connect(&m_kube.cache, &Cache::changed, this, [this](const Change &change) {
-            if (change.kind() == kinds::kVolume || change.kind() == Kind::Node)
+            if (change.kind() == kinds::kVolume || change.kind() == kinds::kClaim ||
+                change.kind() == Kind::Node)
                 m_refresh.schedule();
         });
         connect(
             &m_usage, &operations::RecordMirror::changed, &m_refresh, &SingleShotTimer::schedule);
+        connect(
+            &m_arbiter.reports(), &operations::RecordMirror::changed, &m_refresh,
+            &SingleShotTimer::schedule);
         m_rows.assign(rows());
     }
 
@@ -145,10 +162,22 @@ public:
         QList<HealthProblem> found = deletedClaims(m_kube.state());
         for (const LocalVolume &row : rows()) {
             const health::Subject subject{row.name, row.name};
-            if (row.usedBytes > unitsOf(row.capacity))
+            const health::Subject claim{row.name, row.claim.isEmpty() ? row.name : row.claim};
+            const bool hasImage = !row.replication.isEmpty() && row.replication != u"pending";
+            if (!row.replication.isEmpty() && row.state != RowState::Unavailable &&
+                (row.replication != u"current" ||
+                 (row.state == RowState::Waiting && !row.message.isEmpty())))
                 found += health::problemOf(
-                    "volume.usage", Severity::Warning,
-                    {row.name, row.claim.isEmpty() ? row.name : row.claim},
+                    "volume.degraded", Severity::Warning, claim,
+                    row.message.isEmpty() ? "it has one copy until it is converted" : row.message);
+            if (row.repairedBytes > 0)
+                found += health::problemOf(
+                    "volume.differed", Severity::Warning, claim,
+                    formatSize(row.repairedBytes) + " were copied again from " + row.nodeName);
+            if (row.usedBytes > unitsOf(row.capacity) * (hasImage ? 0.8 : 1))
+                found += health::problemOf(
+                    hasImage ? health::RuleId("volume.full") : health::RuleId("volume.usage"),
+                    Severity::Warning, claim,
                     formatSize(row.usedBytes) + " of " + row.capacity + " used on " + row.nodeName);
             if (row.state == RowState::Unavailable)
                 found += health::problemOf("volume.lost", Severity::Error, subject, row.message);
@@ -178,6 +207,12 @@ public:
                  "Outdated copies that are kept aside.",
                  double(row.fenced.size()),
                  {{"volume", row.name}}});
+            if (!row.replication.isEmpty())
+                all.append(
+                    {"quarterdeck_volume_degraded",
+                     "1 if a replicated volume lacks a second current copy.",
+                     double(row.replication != u"current" || row.state == RowState::Unavailable),
+                     {{"volume", row.name}, {"claim", row.claim}}});
             if (row.usedBytes >= 0)
                 all.append(
                     {"quarterdeck_volume_used_bytes",
@@ -205,7 +240,8 @@ private:
         QList<LocalVolume> all;
         for (const auto &entry : m_kube.state().all(kinds::kVolume)) {
             if (!kinds::managingNodeOf(*entry.second).isEmpty())
-                all.append(rowOf(m_kube.state(), *entry.second, current));
+                all.append(
+                    rowOf(m_kube.state(), *entry.second, current, m_arbiter.reports().all()));
         }
         return all;
     }
@@ -218,7 +254,7 @@ private:
         QD_CO_TRY_ASSIGN(
             written, co_await m_kube.api.mutate((*volume)->key, (*volume)->uid, mutation));
         m_rows.assign(rows()); // the caller may subscribe next
-        co_return rowOf(m_kube.state(), **written, members());
+        co_return rowOf(m_kube.state(), **written, members(), m_arbiter.reports().all());
     }
 
     Task<LocalVolume> move(const api::VolumeMove &request)
@@ -258,6 +294,9 @@ private:
     operations::Records<UsageReport> m_usage; ///< an unreadable report leaves the usage unknown
     Mover m_mover;
     OldCopies m_oldCopies;
+    Arbiter m_arbiter;
+    StandbyImages m_standbyImages;
+    control::Feature m_replicaMethods;
     rpc::Collection<LocalVolume> m_rows{&LocalVolume::name};
     SingleShotTimer m_refresh{[this] { m_rows.assign(rows()); }};
 };

@@ -25,7 +25,8 @@ constexpr qint64 kShutdownMs = 900'000;
 Result<void> checkBudgets(const QList<UnitMove> &moves, const QString &reason)
 {
     for (const UnitMove &move : moves) {
-        if (move.state == UnitMove::State::Waiting && move.reason.startsWith(reason))
+        if (move.reason == kOnlyCopyReason ||
+            (move.state == UnitMove::State::Waiting && move.reason.startsWith(reason)))
             return fail(code::conflict, "Cannot evict " + move.unit + ": " + move.reason);
     }
     return {};
@@ -341,7 +342,7 @@ Task<> RebootProcedure::drain()
 {
     const int timeoutSeconds = m_settings.current().drainTimeoutSeconds;
     if (!drains())
-        co_return {};
+        co_return checkBudgets(m_fleet.engine().podsOn(m_self).moves, kOnlyCopyReason);
     // A drain that cannot finish would move the other workloads for nothing. Only a voter has the
     // budgets.
     QD_CO_TRY(checkBudgets(m_fleet.engine().podsOn(m_self).moves, kSpentBudgetReason));

@@ -17,11 +17,25 @@ QString volume(Workload &w, const QString &type, const QJsonObject &source)
     return name;
 }
 
-QString claim(Workload &w, const QString &name, bool isExternal = false)
+QString claim(Workload &w, const QString &name, bool isExternal = false, const Value &defined = {})
 {
     QJsonObject object;
     append(object, "spec.accessModes", "ReadWriteOnce");
     kube::setAt(object, "spec.resources.requests.storage", "1Gi");
+    if (const Value &size = defined["x-quarterdeck-size"])
+        kube::setAt(
+            object, "spec.resources.requests.storage",
+            QString::number(std::max<qint64>(w.context.bytes(size) >> 20, 1)) + "Mi");
+    // An annotation, because the class of an existing claim cannot change.
+    if (const Value &wish = defined["x-quarterdeck-replicated"])
+        kube::setEntry(
+            object, "metadata.annotations", "quarterdeck/replicated",
+            w.context.flag(wish) ? "true" : "false");
+    // Pods fail over only with all of their claims.
+    for (const auto &other : name == kProjectClaim ? w.model["volumes"].fields : Value::Fields()) {
+        if (w.context.flag(other.second["x-quarterdeck-replicated"]) && !w.survey.hasNodeData)
+            kube::setEntry(object, "metadata.annotations", "quarterdeck/replicated", "true");
+    }
     if (w.survey.hasNodeData)
         kube::setEntry(object, "metadata.annotations", "quarterdeck/pinned", "true");
     if (!isExternal && !w.survey.taken.contains("PersistentVolumeClaim/" + name))
@@ -88,7 +102,7 @@ void addVolume(Workload &w, const Value &entry, bool isReadOnly)
     const QString given = defined["name"].otherwise(source).text();
     const bool isExternal = w.context.flag(defined["external"]);
     const QString name =
-        claim(w, objectName(source ? given : w.name + entry["target"].text()), isExternal);
+        claim(w, objectName(source ? given : w.name + entry["target"].text()), isExternal, defined);
     if (w.survey.claimOwners.try_emplace(name, given).first->second != given)
         w.context.reject(entry, "Two volumes would share the claim " + name + "; rename one");
     if (w.survey.volumeMounts.value(source.text()) > 1 && source)

@@ -119,6 +119,12 @@ Result<void> addFormObjects(Application &app)
         Map claim{{"accessModes", QJsonArray{"ReadWriteOnce"}}};
         setAt(claim, "resources.requests.storage", field(app, "size", "1Gi"));
         add(app, "PersistentVolumeClaim", app.name, claim);
+        if (const QString copies = field(app, "copies"); !copies.isEmpty()) {
+            QD_TRY(require(copies == u"1" || copies == u"2", "A volume has 1 or 2 copies"));
+            kube::setEntry(
+                app.objects.last(), "metadata.annotations", "quarterdeck/replicated",
+                copies == u"2" ? "true" : "false");
+        }
         const Map volume{{"name", "data"}, {"persistentVolumeClaim", Map{{"claimName", app.name}}}};
         setAt(spec, "template.spec.volumes", QJsonArray{volume});
         container["volumeMounts"] = QJsonArray{Map{{"name", "data"}, {"mountPath", path}}};

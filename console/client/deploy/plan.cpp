@@ -68,6 +68,22 @@ bool creates(const Plan &plan, QStringView kind, const char *path, const QString
     });
 }
 
+/// A server that accepts any value of the annotation would ignore it, and keep one copy.
+Task<> checkReplication(Client client, QJsonObject claim)
+{
+    const QString mark = QStringLiteral("quarterdeck/replicated");
+    if (stringAt(claim, "kind") != u"PersistentVolumeClaim" ||
+        kube::annotationOf(claim, mark) != u"true")
+        co_return {};
+    claim["metadata"] =
+        QJsonObject{{"generateName", "probe-"}, {"annotations", QJsonObject{{mark, "probe"}}}};
+    const kubeclient::WriteOptions options{.dryRun = true};
+    const auto accepted = co_await client.create(claim, options);
+    if (accepted)
+        co_return fail(code::unsupported, "This cluster cannot replicate volumes; upgrade it");
+    co_return {};
+}
+
 Task<Change> planObject(Client client, Plan &plan, QJsonObject object)
 {
     const Application &app = plan.application;
@@ -255,6 +271,7 @@ Task<Plan> plan(Client client, Application application)
         std::ranges::count(application.objects, nameOf(home), nameOf) == 0)
         result.changes.append({Change::Create, home, {}, home});
     for (const QJsonObject &object : std::as_const(application.objects)) {
+        QD_CO_TRY(co_await checkReplication(client, object));
         const auto change = co_await planObject(client, result, object);
         if (!change)
             co_return fail(change.error().during(nameOf(object)));

@@ -35,7 +35,7 @@ QString volumesOn(const Plan &plan, const QString &nodeName)
 {
     QStringList names;
     for (const LocalVolume &volume : plan.volumes) {
-        if (volume.nodeName == nodeName && !nodeName.isEmpty())
+        if (volume.isLostWith(nodeName) && !nodeName.isEmpty())
             names << (volume.claim.isEmpty() ? volume.name : volume.claim);
     }
     return names.join(", ");

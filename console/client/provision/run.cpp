@@ -22,7 +22,7 @@ constexpr int kParallel = 16;
 constexpr qsizetype kMaxLogLines = 500;
 constexpr qsizetype kMaxPackageBytes = 256 << 20;
 const QStringList kPackages{"quarterdeck-agent", "quarterdeck-cli"};
-const QStringList kOptionalPackages{"haproxy", "lego", "restic", "wireguard-tools"};
+const QStringList kOptionalPackages{"drbd-utils", "haproxy", "lego", "restic", "wireguard-tools"};
 
 bool usesSsh(const Machine &machine)
 {

@@ -36,6 +36,9 @@ inline bool isVolumeMove(const UnitMove &move)
     return move.unit.startsWith(kVolumeMovePrefix);
 }
 
+/// The reason of a replicated volume that a reboot must not take down.
+inline const QString kOnlyCopyReason = QStringLiteral("this node has its only current copy");
+
 /// Starts the reason of a waiting pod that a reboot must not take down.
 inline const QString kBudgetReason = QStringLiteral("it has a disruption budget");
 /// Starts it if the budget allows no eviction now.

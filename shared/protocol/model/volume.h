@@ -6,7 +6,7 @@
 
 namespace qd {
 
-/// A persistent volume that is a directory on one node. Collection `volumes`, key `name`.
+/// A persistent volume that the nodes manage. Collection `volumes`, key `name`.
 struct LocalVolume {
     Q_GADGET
     Q_PROPERTY(QString name MEMBER name)
@@ -19,10 +19,15 @@ struct LocalVolume {
     Q_PROPERTY(QString message MEMBER message)
     Q_PROPERTY(QStringList fenced MEMBER fenced)
     Q_PROPERTY(qint64 usedBytes MEMBER usedBytes)
+    Q_PROPERTY(QString replication MEMBER replication)
+    Q_PROPERTY(QString replicaNode MEMBER replicaNode)
+    Q_PROPERTY(int syncPercent MEMBER syncPercent)
+    Q_PROPERTY(qint64 repairedBytes MEMBER repairedBytes)
 
 public:
-    /// Waiting: a move has not begun. Copying: its pods still run. Switching: they are stopped for
-    /// the last copy. Blocked: a move is impossible or has failed. Unavailable: its node is.
+    /// Waiting: a move has not begun, or replication is incomplete. Copying: its pods still run.
+    /// Switching: they are stopped for the last copy. Blocked: a move is impossible or has failed.
+    /// Unavailable: its node is.
     enum class State { Ready, Waiting, Copying, Switching, Blocked, Unavailable };
     Q_ENUM(State)
 
@@ -34,9 +39,18 @@ public:
     State state = State::Ready;
     QString target; ///< the name of the node that it is moving to
     QString message;
-    QStringList fenced;    ///< "NODE:DIRECTORY" of each outdated copy that is kept aside
-    qint64 usedBytes = -1; ///< on disk, at the last measurement; -1: unknown
+    QStringList fenced;       ///< "NODE:DIRECTORY" of each outdated copy that is kept aside
+    qint64 usedBytes = -1;    ///< on disk, at the last measurement; -1: unknown
+    QString replication = {}; ///< empty, "pending", "current", "syncing" or "degraded"
+    QString replicaNode = {}; ///< the name of the node with the second copy
+    int syncPercent = -1;
+    qint64 repairedBytes = 0; ///< that differed when the copies were last compared
 
+    bool isLostWith(const QString &node) const
+    {
+        return node == nodeName ? replication != u"current"
+                                : node == replicaNode && state == State::Unavailable;
+    }
     bool operator==(const LocalVolume &) const = default;
 };
 

@@ -49,6 +49,7 @@ std::vector<Target> targets()
         raftMessageTarget(),
         rebootTicketTarget(),
         trashRecordTarget(),
+        replicaStateTarget(),
         releaseHeaderTarget(),
         releaseDeltaTarget(),
         replInputTarget(),

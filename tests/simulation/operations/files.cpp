@@ -64,10 +64,13 @@ qd::control::DiskSpace qd::control::diskSpace(const QString &)
     return space;
 }
 
-int fsync(int)
+int fsync(int file)
 {
-    qd::opsim::noteFileChange();
-    return 0;
+    using namespace qd::opsim;
+    ++g_syncs;
+    const QString path =
+        g_syncMounted ? QFile::symLinkTarget("/proc/self/fd/" + QString::number(file)) : QString();
+    return path.contains(u"/.mounted/") && !g_syncMounted(path) ? -1 : 0;
 }
 
 int syncfs(int) noexcept

@@ -16,5 +16,7 @@ void writeTree(const QString &directory, const Files &files);
 /// Counts the calls that make a change durable.
 void noteFileChange();
 quint64 fileChanges();
+/// Syncs a directory in a mounted image.
+inline bool (*g_syncMounted)(const QString &path) = nullptr;
 
 } // namespace qd::opsim

@@ -149,7 +149,7 @@ private:
 
 QString Mount::path() const
 {
-    if (QFileInfo::exists(source))
+    if (kube::kinds::isImageId(copy.id) || QFileInfo::exists(source))
         return source;
     const QString fenced = source.section(u'/', 0, -2) + "/.fenced/" + source.section(u'/', -1);
     return QFileInfo::exists(fenced) ? fenced : QString();

@@ -73,6 +73,7 @@ void World::inject(Fault fault, int node, int ms)
     if (!process.isAlive)
         return;
     trace(QStringLiteral("FAULT: %1 of %2 for %3 ms").arg(names[int(fault)], machine.name).arg(ms));
+    ++faults;
     calmAtMs = std::max(calmAtMs, nowMs() + ms);
     const auto raise = [ms](bool &flag) {
         flag = true;
@@ -120,7 +121,9 @@ bool World::noteEffect(const Process &actor, const QString &what)
 {
     trace(machines.at(actor.node).name + u' ' + what);
     after(0, outside(), [this] { check(); });
-    return !onEffect || onEffect(actor.node);
+    const bool isHeard = !onEffect || onEffect(actor.node);
+    faults += !isHeard;
+    return isHeard;
 }
 
 void World::check()

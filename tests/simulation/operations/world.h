@@ -76,6 +76,7 @@ public:
     QList<ClusterEvent> events;
     std::function<bool(int actor)> onEffect;
     qint64 calmAtMs = 0;
+    int faults = 0; ///< so far, with lost responses
 
 private:
     void boot(Machine &machine);

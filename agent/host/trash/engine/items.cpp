@@ -12,7 +12,7 @@ Result<Item> decodeItem(const QByteArray &json)
 {
     constexpr qint64 maxNumber = qint64(1) << 50;
     QD_TRY_ASSIGN(item, kItemFormat.decode<Item>(json));
-    if (!matchesWhole(item->id, "[0-9a-f]{12}") || item->deletedMs < 0 ||
+    if (!matchesWhole(item->id, "[0-9a-fr][0-9a-f]{11}") || item->deletedMs < 0 ||
         item->deletedMs > maxNumber || item->bytes > maxNumber)
         return fail(code::corrupt, "A record of the trash has an invalid ID, time or size");
     return item;

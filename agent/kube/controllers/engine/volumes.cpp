@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/controllers/engine/objects.h"
 #include "agent/kube/controllers/engine/reconcile.h"
-#include "agent/kube/kinds/storage.h"
+#include "agent/kube/kinds/volume_place.h"
 #include "agent/kube/scheduling/engine/volume_needs.h"
 #include "shared/formats/kube/compose_pod.h"
 #include "shared/formats/kube/pod.h"
@@ -43,8 +43,9 @@ bool hasRunWith(const State &state, const Object &claim)
 }
 
 /// Its name follows from the claim, so two leaders cannot create two volumes.
-QJsonObject localVolumeFor(const Object &claim, const Object &storageClass, const Object &node)
+QJsonObject localVolumeFor(const State &state, const Object &claim, const Object &node)
 {
+    const Object &storageClass = *kinds::classOf(state, claim);
     const QString name = "pvc-" + claim.uid;
     const QJsonObject place{
         {"node", node.key.name}, {"machineID", scheduling::machineIdOf(node.json)}};
@@ -62,12 +63,27 @@ QJsonObject localVolumeFor(const Object &claim, const Object &storageClass, cons
     setAt(
         spec, "nodeAffinity.required.nodeSelectorTerms",
         QJsonArray{QJsonObject{{"matchFields", QJsonArray{term}}}});
-    return {{"metadata", QJsonObject{{"name", name}}}, {"spec", spec}};
+    QJsonObject volume{{"metadata", QJsonObject{{"name", name}}}, {"spec", spec}};
+    if (kinds::shouldBeReplicated(state, *makeObject(kinds::kVolume, volume, 0))) {
+        auto replicated = kinds::VolumePlace::of(volume);
+        replicated.current.id = QStringLiteral("r0");
+        replicated.replication = kinds::Replication{.id = replicated.current.id, .isNew = true};
+        replicated.storeIn(volume);
+    }
+    return volume;
 }
 
 /// The volume is written first, which decides a race between claims.
 void bindClaim(const State &state, const ObjectPtr &volume, Plan &plan)
 {
+    const auto replication = kinds::isReplicated(*volume)
+                                 ? kinds::VolumePlace::of(volume->json).replication
+                                 : std::nullopt;
+    if (replication && replication->isNew) {
+        if (!replication->problem.isEmpty())
+            plan.notices.append({"ProvisioningFailed", replication->problem, EventType::Warning});
+        return;
+    }
     QJsonObject claim = plan.subject->json;
     QJsonObject json = volume->json;
     if (stringAt(json, "spec.claimRef.uid").isEmpty())
@@ -85,7 +101,8 @@ void bindClaim(const State &state, const ObjectPtr &volume, Plan &plan)
     setEntry(claim, "metadata.annotations", "pv.kubernetes.io/bind-completed", "yes");
     setAt(claim, "status.phase", "Bound");
     setAt(claim, "status.accessModes", valueAt(json, "spec.accessModes"));
-    setAt(claim, "status.capacity", valueAt(json, "spec.capacity"));
+    if (!replication || replication->bytes >= unitsOf(valueAt(json, "spec.capacity.storage")))
+        setAt(claim, "status.capacity", valueAt(json, "spec.capacity"));
     plan.update(plan.subject, claim);
 }
 
@@ -122,9 +139,16 @@ void findOrProvisionVolume(const State &state, Plan &plan)
             return bindClaim(state, volume, plan);
     }
     const QString provisioner = kinds::provisionerOf(state, claim);
-    if (provisioner == kinds::kLocalDriver && node)
+    // A cluster that an earlier release has created lacks the class.
+    if (stringAt(claim.json, "spec.storageClassName") == kinds::kReplicatedClass &&
+        !kinds::classOf(state, claim))
         return plan.create(
-            kinds::kVolume, localVolumeFor(claim, *kinds::classOf(state, claim), *node),
+            kinds::kStorageClass,
+            kinds::storageClassFor(kinds::kReplicatedClass, kinds::kReplicatedProvisioner), {});
+    if ((provisioner == kinds::kLocalDriver || provisioner == kinds::kReplicatedProvisioner) &&
+        node)
+        return plan.create(
+            kinds::kVolume, localVolumeFor(state, claim, *node),
             {{"ProvisioningSucceeded", "Successfully provisioned a volume on " + node->key.name}});
     QJsonObject json = claim.json;
     if (const QString name = kinds::defaultStorageClass(state);

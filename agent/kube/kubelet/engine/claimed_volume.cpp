@@ -36,7 +36,15 @@ directoryOfVolume(const Object &volume, const Object &node, const QString &state
 QString currentVolumePath(const QString &stateDirectory, const Object &volume)
 {
     const QString copyId = kinds::VolumePlace::of(volume.json).current.id;
-    return managedVolumePath(stateDirectory, kinds::directoryNameOf(volume.key.name, copyId));
+    return dataPathOf(stateDirectory, volume.key.name, copyId);
+}
+
+QString dataPathOf(const QString &stateDirectory, const QString &volume, const QString &copyId)
+{
+    const QString name = kinds::directoryNameOf(volume, copyId);
+    // Not the file system's root, because databases refuse a directory with lost+found.
+    return kinds::isImageId(copyId) ? mountPointOf(stateDirectory, name) + "/data"
+                                    : managedVolumePath(stateDirectory, name);
 }
 
 bool isNewVolume(const Object &volume, const QString &machineId)

@@ -30,7 +30,15 @@ inline QString managedVolumePath(const QString &stateDirectory, const QString &v
     return stateDirectory + "/kube/volumes/" + volumeName;
 }
 
-/// The directory of a managed volume's current copy.
+/// Where an image is mounted. It exists as long as DRBD uses the image, also on the peer.
+inline QString mountPointOf(const QString &stateDirectory, const QString &directoryName)
+{
+    return managedVolumePath(stateDirectory, ".mounted/" + directoryName);
+}
+
+/// The directory with the files of a copy. That of an image exists only while it is mounted.
+QString dataPathOf(const QString &stateDirectory, const QString &volume, const QString &copyId);
+/// The same for a managed volume's current copy.
 QString currentVolumePath(const QString &stateDirectory, const Object &volume);
 /// Whether this machine may create that directory. An empty one must not stand in for data that is
 /// lost, or on another machine.

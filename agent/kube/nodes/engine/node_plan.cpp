@@ -263,7 +263,7 @@ QString deletedClaimReason(const State &state, const Object &pod)
     return {};
 }
 
-std::vector<ObjectPtr> volumesToDrain(const State &state, const QString &nodeName)
+std::vector<ObjectPtr> volumesToDrain(const State &state, const QString &nodeName, bool copies)
 {
     std::vector<ObjectPtr> volumes;
     if (state.all(Kind::Node).size() < 2)
@@ -271,6 +271,10 @@ std::vector<ObjectPtr> volumesToDrain(const State &state, const QString &nodeNam
     for (const auto &entry : state.all(kinds::kVolume)) {
         const Object &volume = *entry.second;
         if (kinds::managingNodeOf(volume) != nodeName || kinds::isReclaimable(volume))
+            continue;
+        const auto isImage = [](const ObjectPtr &each) { return kinds::isReplicated(*each); };
+        if (!copies && !(isImage(entry.second) &&
+                         std::ranges::all_of(kinds::siblingsOf(state, volume), isImage)))
             continue;
         const ObjectPtr claim = state.find(kinds::claimKeyOf(volume));
         if (claim && claim->deleting) // it goes to the trash when its pod ends
@@ -285,8 +289,7 @@ std::vector<ObjectPtr> volumesToDrain(const State &state, const QString &nodeNam
 std::vector<DrainStep>
 planDrain(const State &state, const Object &node, int atOnce, bool isForced, bool movesVolumes)
 {
-    const auto leaving =
-        movesVolumes ? volumesToDrain(state, node.key.name) : std::vector<ObjectPtr>();
+    const auto leaving = volumesToDrain(state, node.key.name, movesVolumes);
     const bool canConfirm = !isUnreachable(node.json);
     QHash<QString, int> unavailable; // by the controller's UID
     std::vector<DrainStep> steps;

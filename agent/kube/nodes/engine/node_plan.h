@@ -78,8 +78,10 @@ struct DrainStep {
 /// `movesVolumes`, a pod whose volume has to leave is left to that volume's move.
 std::vector<DrainStep> planDrain(
     const State &state, const Object &node, int atOnce, bool isForced, bool movesVolumes = false);
-/// The managed volumes that an operator's drain moves off the node.
-std::vector<ObjectPtr> volumesToDrain(const State &state, const QString &nodeName);
+/// The managed volumes that a drain moves off the node. Without `copies`, as for a reboot, only
+/// replicated ones leave.
+std::vector<ObjectPtr>
+volumesToDrain(const State &state, const QString &nodeName, bool copies = true);
 /// Empty unless the end of the pod would complete the deletion of one of its claims.
 QString deletedClaimReason(const State &state, const Object &pod);
 /// A terminating pod and its unready replacement count as one. Pods on unreachable nodes stay

@@ -30,8 +30,11 @@ nodesForClaim(const State &state, const Key &key, const ClaimUsers &users)
         arrayAt(claim->json, "spec.accessModes").contains("ReadWriteOncePod"))
         return refuse("is ReadWriteOncePod, and another pod uses it");
     if (const ObjectPtr volume = kinds::boundVolumeOf(state, *claim)) {
-        if (kinds::VolumePlace::of(volume->json).isHeld())
+        const auto place = kinds::VolumePlace::of(volume->json);
+        if (place.isHeld())
             return refuse("is moving to another node");
+        if (place.isOffline())
+            return refuse("is not mounted on " + place.current.node + "; see qdctl volume list");
         return QList{reachOf(*volume)};
     }
     const ObjectPtr storageClass = kinds::classOf(state, *claim);
@@ -45,8 +48,15 @@ nodesForClaim(const State &state, const Key &key, const ClaimUsers &users)
         return QList{NodeConstraints{.nodeName = used->second.cbegin().key()}};
     const std::vector<ObjectPtr> volumes = kinds::volumesFor(state, *claim);
     const bool isReserved = !volumes.empty() && kinds::claimKeyOf(*volumes.front()) == key;
-    if (!isReserved && !kinds::provisionerOf(state, *claim).isEmpty())
-        return QList{NodeConstraints()};
+    if (const QString provisioner = kinds::provisionerOf(state, *claim);
+        !isReserved && !provisioner.isEmpty()) {
+        NodeConstraints any;
+        if (provisioner == kinds::kReplicatedProvisioner ||
+            annotationOf(claim->json, kinds::kReplicatedMark) == u"true")
+            any.nodeSelector.requirements.append(
+                {kinds::kReplicatedMark, Selector::Operator::NotIn, {"false"}});
+        return QList{any};
+    }
     if (volumes.empty() || (!isReserved && isClassBinding(state, storageClass, users)))
         return refuse("has no available volume to bind");
     QList<NodeConstraints> reaches;

@@ -4,7 +4,7 @@
 #include "agent/fleet/engine/documents.h"
 #include "agent/fleet/restore_hold.h"
 #include "agent/kube/core/storage.h"
-#include "agent/kube/kinds/storage.h"
+#include "agent/kube/kinds/volume_place.h"
 #include "agent/kube/kubelet/engine/pod_inputs.h"
 #include "agent/kube/scheduling/engine/fit.h"
 #include "agent/operations/core/keys.h"
@@ -142,8 +142,13 @@ Audience podAudience(const kube::Object &pod)
 /// A pod grants its claims, and a claim its volume. A node also holds the volumes that it manages.
 Audience storageAudience(const QString &path, const kube::Object &object)
 {
-    if (const QString node = kube::kinds::managingNodeOf(object); !node.isEmpty())
-        return {path, {{topic::node(node), path}}};
+    if (const QString node = kube::kinds::managingNodeOf(object); !node.isEmpty()) {
+        Audience audience{path, {{topic::node(node), path}}};
+        if (const auto record = kube::kinds::VolumePlace::of(object.json).replication;
+            record && !record->peer.isEmpty())
+            audience.grants.append({topic::node(record->peer), path});
+        return audience;
+    }
     if (const QString volume = kube::stringAt(object.json, "spec.volumeName"); !volume.isEmpty())
         return {path, {{path, kube::storage::pathOf({kube::kinds::kVolume, {}, volume})}}};
     return {path};

@@ -12,6 +12,7 @@
 #include "agent/network/overlay/engine/lease.h"
 #include "agent/node/events/engine/segment.h"
 #include "agent/node/events/log_writer.h"
+#include "agent/operations/volumes/engine/replica_report.h"
 #include "agent/operations/volumes/engine/usage_report.h"
 #include "agent/store/v2/tree.h"
 #include "agent/update/lock/semaphore.h"
@@ -157,6 +158,9 @@ bool WriteCheck::isAllowed()
         return fits(update::kMaxTicketBytes);
     if (key == kNetworkRecords + u'/' + m_id)
         return fits(kMaxRecordBytes);
+    if (const QStringList path = pathBelow(volumes::reportDirectory(m_id), key); path.size() == 1)
+        return m_views.find(kube::storage::pathOf({kube::kinds::kVolume, {}, path.first()})) &&
+               fits(volumes::kReplicaFormat.maxBytes);
     if (key == volumes::usageKey(m_id))
         return fits(volumes::kUsageFormat.maxBytes);
     if (pathBelow(trash::itemDirectory(m_id), key).size() == 1)

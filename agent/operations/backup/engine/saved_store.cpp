@@ -263,13 +263,20 @@ Result<RebuiltStore> rebuildStore(
         // No node creates an empty directory for a used volume, even with the old machine's ID.
         QJsonObject json = volume->json;
         kube::setEntry(json, "metadata.annotations", kube::kinds::kUsedAnnotation, "true");
+        auto place = kube::kinds::VolumePlace::of(json);
         if (manifest.findVolume(key.name)) {
             state.pending.append(pendingVolumeOf(objects, *volume));
-            auto place = kube::kinds::VolumePlace::of(json);
             place.switchTo(
                 {place.current.node, {}, kAwaitedCopy}, kube::kinds::OldCopy::Fate::Outdated);
             place.storeIn(json);
         } else {
+            if (auto &record = place.replication) {
+                record->mustMeet = true;
+                record->isPeerCurrent = !record->peer.isEmpty();
+                record->isNew = record->isForced = record->isMounted = false;
+                ++record->epoch;
+                place.storeIn(json);
+            }
             rebuilt.warnings.append(
                 "the volume " + claimNameOf(*volume) +
                 " is not in this backup, so its pods will wait");

@@ -55,6 +55,28 @@ QString budgetObstacle(const State &state, const Objects &pods)
     return {};
 }
 
+/// A move to another kind of copy on the same node.
+bool isConversion(const kinds::VolumeMove &move, const Objects &group)
+{
+    return move.target.node == sourceOf(group);
+}
+
+/// A replicated volume can go only to its current peer. Narrows `target`, which may be empty.
+Result<QString> sideOf(const Objects &group, QString target)
+{
+    for (const ObjectPtr &volume : group) {
+        if (!kinds::isReplicated(*volume))
+            continue;
+        const auto record = placeOf(volume).replication.value_or(kinds::Replication());
+        if (!record.isPeerCurrent || record.isNew || (!target.isEmpty() && record.peer != target))
+            return fail(
+                code::conflict,
+                "waits for a current copy on " + (target.isEmpty() ? "another node" : target));
+        target = record.peer;
+    }
+    return target;
+}
+
 class MovePlanner {
 public:
     MovePlanner(const State &state, const MoveInput &input)
@@ -62,7 +84,8 @@ public:
         , m_input(input)
     {
         for (const QString &node : input.drains.keys()) {
-            for (const ObjectPtr &volume : nodes::volumesToDrain(state, node))
+            for (const ObjectPtr &volume :
+                 nodes::volumesToDrain(state, node, input.drains[node].copies))
                 m_plan.pending.insert(volume->key.name);
         }
     }
@@ -79,17 +102,23 @@ public:
             if (place.move) {
                 moves[place.move->target.id].first = *place.move;
                 moves[place.move->target.id].second.push_back(volume);
-                m_busySources.insert(place.current.node);
+                if (place.move->target.node != place.current.node)
+                    m_busySources.insert(place.current.node);
                 m_isAnyHeld |= place.isHeld();
             } else {
                 m_resting.push_back(volume);
             }
         }
+        m_leaving = m_plan.pending;
         for (const auto &entry : moves)
             advance(entry.second.first, entry.second.second);
         for (const ObjectPtr &volume : Objects(m_resting)) {
             if (isPending(volume) && std::erase(m_resting, volume) > 0)
                 begin(takeGroupOf(volume));
+        }
+        for (const ObjectPtr &volume : Objects(m_resting)) {
+            if (needsConversion(*volume) && std::erase(m_resting, volume) > 0)
+                begin({volume}, true);
         }
         note(m_resting, {});
         return m_plan;
@@ -99,6 +128,17 @@ private:
     bool isPending(const ObjectPtr &volume) const
     {
         return m_plan.pending.contains(volume->key.name);
+    }
+
+    /// A move of the same pods goes first.
+    bool needsConversion(const Object &volume) const
+    {
+        const auto isLeaving = [this](const ObjectPtr &each) {
+            return m_leaving.contains(each->key.name);
+        };
+        return kinds::shouldBeReplicated(m_state, volume) != kinds::isReplicated(volume) &&
+               !m_leaving.contains(volume.key.name) &&
+               std::ranges::none_of(kinds::siblingsOf(m_state, volume), isLeaving);
     }
 
     void markPending(const Objects &group)
@@ -145,7 +185,8 @@ private:
                     (!isRequested && !isPending(other)))
                     continue;
                 const Key claim = kinds::claimKeyOf(*other);
-                const bool areUnused = claims.isEmpty() && !isRequested &&
+                const bool areUnused = claims.isEmpty() && !kinds::isReplicated(*first) &&
+                                       !kinds::isReplicated(*other) && !isRequested &&
                                        !placeOf(other).request &&
                                        claim.ns == kinds::claimKeyOf(*first).ns &&
                                        kinds::podsOfVolume(m_state, *other).empty();
@@ -207,14 +248,18 @@ private:
         return m_choice->choose(group, candidates);
     }
 
-    void begin(const Objects &group)
+    void begin(const Objects &group, bool converts = false)
     {
         markPending(group);
         if (const QString obstacle = sourceObstacle(group); !obstacle.isEmpty())
             return note(group, obstacle, true);
         if (const QString wait = budgetObstacle(m_state, podsOf(m_state, group)); !wait.isEmpty())
             return note(group, wait);
-        const QString requested = requestOf(group).value_or(QString());
+        const auto side =
+            converts ? sourceOf(group) : sideOf(group, requestOf(group).value_or(QString()));
+        if (!side)
+            return note(group, side.error().message);
+        const QString &requested = *side;
         QStringList names;
         QStringList failedNodes;
         for (const ObjectPtr &volume : group) {
@@ -227,7 +272,7 @@ private:
         }
         if (m_hasBegun || m_busySources.contains(sourceOf(group)))
             return note(group, {});
-        auto node = chooseTarget(group, requested, failedNodes);
+        auto node = converts ? side : chooseTarget(group, requested, failedNodes);
         while (!node && !failedNodes.isEmpty()) {
             failedNodes.removeFirst();
             node = chooseTarget(group, requested, failedNodes);
@@ -235,8 +280,14 @@ private:
         if (!node)
             return note(group, node.error().message, true);
         m_hasBegun = true;
-        const kinds::VolumeMove move{{*node, machineOf(*node), m_input.newCopyId}, names};
-        note(group, {}, false, [&move](VolumePlace &place) { place.move = move; });
+        const bool isImage = converts && !kinds::isReplicated(*group.front());
+        const kinds::VolumeMove move{
+            {*node, machineOf(*node), (isImage ? "r" : "") + m_input.newCopyId}, names};
+        note(group, {}, false, [&](VolumePlace &place) {
+            place.move = move;
+            if (isImage)
+                place.replication = kinds::Replication{.id = move.target.id, .isNew = true};
+        });
     }
 
     /// Empty unless the node is reachable.
@@ -251,6 +302,9 @@ private:
     {
         for (const QString &name : move.group) {
             QD_INVARIANT(isLast == move.isHeld, "only a held volume is copied for the last time");
+            if (!isConversion(move, group) &&
+                kinds::isReplicated(*m_state.find({kinds::kVolume, {}, name})))
+                continue;
             const Transfer transfer{name, machineOf(sourceOf(group)), move.target, isLast};
             if (!m_input.log.done.contains(transfer.key())) {
                 m_plan.transfers.append(transfer);
@@ -262,9 +316,20 @@ private:
 
     void advance(const kinds::VolumeMove &move, const Objects &group)
     {
-        const ObjectPtr first = m_state.find({kinds::kVolume, {}, move.group.value(0)});
-        if (first && placeOf(first).current == move.target && move.isHeld)
-            return commit(move, group);
+        for (const QString &name : move.group) {
+            const ObjectPtr member = m_state.find({kinds::kVolume, {}, name});
+            if (!member)
+                return abandon(group, {});
+            if (placeOf(member).current == move.target && move.isHeld)
+                return commit(move, group);
+        }
+        if (isConversion(move, group) ? !needsConversion(*group.front())
+                                      : !sideOf(group, move.target.node)) {
+            m_busySources.insert(sourceOf(group));
+            return abandon(group, {});
+        }
+        if (isConversion(move, group))
+            markPending(group);
         const QString requested = requestOf(group).value_or(QString());
         if (std::ssize(group) != move.group.size() ||
             (!requested.isEmpty() && requested != move.target.node) ||
@@ -280,6 +345,9 @@ private:
             return abandon(group, obstacle);
         if (machineOf(move.target.node) != move.target.machineId)
             return abandon(group, "its target " + move.target.node + " is unavailable");
+        if (const auto record = placeOf(group.front()).replication;
+            record && record->id == move.target.id && record->isNew)
+            return note(group, record->problem, true);
         if (move.isHeld) // as the last volume has it, which is written last
             finish(move, group);
         else if (placeOf(group.front()).isHeld())
@@ -290,7 +358,8 @@ private:
 
     void holdIfAllowed(const kinds::VolumeMove &move, const Objects &group)
     {
-        if (const auto fits = chooseTarget(group, move.target.node); !fits)
+        if (const auto fits = chooseTarget(group, move.target.node);
+            !fits && !isConversion(move, group))
             return abandon(group, fits.error().message);
         if (const QString wait = budgetObstacle(m_state, podsOf(m_state, group)); !wait.isEmpty())
             return note(group, wait);
@@ -327,13 +396,19 @@ private:
     {
         QD_INVARIANT(move.isHeld, "no pod can start on a volume that switches");
         note(group, {}, false, [&move](VolumePlace &place) {
-            place.switchTo(move.target, kinds::OldCopy::Fate::Redundant);
+            if (!kinds::isImageId(place.current.id) || place.current.node == move.target.node)
+                return place.switchTo(move.target, kinds::OldCopy::Fate::Redundant);
+            place.move.reset();
+            if (const auto &record = place.replication;
+                record && record->isPeerCurrent && record->peer == move.target.node)
+                place.switchSides();
         });
     }
 
     const State &m_state;
     const MoveInput &m_input;
-    Objects m_resting; ///< not moving, and in no group yet
+    Objects m_resting;       ///< not moving, and in no group yet
+    QSet<QString> m_leaving; ///< pending for another reason than a conversion
     QSet<QString> m_busySources;
     bool m_isAnyHeld = false;
     bool m_hasBegun = false; ///< the input's new ID is used up
@@ -347,6 +422,8 @@ void checkWrite(const PlaceWrite &write)
     const VolumePlace before = placeOf(write.volume);
     const auto isListed = [&place = write.place](const kinds::VolumeCopy &copy) {
         return copy == place.current ||
+               (place.replication && copy.id == place.replication->id &&
+                copy.node == place.replication->peer) ||
                std::ranges::count(place.old, copy, &kinds::OldCopy::copy) > 0;
     };
     QD_INVARIANT(
@@ -355,6 +432,8 @@ void checkWrite(const PlaceWrite &write)
         "a move forgets no copy");
     QD_INVARIANT(
         write.place.current == before.current ||
+            (before.replication && before.replication->isPeerCurrent &&
+             before.replication->peer == write.place.current.node) ||
             (before.move && before.move->target.id == write.place.current.id),
         "a volume switches only to the target of its move");
 }

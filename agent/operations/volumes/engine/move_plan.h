@@ -10,6 +10,7 @@ namespace qd::volumes {
 struct Drain {
     int atOnce = 1;
     bool isForced = false;
+    bool copies = true; ///< false for a reboot
 
     bool operator==(const Drain &) const = default;
 };
@@ -42,7 +43,7 @@ struct TransferLog {
 };
 
 struct MoveInput {
-    QMap<QString, Drain> drains; ///< those that move volumes, by the node's name
+    QMap<QString, Drain> drains; ///< by the node's name
     TransferLog log;
     qint64 nowMs = 0; ///< monotonic
     QString newCopyId;

@@ -9,9 +9,6 @@ namespace qd::volumes {
 
 using namespace kube;
 
-namespace {
-
-/// The node that the pod's replacement is bound to without scheduling, if any.
 QString nodeNameInTemplate(const State &state, const Object &pod)
 {
     for (const Resource &resource : resources()) {
@@ -24,8 +21,6 @@ QString nodeNameInTemplate(const State &state, const Object &pod)
     }
     return {};
 }
-
-} // namespace
 
 ObjectPtr reachableNode(const State &state, const QString &name)
 {

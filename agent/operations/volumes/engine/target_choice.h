@@ -9,6 +9,8 @@ using Objects = std::vector<kube::ObjectPtr>;
 
 /// The Node, if an agent has registered it and it is not lost; otherwise null.
 kube::ObjectPtr reachableNode(const kube::State &state, const QString &name);
+/// The node that the pod's replacement is bound to without scheduling, if any.
+QString nodeNameInTemplate(const kube::State &state, const kube::Object &pod);
 /// The pods of the volumes, each once.
 Objects podsOf(const kube::State &state, const Objects &volumes);
 

@@ -15,7 +15,7 @@ QStringList lossesOfRemoval(const Node &node, const VolumeListing &volumes)
         return {"Cannot check which volumes would be lost: " + volumes.error().text()};
     QStringList names;
     for (const LocalVolume &volume : volumes->items) {
-        if (volume.nodeName == node.name)
+        if (volume.isLostWith(node.name))
             names.append(volume.claim.isEmpty() ? volume.name : volume.claim);
     }
     if (names.isEmpty())

@@ -139,7 +139,7 @@ QList<Option> provisionOptions(Action action)
         {installs, {"key", "FILE", "public key of the apt repository"}},
         {installs, {"package-version", "VERSION", "the version to install"}},
         {joins && !restores,
-         {"minimal", {}, "do not install haproxy, lego, restic and wireguard-tools"}},
+         {"minimal", {}, "omit drbd-utils, haproxy, lego, restic and wireguard-tools"}},
         {!grows,
          {"force",
           {},

@@ -2,6 +2,7 @@
 #include "shared/protocol/api/methods/volumes.h"
 #include "console/cli/core/confirm.h"
 #include "console/cli/core/live_rows.h"
+#include "console/cli/core/named_node.h"
 #include "console/cli/core/workload_output.h"
 #include "shared/base/string_utils.h"
 #include "shared/base/visible.h"
@@ -24,15 +25,24 @@ bool isVolumeStuck(const LocalVolume &volume)
     return volume.state == VolumeState::Blocked || volume.state == VolumeState::Unavailable;
 }
 
+QString replicaText(const LocalVolume &volume)
+{
+    const QString progress =
+        volume.syncPercent < 0 ? QString() : QStringLiteral(" %1%").arg(volume.syncPercent);
+    return QString(volume.replicaNode + u' ' + volume.replication + progress).trimmed();
+}
+
 void printVolumes(Output &out, const QList<LocalVolume> &volumes)
 {
-    Table table({"VOLUME", "CLAIM", "CAPACITY", "NODE", "STATE", "TARGET", "MESSAGE", "USED"});
+    Table table(
+        {"VOLUME", "CLAIM", "CAPACITY", "NODE", "STATE", "TARGET", "MESSAGE", "USED", "REPLICA"});
     for (const LocalVolume &volume : volumes) {
         const Tone tone = volume.state == VolumeState::Ready ? Tone::Good : Tone::Warning;
         table.add(
             {volume.name, volume.claim, volume.capacity, volume.nodeName,
              Cell(volumeStateText(volume), isVolumeStuck(volume) ? Tone::Bad : tone), volume.target,
-             volume.message, volume.usedBytes < 0 ? QString() : formatSize(volume.usedBytes)});
+             volume.message, volume.usedBytes < 0 ? QString() : formatSize(volume.usedBytes),
+             replicaText(volume)});
     }
     table.print(out);
     for (const LocalVolume &volume : volumes) {
@@ -74,6 +84,18 @@ QString judgeVolumeMove(Invocation &run, const LocalVolume &start, const QList<L
     return {};
 }
 
+void followVolumes(Invocation &run, const std::function<QString(const QList<LocalVolume> &)> &judge)
+{
+    auto *const rows = run.keep(std::make_unique<LiveRows<LocalVolume>>(
+        session::subscribe(run.client(), api::kVolumes), &LocalVolume::name));
+    QObject::connect(rows->live(), &session::Subscription::failed, &run, &Invocation::fail);
+    rows->follow(&run, [&run, rows, judge, shown = std::make_shared<QString>()] {
+        const QString line = run.isOver() ? QString() : judge(rows->values());
+        if (!line.isEmpty() && !run.json() && std::exchange(*shown, line) != line)
+            run.out().note(visible(line));
+    });
+}
+
 void moveVolume(Invocation &run)
 {
     const api::VolumeMove request{run.values().text("VOLUME"), run.values().text("to")};
@@ -81,15 +103,72 @@ void moveVolume(Invocation &run)
         if (run.values().has("no-wait"))
             return run.succeed(codec::toJson(start), "Requested the move of " + start.name);
         start.target = request.node;
-        auto *const rows = run.keep(std::make_unique<LiveRows<LocalVolume>>(
-            session::subscribe(run.client(), api::kVolumes), &LocalVolume::name));
-        QObject::connect(rows->live(), &session::Subscription::failed, &run, &Invocation::fail);
-        rows->follow(&run, [&run, rows, start, shown = std::make_shared<QString>()] {
-            const QString line =
-                run.isOver() ? QString() : judgeVolumeMove(run, start, rows->values());
-            if (!line.isEmpty() && !run.json() && std::exchange(*shown, line) != line)
-                run.out().note(visible(line));
-        });
+        followVolumes(run, std::bind_front(judgeVolumeMove, std::ref(run), start));
+    });
+}
+
+QString judgeConversion(Invocation &run, const QString &name, const QList<LocalVolume> &all)
+{
+    const bool undoes = run.values().has("undo");
+    const auto now = std::ranges::find(all, name, &LocalVolume::name);
+    if (now == all.end())
+        run.fail({code::notFound, "The volume was deleted"});
+    else if (undoes ? now->replication.isEmpty() : now->replication == u"current")
+        run.succeed(
+            codec::toJson(*now),
+            name + " is on " + now->nodeName + (undoes ? " alone" : " and " + now->replicaNode));
+    else if (isVolumeStuck(*now) && !(undoes && now->replication == u"pending"))
+        run.fail(
+            {code::conflict, "Cannot convert the volume: " + now->message +
+                                 " (it is retried until you ask for the opposite)"});
+    else
+        return volumeStateText(*now) + (now->message.isEmpty() ? "" : ": ") + now->message;
+    return {};
+}
+
+void replicateVolume(Invocation &run)
+{
+    const api::VolumeReplicate request{
+        run.values().text("VOLUME"), run.values().text("size"), run.values().has("undo")};
+    run.then(run.call(api::kVolumeReplicate, request), [&run](const api::Name &volume) {
+        if (run.values().has("no-wait"))
+            return run.succeed(
+                {{"name", volume.name}}, "Requested the conversion of " + volume.name);
+        followVolumes(run, std::bind_front(judgeConversion, std::ref(run), volume.name));
+    });
+}
+
+void acceptVolumeLoss(Invocation &run)
+{
+    const QString name = run.values().text("VOLUME");
+    if (!confirmAtPrompt(
+            run, "The outdated copy lacks the latest writes. Turn off the node with the current "
+                 "one first.\nContinue " +
+                     name + " without them?"))
+        return run.fail({code::cancelled, "Cancelled"});
+    run.then(run.call(api::kVolumeAcceptLoss, {name}), [&run, name] {
+        run.succeed({{"name", name}}, name + " continues with the remaining copy");
+    });
+}
+
+void listNodeRisks(Invocation &run)
+{
+    withNode(run, run.values().text("NODE"), [&run](const Node &node, const QList<Node> &) {
+        run.then(
+            run.call(api::kNodeRisks, {node.id}), [&run](const api::Items<api::NodeRisk> &risks) {
+                if (run.json() || risks.items.isEmpty())
+                    return run.succeed(
+                        api::toMap(risks).toJsonObject(), "No pod stops, and no volume is lost");
+                Table table({"EFFECT", "SUBJECT", "DETAILS"});
+                for (const api::NodeRisk &risk : risks.items) {
+                    const Tone tone = risk.effect == u"moves" ? Tone::Good : Tone::Warning;
+                    table.add(
+                        {Cell(risk.effect, risk.effect == u"lost" ? Tone::Bad : tone), risk.subject,
+                         risk.message});
+                }
+                table.print(run.out());
+                run.finish();
+            });
     });
 }
 
@@ -141,6 +220,31 @@ QList<Applet> volumeApplets()
          .examples = {"qdctl volume move default/data-notes-0 --to node-2"},
          .exits = {"1 the move was refused or cancelled, or is blocked and will be retried"},
          .run = moveVolume},
+        {.words = {"volume", "replicate"},
+         .summary = "Keep a volume on two nodes, so that it survives the loss of one.",
+         .details =
+             "The pods run during the first copy and are stopped for the last. The nodes need\n"
+             "drbd-utils. The conversion continues if this command is interrupted.",
+         .arguments = {volume},
+         .options =
+             {singleOption("size", "SIZE", "a larger size, such as 10Gi; it is enforced"),
+              {"undo", {}, "go back to a directory on one node"},
+              {"no-wait", {}, "submit the request without waiting for it to complete"}},
+         .examples = {"qdctl volume replicate default/data-notes-0 --size 10Gi"},
+         .exits = {"1 the conversion was refused, or is blocked and will be retried"},
+         .run = replicateVolume},
+        {.words = {"volume", "accept-loss"},
+         .summary = "Continue a replicated volume with its outdated copy.",
+         .details = "If the current copy returns, it is kept as a fenced copy.",
+         .arguments = {volume},
+         .options = {{"yes", {}, "do not ask for confirmation", QLatin1Char('y')}},
+         .examples = {"qdctl volume accept-loss default/data-notes-0"},
+         .run = acceptVolumeLoss},
+        {.words = {"node", "risks"},
+         .summary = "Show which pods stop and which volumes are lost if a node fails now.",
+         .arguments = {{"NODE", "node name or ID, as shown by `qdctl node list`"}},
+         .examples = {"qdctl node risks node-2"},
+         .run = listNodeRisks},
         {.words = {"volume", "cancel"},
          .summary = "Cancel the requested move of a volume.",
          .arguments = {volume},

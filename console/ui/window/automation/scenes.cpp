@@ -425,6 +425,7 @@ QList<Scene> firstScenes()
         connecting("pair-error", pairingWith(QStringLiteral("not-a-token"))),
         lost("lost-overview", "overview"),
         nodes("nodes-details", "normal", 1),
+        nodes("nodes-risks", "normal", 2),
         nodes("nodes-hostile", "hostile", 0),
         units("units-details", "normal", 4),
         units("units-hostile", "hostile", 3),
@@ -481,7 +482,7 @@ QList<Scene> raftScenes()
         member(
             "raft-remove", "normal", 2,
             {QStringLiteral("key Delete"), QStringLiteral("await The quorum becomes"),
-             QStringLiteral("await these volumes is lost: shop/data-db-0")}),
+             QStringLiteral("await these volumes is lost: shop/uploads")}),
         lost("lost-raft", "raft")};
 }
 

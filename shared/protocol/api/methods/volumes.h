@@ -33,6 +33,25 @@ struct VolumeTransfer {
     QD_FIELDS(name, copy, isLast)
 };
 
+struct VolumeReplicate {
+    QString name;
+    QString size = {}; ///< a larger capacity, such as "10Gi"
+    bool undo = false;
+    QD_FIELDS(name, size, undo)
+};
+
+struct ReplicaRoom {
+    qint64 freeBytes = 0;
+    QD_FIELDS(freeBytes)
+};
+
+struct NodeRisk {
+    QString subject; ///< "cluster", "volume/NAMESPACE/CLAIM" or "pod/NAMESPACE/NAME"
+    QString effect;  ///< "lost", "stops", "degrades" or "moves"
+    QString message;
+    QD_FIELDS(subject, effect, message)
+};
+
 inline constexpr Collection<LocalVolume> kVolumes{
     "volumes", "name", "The volumes that are directories on nodes."};
 inline constexpr Method<NoParameters, Items<LocalVolume>> kVolumeList{
@@ -45,6 +64,16 @@ inline constexpr Method<Name, Items<QString>> kVolumePrune{
     "volume.prune", Access::Admin,
     "Move the fenced copies of a volume to the trash, and list them."};
 
+inline constexpr Method<VolumeReplicate, Name> kVolumeReplicate{
+    "volume.replicate", Access::Operator, "Start converting a volume to two copies, or back."};
+inline constexpr Method<Name, void> kVolumeAcceptLoss{
+    "volume.acceptLoss", Access::Admin, "Continue with an outdated copy of a replicated volume."};
+inline constexpr Method<NodeId, Items<NodeRisk>> kNodeRisks{
+    "node.risks", Access::Viewer, "List what stops and what is lost if a node fails now."};
+
+inline constexpr Method<NoParameters, ReplicaRoom> kNodeVolumeRoom{
+    "nodevolume.room", Access::Node, "Check that this node can hold a replicated copy.",
+    Effect::Read};
 inline constexpr Method<VolumeTransfer, RawBytes> kNodeVolumeReceive{
     "nodevolume.receive", Access::Node, "Write a copy of a moving volume, with rsync."};
 inline constexpr Method<VolumeTransfer, RawBytes> kNodeVolumeSend{

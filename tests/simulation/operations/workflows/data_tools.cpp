@@ -102,11 +102,11 @@ Task<> volumes::sendDirectory(int, QString directory, QString)
     co_return co_await never.wait();
 }
 
-Task<> volumes::receiveDirectory(int, QString directory, bool)
+Task<> volumes::receiveDirectory(int, QString directory, bool, bool)
 {
     using namespace opsim;
     co_await sleepBetween(10, 1'500);
-    const QString volume = directory.section(u'/', -1).section(u'@', 0, 0);
+    const QString volume = directory.section(u'@', 0, 0).section(u'/', -1);
     QString source;
     for (const auto &[process, path] : std::as_const(g_senders)) {
         if (process->isAlive && path.contains(volume) &&

@@ -10,6 +10,7 @@
 #include "tests/simulation/operations/agent.h"
 #include "tests/simulation/operations/network.h"
 #include "tests/simulation/operations/workflows/data_tools.h"
+#include "tests/simulation/operations/workflows/drbd_model.h"
 
 namespace qd::opsim {
 namespace {
@@ -47,6 +48,7 @@ spec:
 )";
 
 bool g_hasShop = false;
+bool g_startsReplicated = false;
 bool g_mayRollBack = false;
 bool g_maySplit = false;
 int g_lastRow = 0;
@@ -74,18 +76,24 @@ QString mountedPath(const Mount &mount)
 void appendRows(const Container &container)
 {
     for (const Mount &mount : container.mounts) {
+        const bool isImage = kube::kinds::isImageId(mount.copy.id);
+        if (isImage && !acceptsWrites(mount.source))
+            continue;
         const VolumePlace place = placeOfMount(mount);
+        // After a switch of sides, a write that still reaches both copies does no harm.
+        const bool isOtherSide = isImage && place.current.id == mount.copy.id &&
+                                 place.replication && place.replication->isPeerCurrent;
         const bool isRedundant = std::ranges::any_of(place.old, [&mount](const OldCopy &old) {
             return old.copy == mount.copy && old.fate == OldCopy::Fate::Redundant;
         });
-        if (place.current != mount.copy && (isRedundant || !g_mayRollBack))
+        if (place.current != mount.copy && !isOtherSide && (isRedundant || !g_mayRollBack))
             violated(mount.claim + " has a second writer, on " + mount.copy.node);
         const QString path = mountedPath(mount) + "/rows";
         const QByteArray rows = readOrEmpty(path);
         if (g_mayRollBack ? rows.isEmpty() : rows != g_acknowledged[mount.claim])
             violated(mount.claim + " has lost acknowledged rows");
         const QByteArray row = '<' + QByteArray::number(++g_lastRow) + '>';
-        if (!appendToFile(path, row))
+        if (!appendToFile(path, row) || (isImage && !flushWrites(path)))
             violated("cannot write " + path);
         g_acknowledged[mount.claim] += row;
         g_lastRows[mount.source] = row;
@@ -97,7 +105,7 @@ QString findLoss(const QStringList &directories)
 {
     QByteArray rows;
     for (const QString &directory : directories)
-        rows += readOrEmpty(directory + "/rows");
+        rows += readOrEmpty(directory + "/rows") + readOrEmpty(directory + "/fs/data/rows");
     for (const auto &[source, row] : g_lastRows.asKeyValueRange()) {
         if (!rows.contains(row))
             return source;
@@ -127,7 +135,7 @@ QStringList listedCopies()
         for (const auto &[key, volume] : world().objects().all(kube::kinds::kVolume)) {
             const auto place = VolumePlace::of(volume->json);
             if (place.current.machineId == machine.id)
-                listed += volumes::directoryOf(state, *volume);
+                listed += volumes::CopyPaths::of(state, key.name, place.current.id)->installed;
             for (const OldCopy &old : place.old) {
                 if (old.copy.machineId == machine.id)
                     listed += volumes::CopyPaths::of(state, key.name, old.copy.id)->fenced;
@@ -154,7 +162,10 @@ Task<> ShopWorkflow::prepare()
     if (m_isFirst) {
         installDataTools();
         g_containerProgram = appendRows;
-        QD_CO_TRY(co_await createObjects(kShop));
+        QByteArray shop = kShop;
+        if (g_startsReplicated)
+            shop.replace("{accessModes", "{storageClassName: replicated, accessModes");
+        QD_CO_TRY(co_await createObjects(shop));
     }
     auto running = until([] { return g_lastRow > 2; });
     co_return co_await running;
@@ -182,6 +193,8 @@ QString ShopWorkflow::unfinished()
         for (const Mount &mount : container.mounts) {
             if (placeOfMount(mount).current != mount.copy)
                 return container.pod->key.name + " writes to an outdated copy";
+            if (kube::kinds::isImageId(mount.copy.id) && !acceptsWrites(mount.source))
+                return container.pod->key.name + " cannot write";
         }
     }
     for (const auto &[key, volume] : world().objects().all(kube::kinds::kVolume)) {
@@ -208,6 +221,16 @@ QStringList ShopWorkflow::excuses() const
     if (g_maySplit && files && kube::kinds::managingNodeOf(**files) != home().name)
         return {"pod.unschedulable", "volume.move", "trash.restore"};
     return {"volume.move", "trash.restore"};
+}
+
+void ShopWorkflow::startReplicated()
+{
+    g_startsReplicated = true;
+}
+
+int ShopWorkflow::rowCount()
+{
+    return g_lastRow;
 }
 
 void ShopWorkflow::allowSplit()

@@ -18,6 +18,9 @@ public:
     QStringList leftovers() const override { return {"volume.fenced"}; }
 
 protected:
+    /// Call it before prepare().
+    static void startReplicated();
+    static int rowCount();
     /// From now on, the pod may find older data. The newer data must still exist.
     static void allowRollback();
     static bool mayRollBack();

@@ -70,6 +70,14 @@ private Q_SLOTS:
             fromForm({{"secrets", "K=2"}})->objects.last());
     }
 
+    void theFormCanAskForTwoCopies()
+    {
+        const auto app = fromForm({{"volume", "/data"}, {"copies", "2"}});
+        QVERIFY(app);
+        QCOMPARE(kube::annotationOf(app->objects.first(), "quarterdeck/replicated"), "true");
+        QVERIFY(!fromForm({{"volume", "/data"}, {"copies", "3"}}));
+    }
+
     void badFieldsAreNamed()
     {
         const QList<QStringList> cases{

@@ -61,6 +61,18 @@ QString randomText(QRandomGenerator &random)
 class TestCompose : public QObject {
     Q_OBJECT
 private Q_SLOTS:
+    void aVolumeCanBeReplicated()
+    {
+        const Converted project =
+            convertService("volumes: [data:/data]\nvolumes:\n"
+                           "  data: {x-quarterdeck-replicated: true, x-quarterdeck-size: 10g}");
+        QCOMPARE(problemsOf(project), "");
+        QStringList objects;
+        for (const QJsonObject &object : project->objects)
+            objects += brief(object);
+        QCOMPARE(objects.filter("storage:10240Mi").filter("quarterdeck/replicated:true").size(), 1);
+    }
+
     void interpolatesEveryForm()
     {
         const QMap<QByteArray, QString> cases{

@@ -323,7 +323,7 @@ private Q_SLOTS:
         Cluster cluster;
         for (const QString &name : kVolumes)
             cluster.set(
-                cluster.volume(name)->key, "spec.csi.volumeAttributes.moves", "{\"version\":2}");
+                cluster.volume(name)->key, "spec.csi.volumeAttributes.moves", "{\"version\":3}");
         QVERIFY(cluster.place("data").isHeld());
         QCOMPARE(cluster.verdict(), "");
         QVERIFY(!kinds::directoryNameOf("data", "/../x").contains(u'/'));

@@ -1,0 +1,22 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "agent/operations/volumes/engine/device_plan.h"
+#include "shared/async/task.h"
+
+namespace qd::volumes {
+
+/// Drives the kernel's DRBD through drbd-utils. Each operation can be repeated after a crash.
+struct Drbd {
+    QString stateDirectory;
+    QString runDirectory;
+
+    /// Loads the module. The error names what to install.
+    static Task<> check();
+    /// The slots that this boot has configured.
+    QMap<int, Device> devices() const;
+    /// Grant takes effect before the task first suspends.
+    Task<> perform(Operation operation, int slot, DeviceInput input) const;
+};
+
+} // namespace qd::volumes

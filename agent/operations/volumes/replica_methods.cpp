@@ -1,0 +1,147 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/operations/volumes/replica_methods.h"
+
+#include "agent/cluster/control/event_sink.h"
+#include "agent/fleet/service.h"
+#include "agent/operations/volumes/assignment.h"
+#include "agent/operations/volumes/engine/replica_status.h"
+#include "agent/operations/volumes/old_copies.h"
+#include "shared/base/invalid.h"
+#include "shared/base/string_utils.h"
+#include "shared/formats/kube/quantity.h"
+#include "shared/net/rpc/serve.h"
+
+namespace qd::volumes {
+
+using namespace kube;
+
+namespace {
+
+class ReplicaMethods : public QObject {
+public:
+    ReplicaMethods(
+        const operations::Context &context, const Arbiter &arbiter,
+        std::function<qint64(const QString &)> usedBytes)
+        : m_context(context)
+        , m_arbiter(arbiter)
+        , m_usedBytes(std::move(usedBytes))
+    {
+        rpc::Methods &methods = context.agent.methods;
+        rpc::serveTask(methods, api::kVolumeReplicate, this, &ReplicaMethods::replicate, this);
+        rpc::serveTask(methods, api::kVolumeAcceptLoss, this, &ReplicaMethods::accept, this);
+        rpc::serveTask(methods, api::kNodeRisks, this, &ReplicaMethods::risks, this);
+    }
+
+private:
+    const State &state() const { return m_context.kubernetes.state(); }
+
+    /// The wish is on the claim, so that it comes back with a restore.
+    Task<api::Name> replicate(api::VolumeReplicate request)
+    {
+        QD_CO_TRY(co_await m_context.kubernetes.cache.sync());
+        QD_CO_TRY_ASSIGN(volume, findVolume(state(), request.name));
+        const ObjectPtr claim = state().find(kinds::claimKeyOf(**volume));
+        QD_CO_TRY(require(
+            claim && !claim->deleting && kinds::boundVolumeOf(state(), *claim) == *volume,
+            "The volume has no bound claim"));
+        const QString capacity = stringAt((*volume)->json, "spec.capacity.storage");
+        const qint64 bytes = unitsOf(request.size.isEmpty() ? capacity : request.size);
+        QD_CO_TRY(require(
+            bytes >= unitsOf(capacity), "The size must be a quantity of at least " + capacity));
+        // For the file system's own data, and the copy's reserve.
+        const qint64 needed = m_usedBytes((*volume)->key.name) / 3 * 4;
+        if (!request.undo && !kinds::isReplicated(**volume) && needed > bytes)
+            co_return invalid(
+                "A replicated volume cannot exceed its size. Give it a size of at least " +
+                formatSize(needed) + " with --size");
+        const Mutation enlarge = [request](QJsonObject &json) {
+            setAt(json, "spec.capacity.storage", request.size);
+            return Result<void>();
+        };
+        // The claim's request stays, because it could not be applied again from its manifest.
+        if (!request.size.isEmpty())
+            QD_CO_TRY(
+                co_await m_context.kubernetes.api.mutate((*volume)->key, (*volume)->uid, enlarge));
+        const Mutation mark = [request](QJsonObject &json) {
+            setEntry(
+                json, "metadata.annotations", kinds::kReplicatedMark,
+                request.undo ? "false" : "true");
+            return Result<void>();
+        };
+        QD_CO_TRY(co_await m_context.kubernetes.api.mutate(claim->key, claim->uid, mark));
+        co_return api::Name{(*volume)->key.name};
+    }
+
+    Task<> accept(api::Name request)
+    {
+        QD_CO_TRY(co_await m_context.kubernetes.cache.sync());
+        QD_CO_TRY_ASSIGN(volume, findVolume(state(), request.name));
+        PlaceWrite write{*volume, kinds::VolumePlace::of((*volume)->json)};
+        QD_CO_TRY(acceptLoss(state(), Sides::of(**volume, m_arbiter.reports().all()), write.place));
+        const Mutation mutation = [write](QJsonObject &json) { return write.applyTo(json); };
+        QD_CO_TRY(
+            co_await m_context.kubernetes.api.mutate((*volume)->key, (*volume)->uid, mutation));
+        m_context.agent.events.record(
+            {.severity = ClusterEvent::Severity::Warning,
+             .kind = "volume.lossAccepted",
+             .subject = (*volume)->key.name,
+             .node = write.place.current.node,
+             .message = "Volume " + request.name + " continues with a copy that may be outdated"});
+        co_return {};
+    }
+
+    bool isNeededForQuorum(const QString &machineId) const
+    {
+        int voters = 0;
+        int left = 0;
+        for (const control::Member &member : m_context.agent.membership.members()) {
+            const bool votes = !member.worker && !member.learner;
+            voters += votes;
+            left += votes && member.nodeId != machineId &&
+                    m_context.fleet.state().machines().contains(member.nodeId);
+        }
+        return left <= voters / 2;
+    }
+
+    Task<api::Items<api::NodeRisk>> risks(api::NodeId request)
+    {
+        static const QStringList order{"lost", "stops", "degrades", "moves"};
+        QD_CO_TRY(co_await m_context.kubernetes.cache.sync());
+        if (std::ranges::count(
+                m_context.agent.membership.members(), request.nodeId, &control::Member::nodeId) ==
+            0)
+            co_return fail(code::notFound, "Unknown node " + request.nodeId);
+        TargetChoice choice(
+            state(), std::bind_front(addFleetUnits, std::ref(m_context.fleet)),
+            m_context.fleet.state().policy());
+        const QString node = nodeNameOfMachine(state(), request.nodeId);
+        QList<api::NodeRisk> all = node.isEmpty()
+                                       ? QList<api::NodeRisk>()
+                                       : risksOf(state(), m_arbiter.reports().all(), node, choice);
+        if (isNeededForQuorum(request.nodeId)) {
+            for (api::NodeRisk &risk : all) {
+                if (risk.effect == u"moves" || risk.effect == u"degrades")
+                    risk = {risk.subject, "stops", "it waits for a quorum"};
+            }
+            all.prepend({"cluster", "stops", "the other voters have no quorum"});
+        }
+        std::ranges::stable_sort(
+            all, {}, [](const api::NodeRisk &each) { return order.indexOf(each.effect); });
+        co_return api::Items<api::NodeRisk>{all};
+    }
+
+    operations::Context m_context;
+    const Arbiter &m_arbiter;
+    std::function<qint64(const QString &)> m_usedBytes;
+};
+
+} // namespace
+
+control::Feature serveReplicaMethods(
+    const operations::Context &context, const Arbiter &arbiter,
+    std::function<qint64(const QString &)> usedBytes)
+{
+    return std::make_unique<ReplicaMethods>(context, arbiter, std::move(usedBytes));
+}
+
+} // namespace qd::volumes

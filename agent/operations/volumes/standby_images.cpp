@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/operations/volumes/standby_images.h"
+
+#include "agent/containers/images/image_service.h"
+#include "agent/kube/kubelet/engine/pod_inputs.h"
+#include "agent/operations/volumes/engine/drbd_state.h"
+
+namespace qd::volumes {
+
+using namespace kube;
+
+StandbyImages::StandbyImages(const operations::Context &context)
+    : m_context(context)
+    , m_controller(
+          context.runtime, {.name = "images for failovers",
+                            .scope = operations::Scope::EveryNode,
+                            .kinds = {kinds::kVolume},
+                            .isRelevant =
+                                [this](const Change &change) {
+                                    return m_isPeer && change.kind() == Kind::Pod &&
+                                           !kinds::claimsOf(change.object().json).isEmpty();
+                                },
+                            .delayMs = 1'000,
+                            .backoff = Backoff(std::chrono::seconds(30), std::chrono::minutes(30)),
+                            .needsQuorum = false,
+                            .step = std::bind_front(&StandbyImages::decide, this)})
+{
+}
+
+void StandbyImages::decide(operations::Step &step)
+{
+    if (!m_context.images || !m_context.pods)
+        return;
+    const State &state = m_context.kubernetes.state();
+    const auto dueMs = std::exchange(m_dueMs, {});
+    m_isPeer = false;
+    for (const auto &[key, volume] : state.all(kinds::kVolume)) {
+        const auto own = Assignment::of(*volume, m_context.agent.machineId);
+        if (!own || own->isPrimary)
+            continue;
+        m_isPeer = true;
+        for (const ObjectPtr &pod : kinds::podsOfVolume(state, *volume)) {
+            for (const QJsonObject &container : objectsAt(pod->json, "spec.initContainers") +
+                                                    objectsAt(pod->json, "spec.containers")) {
+                const QString image = stringAt(container, "image");
+                m_dueMs[image] = dueMs.value(image);
+                if (m_dueMs[image] > step.monotonicMs)
+                    step.repeatIn(m_dueMs[image] - step.monotonicMs);
+                else
+                    step.sustain(image, prepare(pod, container));
+            }
+        }
+    }
+}
+
+Task<> StandbyImages::prepare(ObjectPtr pod, QJsonObject container)
+{
+    constexpr qint64 recheckMs = 3'600'000;
+    const QString image = stringAt(container, "image");
+    const auto policy = stringAt(container, "imagePullPolicy") == u"Never"
+                            ? images::PullPolicy::Never
+                            : images::PullPolicy::Missing;
+    const auto credentials =
+        kubelet::pullCredentials({m_context.kubernetes.state(), pod->json, {}, {}});
+    QD_CO_TRY(co_await m_context.images->prepareWith(image, policy, credentials));
+    m_dueMs[image] = m_context.agent.clock.monotonicMs() + recheckMs;
+    co_return {};
+}
+
+} // namespace qd::volumes

@@ -1,0 +1,363 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/operations/volumes/engine/device_plan.h"
+#include "agent/operations/volumes/engine/replica_status.h"
+#include "shared/base/random.h"
+#include "shared/os/files.h"
+#include "tests/unit/kube/scheduling/scheduled_cluster.h"
+
+using namespace qd;
+using namespace qd::kube;
+using namespace qd::volumes;
+using kinds::VolumePlace;
+
+namespace {
+
+/// Three nodes. The volume is on "a" and "b".
+struct ReplicatedCluster : test::ScheduledCluster {
+    ReplicaInput input;
+    ArbiterMemory memory;
+    qint64 freeBytes = qint64(8) << 30;
+
+    ReplicatedCluster()
+    {
+        for (const char *name : {"a", "b", "c"})
+            addNode(name, {{"name", name}});
+        put(kinds::kClaim, test::looseJson("'metadata': {'namespace': 'default', 'name': 'data', "
+                                           "'uid': 'data'}, 'spec': {'volumeName': 'data'}"));
+        QJsonObject json = test::looseJson(
+            "'metadata': {'name': 'data'}, 'spec': {'capacity': {'storage': '1Gi'}, 'claimRef': "
+            "{'namespace': 'default', 'name': 'data', 'uid': 'data'}}");
+        setAt(json, "spec.csi.driver", kinds::kLocalDriver);
+        VolumePlace place{.current = {"a", "a", "r0"}};
+        place.replication = {"r0", 0, 1 << 30, 1, "10.0.0.1", "b", "b", "10.0.0.2", true};
+        place.replication->isMounted = true;
+        place.storeIn(json);
+        put(kinds::kVolume, json);
+        report("a") = report("b") = {
+            .id = "r0", .epoch = 1, .hasData = true, .isUsable = true, .isConnected = true};
+        report("a").isMounted = report("a").isPeerCurrent = true;
+    }
+    ObjectPtr volume() const { return state.find({kinds::kVolume, {}, "data"}); }
+    VolumePlace place() const { return VolumePlace::of(volume()->json); }
+    ReplicaReport &report(const QString &node) { return input.reports[replicaName(node, "data")]; }
+    void addUser(const QString &spec = {})
+    {
+        addPod("db", "'volumes': [{'persistentVolumeClaim': {'claimName': 'data'}}]" + spec, "db");
+        schedule();
+    }
+    void lose(const QString &node)
+    {
+        set(nodeKey(node), "status.conditions",
+            QJsonArray{makeCondition("Ready", "Unknown", {}, {})});
+        input.reports.remove(replicaName(node, "data"));
+    }
+    void outdatePeer()
+    {
+        report("a").isConnected = report("b").isConnected = report("a").isPeerCurrent = false;
+        report("a").request = "token";
+        pass(1);
+    }
+    /// The nodes repeat their reports in each epoch.
+    void pass(int seconds)
+    {
+        for (int i = 0; i < seconds; ++i) {
+            input.nowMs += 1'000;
+            const ReplicaPlan plan = planReplicas(state, input, memory);
+            for (const PlaceWrite &write : plan.writes) {
+                QJsonObject json = volume()->json;
+                QVERIFY(write.applyTo(json));
+                put(kinds::kVolume, json);
+            }
+            for (const QString &machine : plan.probes)
+                memory.probes[machine] = {freeBytes, input.nowMs};
+            for (ReplicaReport &each : input.reports)
+                each.epoch = place().replication->epoch;
+        }
+    }
+    QString effects(const QString &node) const
+    {
+        TargetChoice choice(state, {}, fleet::Policy::Spread);
+        QStringList words;
+        for (const api::NodeRisk &risk : risksOf(state, input.reports, node, choice))
+            words += risk.effect;
+        return words.join(u' ');
+    }
+    LocalVolume row() const
+    {
+        LocalVolume row;
+        describeReplicas(state, *volume(), input.reports, row);
+        return row;
+    }
+    /// Of "a", connected and mounted.
+    DeviceInput servingDevice() const
+    {
+        Assignment own = *Assignment::of(*volume(), "a");
+        own.secret = "00";
+        return {
+            own,
+            {.isUp = true,
+             .link = Device::Link::Connected,
+             .isPrimary = true,
+             .disk = Device::Disk::UpToDate,
+             .peerDisk = Device::Disk::UpToDate,
+             .name = own.name(),
+             .endpoints = own.endpoints(),
+             .isMounted = true,
+             .bytes = own.record.bytes,
+             .backingBytes = own.record.bytes},
+            true,
+            0,
+            1,
+            "token"};
+    }
+};
+
+} // namespace
+
+class TestVolumeReplicas : public QObject {
+    Q_OBJECT
+
+private Q_SLOTS:
+    void aCurrentCopyTakesOver()
+    {
+        ReplicatedCluster cluster;
+        cluster.addUser();
+        QCOMPARE(cluster.row().replication, "current");
+        QCOMPARE(cluster.effects("a"), "moves moves");
+        QCOMPARE(cluster.effects("b"), "degrades");
+        QCOMPARE(cluster.effects("c"), "");
+        cluster.lose("a");
+        cluster.pass(5);
+        QCOMPARE(cluster.place().current.node, "b");
+        QCOMPARE(planReplicas(cluster.state, cluster.input, cluster.memory).stalePods.size(), 1);
+    }
+
+    void aPodThatCannotFollowKeepsItsVolume()
+    {
+        ReplicatedCluster cluster;
+        cluster.addUser(", 'nodeSelector': {'name': 'a'}");
+        QCOMPARE(cluster.effects("a"), "stops stops");
+        cluster.lose("a");
+        cluster.pass(5);
+        QCOMPARE(cluster.place().current.node, "a");
+        QVERIFY(cluster.row().message.contains("cannot fail over"));
+    }
+
+    void anOutdatedCopyNeedsAnAdmin()
+    {
+        ReplicatedCluster cluster;
+        cluster.outdatePeer();
+        QCOMPARE(cluster.row().replication, "degraded");
+        QCOMPARE(cluster.effects("a"), "lost");
+        VolumePlace place = cluster.place();
+        QVERIFY(
+            !acceptLoss(cluster.state, Sides::of(*cluster.volume(), cluster.input.reports), place));
+        cluster.lose("a");
+        cluster.pass(700);
+        place = cluster.place();
+        QCOMPARE(place.current.node, "a");
+        QVERIFY(
+            acceptLoss(cluster.state, Sides::of(*cluster.volume(), cluster.input.reports), place));
+        QCOMPARE(place.current.node, "b");
+        QCOMPARE(place.old.value(0).fate, kinds::OldCopy::Fate::Outdated);
+    }
+
+    void anUnusableCopyIsNotShownAsCurrent()
+    {
+        for (const auto &[bad, good] : {std::pair("a", "b"), std::pair("b", "a")}) {
+            ReplicatedCluster cluster;
+            cluster.report(bad).isUsable = false;
+            QCOMPARE(cluster.row().replication, "degraded");
+            QCOMPARE(cluster.effects(good), "lost");
+        }
+    }
+
+    void aDamagedFileSystemIsReported()
+    {
+        DeviceInput input = ReplicatedCluster().servingDevice();
+        input.device.isDamaged = true;
+        DeviceMemory memory;
+        planDevice(input, memory);
+        QVERIFY(memory.report.error.contains("has errors"));
+    }
+
+    void aRebootedPeerWaitsUntilItIsOutdated()
+    {
+        DeviceInput input = ReplicatedCluster().servingDevice();
+        input.assignment->isPrimary = input.device.isPrimary = false;
+        input.device.link = Device::Link::StandAlone;
+        input.device.disk = Device::Disk::Consistent;
+        DeviceMemory memory;
+        QCOMPARE(planDevice(input, memory).control, Operation::None);
+        input.assignment->record.isPeerCurrent = false;
+        QCOMPARE(planDevice(input, memory).control, Operation::Connect);
+    }
+
+    void aPrimaryThatStillRespondsGetsTimeToUnmount()
+    {
+        DeviceInput input = ReplicatedCluster().servingDevice();
+        input.device.isPrimary = input.device.isMounted = false;
+        input.device.isPeerPrimary = input.assignment->record.isTakeover = true;
+        DeviceMemory memory;
+        QCOMPARE(planDevice(input, memory).control, Operation::None);
+        input.nowMs += 10'000;
+        QCOMPARE(planDevice(input, memory).control, Operation::Disconnect);
+    }
+
+    void theRecordsOfARealClusterOpenWhole()
+    {
+        const auto fixture = parseJsonObject(readOrEmpty(
+            qEnvironmentVariable("QD_SOURCE_DIR") + "/tests/compatibility/replicated-volume.json"));
+        QVERIFY(fixture);
+        QJsonObject stored = ReplicatedCluster().volume()->json;
+        QJsonObject written = stored;
+        setAt(stored, "spec.csi.volumeAttributes", objectAt(*fixture, "volumeAttributes"));
+        VolumePlace::of(stored).storeIn(written);
+        QCOMPARE(objectAt(written, "spec.csi"), objectAt(stored, "spec.csi"));
+        const QByteArray json = toCompactJson(objectAt(*fixture, "report"));
+        const auto report = kReplicaFormat.decode<ReplicaReport>(json);
+        QVERIFY(report);
+        QCOMPARE(kReplicaFormat.encode(*report), json);
+    }
+
+    void anAbsentPeerIsReplacedAfterTenMinutes()
+    {
+        ReplicatedCluster cluster;
+        cluster.outdatePeer();
+        cluster.lose("b");
+        cluster.pass(590);
+        QCOMPARE(cluster.place().replication->peer, "b");
+        cluster.pass(20);
+        QCOMPARE(cluster.place().replication->peer, "c");
+        QVERIFY(cluster.place().old.isEmpty());
+        cluster.report("a").isPeerCurrent = true;
+        cluster.pass(1);
+        QCOMPARE(cluster.place().old.value(0).copy.node, "b");
+    }
+
+    void aDivergedCopyIsFenced()
+    {
+        ReplicatedCluster cluster;
+        cluster.outdatePeer();
+        cluster.report("b").hasDiverged = true;
+        cluster.pass(5);
+        QCOMPARE(cluster.place().old.value(0).copy.node, "b");
+        QCOMPARE(cluster.place().old.value(0).fate, kinds::OldCopy::Fate::Outdated);
+        QCOMPARE(cluster.place().replication->peer, "c");
+    }
+
+    void aCopyFollowsASiblingThatCannotFollowIt()
+    {
+        ReplicatedCluster cluster;
+        cluster.put(
+            kinds::kClaim, test::looseJson("'metadata': {'namespace': 'default', 'name': 'logs', "
+                                           "'uid': 'logs'}, 'spec': {'volumeName': 'logs'}"));
+        QJsonObject json = cluster.volume()->json;
+        for (const char *path : {"metadata.name", "spec.claimRef.name", "spec.claimRef.uid"})
+            setAt(json, path, "logs");
+        VolumePlace place = cluster.place();
+        place.replication->slot = 1;
+        place.replication->peer = place.replication->peerMachineId = "c";
+        place.old.append({{"b", "b", "r0"}, kinds::OldCopy::Fate::Fenced});
+        place.storeIn(json);
+        cluster.put(kinds::kVolume, json);
+        cluster.addPod(
+            "db",
+            "'volumes': [{'persistentVolumeClaim': {'claimName': 'data'}}, "
+            "{'persistentVolumeClaim': {'claimName': 'logs'}}]",
+            "db");
+        cluster.schedule();
+        cluster.pass(2);
+        QCOMPARE(cluster.place().replication->peer, "c");
+    }
+
+    void itGrowsOnlyIfBothNodesHaveRoom()
+    {
+        ReplicatedCluster cluster;
+        cluster.set(cluster.volume()->key, "spec.capacity.storage", "16Gi");
+        cluster.pass(5);
+        QCOMPARE(cluster.place().replication->bytes, 1 << 30);
+        QVERIFY(cluster.row().message.contains("free disk space"));
+        cluster.freeBytes *= 2;
+        cluster.pass(15);
+        QCOMPARE(cluster.place().replication->bytes, qint64(16) << 30);
+    }
+
+    void theCopiesAreComparedWeekly()
+    {
+        DeviceInput input = ReplicatedCluster().servingDevice();
+        DeviceMemory memory;
+        QCOMPARE(planDevice(input, memory).control, Operation::None);
+        input.wallMs += 7 * 86'400'000LL;
+        QCOMPARE(planDevice(input, memory).control, Operation::Verify);
+        memory.noteEnd(Operation::Verify, {}, 0);
+        input.device.outOfSyncBytes = 4096;
+        input.nowMs += 5'000;
+        QCOMPARE(planDevice(input, memory).control, Operation::Disconnect);
+        QCOMPARE(memory.report.repairedBytes, 4096);
+    }
+
+    void aDifferenceOutlivesAFailover()
+    {
+        DeviceInput input = ReplicatedCluster().servingDevice();
+        input.assignment->isPrimary = input.device.isPrimary = false;
+        input.device.link = Device::Link::Verifying;
+        input.device.outOfSyncBytes = 4096;
+        DeviceMemory memory;
+        planDevice(input, memory);
+        planDevice(ReplicatedCluster().servingDevice(), memory);
+        QCOMPARE(memory.report.repairedBytes, 4096);
+    }
+
+    void aGrantIsUsedOnce()
+    {
+        DeviceInput input = ReplicatedCluster().servingDevice();
+        input.device.link = Device::Link::Waiting;
+        input.assignment->record.isPeerCurrent = false;
+        input.assignment->record.grant = input.newToken;
+        DeviceMemory memory;
+        QCOMPARE(planDevice(input, memory).control, Operation::Grant);
+        memory.noteStart(Operation::Grant, 0);
+        input.newToken = "next";
+        QCOMPARE(planDevice(input, memory).control, Operation::None);
+        QCOMPARE(memory.report.request, "next");
+    }
+
+    void itReadsAnyListOfDevices()
+    {
+        const QStringList disks{"Diskless", "Inconsistent", "Outdated", "Consistent", "UpToDate"};
+        const QStringList links{
+            "StandAlone", "WFConnection", "Connected", "PausedSyncT", "VerifyS"};
+        SeededRandom random(1);
+        QString text = "version: 8.4.11 (api:1/proto:86-101)\n\n1999: cs:Unconfigured\n";
+        for (int slot = 0; slot < 200; ++slot) {
+            const int disk = int(random.below(5));
+            const int link = int(random.below(5));
+            const bool isSuspended = random.below(2) == 0;
+            text += QString("%1: cs:%2 ro:Primary/Unknown ds:%3/DUnknown %4 %5-----\n    ns:0 wo:f "
+                            "oos:%1\n")
+                        .arg(
+                            QString::number(kFirstMinor + slot), links[link], disks[disk],
+                            link ? "C" : " ", isSuspended ? "s" : "r");
+            if (random.below(3) == 0)
+                text += "\t[>....................] sync'ed:  1.4% (4/5)K\n";
+            const auto devices = parseProcDrbd(text.toLatin1());
+            QCOMPARE(devices.size(), slot + 1);
+            QCOMPARE(int(devices[slot].disk), disk);
+            QCOMPARE(int(devices[slot].link), link);
+            QCOMPARE(devices[slot].isSuspended, isSuspended);
+            QCOMPARE(devices[slot].outOfSyncBytes, (kFirstMinor + slot) * 1024);
+        }
+    }
+
+    void aReportedAddressCannotAddToTheConfiguration()
+    {
+        Assignment own = *ReplicatedCluster().servingDevice().assignment;
+        QVERIFY(resourceFile(own, "/run/0")->contains("address 10.0.0.2:17000;"));
+        own.otherAddress += "; }";
+        QVERIFY(!resourceFile(own, "/run/0"));
+    }
+};
+
+QD_TEST_MAIN(TestVolumeReplicas)
+#include "tst_volume_replicas.moc"
