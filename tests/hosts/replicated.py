@@ -1,0 +1,241 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A replicated volume on real DRBD: its life cycle, and seeded faults under writes."""
+import contextlib
+import os
+import random
+from collections.abc import Iterator
+
+from guide import Section
+from host_cluster import eventually
+from kernel_host import DATA_DIRECTORY, KernelHost
+from qdtest import main
+from replicated_case import CLAIM, ReplicatedCase, Writers, power_cut
+from stock_host import log
+
+WRITE_40_MIB = f"cd {DATA_DIRECTORY}/.mounted/*; dd if=/dev/zero of=change bs=1M count=40 conv=fsync; rm change"
+
+
+@contextlib.contextmanager
+def partition(host: KernelHost, others: list[KernelHost], *hooks: str) -> Iterator[None]:
+    addresses = ",".join(other.address for other in others)
+    for hook in hooks:
+        rule = f"ip {'saddr' if hook == 'input' else 'daddr'} {{ {addresses} }} drop"
+        host.run(f"nft 'table ip cut {{ chain {hook} {{ type filter hook {hook} priority 0; {rule}; }}; }}'")
+    yield
+    host.run("nft delete table ip cut")
+
+
+class LifeCycle(ReplicatedCase):
+    def size_mib(self) -> int:
+        return int(self.admin("kubectl exec db-0 -- df -Pm /data").split()[-5])
+
+    def test_1_a_power_cut_moves_the_database(self) -> None:
+        primary, peer, _ = self.await_copies()
+        eventually(lambda: peer.output("ls /var/lib/quarterdeck/images/stacks/*"), 60, "the peer unpacks the image")
+        with self.writes() as writers:
+            self.assertRegex(self.admin(f"qdctl node risks {primary.name}"), f"moves +volume/{CLAIM} .*{peer.name}")
+            with power_cut(primary):
+                writers.await_write()
+                self.assertRegex(self.admin(f"qdctl node risks {peer.name}"), f"lost +volume/{CLAIM}")
+        self.assertEqual(self.await_copies()[:2], (peer, primary))
+
+    def test_2_a_drain_switches_sides(self) -> None:
+        primary, peer, _ = self.await_copies()
+        directory = self.volume()["directory"]
+        # A private copy of the host's mounts, as a monitoring pod has. DRBD must not depend on the host's name.
+        primary.run("systemd-run unshare --mount sleep 300; hostname renamed")
+        self.addCleanup(primary.run, f"hostname {primary.name}")
+        with self.writes():
+            self.admin(f"qdctl node drain {primary.name} && qdctl node uncordon {primary.name}")
+        self.assertEqual((self.await_copies()[0], self.volume()["directory"]), (peer, directory))
+
+    def test_2_a_suspended_write_never_returns_after_a_takeover(self) -> None:
+        primary, *others = self.await_copies()
+        with self.writes() as writers:
+            loop = "while dd if=/dev/zero of=/data/probe count=1 conv=fsync; do sleep 0.1; done"
+            primary.run(f"systemd-run --unit=probe nsenter -m -r -t $(pgrep -ox postgres) /bin/sh -c '{loop}'")
+            eventually(lambda: primary.output(f"ls {DATA_DIRECTORY}/.mounted/*/data/probe"), 30, "the probe writes")
+            with partition(primary, others, "input", "output"):
+                writers.await_write()
+            self.await_copies()
+        self.assertEqual(primary.output("systemctl show -P Result probe"), "signal")
+
+    def test_2_a_suspended_primary_shuts_down(self) -> None:
+        primary, peer, _ = self.await_copies()
+        with self.writes():
+            primary.run("systemctl stop quarterdeckd")
+            with power_cut(peer):
+                primary.reboot()
+            self.await_copies()
+        self.assertNotRegex(primary.output("journalctl --boot=-1 _PID=1"), "still around|[Uu]nmounting timed out")
+
+    def test_3_the_size_is_enforced_and_grows(self) -> None:
+        primary, *_ = self.await_copies()
+        with self.writes():
+            self.assertLessEqual(self.size_mib(), 300)
+            self.admin("""kubectl patch pvc data-db-0 -p '{"spec":{"resources":{"requests":{"storage":"400Mi"}}}}'""")
+            eventually(lambda: self.assertGreater(self.size_mib(), 330), 60, "the file system grows")
+        reserved = primary.output(f"cd {DATA_DIRECTORY}; fstrim .mounted/* 2>/dev/null || true; du -m */disk")
+        self.assertGreaterEqual(int(reserved.split()[0]), 400)
+
+    def test_4_a_copy_is_rebuilt_elsewhere(self) -> None:
+        primary, peer, third = self.await_copies()
+        with self.writes():
+            self.admin(f"kubectl label node {peer.name} quarterdeck/replicated=false")
+            eventually(lambda: self.assertEqual(self.await_copies()[:2], (primary, third)), 60, "the copy moves")
+        self.admin(f"kubectl label node {peer.name} quarterdeck/replicated-")
+
+    def test_5_it_converts_both_ways_and_names_missing_tools(self) -> None:
+        primary, *_ = self.await_copies()
+        with self.writes() as writers:
+            self.admin(f"qdctl volume replicate --undo {CLAIM}")
+            writers.await_write()
+            eventually(lambda: primary.output("! ls /run/quarterdeck/drbd/*"), 30, "the device is gone")
+            primary.run("mv /sbin/drbdadm /root")
+            self.assertIn("drbd-utils", self.admin(f"! qdctl volume replicate {CLAIM}"))
+            eventually(lambda: self.assertIn("drbd-utils", self.admin("qdctl doctor || true")), 60, "doctor says so")
+            primary.run("mv /root/drbdadm /sbin && sync")
+            self.await_copies()
+
+    def test_6_it_comes_back_from_the_trash(self) -> None:
+        with self.writes():
+            self.admin("kubectl delete statefulset/db pvc/data-db-0")
+            eventually(lambda: self.assertEqual(self.volume(), {}), 60, "the volume is deleted")
+            self.admin(f"qdctl trash restore {CLAIM} && kubectl apply --validate=false -f db.yaml")
+        self.await_copies()
+
+    def test_7_it_follows_the_overlay_to_wireguard(self) -> None:
+        primary, *_ = self.await_copies()
+        with self.writes():
+            self.admin("qdctl network backend wireguard")
+            sockets = "ss -Htn state established '( sport >= 17000 and sport < 18000 )'"
+            eventually(lambda: self.assertRegex(primary.output(sockets), r"10\.244\.\S+ +10\.244\."), 60, "it moves")
+            self.await_copies()[0].reboot()
+
+    def test_8_an_outdated_copy_needs_an_admin(self) -> None:
+        primary, peer, _ = self.await_copies()
+        self.assertIn("is available", self.admin(f"! qdctl volume accept-loss {CLAIM}"))
+        before = self.rows()
+        with contextlib.ExitStack() as outage:
+            with power_cut(peer):
+                with self.writes():
+                    pass
+                outage.enter_context(power_cut(primary))
+            eventually(lambda: self.assertIn("accept-loss", self.volume()["message"]), 120, "the volume waits")
+            self.assertIn("Secondary/Unknown", peer.output("cat /proc/drbd"))
+            self.admin(f"qdctl volume accept-loss {CLAIM}")
+            self.assertEqual(self.rows(), before)
+        eventually(lambda: self.assertIn(primary.name, str(self.volume()["fenced"])), 90, "the newer copy is kept")
+        self.assertEqual(self.await_copies()[0], peer)
+
+    def test_9_a_comparison_repairs_the_peer(self) -> None:
+        _, peer, _ = self.await_copies()
+        peer.run("dd if=/dev/urandom of=$(echo /run/quarterdeck/drbd/*.disk) bs=4K seek=76000 count=1 oflag=direct")
+        self.assertEqual(self.compare_copies(), 4096)
+        self.assertIn("differed", self.admin("qdctl cluster health || true"))
+        self.assertEqual(self.compare_copies(), 0)
+
+    def test_backups_restore_two_copies(self) -> None:
+        self.await_copies()
+        for host in self.cluster.nodes:
+            host.run("mount --mkdir -t hostfs -o / none /mnt/backup")
+        self.cluster.follow(Section("docs/guide/backup.md", "Take a backup").steps[1:])
+        before = self.rows()
+        with Writers([]) as writers:
+            writers.await_write()
+        self.admin(f"qdctl volume restore --replace {CLAIM}")
+        eventually(lambda: self.assertEqual(self.rows(), before), 120, "the backup's rows are back")
+        self.await_copies()
+        self.assertEqual(self.rows(), before)
+
+    def test_reset_releases_a_suspended_primary(self) -> None:
+        primary, *_ = self.await_copies()
+        self.acknowledged.intersection_update(self.rows())  # earlier scenarios have given rows up
+        with self.writes() as writers:
+            primary.run("systemctl stop quarterdeckd")
+            eventually(lambda: primary.output("grep ' s.....$' /proc/drbd"), 60, "the peer takes over")
+            writers.await_write()
+            eventually(lambda: self.assertEqual(primary.output("pgrep -cf 'drbdadm fence-pee[r]'"), "1"), 30,
+                       "repeated handshakes leave one handler")
+            primary.run("timeout 60 quarterdeckd reset")
+        self.assertEqual(primary.output("drbdsetup show; losetup; find /etc/drbd.d -name '*.res'"), "")
+
+
+class Faults(ReplicatedCase):
+    """Each fault gets the victim, which has one of the copies, and the other two hosts."""
+
+    def fault_power_cut(self, writers: Writers, victim: KernelHost, *_: KernelHost) -> None:
+        with power_cut(victim):
+            writers.await_write()
+
+    def fault_blackout(self, _: Writers, *hosts: KernelHost) -> None:
+        with power_cut(*hosts):
+            pass
+
+    def fault_partition(self, writers: Writers, victim: KernelHost, *others: KernelHost) -> None:
+        with partition(victim, list(others), "input", "output"):
+            writers.await_write()
+
+    def fault_one_way(self, writers: Writers, victim: KernelHost, *others: KernelHost) -> None:
+        with partition(victim, list(others), self.random.choice(["input", "output"])):
+            writers.await_write()
+
+    def fault_frozen(self, writers: Writers, victim: KernelHost, *_: KernelHost) -> None:
+        victim.set_frozen(True)
+        writers.await_write()
+        victim.set_frozen(False)
+
+    def fault_dead_agent(self, writers: Writers, victim: KernelHost, other: KernelHost, _: KernelHost) -> None:
+        victim.run("systemctl kill --signal=STOP --kill-whom=main quarterdeckd")
+        eventually(lambda: self.assertIn("NotReady", other.output("kubectl get nodes")), 90, "the node is lost")
+        writers.await_write()
+        victim.run("systemctl kill --signal=KILL quarterdeckd || true; systemctl restart quarterdeckd")
+
+    def fault_full_disk(self, writers: Writers, victim: KernelHost, *_: KernelHost) -> None:
+        victim.run(f"! fallocate --length 8G {DATA_DIRECTORY}/filler")
+        self.await_copies()[0].run(WRITE_40_MIB)
+        writers.await_write()
+        victim.run(f"rm {DATA_DIRECTORY}/filler")
+
+    def fault_failing_disk(self, writers: Writers, victim: KernelHost, other: KernelHost, _: KernelHost) -> None:
+        victim.break_disk()
+        eventually(lambda: self.assertRegex(other.output("cat /proc/drbd"), "ro:Primary/.* ds:UpToDate/[^U]"), 60,
+                   "the other copy serves alone")
+        self.fault_power_cut(writers, victim)
+
+    def fault_memory_pressure(self, _: Writers, victim: KernelHost, *__: KernelHost) -> None:
+        victim.attempt("choom -n 1000 tail /dev/zero", 60)
+
+    def fault_during_resync(self, writers: Writers, victim: KernelHost, other: KernelHost, _: KernelHost) -> None:
+        with power_cut(victim):
+            writers.await_write()
+            other.run(WRITE_40_MIB)
+        # The target sets the rate.
+        victim.run("until drbdadm disk-options --c-max-rate=500K all 2>/dev/null; do sleep 0.2; done")
+        eventually(lambda: self.assertIn("SyncSource", other.output("cat /proc/drbd")), 60, "the copy catches up")
+        second, survivor = self.random.sample([victim, other], 2)
+        with power_cut(second):
+            survivor.run("drbdadm disk-options --c-max-rate=80M all")  # DRBD gives the rate to both sides
+
+    def survive(self, name: str, side: int) -> None:
+        hosts = self.await_copies()
+        log(f"{name} of the {('primary', 'peer')[side]}, {hosts[side].name}")
+        with self.writes() as writers:
+            getattr(self, name)(writers, hosts[side], hosts[1 - side], hosts[2])
+            self.cluster.await_members()
+            self.await_copies()
+        self.assertEqual(self.volume()["fenced"], [], "the copies have diverged")
+
+    def test_no_acknowledged_row_is_lost(self) -> None:
+        seed = int(os.environ.get("QD_TEST_SEED", "1"))
+        self.random = random.Random(seed)
+        kinds = [(name, side) for name in dir(self) if name.startswith("fault_") for side in (0, 1)]
+        self.random.shuffle(kinds)
+        for number in range(int(os.environ.get("QD_FAULTS", "50"))):
+            log(f"Seed {seed}, fault {number}")
+            self.survive(*kinds[number % len(kinds)])
+        self.assertEqual(self.compare_copies(), 0)
+
+
+if __name__ == "__main__":
+    main()
