@@ -120,10 +120,10 @@ Task<> Arbiter::probe(QString machineId)
 {
     constexpr int deadlineMs = 5'000;
     const QCborMap request;
-    const auto room = co_await control::decodeReply<api::ReplicaRoom>(control::callPeer(
-        &m_context.agent.links, machineId, api::kNodeVolumeRoom.name, request, deadlineMs));
+    const auto space = co_await control::decodeReply<api::ReplicaSpace>(control::callPeer(
+        &m_context.agent.links, machineId, api::kNodeVolumeSpace.name, request, deadlineMs));
     m_memory.probes.insert(
-        machineId, {room.map([](const api::ReplicaRoom &each) { return each.freeBytes; }),
+        machineId, {space.map([](const api::ReplicaSpace &each) { return each.freeBytes; }),
                     m_context.agent.clock.monotonicMs()});
     m_controller.wake();
     co_return {};

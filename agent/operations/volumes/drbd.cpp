@@ -60,7 +60,7 @@ Result<void> allocateImage(const QString &directory, qint64 bytes)
     constexpr qint64 mebibyte = 1 << 20;
     QD_TRY(makeDirectory(directory));
     if (control::diskSpace(directory).usableBytes() < bytes - QFileInfo(directory + "/disk").size())
-        return fail(code::noSpace, "the disk has no room for its image");
+        return fail(code::noSpace, "not enough disk space for its image");
     for (const QString &part : kImageParts) {
         const qint64 size = part == u"disk" ? bytes : (bytes / (32'768 * mebibyte) + 2) * mebibyte;
         const FileDescriptor file = openFile(directory + u'/' + part, O_RDWR | O_CREAT);

@@ -20,14 +20,14 @@ constexpr qint64 kRestingPollMs = 500;
 constexpr qint64 kSwitchingPollMs = 100;
 constexpr qint64 kAddressPollMs = 2'000;
 
-Task<api::ReplicaRoom> probeRoom(QString stateDirectory)
+Task<api::ReplicaSpace> probeSpace(QString stateDirectory)
 {
     QD_CO_TRY(co_await Drbd::check());
     const QString volumes = kube::kubelet::managedVolumePath(stateDirectory, {});
     const control::DiskSpace disk =
         control::diskSpace(QFileInfo::exists(volumes) ? volumes : stateDirectory);
     // An image must not bring the node to the kubelet's threshold for evictions.
-    co_return api::ReplicaRoom{
+    co_return api::ReplicaSpace{
         disk.usableBytes() - std::min(qint64(2) << 30, disk.totalBytes / 10)};
 }
 
@@ -50,8 +50,8 @@ NodeReplicas::NodeReplicas(const operations::Context &context)
                             .kinds = {kube::kinds::kVolume},
                             .step = std::bind_front(&NodeReplicas::decide, this)})
 {
-    rpc::serve(context.agent.methods, api::kNodeVolumeRoom, [this](const auto &call) {
-        probeRoom(m_drbd.stateDirectory).spawn(this, call);
+    rpc::serve(context.agent.methods, api::kNodeVolumeSpace, [this](const auto &call) {
+        probeSpace(m_drbd.stateDirectory).spawn(this, call);
     });
     // A reboot leaves the mount points, which would mark their images as in use.
     const QDir mountPoints(kube::kubelet::mountPointOf(m_drbd.stateDirectory, {}));

@@ -198,8 +198,8 @@ private:
         m_record.isTakeover = hasFailed;
     }
 
-    /// Empty until the node has responded. Notes why it has no room.
-    std::optional<bool> hasRoom(const QString &node, const QString &machineId, qint64 bytes)
+    /// Empty until the node has responded. If it cannot hold `bytes`, the record says why.
+    std::optional<bool> hasSpace(const QString &node, const QString &machineId, qint64 bytes)
     {
         const auto probe = m_round.memory.probes.constFind(machineId);
         const bool isKnown = probe != m_round.memory.probes.cend();
@@ -226,7 +226,7 @@ private:
             return true;
         if (m_record.slot < 0) {
             m_record.bytes = imageBytesOf(*m_volume);
-            if (hasRoom(
+            if (hasSpace(
                     m_place.current.node, m_place.current.machineId,
                     m_record.isNew ? m_record.bytes : 0) != true)
                 return false;
@@ -327,7 +327,7 @@ private:
                     ? preferred
                     : m_round.choice().choose({m_volume}, names).value_or(names.first());
             const QString machineId = scheduling::machineIdOf(reachableNode(m_state, name)->json);
-            const std::optional<bool> fits = hasRoom(name, machineId, m_record.bytes);
+            const std::optional<bool> fits = hasSpace(name, machineId, m_record.bytes);
             if (fits == true)
                 replacePeer(name, machineId);
             if (fits != false)
@@ -356,8 +356,8 @@ private:
     {
         const qint64 more = imageBytesOf(*m_volume) - m_record.bytes;
         if (more > 0 && m_record.isPeerCurrent &&
-            hasRoom(m_place.current.node, m_place.current.machineId, more) == true &&
-            hasRoom(m_record.peer, m_record.peerMachineId, more) == true)
+            hasSpace(m_place.current.node, m_place.current.machineId, more) == true &&
+            hasSpace(m_record.peer, m_record.peerMachineId, more) == true)
             m_record.bytes += more;
     }
 

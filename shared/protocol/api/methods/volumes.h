@@ -40,7 +40,7 @@ struct VolumeReplicate {
     QD_FIELDS(name, size, undo)
 };
 
-struct ReplicaRoom {
+struct ReplicaSpace {
     qint64 freeBytes = 0;
     QD_FIELDS(freeBytes)
 };
@@ -71,8 +71,8 @@ inline constexpr Method<Name, void> kVolumeAcceptLoss{
 inline constexpr Method<NodeId, Items<NodeRisk>> kNodeRisks{
     "node.risks", Access::Viewer, "List what stops and what is lost if a node fails now."};
 
-inline constexpr Method<NoParameters, ReplicaRoom> kNodeVolumeRoom{
-    "nodevolume.room", Access::Node, "Check that this node can hold a replicated copy.",
+inline constexpr Method<NoParameters, ReplicaSpace> kNodeVolumeSpace{
+    "nodevolume.space", Access::Node, "Check that this node can hold a replicated copy.",
     Effect::Read};
 inline constexpr Method<VolumeTransfer, RawBytes> kNodeVolumeReceive{
     "nodevolume.receive", Access::Node, "Write a copy of a moving volume, with rsync."};

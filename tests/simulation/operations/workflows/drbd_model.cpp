@@ -180,6 +180,18 @@ Result<void> releaseDevice(ModelDevice &device)
     return {};
 }
 
+void disconnectDevice(ModelDevice &device, ModelDevice *other, bool detaches)
+{
+    if (other)
+        other->loseLink(Link::Waiting);
+    device.loseLink(Link::StandAlone);
+    if (!detaches)
+        return;
+    device.disk = Disk::None;
+    device.isSuspended = false;
+    device.isBroken = true;
+}
+
 Result<void> applyOperation(volumes::Operation operation, int slot, const volumes::Assignment &role)
 {
     using enum volumes::Operation;
@@ -230,14 +242,7 @@ Result<void> applyOperation(volumes::Operation operation, int slot, const volume
     case Abort:
     case Down:
         QD_TRY(require(operation != Down || !device.isPrimary, "Device is held open by someone"));
-        if (other)
-            other->loseLink(Link::Waiting);
-        device.loseLink(Link::StandAlone);
-        if (operation == Disconnect)
-            break;
-        device.disk = Disk::None;
-        device.isSuspended = false;
-        device.isBroken = true;
+        disconnectDevice(device, other, operation != Disconnect);
         if (operation == Down && QDir().rmdir(device.mountPoint()))
             g_devices.erase(key);
         break;

@@ -271,7 +271,7 @@ private Q_SLOTS:
         QCOMPARE(cluster.place().replication->peer, "c");
     }
 
-    void itGrowsOnlyIfBothNodesHaveRoom()
+    void itGrowsOnlyIfBothNodesHaveSpace()
     {
         ReplicatedCluster cluster;
         cluster.set(cluster.volume()->key, "spec.capacity.storage", "16Gi");
