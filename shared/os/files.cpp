@@ -123,6 +123,13 @@ Result<void> renamePath(const QString &from, const QString &to)
     return {};
 }
 
+Result<void> removeFile(const QString &path)
+{
+    if (::remove(QFile::encodeName(path).constData()) != 0 && errno != ENOENT)
+        return systemError(u"Cannot remove", path);
+    return {};
+}
+
 Result<void> makeDirectory(const QString &path, mode_t mode)
 {
     const QByteArray name = QFile::encodeName(path);

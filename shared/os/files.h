@@ -38,6 +38,8 @@ Result<void> overwriteFile(const QString &path, QByteArrayView bytes);
 Result<void> appendToFile(const QString &path, QByteArrayView bytes);
 Result<void> syncPath(const QString &path);
 Result<void> renamePath(const QString &from, const QString &to);
+/// Removes a file or an empty directory, if it exists.
+Result<void> removeFile(const QString &path);
 
 /// Creates a directory with exactly this mode, unless it exists. Missing parents get mode 0700.
 Result<void> makeDirectory(const QString &path, mode_t mode = 0700);

@@ -6,7 +6,7 @@ import random
 from collections.abc import Iterator
 
 from guide import Section
-from host_cluster import eventually
+from host_cluster import INSTALL_GUIDE, eventually
 from kernel_host import DATA_DIRECTORY, KernelHost
 from qdtest import main
 from replicated_case import CLAIM, ReplicatedCase, Writers, power_cut
@@ -159,6 +159,62 @@ class LifeCycle(ReplicatedCase):
                        "repeated handshakes leave one handler")
             primary.run("timeout 60 quarterdeckd reset")
         self.assertEqual(primary.output("drbdsetup show; losetup; find /etc/drbd.d -name '*.res'"), "")
+
+
+class Workers(ReplicatedCase):
+    """One voter without data, and the copies on two workers."""
+
+    @classmethod
+    def form_cluster(cls, hosts: list[KernelHost]) -> None:
+        voter, *workers = hosts
+        cls.cluster.voters, cls.cluster.workers = [voter], workers
+        voter.run("quarterdeckd init --start")
+        command = Section(INSTALL_GUIDE, "Add nodes later").command("quarterdeckd token --print-join-command --kind")
+        for worker in workers:
+            worker.run(voter.run(command))
+        label = f"kubectl --kubeconfig=admin.conf label node {voter.name} quarterdeck/replicated=false"
+        eventually(lambda: voter.output(f"qdctl kubeconfig >admin.conf; {label}"), 30, "the voter is labelled")
+
+    def test_1_a_power_cut_moves_the_database(self) -> None:
+        primary, peer, voter = self.await_copies()
+        self.assertEqual(voter, self.cluster.first)
+        with self.writes() as writers, power_cut(primary):
+            writers.await_write()
+        self.assertEqual(self.await_copies()[:2], (peer, primary))
+
+    def test_2_a_reboot_switches_sides_and_spares_the_only_copy(self) -> None:
+        primary, peer, _ = self.await_copies()
+        boot_id = "cat /proc/sys/kernel/random/boot_id"
+        first_boot = primary.output(boot_id)
+        failovers = self.admin("qdctl events").count("volume.failover")
+        with self.writes() as writers:
+            with power_cut(peer):
+                writers.await_write()
+                self.admin(f"qdctl update reboot {primary.name}")
+                eventually(lambda: self.assertIn("only current copy", self.admin("qdctl update status")), 60,
+                           "the reboot waits")
+            eventually(lambda: self.assertNotEqual(primary.output(boot_id), first_boot), 180, "the node reboots")
+            self.assertEqual(self.await_copies()[:2], (peer, primary))
+        self.assertEqual(self.admin("qdctl events").count("volume.failover"), failovers)
+
+
+class Recovery(ReplicatedCase):
+    def test_a_recovered_store_does_not_vouch_for_an_outdated_copy(self) -> None:
+        primary, peer, third = self.await_copies()
+        before = self.rows()
+        peer.power_off()
+        with self.writes():
+            pass
+        primary.power_off()
+        third.power_off()
+        peer.boot()
+        peer.run("quarterdeckd recover --yes")
+        eventually(lambda: self.assertRegex(self.volume()["message"], "recovered store.*accept-loss"), 120,
+                   "the volume waits")
+        self.assertIn("accept-loss", peer.run("! qdctl cluster health"))
+        self.assertIn("Secondary/Unknown", peer.output("cat /proc/drbd"))
+        self.admin(f"qdctl volume accept-loss {CLAIM}")
+        self.assertEqual(self.rows(), before)
 
 
 class Faults(ReplicatedCase):

@@ -100,7 +100,12 @@ class Writers(contextlib.ExitStack):
 
 
 class ReplicatedCase(HostCase):
-    acknowledged: set[int] = set()
+    acknowledged: set[int]
+
+    @classmethod
+    def form_cluster(cls, hosts: list[KernelHost]) -> None:
+        cls.cluster.voters = hosts
+        cls.cluster.follow(Section(INSTALL_GUIDE, "Set up a cluster").steps[1:3])
 
     @classmethod
     def create_cluster(cls) -> HostCluster:
@@ -110,19 +115,19 @@ class ReplicatedCase(HostCase):
     @classmethod
     def install(cls) -> None:
         cluster = cls.cluster
-        steps = Section(INSTALL_GUIDE, "Set up a cluster").steps
+        cls.acknowledged = set()
         cluster.package_directory = packages.current()
         template = cluster.new_host(9)
-        cluster.run_step(template, steps[0])
+        cluster.run_step(template, Section(INSTALL_GUIDE, "Set up a cluster").steps[0])
         template.install(*PROGRAMS)
         config = {"Env": [f"PATH={APPS}/bin:/bin", "PGDATA=/data/pg"], "User": "65534", "StopSignal": "SIGINT"}
         layers = [sample_images.base_layer(), postgresql_layer()]
         sample_images.save(template.root / "root/ledger.tar", sample_images.from_layers("ledger:1", layers, config))
         template.write("/root/db.yaml", Path(__file__).with_name("replicated.yaml").read_text())
         kernel_host.prepare_template(template)
-        cluster.voters = [KernelHost(cluster.site, number, template, cls.kernel) for number in (1, 2, 3)]
-        on_each(cluster.voters, KernelHost.boot)
-        cluster.follow(steps[1:3])
+        hosts = [KernelHost(cluster.site, number, template, cls.kernel) for number in (1, 2, 3)]
+        on_each(hosts, KernelHost.boot)
+        cls.form_cluster(hosts)
         on_each(cluster.voters, lambda host: host.output("mkdir .kube && qdctl kubeconfig >.kube/config && sync"))
         cluster.first.run(f"qdctl address pool set lan {SERVICE[0]}-10.0.0.109 && qdctl image import ledger.tar")
         cluster.first.run("kubectl apply --validate=false -f db.yaml")

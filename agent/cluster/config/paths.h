@@ -28,6 +28,8 @@ struct NodePaths {
     QString madeAlone() const { return state + QStringLiteral("/made_alone"); }
     /// Exists from the first start of a backup until its launched units are held.
     QString restored() const { return state + QStringLiteral("/restored"); }
+    /// Exists from a forced recovery until the replicated volumes' records are marked as uncertain.
+    QString recovered() const { return state + QStringLiteral("/recovered"); }
     QString lock() const { return state + QStringLiteral("/lock"); }
     QString unitBus() const { return run + QStringLiteral("/unitd.sock"); }
     QString fleetUnits() const { return run + QStringLiteral("/fleet/units"); }

@@ -166,6 +166,8 @@ Result<void> makeOnlyMember(const NodePaths &paths, const NodeIdentity &identity
     const raft::Membership after = onlyOf(*before, identity.self);
     if (after == *before)
         return {};
+    if (const auto marked = replaceFile(paths.recovered(), {}); !marked)
+        return fail(uncapitalized(marked.error()));
     raft::Entry entry;
     entry.type = raft::EntryType::Config;
     entry.term = log->recovered.hard.term + 1;

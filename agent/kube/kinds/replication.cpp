@@ -3,6 +3,14 @@
 
 namespace qd::kube::kinds {
 
+void Replication::markUncertain()
+{
+    mustMeet = true;
+    isPeerCurrent = !peer.isEmpty();
+    isNew = isForced = isMounted = false;
+    ++epoch;
+}
+
 bool isReplicated(const Object &volume)
 {
     return isImageId(stringAt(volume.json, "spec.csi.volumeAttributes.copy"));

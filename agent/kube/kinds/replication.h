@@ -31,11 +31,14 @@ struct Replication {
     bool isMounted = false;
     bool isTakeover = false; ///< the primary need not wait for the peer to unmount
     bool isForced = false;   ///< the primary may be outdated
-    bool mustMeet = false;   ///< this record is from a backup, so only DRBD knows the newer copy
+    bool mustMeet = false;   ///< the store may have lost writes, so only DRBD knows the newer copy
     QString problem = {};
     QD_FIELDS(
         id, slot, bytes, epoch, address, peer, peerMachineId, peerAddress, isPeerCurrent, grant,
         former, formerMachineId, isNew, isMounted, isTakeover, isForced, mustMeet, problem)
+
+    /// For a record from a backup or a recovered store: either copy may be the outdated one.
+    void markUncertain();
 };
 
 /// Whether the directory of this copy holds a disk image in place of the volume's files.

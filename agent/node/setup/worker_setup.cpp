@@ -89,7 +89,7 @@ Result<void> discardVoterState(const NodePaths &paths)
         for (const QFileInfo &file : QDir(keys).entryInfoList(QDir::Files | QDir::Hidden))
             files.append(file.filePath());
     }
-    files << paths.madeAlone() << paths.restored() << paths.identity();
+    files << paths.madeAlone() << paths.restored() << paths.recovered() << paths.identity();
     for (const QString &file : std::as_const(files)) {
         if (QFile::exists(file) && !QFile::remove(file))
             return fail(code::io, QStringLiteral("cannot delete %1").arg(file));

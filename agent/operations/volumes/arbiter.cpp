@@ -1,12 +1,16 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/operations/volumes/arbiter.h"
 
+#include "agent/cluster/config/config.h"
 #include "agent/cluster/control/event_sink.h"
 #include "agent/cluster/control/peers.h"
 #include "agent/fleet/service.h"
 #include "agent/operations/volumes/assignment.h"
 #include "shared/base/string_utils.h"
+#include "shared/os/files.h"
 #include "shared/protocol/api/methods/volumes.h"
+
+#include <QFile>
 
 namespace qd::volumes {
 
@@ -16,6 +20,7 @@ Arbiter::Arbiter(const operations::Context &context)
     : m_context(context)
     , m_reports(context.agent.store, reportDirectory("*"), kReplicaFormat)
     , m_secrets(context.agent.store, secretDirectory("*"))
+    , m_isRecovered(QFile::exists(context.config.paths.recovered()))
     , m_controller(
           context.runtime, {.name = "replicated volumes",
                             .records = {&m_reports},
@@ -35,11 +40,45 @@ Arbiter::Arbiter(const operations::Context &context)
     QObject::connect(
         &m_secrets, &operations::RecordMirror::changed, &m_controller,
         &operations::Controller::wake);
+    // Without waiting for the lease, which a voter that joins later could take first.
+    if (m_isRecovered)
+        m_recovery.emplace(
+            context.runtime, operations::Controller::Spec{
+                                 .name = "recovery of replicated volumes",
+                                 .scope = operations::Scope::EveryNode,
+                                 .kinds = {kinds::kVolume},
+                                 .step = [this](operations::Step &step) {
+                                     if (m_isRecovered)
+                                         step.act({}, markUncertain());
+                                 }});
+}
+
+/// A forced recovery may have lost the write that outdated a copy.
+Task<> Arbiter::markUncertain()
+{
+    const Mutation mark = placeMutation([](kinds::VolumePlace &place) {
+        if (place.replication)
+            place.replication->markUncertain();
+        return Result<void>();
+    });
+    Objects volumes;
+    for (const auto &[key, volume] : m_context.kubernetes.state().all(kinds::kVolume)) {
+        if (kinds::isReplicated(*volume))
+            volumes.push_back(volume);
+    }
+    for (const ObjectPtr &volume : volumes)
+        QD_CO_TRY(co_await m_context.kubernetes.api.mutate(volume->key, volume->uid, mark));
+    QD_CO_TRY(removeFile(m_context.config.paths.recovered()));
+    m_isRecovered = false;
+    m_controller.wake();
+    co_return {};
 }
 
 void Arbiter::decide(operations::Step &step)
 {
     constexpr qint64 recheckMs = 500;
+    if (m_isRecovered)
+        return;
     const ReplicaInput input{
         m_reports.all(), step.monotonicMs,
         std::bind_front(addFleetUnits, std::ref(m_context.fleet)),

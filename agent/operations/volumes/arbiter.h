@@ -16,6 +16,7 @@ public:
 
 private:
     void decide(operations::Step &step);
+    Task<> markUncertain();
     void distributeSecrets(operations::Step &step);
     Task<> write(PlaceWrite change);
     Task<> probe(QString machineId);
@@ -25,6 +26,8 @@ private:
     operations::Records<ReplicaReport> m_reports;
     operations::Records<QByteArray> m_secrets;
     ArbiterMemory m_memory;
+    bool m_isRecovered; ///< the records may lack decisions, and are not yet marked so
+    std::optional<operations::Controller> m_recovery;
     operations::Controller m_controller;
 };
 

@@ -47,13 +47,6 @@ Task<QString> runTool(const Words &...words)
     return runWords({words...});
 }
 
-Result<void> removeFile(const QString &path)
-{
-    if (::remove(QFile::encodeName(path).constData()) != 0 && errno != ENOENT)
-        return systemError(u"Cannot remove", path);
-    return {};
-}
-
 /// The metadata has one bit for each 4 KiB. It grows first, because the image's size counts.
 Result<void> allocateImage(const QString &directory, qint64 bytes)
 {

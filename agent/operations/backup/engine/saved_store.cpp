@@ -270,11 +270,8 @@ Result<RebuiltStore> rebuildStore(
                 {place.current.node, {}, kAwaitedCopy}, kube::kinds::OldCopy::Fate::Outdated);
             place.storeIn(json);
         } else {
-            if (auto &record = place.replication) {
-                record->mustMeet = true;
-                record->isPeerCurrent = !record->peer.isEmpty();
-                record->isNew = record->isForced = record->isMounted = false;
-                ++record->epoch;
+            if (place.replication) {
+                place.replication->markUncertain();
                 place.storeIn(json);
             }
             rebuilt.warnings.append(

@@ -111,9 +111,11 @@ private:
             disk == Disk::UpToDate && (m_hasPeer || (m_role.isPrimary && m_record.isForced))) {
             m_report.isSuspect = false;
         }
-        const bool awaitsPeer =
-            m_record.mustMeet || (disk == Disk::Consistent && m_record.isPeerCurrent &&
-                                  m_input.nowMs < m_memory.attachedMs + kMeetingMs);
+        // A primary that can write has the newest data, whatever the store has lost.
+        const bool canWrite = m_device.isPrimary && !m_device.isSuspended;
+        const bool awaitsPeer = (m_record.mustMeet && !canWrite) ||
+                                (disk == Disk::Consistent && m_record.isPeerCurrent &&
+                                 m_input.nowMs < m_memory.attachedMs + kMeetingMs);
         m_report.hasData = disk >= Disk::Outdated;
         m_report.isUsable =
             m_role.isPrimary && m_record.isForced
@@ -159,7 +161,7 @@ private:
             want(Initialize);
         // A suspended primary that meets a rebooted peer completes its writes without it.
         const bool awaitsGrant = m_device.disk == Disk::Consistent && !m_role.isPrimary &&
-                                 m_record.isPeerCurrent && m_record.isMounted;
+                                 m_record.isPeerCurrent && m_record.isMounted && !m_record.mustMeet;
         if (m_device.link == Link::StandAlone && m_role.canConnect() && !m_report.hasDiverged &&
             !awaitsGrant)
             want(Connect);

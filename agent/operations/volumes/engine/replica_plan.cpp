@@ -143,7 +143,7 @@ private:
             m_record.address = report.address;
         if (!report.request.isEmpty() && report.request != m_record.grant) {
             m_record.grant = report.request;
-            m_record.isPeerCurrent = false;
+            m_record.isPeerCurrent = m_record.mustMeet = false;
             ++m_record.epoch;
         } else if (report.isPeerCurrent && !m_record.peer.isEmpty()) {
             m_record.epoch += !std::exchange(m_record.isPeerCurrent, true);

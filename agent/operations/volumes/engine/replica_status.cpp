@@ -82,15 +82,18 @@ void describeReplicas(
         facts << (own.error.isEmpty() ? QString() : row.nodeName + ": " + own.error)
               << (peer.error.isEmpty() ? degraded : record.peer + ": " + peer.error);
     }
-    if (!record.isNew && sides.primary && !own.isUsable && !own.isMounted) {
+    if (!record.isNew && isUnusable(sides.primary) && (!own.isMounted || record.mustMeet)) {
         row.state = RowState::Unavailable;
         facts << "the copy on " + row.nodeName + " cannot be used alone";
     } else if (place.isOffline() && row.state == RowState::Ready) {
         facts << (record.isNew ? "its copies are being created" : "it is not mounted");
     }
-    if (row.state == RowState::Unavailable && !(record.isPeerCurrent && peer.isUsable) &&
-        peer.hasData)
-        facts << "to continue with the outdated copy, run qdctl volume accept-loss";
+    if (row.state == RowState::Unavailable && !(record.isPeerCurrent && peer.isUsable)) {
+        if (record.mustMeet)
+            facts << "the recovered store cannot tell which copy is current";
+        if (peer.hasData || (own.hasData && (record.mustMeet || own.isSuspect)))
+            facts << "to continue with a copy that may be outdated, run qdctl volume accept-loss";
+    }
     facts.removeAll(QString());
     row.message = facts.join(u"; ");
     if (row.state == RowState::Ready && !row.message.isEmpty())

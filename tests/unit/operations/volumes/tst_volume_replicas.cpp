@@ -193,6 +193,47 @@ private Q_SLOTS:
         QCOMPARE(planDevice(input, memory).control, Operation::Connect);
     }
 
+    void afterARecoveryNoCopyServesAloneUnlessItAlreadyDoes()
+    {
+        DeviceInput input = ReplicatedCluster().servingDevice();
+        input.assignment->record.markUncertain();
+        input.nowMs = 60'000;
+        const auto reportOf = [&input] {
+            DeviceMemory memory;
+            planDevice(input, memory);
+            return memory.report;
+        };
+        QVERIFY(reportOf().isPeerCurrent);
+        input.device.link = Device::Link::Waiting;
+        QCOMPARE(reportOf().request, "token");
+        input.device.isSuspended = true;
+        QVERIFY(!reportOf().isUsable && reportOf().request.isEmpty());
+        input.device.isPrimary = input.device.isSuspended = input.device.isMounted = false;
+        QVERIFY(!reportOf().isUsable && reportOf().request.isEmpty());
+        input.assignment->isPrimary = false;
+        QVERIFY(!reportOf().isUsable);
+    }
+
+    void afterARecoveryASuspendedPrimaryNeedsAnAdmin()
+    {
+        ReplicatedCluster cluster;
+        QJsonObject json = cluster.volume()->json;
+        VolumePlace place = cluster.place();
+        place.replication->markUncertain();
+        place.storeIn(json);
+        cluster.put(kinds::kVolume, json);
+        cluster.lose("b");
+        ReplicaReport &own = cluster.report("a");
+        own.isUsable = own.isConnected = own.isPeerCurrent = false;
+        cluster.pass(5);
+        QCOMPARE(cluster.row().state, LocalVolume::State::Unavailable);
+        QVERIFY(cluster.row().message.contains("accept-loss"));
+        place = cluster.place();
+        QVERIFY(
+            acceptLoss(cluster.state, Sides::of(*cluster.volume(), cluster.input.reports), place));
+        QCOMPARE(place.current.node, "a");
+    }
+
     void aPrimaryThatStillRespondsGetsTimeToUnmount()
     {
         DeviceInput input = ReplicatedCluster().servingDevice();
