@@ -28,7 +28,7 @@ RequestDialog {
         [qsTr("Open settings"), "tls.failed tls.expiring", "tlsCertificate"],
         [qsTr("Open settings"), "logs.export metrics.failed", "monitoring"],
         [qsTr("Manage volumes"), "volume.lost volume.move volume.fenced volume.usage "
-         + "volume.degraded volume.differed volume.full", "volume"],
+         + "volume.down volume.degraded volume.differed volume.full", "volume"],
         [qsTr("Open the trash"), "volume.deleted volume.emptied trash.restore trash.failed",
          "trash"],
         [qsTr("Manage backups"), "backup.failed backup.inconsistent backup.missed", "backup"],

@@ -13,6 +13,13 @@ from replicated_case import CLAIM, ReplicatedCase, Writers, power_cut
 from stock_host import log
 
 WRITE_40_MIB = f"cd {DATA_DIRECTORY}/.mounted/*; dd if=/dev/zero of=change bs=1M count=40 conv=fsync; rm change"
+COMPOSE = """name: notes
+x-quarterdeck-size: 40m
+services:
+  app: {image: "notes:1", command: sleep 9999, restart: always, volumes: ["data:/named", "./files:/relative"]}
+volumes:
+  data: {x-quarterdeck-replicated: true, x-quarterdeck-size: 40m}
+"""
 
 
 @contextlib.contextmanager
@@ -27,7 +34,7 @@ def partition(host: KernelHost, others: list[KernelHost], *hooks: str) -> Iterat
 
 class LifeCycle(ReplicatedCase):
     def size_mib(self) -> int:
-        return int(self.admin("kubectl exec db-0 -- df -Pm /data").split()[-5])
+        return int(self.admin("kubectl exec db-0 -- df -Pm /kube/data").split()[-5])
 
     def test_1_a_power_cut_moves_the_database(self) -> None:
         primary, peer, _ = self.await_copies()
@@ -52,7 +59,7 @@ class LifeCycle(ReplicatedCase):
     def test_2_a_suspended_write_never_returns_after_a_takeover(self) -> None:
         primary, *others = self.await_copies()
         with self.writes() as writers:
-            loop = "while dd if=/dev/zero of=/data/probe count=1 conv=fsync; do sleep 0.1; done"
+            loop = "while dd if=/dev/zero of=/kube/data/probe count=1 conv=fsync; do sleep 0.1; done"
             primary.run(f"systemd-run --unit=probe nsenter -m -r -t $(pgrep -ox postgres) /bin/sh -c '{loop}'")
             eventually(lambda: primary.output(f"ls {DATA_DIRECTORY}/.mounted/*/data/probe"), 30, "the probe writes")
             with partition(primary, others, "input", "output"):
@@ -103,6 +110,21 @@ class LifeCycle(ReplicatedCase):
             eventually(lambda: self.assertEqual(self.volume(), {}), 60, "the volume is deleted")
             self.admin(f"qdctl trash restore {CLAIM} && kubectl apply --validate=false -f db.yaml")
         self.await_copies()
+
+    def test_6_it_replaces_a_smaller_volume_from_the_trash(self) -> None:
+        self.await_copies()
+        self.admin(f"qdctl volume replicate {CLAIM} --size 450Mi")
+        eventually(lambda: self.assertGreater(self.size_mib(), 380), 60, "the file system grows")
+        before = self.rows()
+        self.admin("kubectl delete statefulset/db pvc/data-db-0")
+        eventually(lambda: self.assertEqual(self.volume(), {}), 60, "the volume is deleted")
+        self.admin("kubectl apply --validate=false -f db.yaml")
+        self.await_copies()
+        self.assertEqual(self.rows(), set())
+        self.admin(f"qdctl trash restore --replace {CLAIM}")
+        eventually(lambda: self.assertEqual(self.rows(), before), 120, "the rows are back")
+        self.await_copies()
+        self.admin(f"qdctl volume prune --yes {CLAIM}")
 
     def test_7_it_follows_the_overlay_to_wireguard(self) -> None:
         primary, *_ = self.await_copies()
@@ -196,6 +218,28 @@ class Workers(ReplicatedCase):
             eventually(lambda: self.assertNotEqual(primary.output(boot_id), first_boot), 180, "the node reboots")
             self.assertEqual(self.await_copies()[:2], (peer, primary))
         self.assertEqual(self.admin("qdctl events").count("volume.failover"), failovers)
+
+    def test_3_a_compose_service_avoids_a_node_without_tools_and_fails_over(self) -> None:
+        *workers, voter = self.await_copies()
+        voter.run(f"mv /sbin/drbdadm /root; kubectl label node {voter.name} quarterdeck/replicated-")
+        voter.write("/root/compose.yaml", COMPOSE)
+        self.admin("qdctl image import notes.tar")
+        self.admin(f"kubectl cordon {workers[0].name} {workers[1].name}; ! qdctl compose up --wait-timeout 1")
+        eventually(lambda: self.assertIn("drbd-utils", self.admin("qdctl volume list")), 60, "the claims wait")
+        self.admin(f"kubectl uncordon {workers[0].name} {workers[1].name}")
+
+        def home() -> set[str]:
+            rows = [row for row in self.cluster.qdctl_items("volume list") if row["claim"] != CLAIM]
+            self.assertEqual([(row["state"], row["replication"]) for row in rows], [("Ready", "current")] * 3)
+            return {row["nodeName"] for row in rows}
+
+        shell = "kubectl --namespace=notes exec deployment/app -- sh -ec"
+        write = "for path in /named /relative /unlisted; do echo $path >$path/file; done; sync"
+        eventually(lambda: home() and voter.output(f"{shell} '{write}'"), 180, "the service runs")
+        self.assertNotIn("volume.", self.admin("qdctl cluster health --json || true"))
+        with power_cut(next(host for host in workers if {host.name} == home())):
+            eventually(lambda: self.assertEqual(voter.output(f"timeout 10 {shell} 'cat /*/file'").split(),
+                                                ["/named", "/relative", "/unlisted"]), 90, "the service fails over")
 
 
 class Recovery(ReplicatedCase):

@@ -120,15 +120,17 @@ class ReplicatedCase(HostCase):
         template = cluster.new_host(9)
         cluster.run_step(template, Section(INSTALL_GUIDE, "Set up a cluster").steps[0])
         template.install(*PROGRAMS)
-        config = {"Env": [f"PATH={APPS}/bin:/bin", "PGDATA=/data/pg"], "User": "65534", "StopSignal": "SIGINT"}
+        config = {"Env": [f"PATH={APPS}/bin:/bin", "PGDATA=/kube/data/pg"], "User": "65534", "StopSignal": "SIGINT"}
         layers = [sample_images.base_layer(), postgresql_layer()]
         sample_images.save(template.root / "root/ledger.tar", sample_images.from_layers("ledger:1", layers, config))
+        notes = sample_images.from_layers("notes:1", layers[:1], {"Env": ["PATH=/bin"], "Volumes": {"/unlisted": {}}})
+        sample_images.save(template.root / "root/notes.tar", notes)
         template.write("/root/db.yaml", Path(__file__).with_name("replicated.yaml").read_text())
         kernel_host.prepare_template(template)
         hosts = [KernelHost(cluster.site, number, template, cls.kernel) for number in (1, 2, 3)]
         on_each(hosts, KernelHost.boot)
         cls.form_cluster(hosts)
-        on_each(cluster.voters, lambda host: host.output("mkdir .kube && qdctl kubeconfig >.kube/config && sync"))
+        on_each(cluster.voters, lambda host: host.output("mkdir -p .kube && qdctl kubeconfig >.kube/config && sync"))
         cluster.first.run(f"qdctl address pool set lan {SERVICE[0]}-10.0.0.109 && qdctl image import ledger.tar")
         cluster.first.run("kubectl apply --validate=false -f db.yaml")
 

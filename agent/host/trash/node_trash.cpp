@@ -131,6 +131,14 @@ Task<> NodeTrash::purgeMovedCopies(QString why)
     co_return {};
 }
 
+qint64 NodeTrash::movedBytes() const
+{
+    qint64 bytes = 0;
+    for (const Item &item : m_items)
+        bytes += item.reason == reason::kMoved ? std::max<qint64>(item.bytes, 0) : 0;
+    return bytes;
+}
+
 void NodeTrash::report(const Item &item, const QString &kind, const QString &what) const
 {
     const bool isCopy = item.reason == reason::kMoved || item.reason == reason::kPruned;

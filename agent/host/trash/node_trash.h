@@ -30,6 +30,8 @@ public:
     Task<bool> freeSpace(QString path);
     /// Purges the items whose data another node has too.
     Task<> purgeMovedCopies(QString why);
+    /// What that would free, as far as it has been measured.
+    qint64 movedBytes() const;
     /// Makes the store list the items, and returns the IDs of those that have expired.
     Task<QStringList> publish();
     bool isEmpty() const { return m_items.isEmpty(); }

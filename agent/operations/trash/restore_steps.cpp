@@ -8,6 +8,7 @@
 #include "agent/operations/volumes/assignment.h"
 #include "agent/operations/volumes/old_copies.h"
 #include "shared/base/invalid.h"
+#include "shared/formats/kube/quantity.h"
 #include "shared/formats/kube/status.h"
 #include "shared/protocol/api/methods/trash.h"
 
@@ -161,6 +162,15 @@ struct RestoreRun {
     {
         const Item &item = source.item;
         QD_CO_TRY_ASSIGN(volume, replacedVolume(item));
+        // The peer's image gets the volume's size, and DRBD refuses a smaller one.
+        const Mutation enlarge = [item](QJsonObject &json) {
+            if (unitsOf(item.capacity) > unitsOf(valueAt(json, "spec.capacity.storage")))
+                setAt(json, "spec.capacity.storage", item.capacity);
+            return Result<void>();
+        };
+        if (kinds::isImageId(item.id))
+            QD_CO_TRY(
+                co_await context.kubernetes.api.mutate((*volume)->key, (*volume)->uid, enlarge));
         const kinds::VolumeCopy copy{
             volumes::nodeNameOfMachine(state(), source.machineId), source.machineId, item.id};
         QD_CO_TRY(co_await volumes::reassign(context.kubernetes, *volume, copy));

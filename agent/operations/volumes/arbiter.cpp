@@ -3,12 +3,11 @@
 
 #include "agent/cluster/config/config.h"
 #include "agent/cluster/control/event_sink.h"
-#include "agent/cluster/control/peers.h"
 #include "agent/fleet/service.h"
 #include "agent/operations/volumes/assignment.h"
+#include "agent/operations/volumes/node_replicas.h"
 #include "shared/base/string_utils.h"
 #include "shared/os/files.h"
-#include "shared/protocol/api/methods/volumes.h"
 
 #include <QFile>
 
@@ -157,13 +156,8 @@ Task<> Arbiter::write(PlaceWrite change)
 
 Task<> Arbiter::probe(QString machineId)
 {
-    constexpr int deadlineMs = 5'000;
-    const QCborMap request;
-    const auto space = co_await control::decodeReply<api::ReplicaSpace>(control::callPeer(
-        &m_context.agent.links, machineId, api::kNodeVolumeSpace.name, request, deadlineMs));
-    m_memory.probes.insert(
-        machineId, {space.map([](const api::ReplicaSpace &each) { return each.freeBytes; }),
-                    m_context.agent.clock.monotonicMs()});
+    const auto space = co_await spaceForImages(m_context.agent.links, machineId);
+    m_memory.probes.insert(machineId, {space, m_context.agent.clock.monotonicMs()});
     m_controller.wake();
     co_return {};
 }

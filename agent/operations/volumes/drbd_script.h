@@ -10,10 +10,10 @@ prefix=${0%.sh} minor=$2 resource=quarterdeck-$2
 # A container has a root of its own. One that only sees the host's directories does not count.
 # It does not wait: a blocked process ends before its system call returns.
 kill_containers() {
-    killed= before=none
+    killed= before=none host='/kube/(volumes/\.mounted|pods/[0-9a-f-]{36})/'
     while [ "$killed" != "$before" ]; do
         before=$killed
-        for file in $(grep -lsP "^\d+ \d+ 147:$minor \S+ (?!\S*/kube/)" /proc/[0-9]*/mountinfo); do
+        for file in $(grep -lsP "^\d+ \d+ 147:$minor \S+ (?!\S*$host)" /proc/[0-9]*/mountinfo); do
             process=${file%/*}
             case $killed in *" $process "*) continue ;; esac
             [ -e "$process/root" ] && ! [ "$process/root" -ef / ] || continue

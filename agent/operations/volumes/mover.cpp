@@ -4,6 +4,7 @@
 #include "agent/cluster/control/event_sink.h"
 #include "agent/fleet/service.h"
 #include "agent/operations/volumes/assignment.h"
+#include "agent/operations/volumes/node_replicas.h"
 #include "agent/operations/volumes/tunnel.h"
 #include "shared/protocol/model/pod_move.h"
 
@@ -61,6 +62,10 @@ void Mover::decide(operations::Step &step)
     const MovePlan plan = planMoves(m_context.kubernetes.state(), m_input);
     m_isBusy = !plan.pending.isEmpty() || !m_input.drains.isEmpty();
     m_input.log.keepOnly(plan.pending);
+    m_input.checks.removeIf(
+        [&plan](const auto &each) { return !plan.checks.contains(each.key()); });
+    for (const QString &machineId : plan.checks)
+        step.act("node " + machineId, check(machineId));
     for (const Transfer &transfer : plan.transfers)
         step.sustain(transfer.key(), copy(transfer));
     if (!plan.writes.isEmpty() || !plan.evictions.empty())
@@ -75,6 +80,17 @@ Task<> Mover::copy(Transfer transfer)
     const auto outcome = co_await relay(m_context.agent.links, transfer);
     m_input.log.record(transfer, outcome, m_context.agent.clock.monotonicMs());
     m_controller.wake();
+    co_return {};
+}
+
+Task<> Mover::check(QString machineId)
+{
+    const auto space = co_await spaceForImages(m_context.agent.links, machineId);
+    const QString error = space ? QString() : space.error().text();
+    if (!m_input.checks.contains(machineId) || m_input.checks.value(machineId) != error) {
+        m_input.checks.insert(machineId, error);
+        m_controller.wake();
+    }
     co_return {};
 }
 

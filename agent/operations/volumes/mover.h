@@ -15,6 +15,7 @@ private:
     QMap<QString, Drain> drains() const;
     void decide(operations::Step &step);
     Task<> copy(Transfer transfer);
+    Task<> check(QString machineId);
     Task<> carryOut(MovePlan plan);
     void report(const PlaceWrite &write) const;
 

@@ -2,6 +2,8 @@
 #include "agent/operations/volumes/node_replicas.h"
 
 #include "agent/cluster/control/disk_space.h"
+#include "agent/cluster/control/peers.h"
+#include "agent/host/trash/node_trash.h"
 #include "agent/kube/kubelet/engine/claimed_volume.h"
 #include "agent/network/overlay/engine/flannel_options.h"
 #include "agent/network/overlay/engine/network_config.h"
@@ -20,7 +22,7 @@ constexpr qint64 kRestingPollMs = 500;
 constexpr qint64 kSwitchingPollMs = 100;
 constexpr qint64 kAddressPollMs = 2'000;
 
-Task<api::ReplicaSpace> probeSpace(QString stateDirectory)
+Task<api::ReplicaSpace> probeSpace(QString stateDirectory, qint64 spareBytes)
 {
     QD_CO_TRY(co_await Drbd::check());
     const QString volumes = kube::kubelet::managedVolumePath(stateDirectory, {});
@@ -28,10 +30,20 @@ Task<api::ReplicaSpace> probeSpace(QString stateDirectory)
         control::diskSpace(QFileInfo::exists(volumes) ? volumes : stateDirectory);
     // An image must not bring the node to the kubelet's threshold for evictions.
     co_return api::ReplicaSpace{
-        disk.usableBytes() - std::min(qint64(2) << 30, disk.totalBytes / 10)};
+        disk.usableBytes() + spareBytes - std::min(qint64(2) << 30, disk.totalBytes / 10)};
 }
 
 } // namespace
+
+Task<qint64> spaceForImages(control::NodeLinks &links, QString machineId)
+{
+    constexpr int deadlineMs = 5'000;
+    const QCborMap request;
+    const auto space = co_await control::decodeReply<api::ReplicaSpace>(
+        control::callPeer(&links, machineId, api::kNodeVolumeSpace.name, request, deadlineMs));
+    QD_CO_TRY(space);
+    co_return space->freeBytes;
+}
 
 NodeReplicas::NodeReplicas(const operations::Context &context)
     : m_context(context)
@@ -51,7 +63,7 @@ NodeReplicas::NodeReplicas(const operations::Context &context)
                             .step = std::bind_front(&NodeReplicas::decide, this)})
 {
     rpc::serve(context.agent.methods, api::kNodeVolumeSpace, [this](const auto &call) {
-        probeSpace(m_drbd.stateDirectory).spawn(this, call);
+        probeSpace(m_drbd.stateDirectory, m_context.trash.movedBytes()).spawn(this, call);
     });
     // A reboot leaves the mount points, which would mark their images as in use.
     const QDir mountPoints(kube::kubelet::mountPointOf(m_drbd.stateDirectory, {}));
@@ -171,7 +183,12 @@ Task<> NodeReplicas::perform(Operation operation, int slot, DeviceInput input, M
 {
     const Clock &clock = m_context.agent.clock;
     memory->noteStart(operation, clock.monotonicMs());
-    const auto done = co_await m_drbd.perform(operation, slot, input);
+    auto done = co_await m_drbd.perform(operation, slot, input);
+    if (!done && done.error().code == code::noSpace && m_context.trash.movedBytes() > 0) {
+        auto purging = m_context.trash.purgeMovedCopies("a replicated volume needs the space");
+        if (const auto purged = co_await shielded(&m_context.trash, std::move(purging)); !purged)
+            done = purged;
+    }
     const QString earlier = memory->errors.value(operation);
     memory->noteEnd(operation, done, clock.monotonicMs());
     if (done && operation == Operation::Grow)

@@ -6,6 +6,9 @@
 
 namespace qd::volumes {
 
+/// The bytes that a node has for replicated copies, or why it cannot hold any.
+Task<qint64> spaceForImages(control::NodeLinks &links, QString machineId);
+
 /// Carries out planDevice() for this node's copies, and stores their reports.
 class NodeReplicas : public QObject {
 public:

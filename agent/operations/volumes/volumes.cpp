@@ -117,7 +117,6 @@ public:
     explicit ClusterVolumes(const operations::Context &context)
         : NodeVolumes(context)
         , m_kube(context.kubernetes)
-
         , m_membership(context.agent.membership)
         , m_runtime(context.runtime)
         , m_usage(context.agent.store, usageKey("*"), kUsageFormat)
@@ -170,6 +169,10 @@ public:
                 found += health::problemOf(
                     "volume.degraded", Severity::Warning, claim,
                     row.message.isEmpty() ? "it has one copy until it is converted" : row.message);
+            else if (const QString obstacle = lastingObstacleOf(row); !obstacle.isEmpty())
+                found += health::problemOf(
+                    "volume.degraded", Severity::Warning, claim,
+                    "it cannot fail over: " + obstacle);
             if (row.repairedBytes > 0)
                 found += health::problemOf(
                     "volume.differed", Severity::Warning, claim,
@@ -179,7 +182,9 @@ public:
                     hasImage ? health::RuleId("volume.full") : health::RuleId("volume.usage"),
                     Severity::Warning, claim,
                     formatSize(row.usedBytes) + " of " + row.capacity + " used on " + row.nodeName);
-            if (row.state == RowState::Unavailable)
+            if (row.state == RowState::Unavailable && hasImage)
+                found += health::problemOf("volume.down", Severity::Error, claim, row.message);
+            else if (row.state == RowState::Unavailable)
                 found += health::problemOf("volume.lost", Severity::Error, subject, row.message);
             else if (row.state == RowState::Blocked)
                 found += health::problemOf("volume.move", Severity::Warning, subject, row.message);
@@ -224,6 +229,14 @@ public:
     }
 
 private:
+    QString lastingObstacleOf(const LocalVolume &row) const
+    {
+        const State &state = m_kube.state();
+        return row.replication == u"current"
+                   ? lastingObstacle(state, state.find({kinds::kVolume, {}, row.name}))
+                   : QString();
+    }
+
     Members members() const
     {
         Members all;
@@ -288,7 +301,6 @@ private:
     }
 
     Context m_kube;
-
     const control::Membership &m_membership;
     const operations::Runtime &m_runtime;
     operations::Records<UsageReport> m_usage; ///< an unreadable report leaves the usage unknown

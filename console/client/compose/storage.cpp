@@ -17,8 +17,18 @@ QString volume(Workload &w, const QString &type, const QJsonObject &source)
     return name;
 }
 
-QString claim(Workload &w, const QString &name, bool isExternal = false, const Value &defined = {})
+/// Pods fail over only with all of their claims, so the project's follows its volumes.
+bool replicatesDirectories(Workload &w)
 {
+    return !w.survey.hasNodeData &&
+           std::ranges::any_of(w.model["volumes"].fields, [&w](const auto &each) {
+               return w.context.flag(each.second["x-quarterdeck-replicated"]);
+           });
+}
+
+QString claim(Workload &w, const QString &name, bool isExternal = false, const Value &own = {})
+{
+    const Value &defined = name == kProjectClaim ? w.model : own;
     QJsonObject object;
     append(object, "spec.accessModes", "ReadWriteOnce");
     kube::setAt(object, "spec.resources.requests.storage", "1Gi");
@@ -31,11 +41,10 @@ QString claim(Workload &w, const QString &name, bool isExternal = false, const V
         kube::setEntry(
             object, "metadata.annotations", "quarterdeck/replicated",
             w.context.flag(wish) ? "true" : "false");
-    // Pods fail over only with all of their claims.
-    for (const auto &other : name == kProjectClaim ? w.model["volumes"].fields : Value::Fields()) {
-        if (w.context.flag(other.second["x-quarterdeck-replicated"]) && !w.survey.hasNodeData)
-            kube::setEntry(object, "metadata.annotations", "quarterdeck/replicated", "true");
-    }
+    else if (name == kProjectClaim && replicatesDirectories(w))
+        kube::setEntry(object, "metadata.annotations", "quarterdeck/replicated", "true");
+    if (w.survey.hasNodeData && w.context.flag(defined["x-quarterdeck-replicated"]))
+        w.context.warn(defined, "This volume cannot fail over: the project uses a path on a node");
     if (w.survey.hasNodeData)
         kube::setEntry(object, "metadata.annotations", "quarterdeck/pinned", "true");
     if (!isExternal && !w.survey.taken.contains("PersistentVolumeClaim/" + name))
@@ -145,6 +154,10 @@ void addLocalPath(Workload &w, const Value &entry, bool isReadOnly)
     if (!files.isEmpty() && (isReadOnly || files[0].isEmpty()))
         return mount(w, entry["target"], kUploads, true, root);
     w.context.project.mountsDirectories = true;
+    if (replicatesDirectories(w) && !w.model["x-quarterdeck-size"])
+        w.context.warn(
+            entry, shown + " is replicated too, in 1 GiB for all of the project's directories; "
+                           "set x-quarterdeck-size at the top level");
     mount(w, entry["target"], claim(w, kProjectClaim), isReadOnly, projectPath(w.context, source));
     for (const QString &file : files) {
         if (const QString target = QDir::cleanPath(entry["target"].text() + file);

@@ -125,6 +125,9 @@ inline constexpr Rule kRules[] = {
      QT_TRANSLATE_NOOP("Health", "Start the node or its agent; the pods may still run. If it is "
                                  "off for good, run qdctl volume restore %1, which loses the "
                                  "writes since the last backup.")},
+    {"volume.down", "volume",
+     QT_TRANSLATE_NOOP("Health", "No node serves the replicated volume %1"),
+     QT_TRANSLATE_NOOP("Health", "For the details, run qdctl volume list")},
     {"volume.move", "volume",
      QT_TRANSLATE_NOOP("Health", "Volume %1 cannot be moved"),
      QT_TRANSLATE_NOOP("Health", "For the details, run qdctl volume list")},

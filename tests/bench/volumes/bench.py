@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Measures PostgreSQL on a replicated volume, on three hosts with their own kernels."""
 import argparse
+import json
 import os
 import re
 import statistics
@@ -57,6 +58,14 @@ def drain(case):
     return {DRAIN: writers.longest_pause()}
 
 
+def restart(case):
+    """The part of a drain's pause that is not the volume's."""
+    case.await_copies()
+    with case.writes() as writers:
+        case.admin("kubectl delete pod db-0")
+    return {"  to replace the pod on its own node": writers.longest_pause()}
+
+
 def start_database(case, host, directory, port):
     """The same pod as that on the replicated volume, with a host's directory."""
     manifest = (TESTS / "hosts/replicated.yaml").read_text().split("---\n")[1].split("  volumeClaimTemplates")[0]
@@ -95,11 +104,15 @@ def memory_per_volume(case):
         return sum(int(size) for host in case.cluster.nodes for size in re.findall(r"\d+", host.output(command))) / 1024
 
     before = total()
-    for number in range(MORE_VOLUMES):
-        case.admin(f"""kubectl apply --validate=false -f - <<<'kind: PersistentVolumeClaim
-apiVersion: v1
-metadata: {{name: more-{number}, annotations: {{volume.kubernetes.io/selected-node: node-1}}}}
-spec: {{storageClassName: replicated, accessModes: [ReadWriteOnce], resources: {{requests: {{storage: 32Mi}}}}}}'""")
+    names = [f"more-{number}" for number in range(MORE_VOLUMES)]
+    claim = {"storageClassName": "replicated", "accessModes": ["ReadWriteOnce"],
+             "resources": {"requests": {"storage": "32Mi"}}}
+    pod = {"containers": [{"name": "idle", "image": "ledger:1", "command": ["sleep", "9999"]}],
+           "volumes": [{"name": name, "persistentVolumeClaim": {"claimName": name}} for name in names]}
+    items = [{"apiVersion": "v1", "kind": kind, "metadata": {"name": name}, "spec": spec}
+             for kind, name, spec in [*(("PersistentVolumeClaim", name, claim) for name in names), ("Pod", "more", pod)]]
+    case.cluster.first.write("/root/more.json", json.dumps({"apiVersion": "v1", "kind": "List", "items": items}))
+    case.cluster.first.run("kubectl apply --validate=false -f more.json")
     eventually(lambda: case.assertEqual([row["replication"] for row in case.cluster.qdctl_items("volume list")],
                                         ["current"] * (MORE_VOLUMES + 1)), 120, "all volumes have two copies")
     return (total() - before) / MORE_VOLUMES
@@ -113,7 +126,7 @@ def main():
     try:
         case.setUpClass()
         report = Report("by hand", TARGETS)
-        for measure in (failover, drain):
+        for measure in (failover, drain, restart):
             rounds = [measure(case) for _ in range(options.rounds)]
             for name in rounds[0]:
                 report.tell(Figure(name, statistics.median(each[name] for each in rounds)))

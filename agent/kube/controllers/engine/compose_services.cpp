@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/controllers/engine/compose_services.h"
 
-#include "agent/kube/kinds/storage.h"
+#include "agent/kube/kinds/replication.h"
 #include "shared/formats/kube/compose_pod.h"
 #include "shared/formats/kube/pod.h"
 
@@ -58,8 +58,19 @@ QJsonObject withPinning(const State &state, const QJsonObject &pod, QJsonObject 
     return claim;
 }
 
+/// A pod fails over only if all of its claims are replicated.
+bool followsReplicatedClaims(const State &state, const QJsonObject &pod)
+{
+    return std::ranges::any_of(kinds::claimsOf(pod), [&state](const Key &key) {
+        const ObjectPtr claim = state.find(key);
+        const ObjectPtr volume = claim ? kinds::boundVolumeOf(state, *claim) : nullptr;
+        return volume && kinds::shouldBeReplicated(state, *volume);
+    });
+}
+
 /// It belongs to the application and not to the workload, which it must outlive.
-QJsonObject newOwnClaim(const Object &workload, const Object &pod, const QString &name)
+QJsonObject
+newOwnClaim(const State &state, const Object &workload, const Object &pod, const QString &name)
 {
     QJsonObject claim{{"metadata", QJsonObject{{"name", name}, {"namespace", pod.key.ns}}}};
     for (const char *key : {"app.kubernetes.io/instance", "app.kubernetes.io/component"})
@@ -69,6 +80,8 @@ QJsonObject newOwnClaim(const Object &workload, const Object &pod, const QString
         if (const QString value = annotationOf(workload.json, key); !value.isEmpty())
             setEntry(claim, "metadata.annotations", key, value);
     }
+    if (followsReplicatedClaims(state, pod.json))
+        setEntry(claim, "metadata.annotations", kinds::kReplicatedMark, "true");
     setAt(claim, "spec.storageClassName", "local-path");
     setAt(claim, "spec.accessModes", QJsonArray{"ReadWriteOnce"});
     setAt(claim, "spec.resources.requests.storage", "1Gi");
@@ -85,7 +98,7 @@ void giveOwnClaim(const State &state, const ObjectPtr &pod, Plan &plan)
         if (!claim)
             plan.create(
                 kinds::kClaim,
-                withPinning(state, pod->json, newOwnClaim(*plan.subject, *pod, name)));
+                withPinning(state, pod->json, newOwnClaim(state, *plan.subject, *pod, name)));
         else if (
             !stringAt(claim->json, "spec.volumeName").isEmpty() ||
             !isClaimFree(state, plan, *claim))

@@ -259,6 +259,16 @@ private:
             converts ? sourceOf(group) : sideOf(group, requestOf(group).value_or(QString()));
         if (!side)
             return note(group, side.error().message);
+        // The record of an image would keep an agent of 0.2 from mounting the directory.
+        const bool isImage = converts && !kinds::isReplicated(*group.front());
+        if (isImage) {
+            const QString machineId = machineOf(*side);
+            m_plan.checks.insert(machineId);
+            if (!m_input.checks.contains(machineId))
+                return note(group, {});
+            if (const QString error = m_input.checks.value(machineId); !error.isEmpty())
+                return note(group, *side + ": " + error, true);
+        }
         const QString &requested = *side;
         QStringList names;
         QStringList failedNodes;
@@ -280,7 +290,6 @@ private:
         if (!node)
             return note(group, node.error().message, true);
         m_hasBegun = true;
-        const bool isImage = converts && !kinds::isReplicated(*group.front());
         const kinds::VolumeMove move{
             {*node, machineOf(*node), (isImage ? "r" : "") + m_input.newCopyId}, names};
         note(group, {}, false, [&](VolumePlace &place) {

@@ -49,6 +49,8 @@ struct MoveInput {
     QString newCopyId;
     TargetChoice::AddUnits addUnits;
     fleet::Policy policy = fleet::Policy::Spread;
+    /// By machine ID: why the node cannot hold a replicated copy; empty if it can.
+    QHash<QString, QString> checks = {};
 };
 
 struct PlaceWrite {
@@ -64,6 +66,7 @@ struct MovePlan {
     Objects evictions;
     QList<Transfer> transfers; ///< all that should be running
     QSet<QString> pending;     ///< the volumes that have yet to move
+    QSet<QString> checks;      ///< the machines whose entry in MoveInput::checks is needed
 };
 
 MovePlan planMoves(const kube::State &state, const MoveInput &input);

@@ -36,14 +36,6 @@ bool holdsCopies(const ObjectPtr &node)
                u"false";
 }
 
-/// Empty unless the volume is replicated, and its peer is current.
-QString currentPeerOf(const Object &volume)
-{
-    const auto record = VolumePlace::of(volume.json).replication;
-    return record && record->isPeerCurrent && kinds::isReplicated(volume) ? record->peer
-                                                                          : QString();
-}
-
 void setPeer(Replication &record, const QString &node, const QString &machineId)
 {
     record.peer = node;
@@ -98,6 +90,8 @@ public:
         followReports();
         if (m_record.epoch == epoch)
             failOver(elapsedMs);
+        if (m_record.epoch == epoch && m_record.isNew && m_record.id == m_place.current.id)
+            leaveUnfitNode();
         if (m_record.epoch == epoch && allocate()) {
             keepPeer(elapsedMs);
             grow();
@@ -189,7 +183,8 @@ private:
         m_watch.failingMs = failingMs;
         if (failingMs < kTakeoverMs)
             return;
-        if (const QString obstacle = failoverObstacle(m_state, m_volume, m_round.choice());
+        if (const QString obstacle =
+                failoverObstacle(m_state, m_volume, m_round.choice(), Followers::Any);
             !obstacle.isEmpty()) {
             m_record.problem = "it cannot fail over: " + obstacle;
             return;
@@ -215,6 +210,44 @@ private:
                                ? node + " needs " + formatSize(bytes) + " of free disk space"
                                : node + ": " + probe->freeBytes.error().text();
         return false;
+    }
+
+    /// No pod has used a new volume, so it can start again on a node that is able to hold it.
+    void leaveUnfitNode()
+    {
+        const kinds::VolumeCopy home = m_place.current;
+        const qint64 bytes = imageBytesOf(*m_volume);
+        if (isPrimaryUp() && holdsCopies(m_state.find({Kind::Node, {}, home.node})) &&
+            (m_record.slot >= 0 || hasSpace(home.node, home.machineId, bytes) != false))
+            return;
+        if (!lastingObstacle(m_state, m_volume).isEmpty())
+            return;
+        QStringList names;
+        for (const auto &[key, node] : m_state.all(Kind::Node)) {
+            if (key.name != home.node && holdsCopies(reachableNode(m_state, key.name)))
+                names += key.name;
+        }
+        while (const auto name = chooseForPods(m_state, m_volume, m_round.choice(), names)) {
+            const QString machineId = scheduling::machineIdOf(reachableNode(m_state, *name)->json);
+            const std::optional<bool> fits = hasSpace(*name, machineId, bytes);
+            if (fits == true)
+                startAgainOn(*name, machineId);
+            if (fits != false)
+                return;
+            names.removeOne(*name);
+        }
+    }
+
+    void startAgainOn(const QString &node, const QString &machineId)
+    {
+        const qint64 epoch = m_record.epoch + 1;
+        VolumePlace ended = m_place;
+        ended.endReplication(OldCopy::Fate::Redundant);
+        m_place.old = ended.old;
+        if (m_record.slot >= 0)
+            m_place.old.append({m_place.current, OldCopy::Fate::Redundant});
+        m_place.current = {node, machineId, u'r' + QString::number(epoch)};
+        m_record = {.id = m_place.current.id, .epoch = epoch, .isNew = true};
     }
 
     /// Returns whether it has a slot.
@@ -322,10 +355,10 @@ private:
         QStringList names = candidates();
         while (names.contains(preferred) || (isLost && !names.isEmpty())) {
             // A copy where the pods do not fit still protects the data.
-            const QString name =
-                names.contains(preferred)
-                    ? preferred
-                    : m_round.choice().choose({m_volume}, names).value_or(names.first());
+            const QString name = names.contains(preferred)
+                                     ? preferred
+                                     : chooseForPods(m_state, m_volume, m_round.choice(), names)
+                                           .value_or(names.first());
             const QString machineId = scheduling::machineIdOf(reachableNode(m_state, name)->json);
             const std::optional<bool> fits = hasSpace(name, machineId, m_record.bytes);
             if (fits == true)
@@ -392,11 +425,12 @@ void checkChange(const VolumePlace &before, const VolumePlace &after)
     const Replication &old = *before.replication;
     const Replication &next = *after.replication;
     QD_INVARIANT(
-        after.current == before.current ||
+        after.current == before.current || old.isNew ||
             (old.isPeerCurrent && after.current.machineId == old.peerMachineId),
         "only a current copy becomes the primary");
     QD_INVARIANT(
-        next.grant == old.grant || (!next.isPeerCurrent && after.current == before.current),
+        next.grant == old.grant || next.id != old.id ||
+            (!next.isPeerCurrent && after.current == before.current),
         "a grant outdates the peer");
     QD_INVARIANT(
         next.epoch > old.epoch ||
@@ -424,28 +458,6 @@ Sides Sides::of(const Object &volume, const ReplicaReports &reports)
                    : std::nullopt;
     };
     return {reportOf(place.current.machineId), reportOf(record.peerMachineId)};
-}
-
-QString failoverObstacle(const State &state, const ObjectPtr &volume, TargetChoice &choice)
-{
-    const QString peer = currentPeerOf(*volume);
-    if (!reachableNode(state, peer))
-        return "it has no other current copy";
-    Objects group = kinds::siblingsOf(state, *volume);
-    for (const ObjectPtr &other : group) {
-        if (kinds::managingNodeOf(*other) != peer && currentPeerOf(*other) != peer)
-            return "its pod's claim " + kinds::claimKeyOf(*other).name +
-                   " has no current copy on " + peer;
-    }
-    group.push_back(volume);
-    const Objects pods = podsOf(state, group);
-    const auto isBare = [](const ObjectPtr &pod) {
-        return pod->controllerUid.isEmpty() && !pod->nodeName.isEmpty();
-    };
-    if (!pods.empty() && std::ranges::all_of(pods, isBare))
-        return "pod " + pods.front()->key.name + " has no controller";
-    const auto fits = pods.empty() ? peer : choice.choose(group, {peer});
-    return fits ? QString() : fits.error().message;
 }
 
 ReplicaPlan planReplicas(const State &state, const ReplicaInput &input, ArbiterMemory &memory)

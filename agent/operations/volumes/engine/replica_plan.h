@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "agent/operations/volumes/engine/failover.h"
 #include "agent/operations/volumes/engine/move_plan.h"
 #include "agent/operations/volumes/engine/replica_report.h"
 
@@ -50,10 +51,6 @@ struct ReplicaPlan {
 
 ReplicaPlan
 planReplicas(const kube::State &state, const ReplicaInput &input, ArbiterMemory &memory);
-
-/// Why the volume's pods could not start on its other copy; empty if they could.
-QString
-failoverObstacle(const kube::State &state, const kube::ObjectPtr &volume, TargetChoice &choice);
 
 /// Continues with a copy that may lack acknowledged writes. The other one is fenced.
 Result<void>

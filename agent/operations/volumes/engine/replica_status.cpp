@@ -49,7 +49,7 @@ api::NodeRisk riskOfVolume(
         return {name, "lost", "this is its only copy; only a backup can restore it"};
     if (!record.isPeerCurrent || !hasOther)
         return {name, "lost", "no other available copy is current"};
-    const QString obstacle = failoverObstacle(state, volume, choice);
+    const QString obstacle = failoverObstacle(state, volume, choice, Followers::All);
     return obstacle.isEmpty()
                ? api::NodeRisk{name, "moves", "it fails over to " + other}
                : api::NodeRisk{name, "stops", "its data is safe on " + other + ", but " + obstacle};
@@ -85,20 +85,25 @@ void describeReplicas(
     if (!record.isNew && isUnusable(sides.primary) && (!own.isMounted || record.mustMeet)) {
         row.state = RowState::Unavailable;
         facts << "the copy on " + row.nodeName + " cannot be used alone";
+    } else if (!record.isNew && !own.isMounted && !own.error.isEmpty()) {
+        row.state = RowState::Unavailable;
     } else if (place.isOffline() && row.state == RowState::Ready) {
         facts << (record.isNew ? "its copies are being created" : "it is not mounted");
     }
+    // A replaced peer has the only other complete copy until the new one is current.
+    const bool needsFormer = row.state == RowState::Unavailable && !peer.hasData &&
+                             !record.isPeerCurrent && !record.former.isEmpty();
     if (row.state == RowState::Unavailable && !(record.isPeerCurrent && peer.isUsable)) {
         if (record.mustMeet)
             facts << "the recovered store cannot tell which copy is current";
-        if (peer.hasData || (own.hasData && (record.mustMeet || own.isSuspect)))
+        if (peer.hasData || needsFormer || (own.hasData && (record.mustMeet || own.isSuspect)))
             facts << "to continue with a copy that may be outdated, run qdctl volume accept-loss";
     }
     facts.removeAll(QString());
     row.message = facts.join(u"; ");
     if (row.state == RowState::Ready && !row.message.isEmpty())
         row.state = RowState::Waiting;
-    row.replicaNode = record.peer;
+    row.replicaNode = needsFormer ? record.former : record.peer;
     row.syncPercent = own.syncPercent;
     row.repairedBytes = own.repairedBytes;
 }
@@ -110,7 +115,10 @@ QList<api::NodeRisk> risksOf(
     QHash<QString, bool> follows; // by the UID of a pod with volumes here
     for (const auto &[key, volume] : state.all(kinds::kVolume)) {
         const auto record = kinds::VolumePlace::of(volume->json).replication;
-        const bool isPeer = record && record->peer == node && kinds::isReplicated(*volume);
+        const bool isPeer =
+            record && kinds::isReplicated(*volume) &&
+            (record->peer == node ||
+             (record->former == node && !reachableNode(state, kinds::managingNodeOf(*volume))));
         if (kinds::isReclaimable(*volume) || (kinds::managingNodeOf(*volume) != node && !isPeer))
             continue;
         risks += riskOfVolume(state, volume, Sides::of(*volume, reports), node, choice);

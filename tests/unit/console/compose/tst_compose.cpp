@@ -73,6 +73,21 @@ private Q_SLOTS:
         QCOMPARE(objects.filter("storage:10240Mi").filter("quarterdeck/replicated:true").size(), 1);
     }
 
+    void replicationNamesItsConsequences()
+    {
+        const QByteArray volumes = "]\nvolumes: {data: {x-quarterdeck-replicated: true}}";
+        QVERIFY(problemsOf(convertService("volumes: [data:/data, /srv:/srv" + volumes))
+                    .contains("cannot fail over"));
+        const QByteArray service = "volumes: [data:/data, ./uploads:/uploads" + volumes;
+        QVERIFY(problemsOf(convertService(service)).contains("set x-quarterdeck-size"));
+        const Converted sized = convertService(service + "\nx-quarterdeck-size: 5g");
+        QCOMPARE(problemsOf(sized), "");
+        QStringList objects;
+        for (const QJsonObject &object : sized->objects)
+            objects += brief(object);
+        QCOMPARE(objects.filter("storage:5120Mi").filter("quarterdeck/replicated:true").size(), 1);
+    }
+
     void interpolatesEveryForm()
     {
         const QMap<QByteArray, QString> cases{

@@ -223,6 +223,22 @@ private Q_SLOTS:
         QVERIFY(place.old.first().fate == Fate::Outdated);
     }
 
+    void aConversionBeginsOnlyOnANodeThatSupportsIt()
+    {
+        Cluster cluster;
+        cluster.set(
+            {kinds::kClaim, "default", "data"}, "metadata.annotations.quarterdeck/replicated",
+            "true");
+        MoveInput input{.newCopyId = "id"};
+        QCOMPARE(planMoves(cluster.state, input).checks, QSet<QString>{"a"});
+        QVERIFY(planMoves(cluster.state, input).writes.isEmpty());
+        input.checks["a"] = "unknown method";
+        const VolumePlace refused = planMoves(cluster.state, input).writes.value(0).place;
+        QVERIFY(refused.isBlocked && !refused.replication);
+        input.checks["a"].clear();
+        QVERIFY(planMoves(cluster.state, input).writes.value(0).place.replication);
+    }
+
     void faultsLoseNothing()
     {
         constexpr int seeds = 40;

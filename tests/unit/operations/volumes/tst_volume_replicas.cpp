@@ -17,6 +17,7 @@ struct ReplicatedCluster : test::ScheduledCluster {
     ReplicaInput input;
     ArbiterMemory memory;
     qint64 freeBytes = qint64(8) << 30;
+    QString withoutTools;
 
     ReplicatedCluster()
     {
@@ -45,6 +46,32 @@ struct ReplicatedCluster : test::ScheduledCluster {
         addPod("db", "'volumes': [{'persistentVolumeClaim': {'claimName': 'data'}}]" + spec, "db");
         schedule();
     }
+    void editPlace(const std::function<void(VolumePlace &)> &edit)
+    {
+        QJsonObject json = volume()->json;
+        VolumePlace edited = place();
+        edit(edited);
+        edited.storeIn(json);
+        put(kinds::kVolume, json);
+    }
+    /// A second volume, and a pod with both.
+    void addSibling(const VolumePlace &sibling, const QString &spec = {})
+    {
+        put(kinds::kClaim, test::looseJson("'metadata': {'namespace': 'default', 'name': 'logs', "
+                                           "'uid': 'logs'}, 'spec': {'volumeName': 'logs'}"));
+        QJsonObject json = volume()->json;
+        for (const char *path : {"metadata.name", "spec.claimRef.name", "spec.claimRef.uid"})
+            setAt(json, path, "logs");
+        sibling.storeIn(json);
+        put(kinds::kVolume, json);
+        addPod(
+            "db",
+            "'volumes': [{'persistentVolumeClaim': {'claimName': 'data'}}, "
+            "{'persistentVolumeClaim': {'claimName': 'logs'}}]" +
+                spec,
+            "db");
+        schedule();
+    }
     void lose(const QString &node)
     {
         set(nodeKey(node), "status.conditions",
@@ -64,12 +91,15 @@ struct ReplicatedCluster : test::ScheduledCluster {
             input.nowMs += 1'000;
             const ReplicaPlan plan = planReplicas(state, input, memory);
             for (const PlaceWrite &write : plan.writes) {
-                QJsonObject json = volume()->json;
+                QJsonObject json = write.volume->json;
                 QVERIFY(write.applyTo(json));
                 put(kinds::kVolume, json);
             }
             for (const QString &machine : plan.probes)
-                memory.probes[machine] = {freeBytes, input.nowMs};
+                memory.probes[machine] = {
+                    machine == withoutTools ? fail(code::unsupported, "no tools")
+                                            : Result<qint64>(freeBytes),
+                    input.nowMs};
             for (ReplicaReport &each : input.reports)
                 each.epoch = place().replication->epoch;
         }
@@ -141,6 +171,108 @@ private Q_SLOTS:
         cluster.pass(5);
         QCOMPARE(cluster.place().current.node, "a");
         QVERIFY(cluster.row().message.contains("cannot fail over"));
+    }
+
+    void aPinnedClaimStays()
+    {
+        ReplicatedCluster cluster;
+        cluster.addUser();
+        QCOMPARE(lastingObstacle(cluster.state, cluster.volume()), "");
+        cluster.set(
+            {kinds::kClaim, "default", "data"}, "metadata.annotations.quarterdeck/pinned", "true");
+        QVERIFY(lastingObstacle(cluster.state, cluster.volume()).contains("pinned"));
+        cluster.lose("a");
+        cluster.pass(5);
+        QCOMPARE(cluster.place().current.node, "a");
+    }
+
+    void aPlainSiblingIsALastingObstacle()
+    {
+        ReplicatedCluster cluster;
+        cluster.addSibling({.current = {"a", "a", {}}});
+        QVERIFY(
+            lastingObstacle(cluster.state, cluster.volume()).contains("logs is not replicated"));
+    }
+
+    void aStuckRolloutDoesNotPreventAFailover()
+    {
+        ReplicatedCluster cluster;
+        const QString large = ", " + test::requesting("'cpu': '1500m'");
+        cluster.addUser(large);
+        cluster.addPod(
+            "surge", "'volumes': [{'persistentVolumeClaim': {'claimName': 'data'}}]" + large, "db");
+        cluster.schedule();
+        QCOMPARE(cluster.pod("surge")->nodeName, "");
+        QCOMPARE(cluster.effects("a"), "moves moves");
+        cluster.lose("a");
+        cluster.pass(5);
+        QCOMPARE(cluster.place().current.node, "b");
+    }
+
+    void theCopiesOfTwoClaimsGoWhereTheirPodFits()
+    {
+        ReplicatedCluster cluster;
+        cluster.editPlace([](VolumePlace &place) {
+            place.replication = {.id = "r0", .slot = 0, .bytes = 1, .epoch = 1, .isMounted = true};
+        });
+        cluster.report("a").isPeerCurrent = false;
+        cluster.set(
+            cluster.nodeKey("b"), "spec.taints",
+            QJsonArray{QJsonObject{{"key", "small"}, {"effect", "NoSchedule"}}});
+        VolumePlace sibling = cluster.place();
+        sibling.replication->slot = 1;
+        cluster.addSibling(sibling);
+        cluster.pass(3);
+        QCOMPARE(cluster.place().replication->peer, "c");
+    }
+
+    void aNewVolumeLeavesANodeThatCannotHoldIt()
+    {
+        for (const bool hasImage : {false, true}) {
+            ReplicatedCluster cluster;
+            cluster.addUser();
+            cluster.input.reports.clear();
+            cluster.editPlace([hasImage](VolumePlace &place) {
+                place.replication = {.id = "r0", .slot = hasImage ? 0 : -1, .isNew = true};
+            });
+            if (hasImage)
+                cluster.lose("a");
+            else
+                cluster.withoutTools = "a";
+            cluster.pass(6);
+            const VolumePlace place = cluster.place();
+            QCOMPARE(
+                QSet({place.current.node, place.replication->peer}), QSet<QString>({"b", "c"}));
+            QVERIFY(place.current.id != u"r0");
+            QCOMPARE(place.old.size(), int(hasImage));
+            QCOMPARE(
+                planReplicas(cluster.state, cluster.input, cluster.memory).stalePods.size(), 1);
+        }
+    }
+
+    void aReplacedPeerCountsWhileItHasTheLastCompleteCopy()
+    {
+        ReplicatedCluster cluster;
+        cluster.editPlace([](VolumePlace &place) {
+            place.replication->former = place.replication->formerMachineId = "c";
+            place.replication->isPeerCurrent = false;
+        });
+        cluster.report("b") = {.id = "r0", .epoch = 1};
+        cluster.lose("a");
+        LocalVolume row{.nodeName = "a", .state = LocalVolume::State::Unavailable};
+        describeReplicas(cluster.state, *cluster.volume(), cluster.input.reports, row);
+        QVERIFY(row.message.contains("accept-loss"));
+        QVERIFY(row.isLostWith("c"));
+        QCOMPARE(cluster.effects("c"), "lost");
+    }
+
+    void aVolumeThatCannotBeMountedIsUnavailable()
+    {
+        ReplicatedCluster cluster;
+        cluster.report("a").isMounted = false;
+        cluster.report("a").error = "e2fsck failed";
+        cluster.pass(1);
+        QCOMPARE(cluster.row().state, LocalVolume::State::Unavailable);
     }
 
     void anOutdatedCopyNeedsAnAdmin()
@@ -217,18 +349,14 @@ private Q_SLOTS:
     void afterARecoveryASuspendedPrimaryNeedsAnAdmin()
     {
         ReplicatedCluster cluster;
-        QJsonObject json = cluster.volume()->json;
-        VolumePlace place = cluster.place();
-        place.replication->markUncertain();
-        place.storeIn(json);
-        cluster.put(kinds::kVolume, json);
+        cluster.editPlace([](VolumePlace &place) { place.replication->markUncertain(); });
         cluster.lose("b");
         ReplicaReport &own = cluster.report("a");
         own.isUsable = own.isConnected = own.isPeerCurrent = false;
         cluster.pass(5);
         QCOMPARE(cluster.row().state, LocalVolume::State::Unavailable);
         QVERIFY(cluster.row().message.contains("accept-loss"));
-        place = cluster.place();
+        VolumePlace place = cluster.place();
         QVERIFY(
             acceptLoss(cluster.state, Sides::of(*cluster.volume(), cluster.input.reports), place));
         QCOMPARE(place.current.node, "a");
@@ -290,24 +418,11 @@ private Q_SLOTS:
     void aCopyFollowsASiblingThatCannotFollowIt()
     {
         ReplicatedCluster cluster;
-        cluster.put(
-            kinds::kClaim, test::looseJson("'metadata': {'namespace': 'default', 'name': 'logs', "
-                                           "'uid': 'logs'}, 'spec': {'volumeName': 'logs'}"));
-        QJsonObject json = cluster.volume()->json;
-        for (const char *path : {"metadata.name", "spec.claimRef.name", "spec.claimRef.uid"})
-            setAt(json, path, "logs");
         VolumePlace place = cluster.place();
         place.replication->slot = 1;
         place.replication->peer = place.replication->peerMachineId = "c";
         place.old.append({{"b", "b", "r0"}, kinds::OldCopy::Fate::Fenced});
-        place.storeIn(json);
-        cluster.put(kinds::kVolume, json);
-        cluster.addPod(
-            "db",
-            "'volumes': [{'persistentVolumeClaim': {'claimName': 'data'}}, "
-            "{'persistentVolumeClaim': {'claimName': 'logs'}}]",
-            "db");
-        cluster.schedule();
+        cluster.addSibling(place);
         cluster.pass(2);
         QCOMPARE(cluster.place().replication->peer, "c");
     }
