@@ -33,9 +33,11 @@ struct Replication {
     bool isForced = false;   ///< the primary may be outdated
     bool mustMeet = false;   ///< the store may have lost writes, so only DRBD knows the newer copy
     QString problem = {};
+    /// Of its pods, for a peer that is a worker and cannot read those.
+    std::optional<QStringList> images = {};
     QD_FIELDS(
         id, slot, bytes, epoch, address, peer, peerMachineId, peerAddress, isPeerCurrent, grant,
-        former, formerMachineId, isNew, isMounted, isTakeover, isForced, mustMeet, problem)
+        former, formerMachineId, isNew, isMounted, isTakeover, isForced, mustMeet, problem, images)
 
     /// For a record from a backup or a recovered store: either copy may be the outdated one.
     void markUncertain();

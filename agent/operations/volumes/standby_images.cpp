@@ -27,42 +27,51 @@ StandbyImages::StandbyImages(const operations::Context &context)
 {
 }
 
+struct StandbyImages::Use {
+    ObjectPtr pod; ///< null on a worker
+    images::PullPolicy policy = images::PullPolicy::Missing;
+};
+
 void StandbyImages::decide(operations::Step &step)
 {
     if (!m_context.images || !m_context.pods)
         return;
     const State &state = m_context.kubernetes.state();
     const auto dueMs = std::exchange(m_dueMs, {});
+    QMap<QString, Use> needed;
     m_isPeer = false;
     for (const auto &[key, volume] : state.all(kinds::kVolume)) {
         const auto own = Assignment::of(*volume, m_context.agent.machineId);
         if (!own || own->isPrimary)
             continue;
         m_isPeer = true;
+        for (const QString &image : own->record.images.value_or(QStringList()))
+            needed.insert(image, {nullptr, images::PullPolicy::Missing});
         for (const ObjectPtr &pod : kinds::podsOfVolume(state, *volume)) {
             for (const QJsonObject &container : objectsAt(pod->json, "spec.initContainers") +
                                                     objectsAt(pod->json, "spec.containers")) {
-                const QString image = stringAt(container, "image");
-                m_dueMs[image] = dueMs.value(image);
-                if (m_dueMs[image] > step.monotonicMs)
-                    step.repeatIn(m_dueMs[image] - step.monotonicMs);
-                else
-                    step.sustain(image, prepare(pod, container));
+                const bool isLocal = stringAt(container, "imagePullPolicy") == u"Never";
+                needed.insert(
+                    stringAt(container, "image"),
+                    {pod, isLocal ? images::PullPolicy::Never : images::PullPolicy::Missing});
             }
         }
     }
+    for (const auto &[image, use] : needed.asKeyValueRange()) {
+        m_dueMs[image] = dueMs.value(image);
+        if (m_dueMs[image] > step.monotonicMs)
+            step.repeatIn(m_dueMs[image] - step.monotonicMs);
+        else
+            step.sustain(image, prepare(image, use));
+    }
 }
 
-Task<> StandbyImages::prepare(ObjectPtr pod, QJsonObject container)
+Task<> StandbyImages::prepare(QString image, Use use)
 {
     constexpr qint64 recheckMs = 3'600'000;
-    const QString image = stringAt(container, "image");
-    const auto policy = stringAt(container, "imagePullPolicy") == u"Never"
-                            ? images::PullPolicy::Never
-                            : images::PullPolicy::Missing;
-    const auto credentials =
-        kubelet::pullCredentials({m_context.kubernetes.state(), pod->json, {}, {}});
-    QD_CO_TRY(co_await m_context.images->prepareWith(image, policy, credentials));
+    const QJsonObject pod = use.pod ? use.pod->json : QJsonObject();
+    const auto credentials = kubelet::pullCredentials({m_context.kubernetes.state(), pod, {}, {}});
+    QD_CO_TRY(co_await m_context.images->prepareWith(image, use.policy, credentials));
     m_dueMs[image] = m_context.agent.clock.monotonicMs() + recheckMs;
     co_return {};
 }

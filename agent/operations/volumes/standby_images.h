@@ -12,8 +12,10 @@ public:
     explicit StandbyImages(const operations::Context &context);
 
 private:
+    struct Use;
+
     void decide(operations::Step &step);
-    Task<> prepare(kube::ObjectPtr pod, QJsonObject container);
+    Task<> prepare(QString image, Use use);
 
     operations::Context m_context;
     bool m_isPeer = false;

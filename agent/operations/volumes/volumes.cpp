@@ -102,6 +102,7 @@ public:
         : m_copies(serveNodeCopies(context))
         , m_meter(context)
         , m_replicas(context)
+        , m_standbyImages(context)
     {
     }
 
@@ -109,6 +110,7 @@ private:
     control::Feature m_copies;
     UsageMeter m_meter;
     NodeReplicas m_replicas;
+    StandbyImages m_standbyImages;
 };
 
 /// What a voter adds: the operators' methods, the reports, and the leader's work.
@@ -123,7 +125,6 @@ public:
         , m_mover(context)
         , m_oldCopies(context)
         , m_arbiter(context)
-        , m_standbyImages(context)
         , m_replicaMethods(serveReplicaMethods(context, m_arbiter, [this](const QString &name) {
             return m_rows.value(name).value_or(LocalVolume()).usedBytes;
         }))
@@ -307,7 +308,6 @@ private:
     Mover m_mover;
     OldCopies m_oldCopies;
     Arbiter m_arbiter;
-    StandbyImages m_standbyImages;
     control::Feature m_replicaMethods;
     rpc::Collection<LocalVolume> m_rows{&LocalVolume::name};
     SingleShotTimer m_refresh{[this] { m_rows.assign(rows()); }};

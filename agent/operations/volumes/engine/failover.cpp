@@ -82,6 +82,27 @@ QString failoverObstacle(
                : fits.error().message;
 }
 
+QStringList pullableImagesOf(const Objects &pods)
+{
+    constexpr qsizetype maxImages = 16;
+    constexpr qsizetype maxLength = 512;
+    QStringList images;
+    for (const ObjectPtr &pod : pods) {
+        if (!arrayAt(pod->json, "spec.imagePullSecrets").isEmpty())
+            continue;
+        for (const QJsonObject &container : objectsAt(pod->json, "spec.initContainers") +
+                                                objectsAt(pod->json, "spec.containers")) {
+            const QString image = stringAt(container, "image");
+            if (!image.isEmpty() && image.size() <= maxLength &&
+                stringAt(container, "imagePullPolicy") != u"Never")
+                images += image;
+        }
+    }
+    images.sort();
+    images.removeDuplicates();
+    return images.mid(0, maxImages);
+}
+
 Result<QString> chooseForPods(
     const State &state, const ObjectPtr &volume, TargetChoice &choice,
     const QStringList &candidates)

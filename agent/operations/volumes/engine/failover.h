@@ -22,6 +22,9 @@ QString failoverObstacle(
     const kube::State &state, const kube::ObjectPtr &volume, TargetChoice &choice,
     Followers followers);
 
+/// At most 16 images of these pods, sorted, without those that need a pod's credentials.
+QStringList pullableImagesOf(const Objects &pods);
+
 /// The best of `candidates` for the volume's pods, if their replicated and unbound claims come too.
 Result<QString> chooseForPods(
     const kube::State &state, const kube::ObjectPtr &volume, TargetChoice &choice,

@@ -86,7 +86,8 @@ public:
             return m_place;
         }
         m_record.problem.clear();
-        findStalePods();
+        if (kinds::isReplicated(*m_volume))
+            followPods(kinds::podsOfVolume(m_state, *m_volume));
         followReports();
         if (m_record.epoch == epoch)
             failOver(elapsedMs);
@@ -109,12 +110,12 @@ private:
     }
     bool isServing() const { return isPrimaryUp() && m_sides.primary && m_sides.primary->isUsable; }
 
-    void findStalePods()
+    void followPods(const Objects &pods)
     {
-        if (!kinds::isReplicated(*m_volume))
-            return;
+        if (const QStringList images = pullableImagesOf(pods); !pods.empty())
+            m_record.images = images.isEmpty() ? std::nullopt : std::optional(images);
         const bool needsRelease = m_sides.primary && m_sides.primary->needsRelease;
-        for (const ObjectPtr &pod : kinds::podsOfVolume(m_state, *m_volume)) {
+        for (const ObjectPtr &pod : pods) {
             // A pod whose template names its node would come back at once.
             const bool isStale =
                 !pod->nodeName.isEmpty() &&

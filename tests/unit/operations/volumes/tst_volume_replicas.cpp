@@ -173,6 +173,18 @@ private Q_SLOTS:
         QVERIFY(cluster.row().message.contains("cannot fail over"));
     }
 
+    void theRecordNamesTheImagesThatAWorkerCanPull()
+    {
+        ReplicatedCluster cluster;
+        cluster.addUser(
+            ", 'containers': [{'image': 'db'}, {'image': 'own', 'imagePullPolicy': 'Never'}]");
+        cluster.pass(1);
+        QCOMPARE(cluster.place().replication->images, QStringList{"db"});
+        cluster.set(cluster.podKey("db"), "spec.imagePullSecrets", QJsonArray{QJsonObject()});
+        cluster.pass(1);
+        QVERIFY(!cluster.place().replication->images);
+    }
+
     void aPinnedClaimStays()
     {
         ReplicatedCluster cluster;
