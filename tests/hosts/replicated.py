@@ -200,6 +200,7 @@ class Workers(ReplicatedCase):
     def test_1_a_power_cut_moves_the_database(self) -> None:
         primary, peer, voter = self.await_copies()
         self.assertEqual(voter, self.cluster.first)
+        eventually(lambda: peer.output("ls /var/lib/quarterdeck/images/stacks/*"), 60, "the peer unpacks the image")
         with self.writes() as writers, power_cut(primary):
             writers.await_write()
         self.assertEqual(self.await_copies()[:2], (peer, primary))
@@ -252,10 +253,10 @@ class Recovery(ReplicatedCase):
         primary.power_off()
         third.power_off()
         peer.boot()
-        peer.run("quarterdeckd recover --yes")
+        peer.run("quarterdeckd recover --yes; ! qdctl cluster health")
         eventually(lambda: self.assertRegex(self.volume()["message"], "recovered store.*accept-loss"), 120,
                    "the volume waits")
-        self.assertIn("accept-loss", peer.run("! qdctl cluster health"))
+        eventually(lambda: self.assertIn("accept-loss", peer.output("! qdctl cluster health")), 30, "health says so")
         self.assertIn("Secondary/Unknown", peer.output("cat /proc/drbd"))
         self.admin(f"qdctl volume accept-loss {CLAIM}")
         self.assertEqual(self.rows(), before)

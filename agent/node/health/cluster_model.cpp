@@ -2,6 +2,7 @@
 #include "agent/node/health/cluster_model.h"
 
 #include "agent/cluster/control/node_links.h"
+#include "agent/fleet/engine/documents.h"
 #include "agent/node/health/engine/node_rules.h"
 #include "agent/node/health/engine/workload_rules.h"
 #include "shared/protocol/api/methods/access.h"
@@ -29,6 +30,16 @@ constexpr qint64 kMaxVoterReplyAgeMs = 4'000;
 bool needsAttention(const Unit &unit)
 {
     return unit.isFailing() || waitsForNode(unit);
+}
+
+/// The holder of this lease reports on volumes, backups and the other operations.
+bool isLeaderRemoved(const store::StoreClient &store, const QList<Node> &nodes)
+{
+    const auto stored = store.getLocal({.key = fleet::Keys().lease()});
+    if (!stored || nodes.isEmpty())
+        return false;
+    const fleet::LeaseDocument lease = fleet::readLease(stored->node.value);
+    return lease.leads && std::ranges::count(nodes, lease.machineId, &Node::id) == 0;
 }
 
 } // namespace
@@ -85,7 +96,11 @@ Task<> ClusterModel::evaluate()
         problems.append(failedCheck("workloads", "The Kubernetes objects have not been read yet"));
 
     const ClusterFacts cluster = facts();
-    const api::NodeHealth checked = gather(cluster);
+    api::NodeHealth checked = gather(cluster);
+    if (isLeaderRemoved(m_setup.agent.store, cluster.nodes)) {
+        checked.pending = true;
+        problems.append(failedCheck("operations", "A removed node's lease has not expired yet"));
+    }
     problems += clusterProblems(cluster) + nodeProblems(cluster, checked) +
                 workloadProblems(m_setup.kubernetes.state(), m_setup.kubernetes.nowMs());
     publish(ranked(problems));
