@@ -66,6 +66,12 @@ DetailPane {
                 session: details.session
                 node: details.nodeId
             }
+            NodeRisks {
+                width: parent.width
+                visible: !details.isProxy
+                session: details.session
+                nodeId: details.isProxy ? "" : details.nodeId
+            }
             FieldGrid {
                 width: parent.width
                 fields: [
@@ -119,12 +125,6 @@ DetailPane {
                         onClicked: details.session.showObject("kube", "pods/" + modelData.name, "")
                     }
                 }
-            }
-            NodeRisks {
-                width: parent.width
-                visible: !details.isProxy
-                session: details.session
-                nodeId: details.isProxy ? "" : details.nodeId
             }
             SectionTitle {
                 width: parent.width

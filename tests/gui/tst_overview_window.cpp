@@ -211,6 +211,16 @@ private Q_SLOTS:
         QVERIFY(desk.says("chart: Memory: 30.5 GiB of 88 GiB"));
     }
 
+    void aNodeShowsWhatItsFailureWouldCost()
+    {
+        Desk desk;
+        QVERIFY(desk.connected());
+        Q_EMIT desk.session().showObject("node", "node-3", {});
+        QVERIFY(desk.says("this is its only copy"));
+        Q_EMIT desk.session().showObject("node", "node-1", {});
+        QVERIFY(desk.says("No pod stops, and no volume is lost."));
+    }
+
     void nodesShowUsageAndTakeBulkActions()
     {
         QD_PROVES("A2");
