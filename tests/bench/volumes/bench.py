@@ -26,7 +26,10 @@ MORE_VOLUMES = 10
 # Prints the uptime at each step of a takeover, without forking.
 WATCH = """
 exec 3<> <(:)
-step() { until read -rd '' all <$1; [[ $all = *$2* ]]; do read -u3 -t0.1; done; read -r now _ </proc/uptime; echo $now; }
+step() {
+    until read -rd '' all <$1; [[ $all = *$2* ]]; do read -u3 -t0.1; done
+    read -r now _ </proc/uptime; echo $now
+}
 step /proc/drbd /Unknown; step /proc/drbd cs:StandAlone; step /proc/mounts /dev/drbd
 """
 BY_HAND = """
@@ -109,8 +112,8 @@ def memory_per_volume(case):
              "resources": {"requests": {"storage": "32Mi"}}}
     pod = {"containers": [{"name": "idle", "image": "ledger:1", "command": ["sleep", "9999"]}],
            "volumes": [{"name": name, "persistentVolumeClaim": {"claimName": name}} for name in names]}
-    items = [{"apiVersion": "v1", "kind": kind, "metadata": {"name": name}, "spec": spec}
-             for kind, name, spec in [*(("PersistentVolumeClaim", name, claim) for name in names), ("Pod", "more", pod)]]
+    specs = [*(("PersistentVolumeClaim", name, claim) for name in names), ("Pod", "more", pod)]
+    items = [{"apiVersion": "v1", "kind": kind, "metadata": {"name": name}, "spec": spec} for kind, name, spec in specs]
     case.cluster.first.write("/root/more.json", json.dumps({"apiVersion": "v1", "kind": "List", "items": items}))
     case.cluster.first.run("kubectl apply --validate=false -f more.json")
     eventually(lambda: case.assertEqual([row["replication"] for row in case.cluster.qdctl_items("volume list")],

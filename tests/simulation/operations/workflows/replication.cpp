@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/operations/volumes/assignment.h"
+#include "agent/operations/volumes/engine/failover.h"
 #include "shared/protocol/api/methods/volumes.h"
 #include "tests/simulation/operations/network.h"
 #include "tests/simulation/operations/workflows/drbd_model.h"
@@ -109,6 +110,22 @@ private:
             QD_CO_TRY(co_await converted);
         }
         co_return {};
+    }
+
+    /// It converts one of the pod's two claims, so the other may be left unable to fail over.
+    QStringList leftovers() const override
+    {
+        const kube::State &state = world().objects();
+        int images = 0;
+        for (const char *claim : {"shop/db", "shop/files"}) {
+            const auto volume = volumes::findVolume(state, claim);
+            const bool isImage = volume && kube::kinds::isReplicated(**volume);
+            if (!volume || isImage != kube::kinds::shouldBeReplicated(state, **volume) ||
+                (isImage && volumes::currentPeerOf(**volume).isEmpty()))
+                return ShopWorkflow::leftovers();
+            images += int(isImage);
+        }
+        return ShopWorkflow::leftovers() + QStringList(images == 1 ? 1 : 0, "volume.degraded");
     }
 };
 
