@@ -253,7 +253,7 @@ class Recovery(ReplicatedCase):
         primary.power_off()
         third.power_off()
         peer.boot()
-        peer.run("quarterdeckd recover --yes; ! qdctl cluster health")
+        peer.run("quarterdeckd recover --yes; ! qdctl cluster health --strict")
         eventually(lambda: self.assertRegex(self.volume()["message"], "recovered store.*accept-loss"), 120,
                    "the volume waits")
         eventually(lambda: self.assertIn("accept-loss", peer.output("! qdctl cluster health")), 30, "health says so")
