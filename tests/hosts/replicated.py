@@ -256,7 +256,8 @@ class Recovery(ReplicatedCase):
         peer.run("quarterdeckd recover --yes; ! qdctl cluster health --strict")
         eventually(lambda: self.assertRegex(self.volume()["message"], "recovered store.*accept-loss"), 120,
                    "the volume waits")
-        eventually(lambda: self.assertIn("accept-loss", peer.output("! qdctl cluster health")), 30, "health says so")
+        eventually(lambda: self.assertIn("accept-loss", peer.output("! qdctl cluster health --strict")), 30,
+                   "health says so")
         self.assertIn("Secondary/Unknown", peer.output("cat /proc/drbd"))
         self.admin(f"qdctl volume accept-loss {CLAIM}")
         self.assertEqual(self.rows(), before)
