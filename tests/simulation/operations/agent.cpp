@@ -104,10 +104,11 @@ Task<QCborMap> kubectl(Agent *agent, bool creates, QJsonObject object)
         QD_CO_TRY(co_await agent->api->activate());
     const kube::Key key = kube::keyOf(kind, object);
     const kube::WriteOptions creation;
-    const kube::DeleteOptions deletion;
-    if (creates && !agent->cache.state().find(key))
+    const kube::DeleteOptions deletion{.uid = kube::stringAt(object, "metadata.uid")};
+    const kube::ObjectPtr found = agent->cache.state().find(key);
+    if (creates && !found)
         QD_CO_TRY(co_await agent->api->create(kind, object, creation));
-    else if (!creates && agent->cache.state().find(key))
+    else if (!creates && found && found->uid == deletion.uid)
         QD_CO_TRY(co_await agent->api->remove(key, deletion));
     co_return QCborMap();
 }

@@ -154,7 +154,10 @@ Task<> createObjects(QByteArray yaml)
 
 Task<QCborMap> deleteObject(const kube::Key &key)
 {
-    const QCborMap metadata{{"namespace", key.ns}, {"name", key.name}};
+    // A repetition must not delete an object that another workflow has restored meanwhile.
+    const kube::ObjectPtr object = world().objects().find(key);
+    const QCborMap metadata{
+        {"namespace", key.ns}, {"name", key.name}, {"uid", object ? object->uid : QString()}};
     return insistOn(
         "kubectl.delete", {{"kind", kube::resourceOf(key.kind).kindName}, {"metadata", metadata}});
 }

@@ -71,10 +71,6 @@ protected:
                 co_return {};
             if (failures == 10)
                 QD_CO_TRY(restored);
-            // A deletion whose response was lost may have been repeated after another restore.
-            if (const QString ids = restored.error().message.section("by its ID: ", 1);
-                !ids.isEmpty())
-                name = ids.section(u' ', 0, 0);
         }
     }
 
