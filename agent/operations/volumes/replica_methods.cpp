@@ -34,6 +34,11 @@ public:
 
 private:
     const State &state() const { return m_context.kubernetes.state(); }
+    bool isMember(const QString &machineId) const
+    {
+        const QList<control::Member> members = m_context.agent.membership.members();
+        return std::ranges::count(members, machineId, &control::Member::nodeId) > 0;
+    }
 
     /// The wish is on the claim, so that it comes back with a restore.
     Task<api::Name> replicate(api::VolumeReplicate request)
@@ -77,7 +82,9 @@ private:
         QD_CO_TRY(co_await m_context.kubernetes.cache.sync());
         QD_CO_TRY_ASSIGN(volume, findVolume(state(), request.name));
         PlaceWrite write{*volume, kinds::VolumePlace::of((*volume)->json)};
-        QD_CO_TRY(acceptLoss(state(), Sides::of(**volume, m_arbiter.reports().all()), write.place));
+        const Sides sides = Sides::of(**volume, m_arbiter.reports().all());
+        QD_CO_TRY(
+            acceptLoss(state(), sides, write.place, !isMember(write.place.current.machineId)));
         const Mutation mutation = [write](QJsonObject &json) { return write.applyTo(json); };
         QD_CO_TRY(
             co_await m_context.kubernetes.api.mutate((*volume)->key, (*volume)->uid, mutation));
@@ -107,9 +114,7 @@ private:
     {
         static const QStringList order{"lost", "stops", "degrades", "moves"};
         QD_CO_TRY(co_await m_context.kubernetes.cache.sync());
-        if (std::ranges::count(
-                m_context.agent.membership.members(), request.nodeId, &control::Member::nodeId) ==
-            0)
+        if (!isMember(request.nodeId))
             co_return fail(code::notFound, "Unknown node " + request.nodeId);
         TargetChoice choice(
             state(), std::bind_front(addFleetUnits, std::ref(m_context.fleet)),

@@ -490,12 +490,12 @@ ReplicaPlan planReplicas(const State &state, const ReplicaInput &input, ArbiterM
     return round.plan;
 }
 
-Result<void> acceptLoss(const State &state, const Sides &sides, VolumePlace &place)
+Result<void> acceptLoss(const State &state, const Sides &sides, VolumePlace &place, bool isRemoved)
 {
     if (!place.replication || place.replication->id != place.current.id)
         return fail(code::conflict, "The volume is not replicated");
     Replication &record = *place.replication;
-    const bool isUp = isAvailable(state, place.current.node, place.current.machineId);
+    const bool isUp = !isRemoved && isAvailable(state, place.current.node, place.current.machineId);
     const bool isPeerUp = isAvailable(state, record.peer, record.peerMachineId) && sides.peer;
     if (isUp && (!sides.primary || sides.primary->isUsable))
         return fail(code::conflict, "The current copy on " + place.current.node + " is available");

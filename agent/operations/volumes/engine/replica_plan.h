@@ -53,8 +53,10 @@ ReplicaPlan
 planReplicas(const kube::State &state, const ReplicaInput &input, ArbiterMemory &memory);
 
 /// Continues with a copy that may lack acknowledged writes. The other one is fenced.
-Result<void>
-acceptLoss(const kube::State &state, const Sides &sides, kube::kinds::VolumePlace &place);
+/// `isRemoved`: the primary is no longer a member, whatever its Node object still says.
+Result<void> acceptLoss(
+    const kube::State &state, const Sides &sides, kube::kinds::VolumePlace &place,
+    bool isRemoved = false);
 
 /// Whether the machine is the reachable node of this name.
 bool isAvailable(const kube::State &state, const QString &node, const QString &machineId);

@@ -217,6 +217,15 @@ QStringList ShopWorkflow::excuses() const
 {
     if (!findLoss(listedCopies()).isEmpty())
         return {};
+    // A node gets a new image only after its fenced one is pruned, and health asks for that.
+    for (const auto &[key, volume] : world().objects().all(kube::kinds::kVolume)) {
+        const auto place = VolumePlace::of(volume->json);
+        for (const OldCopy &old : place.old) {
+            if (place.replication && old.fate == OldCopy::Fate::Fenced &&
+                old.copy.id == place.current.id && place.request == old.copy.node)
+                return {"volume.degraded"};
+        }
+    }
     const auto files = volumes::findVolume(world().objects(), "shop/files");
     if (g_maySplit && files && kube::kinds::managingNodeOf(**files) != home().name)
         return {"pod.unschedulable", "volume.move", "trash.restore"};

@@ -306,6 +306,16 @@ private Q_SLOTS:
         QCOMPARE(place.old.value(0).fate, kinds::OldCopy::Fate::Outdated);
     }
 
+    void theCopyOfARemovedNodeCanBeGivenUpAtOnce()
+    {
+        ReplicatedCluster cluster;
+        cluster.outdatePeer();
+        VolumePlace place = cluster.place();
+        const Sides sides = Sides::of(*cluster.volume(), cluster.input.reports);
+        QVERIFY(acceptLoss(cluster.state, sides, place, true));
+        QCOMPARE(place.current.node, "b");
+    }
+
     void anUnusableCopyIsNotShownAsCurrent()
     {
         for (const auto &[bad, good] : {std::pair("a", "b"), std::pair("b", "a")}) {
