@@ -282,6 +282,15 @@ bool acceptsWrites(const QString &path)
     return other && (device->disk == Disk::UpToDate || other->disk == Disk::UpToDate);
 }
 
+QString mirrorOf(const QString &path)
+{
+    const ModelDevice *device = deviceAt(path);
+    const ModelDevice *other =
+        device && device->link >= Link::Connected ? partnerOf(*device) : nullptr;
+    return other && other->disk == Disk::UpToDate ? world().machines[other->kernel->node].id
+                                                  : QString();
+}
+
 bool flushWrites(const QString &path)
 {
     if (!acceptsWrites(path))

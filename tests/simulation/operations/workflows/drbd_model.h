@@ -9,6 +9,8 @@ namespace qd::opsim {
 void startDrbd();
 /// Whether a write below this path on a node would be acknowledged now.
 bool acceptsWrites(const QString &path);
+/// The other machine whose disk a write would reach; empty if there is none.
+QString mirrorOf(const QString &path);
 /// Copies the mounted files to the disks. False unless acceptsWrites().
 bool flushWrites(const QString &path);
 void failDisk(int node, int ms);

@@ -81,8 +81,10 @@ void appendRows(const Container &container)
             continue;
         const VolumePlace place = placeOfMount(mount);
         // After a switch of sides, a write that still reaches both copies does no harm.
-        const bool isOtherSide = isImage && place.current.id == mount.copy.id &&
-                                 place.replication && place.replication->isPeerCurrent;
+        const bool isOtherSide =
+            isImage && place.current.id == mount.copy.id &&
+            (place.replication ? place.replication->isPeerCurrent
+                               : mirrorOf(mount.source) == place.current.machineId);
         const bool isRedundant = std::ranges::any_of(place.old, [&mount](const OldCopy &old) {
             return old.copy == mount.copy && old.fate == OldCopy::Fate::Redundant;
         });
