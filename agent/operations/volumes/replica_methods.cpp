@@ -2,6 +2,7 @@
 #include "agent/operations/volumes/replica_methods.h"
 
 #include "agent/cluster/control/event_sink.h"
+#include "agent/cluster/control/interfaces.h"
 #include "agent/fleet/service.h"
 #include "agent/operations/volumes/assignment.h"
 #include "agent/operations/volumes/engine/replica_status.h"
