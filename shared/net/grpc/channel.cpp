@@ -2,6 +2,8 @@
 #include "shared/net/grpc/channel.h"
 
 #include "shared/net/grpc/session.h"
+#include "shared/os/files.h"
+#include "shared/os/unix_address.h"
 
 #include <QNetworkProxy>
 #include <QSslSocket>
@@ -12,6 +14,22 @@ namespace qd::grpc {
 namespace {
 
 constexpr qsizetype kMaxSocketBacklog = 1 << 20;
+/// The host of such an endpoint is a path.
+constexpr QLatin1String kUnixScheme("unix");
+
+/// It connects through a descriptor of the file, because an address holds only 107 bytes.
+Result<FileDescriptor> connectToSocketFile(const QString &path)
+{
+    const FileDescriptor file = openFile(path, O_PATH);
+    if (!file.isValid())
+        return errnoFailure();
+    const sockaddr_un address = *unixAddress("/proc/self/fd/" + QByteArray::number(file.get()));
+    FileDescriptor peer(::socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+    if (!peer.isValid() ||
+        ::connect(peer.get(), reinterpret_cast<const sockaddr *>(&address), sizeof address) != 0)
+        return errnoFailure();
+    return peer;
+}
 
 struct ClientCall : Stream {
     std::function<void(const QByteArray &)> received;
@@ -35,7 +53,8 @@ public:
 
     void connectTo(const Endpoint &endpoint)
     {
-        m_url = endpoint.url();
+        m_isLocal = endpoint.scheme == kUnixScheme;
+        m_url = m_isLocal ? endpoint.host : endpoint.url();
         m_timer.setSingleShot(true);
         m_flush.setSingleShot(true);
         const auto ready = endpoint.isHttps() ? &QSslSocket::encrypted : &QSslSocket::connected;
@@ -48,6 +67,8 @@ public:
         on(&m_flush, &QTimer::timeout, &Link::flush);
         m_timer.start(m_options.connectMs);
         m_socket->setProxy(QNetworkProxy::NoProxy);
+        if (m_isLocal)
+            return connectLocally(endpoint.host);
         if (!endpoint.isHttps())
             return m_socket->connectToHost(endpoint.host, endpoint.port);
         QSslConfiguration tls = m_options.tls;
@@ -100,6 +121,14 @@ private:
             (this->*slot)();
         });
     }
+    void connectLocally(const QString &path)
+    {
+        auto peer = connectToSocketFile(path);
+        m_connected = peer && m_socket->setSocketDescriptor(peer->release());
+        if (!m_connected)
+            m_failure = peer ? m_socket->errorString() : peer.error().text();
+        flushLater();
+    }
     void connected()
     {
         m_connected = true;
@@ -126,7 +155,7 @@ private:
     {
         if (!m_connected || m_pinged) {
             m_failure = QStringLiteral("no response");
-        } else if (m_session.streams() > 0) {
+        } else if (m_session.streams() > 0 && !m_isLocal) {
             m_pinged = true;
             m_session.ping();
             m_timer.start(m_options.pingMs);
@@ -215,6 +244,7 @@ private:
     QTimer m_flush;
     QString m_url;
     QString m_failure;
+    bool m_isLocal = false;
     bool m_connected = false;
     bool m_pinged = false;
     bool m_over = false;
@@ -238,6 +268,11 @@ public:
         if (const auto link = m_link.lock(); link && m_call->ended)
             link->send(*m_call, message, false);
     }
+    void sendLast(const QByteArray &message) override
+    {
+        if (const auto link = m_link.lock(); link && m_call->ended)
+            link->send(*m_call, message, true);
+    }
 
 private:
     std::weak_ptr<Link> m_link;
@@ -258,7 +293,7 @@ public:
     {
         Headers headers{
             {QByteArrayLiteral(":method"), QByteArrayLiteral("POST")},
-            {QByteArrayLiteral(":scheme"), endpoint.scheme.toLatin1()},
+            {QByteArrayLiteral(":scheme"), QByteArray(endpoint.isHttps() ? "https" : "http")},
             {QByteArrayLiteral(":path"), path},
             {QByteArrayLiteral(":authority"), authority},
             {QByteArrayLiteral("content-type"), QByteArrayLiteral("application/grpc")},
@@ -281,6 +316,12 @@ Channel::Channel(const Endpoint &endpoint, const Options &options)
     d->endpoint = endpoint;
     d->options = options;
     d->authority = endpoint.url().section(QLatin1String("://"), 1).toUtf8();
+}
+
+Channel::Channel(const QString &socketPath, qsizetype maxMessageBytes)
+    : Channel(Endpoint{kUnixScheme, socketPath}, Options{.maxMessageBytes = maxMessageBytes})
+{
+    d->authority = "localhost";
 }
 
 Channel::~Channel()

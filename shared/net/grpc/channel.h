@@ -23,6 +23,8 @@ public:
     virtual ~ClientStream() = default;
     /// May be called at once; messages wait for the connection. Does nothing after the end.
     virtual void send(const QByteArray &message) = 0;
+    /// Also ends the client's side, which a server-streaming method may wait for.
+    virtual void sendLast(const QByteArray &message) = 0;
 };
 
 /// A gRPC client of one server. It connects on the first call, and again on the first call after a
@@ -45,6 +47,8 @@ public:
         qsizetype maxMessageBytes = 256 << 20;
     };
     Channel(const Endpoint &endpoint, const Options &options);
+    /// To a unix socket. It sends no pings, which Go's servers answer by disconnecting.
+    Channel(const QString &socketPath, qsizetype maxMessageBytes);
     ~Channel();
 
     void call(
