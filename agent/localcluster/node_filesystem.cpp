@@ -35,6 +35,7 @@ constexpr std::array kPrivateDirectories{
     "/etc/rkt",
     "/var/lib/rkt",
     "/var/lib/cni",
+    "/var/lib/kubelet",
     "/var/lib/coreos-install",
     "/var/lib/machines",
     "/var/lib/toolbox",
