@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "agent/containers/native/hardware.h"
 #include "shared/protocol/api/methods/containers.h"
 
 #include <QJsonObject>
@@ -56,9 +57,10 @@ struct Launch {
     bool terminal = false;
     int cpuWeight = 0;   ///< of the unit, as CPUWeight=; 0: the default
     QStringList sysctls; ///< NAME=VALUE
+    Hardware hardware;
     QD_FIELDS(
         process, mounts, limits, readOnlyRoot, restartPolicy, stopSignal, slice, privileged,
-        unconfined, input, inputOnce, terminal, cpuWeight, sysctls)
+        unconfined, input, inputOnce, terminal, cpuWeight, sysctls, hardware)
 };
 
 /// The network namespace and host name that containers join.

@@ -152,7 +152,9 @@ QJsonObject ociProcess(const Process &process, const Credentials &user)
     }
     const QJsonArray capabilities = QJsonArray::fromStringList(process.capabilities);
     QJsonObject sets{{"bounding", capabilities}};
-    if (user.uid == 0) {
+    // For other users, exec keeps only the program's file capabilities. With no_new_privs, those
+    // must have been permitted before.
+    if (user.uid == 0 || process.noNewPrivileges) {
         sets.insert(u"effective", capabilities);
         sets.insert(u"permitted", capabilities);
     }
@@ -214,6 +216,7 @@ QJsonObject ociConfig(
             {"args", QJsonArray::fromStringList(sandbox.readyHook)}};
         config.insert(u"hooks", QJsonObject{{"createRuntime", QJsonArray{hook}}});
     }
+    addHardware(config, launch.hardware);
     return config;
 }
 

@@ -18,7 +18,9 @@ struct PodMember {
     int failures = 0; ///< the step of the restart back-off
     QString sandbox;  ///< differs for each sandbox that the pod has had
     SandboxAccess access;
-    QD_FIELDS(uid, container, attempt, failures, sandbox, access)
+    /// False for a run of version 0.2, whose probes follow no redirect and make no gRPC call.
+    bool hasFullProbes = false;
+    QD_FIELDS(uid, container, attempt, failures, sandbox, access, hasFullProbes)
 };
 
 struct Record {
