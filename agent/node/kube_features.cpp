@@ -195,14 +195,17 @@ control::Feature startKubernetes(
 
     all->diagnostics = startDiagnostics(agent, core, runtime, all->cache);
     all->leadership = kube::nodes::startLeadership(context, core.fleet);
+    const auto devices = std::make_shared<kube::nodes::DeviceSupply>();
     all->nodes = kube::nodes::start(
-        context, agent, *all->leadership, core.fleet, agent.isWorker ? 0 : config.kubePort);
+        context, agent, *all->leadership, core.fleet, agent.isWorker ? 0 : config.kubePort,
+        devices);
     if (!agent.isWorker) {
         all->scheduler = kube::scheduling::start(context, *all->leadership, core.fleet);
         all->controllers = kube::controllers::start(context, *all->leadership);
     }
     all->kubelet = kube::kubelet::start(
-        context, agent, runtime, images, core.fleet, {config.podManifestPath, config.evictionHard},
+        context, agent, runtime, images, core.fleet,
+        {config.podManifestPath, config.evictionHard, devices},
         startPodTokens(context, agent, core.access));
     if (all->kubelet)
         all->streams = kube::streams::start(context, agent, *all->kubelet);

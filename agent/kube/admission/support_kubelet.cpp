@@ -32,11 +32,9 @@ constexpr const char *kUnsupportedVolumes[] = {
 UnsupportedFields refusedByKubelet()
 {
     constexpr auto refuse = UnsupportedField::Verdict::Refuse;
-    const char *const noSelinux = "containers get no SELinux label";
     const char *const noAppArmor = "containers get no AppArmor profile";
     const char *const builtInSeccomp = "only the built-in seccomp filter is available";
     UnsupportedFields rules{
-        {"runtimeClassName", refuse, "all pods run with runc"},
         {"hostUsers", refuse, "pods have no user namespace", {true}},
         {"os.name", refuse, "only Linux is supported", {"linux"}},
         {"resources.limits", refuse, "set limits on each container"},
@@ -44,8 +42,6 @@ UnsupportedFields refusedByKubelet()
          refuse,
          "the image's groups are always added",
          {"Merge"}},
-        {"securityContext.seLinuxOptions", refuse, noSelinux},
-        {"container.securityContext.seLinuxOptions", refuse, noSelinux},
         {"securityContext.appArmorProfile.type", refuse, noAppArmor, {"Unconfined"}},
         {"container.securityContext.appArmorProfile.type", refuse, noAppArmor, {"Unconfined"}},
         {"securityContext.seccompProfile.type",
@@ -72,7 +68,6 @@ UnsupportedFields unsupportedByKubelet()
     constexpr auto warn = UnsupportedField::Verdict::Warn;
     const char *const noCertificates = "no certificates are mounted";
     const char *const noClaims = "devices are not allocated";
-    const char *const onlyConnects = "the probe only opens a TCP connection to the port";
     const char *const noHugePages = "huge pages are not supported";
     const char *const linuxOnly = "only Linux is supported";
     UnsupportedFields rules{
@@ -89,7 +84,6 @@ UnsupportedFields unsupportedByKubelet()
          "only privileged containers see all of /proc",
          {"Default"}},
         {"container.resources.claims", warn, noClaims},
-        {"container.resources.limits.ephemeral-storage", warn, "disk usage is not limited"},
         {"container.resources.limits.hugepages-2Mi", warn, noHugePages},
         {"container.resources.limits.hugepages-1Gi", warn, noHugePages},
         {"container.resizePolicy", warn, "containers cannot be resized"},
@@ -101,9 +95,6 @@ UnsupportedFields unsupportedByKubelet()
          warn,
          "mounts do not propagate to the node",
          {"None", "HostToContainer"}},
-        {"container.startupProbe.grpc", warn, onlyConnects},
-        {"container.livenessProbe.grpc", warn, onlyConnects},
-        {"container.readinessProbe.grpc", warn, onlyConnects},
     };
     const UnsupportedFields refused = refusedByKubelet();
     rules.insert(rules.end(), refused.begin(), refused.end());

@@ -2,7 +2,9 @@
 #include "agent/kube/kubelet/handlers.h"
 
 #include "agent/kube/kubelet/engine/pod_inputs.h"
+#include "agent/kube/kubelet/engine/wire_fields.h"
 #include "shared/base/invalid.h"
+#include "shared/net/grpc/channel.h"
 #include "shared/net/http/exchange.h"
 #include "shared/net/http/fetch.h"
 
@@ -82,34 +84,129 @@ QByteArray probeRequest(const QJsonObject &get, const QString &authority, const 
     return http::formatRequest("GET", target, {}, defaults.values().join() + fields);
 }
 
-Task<> requestHttp(QJsonObject get, http::Exchange::Place place, qint64 seconds)
+using ResponseHead = http::AnswerReader::Head;
+
+/// `origin` has only a scheme, a host and perhaps a port.
+Task<ResponseHead> sendGet(QJsonObject get, QUrl origin, QByteArray target)
 {
-    if (stringAt(get, "scheme") == u"HTTPS") {
+    const bool isHttps = origin.scheme() == u"https";
+    if (!isHttps && origin.scheme() != u"http")
+        co_return invalid("unsupported protocol scheme \"" + origin.scheme() + u'"');
+    http::Exchange::Place place{origin.host(), quint16(origin.port(isHttps ? 443 : 80))};
+    if (isHttps) {
         place.tls = QSslConfiguration::defaultConfiguration();
         place.tls->setPeerVerifyMode(QSslSocket::VerifyNone); // as in Kubernetes
     }
+    FirstResult<ResponseHead> response;
+    http::Exchange::Ears callbacks;
+    callbacks.head = [&response](const ResponseHead &head) { response.set(head); };
+    callbacks.part = [](const QByteArray &) {};
+    callbacks.end = [&response](const Result<void> &end) {
+        response.set(end.map([] { return ResponseHead(); }));
+    };
+    const http::Exchange exchange(
+        place, probeRequest(get, origin.authority(), target), {0, 0, 0}, callbacks);
+    co_return co_await response.wait(0);
+}
+
+/// Empty unless the response is a redirect.
+QUrl redirectOf(const ResponseHead &head)
+{
+    const QByteArray prefix = "location:";
+    if (!QList{301, 302, 303, 307, 308}.contains(head.status))
+        return {};
+    for (const QByteArray &line : head.fields.split('\n')) {
+        if (line.toLower().startsWith(prefix))
+            return QUrl::fromEncoded(line.mid(prefix.size()).trimmed());
+    }
+    return {};
+}
+
+void removeHostHeader(QJsonObject &get)
+{
+    QJsonArray headers;
+    for (const QJsonObject &header : objectsAt(get, "httpHeaders")) {
+        if (stringAt(header, "name").toLower() != u"host")
+            headers.append(header);
+    }
+    get.insert(u"httpHeaders", headers);
+}
+
+/// The last status. As in Kubernetes, a redirect to another host is not followed.
+Task<int> followRedirects(QJsonObject get, QUrl origin, QByteArray target, HandlerSetup setup)
+{
+    constexpr int kMaxRequests = 10;
+    for (int i = 0; i < kMaxRequests; ++i) {
+        QD_CO_TRY_ASSIGN(head, co_await sendGet(get, origin, target));
+        const QUrl location = redirectOf(*head);
+        if (location.isEmpty() || !setup.hasFullProbes)
+            co_return head->status;
+        const QUrl next = QUrl::fromEncoded(origin.toEncoded() + target).resolved(location);
+        if (next.host() != origin.host()) {
+            setup.warn("Probe terminated redirects, the next one leads to " + next.host());
+            co_return head->status;
+        }
+        if (!location.isRelative())
+            removeHostHeader(get);
+        origin.setScheme(next.scheme());
+        origin.setPort(next.port());
+        target = next.toEncoded(QUrl::RemoveScheme | QUrl::RemoveAuthority | QUrl::RemoveFragment);
+        if (!target.startsWith('/'))
+            target.prepend('/');
+    }
+    co_return fail(code::limit, QStringLiteral("stopped after %1 redirects").arg(kMaxRequests));
+}
+
+Task<> requestHttp(QJsonObject get, http::Exchange::Place place, qint64 seconds, HandlerSetup setup)
+{
+    QUrl origin;
+    origin.setScheme(stringAt(get, "scheme") == u"HTTPS" ? "https" : "http");
+    origin.setHost(place.host);
+    origin.setPort(place.port);
     QByteArray target = QUrl::toPercentEncoding(stringAt(get, "path"), "!$%&'()*+,/:;=?@");
     if (!target.startsWith('/'))
         target.prepend('/');
-    const QString authority = QStringLiteral("%1:%2").arg(place.host, QString::number(place.port));
     FirstResult<int> status;
-    http::Exchange::Ears callbacks;
-    callbacks.head = [&status](const http::AnswerReader::Head &head) { status.set(head.status); };
-    callbacks.part = [](const QByteArray &) {};
-    callbacks.end = [&status](const Result<void> &end) { status.set(end.map([] { return 0; })); };
-    const http::Exchange exchange(
-        place, probeRequest(get, authority, target), {0, 0, 0}, callbacks);
+    QObject owner; // cancels the requests after the timeout
+    followRedirects(get, origin, target, setup).spawn(&owner, [&status](const Result<int> &last) {
+        status.set(last);
+    });
     const auto number = co_await status.wait(seconds);
     if (!number)
         co_return fail(number.error()
-                           .during(QStringLiteral("Get \"%1://%2%3\"")
-                                       .arg(
-                                           QLatin1String(place.tls ? "https" : "http"), authority,
-                                           QLatin1String(target)))
+                           .during("Get \"" + origin.toString() + QLatin1String(target) + u'"')
                            .as(code::unreachable));
     if (*number < 200 || *number >= 400)
         co_return fail(
             code::io, QStringLiteral("HTTP probe failed with statuscode: %1").arg(*number));
+    co_return {};
+}
+
+Task<> checkGrpcHealth(QString service, http::Exchange::Place place, qint64 seconds)
+{
+    const int timeoutMs = int(timerDuration(seconds).count());
+    FirstResult<QByteArray> response;
+    grpc::Channel channel(
+        Endpoint{"http", place.host, place.port},
+        grpc::Channel::Options{{}, timeoutMs, timeoutMs, kMaxProbeOutputBytes});
+    channel.call(
+        "/grpc.health.v1.Health/Check", WireFields::encode(1, service.toUtf8()),
+        {{{"user-agent", "kube-probe/1.34"}}},
+        [&response](const Result<QByteArray> &bytes) { response.set(bytes); });
+    const auto bytes = co_await response.wait(seconds);
+    const auto fields = bytes.and_then(WireFields::parse);
+    if (!fields && grpc::statusOf(fields.error()) == grpc::Code::Unimplemented)
+        co_return fail(
+            code::io,
+            "this server does not implement the grpc health protocol (grpc.health.v1.Health)");
+    if (!fields)
+        co_return fail(
+            code::io,
+            "health rpc probe failed: " + fields.error().text().left(kMaxProbeOutputBytes));
+    const QStringList names{"UNKNOWN", "SERVING", "NOT_SERVING", "SERVICE_UNKNOWN"};
+    const QString status = names.value(qsizetype(fields->integer(1)), names.first());
+    if (status != u"SERVING")
+        co_return fail(code::io, "service unhealthy (responded with \"" + status + "\")");
     co_return {};
 }
 
@@ -157,7 +254,7 @@ Task<> runCommand(containers::Runtime *runtime, Action action)
 
 } // namespace
 
-Task<> runHandler(containers::Runtime *runtime, Action action, QString podIp)
+Task<> runHandler(containers::Runtime *runtime, Action action, HandlerSetup setup)
 {
     const QJsonObject &handler = action.handler;
     if (handler.contains(u"exec"))
@@ -171,10 +268,12 @@ Task<> runHandler(containers::Runtime *runtime, Action action, QString podIp)
         handler, isHttp                      ? "httpGet"
                  : handler.contains(u"grpc") ? "grpc"
                                              : "tcpSocket");
-    QD_CO_TRY_ASSIGN(place, handlerAddress(details, action.container, podIp));
-    auto request =
-        isHttp ? requestHttp(details, *place, action.seconds) : connectTcp(*place, action.seconds);
-    co_return co_await request;
+    QD_CO_TRY_ASSIGN(place, handlerAddress(details, action.container, setup.podIp));
+    if (isHttp)
+        co_return co_await requestHttp(details, *place, action.seconds, setup);
+    if (handler.contains(u"grpc") && setup.hasFullProbes)
+        co_return co_await checkGrpcHealth(stringAt(details, "service"), *place, action.seconds);
+    co_return co_await connectTcp(*place, action.seconds);
 }
 
 Task<CollectedOutput> collectOutput(

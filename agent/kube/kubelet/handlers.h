@@ -8,8 +8,16 @@ namespace qd::kube::kubelet {
 
 inline constexpr qsizetype kMaxProbeOutputBytes = 1024;
 
+struct HandlerSetup {
+    QString podIp;
+    /// See nativeruntime::PodMember. An upgrade must not make a running container's probe fail.
+    bool hasFullProbes = true;
+    /// Reports a doubtful success.
+    std::function<void(const QString &)> warn;
+};
+
 /// Runs a probe or a lifecycle hook. Error code::unknownOutcome: it could not be run.
-Task<> runHandler(containers::Runtime *runtime, Action action, QString podIp);
+Task<> runHandler(containers::Runtime *runtime, Action action, HandlerSetup setup);
 
 struct CollectedOutput {
     QByteArray tail;

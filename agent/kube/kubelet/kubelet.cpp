@@ -2,13 +2,17 @@
 #include "agent/kube/kubelet/kubelet.h"
 
 #include "agent/containers/native/log_reader.h"
+#include "agent/kube/core/cluster_switches.h"
 #include "agent/kube/core/settings.h"
 #include "agent/kube/core/static_pod.h"
 #include "agent/kube/kinds/storage.h"
+#include "agent/kube/kubelet/device_manager.h"
+#include "agent/kube/kubelet/engine/storage_limits.h"
 #include "agent/kube/kubelet/log_export.h"
 #include "agent/kube/kubelet/pod_worker.h"
 #include "agent/kube/kubelet/pressure_monitor.h"
 #include "agent/kube/kubelet/static_pods.h"
+#include "agent/kube/kubelet/storage_monitor.h"
 #include "agent/kube/kubelet/volume_reclaimer.h"
 #include "shared/base/log.h"
 #include "shared/formats/kube/status.h"
@@ -53,6 +57,9 @@ private:
     void add(const QJsonObject &pod);
     void followInputs(const QString &uid, const QJsonObject &pod);
     void monitorPressure();
+    void monitorStorage();
+    void manageDevices(const Settings &settings);
+    void noteFreeResources();
     void exportLogs();
     void runStaticPods();
     void requestSync();
@@ -65,6 +72,7 @@ private:
 
     NodeServices m_node;
     const QString m_unavailable;
+    std::optional<DeviceManager> m_devices;
     PodWorkers m_workers;
     std::multimap<Key, QString> m_readers; ///< the UIDs of the pods that refer to an object
     std::set<QString> m_unreadable;        ///< UIDs that have remains but no stored pod
@@ -79,6 +87,7 @@ private:
     bool m_isHeld = !m_node.hold().isEmpty();
     bool m_needsSync = false;
     TaskHandle m_syncing;
+    TaskHandle m_storageMonitor;
 };
 
 Kubelet::Kubelet(
@@ -91,6 +100,7 @@ Kubelet::Kubelet(
           agent.journalDirectory, kNodeLogDirectory,
           agent.workloads.stateDirectory + "/kube/log-cursor"}
 {
+    m_node.workers = &m_workers;
     connect(&m_node.context.cache, &Cache::changed, this, &Kubelet::handle);
     connect(
         &m_node.runtime, &nativeruntime::NativeRuntime::podChanged, this,
@@ -103,6 +113,7 @@ Kubelet::Kubelet(
         m_reclaimer.emplace(
             m_node.context, m_node.runtime.trash(),
             m_node.runtime.services()->layout.stateDirectory);
+        manageDevices(settings);
         recover();
         if (QFileInfo::exists(m_logSetup.cursorFile)) {
             m_logExport.emplace(m_logSetup);
@@ -191,6 +202,9 @@ void Kubelet::handle(const Change &change)
         monitorPressure();
         for (const auto &[uid, worker] : m_workers)
             worker->schedule();
+    } else if (key == switchesKey()) {
+        monitorStorage();
+        noteFreeResources();
     } else {
         const auto [first, last] = m_readers.equal_range(key);
         for (auto reader = first; reader != last; ++reader) {
@@ -275,6 +289,9 @@ void Kubelet::add(const QJsonObject &pod)
     const QString uid = stringAt(pod, "metadata.uid");
     followInputs(uid, pod);
     monitorPressure();
+    m_devices->listenIfNeeded(pod);
+    if (hasStorageLimits(pod))
+        monitorStorage();
     if (collectsLogs(pod)) {
         m_collectors.insert(uid);
         m_logTimer.schedule();
@@ -289,6 +306,7 @@ void Kubelet::add(const QJsonObject &pod)
             runStaticPods();
     };
     connect(worker.get(), &PodWorker::finished, this, [this] { m_logTimer.schedule(); });
+    connect(worker.get(), &PodWorker::finished, this, &Kubelet::noteFreeResources);
     connect(worker.get(), &PodWorker::changed, this, &NodePods::changed);
     connect(worker.get(), &PodWorker::removed, this, forget, Qt::QueuedConnection);
 }
@@ -303,8 +321,35 @@ void Kubelet::followInputs(const QString &uid, const QJsonObject &pod)
 /// A cluster that uses no pods takes no samples.
 void Kubelet::monitorPressure()
 {
-    if (!m_pressure && m_node.runtime.services())
-        m_pressure.emplace(m_node, m_workers, m_evictionThresholds);
+    if (m_pressure || !m_node.runtime.services())
+        return;
+    m_pressure.emplace(m_node, m_workers, m_evictionThresholds);
+    m_devices->listenIfNeeded();
+}
+
+void Kubelet::monitorStorage()
+{
+    if (!m_storageMonitor.isRunning())
+        m_storageMonitor = enforceStorageLimits(&m_node).spawn(this, ignore); // it logs failures
+}
+
+void Kubelet::manageDevices(const Settings &settings)
+{
+    const auto isActive = [this](const QString &uid) {
+        const auto worker = m_workers.find(uid);
+        return worker == m_workers.end() ? m_unreadable.contains(uid)
+                                         : !worker->second->machine().isFinished();
+    };
+    m_node.devices = &m_devices.emplace(
+        m_node.context, DeviceManager::Setup{
+                            m_node.runtime.services()->layout.stateDirectory, settings.devices,
+                            isActive, [this] { noteFreeResources(); }});
+}
+
+void Kubelet::noteFreeResources()
+{
+    for (const auto &[uid, worker] : m_workers)
+        worker->noteFreeResources();
 }
 
 void Kubelet::exportLogs()

@@ -7,12 +7,14 @@
 #include "agent/kube/core/context.h"
 #include "agent/kube/kubelet/node_pods.h"
 #include "agent/kube/kubelet/token_source.h"
+#include "agent/kube/nodes/engine/device_supply.h"
 
 namespace qd::kube::kubelet {
 
 struct Settings {
     QString manifestDirectory;  ///< empty: no static pods
     QString evictionThresholds; ///< empty: no eviction
+    std::shared_ptr<nodes::DeviceSupply> devices;
 };
 
 /// Runs the pods of this node until the result is destroyed, which leaves their containers running.

@@ -8,6 +8,8 @@
 #include "agent/containers/service/limit_support.h"
 #include "agent/kube/core/pod_firewall.h"
 #include "agent/kube/core/static_pod.h"
+#include "agent/kube/kubelet/device_manager.h"
+#include "agent/kube/kubelet/engine/node_admission.h"
 #include "agent/kube/kubelet/handlers.h"
 #include "agent/kube/kubelet/nfs_volumes.h"
 #include "shared/async/async.h"
@@ -121,6 +123,8 @@ PodWorker::PodWorker(NodeServices &node, const QJsonObject &pod)
         m_sandbox->adopt();
     node.context.firewall->attach(pod, m_sandbox->address());
     node.pauses->thaw(m_uid);
+    m_isAdmitted =
+        !needsAdmission(pod) || sandbox() || !node.runtime.podContainers(m_uid).isEmpty();
     m_needsClaim = needsOwnClaim(m_paths, pod) || isConditionTrue(pod, composepod::kNeedsClaim);
     weighAdoptedRuns().spawn(&m_tasks, ignore); // it records its failures
     m_timer.setTimerType(Qt::PreciseTimer);
@@ -269,6 +273,8 @@ Task<> PodWorker::perform(Action action)
     }
     switch (action.type) {
     case Action::Type::CreateSandbox:
+        QD_CO_TRY(admit());
+        QD_CO_TRY(co_await m_node.devices->allocate(m_machine.pod()));
         co_return co_await pauses.runBetween(m_machine.pod(), createSandbox());
     case Action::Type::ReleaseSandbox:
         co_return co_await releaseSandbox(false);
@@ -287,9 +293,15 @@ Task<> PodWorker::perform(Action action)
     default:
         break;
     }
-    const QString podIp = inputs().podIp;
+    const QString name = stringAt(action.container, "name");
+    const nativeruntime::Instance *run = runningInstance(name);
+    const HandlerSetup setup{
+        inputs().podIp, run && run->record().pod->hasFullProbes,
+        [this, name](const QString &message) {
+            record({true, "ProbeWarning", message, name});
+        }};
     const std::function<Task<>()> attempt = [&] {
-        return runHandler(&m_node.runtime, action, podIp);
+        return runHandler(&m_node.runtime, action, setup);
     };
     if (action.type == Action::Type::PostStart || action.type == Action::Type::PreStop)
         co_return co_await attempt();
@@ -450,6 +462,12 @@ Task<> PodWorker::start(Action action)
         planContainer(known, action.container, image.config, readNodeFacts(m_usesHostNetwork));
     if (!plan)
         co_return failWithReason(configError, plan.error());
+    if (const auto confined = checkConfinement(action.container); !confined)
+        co_return failWithReason(configError, confined.error());
+    const auto equipped = co_await m_node.devices->equip(known, action.container, plan->launch);
+    if (!equipped)
+        co_return failWithReason("CreateContainerError", equipped.error());
+    plan->launch = *equipped;
     const QString imageRoot = QFileInfo(image.rootDirectory).absoluteFilePath();
     const auto filled = co_await prepareImageVolumes(imageRoot, action, &*plan);
     if (!filled)
@@ -483,6 +501,7 @@ Task<> PodWorker::start(Action action)
     access.pidNamespacePath = *pids;
     run.pod =
         nativeruntime::PodMember{m_uid, name, action.attempt, action.failures, m_sandboxId, access};
+    run.pod->hasFullProbes = true;
     if (const auto started = co_await m_node.runtime.runInPod(run); !started) {
         QFile::remove(m_paths.message(run.id));
         co_return failWithReason("CreateContainerError", started.error());

@@ -18,6 +18,12 @@ namespace qd::kube::kubelet {
 /// Holds the PID namespace for shareProcessNamespace. No container of a spec can have this name.
 inline const QString kPauseContainer = QStringLiteral("POD");
 
+class DeviceManager;
+class PodWorker;
+
+/// By UID.
+using PodWorkers = std::map<QString, std::unique_ptr<PodWorker>>;
+
 /// What the workers of a node share. It outlives them.
 struct NodeServices {
     Context context;
@@ -28,6 +34,8 @@ struct NodeServices {
     TokenSource tokens;
     /// The cache has been current once since the agent started.
     bool isSynced = false;
+    const PodWorkers *workers = nullptr;
+    DeviceManager *devices = nullptr;
     Autonomy autonomy = {};
     std::shared_ptr<PodPauses> pauses = std::make_shared<PodPauses>(runtime);
 };
@@ -57,6 +65,8 @@ public:
     void noteInputChange();
     /// The CA has been replaced, which has invalidated the tokens.
     void noteAuthorityChange();
+    /// Another pod has finished, or the devices have changed.
+    void noteFreeResources();
     /// Takes a step soon.
     void schedule();
 
@@ -73,6 +83,8 @@ private:
     std::optional<Observation> observe();
     void maintainVolumes();
     void startOnce(TaskHandle &handle, Task<> task);
+    Result<void> admit();
+    Result<void> checkConfinement(const QJsonObject &container) const;
     Task<> perform(Action action);
     Task<ClaimedVolumes> awaitClaims();
     Task<> createSandbox();
@@ -130,6 +142,8 @@ private:
     QMap<QString, std::optional<QString>> m_messages;
     QJsonObject m_saved;
     bool m_areVolumesStale = true;
+    bool m_isAdmitted = false;
+    bool m_hasFailedAdmission = false;
     bool m_needsClaim = false;
     bool m_hasTriedSavedAddress = false;
     bool m_isDeletionSent = false;
@@ -143,8 +157,5 @@ private:
     TaskHandle m_removing;
     QObject m_tasks; ///< last, so that the tasks are cancelled first
 };
-
-/// By UID.
-using PodWorkers = std::map<QString, std::unique_ptr<PodWorker>>;
 
 } // namespace qd::kube::kubelet

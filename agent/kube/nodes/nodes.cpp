@@ -82,10 +82,10 @@ std::unique_ptr<Leadership> startLeadership(const Context &context, fleet::Servi
 
 control::Feature start(
     const Context &context, const control::FeatureContext &agent, Leadership &leadership,
-    fleet::Service &fleet, quint16 apiPort)
+    fleet::Service &fleet, quint16 apiPort, const std::shared_ptr<DeviceSupply> &devices)
 {
     auto components = std::make_unique<NodeComponents>();
-    components->registration.emplace(context, agent.workloads, fleet, apiPort);
+    components->registration.emplace(context, agent.workloads, fleet, apiPort, devices);
     if (agent.isWorker) {
         components->workerPods.emplace(context, fleet);
     } else {

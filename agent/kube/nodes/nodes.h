@@ -6,6 +6,7 @@
 #include "agent/kube/core/context.h"
 #include "agent/kube/core/leadership.h"
 #include "agent/kube/core/settings.h"
+#include "agent/kube/nodes/engine/device_supply.h"
 
 namespace qd::kube::nodes {
 
@@ -14,6 +15,7 @@ std::unique_ptr<Leadership> startLeadership(const Context &context, fleet::Servi
 /// Registers this agent's Node and runs the node controller. `apiPort` is 0 if the API is off.
 control::Feature start(
     const Context &context, const control::FeatureContext &agent, Leadership &leadership,
-    fleet::Service &fleet, quint16 apiPort = kDefaultApiPort);
+    fleet::Service &fleet, quint16 apiPort = kDefaultApiPort,
+    const std::shared_ptr<DeviceSupply> &devices = std::make_shared<DeviceSupply>());
 
 } // namespace qd::kube::nodes

@@ -19,7 +19,7 @@ constexpr int kRegistrationRetryMs = 1'000;
 
 Registration::Registration(
     const Context &context, const control::WorkloadSettings &settings, fleet::Service &fleet,
-    quint16 apiPort)
+    quint16 apiPort, std::shared_ptr<DeviceSupply> devices)
     : m_context(context)
     , m_fleet(fleet)
     , m_stateDirectory(settings.stateDirectory)
@@ -30,7 +30,9 @@ Registration::Registration(
           .address = context.nodeIp,
           .apiPort = apiPort,
           .capacity = fleet.capacity()}
+    , m_devices(std::move(devices))
 {
+    m_devices->changed = [this] { checkSoon(); };
     m_timer.setSingleShot(true);
     connect(&m_timer, &QTimer::timeout, this, [this] {
         if (m_updating.isRunning())
@@ -50,6 +52,11 @@ Registration::Registration(
     connect(
         context.networkStatus, &network::NodeStatus::changed, this, &Registration::followPresence);
     checkSoon();
+}
+
+Registration::~Registration()
+{
+    m_devices->changed = [] {};
 }
 
 void Registration::checkSoon()
@@ -117,6 +124,7 @@ Task<> Registration::update()
     if (m_report.nodeInfo.isEmpty())
         describeMachine();
     followPresence();
+    m_report.devices = m_devices->counts;
     const Mutation edit = [this](QJsonObject &node) -> Result<void> {
         const QString owner = scheduling::machineIdOf(node);
         if (!owner.isEmpty() && owner != m_context.machineId)

@@ -13,7 +13,8 @@ class Registration : public QObject {
 public:
     Registration(
         const Context &context, const control::WorkloadSettings &settings, fleet::Service &fleet,
-        quint16 apiPort);
+        quint16 apiPort, std::shared_ptr<DeviceSupply> devices);
+    ~Registration() override;
 
 private:
     void checkSoon();
@@ -28,6 +29,7 @@ private:
     QString m_unavailable;
     Key m_key;
     SelfReport m_report;
+    std::shared_ptr<DeviceSupply> m_devices;
     QTimer m_timer;
     TaskHandle m_updating;
 };

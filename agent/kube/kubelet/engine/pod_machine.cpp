@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/kubelet/engine/pod_machine.h"
 
+#include "agent/kube/kubelet/engine/node_admission.h"
 #include "shared/formats/kube/compose_pod.h"
 #include "shared/formats/kube/pod.h"
 
@@ -86,6 +87,13 @@ void PodMachine::evict(const QString &message)
     m_failure = {"Evicted", message};
     m_forcedPhase = QStringLiteral("Failed");
     note(true, m_failure.code, message);
+}
+
+void PodMachine::reject(const Error &error)
+{
+    m_isRejected = true;
+    m_failure = {error.code, "Pod was rejected: " + error.text()};
+    m_forcedPhase = QStringLiteral("Failed");
 }
 
 void PodMachine::retryNow()
@@ -360,6 +368,8 @@ void PodMachine::complete(const Action &action, const Result<void> &outcome, qin
             m_sandboxRetry = {};
             return;
         }
+        if (outcome.error().detail.contains(kRejected))
+            reject(outcome.error());
         m_sandboxRetry.fail(nowMs, kFirstRetryMs);
         note(true, isRelease ? "FailedKillPod" : outcome.error().code, outcome.error().text());
         return;

@@ -170,6 +170,7 @@ private:
 
     void observe(Slot &slot);
     void adopt(Slot &slot, const Run &run);
+    void reject(const Error &error);
     void removeRuns(const QList<Run> &runs);
     void checkDeadline();
     void advanceSandbox();
@@ -220,6 +221,7 @@ private:
     QSet<QString> m_removedRuns;
     bool m_isSandboxBusy = false;
     bool m_isOrphan = false;
+    bool m_isRejected = false;
     bool m_isReleasing = false;
     bool m_hasTriedRelease = false;
     bool m_isReleased = false;

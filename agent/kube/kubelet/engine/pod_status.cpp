@@ -84,6 +84,8 @@ QJsonObject PodMachine::buildStatus() const
         status.insert(u"reason", m_failure.code);
         status.insert(u"message", m_failure.message);
     }
+    if (m_isRejected) // kubectl would show a waiting container instead of the reason
+        return status;
     QJsonArray initStatuses;
     QJsonArray ephemeralStatuses;
     QMap<QString, QJsonObject> byName;
@@ -262,7 +264,8 @@ void applyStatus(QJsonObject &pod, const QJsonObject &status, bool isNodeLost, q
 {
     const bool wasTerminal = isPodTerminal(pod);
     QJsonObject merged = objectAt(pod, "status");
-    for (const char *field : {"reason", "message", "podIP", "podIPs"}) {
+    for (const char *field :
+         {"reason", "message", "podIP", "podIPs", "containerStatuses", "initContainerStatuses"}) {
         if (!wasTerminal)
             merged.remove(QLatin1String(field));
     }

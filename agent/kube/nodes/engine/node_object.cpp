@@ -68,6 +68,16 @@ void applyMetadata(QJsonObject &node, StringMap &labels, const StringMap &metada
     annotate(node, kMetadataAnnotation, keys.join(u','));
 }
 
+/// The label changes only with the role. Adding it in an upgrade would stop the pods of a DaemonSet
+/// that avoids it.
+void followRole(QJsonObject &node, bool servesApi)
+{
+    if (annotationOf(node, kApiPortAnnotation).isEmpty() == servesApi)
+        setEntry(
+            node, "metadata.labels", "node-role.kubernetes.io/control-plane",
+            servesApi ? QJsonValue("true") : QJsonValue(QJsonValue::Undefined));
+}
+
 void setTaint(QJsonArray &taints, const QString &key, const QString &effect, bool on, qint64 nowMs)
 {
     for (qsizetype i = 0; i < taints.size(); ++i) {
@@ -88,6 +98,7 @@ void setTaint(QJsonArray &taints, const QString &key, const QString &effect, boo
 void applySelfReport(QJsonObject &node, const SelfReport &report, qint64 nowMs)
 {
     annotate(node, scheduling::kMemberAnnotation, report.name);
+    followRole(node, report.apiPort != 0);
     annotate(
         node, kApiPortAnnotation, report.apiPort ? QString::number(report.apiPort) : QString());
 
@@ -108,6 +119,10 @@ void applySelfReport(QJsonObject &node, const SelfReport &report, qint64 nowMs)
     amounts.insert(u"pods", QString::number(kMaxPodsPerNode));
     setAt(node, "status.capacity", amounts);
     setAt(node, "status.allocatable", amounts);
+    for (const auto &[resource, count] : report.devices.asKeyValueRange()) {
+        setEntry(node, "status.capacity", resource, formatMilli(count.all * 1000));
+        setEntry(node, "status.allocatable", resource, formatMilli(count.healthy * 1000));
+    }
     setAt(
         node, "status.addresses",
         QJsonArray{
@@ -117,6 +132,7 @@ void applySelfReport(QJsonObject &node, const SelfReport &report, qint64 nowMs)
     for (auto it = report.nodeInfo.begin(); it != report.nodeInfo.end(); ++it)
         info.insert(it.key(), it.value());
     setAt(node, "status.nodeInfo", info);
+    setAt(node, "status.runtimeHandlers", QJsonArray{QJsonObject{{"name", "runc"}}});
 
     for (const Pressure pressure : kPressures) { // the kubelet maintains them from here on
         if (findCondition(node, kPressureTexts[size_t(pressure)].condition).isEmpty())

@@ -3,6 +3,7 @@
 
 #include "agent/fleet/scheduler/requirements.h"
 #include "agent/kube/core/state.h"
+#include "agent/kube/nodes/engine/device_supply.h"
 
 /// The content of a member's Node. Each function leaves a Node that is up to date unchanged.
 namespace qd::kube::nodes {
@@ -20,6 +21,7 @@ struct SelfReport {
     QString unavailable; ///< why it cannot run containers
     /// Fleet's metadata. Empty while the node has no presence: then the leader owns Ready.
     std::optional<StringMap> metadata;
+    DeviceCounts devices;
 };
 void applySelfReport(QJsonObject &node, const SelfReport &report, qint64 nowMs);
 

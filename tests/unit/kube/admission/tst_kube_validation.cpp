@@ -139,8 +139,8 @@ private Q_SLOTS:
             check("name: e, volumeMounts: [{name: v, mountPath: /v, subPath: a}]"),
             "volumeMounts[0].subPath");
         QCOMPARE(
-            check("name: e, securityContext: {seLinuxOptions: {type: a}}"),
-            "securityContext.seLinuxOptions");
+            check("name: e, securityContext: {appArmorProfile: {type: RuntimeDefault}}"),
+            "securityContext.appArmorProfile.type");
         QCOMPARE(
             invalidFields(Kind::Job, jobOf("", "ephemeralContainers: [{name: e, image: b}]")),
             "strict spec.template.spec.ephemeralContainers");
