@@ -15,6 +15,7 @@
 #include "agent/kube/registry/registry.h"
 #include "agent/kube/scheduling/scheduler.h"
 #include "agent/kube/server/engine/node_name.h"
+#include "agent/kube/server/metrics_client.h"
 #include "agent/kube/server/server.h"
 #include "agent/kube/streams/pod_router.h"
 #include "agent/network/overlay/cluster_settings.h"
@@ -124,6 +125,17 @@ void trimHeapAfterBursts(kube::Cache &cache, QTimer &timer)
     });
 }
 
+kube::controllers::ReadMetrics
+metricsReaderOf(const kube::Context &context, const CoreServices &core)
+{
+    return [state = &context.state(),
+            access = core.access](kube::ObjectPtr service, QByteArray target) {
+        return kube::server::readMetricsApi(
+            state, access ? access->installedCa() : fail(code::notFound, "this node has no CA"),
+            std::move(service), std::move(target));
+    };
+}
+
 void startApiServer(Kubernetes &all, const control::FeatureContext &agent, const CoreServices &core)
 {
     const Config &config = core.config;
@@ -210,8 +222,8 @@ control::Feature startKubernetes(
     if (all->kubelet)
         all->streams = kube::streams::start(context, agent, *all->kubelet);
     if (all->streams && !agent.isWorker)
-        all->autoscaler =
-            kube::controllers::startAutoscaler(context, *all->leadership, *all->streams);
+        all->autoscaler = kube::controllers::startAutoscaler(
+            context, *all->leadership, *all->streams, metricsReaderOf(context, core));
     all->proxy = kube::proxy::start(context, agent, all->view);
     all->dns = kube::dns::start(context, agent, all->view);
     metrics.followPods(context);

@@ -26,6 +26,8 @@ API_VERSIONS = {
     **dict.fromkeys(["MutatingWebhookConfiguration", "ValidatingWebhookConfiguration"],
                     "admissionregistration.k8s.io/v1"),
     "CustomResourceDefinition": "apiextensions.k8s.io/v1", "Widget": "example.com/v1",
+    "RuntimeClass": "node.k8s.io/v1", "PriorityClass": "scheduling.k8s.io/v1", "PodTemplate": "v1",
+    "CertificateSigningRequest": "certificates.k8s.io/v1",
     "PodDisruptionBudget": "policy/v1", "HorizontalPodAutoscaler": "autoscaling/v2",
     "StorageClass": "storage.k8s.io/v1",
     **dict.fromkeys(["Role", "RoleBinding", "ClusterRole", "ClusterRoleBinding"], "rbac.authorization.k8s.io/v1"),
@@ -33,7 +35,7 @@ API_VERSIONS = {
     "Job": "batch/v1", "EndpointSlice": "discovery.k8s.io/v1", "NetworkPolicy": "networking.k8s.io/v1"}
 CLUSTER_KINDS = ("Namespace", "Node", "ClusterRole", "ClusterRoleBinding", "PersistentVolume", "StorageClass",
                  "CustomResourceDefinition", "MutatingWebhookConfiguration", "ValidatingWebhookConfiguration",
-                 "APIService")
+                 "APIService", "RuntimeClass", "PriorityClass", "CertificateSigningRequest")
 PLURALS = {"Endpoints": "endpoints", "NetworkPolicy": "networkpolicies", "StorageClass": "storageclasses"}
 PATCH_TYPES = {"merge": "application/merge-patch+json", "strategic": "application/strategic-merge-patch+json",
                "json": "application/json-patch+json", "apply": "application/apply-patch+yaml"}
@@ -44,7 +46,7 @@ def path_of(kind, name="", namespace="default", subresource=""):
     version = API_VERSIONS[kind]
     is_namespaced = kind not in CLUSTER_KINDS
     scope = f"namespaces/{namespace}" if namespace and is_namespaced else ""
-    plural = PLURALS.get(kind, kind.lower() + "s")
+    plural = PLURALS.get(kind, kind.lower() + ("es" if kind.endswith("s") else "s"))
     root = "/apis" if "/" in version else "/api"
     return "/".join(filter(None, [root, version, scope, plural, name, subresource]))
 

@@ -105,6 +105,8 @@ QPair<QHostAddress, int> checkCidr(const Field &field);
 bool checkRolloutAmount(const Field &amount);
 /// Containers may also mount the claims that a StatefulSet makes from `claimTemplates`.
 void checkPodSpec(const Field &spec, const QList<QJsonObject> &claimTemplates = {});
+/// The field `template` of `spec`.
+void checkPodTemplate(const Field &spec);
 void checkJobTemplate(const Field &spec);
 void checkPodUpdate(const Field &spec, const QJsonObject &previous);
 /// `previous` is the previous object, or empty for a new object.

@@ -148,6 +148,7 @@ void checkPlacement(const Field &spec)
         checkAffinity(spec["affinity"]);
     const Field strict = spec.strict();
     checkSpread(strict["topologySpreadConstraints"]);
+    strict["runtimeClassName"].expectDnsSubdomain();
     strict["priorityClassName"].expectDnsSubdomain();
     strict["preemptionPolicy"].expectOneOf({"Never", "PreemptLowerPriority"});
     QSet<QString> gates;

@@ -557,9 +557,7 @@ void checkPodSpec(const Field &spec, const QList<QJsonObject> &claimTemplates)
     checkPlacement(spec);
     checkNameResolution(spec);
     static const UnsupportedFields byKubelet = unsupportedByKubelet();
-    static const UnsupportedFields byScheduler = unsupportedByScheduler();
     spec.expectSupported(byKubelet);
-    spec.expectSupported(byScheduler);
 }
 
 void checkPodUpdate(const Field &spec, const QJsonObject &previous)

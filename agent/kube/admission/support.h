@@ -23,10 +23,8 @@ using UnsupportedFields = std::vector<UnsupportedField>;
 
 /// Paths relative to a pod's spec.
 UnsupportedFields unsupportedByKubelet();
-UnsupportedFields unsupportedByScheduler();
-/// Paths relative to the spec of a Service, of a workload of any kind, and of a Node.
+/// Paths relative to the spec of a Service and of a Node.
 UnsupportedFields unsupportedInServices();
-UnsupportedFields unsupportedInWorkloads();
 UnsupportedFields unsupportedInNodes();
 
 } // namespace qd::kube::admission

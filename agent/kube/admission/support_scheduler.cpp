@@ -3,26 +3,6 @@
 
 namespace qd::kube::admission {
 
-UnsupportedFields unsupportedByScheduler()
-{
-    constexpr auto warn = UnsupportedField::Verdict::Warn;
-    const char *const allNamespaces = "the term applies to all namespaces";
-    return {
-        {"overhead", warn, "only the containers' requests are reserved"},
-        {"affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[].namespaceSelector",
-         warn, allNamespaces},
-        {"affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution[].podAffinityTerm."
-         "namespaceSelector",
-         warn, allNamespaces},
-        {"affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution[]."
-         "namespaceSelector",
-         warn, allNamespaces},
-        {"affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[]."
-         "podAffinityTerm.namespaceSelector",
-         warn, allNamespaces},
-    };
-}
-
 UnsupportedFields unsupportedInNodes()
 {
     constexpr auto warn = UnsupportedField::Verdict::Warn;

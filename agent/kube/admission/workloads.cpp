@@ -69,6 +69,8 @@ void checkStrategy(Kind kind, const Field &strategy)
         surge.invalid("may not be set when maxUnavailable is non-zero");
 }
 
+} // namespace
+
 void checkPodTemplate(const Field &spec)
 {
     checkLabelsAndAnnotations(spec["template.metadata"]);
@@ -76,11 +78,7 @@ void checkPodTemplate(const Field &spec)
     checkPodSpec(spec["template.spec"], objectsAt(spec.value().toObject(), "volumeClaimTemplates"));
     spec.strict()["template.spec.ephemeralContainers"].expectAbsent(
         "ephemeral containers not allowed in pod template");
-    static const UnsupportedFields unsupported = unsupportedInWorkloads();
-    spec.expectSupported(unsupported);
 }
-
-} // namespace
 
 bool checkRolloutAmount(const Field &amount)
 {

@@ -2,6 +2,7 @@
 #include "agent/kube/controllers/autoscaler.h"
 
 #include "agent/kube/controllers/engine/autoscaling.h"
+#include "agent/kube/controllers/engine/scaling_metrics.h"
 #include "agent/kube/kinds/workloads.h"
 #include "shared/async/run_all.h"
 #include "shared/base/log.h"
@@ -13,10 +14,11 @@ constexpr std::chrono::seconds kAutoscalerPeriod{15};
 
 class Autoscaler : public QObject {
 public:
-    Autoscaler(const Context &context, Leadership &leadership, PodAccess &pods)
+    Autoscaler(const Context &context, Leadership &leadership, PodAccess &pods, ReadMetrics read)
         : m_context(context)
         , m_leadership(leadership)
         , m_pods(pods)
+        , m_read(std::move(read))
     {
         connect(&leadership, &Leadership::changed, this, &Autoscaler::wake);
         connect(&context.cache, &Cache::changed, this, &Autoscaler::wake);
@@ -55,18 +57,46 @@ private:
         co_return {};
     }
 
+    Task<QJsonArray> query(ObjectPtr target, QJsonObject metric)
+    {
+        if (!needsMetricsApi(metric))
+            co_return QJsonArray();
+        QD_CO_TRY_ASSIGN(request, metricQueryOf(m_context.state(), *target, metric));
+        QD_CO_TRY_ASSIGN(list, co_await m_read(request->apiService, request->target));
+        co_return arrayAt(*list, "items");
+    }
+
+    Task<Measurements> measure(ObjectPtr autoscaler, ObjectPtr target)
+    {
+        Measurements measurements;
+        if (!target)
+            co_return measurements;
+        const QList<QJsonObject> metrics = objectsAt(autoscaler->json, "spec.metrics");
+        std::vector<Task<QJsonArray>> queries;
+        queries.reserve(metrics.size());
+        for (const QJsonObject &metric : metrics)
+            queries.push_back(query(target, metric));
+        auto all = runAll(std::move(queries));
+        QD_CO_TRY_ASSIGN(results, co_await all);
+        measurements.queried = *results;
+        if (!std::ranges::all_of(metrics, needsMetricsApi)) {
+            auto sampling = m_pods.metrics(activePodsOf(m_context.state(), *target));
+            const auto usage = co_await sampling;
+            measurements.usage = usage.value_or(QJsonArray());
+        }
+        co_return measurements;
+    }
+
     Task<> step(ObjectPtr autoscaler, ScalingHistory *history)
     {
         const State &state = m_context.state();
         ObjectPtr target = scaleTargetOf(state, *autoscaler);
-        auto sampling =
-            m_pods.metrics(target ? activePodsOf(state, *target) : std::vector<ObjectPtr>());
-        const auto metrics = co_await sampling;
+        QD_CO_TRY_ASSIGN(measurements, co_await measure(autoscaler, target));
         if (state.find(autoscaler->key) != autoscaler || !hasWork())
             co_return {};
         target = scaleTargetOf(state, *autoscaler);
-        const Scaling scaling = decideScaling(
-            state, *autoscaler, metrics.value_or(QJsonArray()), *history, m_context.nowMs());
+        const Scaling scaling =
+            decideScaling(state, *autoscaler, *measurements, *history, m_context.nowMs());
         if (scaling.replicas) {
             QD_CO_TRY(co_await setField(target, "spec.replicas", *scaling.replicas));
             m_context.events.record(
@@ -88,15 +118,16 @@ private:
     Context m_context;
     Leadership &m_leadership;
     PodAccess &m_pods;
+    ReadMetrics m_read;
     TaskHandle m_loop;
 };
 
 } // namespace
 
 std::unique_ptr<QObject>
-startAutoscaler(const Context &context, Leadership &leadership, PodAccess &pods)
+startAutoscaler(const Context &context, Leadership &leadership, PodAccess &pods, ReadMetrics read)
 {
-    return std::make_unique<Autoscaler>(context, leadership, pods);
+    return std::make_unique<Autoscaler>(context, leadership, pods, std::move(read));
 }
 
 } // namespace qd::kube::controllers

@@ -7,8 +7,11 @@
 
 namespace qd::kube::controllers {
 
+/// Sends a GET for a path and query to the server of an APIService.
+using ReadMetrics = std::function<Task<QJsonObject>(ObjectPtr apiService, QByteArray target)>;
+
 /// Runs the HorizontalPodAutoscalers on the leader. The arguments must outlive the result.
 std::unique_ptr<QObject>
-startAutoscaler(const Context &context, Leadership &leadership, PodAccess &pods);
+startAutoscaler(const Context &context, Leadership &leadership, PodAccess &pods, ReadMetrics read);
 
 } // namespace qd::kube::controllers

@@ -13,6 +13,8 @@ enum class FieldValidation { Ignore, Warn, Strict };
 struct Requester {
     QString name;
     QStringList groups;
+    QString uid = {};
+    QMap<QString, QStringList> extra = {};
 };
 
 struct WriteOptions {
@@ -26,6 +28,7 @@ struct WriteOptions {
     Requester user = {};                     ///< for webhooks; empty: a built-in component
     QString version = {};                    ///< of a custom kind; empty: the storage version
     bool ephemeral = false;                  ///< the subresource ephemeralcontainers
+    bool approval = false;                   ///< with `status`: the subresource approval
 };
 
 struct Written {
@@ -43,11 +46,15 @@ struct DeleteOptions {
     bool dryRun = false;
     bool isEviction = false; ///< fails with 429 if a disruption budget forbids it
     Requester user = {};
+    /// For a pod's condition DisruptionTarget, which an eviction sets by default.
+    QString disruptionReason = {};
+    QString disruptionMessage = {};
 };
 
 struct Removed {
     ObjectPtr object;
     bool gone = false; ///< false: it waits for finalizers or for its containers to stop
+    QStringList warnings = {};
 };
 
 /// Edits a copy of the current version. It may run several times. An error cancels the write.

@@ -103,12 +103,13 @@ void checkAutoscalerMetric(const Field &metric)
     static const QStringList types{"ContainerResource", "External", "Object", "Pods", "Resource"};
     metric["type"].expectOneOf(types);
     for (const QString &type : types) {
-        const Field source = metric[QString(type.front().toLower() + type.mid(1)).toStdString()];
+        const Field source = metric[metricSourceField(type)];
         if (type != metric["type"].text()) {
             source.expectAbsent("must populate the given metric source only");
         } else if (source.require()) {
             checkMetricSource(type, source);
-            if (source["name"].text() != u"cpu" && source["name"].text() != u"memory")
+            if (source["name"].isPresent() && source["name"].text() != u"cpu" &&
+                source["name"].text() != u"memory")
                 metric.warn("ignored: only CPU and memory are measured, so it will not scale down");
         }
     }
@@ -153,16 +154,23 @@ QJsonArray autoscalerCells(const Object &autoscaler, const QString &age, qint64)
     const QJsonObject spec = objectAt(autoscaler.json, "spec");
     const QList<QJsonObject> measured = objectsAt(autoscaler.json, "status.currentMetrics");
     const auto amount = [](const QJsonObject &value) {
-        return value.contains(u"averageUtilization") ? cellAt(value, "averageUtilization") + u'%'
-                                                     : cellAt(value, "averageValue", "<unknown>");
+        return value.contains(u"averageUtilization")
+                   ? cellAt(value, "averageUtilization") + u'%'
+                   : cellAt(
+                         value, value.contains(u"averageValue") ? "averageValue" : "value",
+                         "<unknown>");
     };
     QStringList targets;
     for (const QJsonObject &metric : objectsAt(spec, "metrics")) {
-        const std::string source = metric.contains(u"resource") ? "resource" : "containerResource";
-        targets.append(
-            cellAt(metric, source + ".name", "<unsupported>") + ": " +
-            amount(objectAt(measured.value(targets.size()), source + ".current")) + u'/' +
-            amount(objectAt(metric, source + ".target")));
+        const std::string source = metricSourceField(stringAt(metric, "type"));
+        const QJsonObject target = objectAt(metric, source + ".target");
+        QString text = amount(objectAt(measured.value(targets.size()), source + ".current")) +
+                       u'/' + amount(target);
+        if (const QString resource = stringAt(metric, source + ".name"); !resource.isEmpty())
+            text.prepend(resource + ": ");
+        else if (source != "pods" && target.contains(u"averageValue"))
+            text += " (avg)";
+        targets.append(text);
     }
     return {
         autoscaler.key.name,
@@ -175,6 +183,11 @@ QJsonArray autoscalerCells(const Object &autoscaler, const QString &age, qint64)
 }
 
 } // namespace
+
+std::string metricSourceField(const QString &type)
+{
+    return QString(type.left(1).toLower() + type.mid(1)).toStdString();
+}
 
 const Kind kAutoscaler = define({
     .resource =

@@ -17,6 +17,8 @@ struct Write {
     QJsonObject previous;       ///< empty for a new object
     const Requester *requester; ///< null: may do everything
     qint64 nowMs = 0;
+    Requester user = {}; ///< empty: a built-in component
+    bool isApproval = false;
 };
 
 /// Storage, routes, discovery, OpenAPI, patches and garbage collection follow from this.
@@ -36,6 +38,10 @@ struct Definition {
     QJsonArray (*cells)(const Object &object, const QString &age, qint64 nowMs) = nullptr;
     /// The objects that every cluster starts with. May be null.
     QList<QJsonObject> (*initialObjects)(const State &state) = nullptr;
+    /// Completes and checks a write of the status, for which none of the above runs. May be null.
+    Result<void> (*writeStatus)(const Write &write, QJsonObject &object) = nullptr;
+    /// For field selectors, beside the name and namespace; separated by spaces.
+    const char *selectableFields = "";
 };
 
 /// Call it from the initializer of a variable at namespace scope.

@@ -34,8 +34,6 @@ void validatePriorityClass(const Field &object, const QJsonObject &previous)
     if (!previous.isEmpty())
         policy.expectUnchanged(valueAt(previous, "preemptionPolicy"));
     policy.expectOneOf({"PreemptLowerPriority", "Never"});
-    if (policy.text() != u"Never")
-        policy.warn("ignored: pods are scheduled by priority, but never preempted");
 }
 
 Result<void> admitPriorityClass(const Write &write)
@@ -82,6 +80,14 @@ const Kind kPriorityClass = define({
 
 } // namespace
 
+bool mayPreempt(const State &state, const QJsonObject &pod)
+{
+    // Version 0.2 did not copy the policy into the pod.
+    const ObjectPtr own = state.find({kPriorityClass, {}, stringAt(pod, "spec.priorityClassName")});
+    return stringAt(pod, "spec.preemptionPolicy") != u"Never" &&
+           !(own && stringAt(own->json, "preemptionPolicy") == u"Never");
+}
+
 QStringList applyPriority(const State &state, QJsonObject &pod)
 {
     const QString name = stringAt(pod, "spec.priorityClassName");
@@ -89,6 +95,8 @@ QStringList applyPriority(const State &state, QJsonObject &pod)
         if (name.isEmpty() ? boolAt(object->json, "globalDefault") : key.name == name) {
             setAt(pod, "spec.priorityClassName", key.name);
             setAt(pod, "spec.priority", valueAt(object->json, "value"));
+            if (stringAt(pod, "spec.preemptionPolicy") != u"Never")
+                setAt(pod, "spec.preemptionPolicy", valueAt(object->json, "preemptionPolicy"));
             return {};
         }
     }

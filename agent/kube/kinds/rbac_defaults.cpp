@@ -89,11 +89,60 @@ QJsonObject defaultObject(const QString &name, QJsonObject object, const QString
     return object;
 }
 
+/// The manifests of a second scheduler bind this role and system:volume-scheduler.
+QJsonArray schedulerRules()
+{
+    QJsonObject ownLease = ruleFor("get list update watch", "coordination.k8s.io", "leases");
+    ownLease.insert(u"resourceNames", QJsonArray{"kube-scheduler"});
+    return {
+        ownLease,
+        ruleFor("create", "coordination.k8s.io", "leases"),
+        ruleFor("create patch update", " events.k8s.io", "events"),
+        ruleFor(
+            kReadVerbs, "",
+            "namespaces nodes persistentvolumeclaims persistentvolumes pods replicationcontrollers "
+            "services"),
+        ruleFor("delete", "", "pods"),
+        ruleFor("create", "", "bindings pods/binding"),
+        ruleFor("patch update", "", "pods/status"),
+        ruleFor(kReadVerbs, "apps", "replicasets statefulsets"),
+        ruleFor(kReadVerbs, "policy", "poddisruptionbudgets"),
+        ruleFor("create", "authentication.k8s.io", "tokenreviews"),
+        ruleFor("create", "authorization.k8s.io", "subjectaccessreviews"),
+        ruleFor(
+            kReadVerbs, "storage.k8s.io",
+            "csidrivers csinodes csistoragecapacities volumeattachments"),
+        ruleFor(kReadVerbs, "resource.k8s.io", "deviceclasses resourceclaims resourceslices")};
+}
+
+std::vector<std::pair<Kind, QJsonObject>> componentPolicy()
+{
+    const QJsonArray volumeRules{
+        ruleFor("get list patch update watch", "", "persistentvolumeclaims persistentvolumes"),
+        ruleFor(kReadVerbs, "storage.k8s.io", "storageclasses")};
+    // A metrics adapter asks the API server whether the autoscalers' account may read from it.
+    const QString autoscaler = "system:controller:horizontal-pod-autoscaler";
+    const QJsonArray metricsRules{
+        ruleFor("get list", "custom.metrics.k8s.io external.metrics.k8s.io", "*")};
+    const QJsonObject account{
+        {"kind", "ServiceAccount"},
+        {"namespace", "kube-system"},
+        {"name", "horizontal-pod-autoscaler"}};
+    const QJsonObject binding{
+        {"roleRef", QJsonObject{{"kind", "ClusterRole"}, {"name", autoscaler}}},
+        {"subjects", QJsonArray{account}}};
+    return {
+        {kClusterRole, defaultObject("system:kube-scheduler", {{"rules", schedulerRules()}})},
+        {kClusterRole, defaultObject("system:volume-scheduler", {{"rules", volumeRules}})},
+        {kClusterRole, defaultObject(autoscaler, {{"rules", metricsRules}})},
+        {kClusterRoleBinding, defaultObject(autoscaler, binding)}};
+}
+
 } // namespace
 
 std::vector<std::pair<Kind, QJsonObject>> defaultPolicy()
 {
-    std::vector<std::pair<Kind, QJsonObject>> objects;
+    std::vector<std::pair<Kind, QJsonObject>> objects = componentPolicy();
     const auto addRole = [&](const QString &name, const QJsonArray &rules,
                              const QString &partOf = {}) {
         objects.emplace_back(kClusterRole, defaultObject(name, {{"rules", rules}}, partOf));

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/kinds/resource_limits.h"
+#include "agent/kube/kinds/runtime_class.h"
 #include "agent/kube/kinds/storage.h"
 #include "shared/formats/kube/labels.h"
 #include "shared/formats/kube/pod.h"
@@ -88,9 +89,13 @@ qint64 chargeOf(const Object &quota, const QString &name, Kind kind, const QJson
         return kOneObject;
     if (kind == Kind::Pod) {
         const auto [list, resource] = splitComputeName(name);
-        return isPodTerminal(object) ? 0
-               : name == u"pods"     ? kOneObject
-                                     : podAmount(object, list, resource);
+        if (isPodTerminal(object))
+            return 0;
+        if (name == u"pods")
+            return kOneObject;
+        const qint64 amount = podAmount(object, list, resource);
+        const bool isUnlimited = amount == 0 && name.startsWith(u"limits.");
+        return isUnlimited ? 0 : addSaturated(amount, milliOf(overheadOf(object).value(resource)));
     }
     if (name.contains(kClassInfix) &&
         name.section(kClassInfix, 0, 0) != stringAt(object, "spec.storageClassName"))

@@ -10,4 +10,7 @@ extern const Kind kControllerRevision;
 extern const Kind kCronJob;
 extern const Kind kAutoscaler;
 
+/// The field of an autoscaler's metric that belongs to a type: "pods" for "Pods".
+std::string metricSourceField(const QString &type);
+
 } // namespace qd::kube::kinds

@@ -371,6 +371,8 @@ Task<> NodeController::markNotReady(ObjectPtr pod)
 Task<> NodeController::evict(Eviction eviction)
 {
     DeleteOptions options{.uid = eviction.pod->uid, .isEviction = eviction.obeysBudgets};
+    options.disruptionReason = eviction.force ? "DeletionByPodGC" : "DeletionByTaintManager";
+    options.disruptionMessage = eviction.message;
     if (eviction.force)
         options.gracePeriodSeconds = 0;
     const auto removed = co_await m_context.api.remove(eviction.pod->key, options);

@@ -13,6 +13,7 @@ namespace {
 
 constexpr int kMaxWritesInFlight = 128;
 constexpr std::chrono::milliseconds kRetryDelay{500};
+constexpr std::chrono::seconds kPreemptionRetryDelay{2};
 
 /// Every agent keeps the ledger, so that fleet's explanations count pods on any node. Only the
 /// leader has a queue.
@@ -29,7 +30,7 @@ public:
             if (m_queue)
                 m_soon.schedule();
         });
-        for (const Kind kind : {Kind::Node, Kind::Pod}) {
+        for (const Kind kind : {Kind::Namespace, Kind::Node, Kind::Pod}) {
             for (const auto &entry : context.state().all(kind))
                 apply(Change{0, nullptr, entry.second});
         }
@@ -45,7 +46,7 @@ private:
             m_queue->wake({.mayFit = true});
             m_soon.schedule();
         }
-        if (kind != Kind::Pod && kind != Kind::Node)
+        if (kind != Kind::Pod && kind != Kind::Node && kind != Kind::Namespace)
             return;
         m_ledger.apply(change);
         if (m_queue)
@@ -84,10 +85,13 @@ private:
             if (!decision)
                 break;
             ++m_inFlight;
-            write(*decision).spawn(this, [this](const Result<void> &) {
-                --m_inFlight;
-                m_soon.schedule();
-            });
+            write(*decision).spawn(
+                this, [this, preempts = decision->preemption.has_value()](const Result<void> &) {
+                    if (preempts && m_queue)
+                        m_queue->endPreemption();
+                    --m_inFlight;
+                    m_soon.schedule();
+                });
         }
         publishNews(); // fleet's next round must see the assumed pods
     }
@@ -110,6 +114,8 @@ private:
         const auto written = co_await m_context.api.mutate(pod.key, pod.uid, mutation);
         if (written) {
             record(decision);
+            if (decision.preemption)
+                co_return co_await deleteVictims(decision);
             co_return {};
         }
         if (!hasReason(written.error(), "NotFound") && !hasReason(written.error(), "Conflict")) {
@@ -123,6 +129,34 @@ private:
             m_ledger.forget(pod.uid);
         if (const ObjectPtr current = m_context.state().find(pod.key); current && m_queue)
             m_queue->add(current);
+        co_return {};
+    }
+
+    /// After a failure, the queue plans again from the stored nomination.
+    Task<> deleteVictims(Decision decision)
+    {
+        for (const ObjectPtr &victim : decision.preemption->victims) {
+            if (!m_queue || m_ledger.isPlaced(decision.pod->uid) ||
+                !m_context.state().find(decision.pod->key))
+                break;
+            DeleteOptions options;
+            options.uid = victim->uid;
+            options.disruptionReason = "PreemptionByScheduler";
+            options.disruptionMessage =
+                kSchedulerName + ": preempting to accommodate a higher priority pod";
+            const auto removed = co_await m_context.api.remove(victim->key, options);
+            if (removed) {
+                m_context.events.record(
+                    *victim, kSchedulerName, EventType::Normal, "Preempted",
+                    "Preempted by pod " + decision.pod->uid + " on node " + victim->nodeName);
+            } else if (!hasReason(removed.error(), "NotFound")) {
+                m_context.events.record(
+                    *decision.pod, kSchedulerName, EventType::Warning, "FailedPreemption",
+                    removed.error().text());
+                co_await sleepFor(kPreemptionRetryDelay);
+                co_return co_await catchUp();
+            }
+        }
         co_return {};
     }
 

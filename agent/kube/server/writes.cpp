@@ -18,6 +18,7 @@ Result<WriteOptions> writeOptionsOf(Call &call)
     auto options = parseWriteOptions(call.query, call.header("User-Agent"));
     if (options) {
         options->status = call.route.resource->endpoint == Endpoint::Status;
+        options->approval = call.route.resource->subresource == u"approval";
         options->ephemeral = call.route.resource->endpoint == Endpoint::EphemeralContainers;
         options->user = requesterOf(call.user);
         if (call.route.resource->custom)

@@ -34,7 +34,7 @@ public:
             call.raw()->onCancel([opening] { opening.cancel(); });
         });
         rpc::serve(agent.methods, api::kPodUsage, [this](const auto &call) {
-            sampleUsage(&m_pods, &m_context.clock, call->uids).spawn(this, call);
+            sampleUsage(&m_pods, &m_context.clock, &m_usageHistory, call->uids).spawn(this, call);
         });
     }
 
@@ -150,7 +150,8 @@ private:
     Task<Usages> sampleNode(QString nodeName, api::PodUsageRequest request)
     {
         if (nodeName == m_context.nodeName)
-            co_return co_await sampleUsage(&m_pods, &m_context.clock, request.uids);
+            co_return co_await sampleUsage(
+                &m_pods, &m_context.clock, &m_usageHistory, request.uids);
         const QJsonObject node = nodeJson(nodeName);
         // A node that is known to be down would delay the figures of all the others.
         if (stringAt(findCondition(node, "Ready"), "status") == u"Unknown")
@@ -184,6 +185,7 @@ private:
     Context m_context;
     control::NodeLinks &m_links;
     LocalPods &m_pods;
+    UsageHistory m_usageHistory;
 };
 
 } // namespace

@@ -58,18 +58,22 @@ QJsonObject usageQuantities(const api::ResourceUsage &usage)
 
 } // namespace
 
-Task<Usages> sampleUsage(LocalPods *pods, const Clock *clock, QStringList uids)
+Task<Usages>
+sampleUsage(LocalPods *pods, const Clock *clock, UsageHistory *history, QStringList uids)
 {
     const auto first = co_await takeSamples(pods, clock, uids);
     co_await sleepFor(kSampleWindow);
     const auto second = co_await takeSamples(pods, clock, uids);
+    history->expire(clock->monotonicMs());
     Usages usages;
     for (const auto &[key, after] : *second) {
         const auto before = first->find(key);
         if (before == first->end())
             continue;
-        const qint64 cpuUs = after.counters.cpuUs - before->second.counters.cpuUs;
-        const qint64 windowMs = after.timeMs - before->second.timeMs;
+        const auto start = history->windowStart(
+            key.first, key.second, {before->second.counters.cpuUs, before->second.timeMs});
+        const qint64 cpuUs = after.counters.cpuUs - start.cpuUs;
+        const qint64 windowMs = after.timeMs - start.timeMs;
         if (cpuUs >= 0 && windowMs > 0) // a restart resets the counter
             usages.items.append(
                 {key.first, key.second, cpuUs * 1'000'000 / windowMs, after.counters.memoryBytes,
@@ -81,11 +85,12 @@ Task<Usages> sampleUsage(LocalPods *pods, const Clock *clock, QStringList uids)
 QJsonObject metricsItem(const Object &object, const QList<api::ResourceUsage> &usages, qint64 nowMs)
 {
     const bool isNode = object.key.kind == Kind::Node;
+    const qint64 windowMs = std::ranges::min(usages, {}, &api::ResourceUsage::windowMs).windowMs;
     QJsonObject item{
         {"kind", isNode ? "NodeMetrics" : "PodMetrics"},
         {"apiVersion", "metrics.k8s.io/v1beta1"},
         {"timestamp", formatTime(nowMs)},
-        {"window", QStringLiteral("%1ms").arg(usages.first().windowMs)}};
+        {"window", QStringLiteral("%1ms").arg(windowMs)}};
     for (const char *path : {"metadata.name", "metadata.namespace", "metadata.labels"})
         setAt(item, path, valueAt(object.json, path));
     setAt(item, "metadata.creationTimestamp", formatTime(nowMs));

@@ -412,6 +412,69 @@ items:
   allowVolumeExpansion: true
   allowedTopologies: [{matchLabelExpressions: [{key: zone, values: [a]}]}]
 
+- {apiVersion: v1, kind: PodTemplate, metadata: {name: template}, template: {spec: {containers: [{name: a, image: a}]}}}
+- apiVersion: node.k8s.io/v1
+  kind: RuntimeClass
+  metadata: {name: boxed}
+  handler: runc
+  overhead: {podFixed: {cpu: 10m}}
+  scheduling: {nodeSelector: {a: b}, tolerations: [{key: a, operator: Exists}]}
+- apiVersion: certificates.k8s.io/v1
+  kind: CertificateSigningRequest
+  metadata: {name: request}
+  spec:
+    request: "LS0tLS1CRUdJTiBDRVJUSUZJQ0FURSBSRVFVRVNULS0tLS0KTUlHTE1EOENBUUF3RERFS01BZ0dBMVVFQXd3QllUQXFNQVVHQXl0\
+      bGNBTWhBSlB0czFLbEtaYW9ING01cG1JbgpnRzhsUjQvTkg1Ylp6VmJ2ZjlRU0h4QTRvQUF3QlFZREsyVndBMEVBcjd6RkcxK0Ri\
+      TTRIMzduN2Y5Uk04dktyCmQwMnpyTkMrZnRTQks3RUErSzdoSDN1ZDZoN0hHcGVWSDJ6YnU0NHlsellhaVZQWWZBUXc4dExtMkhI\
+      T0RnPT0KLS0tLS1FTkQgQ0VSVElGSUNBVEUgUkVRVUVTVC0tLS0tCg=="
+    signerName: example.com/signer
+    expirationSeconds: 600
+    usages: [client auth]
+- apiVersion: flowcontrol.apiserver.k8s.io/v1
+  kind: FlowSchema
+  metadata: {name: flow}
+  spec:
+    priorityLevelConfiguration: {name: level}
+    matchingPrecedence: 9000
+    distinguisherMethod: {type: ByUser}
+    rules:
+    - subjects: [{kind: User, user: {name: a}}, {kind: ServiceAccount, serviceAccount: {namespace: a, name: a}}]
+      resourceRules: [{verbs: [get], apiGroups: ["*"], resources: [pods], namespaces: [a]}]
+      nonResourceRules: [{verbs: ["*"], nonResourceURLs: [/a/*]}]
+- apiVersion: flowcontrol.apiserver.k8s.io/v1
+  kind: PriorityLevelConfiguration
+  metadata: {name: level}
+  spec:
+    type: Limited
+    limited:
+      nominalConcurrencyShares: 5
+      lendablePercent: 5
+      limitResponse: {type: Queue, queuing: {queues: 16, handSize: 4, queueLengthLimit: 9}}
+- {apiVersion: networking.k8s.io/v1, kind: ServiceCIDR, metadata: {name: more}, spec: {cidrs: [10.200.0.0/24]}}
+- apiVersion: networking.k8s.io/v1
+  kind: IPAddress
+  metadata: {name: "2001:db8::1"}
+  spec: {parentRef: {group: example.com, resource: gateways, namespace: a, name: a}}
+- apiVersion: resource.k8s.io/v1
+  kind: DeviceClass
+  metadata: {name: gpu}
+  spec: {config: [{opaque: {driver: example.com, parameters: {a: b}}}]}
+- apiVersion: resource.k8s.io/v1
+  kind: ResourceClaim
+  metadata: {name: gpu}
+  spec: {devices: {requests: [{name: a, exactly: {deviceClassName: gpu, allocationMode: ExactCount, count: 2}}]}}
+- apiVersion: resource.k8s.io/v1
+  kind: ResourceClaimTemplate
+  metadata: {name: gpu}
+  spec: {spec: {devices: {requests: [{name: a, firstAvailable: [{name: a, deviceClassName: gpu}]}]}}}
+- apiVersion: resource.k8s.io/v1
+  kind: ResourceSlice
+  metadata: {name: gpus}
+  spec:
+    driver: example.com
+    nodeName: a
+    pool: {name: a, generation: 1, resourceSliceCount: 1}
+    devices: [{name: a, attributes: {cores: {int: 4}}}]
 - apiVersion: autoscaling/v2
   kind: HorizontalPodAutoscaler
   metadata: {name: scaler}

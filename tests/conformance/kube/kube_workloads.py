@@ -113,13 +113,6 @@ class Workloads(KubeCase):
                 self.assertLess(time.monotonic() - start, 0.2)
         self.api.delete("Pod", "prompt")
 
-    @proves()
-    def test_unsupported_job_field_gives_a_warning(self):
-        job = workload("Job", "policy", podFailurePolicy={"rules": [{"action": "Ignore", "onExitCodes": {
-            "operator": "In", "values": [1]}}]})
-        response = self.api.request("POST", "/apis/batch/v1/namespaces/default/jobs", job, dryRun="All")
-        self.assertIn("podFailurePolicy", " ".join(response.warnings))
-
 
 if qdtest.FULL:
     class ThreeNodes(KubeCase):

@@ -1,86 +1,52 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/controllers/engine/autoscaling.h"
 #include "agent/kube/controllers/engine/objects.h"
+#include "agent/kube/controllers/engine/scaling_metrics.h"
 #include "shared/formats/kube/labels.h"
 #include "shared/formats/kube/pod.h"
 #include "shared/formats/kube/quantity.h"
 
-#include <cmath>
 #include <set>
 
 namespace qd::kube::controllers {
 namespace {
 
-constexpr double kScalingTolerance = 0.1;
 constexpr qint64 kScaleDownWindowSeconds = 300;
 constexpr qint64 kScalingHistoryMs = 3'600'000;
-constexpr double kMaxScaledValue = std::numeric_limits<qint32>::max();
+constexpr qsizetype kAveragedSamples = 8;
+constexpr qint64 kAveragedWindowMs = 120'000;
 
-using UsageByPod = QHash<QString, QList<QJsonObject>>;
-
-/// In thousandths, over the containers that the metric covers; empty if one of them has no amount.
-std::optional<double>
-containerSum(const QList<QJsonObject> &containers, std::string_view path, const QJsonObject &source)
+/// A node of version 0.2 always measures half a second. The mean of several such samples stands in
+/// for a long one.
+QJsonArray withAveragedSamples(const QJsonArray &usage, ScalingHistory &history)
 {
-    std::optional<double> sum;
-    for (const QJsonObject &container : containers) {
-        if (source.contains(u"container") &&
-            stringAt(source, "container") != stringAt(container, "name"))
+    const auto earlier = std::exchange(history.shortSamples, {});
+    QJsonArray result = usage;
+    for (qsizetype i = 0; i < usage.size(); ++i) {
+        QJsonObject item = usage[i].toObject();
+        if (windowMsOf(item) >= kMinCpuWindowMs)
             continue;
-        const QJsonValue amount = objectAt(container, path).value(stringAt(source, "name"));
-        if (amount.isUndefined())
-            return std::nullopt;
-        sum = sum.value_or(0) + double(milliOf(amount));
+        const QString pod = stringAt(item, "metadata.name");
+        QList<QJsonObject> &samples = history.shortSamples[pod] = earlier.value(pod) << item;
+        if (samples.size() < kAveragedSamples)
+            continue;
+        QHash<QString, double> means;
+        for (const QJsonObject &sample : std::as_const(samples)) {
+            for (const QJsonObject &container : objectsAt(sample, "containers"))
+                means[stringAt(container, "name")] +=
+                    double(milliOf(valueAt(container, "usage.cpu"))) / kAveragedSamples;
+        }
+        samples.removeFirst();
+        QJsonArray containers;
+        for (QJsonObject container : objectsAt(item, "containers")) {
+            setAt(container, "usage.cpu", formatMilli(qint64(means[stringAt(container, "name")])));
+            containers.append(container);
+        }
+        setAt(item, "containers", containers);
+        setAt(item, "window", QStringLiteral("%1ms").arg(kAveragedWindowMs));
+        result[i] = item;
     }
-    return sum;
-}
-
-/// The replicas that one metric asks for. Sets source.current. A pod without a figure counts as
-/// idle when scaling up, and as on target when scaling down.
-Result<qint64> replicasForMetric(
-    QJsonObject &source, const std::vector<ObjectPtr> &pods, const UsageByPod &usage,
-    qint64 current)
-{
-    const QString name = stringAt(source, "name");
-    if (name != u"cpu" && name != u"memory")
-        return fail(code::unsupported, "only CPU and memory are measured");
-    const auto percent = double(integerAt(source, "target.averageUtilization"));
-    double used = 0;
-    double target = 0;
-    double unmeasuredTarget = 0;
-    int measured = 0;
-    for (const ObjectPtr &pod : pods) {
-        QList<QJsonObject> containers = objectsAt(pod->json, "spec.initContainers");
-        containers.removeIf(
-            [](const QJsonObject &each) { return stringAt(each, "restartPolicy") != u"Always"; });
-        const double request =
-            containerSum(
-                containers + objectsAt(pod->json, "spec.containers"), "resources.requests", source)
-                .value_or(0);
-        const double share = percent > 0 ? request * percent / 100
-                                         : double(milliOf(valueAt(source, "target.averageValue")));
-        if (share <= 0)
-            return fail(code::badInput, "missing request for " + name + " in Pod " + pod->key.name);
-        const auto amount = isPodReady(pod->json)
-                                ? containerSum(usage.value(pod->key.name), "usage", source)
-                                : std::nullopt;
-        used += amount.value_or(0);
-        measured += amount.has_value();
-        (amount ? target : unmeasuredTarget) += share;
-    }
-    if (measured == 0)
-        return fail(code::notFound, "no ready pod has reported its use of " + name);
-    setAt(source, "current.averageValue", formatMilli(qint64(used / measured)));
-    if (percent > 0)
-        setAt(
-            source, "current.averageUtilization",
-            qint64(std::min(kMaxScaledValue, percent * used / target)));
-    const bool isUp = used > target;
-    const double ratio = (used + (isUp ? 0 : unmeasuredTarget)) / (target + unmeasuredTarget);
-    if ((isUp ? ratio - 1 : 1 - ratio) <= kScalingTolerance)
-        return current;
-    const auto wanted = qint64(std::min(kMaxScaledValue, std::ceil(ratio * double(pods.size()))));
-    return isUp ? std::max(wanted, current) : std::min(wanted, current);
+    return result;
 }
 
 /// Applies the stabilization window and the policies of the change's direction.
@@ -116,33 +82,28 @@ qint64 limitScaling(
 }
 
 /// Sets the status of the metrics. One that fails prevents scaling down.
-qint64 recommendReplicas(
-    QJsonObject &json, const std::vector<ObjectPtr> &pods, const QJsonArray &metrics,
-    qint64 current, qint64 nowMs)
+qint64
+recommendReplicas(QJsonObject &json, const Measurements &measurements, const ScaledPods &scaled)
 {
-    UsageByPod usage;
-    for (const QJsonValue item : metrics)
-        usage.insert(
-            stringAt(item.toObject(), "metadata.name"), objectsAt(item.toObject(), "containers"));
     QJsonObject active = makeCondition(
         "ScalingActive", "True", "ValidMetricFound", "the replica count has been calculated");
     QJsonArray statuses;
     qint64 wanted = 0;
     for (const QJsonObject &metric : objectsAt(json, "spec.metrics")) {
-        const char *field = metric.contains(u"resource") ? "resource" : "containerResource";
-        QJsonObject source = objectAt(metric, field);
-        const auto replicas = replicasForMetric(source, pods, usage, current);
-        wanted = std::max(wanted, replicas.value_or(current));
-        source.remove(u"target");
-        statuses.append(
-            replicas ? QJsonObject{{"type", metric.value(u"type")}, {field, source}}
-                     : QJsonObject{{"type", ""}});
-        if (!replicas)
+        const Result<QJsonArray> items = needsMetricsApi(metric)
+                                             ? measurements.queried.value(statuses.size())
+                                             : Result<QJsonArray>(measurements.usage);
+        const auto proposal = items.and_then(
+            [&](const QJsonArray &values) { return proposeReplicas(metric, values, scaled); });
+        wanted = std::max(wanted, proposal ? proposal->replicas : scaled.replicas);
+        statuses.append(proposal ? proposal->status : QJsonObject{{"type", ""}});
+        if (!proposal)
             active = makeCondition(
-                "ScalingActive", "False", "FailedGetResourceMetric", replicas.error().message);
+                "ScalingActive", "False", "FailedGet" + stringAt(metric, "type") + "Metric",
+                proposal.error().text());
     }
     setAt(json, "status.currentMetrics", statuses);
-    setCondition(json, active, nowMs);
+    setCondition(json, active, scaled.nowMs);
     return wanted;
 }
 
@@ -166,7 +127,7 @@ std::vector<ObjectPtr> activePodsOf(const State &state, const Object &workload)
 }
 
 Scaling decideScaling(
-    const State &state, const Object &autoscaler, const QJsonArray &metrics,
+    const State &state, const Object &autoscaler, const Measurements &measurements,
     ScalingHistory &history, qint64 nowMs)
 {
     QJsonObject json = autoscaler.json;
@@ -201,8 +162,9 @@ Scaling decideScaling(
         if (history.recommendations.empty()) // a new leader does not scale down at once
             history.recommendations.emplace_back(nowMs, current);
         const QJsonObject spec = objectAt(json, "spec");
-        const qint64 wanted =
-            recommendReplicas(json, activePodsOf(state, *target), metrics, current, nowMs);
+        const qint64 wanted = recommendReplicas(
+            json, {withAveragedSamples(measurements.usage, history), measurements.queried},
+            {activePodsOf(state, *target), current, nowMs});
         history.recommendations.emplace_back(nowMs, wanted);
         desired = std::clamp(
             limitScaling(spec, history, current, wanted, nowMs), integerAt(spec, "minReplicas"),

@@ -9,7 +9,14 @@ namespace qd::kube::controllers {
 /// What a leader remembers about one autoscaler. Each entry has a time and a number of replicas.
 struct ScalingHistory {
     std::deque<std::pair<qint64, qint64>> recommendations;
-    std::deque<std::pair<qint64, qint64>> sizes; ///< before each change
+    std::deque<std::pair<qint64, qint64>> sizes;     ///< before each change
+    QHash<QString, QList<QJsonObject>> shortSamples; ///< consecutive PodMetrics, by pod name
+};
+
+struct Measurements {
+    QJsonArray usage; ///< the PodMetrics of the target's pods
+    /// For each entry of spec.metrics: the items from its metrics API, if it needs one.
+    QList<Result<QJsonArray>> queried = {};
 };
 
 struct Scaling {
@@ -20,9 +27,8 @@ struct Scaling {
 /// Null unless it exists and is a built-in kind that can be scaled.
 ObjectPtr scaleTargetOf(const State &state, const Object &autoscaler);
 std::vector<ObjectPtr> activePodsOf(const State &state, const Object &workload);
-/// `metrics` has the PodMetrics of the target's pods.
 Scaling decideScaling(
-    const State &state, const Object &autoscaler, const QJsonArray &metrics,
+    const State &state, const Object &autoscaler, const Measurements &measurements,
     ScalingHistory &history, qint64 nowMs);
 
 } // namespace qd::kube::controllers

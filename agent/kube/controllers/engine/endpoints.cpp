@@ -360,6 +360,10 @@ void reconcileEndpointSlices(const Input &input, const Key &service, Plan &plan)
     for (const auto &entry : slices)
         planner.keep(entry.second);
     planner.write(plan);
+    // Clients get the API server's slice by its name.
+    if (service == Key{Kind::Service, "default", "kubernetes"} && slices.empty() &&
+        !plan.actions.empty() && !input.state.find({Kind::EndpointSlice, service.ns, service.name}))
+        setAt(plan.actions.front().json, "metadata.name", service.name);
     plan.cooldownMs = std::min(qint64(desired.size()) / 10, kMaxSliceCooldownMs);
     if (!plan.actions.empty())
         plan.cooldownMs += fanOutCooldownMs(input.state, std::ssize(desired));

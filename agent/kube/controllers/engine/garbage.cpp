@@ -4,7 +4,6 @@
 #include "agent/kube/core/settings.h"
 #include "agent/kube/kinds/custom_resources.h"
 #include "agent/kube/kinds/rbac.h"
-#include "shared/formats/kube/pod.h"
 
 // The state is a prefix of one log, so an owner that it lacks is gone; it cannot arrive later.
 namespace qd::kube::controllers {
@@ -21,14 +20,28 @@ struct Owners {
     QStringList leaving;     ///< the UIDs of those that are gone or wait
 };
 
-/// Version 0.1 served only the kinds of the enumeration, and kept objects with other owners. The
-/// default roles date from the upgrade.
+bool isNewerThanVersion02(const Resource &resource)
+{
+    static const QStringList groups{
+        "certificates.k8s.io", "flowcontrol.apiserver.k8s.io", "node.k8s.io", "resource.k8s.io",
+        "storage.k8s.io"};
+    static const QStringList names{
+        "IPAddress", "PodTemplate", "ServiceCIDR", "ValidatingAdmissionPolicy",
+        "ValidatingAdmissionPolicyBinding"};
+    return !resource.has(Resource::Custom) && resource.kindName != u"StorageClass" &&
+           (groups.contains(resource.group) || names.contains(resource.kindName));
+}
+
+/// Earlier versions kept the objects whose owners they did not serve; 0.1 served only the kinds of
+/// the enumeration. Each upgrade added a default role, which dates it.
 bool predatesKind(const State &state, const Object &object, Kind kind)
 {
     if (kind <= Kind::Event)
         return false;
     constexpr std::string_view created = "metadata.creationTimestamp";
-    const ObjectPtr role = state.find({rbac::kClusterRole, {}, "cluster-admin"});
+    const char *name =
+        isNewerThanVersion02(resourceOf(kind)) ? "system:kube-scheduler" : "cluster-admin";
+    const ObjectPtr role = state.find({rbac::kClusterRole, {}, name});
     return !role || timeAt(object.json, created) < timeAt(role->json, created);
 }
 
@@ -124,14 +137,7 @@ void ensureRootCa(const Input &input, const QString &ns, Plan &plan)
     plan.create(Kind::ConfigMap, {{"metadata", metadata}, {"data", data}});
 }
 
-/// Whether a node may still run one of the namespace's pods.
-bool hasLivePods(const State &state, const QString &ns)
-{
-    return std::ranges::any_of(state.inNamespace(Kind::Pod, ns), [](const ObjectPtr &pod) {
-        return !pod->nodeName.isEmpty() && !isPodTerminal(pod->json) &&
-               integerAt(pod->json, "metadata.deletionGracePeriodSeconds", -1) != 0;
-    });
-}
+constexpr QLatin1String kContentFailure("NamespaceDeletionContentFailure");
 
 bool isPodOrWorkload(const Object &object)
 {
@@ -193,7 +199,7 @@ void reconcileNamespace(const Input &input, Plan &plan)
         return;
     }
     // Network policies, Secrets and the rest outlast the pods that they protect and serve.
-    const bool awaitsPods = hasLivePods(input.state, ns.key.name);
+    const bool awaitsPods = !input.state.inNamespace(Kind::Pod, ns.key.name).empty();
     QStringList remaining;
     for (const Resource &resource : resources()) {
         if (!resource.has(Resource::Namespaced))
@@ -210,9 +216,20 @@ void reconcileNamespace(const Input &input, Plan &plan)
         }
         plan.cooldownMs += std::ssize(objects) / kPodsPerCooldownMs;
     }
-    if (!plan.actions.empty())
-        return;
     QJsonObject json = ns.json;
+    if (!plan.actions.empty()) {
+        if (findCondition(json, kContentFailure).isEmpty())
+            return;
+        plan.actions.clear(); // they may fail, so the report of success goes first
+        removeCondition(json, kContentFailure);
+        return plan.update(plan.subject, json);
+    }
+    setCondition(
+        json,
+        makeCondition(
+            kContentFailure, "False", "ContentDeleted",
+            "All content successfully deleted, may be waiting on finalization"),
+        input.nowMs);
     if (remaining.isEmpty()) {
         removeCondition(json, "NamespaceContentRemaining");
         json = withoutFinalizer(json, "kubernetes", "spec.finalizers");

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/controllers/engine/compose_services.h"
+#include "agent/kube/controllers/engine/job_policy.h"
 #include "agent/kube/controllers/engine/objects.h"
 #include "agent/kube/controllers/engine/workload.h"
 #include "shared/formats/kube/compose_pod.h"
@@ -15,53 +16,19 @@ const QString kCompletionIndex = QStringLiteral("batch.kubernetes.io/job-complet
 constexpr qint64 kFirstJobBackoffMs = 10'000;
 constexpr qint64 kMaxJobBackoffMs = 600'000;
 
-/// Completion indexes in the format "1,3-5".
-class IndexSet {
-public:
-    IndexSet(const QString &text, qint64 limit)
-    {
-        for (const QString &range : text.split(u',', Qt::SkipEmptyParts)) {
-            const qint64 last = range.section(u'-', -1).toInt();
-            add(range.section(u'-', 0, 0).toInt(), std::min(last, limit - 1));
-        }
-    }
-    void add(qint64 first, qint64 last)
-    {
-        if (first > last)
-            return;
-        auto it = m_firstByLast.lower_bound(first - 1);
-        for (; it != m_firstByLast.end() && it->second <= last + 1; it = m_firstByLast.erase(it)) {
-            first = std::min(first, it->second);
-            last = std::max(last, it->first);
-        }
-        m_firstByLast[last] = first;
-    }
-    /// The lowest index from `index` on that is not in the set.
-    qint64 nextMissing(qint64 index) const
-    {
-        const auto it = m_firstByLast.lower_bound(index);
-        return it != m_firstByLast.end() && it->second <= index ? it->first + 1 : index;
-    }
-    qint64 size() const
-    {
-        qint64 count = 0;
-        for (const auto &[last, first] : m_firstByLast)
-            count += last - first + 1;
-        return count;
-    }
-    QString toString() const
-    {
-        QStringList ranges;
-        for (const auto &[last, first] : m_firstByLast) {
-            const QString format = last == first + 1 ? "%1,%2" : "%1-%2";
-            ranges.append(first == last ? QString::number(first) : format.arg(first).arg(last));
-        }
-        return ranges.join(u',');
-    }
-
-private:
-    std::map<qint64, qint64> m_firstByLast;
+/// The next pod of an index, under backoffLimitPerIndex.
+struct IndexRetry {
+    IndexFailures failures;
+    qint64 notBeforeMs = 0;
+    qint64 recorded = 0; ///< the highest total of failures in the annotations of the index's pods
 };
+
+/// A pod with a grace period of 0 stays only for its finalizers, and may never be terminal.
+bool isStillStopping(const PodInfo &pod)
+{
+    return pod.isTerminating() &&
+           integerAt(pod.object->json, "metadata.deletionGracePeriodSeconds") != 0;
+}
 
 QJsonObject withCompletionIndex(QJsonObject pod, const QString &jobName, qint64 index)
 {
@@ -110,7 +77,16 @@ public:
     void run();
 
 private:
+    bool isDecided() const
+    {
+        return isConditionTrue(m_json, "FailureTarget") ||
+               isConditionTrue(m_json, "SuccessCriteriaMet");
+    }
+    void noteAttempt(const PodInfo &pod);
+    bool awaitsReplacement(const PodInfo &pod) const;
     void classify(const PodInfo &pod);
+    std::optional<Notice> failureByLimits() const;
+    void createIndexedPod(QJsonObject pod, qint64 index);
     qint64 count(const char *counter, const char *uncounted, const QStringList &finishedUids);
     void updateSuspension();
     void decideOutcome();
@@ -134,6 +110,9 @@ private:
     bool m_isIndexed;
     bool m_waitsForTermination; ///< podReplacementPolicy: Failed
     IndexSet m_completedIndexes;
+    qint64 m_limitPerIndex; ///< -1: there is none
+    IndexSet m_failedIndexes;
+    std::map<qint64, IndexRetry> m_retries;
     QList<Notice> m_events;
 
     std::vector<const PodInfo *> m_active;
@@ -145,6 +124,8 @@ private:
     bool m_hasBacklog = false; ///< more pods have finished than m_finished holds
     qint64 m_succeeded = 0;    ///< including the uncounted
     qint64 m_failed = 0;
+    bool m_holdsPods = false; ///< see awaitsReplacement()
+    qint64 m_heldFailures = 0;
 };
 
 JobReconcile::JobReconcile(const Input &input, Plan &plan)
@@ -156,30 +137,82 @@ JobReconcile::JobReconcile(const Input &input, Plan &plan)
     , m_isIndexed(stringAt(m_json, "spec.completionMode") == "Indexed")
     , m_waitsForTermination(stringAt(m_json, "spec.podReplacementPolicy") == "Failed")
     , m_completedIndexes(stringAt(m_json, "status.completedIndexes"), m_completions)
+    , m_limitPerIndex(m_isIndexed ? integerAt(m_json, "spec.backoffLimitPerIndex", -1) : -1)
+    , m_failedIndexes(stringAt(m_json, "status.failedIndexes"), m_completions)
 {
     const auto &pods = input.index.podsOf(m_job);
+    if (m_limitPerIndex >= 0 && !isDecided()) {
+        for (const auto &entry : pods)
+            noteAttempt(entry.second);
+    }
     for (const auto &entry : pods)
         classify(entry.second);
     plan.cooldownMs = qint64(pods.size()) / kPodsPerCooldownMs;
+}
+
+void JobReconcile::noteAttempt(const PodInfo &pod)
+{
+    const auto index = indexOf(pod);
+    if (!index || m_completedIndexes.contains(*index) || m_failedIndexes.contains(*index))
+        return;
+    IndexRetry &retry = m_retries[*index];
+    IndexFailures failures = IndexFailures::of(pod.object->json);
+    retry.recorded = std::max(retry.recorded, failures.total());
+    const bool hasEnded = !pod.isActive() && !(m_waitsForTermination && isStillStopping(pod));
+    // Without the finalizer, a deleted pod was surplus or has been counted.
+    if (hasEnded && pod.phase != PodInfo::Phase::Succeeded && (pod.tracked || !pod.deleting)) {
+        const auto action = judgeFailure(m_json, *pod.object).action;
+        const qint64 delayMs = kFirstJobBackoffMs << std::min<qint64>(failures.total(), 16);
+        if (!pod.deleting)
+            retry.notBeforeMs =
+                std::max(retry.notBeforeMs, pod.finishedMs + std::min(delayMs, kMaxJobBackoffMs));
+        ++(action == FailureVerdict::Action::Ignore ? failures.ignored : failures.counted);
+        if (pod.tracked &&
+            (action == FailureVerdict::Action::FailIndex || failures.counted > m_limitPerIndex))
+            m_failedIndexes.add(*index, *index);
+    }
+    if (failures.total() > retry.failures.total())
+        retry.failures = failures;
+}
+
+/// A failed pod keeps its finalizer until another pod carries its index's count of failures.
+bool JobReconcile::awaitsReplacement(const PodInfo &pod) const
+{
+    const auto retry = m_retries.find(indexOf(pod).value_or(-1));
+    return retry != m_retries.end() && !m_failedIndexes.contains(retry->first) &&
+           IndexFailures::of(pod.object->json).total() == retry->second.recorded;
 }
 
 void JobReconcile::classify(const PodInfo &pod)
 {
     if (pod.isActive())
         return (pod.tracked ? m_active : m_discarded).push_back(&pod);
-    // A pod with a grace period of 0 stays only for its finalizers, and may never be terminal.
-    if (pod.isTerminating() && integerAt(pod.object->json, "metadata.deletionGracePeriodSeconds")) {
+    if (isStillStopping(pod)) {
         m_terminating.push_back(&pod);
         if (m_waitsForTermination)
             return;
     }
     if (!pod.tracked)
         return;
+    bool counts = !(pod.deleting && isConditionTrue(m_json, "SuccessCriteriaMet"));
+    if (pod.phase != PodInfo::Phase::Succeeded) {
+        const FailureVerdict verdict = judgeFailure(m_json, *pod.object);
+        if (verdict.action == FailureVerdict::Action::FailJob && !isDecided())
+            setJobCondition("FailureTarget", "True", {"PodFailurePolicy", verdict.message});
+        counts = counts && verdict.action != FailureVerdict::Action::Ignore;
+        if (awaitsReplacement(pod)) {
+            m_heldFailures += int(counts);
+            m_holdsPods = true;
+            return;
+        }
+    }
     if (m_finished.size() == kMaxBurst) { // bounds the size of the status
         m_hasBacklog = true;
         return;
     }
     m_finished.push_back(&pod);
+    if (!counts)
+        return;
     // A Compose service that was stopped, as by a drain, has neither failed nor succeeded.
     if ((pod.deleting || stringAt(pod.object->json, "status.reason") == u"Evicted") &&
         !composepod::serviceOf(pod.object->json).isEmpty())
@@ -188,7 +221,7 @@ void JobReconcile::classify(const PodInfo &pod)
         m_failedUids.append(pod.object->uid);
     else if (!m_isIndexed)
         m_succeededUids.append(pod.object->uid);
-    else if (const auto index = indexOf(pod))
+    else if (const auto index = indexOf(pod); index && !m_failedIndexes.contains(*index))
         m_completedIndexes.add(*index, *index);
 }
 
@@ -205,20 +238,18 @@ void JobReconcile::run()
         setOrOmit(m_json, "status.succeeded", m_succeeded);
         setOrOmit(m_json, "status.completedIndexes", m_completedIndexes.toString());
     }
+    if (m_limitPerIndex >= 0)
+        setAt(m_json, "status.failedIndexes", m_failedIndexes.toString());
     setOrOmit(m_json, "status.active", qint64(m_active.size()));
     setAt(m_json, "status.ready", qint64(std::ranges::count_if(m_active, &PodInfo::ready)));
     setAt(m_json, "status.terminating", qint64(m_terminating.size()));
 
-    const auto isDecided = [this] {
-        return isConditionTrue(m_json, "FailureTarget") ||
-               isConditionTrue(m_json, "SuccessCriteriaMet");
-    };
     if (!isDecided() && !m_hasBacklog) {
         updateSuspension();
         decideOutcome();
     }
     if (isDecided() && m_active.empty() && m_discarded.empty() && m_terminating.empty() &&
-        m_finished.empty())
+        m_finished.empty() && !m_holdsPods)
         finish();
     m_plan.update(m_plan.subject, m_json, m_events);
 
@@ -275,7 +306,7 @@ void JobReconcile::updateSuspension()
         setAt(m_json, "status.startTime", formatTime(m_input.nowMs));
 }
 
-void JobReconcile::decideOutcome()
+std::optional<Notice> JobReconcile::failureByLimits() const
 {
     const qint64 backoffLimit = integerAt(m_json, "spec.backoffLimit", 6);
     qint64 restarts = 0;
@@ -283,11 +314,28 @@ void JobReconcile::decideOutcome()
         for (const PodInfo *pod : m_active)
             restarts += pod->restarts;
     }
-    if (m_failed > backoffLimit || restarts >= std::max<qint64>(1, backoffLimit)) {
+    if (m_failed + m_heldFailures > backoffLimit || restarts >= std::max<qint64>(1, backoffLimit))
+        return Notice{"BackoffLimitExceeded", "Job has reached the specified backoff limit"};
+    const qint64 failedIndexes = m_failedIndexes.size();
+    if (failedIndexes == 0)
+        return std::nullopt;
+    if (failedIndexes > integerAt(m_json, "spec.maxFailedIndexes", failedIndexes))
+        return Notice{
+            "MaxFailedIndexesExceeded",
+            "Job has exceeded the specified maximal number of failed indexes"};
+    if (failedIndexes + m_succeeded >= m_completions)
+        return Notice{"FailedIndexes", "Job has failed indexes"};
+    return std::nullopt;
+}
+
+void JobReconcile::decideOutcome()
+{
+    if (const auto failure = failureByLimits())
+        return setJobCondition("FailureTarget", "True", *failure);
+    if (const auto rule = metSuccessRule(m_json, m_completedIndexes))
         return setJobCondition(
-            "FailureTarget", "True",
-            {"BackoffLimitExceeded", "Job has reached the specified backoff limit"});
-    }
+            "SuccessCriteriaMet", "True",
+            {"SuccessPolicy", QStringLiteral("Matched rules at index %1").arg(*rule)});
     if (m_active.empty() && m_succeeded >= (m_completions < 0 ? 1 : m_completions)) {
         return setJobCondition(
             "SuccessCriteriaMet", "True",
@@ -321,16 +369,16 @@ void JobReconcile::adjustActivePods()
 {
     qint64 wanted = boolAt(m_json, "spec.suspend") ? 0 : integerAt(m_json, "spec.parallelism", 1);
     if (m_completions >= 0)
-        wanted = std::min(wanted, m_completions - m_succeeded);
+        wanted = std::min(wanted, m_completions - m_succeeded - m_failedIndexes.size());
     else if (m_succeeded > 0)
         wanted = std::min<qint64>(wanted, std::ssize(m_active));
 
     sortForDeletion(m_active, m_input.nowMs);
-    IndexSet taken = m_completedIndexes;
+    IndexSet taken = m_completedIndexes.unitedWith(m_failedIndexes);
     qint64 kept = 0;
     for (auto it = m_active.rbegin(); it != m_active.rend(); ++it) {
         const auto index = indexOf(**it);
-        if (kept >= wanted || (m_isIndexed && (!index || taken.nextMissing(*index) != *index))) {
+        if (kept >= wanted || (m_isIndexed && (!index || taken.contains(*index)))) {
             untrack(**it);
             continue;
         }
@@ -346,11 +394,11 @@ void JobReconcile::createPods(qint64 count)
 {
     if (count <= 0)
         return;
-    if (const qint64 endMs = backoffEndMs(); endMs > m_input.nowMs)
+    if (const qint64 endMs = m_limitPerIndex < 0 ? backoffEndMs() : 0; endMs > m_input.nowMs)
         return m_plan.requeueAt(endMs);
     QJsonObject pod = podFromTemplate(m_job);
     setAt(pod, "metadata.finalizers", arrayAt(pod, "metadata.finalizers") << kJobFinalizer);
-    IndexSet taken = m_completedIndexes;
+    IndexSet taken = m_completedIndexes.unitedWith(m_failedIndexes);
     std::vector<const PodInfo *> occupying = m_active;
     if (m_waitsForTermination)
         occupying.insert(occupying.end(), m_terminating.begin(), m_terminating.end());
@@ -363,10 +411,21 @@ void JobReconcile::createPods(qint64 count)
         if (!m_isIndexed)
             m_plan.createPod(withServiceState(m_input.state, m_plan, pod));
         else if (index < m_completions)
-            m_plan.createPod(withCompletionIndex(pod, m_job.key.name, index));
+            createIndexedPod(pod, index);
         else
             break;
     }
+}
+
+void JobReconcile::createIndexedPod(QJsonObject pod, qint64 index)
+{
+    if (m_limitPerIndex >= 0) {
+        const IndexRetry &retry = m_retries[index];
+        if (retry.notBeforeMs > m_input.nowMs)
+            return m_plan.requeueAt(retry.notBeforeMs);
+        retry.failures.writeTo(pod);
+    }
+    m_plan.createPod(withCompletionIndex(pod, m_job.key.name, index));
 }
 
 /// The delay doubles with each failure since the last success. Deleted pods cause no delay.

@@ -8,6 +8,7 @@
 #include "agent/kube/kinds/disruption_budget.h"
 #include "agent/kube/kinds/rbac.h"
 #include "agent/kube/kinds/resource_limits.h"
+#include "agent/kube/kinds/signing_request.h"
 #include "agent/kube/kinds/storage.h"
 #include "agent/kube/kinds/workloads.h"
 #include "agent/kube/scheduling/engine/fit.h"
@@ -21,6 +22,14 @@ struct KindController {
     Controller id;
     void (*reconcile)(const Input &, Plan &);
 };
+
+void expireSigningRequest(const Input &input, Plan &plan)
+{
+    if (const qint64 endMs = kinds::expiryOfSigningRequest(plan.subject->json); input.nowMs < endMs)
+        plan.requeueAt(endMs);
+    else if (!plan.subject->deleting)
+        plan.remove(plan.subject);
+}
 
 const std::vector<KindController> &kindControllers()
 {
@@ -37,6 +46,7 @@ const std::vector<KindController> &kindControllers()
         {kinds::kVolume, Controller::Volume, reconcileVolume},
         {kinds::kDisruptionBudget, Controller::DisruptionBudget, reconcileDisruptionBudget},
         {kinds::kResourceQuota, Controller::ResourceQuota, reconcileResourceQuota},
+        {kinds::kSigningRequest, Controller::SigningRequest, expireSigningRequest},
         {kinds::kDefinition, Controller::Definition, reconcileDefinition},
         {Kind::Service, Controller::LoadBalancer, reconcileLoadBalancer},
     };

@@ -53,7 +53,11 @@ void recordRevision(const Input &input, Plan &plan)
     const qint64 next = latest ? revisionNumberOf(latest) + 1 : 1;
     const QString name = revisionNameOf(owner);
     const ObjectPtr existing = input.state.find({kinds::kControllerRevision, owner.key.ns, name});
-    if (!existing) {
+    // A copy under another name will do for a DaemonSet, whose pods and status do not name it.
+    if (owner.key.kind == Kind::DaemonSet && latest && latest != existing &&
+        valueAt(latest->json, "data") == valueAt(newRevision(owner, name, next), "data")) {
+        history.pop_back();
+    } else if (!existing) {
         plan.create(kinds::kControllerRevision, newRevision(owner, name, next));
     } else if (
         existing != latest &&

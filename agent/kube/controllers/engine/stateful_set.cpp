@@ -213,11 +213,16 @@ private:
         return true;
     }
 
+    /// In an ordered set, an unhealthy pod goes only if all pods before it are healthy.
     bool scaleDown()
     {
+        const auto firstDown = std::ranges::find_if(
+            m_pods, [this](const auto &entry) { return !isUp(*entry.second); });
         for (auto it = m_pods.rbegin(); it != m_pods.rend(); ++it) {
             if (isWanted(it->first))
                 continue;
+            if (m_isOrdered && !isUp(*it->second) && it->first != firstDown->first)
+                return false;
             if (!it->second->deleting)
                 m_plan.removePod(it->second->object);
             if (m_isOrdered)

@@ -27,6 +27,7 @@ enum class Controller {
     Volume,
     DisruptionBudget,
     ResourceQuota,
+    SigningRequest,
     Definition,
     LoadBalancer,
     GarbageCollector,

@@ -8,6 +8,7 @@
 #include "agent/kube/kinds/priority_class.h"
 #include "agent/kube/kinds/rbac.h"
 #include "agent/kube/kinds/resource_limits.h"
+#include "agent/kube/kinds/runtime_class.h"
 #include "agent/kube/registry/engine/generated_fields.h"
 #include "agent/kube/registry/engine/pod_admission.h"
 #include "agent/kube/schema/schema.h"
@@ -171,8 +172,14 @@ kinds::Write writeOf(
     const Inputs &in, const Versioned &as, const QJsonObject &object, const WriteOptions &options)
 {
     return {
-        in.state, in.key, object, as.previous, options.requester ? &*options.requester : nullptr,
-        in.nowMs};
+        in.state,
+        in.key,
+        object,
+        as.previous,
+        options.requester ? &*options.requester : nullptr,
+        in.nowMs,
+        options.user,
+        options.approval};
 }
 
 /// The rules that version 0.1 lacked hold only for clients, and not for what is already stored.
@@ -261,7 +268,8 @@ generate(const Inputs &in, const Versioned &as, Body &body, const WriteOptions &
         kinds::applyLimitDefaults(in.state, object);
         setIfAbsent(object, "spec.serviceAccountName", "default");
         QD_TRY_ASSIGN(notes, applyServiceAccount(in, object));
-        body.warnings += *notes + kinds::applyPriority(in.state, object);
+        QD_TRY_ASSIGN(runtimeNotes, kinds::applyRuntimeClass(in.state, object));
+        body.warnings += *notes + *runtimeNotes + kinds::applyPriority(in.state, object);
     }
     if (!in.current) {
         initializeObject(in, object);
@@ -272,6 +280,8 @@ generate(const Inputs &in, const Versioned &as, Body &body, const WriteOptions &
     }
     if (definition && definition->complete && !options.status)
         definition->complete(writeOf(in, as, object, options), object);
+    if (definition && definition->writeStatus && options.status)
+        return definition->writeStatus(writeOf(in, as, object, options), object);
     return {};
 }
 

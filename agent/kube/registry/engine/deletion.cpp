@@ -63,6 +63,18 @@ qint64 gracePeriodOf(const Object &object, const DeleteOptions &options)
     return seconds < 0 ? 1 : std::min<qint64>(seconds, std::numeric_limits<qint32>::max());
 }
 
+/// A Job's podFailurePolicy can tell by this that the pod did not fail by itself.
+void markDisruption(QJsonObject &pod, const DeleteOptions &options, qint64 nowMs)
+{
+    const auto mark = [&](const QString &reason, const QString &message) {
+        setCondition(pod, makeCondition("DisruptionTarget", "True", reason, message), nowMs);
+    };
+    if (options.isEviction)
+        mark("EvictionByEvictionAPI", "Eviction API: evicting");
+    else if (!options.disruptionReason.isEmpty())
+        mark(options.disruptionReason, options.disruptionMessage);
+}
+
 } // namespace
 
 Result<Decision> decideDelete(const Inputs &in, const DeleteOptions &options)
@@ -99,6 +111,8 @@ Result<Decision> decideDelete(const Inputs &in, const DeleteOptions &options)
     }
     if (in.key.kind == Kind::Namespace)
         setAt(next, "status.phase", "Terminating");
+    if (in.key.kind == Kind::Pod && !current.deleting && !isPodTerminal(next))
+        markDisruption(next, options, in.nowMs);
     Decision decision = settleChange(current, next);
     decision.allocates = options.isEviction && !kinds::budgetsOf(in.state, current).empty();
     return decision;

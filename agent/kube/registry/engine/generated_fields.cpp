@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/registry/engine/generated_fields.h"
 
+#include "agent/kube/core/cluster_switches.h"
 #include "agent/kube/core/service_ports.h"
 #include "agent/kube/core/settings.h"
+#include "agent/kube/kinds/runtime_class.h"
 #include "shared/formats/kube/quantity.h"
 
 #include <QUuid>
@@ -134,6 +136,11 @@ void initializeObject(const Inputs &in, QJsonObject &object)
         finalizers.append("kubernetes");
         setAt(object, "spec.finalizers", finalizers);
     }
+    if (in.key == switchesKey()) { // it cannot be deleted, so the cluster has no workloads yet
+        for (const QLatin1String name :
+             {kPreemptionSwitch, kStorageLimitsSwitch, kNodeAdmissionSwitch})
+            setEntry(object, "metadata.annotations", name, "on");
+    }
     completeByKind(in.key, object, {});
 }
 
@@ -148,6 +155,10 @@ void keepGeneratedFields(const Object &current, QJsonObject &next)
     setAt(next, "metadata", metadata);
     if (current.key.kind == Kind::Namespace)
         setAt(next, "spec", valueAt(current.json, "spec"));
+    if (current.key.kind == Kind::Pod && !stringAt(current.json, "spec.runtimeClassName").isEmpty())
+        setEntry(
+            next, "metadata.annotations", kinds::kRuntimeHandlerAnnotation,
+            annotationOf(current.json, kinds::kRuntimeHandlerAnnotation));
     completeByKind(current.key, next, current.json);
 }
 

@@ -80,11 +80,16 @@ public:
                                     .arg(feasible.size())};
     }
 
+    bool accepts(const NodeAccount &node) const
+    {
+        return node.exists && m_needs.volumes.obstacle.isEmpty() && obstacles(node).isEmpty();
+    }
+
 private:
     Domains domainsOf(const TopologyRule &rule, const PodCounter &counter) const
     {
         Domains domains{.rule = &rule, .key = rule.topologyKey};
-        domains.matchesSelf = rule.filter.matches(m_pod.key.ns, m_pod.labels);
+        domains.matchesSelf = counter.filter.matches(m_pod.key.ns, m_pod.labels);
         const NodeConstraints &constraints = m_needs.constraints;
         for (const auto &[name, node] : m_ledger.nodes()) {
             if (!rule.isSpread())
@@ -250,6 +255,11 @@ NodeChoice
 chooseNode(const Object &pod, const PodNeeds &needs, const Ledger &ledger, fleet::Policy policy)
 {
     return Chooser(pod, needs, ledger, policy).run();
+}
+
+bool fitsOn(const Object &pod, const PodNeeds &needs, const Ledger &ledger, const NodeAccount &node)
+{
+    return Chooser(pod, needs, ledger, fleet::Policy::Spread).accepts(node);
 }
 
 } // namespace qd::kube::scheduling

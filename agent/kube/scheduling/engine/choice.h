@@ -24,5 +24,8 @@ struct NodeChoice {
 /// Filters the nodes and ranks the feasible ones. Of equal nodes, the first by name wins.
 NodeChoice
 chooseNode(const Object &pod, const PodNeeds &needs, const Ledger &ledger, fleet::Policy policy);
+/// Whether one of the ledger's nodes passes the filters.
+bool fitsOn(
+    const Object &pod, const PodNeeds &needs, const Ledger &ledger, const NodeAccount &node);
 
 } // namespace qd::kube::scheduling

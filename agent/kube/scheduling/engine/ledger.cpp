@@ -10,7 +10,7 @@ namespace qd::kube::scheduling {
 namespace {
 
 template <class Map>
-void addTo(Map &counts, const QString &key, qint64 amount)
+void addTo(Map &counts, const typename Map::key_type &key, qint64 amount)
 {
     if ((counts[key] += amount) == 0)
         counts.remove(key);
@@ -47,6 +47,41 @@ void Ledger::apply(const Change &change)
         applyNode(change.object().key.name, change.after.get());
     else if (change.kind() == Kind::Pod)
         applyPod(change);
+    else if (change.kind() == Kind::Namespace)
+        applyNamespace(change.object().key.name, change.after.get());
+}
+
+void Ledger::applyNamespace(const QString &name, const Object *ns)
+{
+    if (ns)
+        m_namespaces[name] = ns->labels;
+    else
+        m_namespaces.erase(name);
+    for (const auto &entry : m_counters) {
+        const auto counter = entry.second.lock();
+        if (!counter || !counter->filter.namespaceSelector)
+            continue;
+        const bool isSelected = ns && counter->filter.namespaceSelector->matches(ns->labels);
+        if (isSelected != counter->filter.selectedNamespaces.contains(name)) {
+            recount(*counter);
+            m_news.mayFit = true;
+        }
+    }
+}
+
+void Ledger::recount(PodCounter &counter) const
+{
+    if (PodFilter &filter = counter.filter; filter.namespaceSelector) {
+        filter.selectedNamespaces.clear();
+        for (const auto &[name, labels] : m_namespaces) {
+            if (filter.namespaceSelector->matches(labels))
+                filter.selectedNamespaces.insert(name);
+        }
+    }
+    counter.matching.clear();
+    counter.terminating.clear();
+    for (const Placed &placed : m_placed)
+        countIn(counter, placed, 1);
 }
 
 void Ledger::applyNode(const QString &name, const Object *node)
@@ -113,7 +148,9 @@ void Ledger::place(const Object &pod, const QString &nodeName, bool assumed)
         pod.deleting,
         assumed,
         Footprint::of(pod.json),
-        countedRulesOf(pod)};
+        countedRulesOf(pod),
+        integerAt(pod.json, "spec.priority")};
+    addTo(m_priorities, placed.priority, 1);
     count(placed, 1);
     m_placed.insert(pod.uid, placed);
     m_news.podsAdded = true;
@@ -124,6 +161,7 @@ void Ledger::release(const QString &uid)
     if (!m_placed.contains(uid))
         return;
     const Placed placed = m_placed.take(uid);
+    addTo(m_priorities, placed.priority, -1);
     count(placed, -1);
     dropIfUnused(placed.nodeName);
     m_news.mayFit = true;
@@ -208,8 +246,7 @@ QList<CountedRule> Ledger::countedRulesOf(const Object &pod)
         if (!counter) {
             known = counter = std::make_shared<PodCounter>();
             counter->filter = rule.filter;
-            for (const Placed &placed : std::as_const(m_placed))
-                countIn(*counter, placed, 1);
+            recount(*counter);
         }
         rules.append(CountedRule{rule, counter});
     }
@@ -226,6 +263,35 @@ std::vector<const PodCounter *> Ledger::repellersOf(const Object &pod) const
             repellers.push_back(counter.get());
     }
     return repellers;
+}
+
+Ledger::Trial::~Trial()
+{
+    for (const Placed &pod : m_added)
+        m_ledger.count(pod, -1);
+    for (const QString &uid : std::as_const(m_absent))
+        m_ledger.count(m_ledger.m_placed[uid], 1);
+    m_ledger.m_news = m_news;
+}
+
+void Ledger::Trial::add(
+    const Object &pod, const QString &nodeName, const Footprint &footprint,
+    const QList<CountedRule> &rules)
+{
+    Q_ASSERT(m_ledger.m_nodes.contains(nodeName) && !m_ledger.isPlaced(pod.uid));
+    m_added.push_back(
+        {nodeName, pod.key.ns, pod.labels, pod.controllerUid, false, true, footprint, rules});
+    m_ledger.count(m_added.back(), 1);
+}
+
+void Ledger::Trial::setAbsent(const QString &uid, bool isAbsent)
+{
+    Q_ASSERT(m_ledger.isPlaced(uid) && m_absent.contains(uid) != isAbsent);
+    m_ledger.count(m_ledger.m_placed[uid], isAbsent ? -1 : 1);
+    if (isAbsent)
+        m_absent.insert(uid);
+    else
+        m_absent.remove(uid);
 }
 
 } // namespace qd::kube::scheduling

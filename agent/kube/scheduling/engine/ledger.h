@@ -54,11 +54,18 @@ public:
         QSet<QString> machines; ///< the members whose pods' requests may have changed
     };
 
+    class Trial;
+
+    /// Follows namespaces, nodes and pods.
     void apply(const Change &change);
     /// Counts an unbound pod on a node, until its bind appears in apply() or forget() is called.
     void assume(const Object &pod, const QString &nodeName);
     void forget(const QString &uid);
     bool isPlaced(const QString &uid) const { return m_placed.contains(uid); }
+    bool hasPodsBelow(qint64 priority) const
+    {
+        return !m_priorities.isEmpty() && m_priorities.firstKey() < priority;
+    }
     /// Fleet's side of a member.
     void setUnits(const QString &machineId, const fleet::Tenants &units, bool cordoned);
 
@@ -82,8 +89,11 @@ private:
         bool assumed = false;
         Footprint footprint;
         QList<CountedRule> rules;
+        qint64 priority = 0;
     };
 
+    void applyNamespace(const QString &name, const Object *ns);
+    void recount(PodCounter &counter) const;
     void applyNode(const QString &name, const Object *node);
     void applyPod(const Change &change);
     void place(const Object &pod, const QString &nodeName, bool assumed);
@@ -97,7 +107,35 @@ private:
     QHash<QString, Placed> m_placed;                         ///< by UID
     std::map<QString, std::weak_ptr<PodCounter>> m_counters; ///< by PodFilter::id()
     ClaimUsers m_claimUsers;
+    std::map<QString, StringMap> m_namespaces; ///< their labels
+    QMap<qint64, qint64> m_priorities;         ///< the number of pods with each
     News m_news;
+};
+
+/// Hypothetical changes to a ledger, which end with the trial and leave no news. Meanwhile, only a
+/// nested trial may change the ledger.
+class Ledger::Trial {
+public:
+    explicit Trial(Ledger &ledger)
+        : m_ledger(ledger)
+        , m_news(ledger.takeNews())
+    {
+    }
+    ~Trial();
+    Q_DISABLE_COPY_MOVE(Trial)
+
+    /// The node must be in nodes().
+    void
+    add(const Object &pod, const QString &nodeName, const Footprint &footprint,
+        const QList<CountedRule> &rules);
+    /// The pod must be placed.
+    void setAbsent(const QString &uid, bool isAbsent);
+
+private:
+    Ledger &m_ledger;
+    News m_news;
+    std::vector<Placed> m_added;
+    QSet<QString> m_absent;
 };
 
 } // namespace qd::kube::scheduling

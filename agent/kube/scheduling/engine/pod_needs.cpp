@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/scheduling/engine/pod_needs.h"
 
+#include "agent/kube/kinds/runtime_class.h"
 #include "agent/kube/kinds/storage.h"
 #include "shared/formats/kube/pod.h"
 #include "shared/formats/kube/quantity.h"
@@ -43,11 +44,12 @@ TopologyRule ruleOf(RuleType type, const QJsonObject &term, const Object &pod)
 {
     TopologyRule rule{.type = type, .topologyKey = stringAt(term, "topologyKey")};
     PodFilter &filter = rule.filter;
-    if (!valueAt(term, "namespaceSelector").isObject()) {
-        filter.namespaces = stringsAt(term, "namespaces");
-        if (filter.namespaces.isEmpty())
-            filter.namespaces.append(pod.key.ns);
-    }
+    filter.namespaces = stringsAt(term, "namespaces");
+    if (const QJsonValue spaces = valueAt(term, "namespaceSelector"); spaces.isObject())
+        filter.namespaceSelector =
+            Selector::fromLabelSelector(spaces.toObject()).value_or(Selector());
+    else if (filter.namespaces.isEmpty())
+        filter.namespaces.append(pod.key.ns);
     const QJsonValue labelSelector = valueAt(term, "labelSelector");
     const Result<Selector> selector = Selector::fromLabelSelector(labelSelector.toObject());
     filter.matchesNothing = !labelSelector.isObject() || !selector;
@@ -80,19 +82,29 @@ Footprint Footprint::of(const QJsonObject &pod)
         addContainer(footprint, container, false);
     for (const QJsonObject &container : objectsAt(pod, "spec.initContainers"))
         addContainer(footprint, container, stringAt(container, "restartPolicy") != u"Always");
+    if (const QJsonObject overhead = kinds::overheadOf(pod); !overhead.isEmpty()) {
+        footprint.requests.memory += capped(unitsOf(overhead.value(u"memory")));
+        footprint.requests.cpu += capped(milliOf(overhead.value(u"cpu")));
+        addContainer(footprint, {{"resources", QJsonObject{{"requests", overhead}}}}, false);
+    }
     footprint.claims = kinds::claimsOf(pod);
     return footprint;
 }
 
 bool PodFilter::matches(const QString &ns, const StringMap &labels) const
 {
-    return !matchesNothing && (namespaces.isEmpty() || namespaces.contains(ns)) &&
+    return !matchesNothing && (namespaces.contains(ns) || selectedNamespaces.contains(ns)) &&
            selector.matches(labels);
 }
 
 QString PodFilter::id() const
 {
-    return matchesNothing ? QString() : namespaces.join(u',') + u'\n' + selector.toString();
+    if (matchesNothing)
+        return {};
+    QStringList parts{namespaces.join(u','), selector.toString()};
+    if (namespaceSelector)
+        parts.append(namespaceSelector->toString());
+    return parts.join(u'\n');
 }
 
 QList<TopologyRule> topologyRulesOf(const Object &pod)

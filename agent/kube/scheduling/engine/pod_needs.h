@@ -5,6 +5,8 @@
 #include "agent/kube/core/object.h"
 #include "agent/kube/scheduling/engine/fit.h"
 
+#include <QSet>
+
 /// The parts of a pod's spec that scheduling depends on.
 namespace qd::kube::scheduling {
 
@@ -32,7 +34,9 @@ struct Footprint {
 
 /// Selects pods by namespace and labels.
 struct PodFilter {
-    QStringList namespaces; ///< empty: all
+    QStringList namespaces;
+    std::optional<Selector> namespaceSelector; ///< selects further namespaces
+    QSet<QString> selectedNamespaces;          ///< its matches, which the Ledger maintains
     Selector selector;
     bool matchesNothing = false;
 

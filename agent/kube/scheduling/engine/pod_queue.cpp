@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/scheduling/engine/pod_queue.h"
 
+#include "agent/kube/core/cluster_switches.h"
+#include "agent/kube/kinds/priority_class.h"
 #include "shared/formats/kube/pod.h"
 #include "shared/formats/kube/status.h"
 
@@ -8,6 +10,7 @@ namespace qd::kube::scheduling {
 namespace {
 
 const QString kPodScheduled = QStringLiteral("PodScheduled");
+constexpr std::string_view kNominatedNode = "status.nominatedNodeName";
 
 bool awaitsScheduling(const Object &pod)
 {
@@ -51,12 +54,18 @@ Result<void> Decision::applyTo(QJsonObject &current, qint64 nowMs) const
     } else {
         setAt(current, "spec.nodeName", nodeName);
     }
+    if (preemption && !preemption->nodeName.isEmpty())
+        setAt(current, kNominatedNode, preemption->nodeName);
+    else if (preemption || !nodeName.isEmpty())
+        removeAt(current, kNominatedNode);
     setCondition(current, condition, nowMs);
     return {};
 }
 
 void PodQueue::apply(const Change &change)
 {
+    if (change.object().key == switchesKey())
+        wake({.mayFit = true});
     if (change.kind() != Kind::Pod)
         return;
     const ObjectPtr &pod = change.after;
@@ -70,7 +79,10 @@ void PodQueue::add(const ObjectPtr &pod)
 {
     if (m_ledger.isPlaced(pod->uid) || !awaitsScheduling(*pod))
         return remove(pod->uid);
-    const QByteArray id = classIdOf(*pod);
+    const QString nominated = stringAt(pod->json, kNominatedNode);
+    QByteArray id = classIdOf(*pod);
+    if (!nominated.isEmpty())
+        id += pod->uid.toUtf8() + nominated.toUtf8();
     if (const auto known = m_pods.constFind(pod->uid);
         known != m_pods.cend() && known->first->id != id)
         remove(pod->uid);
@@ -82,7 +94,10 @@ void PodQueue::add(const ObjectPtr &pod)
         podClass->needs = PodNeeds::of(*pod, m_ledger);
         podClass->priority = integerAt(pod->json, "spec.priority");
         podClass->isGated = !arrayAt(pod->json, "spec.schedulingGates").isEmpty();
+        podClass->nominatedNode = nominated;
         m_classes.insert(id, podClass);
+        if (!nominated.isEmpty() && !podClass->isGated)
+            m_nominees.insert(id, podClass);
         if (!podClass->needs.rules.isEmpty())
             m_withRules.insert(id, podClass);
     }
@@ -108,6 +123,8 @@ void PodQueue::remove(const QString &uid)
     if (podClass->pods.empty()) {
         m_classes.remove(podClass->id);
         m_withRules.remove(podClass->id);
+        if (m_nominees.remove(podClass->id))
+            wake({.mayFit = true});
     }
 }
 
@@ -137,6 +154,61 @@ void PodQueue::park(const ClassPtr &podClass, const QString &failure)
         m_reporting.push_back(podClass);
 }
 
+/// A nominee's room is kept from the pods that do not outrank it.
+void PodQueue::reserveForNominees(Ledger::Trial &trial, const PodClass &other) const
+{
+    for (const ClassPtr &nominee : m_nominees) {
+        if (nominee.get() != &other && nominee->priority >= other.priority &&
+            m_ledger.nodes().contains(nominee->nominatedNode))
+            trial.add(
+                *nominee->pods.begin()->second, nominee->nominatedNode, nominee->needs.footprint,
+                nominee->needs.rules);
+    }
+}
+
+NodeChoice PodQueue::choose(const Object &pod, const PodClass &podClass, fleet::Policy policy)
+{
+    NodeChoice choice;
+    {
+        Ledger::Trial trial(m_ledger);
+        reserveForNominees(trial, podClass);
+        choice = chooseNode(pod, podClass.needs, m_ledger, policy);
+    }
+    // A nominee may never arrive, so it satisfies no affinity.
+    if (!m_nominees.isEmpty() && !choice.nodeName.isEmpty() &&
+        !fitsOn(pod, podClass.needs, m_ledger, m_ledger.nodes().at(choice.nodeName)))
+        return {{}, "Waiting for a pod that is nominated for " + choice.nodeName};
+    return choice;
+}
+
+std::optional<Decision> PodQueue::preemptOrPark(const ClassPtr &podClass, QString failure)
+{
+    const ObjectPtr pod = podClass->pods.begin()->second;
+    const QString &nominated = podClass->nominatedNode;
+    Preemption plan;
+    if (m_ledger.hasPodsBelow(podClass->priority) && kinds::mayPreempt(m_state, pod->json)) {
+        if (!isSwitchedOn(m_state, kPreemptionSwitch)) {
+            failure += " Preemption is off in this cluster.";
+        } else if (!m_isPreempting && (!nominated.isEmpty() || m_nominees.size() < kMaxNominees)) {
+            Ledger::Trial trial(m_ledger);
+            reserveForNominees(trial, *podClass);
+            plan = planPreemption(*pod, podClass->needs, nominated, m_ledger, m_state);
+        }
+    }
+    park(podClass, failure);
+    if (m_isPreempting || (plan.nodeName == nominated && plan.victims.empty()))
+        return std::nullopt;
+    m_isPreempting = true;
+    podClass->unreported.erase(podClass->pods.begin()->first);
+    return Decision{pod, {}, QStringLiteral("Unschedulable"), failure, plan};
+}
+
+void PodQueue::endPreemption()
+{
+    m_isPreempting = false;
+    wake({.mayFit = true});
+}
+
 std::optional<Decision> PodQueue::next(fleet::Policy policy)
 {
     while (!m_active.empty()) {
@@ -154,9 +226,10 @@ std::optional<Decision> PodQueue::next(fleet::Policy policy)
         ++m_attempts;
         podClass->needs.volumes =
             VolumeNeeds::of(m_state, podClass->needs.footprint.claims, m_ledger.claimUsers());
-        const NodeChoice choice = chooseNode(*pod, podClass->needs, m_ledger, policy);
+        const NodeChoice choice = choose(*pod, *podClass, policy);
         if (choice.nodeName.isEmpty()) {
-            park(podClass, choice.explanation);
+            if (auto preemption = preemptOrPark(podClass, choice.explanation))
+                return preemption;
             continue;
         }
         m_ledger.assume(*pod, choice.nodeName);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/kube/scheduling/engine/choice.h"
+#include "agent/kube/scheduling/engine/preemption.h"
 
 #include <deque>
 #include <set>
@@ -16,6 +16,9 @@ struct Decision {
     QString nodeName; ///< empty: it stays pending
     QString reason;   ///< "Scheduled", "Unschedulable" or "SchedulingGated"
     QString message;
+    /// Sets or clears the pod's nominated node. Delete the victims after the write, and then call
+    /// PodQueue::endPreemption(), also after a failure.
+    std::optional<Preemption> preemption = {};
 
     /// Edits the current version of the pod. Fails if it is bound or being deleted by now.
     Result<void> applyTo(QJsonObject &current, qint64 nowMs) const;
@@ -23,8 +26,12 @@ struct Decision {
 
 /// The unbound pods. Pods with the same namespace, labels and spec form a class, which is tested
 /// once for all of them. A class that fits nowhere is parked until the ledger has news.
+/// A nominee, which waits for its victims to stop, is a class of its own.
 class PodQueue {
 public:
+    /// Each attempt to place a pod visits them all.
+    static constexpr qsizetype kMaxNominees = 64;
+
     PodQueue(Ledger &ledger, const State &state)
         : m_ledger(ledger)
         , m_state(state)
@@ -39,6 +46,8 @@ public:
     /// Binds come first, and are assumed in the ledger. If a write fails, call Ledger::forget()
     /// and add() the pod again.
     std::optional<Decision> next(fleet::Policy policy);
+    /// One preemption is in flight at a time, so that each sees the deletions of the previous one.
+    void endPreemption();
     /// The number of calls of chooseNode().
     quint64 attempts() const { return m_attempts; }
 
@@ -47,6 +56,7 @@ private:
         QByteArray id;
         PodNeeds needs;
         qint64 priority = 0;
+        QString nominatedNode;
         bool isGated = false;
         bool isActive = false;
         bool isReporting = false;
@@ -59,6 +69,9 @@ private:
     void remove(const QString &uid);
     void activate(const ClassPtr &podClass);
     void park(const ClassPtr &podClass, const QString &failure);
+    void reserveForNominees(Ledger::Trial &trial, const PodClass &other) const;
+    NodeChoice choose(const Object &pod, const PodClass &podClass, fleet::Policy policy);
+    std::optional<Decision> preemptOrPark(const ClassPtr &podClass, QString failure);
     std::optional<Decision> nextReport();
 
     Ledger &m_ledger;
@@ -68,6 +81,8 @@ private:
     std::multimap<qint64, ClassPtr, std::greater<>> m_active; ///< by priority, then by arrival
     std::deque<ClassPtr> m_reporting;
     QHash<QByteArray, ClassPtr> m_withRules; ///< a subset of m_classes
+    QHash<QByteArray, ClassPtr> m_nominees;  ///< likewise
+    bool m_isPreempting = false;
     quint64 m_arrivals = 0;
     quint64 m_attempts = 0;
 };

@@ -2,6 +2,7 @@
 #include "agent/kube/server/engine/listing.h"
 
 #include "agent/kube/core/packed_object.h"
+#include "agent/kube/kinds/definition.h"
 #include "shared/formats/kube/status.h"
 
 #include <algorithm>
@@ -13,6 +14,8 @@ constexpr auto kTokenEncoding = QByteArray::Base64UrlEncoding | QByteArray::Omit
 
 QStringList selectableFields(Kind kind)
 {
+    if (const kinds::Definition *definition = kinds::definitionOf(kind))
+        return QString::fromLatin1(definition->selectableFields).split(u' ', Qt::SkipEmptyParts);
     switch (kind) {
     case Kind::Namespace:
         return {"status.phase"};

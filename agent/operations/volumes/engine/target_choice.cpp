@@ -45,7 +45,7 @@ TargetChoice::TargetChoice(const State &state, const AddUnits &addUnits, fleet::
     : m_state(state)
     , m_policy(policy)
 {
-    for (const Kind kind : {Kind::Node, Kind::Pod}) {
+    for (const Kind kind : {Kind::Namespace, Kind::Node, Kind::Pod}) {
         for (const auto &entry : state.all(kind))
             m_ledger.apply({0, nullptr, entry.second});
     }

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "agent/kube/controllers/engine/autoscaling.h"
 #include "agent/kube/kinds/cron_schedule.h"
 #include "agent/kube/kinds/workloads.h"
 #include "agent/kube/schema/structural.h"
@@ -107,45 +106,85 @@ private Q_SLOTS:
         QVERIFY(cluster.state.find(old));
     }
 
-    void anAutoscalerIsCautious()
+    void anUpgradeKeepsTheDependentsOfKindsThatItAdds()
     {
         Cluster cluster;
-        cluster.create(workload(Kind::Deployment, "web", "{'replicas':4}"));
-        cluster.run(5000);
+        cluster.create(json("{'kind':'ClusterRole','metadata':{'name':'cluster-admin'}}"));
         const Key key =
             cluster
-                .create(json("{'kind':'HorizontalPodAutoscaler','metadata':{'name':'web'},'spec':{"
-                             "'scaleTargetRef':{'apiVersion':'apps/v1','kind':'Deployment',"
-                             "'name':'web'},'maxReplicas':20,'metrics':[{'type':'Resource',"
-                             "'resource':{'name':'cpu','target':"
-                             "{'type':'AverageValue','averageValue':'100m'}}}]}}"))
+                .create(json("{'kind':'Secret','metadata':{'name':'a','ownerReferences':[{"
+                             "'apiVersion':'v1','kind':'PodTemplate','name':'a','uid':'gone'}]}}"))
                 ->key;
-        controllers::ScalingHistory history;
-        const auto replicasAt = [&](qint64 seconds, const QByteArray &cpu, qsizetype measured = 4) {
-            QJsonArray metrics;
-            for (const ObjectPtr &pod : cluster.list(Kind::Pod)) {
-                QJsonObject item = json("{'containers':[{'usage':{'cpu':'" + cpu + "'}}]}");
-                setAt(item, "metadata.name", pod->key.name);
-                if (metrics.size() < measured)
-                    metrics.append(item);
-            }
-            return controllers::decideScaling(
-                       cluster.state, *cluster.state.find(key), metrics, history, seconds * 1000)
-                .replicas.value_or(4);
-        };
-        QCOMPARE(replicasAt(0, "0"), 4);
-        QCOMPARE(replicasAt(15, "109m"), 4);
-        QCOMPARE(replicasAt(30, "150m"), 6);
-        QCOMPARE(replicasAt(45, "150m", 2), 4);
-        QCOMPARE(replicasAt(60, "9"), 8);
-        QCOMPARE(replicasAt(359, "0"), 4);
-        QCOMPARE(replicasAt(360, "0"), 1);
-        QCOMPARE(replicasAt(375, "0", 2), 2);
-        QCOMPARE(replicasAt(999, "0", 0), 4);
-        cluster.patch(
-            key, "{'spec':{'behavior':{'scaleUp':{'policies':"
-                 "[{'type':'Pods','value':1,'periodSeconds':60}]}}}}");
-        QCOMPARE(replicasAt(1200, "9"), 5);
+        cluster.run(5000);
+        cluster.create(json("{'kind':'ClusterRole','metadata':{'name':'system:kube-scheduler'}}"));
+        cluster.changeLeader();
+        cluster.run(5000);
+        QVERIFY(cluster.state.find(key));
+    }
+
+    void anOrderedSetDoesNotScaleDownWhileUnhealthy()
+    {
+        Cluster cluster;
+        const Key key = cluster.create(workload(kinds::kStatefulSet, "db", "{'replicas':3}"))->key;
+        cluster.run(15'000);
+        for (const ObjectPtr &pod : cluster.list(Kind::Pod))
+            cluster.setReady(pod->key, false);
+        cluster.patch(key, "{'spec':{'replicas':0}}");
+        cluster.run(15'000);
+        QCOMPARE(cluster.countPods("db"), 3);
+        for (const char *name : {"db-0", "db-1"})
+            cluster.setReady(inDefault(Kind::Pod, name), true);
+        cluster.run(15'000);
+        QCOMPARE(cluster.countPods("db"), 0);
+    }
+
+    void aNamespaceKeepsItsContentUntilItsPodsAreGone()
+    {
+        Cluster cluster;
+        const Key ns = cluster.create(json("{'kind':'Namespace','metadata':{'name':'team'}}"))->key;
+        QJsonObject held = barePod("held", "a");
+        setAt(held, "metadata.namespace", "team");
+        setAt(held, "metadata.finalizers", QJsonArray{"example.com/hold"});
+        const Key pod = cluster.create(held)->key;
+        cluster.run(5000);
+        cluster.remove(ns);
+        cluster.run(5000);
+        QVERIFY(cluster.state.find({Kind::ServiceAccount, "team", "default"}));
+        QCOMPARE(
+            stringAt(findCondition(cluster.get(ns), "NamespaceDeletionContentFailure"), "status"),
+            "False");
+        cluster.patch(pod, "{'metadata':{'finalizers':null}}");
+        cluster.run(5000);
+        QVERIFY(!cluster.state.find(ns));
+    }
+
+    void aDaemonSetAcceptsACopyOfItsRevision()
+    {
+        Cluster cluster;
+        const Key key = cluster.create(workload(Kind::DaemonSet, "agent"))->key;
+        cluster.run(5000);
+        const ObjectPtr original = cluster.list(kinds::kControllerRevision).at(0);
+        QJsonObject copy = original->json;
+        setAt(copy, "metadata.name", "copy");
+        setAt(copy, "revision", 2);
+        cluster.create(copy);
+        cluster.remove(original->key);
+        cluster.run(5000);
+        QCOMPARE(cluster.list(kinds::kControllerRevision).size(), 1U);
+        cluster.setImage(key, "v2");
+        cluster.run(5000);
+        QCOMPARE(integerAt(cluster.list(kinds::kControllerRevision).at(0)->json, "revision"), 3);
+    }
+
+    void theApiServersSliceHasAFixedName()
+    {
+        Cluster cluster;
+        cluster.create(json(
+            "{'kind':'Service','metadata':{'name':'kubernetes'},'spec':{'ports':[{'port':443}]}}"));
+        cluster.create(json("{'kind':'Endpoints','metadata':{'name':'kubernetes'},'subsets':[{"
+                            "'addresses':[{'ip':'10.0.0.1'}],'ports':[{'port':6443}]}]}"));
+        cluster.run(5000);
+        QVERIFY(cluster.state.find(inDefault(Kind::EndpointSlice, "kubernetes")));
     }
 
     void aPartitionKeepsTheOldTemplateAlsoForReplacedPods()

@@ -148,9 +148,8 @@ private Q_SLOTS:
         QCOMPARE(warned.value().warnings.first(), "unknown field \"spec.zz\"");
         QVERIFY(warned->warnings.last().startsWith("spec.priorityClassName: ignored: "));
         const auto refused = servers.create(
-            Kind::Pod,
-            named("b", "spec: {runtimeClassName: gvisor, containers: [{name: a, image: b}]}"));
-        QCOMPARE(firstInvalidField(refused), "spec.runtimeClassName");
+            Kind::Pod, named("b", "spec: {hostUsers: false, containers: [{name: a, image: b}]}"));
+        QCOMPARE(firstInvalidField(refused), "spec.hostUsers");
         QCOMPARE(servers.create(Kind::Pod, named("c", kPlainPod)).value().warnings, QStringList());
         const auto limited = servers.create(
             Kind::Pod, named(

@@ -1,4 +1,5 @@
 qd_test(tst_pod_scheduler SOURCES scheduled_cluster.h tst_pod_scheduler.cpp LINKS qd_kube_nodes_engine)
+qd_test(tst_preemption SOURCES scheduled_cluster.h tst_preemption.cpp LINKS qd_kube_nodes_engine)
 qd_test(tst_node_plan SOURCES scheduled_cluster.h tst_node_plan.cpp LINKS qd_kube_nodes_engine)
 qd_test(tst_scheduling_faults SOURCES scheduled_cluster.h tst_scheduling_faults.cpp LINKS qd_kube_nodes_engine)
 qd_test(tst_fleet_with_pods SOURCES tst_fleet_with_pods.cpp LINKS qd_fleet qd_replica)

@@ -42,6 +42,31 @@ class TestPodScheduler : public QObject {
     Q_OBJECT
 
 private Q_SLOTS:
+    void affinityFollowsTheLabelsOfNamespaces()
+    {
+        ScheduledCluster cluster;
+        addZonedNodes(cluster);
+        cluster.put(Kind::Namespace, looseJson("'metadata': {'name': 'default'}"));
+        cluster.addPod("db", "'nodeName': 'c'", "db");
+        const QString near =
+            podAffinity("podAffinity", "db")
+                .replace("[{", "[{'namespaceSelector': {'matchLabels': {'team': 'a'}}, ");
+        QCOMPARE(
+            cluster.place("web", near), noneOfThree("3 node(s) didn't match pod affinity rules"));
+        cluster.set({Kind::Namespace, {}, "default"}, "metadata.labels.team", "a");
+        QCOMPARE(cluster.outcomeOf("web"), "c");
+    }
+
+    void overheadIsReservedOnlyWithARuntimeClass()
+    {
+        ScheduledCluster cluster;
+        addZonedNodes(cluster);
+        QCOMPARE(cluster.place("plain", "'overhead': {'cpu': '3'}"), "a");
+        QCOMPARE(
+            cluster.place("boxed", "'runtimeClassName': 'box', 'overhead': {'cpu': '3'}"),
+            noneOfThree("3 Insufficient cpu"));
+    }
+
     void filters_data()
     {
         QTest::addColumn<QString>("spec");
