@@ -43,7 +43,7 @@ class RegistryProxy(http.server.ThreadingHTTPServer):
             faults = proxy.faults.get(os.path.basename(url.path)) if self.command == "GET" else None
             fault = faults.pop(0) if faults else None
             if isinstance(fault, int):
-                self.respond(fault, {"Retry-After": "0"})
+                self.respond(fault, {"Retry-After": proxy.retry_after}, proxy.fault_body)
                 return
             with contextlib.closing(http.client.HTTPConnection(proxy.origin, timeout=60)) as origin:
                 accepted = ",".join(self.headers.get_all("Accept", []))
@@ -66,6 +66,7 @@ class RegistryProxy(http.server.ThreadingHTTPServer):
         self.origin = origin
         self.host = f"127.0.0.1:{self.server_address[1]}"
         self.login = ""
+        self.retry_after, self.fault_body = "0", b""
         self.requests: list[tuple[str, str]] = []
         self.faults: dict[str, list[int | str]] = {}
         threading.Thread(target=self.serve_forever, args=(0.05,), daemon=True).start()

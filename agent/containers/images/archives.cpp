@@ -58,6 +58,8 @@ public:
 
     bool isCompressed() const { return archive_filter_count(m_stream.get()) > 1; }
     bool isZstd() const { return archive_filter_code(m_stream.get(), 0) == ARCHIVE_FILTER_ZSTD; }
+    /// For a visitor: where the entry's first header starts, which may be an extended one.
+    qint64 headerOffset() const { return archive_read_header_position(m_tar.get()); }
     /// Accepts a stream that ends right after the data of its last entry, as Go's reader does.
     void allowMissingPadding() { m_allowsMissingPadding = true; }
 
@@ -294,6 +296,34 @@ Result<void> moveVerifiedBlobs(
     return done;
 }
 
+/// Turns each global header among the extended headers at `offset` into a GNU long link name that
+/// is empty, which readers ignore. Nothing else has to move.
+Result<void> blankGlobalHeaders(QFile &tar, qint64 offset)
+{
+    enum Layout { SizeAt = 124, SizeBytes = 12, ChecksumAt = 148, TypeAt = 156, BlockBytes = 512 };
+    while (tar.seek(offset)) {
+        QByteArray header = tar.read(BlockBytes);
+        if (header.size() < BlockBytes || !QByteArrayView("gxKL").contains(header[TypeAt]))
+            return {};
+        const qint64 size =
+            header.mid(SizeAt, SizeBytes).replace('\0', ' ').trimmed().toUInt(nullptr, 8);
+        if (header[TypeAt] == 'g') {
+            header[TypeAt] = 'K';
+            header.replace(ChecksumAt, 8, QByteArray(8, ' '));
+            int sum = 0;
+            for (const char byte : std::as_const(header))
+                sum += uchar(byte);
+            header.replace(ChecksumAt, 7, QByteArray::number(sum, 8).rightJustified(7, '0'));
+            if (size > 0)
+                header += '\0';
+            if (!tar.seek(offset) || tar.write(header) != header.size())
+                break;
+        }
+        offset += BlockBytes + (size + BlockBytes - 1) / BlockBytes * BlockBytes;
+    }
+    return errnoFailure("cannot write " + tar.fileName());
+}
+
 Result<void> writeTarHeader(archive *tar, const QString &name, qint64 size, const QString &path)
 {
     const std::unique_ptr<archive_entry, void (*)(archive_entry *)> entry(
@@ -379,6 +409,37 @@ Result<VerifiedImage> verifyCopiedImage(
         budget.diskBytes(),
         configuration->createdSeconds,
         *layers};
+}
+
+Result<Blob>
+copyWithoutGlobalHeaders(const QString &layer, const QString &copy, const CancelFlag &cancelled)
+{
+    QD_TRY(appendToFile(copy, {}));
+    QFile file(copy);
+    if (!file.open(QIODevice::ReadWrite | QIODevice::Unbuffered))
+        return errnoFailure("cannot open " + copy);
+    UnpackBudget budget(kMaxUnpackedBytes);
+    TarWalk walk(budget, cancelled);
+    walk.allowMissingPadding();
+    const auto store = [&copy](QByteArrayView bytes) {
+        return checkFreeSpace(copy, bytes.size()).and_then([&] {
+            return appendToFile(copy, bytes);
+        });
+    };
+    const auto visit = [&](archive_entry *, const QByteArray &) {
+        return blankGlobalHeaders(file, walk.headerOffset());
+    };
+    QD_TRY(walk.open(layer));
+    QD_TRY(walk.run(store, visit));
+    QD_TRY(blankGlobalHeaders(file, walk.headerOffset())); // those after the last entry
+    control::Hasher hash;
+    for (qint64 offset = 0; offset < file.size(); offset += kMebibyte) {
+        if (cancelled)
+            return fail(control::cancelledError());
+        QD_TRY_ASSIGN(bytes, readRange(copy, offset, kMebibyte));
+        hash.add(*bytes);
+    }
+    return Blob{"sha256:" + hash.finish(), file.size()};
 }
 
 Result<void> writeDockerArchive(

@@ -37,6 +37,11 @@ Result<VerifiedImage> verifyCopiedImage(
     const QString &directory, qint64 sourceBytes, const CancelFlag &cancelled,
     const SkippedLayers &skipped = {});
 
+/// Writes an uncompressed copy of a verified layer whose PAX global headers have no effect. Docker
+/// ignores them, but umoci refuses them.
+Result<Blob>
+copyWithoutGlobalHeaders(const QString &layer, const QString &copy, const CancelFlag &cancelled);
+
 /// Writes the image of an OCI layout in the format of `docker save`.
 Result<void> writeDockerArchive(
     const QString &layout, const ImportedImage &image, const QString &path,

@@ -25,27 +25,7 @@ Result<void> writeLayerLayout(const QString &layout, const LayerJob &job)
         });
 }
 
-} // namespace
-
-QStringList layerIds(const QStringList &diffIds)
-{
-    QStringList ids;
-    for (const QString &diffId : diffIds)
-        ids.append(digestOf((ids.value(ids.size() - 1) + u' ' + diffId).toUtf8()));
-    return ids;
-}
-
-Result<ImageParts> readImageParts(const QString &layout, const QString &manifest)
-{
-    QD_TRY_ASSIGN(listed, readManifest(layout, manifest));
-    const auto text = readRange(blobPath(layout, listed->config.digest), 0, kMaxDocumentBytes);
-    QD_TRY_ASSIGN(configuration, text.and_then(parseConfiguration));
-    if (configuration->diffIds.size() != listed->layers.size())
-        return fail(code::corrupt, "the manifest and the configuration list different layers");
-    return ImageParts{listed->layers, configuration->diffIds, *text};
-}
-
-Task<> unpackLayer(const LayerJob *job)
+Task<> runUmoci(const LayerJob *job)
 {
     const QString upper = job->name + "/fs";
     const QString work = job->name + "-work";
@@ -78,6 +58,47 @@ Task<> unpackLayer(const LayerJob *job)
             ",index=off,metacopy=off,redirect_dir=off,volatile";
     const auto unpacked = co_await runTool(call);
     co_return unpacked.map([](const QByteArray &) {});
+}
+
+} // namespace
+
+QStringList layerIds(const QStringList &diffIds)
+{
+    QStringList ids;
+    for (const QString &diffId : diffIds)
+        ids.append(digestOf((ids.value(ids.size() - 1) + u' ' + diffId).toUtf8()));
+    return ids;
+}
+
+Result<ImageParts> readImageParts(const QString &layout, const QString &manifest)
+{
+    QD_TRY_ASSIGN(listed, readManifest(layout, manifest));
+    const auto text = readRange(blobPath(layout, listed->config.digest), 0, kMaxDocumentBytes);
+    QD_TRY_ASSIGN(configuration, text.and_then(parseConfiguration));
+    if (configuration->diffIds.size() != listed->layers.size())
+        return fail(code::corrupt, "the manifest and the configuration list different layers");
+    return ImageParts{listed->layers, configuration->diffIds, *text};
+}
+
+Task<> unpackLayer(const LayerJob *job)
+{
+    const auto first = co_await runUmoci(job);
+    if (first || !first.error().text().contains(u"unknown typeflag '\\x67'"))
+        co_return first;
+    const QString result = job->scratch + u'/' + job->name;
+    LayerJob second = *job;
+    second.name += "-plain";
+    second.blobFile = result + ".tar";
+    auto copy =
+        onWorker<Blob>([from = job->blobFile, to = second.blobFile](const CancelFlag &cancelled) {
+            return copyWithoutGlobalHeaders(from, to, cancelled);
+        });
+    QD_CO_TRY_ASSIGN(blob, co_await copy);
+    second.blob = *blob;
+    second.diffId = blob->digest;
+    QD_CO_TRY(co_await runUmoci(&second));
+    QD_CO_TRY(renamePath(result, result + "-failed"));
+    co_return renamePath(result + "-plain", result);
 }
 
 Result<void> copyOwnerAndMode(const QString &from, const QString &to)

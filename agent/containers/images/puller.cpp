@@ -12,6 +12,8 @@ namespace qd::images {
 namespace {
 
 constexpr int kMaxPullRetries = 3;
+/// A limit may be lifted early, for example by a subscription.
+constexpr qint64 kMaxHoldSeconds = 3'600;
 
 /// Counts the files with content in an OCI layout's directory of blobs.
 qsizetype finishedBlobs(const QString &layout)
@@ -75,7 +77,8 @@ QSet<QString> blobsWorthSkipping(const QHash<QString, LayerRecord> &layers)
 struct Puller::Job {
     Request *request;
     Skopeo skopeo;
-    ImageStore::Staging layout; ///< receives the blobs
+    ImageStore::Staging staging; ///< skopeo's
+    ImageStore::Staging layout;  ///< receives the blobs
     bool isMetered = false;
     std::optional<Manifest> manifest = {}; ///< only for the size of the download
     QSet<QString> placeholders = {};
@@ -130,8 +133,31 @@ Task<PulledImage> Puller::pullAs(Request *request, const QMap<QString, QString> 
     const auto layout = m_partial.contains(name) ? m_partial.take(name) : m_store.stage();
     if (!staging || !layout)
         co_return fail(staging ? layout.error() : staging.error());
-    Job job{request, Skopeo(*staging), *layout};
+    Job job{request, Skopeo(*staging), *staging, *layout};
     QD_CO_TRY_ASSIGN(authFile, co_await job.skopeo.useCredentials(&m_clusterStore, *auths));
+    const QString key = name + digestOf(QJsonDocument(*authFile).toJson());
+    m_holds.removeIf([](QHash<QString, Hold>::iterator hold) { return hold->end.hasExpired(); });
+    if (m_holds.contains(key)) {
+        keepPartial(job);
+        co_return fail(m_holds[key].error);
+    }
+    const auto image = co_await pullWith(&job, &*authFile);
+    const std::optional<qint64> seconds = job.skopeo.retryAfter();
+    if (image || !seconds)
+        co_return image;
+    Error error = image.error();
+    const auto reason = co_await probeRateLimit(reference, *authFile);
+    if (reason && !reason->isEmpty())
+        error.message += ": " + *reason;
+    m_holds.insert(key, {QDeadlineTimer(std::min(*seconds, kMaxHoldSeconds) * 1'000), error});
+    co_return fail(error);
+}
+
+Task<PulledImage> Puller::pullWith(Job *job, const QJsonObject *authFile)
+{
+    Request *const request = job->request;
+    const Reference &reference = request->reference;
+    const QString name = reference.shortName();
     // Only under the same name: the signature policy may differ for another one.
     std::optional<PulledImage> image = request->present;
     if (image)
@@ -139,23 +165,23 @@ Task<PulledImage> Puller::pullAs(Request *request, const QMap<QString, QString> 
     const auto head = co_await probeManifest(reference, *authFile);
     if (image && head && head->digest == image->manifest)
         co_return *image;
-    job.isMetered = head ? head->isMetered : reference.registry == kDockerHub;
+    job->isMetered = head ? head->isMetered : reference.registry == kDockerHub;
     if (image && (!head || image->manifest.isEmpty())) {
         auto inspect = withRetries<std::optional<Manifest>>(
-            [&] { return job.skopeo.inspect(reference); }, job.layout.get(), request->transfer);
+            [&] { return job->skopeo.inspect(reference); }, job->layout.get(), request->transfer);
         const auto inspected = co_await inspect;
         if (!inspected) {
-            keepPartial(job);
+            keepPartial(*job);
             co_return fail(inspected.error());
         }
-        job.manifest = *inspected;
+        job->manifest = *inspected;
     }
-    if (!image || !job.manifest || job.manifest->config.digest != image->digest) {
-        QD_CO_TRY_ASSIGN(copied, co_await download(&job));
+    if (!image || !job->manifest || job->manifest->config.digest != image->digest) {
+        QD_CO_TRY_ASSIGN(copied, co_await download(job));
         request->pins.append(m_store.pin(copied->digest));
         request->transfer->report("Unpacking");
         const auto sources = std::make_shared<QList<ImageStore::Pin>>(request->pins);
-        *sources << *staging << *layout;
+        *sources << job->staging << job->layout;
         QD_CO_TRY(co_await m_store.unpack(*copied, sources));
         image = PulledImage{name, copied->digest, copied->sizeBytes, copied->createdSeconds};
     }

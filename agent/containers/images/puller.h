@@ -7,6 +7,8 @@
 #include "agent/store/client/store_client.h"
 #include "shared/base/single_shot_timer.h"
 
+#include <QDeadlineTimer>
+
 namespace qd::images {
 
 /// Gets images from registries into the store, with as few requests as skopeo allows.
@@ -29,8 +31,14 @@ public:
 
 private:
     struct Job;
+    /// A registry's request to wait.
+    struct Hold {
+        QDeadlineTimer end;
+        Error error;
+    };
 
     Task<PulledImage> pullAs(Request *request, const QMap<QString, QString> *auths);
+    Task<PulledImage> pullWith(Job *job, const QJsonObject *authFile);
     Task<VerifiedImage> download(Job *job);
     Task<QString> downloadBlobs(Job *job);
     static Task<> findSize(Job *job);
@@ -40,6 +48,7 @@ private:
     ImageStore &m_store;
     store::StoreClient &m_clusterStore;
     QHash<QString, ImageStore::Staging> m_partial; ///< by name
+    QHash<QString, Hold> m_holds;                  ///< by name and the digest of the credentials
     SingleShotTimer m_expiry{[this] { discardPartial(); }};
 };
 

@@ -2,6 +2,7 @@
 #include "agent/containers/images/registry_probe.h"
 
 #include "agent/containers/images/engine/documents.h"
+#include "shared/base/visible.h"
 #include "shared/net/http/network_reply.h"
 #include "shared/os/home_directory.h"
 #include "shared/os/text_file.h"
@@ -82,11 +83,10 @@ QNetworkRequest probeRequest(const PullSource &source)
     return request;
 }
 
-/// A GET, or with `isHead` a HEAD of a manifest.
 Task<http::FinishedReply>
 sendProbe(QNetworkAccessManager *network, QNetworkRequest request, bool isHead)
 {
-    if (isHead)
+    if (request.url().path().contains(u"/manifests/"))
         request.setRawHeader(
             "Accept", "application/vnd.oci.image.manifest.v1+json, "
                       "application/vnd.oci.image.index.v1+json, "
@@ -123,16 +123,17 @@ Task<QByteArray> authorize(
     co_return token.isEmpty() ? QByteArray() : "Bearer " + token.toLatin1().simplified();
 }
 
-Task<http::FinishedReply>
-probeSource(QNetworkAccessManager *network, const PullSource *source, const QJsonObject *authFile)
+Task<http::FinishedReply> probeSource(
+    QNetworkAccessManager *network, const PullSource *source, const QJsonObject *authFile,
+    bool isHead)
 {
     QNetworkRequest request = probeRequest(*source);
-    auto response = co_await sendProbe(network, request, true);
+    auto response = co_await sendProbe(network, request, isHead);
     if (response->status == 0 && source->isInsecure) {
         QUrl plain = request.url();
         plain.setScheme("http");
         request.setUrl(plain);
-        response = co_await sendProbe(network, request, true);
+        response = co_await sendProbe(network, request, isHead);
     }
     if (response->status != 401)
         co_return response;
@@ -142,12 +143,16 @@ probeSource(QNetworkAccessManager *network, const PullSource *source, const QJso
     if (authorization->isEmpty())
         co_return response;
     request.setRawHeader("Authorization", *authorization);
-    co_return co_await sendProbe(network, request, true);
+    co_return co_await sendProbe(network, request, isHead);
 }
 
-} // namespace
+struct SourceReply {
+    QString registry;
+    http::FinishedReply reply;
+};
 
-Task<ManifestHead> probeManifest(Reference reference, QJsonObject authFile)
+/// The first response other than 404, because skopeo might still use that source.
+Task<SourceReply> probeSources(Reference reference, QJsonObject authFile, bool isHead)
 {
     const Reference wanted = std::move(reference);
     const QJsonObject credentials = std::move(authFile);
@@ -159,16 +164,34 @@ Task<ManifestHead> probeManifest(Reference reference, QJsonObject authFile)
     if (qEnvironmentVariableIsEmpty("HTTPS_PROXY") && qEnvironmentVariableIsEmpty("https_proxy"))
         network->setProxy(QNetworkProxy::NoProxy);
     for (const PullSource &source : *sources) {
-        const auto response = co_await probeSource(network.get(), &source, &credentials);
-        const QString digest = response->headers.value("docker-content-digest");
-        if (response->status == 200 && isDigest(digest))
-            co_return ManifestHead{
-                digest, source.reference.registry == kDockerHub ||
-                            response->headers.contains("ratelimit-limit")};
-        if (response->status != 404) // skopeo might still use this source
-            break;
+        const auto response = co_await probeSource(network.get(), &source, &credentials, isHead);
+        if (response->status != 404)
+            co_return SourceReply{source.reference.registry, *response};
     }
-    co_return fail(code::io, "the registry did not report the digest of the manifest");
+    co_return SourceReply();
+}
+
+} // namespace
+
+Task<ManifestHead> probeManifest(Reference reference, QJsonObject authFile)
+{
+    QD_CO_TRY_ASSIGN(found, co_await probeSources(std::move(reference), std::move(authFile), true));
+    const QString digest = found->reply.headers.value("docker-content-digest");
+    if (found->reply.status != 200 || !isDigest(digest))
+        co_return fail(code::io, "the registry did not report the digest of the manifest");
+    co_return ManifestHead{
+        digest, found->registry == kDockerHub || found->reply.headers.contains("ratelimit-limit")};
+}
+
+Task<QString> probeRateLimit(Reference reference, QJsonObject authFile)
+{
+    constexpr qsizetype maxLength = 400;
+    QD_CO_TRY_ASSIGN(
+        found, co_await probeSources(std::move(reference), std::move(authFile), false));
+    const QByteArray body = found->reply.status == 429 ? found->reply.body : QByteArray();
+    const QJsonDocument document = parseDocument(body, {}).value_or(QJsonDocument());
+    const QString text = document[u"errors"][0][u"message"].toString(QString::fromUtf8(body));
+    co_return visible(text.simplified().left(maxLength));
 }
 
 } // namespace qd::images

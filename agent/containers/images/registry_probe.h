@@ -15,5 +15,7 @@ struct ManifestHead {
 /// follows skopeo's mirrors, CAs and credential files, of which `authFile` is the first. After an
 /// error, the caller leaves the question to skopeo.
 Task<ManifestHead> probeManifest(Reference reference, QJsonObject authFile);
+/// The text with which the registry refuses the manifest with status 429. Empty if it does not.
+Task<QString> probeRateLimit(Reference reference, QJsonObject authFile);
 
 } // namespace qd::images

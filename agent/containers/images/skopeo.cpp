@@ -5,8 +5,11 @@
 #include "agent/containers/images/engine/limits.h"
 #include "agent/containers/images/platform.h"
 #include "agent/store/client/operations.h"
+#include "shared/base/retry_after.h"
 #include "shared/base/string_utils.h"
 #include "shared/os/text_file.h"
+
+#include <QRegularExpression>
 
 namespace qd::images {
 namespace {
@@ -32,6 +35,18 @@ Result<QJsonObject> readAuthFile(const QProcessEnvironment &environment)
         .map(&QJsonDocument::object);
 }
 
+/// The longest delay that a registry has asked for, from skopeo's debug log.
+qint64 requestedDelaySeconds(const QByteArray &log)
+{
+    static const QRegularExpression header(R"(Detected 'Retry-After' header \\"([^\\]*))");
+    qint64 seconds = 0;
+    for (const QRegularExpressionMatch &match : header.globalMatch(QString::fromLatin1(log))) {
+        const auto named = retryAfterSeconds(match.captured(1), QDateTime::currentDateTimeUtc());
+        seconds = std::max(seconds, named.value_or(0));
+    }
+    return seconds;
+}
+
 } // namespace
 
 Skopeo::Skopeo(ImageStore::Staging staging)
@@ -45,6 +60,36 @@ Skopeo::Skopeo(ImageStore::Staging staging)
 ToolCall Skopeo::call(const QStringList &arguments) const
 {
     return {"skopeo", QStringList{"--tmpdir", *m_staging} + arguments, *m_staging, m_environment};
+}
+
+/// After status 429, skopeo silently waits and retries, but never waits for more than a minute.
+Task<QByteArray> Skopeo::runWithRegistry(ToolCall tool)
+{
+    constexpr qint64 maxObeyedSeconds = 60;
+    const QString log = *m_staging + "/log-" + QString::number(++m_logs);
+    const QString limited = QStringLiteral("the registry limits requests (HTTP 429)");
+    tool.arguments.prepend("--debug");
+    tool.logFile = log;
+    tool.check = [log, limited, next = tool.check]() -> Result<void> {
+        if (requestedDelaySeconds(readToolLog(log)) > maxObeyedSeconds)
+            return fail(code::io, limited);
+        return next ? next() : Result<void>();
+    };
+    const auto ran = co_await runTool(tool);
+    m_retryAfter.reset();
+    if (ran)
+        co_return ran;
+    static const QRegularExpression symptom(
+        "HTTP 429|too ?many ?requests|deadline exceeded|sent no data",
+        QRegularExpression::CaseInsensitiveOption);
+    const QByteArray text = readToolLog(log);
+    const qint64 seconds = requestedDelaySeconds(text);
+    if ((seconds == 0 && !text.contains("Too many requests to")) ||
+        !ran.error().text().contains(symptom))
+        co_return ran;
+    m_retryAfter = seconds;
+    const QString until = QDateTime::currentDateTimeUtc().addSecs(seconds).toString(Qt::ISODate);
+    co_return fail(code::io, seconds > 0 ? limited + " until " + until : limited);
 }
 
 Task<QJsonObject> Skopeo::useCredentials(store::StoreClient *store, QMap<QString, QString> own)
@@ -87,7 +132,7 @@ Task<std::optional<Manifest>> Skopeo::inspect(Reference reference)
     for (int depth = 0; depth < maxNesting; ++depth) {
         const ToolCall inspect =
             call({"--command-timeout", "2m", "inspect", "--raw", "docker://" + current.fullName()});
-        QD_CO_TRY_ASSIGN(bytes, co_await runTool(inspect));
+        QD_CO_TRY_ASSIGN(bytes, co_await runWithRegistry(inspect));
         QD_CO_TRY_ASSIGN(document, parseDocument(*bytes, "the manifest"));
         const QJsonObject object = document->object();
         if (object[u"schemaVersion"] == 1)
@@ -160,7 +205,8 @@ Task<> Skopeo::copy(const Source *source, Transfer *transfer)
                 [&] { return checkFreeSpace(*m_staging, std::max<qint64>(total - copied, 0)); });
     };
     transfer->report(step);
-    const auto ran = co_await runTool(tool);
+    auto run = isDownload ? runWithRegistry(tool) : runTool(tool);
+    const auto ran = co_await run;
     if (!ran && ran.error().message.contains(u"no image found in"))
         co_return fail(missingPlatformError());
     co_return ran.map([](const QByteArray &) {});

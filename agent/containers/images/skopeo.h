@@ -32,6 +32,8 @@ public:
     /// `source` is relative to the staging directory. `uploadedBytes` is the archive's size before
     /// it was decompressed.
     Task<VerifiedImage> extract(const QString &source, qint64 uploadedBytes, Transfer *transfer);
+    /// Set if the last run failed on status 429: the seconds to wait, or 0 if none were named.
+    std::optional<qint64> retryAfter() const { return m_retryAfter; }
 
 private:
     struct Source {
@@ -41,6 +43,7 @@ private:
         std::function<qint64()> totalBytes = {};
     };
 
+    Task<QByteArray> runWithRegistry(ToolCall tool);
     Task<> copy(const Source *source, Transfer *transfer);
     Task<VerifiedImage> copyAndVerify(Source source, Transfer *transfer);
     ToolCall call(const QStringList &arguments) const;
@@ -48,6 +51,8 @@ private:
     ImageStore::Staging m_staging;
     QProcessEnvironment m_environment = QProcessEnvironment::systemEnvironment();
     int m_copies = 0;
+    int m_logs = 0;
+    std::optional<qint64> m_retryAfter;
 };
 
 /// Stores or, with an empty password, removes the cluster's credentials for a registry.

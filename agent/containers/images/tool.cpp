@@ -2,10 +2,12 @@
 #include "agent/containers/images/tool.h"
 
 #include "agent/containers/images/engine/limits.h"
+#include "agent/containers/images/files.h"
 #include "shared/base/layer_stack.h"
 #include "shared/os/home_directory.h"
 #include "shared/os/process.h"
 
+#include <QFileInfo>
 #include <QRegularExpression>
 #include <csignal>
 #include <cstring>
@@ -53,9 +55,11 @@ os::Command toolCommand(const ToolCall &call)
     if (environment.value("HOME").isEmpty())
         environment.insert("HOME", homeDirectory());
     const auto setUp = [agent = getpid(), directory = QFile::encodeName(call.directory),
-                        overlay = call.overlay] {
+                        overlay = call.overlay, log = QFile::encodeName(call.logFile)] {
         if (prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || getppid() != agent)
             _exit(1);
+        if (!log.isEmpty()) // after a failure, the pipe stays in place
+            dup2(open(log.constData(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600), STDERR_FILENO);
         umask(022); // applies to directories that a layer only implies
         if (overlay.isEmpty() ||
             mountPrivateOverlay(directory.constData(), "merged", overlay.constData()))
@@ -78,6 +82,15 @@ os::Command toolCommand(const ToolCall &call)
 
 } // namespace
 
+QByteArray readToolLog(const QString &path)
+{
+    constexpr qint64 maxBytes = 64 << 10;
+    const qint64 size = QFileInfo(path).size();
+    return size == 0 ? QByteArray()
+                     : readRange(path, std::max<qint64>(size - maxBytes, 0), maxBytes)
+                           .value_or(QByteArray());
+}
+
 Task<QByteArray> runTool(ToolCall call)
 {
     const os::Command command = toolCommand(call);
@@ -88,8 +101,12 @@ Task<QByteArray> runTool(ToolCall call)
             QStringLiteral("cannot run %1; check that it is installed (%2)")
                 .arg(call.program, qt_error_string(ran.error().detail.value("errno").toInt())));
     QD_CO_TRY(ran);
+    // On a full disk, the log lacks the cause.
+    if (ran->exitCode != 0 && !call.logFile.isEmpty() &&
+        !readToolLog(call.logFile).contains("level=fatal"))
+        QD_CO_TRY(checkFreeSpace(call.directory, 0));
     if (ran->exitCode != 0)
-        co_return fail(toolError(call.program, ran->errors));
+        co_return fail(toolError(call.program, ran->errors + readToolLog(call.logFile)));
     co_return ran->output;
 }
 

@@ -17,7 +17,12 @@ struct ToolCall {
     /// If set, only the program sees an overlay with these options on `directory`/merged. The
     /// error for a failed mount is code::unsupported.
     QByteArray overlay = {};
+    /// If set, this new file receives the standard error, so that `check` can read it.
+    QString logFile = {};
 };
+
+/// The last 64 KiB of a ToolCall::logFile.
+QByteArray readToolLog(const QString &path);
 
 /// Runs a program, always with HOME, and gives its output. It is killed if the task is cancelled or
 /// the agent dies.

@@ -150,6 +150,30 @@ class ImageLayers(Case):
         self.assertEqual(self.names_in(image), ["base", "other"])
 
     @proves()
+    def test_a_rate_limit_is_reported_and_obeyed(self) -> None:
+        self.proxy.fault_body = b'{"errors": [{"code": "TOOMANYREQUESTS", "message": "Log in for more pulls"}]}'
+        for tag, delay, until in (("now", "0", ""), ("seconds", "3600", " until .*Z"),
+                                  ("date", "Fri, 01 Jan 2100 00:00:00 GMT", " until .*Z")):
+            name = self.push(tag, from_layers(None, [BASE]))
+            self.proxy.faults, self.proxy.retry_after = {tag: [429] * 50}, delay
+            for _ in range(2):
+                self.proxy.requests.clear()
+                with self.assertRaisesRegex(Refused, rf"\(HTTP 429\){until}: Log in for more pulls"):
+                    self.node.pull(name)
+            self.assertEqual(bool(self.proxy.requests), not until)
+
+    @proves()
+    def test_pax_global_headers_are_ignored(self) -> None:
+        header = tarfile.TarInfo.create_pax_global_header({"comment": "as from git archive"})
+        long_name = "n" * 200
+        image = from_layers(None, [header + BASE, tar([Entry("a", b"1")])[:1024] + header + tar([
+            Entry("link", kind=tarfile.SYMTYPE, target=long_name), Entry(long_name, header), Entry(".wh.base")])])
+        self.node.pull(self.push("pax", image))
+        self.assertEqual(self.names_in(image), ["a", "link", long_name])
+        with self.node.mounted(image) as root:
+            self.assertEqual((root / "link").read_bytes(), header)
+
+    @proves()
     def test_zstd_layers_and_layers_without_final_padding_are_accepted(self) -> None:
         image = from_layers(None, [BASE, OTHER[:512 + 50_000]])
         blobs = [subprocess.check_output(["zstd", "--quiet"], input=layer) for layer in image.layers]
