@@ -3,11 +3,13 @@
 
 #include "shared/async/file_worker.h"
 #include "shared/base/effect.h"
+#include "shared/base/retry_after.h"
 #include "shared/base/visible.h"
 #include "shared/os/files.h"
 #include "shared/os/process.h"
 #include "shared/os/text_file.h"
 
+#include <QDeadlineTimer>
 #include <QDir>
 #include <QRegularExpression>
 #include <QUrl>
@@ -24,72 +26,173 @@ constexpr qsizetype kMaxFailureLength = 800;
 /// Shorter values are settings such as timeouts, and hiding them would garble the message.
 constexpr qsizetype kMinCredentialLength = 4;
 
-os::Command legoCommand(
-    const QString &program, const QString &directory, const api::IssuerSettings &settings,
-    const QStringList &hosts)
-{
-    const bool usesHttp = settings.dnsProvider.isEmpty();
-    QStringList words{
-        program,
-        "--path=" + directory,
-        "--server=" + settings.server,
-        "--email=" + settings.email,
-        "--accept-tos",
-        "--key-type=ec256",
-        "--filename=issued"};
-    for (const QString &host : hosts)
-        words << "--domains=" + host;
-    if (usesHttp) // the web root only keeps lego from opening a port
-        words << "--http"
-              << "--http.webroot=" + directory;
-    else
-        words << "--dns=" + settings.dnsProvider;
-    for (const QString &resolver : settings.dnsResolvers)
-        words << "--dns.resolvers=" + resolver;
-    if (settings.skipPropagationCheck)
-        words << "--dns.disable-cp";
-    words << "run";
+/// The runs of lego for one certificate, in a directory that lasts as long as this. It blocks.
+class Order {
+public:
+    Order(QString program, QString directory, const Issuer &issuer, const CancelFlag &cancelled)
+        : m_program(std::move(program))
+        , m_directory(std::move(directory))
+        , m_settings(issuer.settings)
+        , m_key(issuer.accountKey.toLatin1())
+        , m_cancelled(cancelled)
+        , m_deadline(m_settings.dnsProvider.isEmpty() ? kHttpOrderTimeoutMs : kDnsOrderTimeoutMs)
+    {
+    }
+    ~Order() { QDir(m_directory).removeRecursively(); }
+    Q_DISABLE_COPY_MOVE(Order)
 
-    QStringList environment{"HOME=" + directory};
-    for (const auto &[name, value] : settings.dnsCredentials.asKeyValueRange())
-        environment << name + u'=' + value;
+    Result<security::WebCertificate> obtain(const QStringList &hosts);
+
+private:
+    Result<os::Output> execute(const QStringList &words) const;
+    Result<void> lego(const QStringList &command, QStringList options) const;
+    QStringList runOptions(const QStringList &hosts) const;
+    Result<void> writeAccount() const;
+    Result<void> registerAccount() const;
+    QString retryHint(const QString &failure) const;
+
+    QString m_program;
+    QString m_directory;
+    api::IssuerSettings m_settings;
+    QByteArray m_key;
+    const CancelFlag &m_cancelled;
+    QDeadlineTimer m_deadline;
+    bool m_isVersion5 = false;
+};
+
+Result<os::Output> Order::execute(const QStringList &words) const
+{
+    const bool isLego = words.first() == m_program;
+    QStringList environment{"HOME=" + m_directory};
+    for (const auto &[name, value] : m_settings.dnsCredentials.asKeyValueRange()) {
+        if (isLego)
+            environment << name + u'=' + value;
+    }
     for (const char *name : {"PATH", "HTTPS_PROXY", "https_proxy", "NO_PROXY", "no_proxy"}) {
         if (qEnvironmentVariableIsSet(name))
             environment << QString(name) + u'=' + qEnvironmentVariable(name);
     }
-    if (!settings.serverCa.isEmpty())
-        environment << "LEGO_CA_CERTIFICATES=" + directory + "/server-ca.pem";
-    return {
-        .arguments = words,
-        .timeoutMs = usesHttp ? kHttpOrderTimeoutMs : kDnsOrderTimeoutMs,
-        .environment = environment,
-        .directory = directory,
-        .closesDescriptors = true,
-        .childSetup = [] { prctl(PR_SET_PDEATHSIG, SIGKILL); }};
+    if (!m_settings.serverCa.isEmpty())
+        environment << (isLego ? "LEGO_CA_CERTIFICATES=" : "CURL_CA_BUNDLE=") + m_directory +
+                           "/server-ca.pem";
+    int pid = 0;
+    // Unlike a timeout, this keeps the log: newer versions of lego sleep through a rate limit.
+    const auto check = [&] {
+        if (isLego && pid > 0 && m_deadline.hasExpired())
+            kill(std::exchange(pid, 0), SIGKILL);
+        return m_cancelled ? fail(code::cancelled, "Cancelled") : Result<void>();
+    };
+    return os::runBlocking(
+        {.arguments = words,
+         .input = words.contains(u"keyrollover") ? "y\n" : "",
+         .environment = environment,
+         .directory = m_directory,
+         .closesDescriptors = true,
+         .childSetup = [] { prctl(PR_SET_PDEATHSIG, SIGKILL); },
+         .started = [&pid](int child) { pid = child; },
+         .check = check});
 }
 
-/// With a key but no account file, lego registers the key, which finds an existing account too.
-Result<void> prepareAccount(const QString &directory, const Issuer &issuer)
+Result<void> Order::lego(const QStringList &command, QStringList options) const
 {
-    const api::IssuerSettings &settings = issuer.settings;
-    const QString server = settings.server.section(u'/', 2, 2).replace(u':', u'_');
-    const QString keys = directory + "/accounts/" + server + u'/' + settings.email + "/keys";
-    if (!QDir(directory).removeRecursively())
-        return fail(code::io, "Cannot remove " + directory);
-    QD_TRY(makeDirectory(keys));
-    QD_TRY(appendToFile(directory + "/server-ca.pem", settings.serverCa.toUtf8()));
-    return appendToFile(keys + u'/' + settings.email + ".key", issuer.accountKey.toLatin1());
-}
-
-Result<security::WebCertificate> order(const os::Command &command, const Issuer &issuer)
-{
-    const auto cleanUp = qScopeGuard([&] { QDir(command.directory).removeRecursively(); });
-    QD_TRY(prepareAccount(command.directory, issuer));
-    QD_TRY_ASSIGN(run, os::runBlocking(command));
-    if (run->exitCode != 0)
+    options << "--path=" + m_directory << "--server=" + m_settings.server
+            << "--email=" + m_settings.email << "--key-type=ec256";
+    QD_TRY_ASSIGN(
+        run, execute(
+                 m_isVersion5 ? QStringList{m_program, "--log.format=json"} + command + options
+                              : QStringList{m_program} + options + command));
+    if (run->exitCode == 0)
+        return {};
+    const QString failure = (m_deadline.hasExpired() ? "lego timed out: " : "lego failed: ") +
+                            legoFailure(run->output + run->errors, m_settings);
+    if (failure.contains(u"unrecognized DNS provider"))
         return fail(
-            code::io, "lego failed: " + legoFailure(run->output + run->errors, issuer.settings));
-    const QString stem = command.directory + "/certificates/issued";
+            code::io, m_program + " has no DNS provider \"" + m_settings.dnsProvider +
+                          "\". Debian's build omits some that it lists; put a release of lego 4 or "
+                          "5 in /usr/local/bin on every voter, or use exec or httpreq");
+    return fail(code::io, failure + retryHint(failure));
+}
+
+/// lego does not print the Retry-After header, so this repeats the request once, without a body.
+QString Order::retryHint(const QString &failure) const
+{
+    const Throttling throttling = throttlingOf(failure);
+    if (throttling.cause == Throttling::Cause::None || throttling.untilMs)
+        return {};
+    static const QRegularExpression post(R"(POST (?::: )?(https://\S+))");
+    const QString url = post.match(failure).captured(1);
+    QStringList words{"curl", "--disable", "--silent",  "--globoff",   "--max-time",
+                      "10",   "--output",  "/dev/null", "--write-out", "%header{retry-after}"};
+    if (url.startsWith(m_settings.server.section(u'/', 0, 2) + u'/'))
+        words += {"--header", "Content-Type: application/jose+json", "--data", "", url};
+    else
+        words << m_settings.server;
+    const auto run = execute(words);
+    const QDateTime now = QDateTime::currentDateTimeUtc();
+    const auto seconds =
+        run ? retryAfterSeconds(QString::fromLatin1(run->output), now) : std::nullopt;
+    return seconds ? " (retry after " + now.addSecs(*seconds + 1).toString(Qt::ISODate) + u')'
+                   : QString();
+}
+
+QStringList Order::runOptions(const QStringList &hosts) const
+{
+    QStringList words{"--accept-tos", m_isVersion5 ? "--cert.name=issued" : "--filename=issued"};
+    for (const QString &host : hosts)
+        words << "--domains=" + host;
+    if (m_settings.dnsProvider.isEmpty()) // the web root only keeps lego from opening a port
+        words += {"--http", "--http.webroot=" + m_directory};
+    else
+        words << "--dns=" + m_settings.dnsProvider;
+    for (const QString &resolver : m_settings.dnsResolvers)
+        words << "--dns.resolvers=" + resolver;
+    if (m_isVersion5 && !m_settings.dnsProvider.isEmpty()) // as in version 4
+        words << "--dns.propagation.disable-rns";
+    if (m_settings.skipPropagationCheck)
+        words << (m_isVersion5 ? "--dns.propagation.disable-ans" : "--dns.disable-cp");
+    return words;
+}
+
+/// Without an account file, lego 4 registers the key, which finds an existing account too. lego 5
+/// would replace the key; with a file that has no registration, it looks the account up.
+Result<void> Order::writeAccount() const
+{
+    const QString &email = m_settings.email;
+    const QString server = m_settings.server.section(u'/', 2, 2).replace(u':', u'_');
+    const QString keys =
+        m_directory + "/accounts/" + server + u'/' + email + (m_isVersion5 ? "" : "/keys");
+    QD_TRY(makeDirectory(keys));
+    if (m_isVersion5)
+        QD_TRY(appendToFile(
+            keys + "/account.json", compactJson(QJsonObject{{"id", email}, {"email", email}})));
+    return appendToFile(keys + u'/' + email + ".key", m_key);
+}
+
+/// lego 5 registers only a key that it has generated, but the ingress needs the issuer's.
+Result<void> Order::registerAccount() const
+{
+    if (!QDir(m_directory + "/accounts").removeRecursively())
+        return fail(code::io, "Cannot remove the accounts in " + m_directory);
+    QD_TRY(appendToFile(m_directory + "/account.key", m_key));
+    QD_TRY(lego({"accounts", "register"}, {"--accept-tos"}));
+    return lego({"accounts", "keyrollover"}, {"--private-key=account.key"});
+}
+
+Result<security::WebCertificate> Order::obtain(const QStringList &hosts)
+{
+    if (!QDir(m_directory).removeRecursively())
+        return fail(code::io, "Cannot remove " + m_directory);
+    QD_TRY(makeDirectory(m_directory));
+    QD_TRY(appendToFile(m_directory + "/server-ca.pem", m_settings.serverCa.toUtf8()));
+    // Debian's build reports no version.
+    QD_TRY_ASSIGN(help, execute({m_program, "run", "--help"}));
+    m_isVersion5 = help->output.contains("--cert.name");
+    QD_TRY(writeAccount());
+    auto done = lego({"run"}, runOptions(hosts));
+    if (!done && m_isVersion5 && done.error().text().contains(u"acme:error:accountDoesNotExist"))
+        done = registerAccount().and_then([&] { return lego({"run"}, runOptions(hosts)); });
+    QD_TRY(done);
+    const QString stem = m_directory + "/certificates/issued";
     QD_TRY_ASSIGN(chain, readFileBytes(stem + ".crt", security::kMaxWebPemBytes));
     QD_TRY_ASSIGN(key, readFileBytes(stem + ".key", security::kMaxWebPemBytes));
     return security::readWebCertificate(*chain, *key);
@@ -110,19 +213,18 @@ QD_EFFECT Task<security::WebCertificate> runLego(
     const QString &program, const QString &directory, const Issuer &issuer,
     const QStringList &hosts)
 {
-    const os::Command prepared = legoCommand(program, directory, issuer.settings, hosts);
-    return onWorker<security::WebCertificate>([prepared, issuer](const CancelFlag &cancelled) {
-        os::Command command = prepared;
-        command.check = [&cancelled] {
-            return cancelled ? fail(code::cancelled, "Cancelled") : Result<void>();
-        };
-        return order(command, issuer);
+    return onWorker<security::WebCertificate>([=](const CancelFlag &cancelled) {
+        return Order(program, directory, issuer, cancelled).obtain(hosts);
     });
 }
 
 QString legoFailure(const QByteArray &log, const api::IssuerSettings &settings)
 {
     QString text = QString::fromUtf8(log);
+    // lego 5 logs JSON.
+    if (const auto entry = parseJsonDocument(text.trimmed().section(u'\n', -1).toUtf8());
+        entry && entry->object().contains(u"level"))
+        text = (*entry)[u"error"].toString((*entry)[u"msg"].toString());
     QStringList secrets = settings.dnsCredentials.values();
     std::ranges::sort(secrets, std::greater(), [](const QString &each) { return each.size(); });
     for (const QString &secret : std::as_const(secrets)) {

@@ -3,6 +3,7 @@
 
 #include "agent/cluster/control/event_sink.h"
 #include "agent/operations/certificates/lego.h"
+#include "agent/operations/certificates/provider_check.h"
 #include "agent/operations/core/keys.h"
 #include "shared/async/file_worker.h"
 #include "shared/base/invalid.h"
@@ -229,8 +230,12 @@ Task<> Manager::save(Demand demand, Issuer issuer, security::WebCertificate issu
 Task<CertificateIssuer> Manager::setIssuer(api::IssuerSettings settings)
 {
     QD_CO_TRY(checkIssuer(settings));
-    if (settings.kind == u"acme")
-        QD_CO_TRY(requireProgram("lego", m_context.agent.nodeName));
+    if (settings.kind == u"acme") {
+        QD_CO_TRY_ASSIGN(lego, requireProgram("lego", m_context.agent.nodeName));
+        const QString directory = m_context.agent.workloads.runDirectory;
+        if (!settings.dnsProvider.isEmpty())
+            QD_CO_TRY(co_await checkDnsProvider(*lego, directory, settings));
+    }
     CertificateIssuer row;
     auto write = m_issuer.edit([&](Issuer &issuer) {
         return withSettings(issuer, settings).map([&](const Issuer &next) {

@@ -2,4 +2,4 @@ qd_python_test(conformance_ingress SCRIPT ingress.py TIMEOUT 300 LABEL conforman
 qd_python_test(conformance_ingress_lifecycle SCRIPT ingress_lifecycle.py
     TIMEOUT 400 LABEL conformance AREA operations FULL)
 qd_python_test(conformance_ingress_certificates SCRIPT ingress_certificates.py
-    TIMEOUT 300 LABEL conformance AREA operations FULL)
+    TIMEOUT 400 LABEL conformance AREA operations FULL)

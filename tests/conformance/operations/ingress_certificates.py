@@ -4,14 +4,19 @@
 import contextlib
 import http.server
 import json
+import os
 import pathlib
 import socket
 import ssl
 import subprocess
+import sys
+import tempfile
 import threading
+import time
 import unittest.mock
 
 import local_cluster
+import mock_lego5
 import qdtest
 from certificates import Authority
 from ingress_case import IngressCase, site, tls_secret
@@ -34,6 +39,24 @@ class DnsProvider(http.server.BaseHTTPRequestHandler):
         record = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
         set_dns("set-txt" if self.path == "/present" else "clear-txt", host=record["fqdn"], value=record["value"])
         self.wfile.write(f"HTTP/1.0 {403 if 'refused' in record['fqdn'] else 200} X\r\n\r\nBad {PASSWORD}".encode())
+
+
+class BusyCa(http.server.BaseHTTPRequestHandler):
+    """Has a directory, and sheds every POST. `server.attempts` has the times of those that are signed."""
+
+    def do_GET(self):
+        url = f"https://127.0.0.1:{self.server.server_port}/new"
+        directory = json.dumps(dict.fromkeys(("newNonce", "newAccount", "newOrder"), url))
+        self.wfile.write(f"HTTP/1.0 200 OK\r\nReplay-Nonce: abcd\r\n\r\n{directory}".encode())
+
+    do_HEAD = do_GET
+
+    def do_POST(self):
+        if self.rfile.read(int(self.headers["Content-Length"])):
+            self.server.attempts.append(time.monotonic())
+        problem = json.dumps({"type": "urn:ietf:params:acme:error:rateLimited", "detail": "Service busy"})
+        head = f"HTTP/1.0 503 Busy\r\nRetry-After: 9\r\nContent-Length: {len(problem)}"
+        self.wfile.write(f"{head}\r\n\r\n{problem}".encode())
 
 
 class CertificateCase(IngressCase):
@@ -165,6 +188,48 @@ class Certificates(CertificateCase):
         self.use_acme(port=14010)
         self.secure("brief", "brief.test")
         self.assertTrue(self.serial("brief.test", trust, other_than=self.serial("brief.test", trust)))
+
+
+class Refusals(CertificateCase):
+    @proves()
+    def test_1_a_dns_provider_is_checked_when_it_is_set(self):
+        for provider, cause in (("cloudflare", "no DNS provider .*/usr/local/bin"), ("httpreq", "HTTPREQ_ENDPOINT")):
+            with self.assertRaisesRegex(AssertionError, cause):
+                self.use_acme("--dns", provider)
+        self.assertIn("Issuer: none", self.cluster.ctl("certificate", "issuer").stdout)
+
+    @proves()
+    def test_2_a_busy_ca_is_tried_again_at_the_time_that_it_names(self):
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        context.load_cert_chain(*self.ca.issue("busy", "127.0.0.1"))
+        server = self.enterContext(http.server.HTTPServer(("127.0.0.1", 0), BusyCa))
+        server.socket, server.attempts = context.wrap_socket(server.socket, server_side=True), []
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        self.addCleanup(server.shutdown)
+        self.use_acme(port=server.server_port)
+        self.secure("busy", "busy.test")
+        self.assertIn("Service busy (retry after", self.wait_row("certificate list", state="Failed")["message"])
+        wait_for(lambda: len(server.attempts) > 1, 60, "the second attempt")
+        self.assertGreaterEqual(server.attempts[1] - server.attempts[0], 9)
+
+
+class Lego5(CertificateCase):
+    @classmethod
+    def setUpClass(cls):
+        directory = cls.enterClassContext(tempfile.TemporaryDirectory(dir=os.path.join(qdtest.SOURCE, "build")))
+        program, cls.calls = pathlib.Path(directory, "lego"), pathlib.Path(directory, "calls")
+        program.write_text(f'#!/bin/sh\necho "$@" >>"{cls.calls}"\n'
+                           f'exec "{sys.executable}" "{mock_lego5.__file__}" "$@"\n')
+        program.chmod(0o755)
+        with unittest.mock.patch.dict(os.environ, PATH=f"{directory}:{os.environ['PATH']}"):
+            super().setUpClass()
+
+    @proves()
+    def test_a_new_account_gets_the_key_of_the_issuer(self):
+        self.use_acme()
+        self.secure("web", "web.test")
+        self.serial("web.test", self.trust)
+        self.assertIn("accounts keyrollover", self.calls.read_text())
 
 
 class OnEtcd(CertificateCase):

@@ -20,6 +20,7 @@ constexpr qint64 kFirstDelayMs = 300'000;
 constexpr qsizetype kMaxPerWeek = 5;
 constexpr qint64 kMaxDelayMs = 12 * kHourMs;
 constexpr qint64 kRateLimitMs = 3 * kHourMs;
+constexpr qint64 kFirstBusyDelayMs = 5'000;
 constexpr qint64 kPauseAfterSuccessMs = 5'000;
 constexpr qsizetype kMaxNames = 100;
 constexpr qsizetype kMaxSettingsBytes = 256 << 10;
@@ -48,9 +49,9 @@ qint64 pointInLife(const security::Validity &validity, int sixths)
     return validity.from.toMSecsSinceEpoch() + validity.from.msecsTo(validity.until) / 6 * sixths;
 }
 
-qint64 backoffMs(int failures)
+qint64 backoffMs(int failures, qint64 firstMs = kFirstDelayMs)
 {
-    return std::min(kFirstDelayMs << std::clamp(failures, 0, 16), kMaxDelayMs);
+    return std::min(firstMs << std::clamp(failures, 0, 16), kMaxDelayMs);
 }
 
 void assessContent(TlsCertificate &row, const Demand &demand, qint64 nowMs)
@@ -227,6 +228,23 @@ void takeTurns(QList<Demand> &due, const QString &lastNamespace)
     });
 }
 
+Throttling throttlingOf(const QString &failure)
+{
+    using enum Throttling::Cause;
+    // Only the first status is the CA's own. Later text may quote the site that it has validated.
+    static const QRegularExpression first(
+        R"( (\d{1,3}) ::|attempt\(s\): unexpected HTTP status (\d{3}))");
+    static const QRegularExpression retry(R"(retry after ([\d-]{10})[T ]([\d:]{8}))");
+    const QString status = first.match(failure).capturedTexts().mid(1).join(QString());
+    const bool isLimited = failure.contains(u"acme:error:rateLimited");
+    const QRegularExpressionMatch time = retry.match(failure);
+    const auto untilMs = kube::parseTime(time.captured(1) + u'T' + time.captured(2) + u'Z');
+    // lego 4.9 takes the status from the body, which an overloaded front end may send without one.
+    if (status == u"503" || (status == u"0" && isLimited))
+        return {Busy, untilMs};
+    return status == u"429" || isLimited ? Throttling{RateLimit, untilMs} : Throttling();
+}
+
 void noteStart(Attempts &attempts, const Issuer &issuer, qint64 nowMs)
 {
     const QString settings = digestOf(kFormat.encode(issuer.settings));
@@ -252,13 +270,15 @@ void noteResult(Attempts &attempts, const Result<void> &result, qint64 nowMs)
         attempts.failures = 0;
         attempts.requested = false;
         attempts.notBeforeMs = nowMs + kPauseAfterSuccessMs;
-    } else if (attempts.error.contains(u"acme:error:rateLimited")) {
-        // lego does not print the Retry-After header, but Let's Encrypt repeats it in the message.
-        static const QRegularExpression retry(R"(retry after ([\d-]{10})[T ]([\d:]{8}))");
-        const QRegularExpressionMatch match = retry.match(attempts.error);
-        const auto named = kube::parseTime(match.captured(1) + u'T' + match.captured(2) + u'Z');
-        attempts.limitedUntilMs = std::min(named.value_or(nowMs + kRateLimitMs), nowMs + kWeekMs);
+        return;
     }
+    const auto [cause, untilMs] = throttlingOf(attempts.error);
+    if (cause == Throttling::Cause::None)
+        return;
+    // No validation has failed, so the usual back-off would be needlessly long.
+    attempts.notBeforeMs = nowMs + backoffMs(attempts.failures - 1, kFirstBusyDelayMs);
+    if (untilMs || cause == Throttling::Cause::RateLimit)
+        attempts.limitedUntilMs = std::min(untilMs.value_or(nowMs + kRateLimitMs), nowMs + kWeekMs);
 }
 
 } // namespace qd::certificates

@@ -68,6 +68,15 @@ assess(const Demand &demand, const Issuer &issuer, const Attempts &attempts, qin
 /// Sorts the demands so that the namespaces take turns, starting after that of the last attempt.
 void takeTurns(QList<Demand> &due, const QString &lastNamespace);
 
+/// What a failure of lego reveals about the CA's limits.
+struct Throttling {
+    enum class Cause { None, Busy, RateLimit };
+    Cause cause = Cause::None;
+    std::optional<qint64> untilMs; ///< if the message names a time
+};
+
+Throttling throttlingOf(const QString &failure);
+
 /// Counts the attempt as failed in advance, so that a crash cannot shorten the back-off.
 void noteStart(Attempts &attempts, const Issuer &issuer, qint64 nowMs);
 void noteAcmeCertificate(Attempts &attempts, qint64 nowMs);

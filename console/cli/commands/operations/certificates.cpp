@@ -68,7 +68,8 @@ void showOrSetIssuer(Invocation &run)
     const auto settings = issuerSettingsOf(run.values());
     if (!settings)
         return run.fail(settings.error());
-    run.then(run.call(api::kCertificateSetIssuer, *settings), print);
+    const session::CallOptions patient{60'000, {}}; // the agent tries the DNS provider
+    run.then(run.call(api::kCertificateSetIssuer, *settings, patient), print);
 }
 
 void exportIssuerCa(Invocation &run)
