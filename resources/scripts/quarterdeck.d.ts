@@ -2525,11 +2525,11 @@ interface Api {
     };
     readonly ingress: {
         /** Start or change the ingress, and wait up to 20 s for it. Role: admin. */
-        enable(request?: {nodes?: string[], address?: string, httpPort?: number, httpsPort?: number}, node?: string): {settings: IngressSettings, nodes: IngressNode[], ready: boolean, warnings: string[]};
+        enable(request?: {nodes?: string[], address?: string, httpPort?: number, httpsPort?: number, classes?: string[], trustedProxies?: string[], proxyProtocol?: boolean}, node?: string): {settings: IngressSettings, nodes: IngressNode[], ready: boolean, warnings: string[], classes: string[], trustedProxies: string[], proxyProtocol: boolean};
         /** Stop the ingress. Ingresses and Secrets are kept. Role: admin. */
         disable(request?: {}, node?: string): {};
         /** Get the ingress's settings and its state on each node. Role: viewer. */
-        status(request?: {}, node?: string): {settings: IngressSettings, nodes: IngressNode[], ready: boolean, warnings: string[]};
+        status(request?: {}, node?: string): {settings: IngressSettings, nodes: IngressNode[], ready: boolean, warnings: string[], classes: string[], trustedProxies: string[], proxyProtocol: boolean};
         /** List the routes of Ingresses and units. Role: viewer. */
         routes(request?: {}, node?: string): {items: IngressRoute[]};
     };

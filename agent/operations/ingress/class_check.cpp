@@ -20,13 +20,16 @@ QString whyUnserved(const QString &name, bool isEnabled)
                               : QStringLiteral("The IngressClass \"%1\" does not exist")
                                     .arg(visible(name.left(kMaxClassNameLength)));
     return cause + ". Install a controller for it, or " +
-           (isEnabled ? "" : "run qdctl ingress enable and ") + "use the class " + kClassName;
+           (isEnabled ? "" : "run qdctl ingress enable and ") + "use the class " + kClassName +
+           (name.isEmpty() ? "" : ", or adopt it with qdctl ingress enable --class");
 }
 
 } // namespace
 
-ClassCheck::ClassCheck(const operations::Context &context)
+ClassCheck::ClassCheck(
+    const operations::Context &context, const operations::Records<Settings> &settings)
     : m_context(context)
+    , m_settings(settings)
     , m_controller(
           context.runtime, {.name = "ingress classes",
                             .scope = operations::Scope::LeaderWithPods,
@@ -44,10 +47,12 @@ void ClassCheck::decide(operations::Step &step)
     const kube::State &state = m_context.kubernetes.state();
     const QString defaultClass = defaultClassOf(state, kIngressClass, kDefaultIngressAnnotation);
     const bool isEnabled = state.find({kIngressClass, {}, kClassName}) != nullptr;
+    const QStringList adopted =
+        m_settings.get().value_or(Settings()).classes.value_or(QStringList());
     for (const auto &[key, object] : state.all(kIngress)) {
         const QString name = classOf(*object, defaultClass);
         // An address shows that a controller serves it without an IngressClass.
-        if (state.find({kIngressClass, {}, name}) ||
+        if (state.find({kIngressClass, {}, name}) || adopted.contains(name) ||
             !kube::objectsAt(object->json, "status.loadBalancer.ingress").isEmpty())
             continue;
         const QString message = whyUnserved(name, isEnabled);

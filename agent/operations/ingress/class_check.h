@@ -2,6 +2,7 @@
 #pragma once
 
 #include "agent/operations/core/context.h"
+#include "agent/operations/ingress/engine/table.h"
 
 namespace qd::ingress {
 
@@ -9,13 +10,14 @@ namespace qd::ingress {
 /// is disabled.
 class ClassCheck {
 public:
-    explicit ClassCheck(const operations::Context &context);
+    ClassCheck(const operations::Context &context, const operations::Records<Settings> &settings);
 
 private:
     void decide(operations::Step &step);
     Task<> report(kube::ObjectPtr ingress, QString message);
 
     operations::Context m_context;
+    const operations::Records<Settings> &m_settings;
     QHash<QString, QString> m_reported; ///< messages, by the UID of the Ingress
     operations::Controller m_controller;
 };

@@ -188,7 +188,9 @@ Task<> Controller::reconcile(bool leads)
         QD_CO_TRY(co_await kubernetes.api.activate());
     }
     QD_CO_TRY_ASSIGN(owners, m_owners.get());
-    const QList<Source> sources = ingressSources(kubernetes.state()) + unitSources();
+    const QList<Source> sources =
+        ingressSources(kubernetes.state(), settings->classes.value_or(QStringList())) +
+        unitSources();
     m_sourceNames.clear();
     for (const Source &source : sources)
         m_sourceNames.insert(source.name);
@@ -200,6 +202,7 @@ Task<> Controller::reconcile(bool leads)
     attachCertificates(plan, *demands, kubernetes.nowMs());
     plan.table.httpPort = settings->httpPort;
     plan.table.httpsPort = settings->httpsPort;
+    plan.table.proxies = settings->proxies;
     plan.table.challengeHosts = m_certificates.challengeHosts();
     plan.table.thumbprint = m_certificates.thumbprint();
     if (leads)

@@ -5,7 +5,6 @@
 #include "agent/kube/core/node_view.h"
 #include "agent/kube/core/service_ports.h"
 #include "shared/base/invalid.h"
-#include "shared/protocol/api/methods/ingress.h"
 #include "shared/protocol/health/problems.h"
 
 namespace qd::ingress {
@@ -47,6 +46,13 @@ NodeProxy::NodeProxy(const operations::Context &context)
     rpc::serve(context.agent.methods, api::kNodeIngressCheck, [this](const auto &call) {
         check(call->ports).spawn(this, call);
     });
+}
+
+Task<api::IngressSupport> NodeProxy::check(QList<int> ports) const
+{
+    if (!ports.isEmpty())
+        QD_CO_TRY(co_await m_haproxy.checkNode(ports));
+    co_return api::IngressSupport{kSupportLevel};
 }
 
 QByteArray NodeProxy::value(const QString &name) const

@@ -4,7 +4,7 @@
 #include "agent/cluster/control/cluster_collection.h"
 #include "agent/operations/core/context.h"
 #include "agent/operations/ingress/haproxy.h"
-#include "shared/protocol/model/ingress.h"
+#include "shared/protocol/api/methods/ingress.h"
 
 namespace qd::ingress {
 
@@ -13,7 +13,7 @@ class NodeProxy : public operations::Feature {
 public:
     explicit NodeProxy(const operations::Context &context);
 
-    Task<> check(const QList<int> &ports) const { return m_haproxy.checkNode(ports); }
+    Task<api::IngressSupport> check(QList<int> ports) const;
     Task<control::Gathered<IngressNode>> gather() { return m_rows.gather(); }
 
     QList<HealthProblem> problems() const override;

@@ -45,7 +45,7 @@ private:
     NodeProxy m_proxy;
     certificates::Manager m_certificates;
     Controller m_controller;
-    ClassCheck m_classCheck{m_context};
+    ClassCheck m_classCheck{m_context, m_controller.storedSettings()};
 };
 
 VoterService::VoterService(const operations::Context &context)
@@ -78,6 +78,15 @@ Result<Settings> VoterService::merged(Settings settings, const api::IngressEnabl
         }
         settings.nodes.removeDuplicates();
     }
+    if (request.classes)
+        settings.classes = request.classes->isEmpty() ? std::nullopt : request.classes;
+    TrustedProxies proxies = settings.proxies.value_or(TrustedProxies());
+    proxies.ranges = request.trustedProxies.value_or(proxies.ranges);
+    proxies.proxyProtocol =
+        request.proxyProtocol.value_or(proxies.proxyProtocol && !proxies.ranges.isEmpty());
+    settings.proxies = proxies;
+    if (proxies.ranges.isEmpty() && !proxies.proxyProtocol)
+        settings.proxies.reset();
     QD_TRY(checkSettings(settings));
     return settings;
 }
@@ -85,25 +94,36 @@ Result<Settings> VoterService::merged(Settings settings, const api::IngressEnabl
 /// An unreachable node does not prevent a change; the status reports it.
 Task<> VoterService::checkNodes(Settings settings)
 {
-    const api::IngressPorts request{{settings.httpPort, settings.httpsPort}};
-    const QStringList nodes = m_controller.describe(settings).nodes;
-    QD_CO_TRY(require(!nodes.isEmpty(), "The ingress's nodes have left the cluster; name others"));
-    std::vector<Task<>> checks;
+    const api::IngressPorts ports{{settings.httpPort, settings.httpsPort}};
+    const QStringList serving = m_controller.describe(settings).nodes;
+    QD_CO_TRY(
+        require(!serving.isEmpty(), "The ingress's nodes have left the cluster; name others"));
+    // Any voter may become the leader, and an older one would drop these options.
+    const int level = settings.classes || settings.proxies ? kSupportLevel : 0;
+    QStringList nodes = level > 0 ? serving + control::votingPeersOf(m_nodes) : serving;
+    nodes.removeDuplicates();
+    std::vector<Task<api::IngressSupport>> checks;
     checks.reserve(size_t(nodes.size()));
-    for (const QString &node : nodes)
+    for (const QString &node : std::as_const(nodes)) {
+        const api::IngressPorts request = serving.contains(node) ? ports : api::IngressPorts();
         checks.push_back(
             node == m_nodes.self()
                 ? m_proxy.check(request.ports)
                 : control::callPeer(
                       m_nodes, node, api::kNodeIngressCheck, request, kNodeCheckDeadlineMs));
+    }
     auto all = runAll(std::move(checks));
     QD_CO_TRY_ASSIGN(results, co_await all);
     for (qsizetype i = 0; i < nodes.size(); ++i) {
-        const QString cause = results->at(i) ? QString() : results->at(i).error().code;
-        if (cause == code::unsupported)
-            co_return fail(cause, "Upgrade the agent of " + m_nodes.nameOf(nodes[i]) + " first");
-        if (cause == code::notFound || cause == code::conflict)
-            co_return results->at(i);
+        const auto &reply = results->at(i);
+        const QString cause = reply ? QString() : reply.error().code;
+        const bool isRefused = cause == code::notFound || cause == code::conflict;
+        if (isRefused && serving.contains(nodes[i]))
+            co_return fail(reply.error());
+        // Only an older agent refuses a request without ports.
+        if (isRefused || cause == code::unsupported || (reply && reply->level < level))
+            co_return fail(
+                code::unsupported, "Upgrade the agent of " + m_nodes.nameOf(nodes[i]) + " first");
     }
     co_return {};
 }
@@ -153,6 +173,9 @@ Task<api::IngressStatus> VoterService::status()
     api::IngressStatus result{m_controller.describe(*settings)};
     if (!settings->enabled)
         co_return result;
+    result.classes = settings->classes.value_or(QStringList());
+    result.trustedProxies = settings->proxies.value_or(TrustedProxies()).ranges;
+    result.proxyProtocol = settings->proxies && settings->proxies->proxyProtocol;
     QD_CO_TRY_ASSIGN(gathered, co_await m_proxy.gather());
     const QString revision = m_controller.revision();
     for (const QString &node : std::as_const(result.settings.nodes)) {

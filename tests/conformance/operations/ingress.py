@@ -283,15 +283,63 @@ class Ingress(IngressCase):
         pem, config = (pathlib.Path(self.cluster.dir, name) for name in ("backend.pem", "backend.cfg"))
         pem.write_text("".join(pathlib.Path(path).read_text() for path in self.ca.issue("backend")))
         config.write_text(f"frontend app\nmode http\ntimeout client 9s\nbind :9011 proto h2\nbind :9012 ssl crt {pem}\n"
+                          f"bind :9013 ssl crt {pem} alpn h2,http/1.1\n"
                           "http-request return content-type text/plain lf-string %[req.ver]/%[ssl_fc]\n")
         server = self.enterContext(subprocess.Popen(
             ["nsenter", "--target", str(self.space.pid), "--net", "haproxy", "-n", "100", "-f", config]))
         self.addCleanup(server.kill)
-        for name, port, seen in (("h2c", 9011, "2.0/0"), ("https", 9012, "1.1/1")):
+        for name, port, seen in (("h2c", 9011, "2.0/0"), ("https", 9012, "1.1/1"), ("grpcs", 9013, "2.0/1")):
             self.ingress(name, site(f"{name}.test", name), annotations={"quarterdeck/backend-protocol": name})
             self.responds(503, f"{name}.test")
             self.expose(name, port)
             self.assertEqual(self.responds(200, f"{name}.test").text, seen)
+
+    @proves()
+    def test_09_cert_manager_and_the_class_nginx(self):
+        token, nginx = "/.well-known/acme-challenge/token", "nginx.ingress.kubernetes.io/"
+        self.ingress("chart", site("chart.test"), ingressClassName="nginx", tls=[{"secretName": "pending"}])
+        self.ingress("solver", rule("chart.test", (token, "Exact", "two")), annotations={
+            "kubernetes.io/ingress.class": "nginx", nginx + "whitelist-source-range": "0.0.0.0/0,::/0"})
+        self.ingress("office", site("office.test"), annotations={nginx + "whitelist-source-range": "10.0.0.0/8,::/0"})
+        self.ingress("plain", site("plain.test"), tls=[{"secretName": "pending"}],
+                     annotations={nginx + "ssl-redirect": "False", nginx + "proxy-read-timeout": "31536000"})
+        self.reaches("one", "plain.test")
+        self.assertEqual([self.fetch(host, token).code for host in ("chart.test", "office.test")], [404, 503])
+        self.refuses("Invalid class", "ingress", "enable", "--class", "No Name")
+        self.assertIn("Adopted classes: nginx", self.cluster.ctl("ingress", "enable", "--class", "nginx").stdout)
+        self.reaches("two", "chart.test", token, node=2)
+        self.responds(308, "chart.test")
+        # The cluster's own ACME client gets only the other tokens.
+        self.cluster.ctl("certificate", "issuer", "acme", "--server", "https://127.0.0.1:1/", "--accept-terms",
+                         "--email", "admin@example.test")
+        self.assertRegex(self.responds(200, "chart.test", token + "2").text, r"^token2\.")
+        self.reaches("two", "chart.test", token)
+        self.cluster.ctl("certificate", "issuer", "none")
+        self.cluster.ctl("ingress", "enable", "--class", "none")
+        self.responds(404, "chart.test", token)
+
+    @proves()
+    def test_09_trusted_proxies(self):
+        def seen(chain):
+            body = self.reaches("one", "behind.test", node=2,
+                                headers={"X-Forwarded-For": chain, "X-Forwarded-Proto": "https"})
+            return [body[f"x-forwarded-{name}"] for name in ("for", "proto", "port")]
+        self.ingress("behind", site("behind.test"))
+        self.refuses("Invalid trusted proxy", "ingress", "enable", "--trusted-proxy", "10.0.0.1/8")
+        self.refuses("needs a trusted proxy", "ingress", "enable", "--proxy-protocol", "on")
+        self.cluster.ctl("ingress", "enable", "--trusted-proxy", "198.51.100.0/24")
+        self.assertEqual(seen("192.0.2.1"), [self.ips[0], "http", "80"])
+        self.cluster.ctl("ingress", "enable", "--trusted-proxy", "198.51.100.0/24", "--trusted-proxy", self.ips[0])
+        for chain, address in (("192.0.2.9, 192.0.2.1", "192.0.2.1"), ("2001:db8::1, 198.51.100.7", "2001:db8::1"),
+                               ("198.51.100.7", "198.51.100.7"), ("192.0.2.9, unknown", self.ips[0])):
+            self.assertEqual(seen(chain), [address, "https", "443"], chain)
+        self.cluster.ctl("ingress", "enable", "--proxy-protocol", "on")
+        with contextlib.closing(self.connect("behind.test", 2)) as client:
+            client.send(b"PROXY TCP4 192.0.2.5 192.0.2.6 40000 80\r\n")
+            client.request("GET", "/", headers={"X-Forwarded-For": "192.0.2.1"})
+            self.assertEqual(json.load(client.getresponse())["x-real-ip"], "192.0.2.5")
+        self.cluster.ctl("ingress", "enable", "--trusted-proxy", "none")
+        self.assertEqual(seen("192.0.2.1"), [self.ips[0], "http", "80"])
 
     @proves()
     def test_10_a_host_keeps_its_own_certificate(self):

@@ -8,6 +8,8 @@ namespace {
 
 /// HAProxy reads lines of up to 64 KiB and 2,048 words from a list of certificates.
 constexpr qsizetype kMaxExclusions = 250;
+constexpr int kMaxProxyHops = 4;
+constexpr int kTunnelTimeoutSeconds = 3'600;
 
 // After a reload, the old process keeps its idle connections, because closing one could race with
 // a request. Its routes and servers are outdated, so it relays such requests to its successor.
@@ -49,15 +51,16 @@ frontend public
   option dontlog-normal
   option dontlognull
   log-format "%ci %HM %[var(txn.site)] %{+Q,+E}HPO %ST %s %ts"
+  @CLIENT@
   http-request deny deny_status 400 if { path_reg -i (/|%2f)([.]|%2e){2}(/|%2f|;|$) }
   http-request del-header Forwarded
   http-request del-header Proxy
   http-request del-header ^x[-_](forwarded[-_]|real[-_]ip) -m reg
-  http-request set-header X-Forwarded-For %[src]
-  http-request set-header X-Real-IP %[src]
+  http-request set-header X-Forwarded-For %[var(txn.client)]
+  http-request set-header X-Real-IP %[var(txn.client)]
   http-request set-header X-Forwarded-Host %[req.fhdr(host)]
-  http-request set-header X-Forwarded-Port %[dst_port]
-  http-request set-header X-Forwarded-Proto %[ssl_fc,iif(https,http)]
+  http-request set-header X-Forwarded-Port %[var(txn.port)]
+  http-request set-header X-Forwarded-Proto %[var(txn.scheme)]
 @ROUTING@
   use_backend successor if { stopping }
   use_backend %[var(txn.backend)]
@@ -89,7 +92,8 @@ constexpr const char *kRouting = R"(
   http-request set-var(txn.backend) var(txn.key),map_str(@EXACT@)
   http-request set-var(txn.backend,ifnotset) var(txn.key),concat(/),map_beg(@PREFIXES@)
   acl token path_reg ^/[.]well-known/acme-challenge/[A-Za-z0-9_-]+$
-  http-request set-var(txn.backend) var(txn.host),map_str(@CHALLENGES@) if token)";
+  acl solver var(txn.key),concat(/),map_str(@SOLVERS@) -m found
+  http-request set-var(txn.backend) var(txn.host),map_str(@CHALLENGES@) if token !solver)";
 
 using Entries = QMap<QString, QString>;
 
@@ -139,6 +143,38 @@ QString addCertificates(
     return list.isEmpty() ? strict : strict + "crt-list " + addFile(configuration, list);
 }
 
+/// Sets the address, scheme and port that backends are given.
+QString clientRules(Configuration &configuration, const std::optional<TrustedProxies> &proxies)
+{
+    QStringList lines{
+        "http-request set-var(txn.client) src", "http-request set-var(txn.port) dst_port",
+        "http-request set-var(txn.scheme) ssl_fc,iif(https,http)"};
+    if (!proxies)
+        return lines.join("\n  ");
+    const QString isTrusted = " -f " + addFile(configuration, proxies->ranges.join(u'\n') + u'\n');
+    QString condition = " if { src" + isTrusted + " }";
+    if (proxies->proxyProtocol) {
+        lines.prepend("tcp-request connection expect-proxy layer4" + condition);
+        return lines.join("\n  ");
+    }
+    for (const auto &[scheme, port] :
+         {std::pair<QString, QString>{"http", "80"}, {"https", "443"}}) {
+        const QString isNamed =
+            condition + " { req.hdr(x-forwarded-proto,-1) -i -m str " + scheme + " }";
+        lines << "http-request set-var(txn.scheme) str(" + scheme + u')' + isNamed
+              << "http-request set-var(txn.port) int(" + port + u')' + isNamed;
+    }
+    lines << "http-request set-var(txn.port) req.hdr_val(x-forwarded-port,-1)" + condition +
+                 " { req.hdr_val(x-forwarded-port,-1) 1:65535 }";
+    // Each proxy appends its peer, so an entry counts only if all later ones are trusted.
+    for (int hop = 1; hop <= kMaxProxyHops; ++hop) {
+        const QString entry = QStringLiteral("req.hdr_ip(x-forwarded-for,-%1)").arg(hop);
+        lines << "http-request set-var(txn.client) " + entry + condition;
+        condition += " { " + entry + isTrusted + " }";
+    }
+    return lines.join("\n  ");
+}
+
 QString backendName(Route route)
 {
     route.backend.addresses.clear();
@@ -151,10 +187,13 @@ QString backendName(Route route)
 QString backendSection(
     Configuration &configuration, const QString &name, const Backend &backend, int httpsPort)
 {
+    const int seconds = backend.longTimeoutSeconds.value_or(backend.timeoutSeconds);
     QStringList lines{
-        "\nbackend " + name, QStringLiteral("timeout server %1s").arg(backend.timeoutSeconds),
+        "\nbackend " + name, QStringLiteral("timeout server %1s").arg(seconds),
         "retry-on conn-failure empty-response",
         "http-request disable-l7-retry unless { method GET HEAD OPTIONS }"};
+    if (seconds > kTunnelTimeoutSeconds)
+        lines << QStringLiteral("timeout tunnel %1s").arg(seconds);
     if (backend.httpsOnly)
         lines << "http-request redirect code 308 location https://%[var(txn.host)]" +
                      (httpsPort == 443 ? QString() : u':' + QString::number(httpsPort)) +
@@ -171,7 +210,7 @@ QString backendSection(
 QString serverOptions(const Backend &backend)
 {
     if (backend.protocol == u"https")
-        return " ssl verify none";
+        return backend.http2.value_or(false) ? " ssl verify none alpn h2" : " ssl verify none";
     return backend.protocol == u"h2c" ? " proto h2" : "";
 }
 
@@ -183,11 +222,13 @@ Result<Configuration> render(
 {
     QD_TRY(checkTable(table));
     Configuration result;
-    Entries hosts, exact, prefixes, challenges, sections;
+    Entries hosts, exact, prefixes, challenges, solvers, sections;
     for (const Route &route : table.routes) {
         const QString name = backendName(route);
         hosts.insert(route.host, route.host);
         (route.exact ? exact : prefixes).insert(route.host + u'|' + route.path, name);
+        if (isChallengeRoute(route))
+            solvers.insert(route.host + u'|' + route.path + (route.exact ? "/" : ""), name);
         if (sections.contains(name))
             continue;
         sections.insert(name, backendSection(result, name, route.backend, table.httpsPort));
@@ -208,6 +249,8 @@ Result<Configuration> render(
         .replace("@EXACT@", addMap(result, exact))
         .replace("@PREFIXES@", addMap(result, prefixes))
         .replace("@CHALLENGES@", addMap(result, challenges))
+        .replace("@SOLVERS@", addMap(result, solvers))
+        .replace("@CLIENT@", clientRules(result, table.proxies))
         .replace("@THUMBPRINT@", table.thumbprint);
     result.id = QStringLiteral("%1 %2 ").arg(table.httpPort).arg(table.httpsPort) +
                 digestOf((text + sections.values().join(QString())).toLatin1());

@@ -156,7 +156,8 @@ Result<void> Compiler::add(const Source &source, Route route)
     // Leaving the route out would hand its requests to a shorter prefix.
     if (!usable)
         route.backend = {.ns = source.ns};
-    route.backend.httpsOnly = route.backend.httpsOnly && m_plan.secrets.contains(route.host);
+    route.backend.httpsOnly =
+        route.backend.httpsOnly && m_plan.secrets.contains(route.host) && !isChallengeRoute(route);
 
     QList<Route> &routes = m_plan.table.routes;
     const auto [entry, isNew] = m_holders.try_emplace(

@@ -27,6 +27,26 @@ Route routeOf(const QString &host, const QString &path, bool exact, const Backen
     return {host, encoded, exact, backend};
 }
 
+/// Seconds, or a number with the unit s, m, h or d. 0 if it is invalid.
+int timeoutSecondsOf(const QString &text)
+{
+    static const QRegularExpression form(R"(\A([0-9]{1,12})([smhd]?)\z)");
+    static const QHash<QString, int> units{{"m", 60}, {"h", 3'600}, {"d", kDaySeconds}};
+    const QRegularExpressionMatch match = form.match(text.trimmed());
+    const qint64 count = match.hasMatch() ? match.captured(1).toLongLong() : text.toInt();
+    return int(
+        std::clamp<qint64>(count * units.value(match.captured(2), 1), 0, kMaxTimeoutSeconds));
+}
+
+/// cert-manager gives its solvers such a list, to override a controller's global one.
+bool admitsEveryone(const QString &name, const QString &value)
+{
+    static const QRegularExpression list("/(white|allow)-?list(-source-range)?$");
+    static const QRegularExpression everyone(R"((^|[, ])0\.0\.0\.0/0($|[, ]))");
+    // For HAProxy Ingress, "!" starts an exception.
+    return name.contains(list) && value.contains(everyone) && !value.contains(u'!');
+}
+
 /// Applies an annotation or a unit's option. False if the name is unknown.
 bool applyOption(Source &source, Backend &backend, const QString &name, const QString &value)
 {
@@ -34,16 +54,22 @@ bool applyOption(Source &source, Backend &backend, const QString &name, const QS
         return name == QLatin1String(option) || name == "quarterdeck/" + QString(ours) ||
                name == "nginx.ingress.kubernetes.io/" + QString(nginx);
     };
+    const QString word = value.trimmed().toLower();
     if (isOneOf("SSLRedirect", "ssl-redirect", "ssl-redirect")) {
-        backend.httpsOnly = value != u"false";
-        if (backend.httpsOnly && value != u"true")
+        backend.httpsOnly = !QStringList{"false", "f", "0"}.contains(word);
+        if (backend.httpsOnly && !QStringList{"true", "t", "1"}.contains(word))
             source.error = name + " must be true or false";
     } else if (isOneOf("Redirect", "redirect", "permanent-redirect")) {
         backend.redirect = value;
     } else if (isOneOf("BackendProtocol", "backend-protocol", "backend-protocol")) {
-        backend.protocol = value == u"GRPC" ? "h2c" : value.toLower();
+        backend.http2 = word == u"grpcs" || word == u"h2" ? std::optional(true) : std::nullopt;
+        backend.protocol = word == u"grpc" ? "h2c" : word;
+        if (backend.http2)
+            backend.protocol = "https";
     } else if (isOneOf("Timeout", "timeout", "proxy-read-timeout")) {
-        backend.timeoutSeconds = value.toInt();
+        const int seconds = timeoutSecondsOf(value);
+        backend.timeoutSeconds = std::min(seconds, kDaySeconds);
+        backend.longTimeoutSeconds = seconds > kDaySeconds ? std::optional(seconds) : std::nullopt;
     } else if (name == u"Issuer" || name == u"quarterdeck/issuer") {
         source.issuer = value == u"cluster" ? value : "none";
         if (source.issuer != value)
@@ -67,6 +93,7 @@ Backend readAnnotations(Source &source)
         if (name.startsWith(u"cert-manager.io/"))
             source.issuer = "none";
         if (!name.contains(u'/') || name == kClassAnnotation ||
+            name.startsWith(u"acme.cert-manager.io/") || admitsEveryone(name, value) ||
             applyOption(source, backend, name, value) || !name.contains(routing))
             continue;
         if (name.contains(restriction))
@@ -162,7 +189,7 @@ QString classOf(const kube::Object &ingress, const QString &defaultClass)
     return classes.value(0);
 }
 
-QList<Source> ingressSources(const kube::State &state)
+QList<Source> ingressSources(const kube::State &state, const QStringList &adopted)
 {
     using namespace kube::kinds;
     const QString defaultClass = defaultClassOf(state, kIngressClass, kDefaultIngressAnnotation);
@@ -170,8 +197,10 @@ QList<Source> ingressSources(const kube::State &state)
     for (const auto &[key, object] : state.all(kIngress)) {
         const QString name = classOf(*object, defaultClass);
         const kube::ObjectPtr chosen = state.find({kIngressClass, {}, name});
-        if (chosen ? kube::stringAt(chosen->json, "spec.controller") != kControllerName
-                   : name != kClassName)
+        const bool isOurs = chosen
+                                ? kube::stringAt(chosen->json, "spec.controller") == kControllerName
+                                : name == kClassName;
+        if (!isOurs && !adopted.contains(name))
             continue;
         Source source{"ingress/" + key.ns + u'/' + key.name, key.ns, object};
         readRules(source, readAnnotations(source));

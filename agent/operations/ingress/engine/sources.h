@@ -28,8 +28,8 @@ struct Source {
 
 /// The name that an Ingress gives, else `defaultClass`.
 QString classOf(const kube::Object &ingress, const QString &defaultClass);
-/// The Ingresses of our class, oldest first.
-QList<Source> ingressSources(const kube::State &state);
+/// The Ingresses of our classes and the `adopted` ones, oldest first.
+QList<Source> ingressSources(const kube::State &state, const QStringList &adopted);
 /// Empty without a section [X-Ingress]. `ips` are those of the nodes on which the unit is active.
 std::optional<Source> unitSource(const QString &unit, const QString &text, const QStringList &ips);
 

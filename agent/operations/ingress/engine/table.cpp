@@ -3,11 +3,40 @@
 
 #include "agent/kube/core/settings.h"
 #include "shared/base/invalid.h"
+#include "shared/base/visible.h"
 #include "shared/formats/kube/labels.h"
 
 #include <QRegularExpression>
 
 namespace qd::ingress {
+namespace {
+
+constexpr qsizetype kMaxAdoptedClasses = 16;
+constexpr qsizetype kMaxProxyRanges = 256;
+
+Result<void> checkProxies(const std::optional<TrustedProxies> &proxies)
+{
+    if (!proxies)
+        return {};
+    QD_TRY(require(!proxies->ranges.isEmpty(), "The PROXY protocol needs a trusted proxy"));
+    QD_TRY(require(
+        proxies->ranges.size() <= kMaxProxyRanges, "There can be at most 256 trusted proxies"));
+    for (const QString &range : proxies->ranges) {
+        const auto subnet = network::parseSubnet(range);
+        if (!network::parseIpv4(range) && (!subnet || subnet->masked().text() != range))
+            return invalid(
+                "Invalid trusted proxy \"" + visible(range.left(64)) +
+                "\"; expected an IPv4 address, or a range such as 10.0.0.0/24");
+    }
+    return {};
+}
+
+} // namespace
+
+bool isChallengeRoute(const Route &route)
+{
+    return route.path.startsWith(u"/.well-known/acme-challenge/");
+}
 
 Result<void> checkHost(const QString &host)
 {
@@ -31,10 +60,11 @@ Result<void> checkBackend(const Backend &backend)
     if (!url.match(backend.redirect).hasMatch())
         return invalid("Invalid redirect; expected an http or https URL of at most 1,024 bytes");
     if (!QStringList{"http", "https", "h2c"}.contains(backend.protocol))
-        return invalid("Unknown backend protocol. Available: http, https, h2c");
+        return invalid("Unknown backend protocol. Available: http, https, h2c, h2");
+    const int seconds = backend.longTimeoutSeconds.value_or(backend.timeoutSeconds);
     return require(
-        backend.timeoutSeconds >= 1 && backend.timeoutSeconds <= 86'400,
-        "Invalid timeout; expected 1 to 86400 seconds");
+        seconds >= 1 && seconds <= kMaxTimeoutSeconds && backend.timeoutSeconds <= kDaySeconds,
+        "Invalid timeout; expected a positive number of seconds");
 }
 
 Result<void> checkTable(const Table &table)
@@ -48,7 +78,7 @@ Result<void> checkTable(const Table &table)
         QD_TRY(checkHost(host));
     for (const QString &digest : table.certificates.values() + QStringList{table.thumbprint})
         QD_TRY(require(word.match(digest).hasMatch(), "Invalid digest"));
-    return {};
+    return checkProxies(table.proxies);
 }
 
 bool isServerAddress(const QString &address)
@@ -67,6 +97,11 @@ Result<void> checkSettings(const Settings &settings)
             return invalid(QStringLiteral("Port %1 is invalid or reserved on the nodes").arg(port));
     }
     QD_TRY(require(settings.httpPort != settings.httpsPort, "HTTP and HTTPS need different ports"));
+    QD_TRY(checkProxies(settings.proxies));
+    const QStringList classes = settings.classes.value_or(QStringList());
+    QD_TRY(require(classes.size() <= kMaxAdoptedClasses, "At most 16 classes can be adopted"));
+    for (const QString &name : classes)
+        QD_TRY(require(kube::isDnsSubdomain(name), "Invalid class; expected a name such as nginx"));
     return require(
         settings.address.isEmpty() || network::parseIpv4(settings.address) ||
             kube::isDnsLabel(settings.address),

@@ -21,13 +21,30 @@ inline QString nodeDirectory(const QString &machineId)
     return QString(operations::kNodeSecretRoot) + u'/' + machineId + "/ingress";
 }
 
+/// See api::IngressSupport.
+inline constexpr int kSupportLevel = 1;
+inline constexpr int kDaySeconds = 86'400;
+/// HAProxy counts milliseconds in 31 bits.
+inline constexpr int kMaxTimeoutSeconds = 24 * kDaySeconds;
+
+/// Load balancers in front of the ingress, which may report the client's address.
+struct TrustedProxies {
+    QStringList ranges;
+    bool proxyProtocol = false;
+    QD_FIELDS(ranges, proxyProtocol)
+};
+
+// Version 0.2 ignores the optional fields of these records. They are absent unless they are used.
+
 struct Settings {
     bool enabled = false; ///< if not, the leader cleans up and then deletes the record
     QStringList nodes;    ///< machine IDs; empty: all voters
     QString address;
     int httpPort = 80;
     int httpsPort = 443;
-    QD_FIELDS(enabled, nodes, address, httpPort, httpsPort)
+    std::optional<QStringList> classes = {};
+    std::optional<TrustedProxies> proxies = {};
+    QD_FIELDS(enabled, nodes, address, httpPort, httpsPort, classes, proxies)
 };
 
 struct Owners {
@@ -43,9 +60,13 @@ struct Backend {
     QStringList addresses; ///< "IP:PORT"
     QString redirect;
     QString protocol = QStringLiteral("http");
-    int timeoutSeconds = 60;
+    int timeoutSeconds = 60; ///< at most a day
     bool httpsOnly = true;
-    QD_FIELDS(ns, service, port, addresses, redirect, protocol, timeoutSeconds, httpsOnly)
+    std::optional<int> longTimeoutSeconds = {}; ///< replaces `timeoutSeconds`
+    std::optional<bool> http2 = {};             ///< for the protocol "https"
+    QD_FIELDS(
+        ns, service, port, addresses, redirect, protocol, timeoutSeconds, httpsOnly,
+        longTimeoutSeconds, http2)
 
     bool operator==(const Backend &) const = default;
 };
@@ -66,8 +87,12 @@ struct Table {
     QMap<QString, QString> certificates; ///< digests, by host
     QStringList challengeHosts;
     QString thumbprint;
-    QD_FIELDS(httpPort, httpsPort, routes, certificates, challengeHosts, thumbprint)
+    std::optional<TrustedProxies> proxies = {};
+    QD_FIELDS(httpPort, httpsPort, routes, certificates, challengeHosts, thumbprint, proxies)
 };
+
+/// Whether the route leads to another ACME client, such as a solver of cert-manager.
+bool isChallengeRoute(const Route &route);
 
 /// A value that passes can be written to HAProxy's files as it is.
 Result<void> checkHost(const QString &host);

@@ -24,6 +24,12 @@ void reportIngress(Invocation &run, const api::IngressStatus &status)
     } else {
         run.out().line(
             "Address: " + (settings.addresses.isEmpty() ? "none" : settings.addresses.join(", ")));
+        if (!status.classes.isEmpty())
+            run.out().line("Adopted classes: " + status.classes.join(", "));
+        if (!status.trustedProxies.isEmpty())
+            run.out().line(
+                "Trusted proxies: " + status.trustedProxies.join(", ") +
+                (status.proxyProtocol ? " (PROXY protocol)" : ""));
         run.out().line(QStringLiteral("Ports: %1 (HTTP), %2 (HTTPS)\n")
                            .arg(settings.httpPort)
                            .arg(settings.httpsPort));
@@ -63,9 +69,26 @@ void enableIngress(Invocation &run)
             return run.wrongUsage("--" + name + " must be a number from 1 to 65535");
         (name == u"http-port" ? request.httpPort : request.httpsPort) = port;
     }
+    for (const QString name : {"class", "trusted-proxy"}) {
+        if (values.has(name))
+            (name == u"class" ? request.classes : request.trustedProxies) =
+                values.all(name) == QStringList{"none"} ? QStringList() : values.all(name);
+    }
+    if (values.has("proxy-protocol")) {
+        request.proxyProtocol = values.text("proxy-protocol") == u"on";
+        if (!*request.proxyProtocol && values.text("proxy-protocol") != u"off")
+            return run.wrongUsage("--proxy-protocol must be on or off");
+    }
     run.then(
         run.call(api::kIngressEnable, request, kIngressCall),
-        std::bind_front(reportIngress, std::ref(run)));
+        [&run, request](const api::IngressStatus &status) {
+            if (request.classes.value_or(status.classes) == status.classes &&
+                request.trustedProxies.value_or(status.trustedProxies) == status.trustedProxies &&
+                request.proxyProtocol.value_or(status.proxyProtocol) == status.proxyProtocol)
+                return reportIngress(run, status);
+            run.out().error("The agent has ignored the classes and proxies; upgrade it first");
+            run.finish(exit_status::failed);
+        });
 }
 
 void disableIngress(Invocation &run)
@@ -116,7 +139,10 @@ QList<Applet> ingressApplets()
         {"all-voters", {}, "run on every voter (the default)"},
         singleOption("address", "POOL_OR_IP", "a floating address, or none"),
         singleOption("http-port", "PORT", "the port for HTTP (default: 80)"),
-        singleOption("https-port", "PORT", "the port for HTTPS (default: 443)")};
+        singleOption("https-port", "PORT", "the port for HTTPS (default: 443)"),
+        {"class", "NAME", "also serve this class, or none; may be repeated"},
+        {"trusted-proxy", "RANGE", "a load balancer in front, or none; may be repeated"},
+        singleOption("proxy-protocol", "on|off", "trusted proxies send the PROXY protocol")};
     enable.examples = QStringList{
         "qdctl ingress enable", "qdctl ingress enable --node node-1 --address 10.0.0.100"};
     enable.exits = QStringList{"1 the ingress is not ready, or the request failed"};

@@ -12,7 +12,10 @@ struct IngressEnable {
     std::optional<QString> address;   ///< a pool or an IP address; empty: no floating address
     std::optional<int> httpPort;
     std::optional<int> httpsPort;
-    QD_FIELDS(nodes, address, httpPort, httpsPort)
+    std::optional<QStringList> classes;        ///< served in addition to the ingress's own
+    std::optional<QStringList> trustedProxies; ///< IPv4 addresses or ranges
+    std::optional<bool> proxyProtocol;         ///< they send it instead of X-Forwarded-For
+    QD_FIELDS(nodes, address, httpPort, httpsPort, classes, trustedProxies, proxyProtocol)
 };
 
 struct IngressStatus {
@@ -20,12 +23,20 @@ struct IngressStatus {
     QList<IngressNode> nodes;
     bool ready = false; ///< every node serves the current routes, and there is an address
     QStringList warnings;
-    QD_FIELDS(settings, nodes, ready, warnings)
+    QStringList classes = {};
+    QStringList trustedProxies = {};
+    bool proxyProtocol = false;
+    QD_FIELDS(settings, nodes, ready, warnings, classes, trustedProxies, proxyProtocol)
 };
 
 struct IngressPorts {
-    QList<int> ports;
+    QList<int> ports; ///< empty: check nothing, and only report the level
     QD_FIELDS(ports)
+};
+
+struct IngressSupport {
+    int level = 0; ///< 1: the agent knows adopted classes and trusted proxies
+    QD_FIELDS(level)
 };
 
 inline constexpr Method<IngressEnable, IngressStatus> kIngressEnable{
@@ -36,7 +47,7 @@ inline constexpr Method<NoParameters, IngressStatus> kIngressStatus{
     "ingress.status", Access::Viewer, "Get the ingress's settings and its state on each node."};
 inline constexpr Method<NoParameters, Items<IngressRoute>> kIngressRouteList{
     "ingress.routes", Access::Viewer, "List the routes of Ingresses and units."};
-inline constexpr Method<IngressPorts, void> kNodeIngressCheck{
+inline constexpr Method<IngressPorts, IngressSupport> kNodeIngressCheck{
     "nodeingress.check", Access::Node, "Check that this node can run the ingress.", Effect::Read};
 
 inline constexpr Collection<IngressSettings> kIngressSettings{

@@ -305,6 +305,41 @@ private Q_SLOTS:
         QCOMPARE(nextAttemptMs(missingSecret(), issuer, attempts), kNow + kDay);
     }
 
+    void onlyTheCasOwnStatusChangesTheBackoff()
+    {
+        const QByteArray limited = " :: POST :: url :: urn:ietf:params:acme:error:rateLimited :: x";
+        const QList<std::pair<QByteArray, qint64>> delays{
+            {"acme: error: 503" + limited, 5'000},
+            {"acme: error: 0" + limited, 5'000},
+            {"acme: error: 503" + limited + " (retry after 2027-01-15T09:00:00Z)", kHour},
+            {"acme: error: 429" + limited, 3 * kHour},
+            {"acme: error: 429" + limited + " (retry after 2027-01-15T08:00:30Z)", 30'000},
+            {"acme: error: 403 :: unauthorized :: the site sent 503 :: x", 300'000},
+            {"{}\n{\"level\":\"ERROR\",\"error\":\"6 attempt(s): unexpected HTTP status 503\"}\n",
+             5'000}};
+        for (const auto &[log, delay] : delays) {
+            Attempts attempts;
+            noteStart(attempts, acmeIssuer(), kNow);
+            noteResult(attempts, fail(code::io, legoFailure(log, {})), kNow);
+            QVERIFY(!attempts.error.contains(u'{'));
+            QCOMPARE(nextAttemptMs(missingSecret(), acmeIssuer(), attempts), kNow + delay);
+        }
+    }
+
+    void newerOptionsLeaveValuesThatAnOlderNodeAccepts()
+    {
+        const Source unit =
+            unitOf("a.service", "Host=a.test\nPort=1\nTimeout=7d\nBackendProtocol=GRPCS\n");
+        const Table table = compile({unit}, {}, {}).table;
+        QCOMPARE(table.routes[0].backend.timeoutSeconds, 86'400);
+        QCOMPARE(table.routes[0].backend.protocol, "https");
+        const auto stored = ingress::kFormat.decode<Table>(ingress::kFormat.encode(table));
+        const QByteArray text = render(stored.value(), {}, {}, "127.0.0.1").value().text;
+        for (const char *part :
+             {"timeout server 604800s", "timeout tunnel 604800s", "none alpn h2"})
+            QVERIFY2(text.contains(part), part);
+    }
+
     void certificatesAreReadStrictly()
     {
         using security::readWebCertificate;
