@@ -125,8 +125,9 @@ class OverlayUnits(Case):
                 self.await_status(f"flanneld (PID {flanneld.pid}) runs on this node")
         self.node.sh("systemctl start --no-block flanneld")
         self.await_status(f"set {PREFIX}/config")
+        wait_for(lambda: self.node.attempt("systemctl is-active flanneld").stdout == "activating\n", 20,
+                 "the queued start job runs")
         self.assertEqual(self.node.read("/run/quarterdeck/network/pending"), "")
-        self.assertEqual(self.node.attempt("systemctl is-active flanneld").stdout, "activating\n")
         self.node.sh(f"ETCDCTL_API=2 {SET_CONFIG}; systemctl start flanneld")
         self.assertIsNone(self.node.read("/run/quarterdeck/network/pending"))
 
