@@ -24,6 +24,7 @@
 #include "agent/node/heap.h"
 #include "agent/node/http_access.h"
 #include "agent/node/kube_tokens.h"
+#include "agent/node/kubelet_access.h"
 #include "agent/node/metrics/service.h"
 #include "agent/node/registered_features.h"
 #include "agent/operations/core/context.h"
@@ -73,7 +74,9 @@ struct Kubernetes : QObject {
     control::Feature autoscaler;
     control::Feature proxy;
     control::Feature dns;
+    std::optional<kube::stats::NodePages> pages;
     std::unique_ptr<kube::server::Server> server;
+    std::optional<kube::stats::KubeletPort> kubeletPort;
     operations::Features operations;
     control::Feature health;
     SingleShotTimer heapTrim{[] {
@@ -148,7 +151,9 @@ void startApiServer(Kubernetes &all, const control::FeatureContext &agent, const
         accessPolicy(config),
         {core.access->gate(), [access = core.access] { return access->installedCa(); }},
         core.audit,
-        *all.leadership};
+        *all.leadership,
+        [&fleet = core.fleet] { return fleet.state().lease().has_value(); },
+        std::bind_front(&kube::stats::NodePages::get, &*all.pages)};
     all.server =
         std::make_unique<kube::server::Server>(all.context, agent, setup, all.streams.get());
     QObject::connect(
@@ -228,8 +233,15 @@ control::Feature startKubernetes(
     all->dns = kube::dns::start(context, agent, all->view);
     metrics.followPods(context);
     trimHeapAfterBursts(all->cache, all->heapTrim);
+    all->pages.emplace(
+        context, agent, runtime,
+        std::bind_front(&kube::kubelet::NodePods::currentPods, all->kubelet.get()));
     if (core.access)
         startApiServer(*all, agent, core);
+    const auto voter = startKubeletAccess(
+        context, agent, all->server ? &all->server->authenticator() : nullptr, all->server.get());
+    if (config.kubePort != 0)
+        all->kubeletPort.emplace(context, *all->pages, voter);
     startOperations(*all, agent, core, images, metrics, runtime.trash());
     all->health = health::start({agent, context, all->kubelet.get(), all->operations}, core.etcd);
     return all;

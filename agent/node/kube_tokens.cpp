@@ -25,7 +25,7 @@ QString nodeOfPodOn(const kube::State &state, const kube::Key &key, const QStrin
 }
 
 Task<QByteArray> signPodToken(
-    kube::Context context, access::Service *access, QString machineId,
+    kube::Context context, std::shared_ptr<kube::server::TokenIssuer> tokens, QString machineId,
     kube::PodTokenRequest request)
 {
     auto deciding = kube::server::decideFromCache<kube::server::TokenClaims>(&context.cache, [&] {
@@ -36,9 +36,7 @@ Task<QByteArray> signPodToken(
             context.state(), nodeName, request, context.nowMs() / 1000);
     });
     QD_CO_TRY_ASSIGN(claims, co_await deciding);
-    const Result<security::Authority> &authority = access->installedCa();
-    QD_CO_TRY(authority);
-    co_return kube::server::mintToken(*claims, kube::server::tokenKeyOf(authority->keyPem()));
+    co_return tokens->mint(*claims);
 }
 
 /// Uses the connection of the worker's store.
@@ -65,17 +63,19 @@ kube::kubelet::TokenSource startPodTokens(
     if (!access)
         return std::bind_front(
             requestPodToken, dynamic_cast<const workers::RemoteStore *>(&agent.store));
-    rpc::serve(agent.methods, api::kWorkerPodToken, [context, access](const auto &call) {
+    const auto tokens = std::make_shared<kube::server::TokenIssuer>(
+        context.cache, [access] { return access->installedCa(); });
+    rpc::serve(agent.methods, api::kWorkerPodToken, [context, tokens](const auto &call) {
         const kube::PodTokenRequest request{
             {kube::Kind::Pod, call->podNamespace, call->podName},
             call->podUid,
             {call->audience, call->seconds}};
-        signPodToken(context, access, call.caller().identity.nodeId, request)
+        signPodToken(context, tokens, call.caller().identity.nodeId, request)
             .spawn(&context.cache, [call](const Result<QByteArray> &token) {
                 call.reply(token.map([](const QByteArray &text) { return api::PodToken{text}; }));
             });
     });
-    return std::bind_front(signPodToken, context, access, context.machineId);
+    return std::bind_front(signPodToken, context, tokens, context.machineId);
 }
 
 } // namespace qd::node

@@ -10,19 +10,6 @@
 namespace qd::nativeruntime {
 namespace {
 
-/// The directory of each controller in /proc/PID/cgroup; the unified hierarchy has the empty name.
-QMap<QByteArray, QString> cgroupDirectories(const QByteArray &text)
-{
-    QMap<QByteArray, QString> directories;
-    for (const CgroupMembership &cgroup : parseProcCgroups(text)) {
-        const QString &controllers = cgroup.controllers;
-        const QString mount = controllers.isEmpty() ? QString() : u'/' + controllers;
-        for (const QByteArray &controller : controllers.toLatin1().split(','))
-            directories.insert(controller, QStringLiteral("/sys/fs/cgroup") + mount + cgroup.path);
-    }
-    return directories;
-}
-
 /// The value of a line "KEY NUMBER".
 qint64 keyedNumber(const QByteArray &text, const QByteArray &key)
 {
@@ -43,6 +30,18 @@ void addTraffic(containers::Counters &counters, const QByteArray &devices)
 }
 
 } // namespace
+
+QMap<QByteArray, QString> cgroupDirectories(const QByteArray &text)
+{
+    QMap<QByteArray, QString> directories;
+    for (const CgroupMembership &cgroup : parseProcCgroups(text)) {
+        const QString &controllers = cgroup.controllers;
+        const QString mount = controllers.isEmpty() ? QString() : u'/' + controllers;
+        for (const QByteArray &controller : controllers.toLatin1().split(','))
+            directories.insert(controller, QStringLiteral("/sys/fs/cgroup") + mount + cgroup.path);
+    }
+    return directories;
+}
 
 Result<containers::Counters> readCounters(int pid, bool hasOwnNetwork, const KernelFileReader &read)
 {

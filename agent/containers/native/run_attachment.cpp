@@ -48,10 +48,24 @@ void RunAttachment::flushInput()
         written = errno == EAGAIN ? 0 : m_pendingInput.size();
     m_pendingInput.remove(0, written);
     m_inputNotifier.setEnabled(!m_pendingInput.isEmpty());
-    if (m_isInputClosing && m_pendingInput.isEmpty())
+    if (m_isInputClosing && m_pendingInput.isEmpty() && m_input.isValid()) {
         m_input.reset();
+        // Such a container does not see the end of the input. As in Kubernetes, the client
+        // detaches.
+        if (m_instance && m_instance->record().pod &&
+            (!m_instance->record().launch.inputOnce || m_instance->record().launch.terminal))
+            QTimer::singleShot(kDetachDelayMs, this, &RunAttachment::detach);
+    }
     if (written > 0)
         Q_EMIT inputWritten(written);
+}
+
+void RunAttachment::detach()
+{
+    if (m_hasExited || std::exchange(m_hasFinished, true))
+        return;
+    m_notifier.setEnabled(false);
+    Q_EMIT finished(std::optional<int>());
 }
 
 void RunAttachment::setPaused(bool paused)

@@ -9,7 +9,7 @@
 namespace qd::nativeruntime {
 
 /// The exact output of a container, from monitor::kOutputFifo. It ends when the container has
-/// exited for good.
+/// exited for good, or with the input of a pod's container that keeps its input open.
 class RunAttachment : public containers::Attachment {
 public:
     /// The monitor must have opened `fifo` already. `input` is monitor::kInputFifo, or invalid.
@@ -21,6 +21,10 @@ public:
     void setPaused(bool paused) override;
 
 private:
+    /// Leaves time for the response to the last input.
+    static constexpr int kDetachDelayMs = 1000;
+
+    void detach();
     void noteStatus(const Instance &instance);
     void readFrames();
     void flushInput();

@@ -171,6 +171,13 @@ std::vector<std::pair<Kind, QJsonObject>> defaultPolicy()
         {"roleRef", QJsonObject{{"kind", "ClusterRole"}, {"name", "cluster-admin"}}},
         {"subjects", QJsonArray{QJsonObject{{"kind", "Group"}, {"name", "system:masters"}}}}};
     objects.emplace_back(kClusterRoleBinding, defaultObject("cluster-admin", binding));
+    const QString issuer = "system:service-account-issuer-discovery";
+    addRole(issuer, {pathRuleFor("get", "/.well-known/openid-configuration /openid/v1/jwks")});
+    const QJsonObject accounts{
+        {"roleRef", QJsonObject{{"kind", "ClusterRole"}, {"name", issuer}}},
+        {"subjects",
+         QJsonArray{QJsonObject{{"kind", "Group"}, {"name", "system:serviceaccounts"}}}}};
+    objects.emplace_back(kClusterRoleBinding, defaultObject(issuer, accounts));
     QJsonObject rule = ruleFor(kReadVerbs, "", "configmaps");
     rule.insert(u"resourceNames", QJsonArray{kinds::kProxyConfigMap});
     QJsonObject reader{{"rules", QJsonArray{rule}}};

@@ -1,36 +1,78 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "agent/kube/schema/schema.h"
+#include "agent/kube/schema/openapi.h"
+
+#include "agent/kube/schema/openapi_v2.h"
 #include "agent/kube/schema/table.h"
+#include "shared/base/json_text.h"
 #include "shared/base/string_utils.h"
 #include "shared/formats/kube/json.h"
+
+#include <QSet>
+#include <map>
 
 namespace qd::kube::schema {
 namespace {
 
-QString documentPathOf(const TypeInfo &type)
-{
-    return (type.apiVersion.contains(u'/') ? "apis/" : "api/") + type.apiVersion;
-}
+constexpr const char *kOpenApiFields = R"(
+@meta
+ListMeta: 1 selfLink string; 2 resourceVersion string; 3 continue string;
+  4 remainingItemCount *int64;
+)";
+[[maybe_unused]] const bool kHasOpenApiFields = [] {
+    addMessages(kOpenApiFields, {});
+    return true;
+}();
 
-QList<TypeInfo> withBuiltInTypes(QList<TypeInfo> types)
+constexpr QStringView kKindExtension = u"x-kubernetes-group-version-kind";
+
+/// Null if there is none.
+const Message *publishedMessage(const Published &resource)
 {
-    for (const Resource &resource : resources()) {
-        if (!resource.has(Resource::Custom))
-            types.append(resource.kind);
-    }
-    return types;
+    const Message *versioned = findMessage(resource.kindVersion + u'.' + resource.kind);
+    return versioned ? versioned : findMessage(resource.kind);
 }
 
 QString schemaNameOf(const Message &message)
 {
-    const QString package =
-        message.group == u"meta" ? "apimachinery.pkg.apis.meta" : "api." + message.group;
-    return "io.k8s." + package + ".v1." + message.name;
+    static const QHash<QString, QString> packages{
+        {"meta", "apimachinery.pkg.apis.meta.v1"},
+        {"apiextensions", "apiextensions-apiserver.pkg.apis.apiextensions.v1"},
+        {"apiregistration", "kube-aggregator.pkg.apis.apiregistration.v1"},
+        {"autoscaling", "api.autoscaling.v2"},
+        {"autoscaling/v1", "api.autoscaling.v1"},
+        {"metrics", "metrics.pkg.apis.metrics.v1beta1"}};
+    const QString usual = "api." + message.group + ".v1";
+    return "io.k8s." +
+           (message.name.startsWith(u"Scale") ? usual : packages.value(message.group, usual)) +
+           u'.' + message.name;
 }
 
-QJsonObject referenceTo(const QString &name)
+/// Only the fields that every object has are described. Undefined for any other.
+QJsonValue fieldDescription(const Message &message, const Field &field)
 {
-    return {{"$ref", "#/components/schemas/" + name}};
+    static const QJsonObject ofKind{
+        {"apiVersion", "APIVersion defines the group and version of this object's schema."},
+        {"kind", "Kind is the type of this object, in CamelCase."},
+        {"metadata", "Standard object's metadata."}};
+    static const QJsonObject ofMetadata{
+        {"annotations", "Annotations hold data for tools. Selectors do not match them."},
+        {"creationTimestamp", "CreationTimestamp is a timestamp that the server sets once."},
+        {"finalizers", "Finalizers keep a deleted object until they have all been removed."},
+        {"labels", "Labels are the keys and values that selectors match."},
+        {"name", "Name is unique among the objects of this kind in a namespace."},
+        {"namespace", "Namespace contains this object. It is empty for cluster-wide kinds."}};
+    if (message.isKind)
+        return ofKind[field.name];
+    return message.name == u"ObjectMeta" ? ofMetadata[field.name]
+                                         : QJsonValue(QJsonValue::Undefined);
+}
+
+QJsonObject groupVersionKind(const QString &apiVersion, const QString &kind)
+{
+    return {
+        {"group", apiVersion.left(std::max<qsizetype>(apiVersion.indexOf(u'/'), 0))},
+        {"version", apiVersion.section(u'/', -1)},
+        {"kind", kind}};
 }
 
 QJsonObject typed(const char *type, const char *format = nullptr)
@@ -41,56 +83,134 @@ QJsonObject typed(const char *type, const char *format = nullptr)
     return schema;
 }
 
-/// Collects the schemas that the kinds of one document refer to.
+/// Appends to the members of a JSON object.
+void appendMember(QByteArray &members, const QString &name, const QJsonObject &value)
+{
+    members += (members.isEmpty() ? "" : ",") + compactJson(name) + ':' + toCompactJson(value);
+}
+
+/// Collects the schemas that the kinds of one document refer to. Those of custom kinds are large,
+/// so they are encoded one at a time.
 class SchemaCollector {
 public:
-    QJsonObject schemas;
+    explicit SchemaCollector(OpenApiFormat format)
+        : m_format(format)
+    {
+    }
+
+    bool isV2() const { return m_format != OpenApiFormat::V3Json; }
+    QJsonObject referenceTo(const QString &name) const
+    {
+        return {{"$ref", (isV2() ? "#/definitions/" : "#/components/schemas/") + name}};
+    }
+
+    QString addKind(const Published &resource)
+    {
+        const QJsonObject gvk = groupVersionKind(resource.kindVersion, resource.kind);
+        if (!resource.custom) {
+            const QString name = add(*publishedMessage(resource));
+            m_schemas[name].insert(kKindExtension, QJsonArray{gvk});
+            return name;
+        }
+        QStringList parts = stringAt(gvk, "group").split(u'.');
+        std::ranges::reverse(parts);
+        const QString name = (parts << stringAt(gvk, "version") << resource.kind).join(u'.');
+        if (!m_schemas.contains(name) && !m_encodedNames.contains(name)) {
+            QJsonObject schema = customSchema(*resource.custom);
+            schema.insert(kKindExtension, QJsonArray{gvk});
+            encode(name, schema);
+        }
+        return name;
+    }
+
+    QString addList(const Published &resource, const QString &item)
+    {
+        const QJsonObject properties{
+            {"apiVersion", typed("string")},
+            {"kind", typed("string")},
+            {"metadata", allOf(add(*findMessage("ListMeta")))},
+            {"items", QJsonObject{{"type", "array"}, {"items", allOf(item)}}}};
+        QJsonObject schema{
+            {"type", "object"}, {"required", QJsonArray{"items"}}, {"properties", properties}};
+        schema.insert(
+            kKindExtension, QJsonArray{groupVersionKind(resource.kindVersion, resource.listKind)});
+        const QString name = item.section(u'.', 0, -2) + u'.' + resource.listKind;
+        m_schemas.try_emplace(name, schema);
+        return name;
+    }
+
+    QByteArray finish()
+    {
+        for (const auto &[name, schema] : m_schemas) {
+            if (!m_encodedNames.contains(name))
+                encode(name, schema);
+        }
+        return std::move(m_encoded);
+    }
+
+private:
+    void encode(const QString &name, const QJsonObject &schema)
+    {
+        m_encodedNames.insert(name);
+        if (m_format == OpenApiFormat::V2Protobuf)
+            m_encoded += protobufDefinition(name, schema);
+        else
+            appendMember(m_encoded, name, schema);
+    }
+
+    QJsonObject propertiesOf(const Message &message)
+    {
+        QJsonObject properties;
+        for (const Field *field : message.fields) {
+            QJsonObject schema = property(*field);
+            schema.insert(u"description", fieldDescription(message, *field));
+            properties.insert(field->name, schema);
+        }
+        return properties;
+    }
 
     QString add(const Message &message)
     {
         const QString name = schemaNameOf(message);
-        if (schemas.contains(name))
+        if (m_schemas.contains(name))
             return name;
-        QJsonObject properties;
         QStringList required;
         for (const Field *field : message.fields) {
-            properties.insert(field->name, property(*field));
             if (field->required)
                 required.append(field->name);
         }
         required.sort();
-        QJsonObject schema{{"type", "object"}, {"properties", properties}};
+        QJsonObject schema{{"type", "object"}, {"properties", propertiesOf(message)}};
         if (!required.isEmpty())
             schema.insert(u"required", QJsonArray::fromStringList(required));
         if (message.atomic)
             schema.insert(u"x-kubernetes-map-type", "atomic");
-        schemas.insert(name, schema);
+        m_schemas[name] = schema;
         return name;
     }
 
-    QString add(const TypeInfo &type)
+    QJsonObject customSchema(const QJsonObject &structural)
     {
-        if (!type.custom)
-            return add(messageOf(type.kind));
-        QJsonObject schema = *type.custom;
-        for (const Field *field : messageOf(type.kind).fields)
-            setEntry(schema, "properties", field->name, property(*field));
-        QStringList parts = resourceOf(type.kind).group.split(u'.');
-        std::ranges::reverse(parts);
-        parts << type.apiVersion.section(u'/', -1) << resourceOf(type.kind).kindName;
-        schemas.insert(parts.join(u'.'), schema);
-        return parts.join(u'.');
+        const QJsonObject head = propertiesOf(*findMessage("PartialObjectMetadata"));
+        QJsonObject schema = isV2() ? toV2Schema(structural, head) : structural;
+        if (isV2() && !schema.contains(u"type")) // any property would make the others unknown
+            return typed("object");
+        for (auto it = head.begin(); it != head.end(); ++it)
+            setEntry(schema, "properties", it.key(), *it);
+        return schema;
     }
 
-private:
-    static QJsonObject allOf(const QString &name)
+    /// A reference beside which other keywords may stand.
+    QJsonObject allOf(const QString &name) const
     {
-        return {{"allOf", QJsonArray{referenceTo(name)}}};
+        return isV2() ? referenceTo(name) : QJsonObject{{"allOf", QJsonArray{referenceTo(name)}}};
     }
 
-    QJsonObject named(const QString &name, const QJsonObject &schema)
+    QJsonObject stringOr(const char *type, const QString &name, const char *format = nullptr)
     {
-        schemas.insert("io.k8s.apimachinery.pkg." + name, schema);
+        m_schemas["io.k8s.apimachinery.pkg." + name] =
+            isV2() ? typed("string", format)
+                   : QJsonObject{{"oneOf", QJsonArray{typed(type), typed("string")}}};
         return allOf("io.k8s.apimachinery.pkg." + name);
     }
 
@@ -111,13 +231,12 @@ private:
         case Type::MicroTime:
             return typed("string", "date-time");
         case Type::Quantity:
-            return named(
-                "api.resource.Quantity", {{"oneOf", QJsonArray{typed("string"), typed("number")}}});
+            return stringOr("number", "api.resource.Quantity");
         case Type::IntOrString:
-            return named(
-                "util.intstr.IntOrString",
-                {{"oneOf", QJsonArray{typed("integer"), typed("string")}}});
+            return stringOr("integer", "util.intstr.IntOrString", "int-or-string");
         case Type::Raw:
+            if (field.shape == Shape::Map)
+                return {{"type", "array"}, {"items", typed("string")}};
             return typed("object");
         case Type::Message:
             break;
@@ -144,89 +263,163 @@ private:
             const char *both = field.merge ? "merge,retainKeys" : "retainKeys";
             schema.insert(u"x-kubernetes-patch-strategy", field.retainKeys ? both : "merge");
         }
-        schema.insert(u"default", field.defaultValue);
+        if (!isV2())
+            schema.insert(u"default", field.defaultValue);
         return schema;
     }
+
+    OpenApiFormat m_format;
+    std::map<QString, QJsonObject> m_schemas;
+    QSet<QString> m_encodedNames;
+    QByteArray m_encoded;
 };
 
-QJsonObject parameterOf(const char *name, const char *location)
+struct VerbOperation {
+    const char *verb;
+    const char *method;
+    const char *action;
+    bool isOnCollection;
+    const char *query;
+};
+constexpr VerbOperation kVerbOperations[] = {
+    {"create", "post", "post", true, "dryRun fieldManager fieldValidation"},
+    {"delete", "delete", "delete", false, "dryRun gracePeriodSeconds propagationPolicy"},
+    {"deletecollection", "delete", "deletecollection", true, "dryRun fieldSelector labelSelector"},
+    {"get", "get", "get", false, "resourceVersion"},
+    {"list", "get", "list", true,
+     "continue fieldSelector labelSelector limit resourceVersion watch"},
+    {"patch", "patch", "patch", false, "dryRun fieldManager fieldValidation force"},
+    {"update", "put", "put", false, "dryRun fieldManager fieldValidation"}};
+
+QJsonObject parameterOf(const QString &name, const QString &location, bool isV2)
 {
-    return {
-        {"name", name},
-        {"in", location},
-        {"required", QByteArrayView(location) == "path"},
-        {"schema", typed("string")}};
+    static const QHash<QString, const char *> types{
+        {"force", "boolean"},
+        {"watch", "boolean"},
+        {"limit", "integer"},
+        {"gracePeriodSeconds", "integer"}};
+    QJsonObject parameter{{"name", name}, {"in", location}};
+    if (location == u"path")
+        parameter.insert(u"required", true);
+    setAt(parameter, isV2 ? "type" : "schema.type", types.value(name, "string"));
+    return parameter;
 }
 
-/// Clients read from these operations which kind a path serves, which patch types it accepts and
-/// whether the server validates fields.
-QJsonObject pathItemOf(const Resource &resource, const QString &schema, const QJsonObject &gvk)
+QStringList bodyTypesOf(const Published &resource, const QByteArray &method)
 {
-    const QJsonObject body{{"application/json", QJsonObject{{"schema", referenceTo(schema)}}}};
-    const QJsonObject get{
-        {"x-kubernetes-group-version-kind", gvk},
-        {"responses", QJsonObject{{"200", QJsonObject{{"description", "OK"}, {"content", body}}}}}};
-    QJsonObject patchTypes;
+    QStringList types;
+    if (method == "post" || method == "put")
+        types.append("application/json");
     for (const auto type :
-         {PatchType::Json, PatchType::Merge, PatchType::Strategic, PatchType::Apply})
-        patchTypes.insert(QString::fromLatin1(contentTypeOf(type)), QJsonObject());
-    if (resource.has(Resource::Custom))
-        patchTypes.remove(QString::fromLatin1(contentTypeOf(PatchType::Strategic)));
-    QJsonObject patch = get;
-    patch.insert(u"requestBody", QJsonObject{{"content", patchTypes}});
-    QJsonArray query;
-    for (const char *name : {"dryRun", "fieldManager", "fieldValidation", "force"})
-        query.append(parameterOf(name, "query"));
-    patch.insert(u"parameters", query);
-    QJsonArray parameters{parameterOf("name", "path")};
-    if (resource.has(Resource::Namespaced))
-        parameters.append(parameterOf("namespace", "path"));
-    return {{"get", get}, {"patch", patch}, {"parameters", parameters}};
+         {PatchType::Json, PatchType::Merge, PatchType::Strategic, PatchType::Apply}) {
+        if (method == "patch" && !(resource.custom && type == PatchType::Strategic))
+            types.append(QString::fromLatin1(contentTypeOf(type)));
+    }
+    return types;
+}
+
+/// Clients read from the operations which kind a path serves, which patch types it accepts and
+/// whether the server validates fields.
+QJsonObject
+describeOperation(SchemaCollector &schemas, const Published &resource, const VerbOperation &verb)
+{
+    const bool isV2 = schemas.isV2();
+    const QByteArray method = verb.method;
+    const QString kind = schemas.addKind(resource);
+    const QJsonObject schema = schemas.referenceTo(
+        method == "get" && verb.isOnCollection ? schemas.addList(resource, kind) : kind);
+    QJsonObject response{{"description", "OK"}};
+    if (method != "delete")
+        setAt(response, isV2 ? "schema" : "content.application/json.schema", schema);
+    QJsonObject operation{{"x-kubernetes-action", verb.action}};
+    operation.insert(kKindExtension, groupVersionKind(resource.kindVersion, resource.kind));
+    setEntry(operation, "responses", method == "post" ? "201" : "200", response);
+    QJsonArray parameters;
+    for (const QString &name : QString::fromLatin1(verb.query).split(u' '))
+        parameters.append(parameterOf(name, "query", isV2));
+    const QStringList types = bodyTypesOf(resource, method);
+    const QJsonObject body = method == "patch" ? QJsonObject() : schema;
+    if (!isV2) {
+        for (const QString &type : types)
+            setEntry(operation, "requestBody.content", type, QJsonObject{{"schema", body}});
+    } else if (!types.isEmpty()) {
+        operation.insert(u"consumes", QJsonArray::fromStringList(types));
+        parameters.append(
+            QJsonObject{{"name", "body"}, {"in", "body"}, {"required", true}, {"schema", body}});
+    }
+    operation.insert(u"parameters", parameters);
+    return operation;
+}
+
+std::map<QString, QJsonObject> pathItemsOf(SchemaCollector &schemas, const Published &resource)
+{
+    const QString root = u'/' + resource.root();
+    const QString collection =
+        root + (resource.namespaced ? "/namespaces/{namespace}/" : "/") + resource.plural;
+    std::map<QString, QJsonObject> items;
+    for (const VerbOperation &verb : kVerbOperations) {
+        if (!resource.verbs.contains(QLatin1String(verb.verb)))
+            continue;
+        QString path = collection + (verb.isOnCollection ? "" : "/{name}");
+        if (!resource.subresource.isEmpty())
+            path = collection + "/{name}/" + resource.subresource;
+        const QJsonObject operation = describeOperation(schemas, resource, verb);
+        setAt(items[path], verb.method, operation);
+        if (QByteArrayView(verb.verb) == "list")
+            setAt(items[root + u'/' + resource.plural], verb.method, operation);
+    }
+    for (auto &[path, item] : items) {
+        QJsonArray parameters;
+        for (const QString &name : QStringList{"name", "namespace"}) {
+            if (path.contains(u'{' + name + u'}'))
+                parameters.append(parameterOf(name, "path", schemas.isV2()));
+        }
+        if (!parameters.isEmpty())
+            item.insert(u"parameters", parameters);
+    }
+    return items;
 }
 
 } // namespace
 
-QByteArray openApiIndex(const QList<TypeInfo> &custom, const QByteArray &customTag)
+bool hasSchema(const Published &resource)
 {
-    static const QString builtInHash = sha256Hex(fieldTableText() + QD_VERSION);
-    const QString customHash = sha256Hex(customTag);
-    QJsonObject paths;
-    for (const TypeInfo &type : withBuiltInTypes(custom)) {
-        const QString path = documentPathOf(type);
-        const QString &hash = type.custom ? customHash : builtInHash;
-        paths.insert(
-            path, QJsonObject{{"serverRelativeURL", "/openapi/v3/" + path + "?hash=" + hash}});
-    }
-    return toCompactJson({{"paths", paths}});
+    return resource.custom || publishedMessage(resource);
 }
 
-QByteArray openApiDocument(const QString &path, const QList<TypeInfo> &custom)
+QByteArray builtInSchemaTag()
 {
-    SchemaCollector collector;
-    QJsonObject paths;
-    for (const TypeInfo &type : withBuiltInTypes(custom)) {
-        if (documentPathOf(type) != path)
+    static const QByteArray tag = sha256Hex(fieldTableText() + QD_VERSION).toLatin1();
+    return tag;
+}
+
+QByteArray encodeOpenApi(const QList<Published> &resources, OpenApiFormat format)
+{
+    SchemaCollector schemas(format);
+    QByteArray paths;
+    for (const Published &resource : resources) {
+        if (!hasSchema(resource))
             continue;
-        const Resource &resource = resourceOf(type.kind);
-        const QJsonObject gvk{
-            {"group", resource.group},
-            {"version", type.apiVersion.section(u'/', -1)},
-            {"kind", resource.kindName}};
-        const QString name = collector.add(type);
-        QJsonObject schema = collector.schemas.value(name).toObject();
-        schema.insert(u"x-kubernetes-group-version-kind", QJsonArray{gvk});
-        collector.schemas.insert(name, schema);
-        const QString scope = resource.has(Resource::Namespaced) ? "/namespaces/{namespace}/" : "/";
-        paths.insert(
-            u'/' + path + scope + resource.plural + "/{name}", pathItemOf(resource, name, gvk));
+        for (const auto &[path, item] : pathItemsOf(schemas, resource)) {
+            if (format == OpenApiFormat::V2Protobuf)
+                paths += protobufPath(path, item);
+            else
+                appendMember(paths, path, item);
+        }
     }
-    if (paths.isEmpty())
-        return {};
-    return toCompactJson(
-        {{"openapi", "3.0.0"},
-         {"info", QJsonObject{{"title", "Kubernetes"}, {"version", "v1.34"}}},
-         {"paths", paths},
-         {"components", QJsonObject{{"schemas", collector.schemas}}}});
+    const QJsonObject info{{"title", "Kubernetes"}, {"version", "v1.34"}};
+    if (format == OpenApiFormat::V2Protobuf)
+        return protobufDocument(info, paths, schemas.finish());
+    const bool isV2 = schemas.isV2();
+    return QByteArrayList{
+        isV2 ? R"({"swagger":"2.0","info":)" : R"({"openapi":"3.0.0","info":)",
+        toCompactJson(info),
+        R"(,"paths":{)",
+        paths,
+        isV2 ? R"(},"definitions":{)" : R"(},"components":{"schemas":{)",
+        schemas.finish(),
+        isV2 ? "}}" : "}}}"}
+        .join();
 }
 
 } // namespace qd::kube::schema

@@ -8,7 +8,6 @@
 #include "shared/async/timeout.h"
 #include "shared/formats/kube/status.h"
 
-#include <QMessageAuthenticationCode>
 #include <QSslKey>
 
 // The holder of a console's certificate chooses its name, so extension servers must not trust the
@@ -24,15 +23,7 @@ constexpr qsizetype kMaxDiscoveryBytes = 4 << 20;
 /// That certificate's key is derived from the CA's, so every voter has it and nothing stores it.
 QByteArray proxyKeyOf(const security::Authority &authority)
 {
-    QByteArray scalar = QMessageAuthenticationCode::hash(
-        "front proxy", authority.keyPem(), QCryptographicHash::Sha256);
-    scalar[0] = char(scalar[0] & 0x7f); // below the order of the curve
-    // An ECPrivateKey of RFC 5915 on P-256.
-    const QByteArray text = (QByteArray::fromHex("30310201010420") + scalar +
-                             QByteArray::fromHex("a00a06082a8648ce3d030107"))
-                                .toBase64();
-    const QByteArray label = "EC PRIVATE KEY-----\n";
-    return "-----BEGIN " + label + text.left(64) + '\n' + text.mid(64) + "\n-----END " + label;
+    return security::deriveKey(authority.keyPem(), "front proxy");
 }
 
 Result<QJsonObject> makeProxyConfig(const security::Authority &authority)

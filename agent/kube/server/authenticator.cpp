@@ -2,7 +2,6 @@
 #include "agent/kube/server/authenticator.h"
 
 #include "agent/kube/core/settings.h"
-#include "agent/kube/server/token_issuer.h"
 #include "shared/formats/kube/status.h"
 #include "shared/net/security/access_id.h"
 
@@ -124,15 +123,9 @@ User Authenticator::userOf(const security::Peer &peer)
         security::accessId(peer.key)};
 }
 
-Result<QByteArray> Authenticator::tokenKey() const
-{
-    return authority().map(
-        [](const security::Authority &issuer) { return tokenKeyOf(issuer.keyPem()); });
-}
-
 Task<TokenClaims> Authenticator::validateToken(QByteArray token, QStringList audiences)
 {
-    QD_CO_TRY_ASSIGN(key, tokenKey());
+    QD_CO_TRY_ASSIGN(key, m_tokens.keys());
     const qint64 now = m_context.nowMs() / 1000;
     QD_CO_TRY_ASSIGN(claims, verifyToken(token, *key, now, audiences));
     auto checking = decideFromCache<void>(
@@ -152,7 +145,7 @@ Task<User> Authenticator::identifyToken(QByteArray token)
 
 bool Authenticator::isSignedHere(const QByteArray &token) const
 {
-    const auto key = tokenKey();
+    const auto key = m_tokens.keys();
     return key && verifyToken(token, *key, m_context.nowMs() / 1000);
 }
 
@@ -165,8 +158,7 @@ Task<http::Response> Authenticator::issueToken(CallPtr call)
         claims, claimsForRequest(
                     m_context.state(), call->route.key(), objectAt(*request, "spec"),
                     m_context.nowMs() / 1000));
-    QD_CO_TRY_ASSIGN(key, tokenKey());
-    QD_CO_TRY_ASSIGN(token, mintToken(*claims, *key));
+    QD_CO_TRY_ASSIGN(token, m_tokens.mint(*claims));
     const qint64 expiry =
         claims->warnAfterSeconds != 0 ? claims->warnAfterSeconds : claims->expirySeconds;
     request->insert("apiVersion", "authentication.k8s.io/v1");

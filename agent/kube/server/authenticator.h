@@ -2,7 +2,7 @@
 #pragma once
 
 #include "agent/kube/server/call.h"
-#include "agent/kube/server/engine/token.h"
+#include "agent/kube/server/token_issuer.h"
 #include "shared/net/http/tls_context.h"
 #include "shared/net/rpc/gate.h"
 #include "shared/net/security/authority.h"
@@ -31,6 +31,7 @@ public:
     /// A further name of the certificate.
     void setFloatingAddress(const QString &address) { m_floatingAddress = address; }
     Result<security::Authority> authority() const { return m_access.authority(); }
+    const TokenIssuer &tokens() const { return m_tokens; }
 
     /// A console's certificate, in DER. Fails with 401.
     Task<security::Peer> identify(QByteArray certificate);
@@ -52,11 +53,11 @@ private:
         qint64 sinceMs = 0;
     };
     Result<http::TlsContext> currentTls();
-    Result<QByteArray> tokenKey() const;
     Task<TokenClaims> validateToken(QByteArray token, QStringList audiences);
 
     const Context &m_context;
     AccessControl m_access;
+    TokenIssuer m_tokens{m_context.cache, m_access.authority};
     security::Subject m_subject;
     http::TlsContext m_tls;
     QSslCertificate m_certificate;

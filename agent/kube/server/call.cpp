@@ -99,6 +99,16 @@ http::Request Call::request() const
     return copy;
 }
 
+void Call::observe(const std::function<void(int)> &observer)
+{
+    m_observers = [earlier = m_observers, observer](int status) {
+        if (earlier)
+            earlier(status);
+        observer(status);
+    };
+    answer = answer.observed(m_observers);
+}
+
 QByteArray Call::header(QByteArrayView name) const
 {
     for (const auto &[each, value] : headers) {

@@ -15,6 +15,9 @@ struct Call {
     /// Refers to this object's members.
     http::Request request() const;
     QByteArray header(QByteArrayView name) const;
+    /// Adds a function that is called with the response's status, possibly after this object is
+    /// gone.
+    void observe(const std::function<void(int)> &observer);
 
     http::Answer answer;
     http::Method method;
@@ -31,6 +34,9 @@ struct Call {
     Route route; ///< `name` is also set by a create
 
     bool isDryRun = false; ///< set by the handler
+
+private:
+    std::function<void(int)> m_observers;
 };
 using CallPtr = std::shared_ptr<Call>;
 

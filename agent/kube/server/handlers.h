@@ -9,6 +9,14 @@
 /// The handlers of authorized requests. The references must outlive the tasks.
 namespace qd::kube::server {
 
+// components.cpp
+Task<http::Response>
+serveComponents(const Context &context, CallPtr call, std::function<bool()> hasLeader);
+
+// documents.cpp
+/// The version, discovery and OpenAPI.
+Task<http::Response> serveDocument(const Context &context, CallPtr call, QStringList path);
+
 // proxy.cpp
 /// These respond themselves, unless they fail.
 Task<> serveProxy(const Context &context, CallPtr call);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/server/api_services.h"
 #include "agent/kube/server/engine/forwarding.h"
+#include "agent/kube/server/engine/link_rewriter.h"
 #include "agent/kube/server/handlers.h"
 #include "shared/base/host_port.h"
 #include "shared/formats/kube/status.h"
@@ -20,7 +21,7 @@ Error unreachableServiceError(const Error &cause)
 /// Passes on a response as it arrives. The client's Answer owns it.
 class Relay : public QObject {
 public:
-    /// A redirect to an absolute path gets the `prefix`.
+    /// A redirect or a link to an absolute path gets the `prefix`.
     Relay(
         http::Answer answer, QByteArray prefix, const http::Exchange::Place &place,
         const QByteArray &request)
@@ -48,6 +49,10 @@ private:
             fields += line + (line.isEmpty() ? "" : "\n");
         }
         m_hasBegun = true;
+        if (const QByteArray lower = '\n' + fields.toLower();
+            !m_prefix.isEmpty() && head.status != 206 &&
+            lower.contains("\ncontent-type: text/html") && !lower.contains("\ncontent-encoding:"))
+            m_links.emplace(m_prefix);
         if (head.status == 204 || head.status == 304)
             m_answer.send({head.status, fields, {}});
         else
@@ -56,7 +61,8 @@ private:
 
     void pass(const QByteArray &bytes)
     {
-        if (m_answer.part(bytes))
+        if (const QByteArray out = m_links ? m_links->feed(bytes) : bytes;
+            out.isEmpty() || m_answer.part(out))
             return;
         m_exchange.pause();
         m_answer.whenRoom([exchange = QPointer(&m_exchange)] {
@@ -67,6 +73,8 @@ private:
 
     void end(const Result<void> &outcome)
     {
+        if (const QByteArray rest = m_links ? m_links->finish() : QByteArray(); !rest.isEmpty())
+            m_answer.part(rest);
         if (outcome)
             m_answer.end();
         else if (m_hasBegun)
@@ -77,6 +85,7 @@ private:
 
     http::Answer m_answer;
     QByteArray m_prefix;
+    std::optional<LinkRewriter> m_links;
     bool m_hasBegun = false;
     http::Exchange m_exchange;
 };
@@ -108,10 +117,15 @@ Task<> serveProxy(const Context &context, CallPtr call)
     SystemRandom random;
     QD_CO_TRY_ASSIGN(target, proxyTargetOf(context.state(), call->route, random));
     const QByteArray prefix = proxyPrefixOf(call->path, call->route);
-    if (prefix == call->path && call->route.verb == Verb::Get) { // for the page's relative links
+    const bool isRead = call->method == http::Method::Get || call->method == http::Method::Head;
+    if (prefix == call->path && isRead) { // for the page's relative links
         call->answer.send({301, "Location: proxy/" + queryPartOf(*call) + "\r\n", {}});
         co_return {};
     }
+    if (call->header("Accept").contains("text/html")) // a compressed page would keep its links
+        std::erase_if(call->headers, [](const auto &each) {
+            return each.first.toLower() == "accept-encoding";
+        });
     http::Exchange::Place place{target->address, target->port};
     if (target->usesTls) // as in Kubernetes: nothing says which CA a pod uses
         place.tls.emplace(QSslConfiguration::defaultConfiguration())

@@ -30,8 +30,13 @@ Task<http::Response> serveRead(const Context &context, CallPtr call)
     }
     Continuation from{options->isExact ? *minimum : cache.revision()};
     from = options->continuation.value_or(from);
-    if (from.revision < cache.historyStart())
-        co_return fail(expiredError(from.revision, cache));
+    if (from.revision < cache.historyStart()) {
+        QJsonObject status = toStatus(expiredError(from.revision, cache));
+        from.revision = cache.revision();
+        if (options->continuation) // lets the client read the rest from the current state
+            setAt(status, "metadata.continue", from.encode());
+        co_return jsonResponse(410, status);
+    }
     const Page page =
         selectPage(cache.state(), cache.history(), options->filter, from, options->limit);
     co_return co_await listResponse(context, *view, page, from.revision);

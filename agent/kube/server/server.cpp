@@ -3,14 +3,16 @@
 
 #include "agent/cluster/control/event_sink.h"
 #include "agent/cluster/control/interfaces.h"
+#include "agent/kube/core/dns_service.h"
 #include "agent/kube/core/settings.h"
 #include "agent/kube/server/api_services.h"
-#include "agent/kube/server/engine/discovery.h"
 #include "agent/kube/server/engine/forwarding.h"
 #include "agent/kube/server/engine/impersonation.h"
 #include "agent/kube/server/engine/options.h"
 #include "agent/kube/server/handlers.h"
 #include "agent/kube/server/token_issuer.h"
+#include "agent/kube/stats/node_pages.h"
+#include "shared/async/async.h"
 #include "shared/async/timeout.h"
 #include "shared/base/log.h"
 #include "shared/formats/kube/status.h"
@@ -30,7 +32,7 @@ constexpr qsizetype kMaxConnections = 2'048;
 /// CA's ConfigMap, without which pods get no token.
 constexpr qint64 kAwaitNodesMs = 3'000;
 constexpr std::chrono::milliseconds kAwaitNodesStep(10);
-constexpr std::chrono::milliseconds kDiscoverySyncTimeout(1000);
+constexpr std::chrono::seconds kAwaitDnsService(3);
 
 http::Limits httpLimits()
 {
@@ -72,6 +74,17 @@ QByteArray bearerTokenIn(QByteArrayView request)
     return {};
 }
 
+/// Go's WebSocket library must send an origin, and Kubernetes' clients give it this one. A page
+/// cannot change the User-Agent of a WebSocket, so it cannot pass for such a program.
+bool hasPlaceholderOrigin(const http::Request &request)
+{
+    const QByteArrayView origin = request.field("Origin");
+    return request.client->isEncrypted() &&
+           (origin == "http://localhost" || origin == "http://localhost/") &&
+           !request.field("Sec-WebSocket-Key").isEmpty() &&
+           !request.field("User-Agent").startsWith("Mozilla/");
+}
+
 Error noPodAccessError()
 {
     return statusError(503, "ServiceUnavailable", "this node cannot reach the pods' containers");
@@ -93,7 +106,7 @@ Server::Server(
           [this] { return checkApiServices(m_context, m_authenticator.authority()); })
     , m_tokenSecrets(
           context.cache, m_setup.leadership, concernsTokenSecrets,
-          [this] { return fillTokenSecrets(m_context, m_authenticator.authority()); })
+          [this] { return fillTokenSecrets(m_context, &m_authenticator.tokens()); })
     , m_http(std::bind_front(&Server::accept, this), httpLimits())
 {
     m_http.setTrustCheck([this](const http::Client &client, QByteArrayView input) {
@@ -179,6 +192,13 @@ void Server::noteAuthorityChange()
 
 void Server::accept(const http::Request &request, const http::Answer &answer)
 {
+    if (hasPlaceholderOrigin(request)) {
+        http::Request plain = request;
+        std::erase_if(plain.fields, [](const http::Field &field) {
+            return field.name.compare("Origin", Qt::CaseInsensitive) == 0;
+        });
+        return accept(plain, answer);
+    }
     if (!http::SiteGuard({}, {}).admits(request, answer))
         return;
     Credentials credentials{request.client->certificate(), std::nullopt};
@@ -195,7 +215,9 @@ Task<> Server::serve(CallPtr call, Credentials credentials)
 {
     QD_CO_TRY_ASSIGN(peer, co_await authenticate(call, std::move(credentials)));
     QD_CO_TRY_ASSIGN(path, splitPath(call->path));
-    if (!isAllowedPath(call->user.privilege, u'/' + path->join(u'/')))
+    if (const rbac::Action get{.verb = "get", .path = u'/' + path->join(u'/')};
+        !isAllowedPath(call->user.privilege, get.path) &&
+        !isAllowed(m_context.state(), call->user, get))
         co_return fail(unauthorizedError());
     QD_CO_TRY(co_await impersonate(call));
     if (const auto parsed = call->query.add(call->rawQuery); !parsed)
@@ -218,12 +240,17 @@ Task<> Server::serve(CallPtr call, Credentials credentials)
     }
     QD_CO_TRY(route);
     call->route = *route;
+    countResponse(*call);
     const rbac::Action action = actionOf(*route, queryText(call->query, "fieldSelector"));
     if (route->isChange())
         auditResponse(call, action);
     QD_CO_TRY(co_await authorize(call, action));
     const Endpoint endpoint = route->resource->endpoint;
     if (endpoint == Endpoint::Review) {
+        if (const QByteArray accept = call->header("Accept");
+            accept.count("as=Table") > accept.count(','))
+            co_return fail(
+                statusError(406, "NotAcceptable", "a review cannot be converted to a Table"));
         auto review = route->resource->kindName == u"TokenReview"
                           ? m_authenticator.reviewToken(call)
                           : serveReview(m_context, call);
@@ -298,21 +325,50 @@ Task<http::Response> Server::serveNonResource(CallPtr call, QStringList path)
     }
     if (joined == u"healthz" || joined == u"livez")
         co_return http::text(200, "ok");
-    // Clients parse this as protobuf, in which no bytes are an empty document.
-    if (joined == u"openapi/v2")
-        co_return http::Response{200, "Content-Type: application/octet-stream\r\n", {}};
-    // Another node may just have stored a definition. Without a quorum, the known ones are listed.
-    if (m_context.cache.isActive() && (path.value(0) == u"apis" || path.value(0) == u"openapi"))
-        ignore(co_await withTimeout(m_context.cache.sync(), kDiscoverySyncTimeout));
-    if (path.mid(0, 2).join(u'/') == u"openapi/v3") {
-        if (const QByteArray document = openApiBody(m_context.state(), path.mid(2).join(u'/'));
-            !document.isEmpty())
-            co_return jsonResponse(200, document);
+    if (const QString absolute = u'/' + joined; joined == u"metrics" || isIssuerPath(absolute))
+        co_return co_await serveRestricted(call, absolute);
+    co_return co_await serveDocument(m_context, call, path);
+}
+
+/// The paths for which a service account needs a role.
+Task<http::Response> Server::serveRestricted(CallPtr call, QString path)
+{
+    // After an upgrade, this creates the role for the issuer's documents.
+    if (m_context.cache.isActive())
+        ignore(co_await awaitActivation());
+    const rbac::Action action{.verb = "get", .path = path};
+    QD_CO_TRY(co_await authorize(call, action));
+    if (path == kIssuerPath)
+        co_return jsonResponse(200, issuerDocument());
+    if (path == kKeySetPath) {
+        QD_CO_TRY_ASSIGN(keys, m_authenticator.tokens().keys());
+        co_return http::Response{
+            200, "Content-Type: application/jwk-set+json\r\n",
+            R"({"keys":[)" + toCompactJson(keys->pair.publicKey()) + "]}"};
     }
-    if (const QJsonObject document = discoveryDocument(m_context.state(), path);
-        !document.isEmpty())
-        co_return jsonResponse(200, document);
-    co_return fail(unknownPathError());
+    Exposition page;
+    stats::addProcessMetrics(page);
+    m_metrics.addTo(page, m_context.state());
+    co_return http::Response{
+        200, "Content-Type: " + QByteArray(Exposition::kContentType) + "\r\n", page.text()};
+}
+
+/// Reaches only the kubelet: the agent connects as root, which a node's other ports trust.
+Task<> Server::serveNodeProxy(CallPtr call)
+{
+    const QString target = call->route.name.mid(call->route.name.startsWith(u"https:") ? 6 : 0);
+    const Key key{Kind::Node, {}, target.section(u':', 0, 0)};
+    QD_CO_TRY_ASSIGN(node, co_await findCurrent(m_context.cache, key));
+    if (const QString port = target.section(u':', 1);
+        !port.isEmpty() &&
+        port != QString::number(
+                    integerAt((*node)->json, "status.daemonEndpoints.kubeletEndpoint.Port")))
+        co_return fail(forbiddenError(key, "only the kubelet's port is proxied"));
+    QD_CO_TRY_ASSIGN(segments, splitPath(call->path));
+    const QString path = u'/' + segments->last(call->route.proxiedSegments).join(u'/');
+    QD_CO_TRY_ASSIGN(page, co_await m_setup.nodePage(key.name, path));
+    call->answer.send(*page);
+    co_return {};
 }
 
 Task<> Server::forward(CallPtr call, QStringList path, ObjectPtr apiService)
@@ -344,6 +400,8 @@ Result<void> Server::trackStream(const Call &call, const std::optional<security:
 Task<> Server::serveStream(CallPtr call, std::optional<security::Peer> peer)
 {
     QD_CO_TRY(trackStream(*call, peer));
+    if (call->route.resource->name() == u"nodes/proxy")
+        co_return co_await serveNodeProxy(call);
     if (call->route.resource->endpoint == Endpoint::Proxy)
         co_return co_await serveProxy(m_context, call);
     if (call->route.verb == Verb::Watch)
@@ -368,6 +426,8 @@ Task<http::Response> Server::dispatch(CallPtr call)
         return serveBinding(m_context, call);
     case Endpoint::Finalize:
         return serveFinalize(m_context, call);
+    case Endpoint::Components:
+        return serveComponents(m_context, call, m_setup.hasLeader);
     case Endpoint::Token:
         return m_authenticator.issueToken(call);
     case Endpoint::Metrics:
@@ -391,6 +451,16 @@ Task<http::Response> Server::dispatch(CallPtr call)
     }
 }
 
+void Server::countResponse(Call &call)
+{
+    call.observe([self = QPointer(this),
+                  series = RequestMetrics::seriesOf(call.route, call.methodName),
+                  startMs = m_context.clock.monotonicMs()](int status) {
+        if (self)
+            self->m_metrics.record(series, status, self->m_context.clock.monotonicMs() - startMs);
+    });
+}
+
 /// Records a change when its status is sent. Neither the body nor the query is recorded.
 void Server::auditResponse(const CallPtr &call, const rbac::Action &request)
 {
@@ -410,7 +480,7 @@ void Server::auditResponse(const CallPtr &call, const rbac::Action &request)
                 {user, "kubernetes", action, target.join(u'/').left(http::kMaxChangeTarget), status,
                  certificate});
     };
-    call->answer = call->answer.observed(record);
+    call->observe(record);
 }
 
 /// Each agent runs activate() once, which also completes an activation that was interrupted.
@@ -436,11 +506,32 @@ Task<> Server::activate()
     const qint64 deadlineMs =
         m_context.clock.monotonicMs() + (m_context.cache.isActive() ? 0 : kAwaitNodesMs);
     QD_CO_TRY(co_await m_context.api.activate());
+    // A webhook or a quota may refuse it, and a webhook may itself be waiting for this server.
+    auto creating = withTimeout(shielded(&m_calls, createDnsService()), kAwaitDnsService);
+    if (const auto created = co_await creating; !created)
+        qCWarning(lcNode).noquote()
+            << "Cannot create the Service kube-dns:" << created.error().text();
     const State &state = m_context.state();
     while (m_context.clock.monotonicMs() < deadlineMs &&
            (std::ssize(state.all(Kind::Node)) < m_membership.members().size() ||
             !state.find({Kind::ConfigMap, "default", kRootCaConfigMap})))
         co_await sleepFor(kAwaitNodesStep);
+    co_return {};
+}
+
+Task<> Server::createDnsService()
+{
+    const State &state = m_context.state();
+    const QString address = dnsAddress(state.serviceRange());
+    for (const auto &entry : state.all(Kind::Service)) {
+        if (entry.first == kDnsService || stringAt(entry.second->json, "spec.clusterIP") == address)
+            co_return {};
+    }
+    auto creating =
+        m_context.api.create(Kind::Service, builtInDnsService(state.serviceRange()), {});
+    if (const auto created = co_await creating;
+        !created && !hasReason(created.error(), "AlreadyExists"))
+        co_return fail(created.error());
     co_return {};
 }
 

@@ -6,6 +6,7 @@
 #include "agent/kube/core/leader_loop.h"
 #include "agent/kube/core/pod_access.h"
 #include "agent/kube/server/authenticator.h"
+#include "agent/kube/server/engine/request_metrics.h"
 #include "shared/net/http/access.h"
 #include "shared/net/http/change.h"
 #include "shared/net/http/server.h"
@@ -23,6 +24,9 @@ public:
         AccessControl access;
         std::function<void(const http::Change &)> audit;
         Leadership &leadership;
+        std::function<bool()> hasLeader;
+        /// A page of a node's kubelet.
+        std::function<Task<http::Response>(QString nodeName, QString path)> nodePage;
     };
     /// `pods` may be null, which makes logs, streams and metrics unavailable.
     Server(
@@ -32,6 +36,7 @@ public:
     void recheck();
     /// Renews the credentials that depend on the CA.
     void noteAuthorityChange();
+    Authenticator &authenticator() { return m_authenticator; }
 
 private:
     struct Credentials {
@@ -50,19 +55,24 @@ private:
     Task<> impersonate(CallPtr call);
     Task<> authorize(CallPtr call, rbac::Action action);
     Task<http::Response> serveNonResource(CallPtr call, QStringList path);
+    Task<http::Response> serveRestricted(CallPtr call, QString path);
+    Task<> serveNodeProxy(CallPtr call);
     Task<> forward(CallPtr call, QStringList path, ObjectPtr apiService);
     Result<void> trackStream(const Call &call, const std::optional<security::Peer> &peer);
     Task<> serveStream(CallPtr call, std::optional<security::Peer> peer);
     Task<http::Response> dispatch(CallPtr call);
+    void countResponse(Call &call);
     void auditResponse(const CallPtr &call, const rbac::Action &request);
     Task<> awaitActivation();
     Task<> activate();
+    Task<> createDnsService();
 
     const Context m_context;
     const control::Membership &m_membership;
     Setup m_setup;
     PodAccess *m_pods;
     Authenticator m_authenticator;
+    RequestMetrics m_metrics;
     Result<void> m_listening;
     bool m_isActivated = false;
     std::vector<std::function<void(Result<void>)>> m_activationWaiters;

@@ -7,8 +7,23 @@
 
 namespace qd::kube::server {
 
-/// Gives the claims a new ID and signs them. Fails with 400 if the token would be too large.
-Result<QByteArray> mintToken(TokenClaims claims, const QByteArray &key);
+/// Signs with ES256, unless an API server of the cluster would refuse such a token.
+class TokenIssuer : public QObject {
+public:
+    TokenIssuer(Cache &cache, std::function<Result<security::Authority>()> authority);
+
+    Result<security::Authority> authority() const { return m_authority(); }
+    Result<TokenKeys> keys() const;
+    /// Gives the claims a new ID and signs them. Fails with 400 if the token would be too large.
+    Result<QByteArray> mint(TokenClaims claims) const;
+
+private:
+    const State &m_state;
+    std::function<Result<security::Authority>()> m_authority;
+    mutable std::optional<TokenAlgorithm> m_algorithm; ///< empty: to be read from the Nodes
+    mutable QByteArray m_authorityKey;                 ///< from which m_keys were derived
+    mutable std::optional<TokenKeys> m_keys;
+};
 
 /// Marks an object whose credentials must be issued again when the CA is replaced.
 inline const QString kIssuerAnnotation = QStringLiteral("quarterdeck/issuer");
@@ -16,7 +31,7 @@ QString issuerIdOf(const security::Authority &authority);
 
 bool concernsTokenSecrets(const Change &change);
 /// A step of a LeaderLoop, for the Secrets of the type kubernetes.io/service-account-token.
-Task<bool> fillTokenSecrets(Context context, Result<security::Authority> authority);
+Task<bool> fillTokenSecrets(Context context, const TokenIssuer *tokens);
 
 /// Decides from the cache. Only a refusal needs a quorum, because the cache may be behind.
 template <class T>

@@ -15,14 +15,14 @@ bool isTokenSecret(const Object &object)
 }
 
 /// Leaves alone a token that a user has written, and a Secret of an earlier account of that name.
-Result<void>
-fillTokenSecret(const Context &context, const security::Authority &authority, QJsonObject &secret)
+Result<void> fillTokenSecret(const Context &context, const TokenIssuer *tokens, QJsonObject &secret)
 {
+    QD_TRY_ASSIGN(authority, tokens->authority());
     const Key key = keyOf(Kind::Secret, secret);
     const ObjectPtr account = context.state().find(
         {Kind::ServiceAccount, key.ns, annotationOf(secret, "kubernetes.io/service-account.name")});
     // A token is bound to its Secret's UID, so a copy of the Secret needs a new one.
-    const QString wanted = issuerIdOf(authority) + u'/' + stringAt(secret, "metadata.uid");
+    const QString wanted = issuerIdOf(*authority) + u'/' + stringAt(secret, "metadata.uid");
     const QString issuer = annotationOf(secret, kIssuerAnnotation);
     const QString uid = annotationOf(secret, kAccountUidAnnotation);
     if (!account || (!uid.isEmpty() && uid != account->uid) ||
@@ -32,12 +32,12 @@ fillTokenSecret(const Context &context, const security::Authority &authority, QJ
     TokenClaims claims{key.ns, account->key.name,        account->uid, {kApiAudience},
                        now,    now + kSecretTokenSeconds};
     claims.secret = {key.name, stringAt(secret, "metadata.uid")};
-    QD_TRY_ASSIGN(token, mintToken(claims, tokenKeyOf(authority.keyPem())));
+    QD_TRY_ASSIGN(token, tokens->mint(claims));
     const auto add = [&secret](const QString &name, const QByteArray &value) {
         setEntry(secret, "data", name, QString::fromLatin1(value.toBase64()));
     };
     add("token", *token);
-    add("ca.crt", authority.certificatePem());
+    add("ca.crt", authority->certificatePem());
     add("namespace", key.ns.toLatin1());
     setEntry(secret, "metadata.annotations", kAccountUidAnnotation, account->uid);
     setEntry(secret, "metadata.annotations", kIssuerAnnotation, wanted);
@@ -57,7 +57,7 @@ bool concernsTokenSecrets(const Change &change)
                             (change.kind() == Kind::ServiceAccount && !change.before));
 }
 
-Task<bool> fillTokenSecrets(Context context, Result<security::Authority> authority)
+Task<bool> fillTokenSecrets(Context context, const TokenIssuer *tokens)
 {
     std::vector<ObjectPtr> secrets;
     for (const auto &entry : context.state().all(Kind::Secret)) {
@@ -66,8 +66,7 @@ Task<bool> fillTokenSecrets(Context context, Result<security::Authority> authori
     }
     Result<bool> outcome = false;
     for (const ObjectPtr &secret : secrets) {
-        QD_CO_TRY(authority);
-        const Mutation fill = std::bind_front(fillTokenSecret, context, *authority);
+        const Mutation fill = std::bind_front(fillTokenSecret, context, tokens);
         const auto written = co_await context.api.mutate(secret->key, secret->uid, fill);
         if (!written)
             outcome = fail(written.error().during("Cannot fill the Secret " + secret->key.name));

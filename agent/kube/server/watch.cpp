@@ -3,6 +3,7 @@
 #include "agent/kube/server/engine/options.h"
 #include "agent/kube/server/engine/view.h"
 #include "agent/kube/server/handlers.h"
+#include "agent/kube/streams/engine/streamed_body.h"
 #include "shared/formats/kube/status.h"
 
 namespace qd::kube::server {
@@ -19,10 +20,13 @@ constexpr qint64 kMaxWatchSeconds = 3'600;
 /// from the cache's history later, and gets 410 if that no longer reaches back far enough.
 class ApiWatch final : public QObject, public std::enable_shared_from_this<ApiWatch> {
 public:
-    ApiWatch(const Context &context, http::Answer answer, ReadOptions options, View view)
+    ApiWatch(
+        const Context &context, http::Answer answer, streams::StreamedBody body,
+        ReadOptions options, View view)
         : m_context(context)
         , m_cache(context.cache)
         , m_answer(std::move(answer))
+        , m_body(std::move(body))
         , m_options(std::move(options))
         , m_view(std::move(view))
     {
@@ -51,7 +55,7 @@ public:
                                    : kMaxWatchSeconds;
         QTimer::singleShot(std::chrono::seconds(seconds), this, [this] { end(std::nullopt); });
         QTimer::singleShot(kWatchCheckMs, this, &ApiWatch::checkQuorum);
-        m_answer.begin(200, jsonResponse(200, QByteArray()).fields);
+        m_body.begin(m_answer, jsonResponse(200, QByteArray()).fields);
         m_answer.hold(shared_from_this());
         catchUp();
     }
@@ -143,7 +147,8 @@ private:
     void send(const char *type, const QByteArray &object)
     {
         const auto keepAlive = shared_from_this();
-        if (m_answer.part(R"({"type":")" + QByteArray(type) + R"(","object":)" + object + "}\n"))
+        if (m_body.part(
+                m_answer, R"({"type":")" + QByteArray(type) + R"(","object":)" + object + "}\n"))
             return;
         m_isBehind = true;
         m_answer.whenRoom([weak = weak_from_this()] {
@@ -179,12 +184,13 @@ private:
             send("ERROR", toCompactJson(toStatus(*error)));
         else
             sendBookmark();
-        m_answer.end();
+        m_body.end(m_answer);
     }
 
     const Context &m_context;
     Cache &m_cache;
     http::Answer m_answer;
+    streams::StreamedBody m_body;
     ReadOptions m_options;
     View m_view;
     std::deque<WatchEvent> m_pending;
@@ -206,7 +212,10 @@ Task<> serveWatch(const Context &context, CallPtr call)
     if (!options || !view)
         co_return fail(options ? view.error() : options.error());
     QD_CO_TRY(co_await syncCacheTo(context.cache, options->resourceVersion.value_or(0)));
-    const auto watch = std::make_shared<ApiWatch>(context, call->answer, *options, *view);
+    QD_CO_TRY_ASSIGN(
+        body,
+        streams::StreamedBody::negotiate(call->request(), streams::StreamedBody::Messages::Text));
+    const auto watch = std::make_shared<ApiWatch>(context, call->answer, *body, *options, *view);
     watch->start();
     co_return {};
 }

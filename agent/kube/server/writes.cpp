@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/schema/schema.h"
 #include "agent/kube/server/engine/aliases.h"
+#include "agent/kube/server/engine/duplicate_fields.h"
 #include "agent/kube/server/engine/options.h"
 #include "agent/kube/server/engine/view.h"
 #include "agent/kube/server/handlers.h"
@@ -43,6 +44,39 @@ Result<QJsonValue> inStoredForm(const State &state, const Route &route, const QJ
     return QJsonValue(*object);
 }
 
+QStringList unknownFieldsOf(const ApiResource &resource, const QJsonValue &stored)
+{
+    const auto conformed = schema::conform(
+        resource.custom ? resource.custom->type() : schema::TypeInfo(resource.kind),
+        stored.toObject());
+    return conformed ? conformed->unknownFields : QStringList();
+}
+
+/// Warnings for the fields that the body repeats. With strict validation they are an error, which
+/// also names the unknown fields.
+Result<QStringList>
+checkDuplicates(const State &state, const Call &call, FieldValidation validation)
+{
+    const QByteArray type = call.header("Content-Type");
+    if (validation == FieldValidation::Ignore || type.contains("protobuf") ||
+        type.contains("json-patch"))
+        return QStringList();
+    const QStringList duplicates = duplicateFields(call.body);
+    if (duplicates.isEmpty() || validation != FieldValidation::Strict)
+        return duplicates;
+    const ApiResource &resource = *call.route.resource;
+    QStringList problems;
+    if (call.route.verb != Verb::Patch) {
+        QD_TRY_ASSIGN(object, decodeObject(call));
+        QD_TRY_ASSIGN(stored, inStoredForm(state, call.route, *object));
+        for (const QString &path : unknownFieldsOf(resource, *stored))
+            problems.append("unknown field \"" + path + '"');
+    }
+    return fail(badRequestError(
+        QStringLiteral("%1 in version \"%2\" cannot be handled as a %1: strict decoding error: %3")
+            .arg(resource.kindName, resource.version(), (problems + duplicates).join(", "))));
+}
+
 Task<Written> patchObject(const Context &context, CallPtr call, WriteOptions options)
 {
     QD_CO_TRY_ASSIGN(patch, decodePatch(*call));
@@ -55,7 +89,14 @@ Task<Written> patchObject(const Context &context, CallPtr call, WriteOptions opt
             "PatchOptions", "force", "Forbidden: may not be specified for non-apply patch"));
     const Key key = call->route.key();
     QD_CO_TRY_ASSIGN(content, inStoredForm(context.state(), call->route, patch->content));
-    co_return co_await context.api.patch(key, patch->type, *content, options);
+    auto written = co_await context.api.patch(key, patch->type, *content, options);
+    if (!written && isApply && options.fieldValidation == FieldValidation::Strict &&
+        hasReason(written.error(), "BadRequest")) {
+        // Clients know an unknown field of an apply by these words.
+        for (const QString &path : unknownFieldsOf(*call->route.resource, *content))
+            written.error().message += "; ." + path + ": field not declared in schema";
+    }
+    co_return written;
 }
 
 Task<Written> putObject(const Context &context, CallPtr call, WriteOptions options)
@@ -180,6 +221,7 @@ Task<http::Response> serveWrite(const Context &context, CallPtr call)
     if (options->requester && call->route.resource->kind == Kind::Pod) {
         QD_CO_TRY(co_await syncCache(context.cache));
     }
+    QD_CO_TRY_ASSIGN(duplicates, checkDuplicates(context.state(), *call, options->fieldValidation));
     const auto write = call->route.verb == Verb::Patch ? patchObject : putObject;
     QD_CO_TRY_ASSIGN(written, co_await write(context, call, *options));
     call->route.name = written->object->key.name;
@@ -187,7 +229,7 @@ Task<http::Response> serveWrite(const Context &context, CallPtr call)
     const bool isNew = written->created || call->route.verb == Verb::Create;
     co_return jsonResponse(
         isNew ? 201 : 200, View(*call->route.resource).object(**shown, 0) + '\n',
-        written->warnings);
+        written->warnings + *duplicates);
 }
 
 Task<http::Response> serveDelete(const Context &context, CallPtr call)
@@ -268,6 +310,10 @@ Task<http::Response> serveScale(const Context &context, CallPtr call)
 
 Task<http::Response> serveBinding(const Context &context, CallPtr call)
 {
+    if (call->route.name.isEmpty()) { // the resource `bindings` names the pod in its body
+        QD_CO_TRY_ASSIGN(body, decodeObject(*call));
+        call->route.name = stringAt(*body, "metadata.name");
+    }
     const Key key = call->route.key();
     const Edit bind = [&](const QJsonObject &binding, QJsonObject &pod) -> Result<void> {
         const QString node = stringAt(binding, "target.name");

@@ -11,9 +11,11 @@ namespace {
 class ExecSession final : public Session {
 public:
     ExecSession(
-        StreamRequest request, const http::Answer &answer, const Opener &opener, QObject *parent)
+        StreamRequest request, bool sendsStatus, const http::Answer &answer, const Opener &opener,
+        QObject *parent)
         : Session(answer, opener, parent)
         , m_request(std::move(request))
+        , m_sendsStatus(sendsStatus)
     {
         const std::pair<const char *, bool> streams[] = {
             {"stdin", m_request.target.input},
@@ -86,7 +88,8 @@ private:
 
     void report(const Result<std::optional<int>> &exitCode)
     {
-        send("error", toCompactJson(exitStatus(exitCode, m_request.target.kind == u"attach")));
+        const QJsonObject status = exitStatus(exitCode, m_request.target.kind == u"attach");
+        send("error", m_sendsStatus ? toCompactJson(status) : stringAt(status, "message").toUtf8());
         client().finish();
     }
 
@@ -97,6 +100,7 @@ private:
     }
 
     StreamRequest m_request;
+    bool m_sendsStatus;
     QByteArrayList m_missing;            ///< the types of the streams that are not open yet
     QMap<QByteArray, quint32> m_streams; ///< by type
     ResizeReader m_sizes;
@@ -109,7 +113,8 @@ void serveExec(
     const StreamRequest &request, Upgrade upgrade, const http::Answer &answer, const Opener &opener,
     QObject *parent)
 {
-    (new ExecSession(request, answer, opener, parent))->start(std::move(upgrade));
+    auto *const session = new ExecSession(request, upgrade.sendsStatus, answer, opener, parent);
+    session->start(std::move(upgrade));
 }
 
 } // namespace qd::kube::streams

@@ -56,7 +56,7 @@ public:
                                                   : openRemote(nodeName, target);
         };
         if (subresource == u"log")
-            return serveLog(*parsed, answer, opener, this);
+            return serveLog(*parsed, answer, opener, this, request);
         auto upgrade = negotiate(request, *parsed);
         if (!upgrade)
             return sendError(answer, upgrade.error());

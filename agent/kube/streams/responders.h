@@ -7,8 +7,8 @@
 namespace qd::kube::streams {
 
 void serveLog(
-    const StreamRequest &request, const http::Answer &answer, const Opener &opener,
-    QObject *parent);
+    const StreamRequest &request, const http::Answer &answer, const Opener &opener, QObject *parent,
+    const http::Request &headers = {});
 /// For exec and attach.
 void serveExec(
     const StreamRequest &request, Upgrade upgrade, const http::Answer &answer, const Opener &opener,

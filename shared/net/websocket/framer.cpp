@@ -94,6 +94,11 @@ void Framer::send(QByteArrayView message)
     queue(WSLAY_BINARY_FRAME, message);
 }
 
+void Framer::sendText(QByteArrayView message)
+{
+    queue(WSLAY_TEXT_FRAME, message);
+}
+
 void Framer::ping()
 {
     queue(WSLAY_PING, {});

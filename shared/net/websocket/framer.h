@@ -29,6 +29,8 @@ public:
 
     /// Queues a binary message, unless a close frame has been queued.
     void send(QByteArrayView message);
+    /// The same for a text message, which must be UTF-8.
+    void sendText(QByteArrayView message);
     void ping();
     /// Queues an unsolicited pong: a heartbeat that needs no reply.
     void pong();

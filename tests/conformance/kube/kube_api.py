@@ -63,7 +63,7 @@ class KubeApi(KubeCase):
         self.assertEqual(len(listed), 39, listed)
         for entry in self.api.call("GET", "/openapi/v3")["paths"].values():
             self.assertIn("paths", self.api.call("GET", entry["serverRelativeURL"]))
-        self.assertEqual(self.api.request("GET", "/openapi/v2").data, b"")
+        self.assertIn("io.k8s.api.core.v1.Pod", self.api.call("GET", "/openapi/v2")["definitions"])
         self.assertEqual(self.api.call("GET", "/readyz"), "ok")
 
     @proves("P211")

@@ -215,7 +215,7 @@ class Streams(KubeCase):
         for subresource in ("exec", "attach", "portforward"):
             with Channels(viewer, "web", subresource, command="true", stdout=True, ports=8080) as channels:
                 self.assertEqual(channels.code, 403)
-        with self.execute("true", protocol="base64.channel.k8s.io") as channels:
+        with self.execute("true", protocol="v9.channel.k8s.io") as channels:
             self.assertEqual(channels.code, 400)
         path = path_of("Pod", "web", subresource="exec")
         self.assertIn("Upgrade request required", self.api.request("POST", path, command="true", stdout=True).text)

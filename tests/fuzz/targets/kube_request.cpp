@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/kube/server/engine/duplicate_fields.h"
+#include "agent/kube/server/engine/link_rewriter.h"
 #include "agent/kube/server/engine/options.h"
 #include "agent/kube/server/engine/token.h"
 #include "agent/kube/server/engine/view.h"
@@ -7,12 +9,18 @@
 namespace qd::fuzz {
 namespace {
 
-/// Reads the input as lines: a path, a query, an Accept header and a bearer token.
+/// Reads the input as lines: a path, a query, an Accept header, a bearer token, and then a body.
 Finding readKubeRequest(const QByteArray &input)
 {
     using namespace kube::server;
     const QByteArrayList lines = input.split('\n');
-    if (verifyToken(lines.value(3), "key", 0))
+    if (duplicateFields(lines.mid(4).join('\n')).size() > kMaxDuplicateFields)
+        return {"too many duplicates are listed", {}};
+    LinkRewriter unchanged("");
+    if (const QByteArray start = unchanged.feed(input); start + unchanged.finish() != input)
+        return {"a page loses bytes", {}};
+    static const TokenKeys keys = tokenKeysOf("key").value();
+    if (verifyToken(lines.value(3), keys, 0))
         return {"a forged token is accepted", {}};
     http::Form query;
     const auto path = query.add(lines.value(1)).and_then([&] { return splitPath(lines[0]); });
@@ -39,6 +47,9 @@ Finding readKubeRequest(const QByteArray &input)
 QByteArrayList kubeRequestSeeds()
 {
     return {
+        QByteArray("/api/v1/pods\n\n\n\n"
+                   R"({"a":[{"b":"<a href='/c'><script>","\u0062":2}],"a":1})"),
+        QByteArray("/api/v1/pods\n\n\n\na: &x {b: 1, b: 2}\na: *x"),
         QByteArray(
             "/api/v1/namespaces/a/pods\nlimit=5&continue=Ny9hL2I&labelSelector=a+in+(b)&"
             "fieldSelector=status.phase!=A%5C,B\napplication/json;as=Table;v=v1;g=meta.k8s.io"),

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/nodes/engine/node_object.h"
 
+#include "agent/kube/core/token_support.h"
 #include "agent/kube/scheduling/engine/fit.h"
 #include "shared/formats/kube/quantity.h"
 
@@ -99,6 +100,8 @@ void applySelfReport(QJsonObject &node, const SelfReport &report, qint64 nowMs)
 {
     annotate(node, scheduling::kMemberAnnotation, report.name);
     followRole(node, report.apiPort != 0);
+    if (report.apiPort != 0)
+        annotate(node, kTokenAlgorithmAnnotation, QStringLiteral("ES256"));
     annotate(
         node, kApiPortAnnotation, report.apiPort ? QString::number(report.apiPort) : QString());
 

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/kube/core/dns_service.h"
 #include "agent/kube/core/settings.h"
 #include "agent/kube/registry/engine/generated_fields.h"
 #include "shared/formats/kube/status.h"
@@ -193,7 +194,8 @@ void Taken::add(const QJsonObject &service, int count)
         if ((counts[value] += count) == 0)
             counts.remove(value);
     };
-    change(addresses, QHostAddress(stringAt(service, "spec.clusterIP")).toIPv4Address());
+    if (!isBuiltInDnsService(service))
+        change(addresses, QHostAddress(stringAt(service, "spec.clusterIP")).toIPv4Address());
     for (const QJsonObject &port : objectsAt(service, "spec.ports"))
         change(nodePorts, integerAt(port, "nodePort"));
 }

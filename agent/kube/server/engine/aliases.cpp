@@ -7,19 +7,31 @@
 namespace qd::kube::server {
 namespace {
 
-/// Only for requests in protobuf.
+/// The kinds that are served but not stored, for OpenAPI and for requests in protobuf.
 constexpr const char *kAliasFields = R"(
 @events
-events.k8s.io/v1.Event kind: 1 metadata ObjectMeta; 2 eventTime microtime; 3 series *EventSeries;
+events.k8s.io/v1.Event kind: 1 metadata ObjectMeta; 2 eventTime microtime required;
+  3 series *EventSeries;
   4 reportingController string; 5 reportingInstance string; 6 action string; 7 reason string;
   8 regarding ObjectReference; 9 related *ObjectReference; 10 note string; 11 type string;
   12 deprecatedSource EventSource; 13 deprecatedFirstTimestamp time;
   14 deprecatedLastTimestamp time; 15 deprecatedCount int32;
-@autoscaling
+@autoscaling/v1
 autoscaling/v1.HorizontalPodAutoscaler kind: 1 metadata ObjectMeta;
-  2 spec v1.HorizontalPodAutoscalerSpec;
-v1.HorizontalPodAutoscalerSpec: 1 scaleTargetRef CrossVersionObjectReference;
-  2 minReplicas *int32; 3 maxReplicas int32; 4 targetCPUUtilizationPercentage *int32;
+  2 spec v1.HorizontalPodAutoscalerSpec; 3 status v1.HorizontalPodAutoscalerStatus;
+v1.HorizontalPodAutoscalerSpec: 1 scaleTargetRef CrossVersionObjectReference required;
+  2 minReplicas *int32; 3 maxReplicas int32 required; 4 targetCPUUtilizationPercentage *int32;
+v1.HorizontalPodAutoscalerStatus: 1 observedGeneration *int64; 2 lastScaleTime *time;
+  3 currentReplicas int32 !; 4 desiredReplicas int32 !; 5 currentCPUUtilizationPercentage *int32;
+@core
+ComponentStatus kind: 1 metadata ObjectMeta; 2 conditions []ComponentCondition keys=type merge;
+ComponentCondition: 1 type string !; 2 status string !; 3 message string; 4 error string;
+@metrics
+NodeMetrics kind: 1 metadata ObjectMeta; 2 timestamp time !; 3 window string !;
+  4 usage {}quantity !;
+PodMetrics kind: 1 metadata ObjectMeta; 2 timestamp time !; 3 window string !;
+  4 containers []ContainerMetrics !;
+ContainerMetrics: 1 name string !; 2 usage {}quantity !;
 )";
 [[maybe_unused]] const bool kHasAliasFields = [] {
     schema::addMessages(kAliasFields, {});

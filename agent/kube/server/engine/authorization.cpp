@@ -2,6 +2,7 @@
 #include "agent/kube/server/engine/authorization.h"
 
 #include "agent/kube/server/engine/listing.h"
+#include "agent/kube/server/engine/token.h"
 #include "shared/formats/kube/status.h"
 
 namespace qd::kube::server {
@@ -59,6 +60,9 @@ Requester requesterOf(const User &user)
 
 bool isAllowed(const State &state, const User &user, const rbac::Action &action)
 {
+    // The only binding that applies without credentials is one that publishes the tokens' keys.
+    if (user.privilege == Privilege::Anonymous && isIssuerPath(action.path))
+        return rbac::allows(state, {user.name, {"system:unauthenticated"}}, action);
     return user.privilege >= requiredPrivilege(action) ||
            (user.privilege != Privilege::Anonymous &&
             rbac::allows(state, requesterOf(user), action));
@@ -94,6 +98,11 @@ QList<QJsonObject> allowedRules(const State &state, const User &user, const QStr
             rules.append(rule(verbs, resource.group, resource.name()));
     }
     return rules + rbac::rulesOf(state, requesterOf(user), ns);
+}
+
+bool isIssuerPath(const QString &path)
+{
+    return path == kIssuerPath || path == kKeySetPath;
 }
 
 bool isAllowedPath(Privilege privilege, const QString &path)

@@ -35,6 +35,8 @@ bool isAllowed(const State &state, const User &user, const rbac::Action &action)
 /// Policy rules for what isAllowed() accepts. A list cannot express "all but Secrets", so it names
 /// the served resources.
 QList<QJsonObject> allowedRules(const State &state, const User &user, const QString &ns);
+/// One of the two documents with which others verify tokens.
+bool isIssuerPath(const QString &path);
 /// For a GET of a path that is not a resource, such as "/version".
 bool isAllowedPath(Privilege privilege, const QString &path);
 

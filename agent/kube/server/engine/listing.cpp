@@ -101,6 +101,8 @@ QString fieldValue(const Object &object, QJsonObject &json, const QByteArray &pa
     if (json.isEmpty())
         json = unpackedJson(object);
     const QJsonValue value = valueAt(json, path.constData());
+    if (path == "source.component" && value.toString().isEmpty())
+        return stringAt(json, "reportingComponent");
     if (path == "spec.unschedulable" || path == "spec.hostNetwork")
         return value.toBool() ? "true" : "false";
     if (path == "status.replicas" || path == "status.succeeded")
@@ -182,6 +184,7 @@ Page selectPage(
     const State::Objects &current = state.all(filter.kind);
     auto now = current.upper_bound(after);
     auto then = std::as_const(earlier).upper_bound(after);
+    const bool countsRest = filter.fields.isEmpty() && filter.labels.toString().isEmpty();
     Page page;
     while (now != current.end() || then != earlier.cend()) {
         const bool usesEarlier =
@@ -195,8 +198,12 @@ Page selectPage(
             continue;
         if (limit > 0 && std::ssize(page.objects) == limit) {
             const Key &last = page.objects.back()->key;
-            page.next = Continuation{from.revision, last.ns, last.name};
-            break;
+            if (!page.next)
+                page.next = Continuation{from.revision, last.ns, last.name};
+            if (!countsRest)
+                break;
+            ++page.remaining;
+            continue;
         }
         page.objects.push_back(unpackObject(object));
     }

@@ -42,6 +42,7 @@ struct Continuation {
 struct Page {
     std::vector<ObjectPtr> objects;
     std::optional<Continuation> next;
+    qint64 remaining = 0; ///< objects after this page; counted only without selectors
 };
 
 /// The matching objects as of `from.revision`, which `history` must reach back to. The changes

@@ -51,6 +51,8 @@ QList<ApiResource> buildApiResources()
             all << subresourceOf(each.kind, "scale", Endpoint::Scale, edit, "Scale", "autoscaling");
         if (each.has(Resource::Status))
             all << subresourceOf(each.kind, "status", Endpoint::Status, edit);
+        if (each.kindName == u"CertificateSigningRequest")
+            all << subresourceOf(each.kind, "approval", Endpoint::Status, edit);
     }
     all << subresourceOf(Kind::Namespace, "finalize", Endpoint::Finalize, {Update})
         << subresourceOf(Kind::Pod, "attach", Endpoint::Connect, connect, "PodAttachOptions")
@@ -69,6 +71,9 @@ QList<ApiResource> buildApiResources()
     all << subresourceOf(Kind::Pod, "ephemeralcontainers", Endpoint::EphemeralContainers, edit)
         << subresourceOf(Kind::Pod, "proxy", Endpoint::Proxy, proxy, "PodProxyOptions")
         << subresourceOf(Kind::Service, "proxy", Endpoint::Proxy, proxy, "ServiceProxyOptions")
+        << subresourceOf(Kind::Node, "proxy", Endpoint::Proxy, {Get}, "NodeProxyOptions")
+        << ApiResource{{}, "bindings", {}, "Binding", Endpoint::Binding, {Create}, Kind::Pod, true}
+        << ApiResource{{}, "componentstatuses", {}, "ComponentStatus", Endpoint::Components, read}
         << subresourceOf(kinds::kAutoscaler, {}, Endpoint::Alias, every)
         << ApiResource{"events.k8s.io", "events", {},          "Event",
                        Endpoint::Alias, every,    Kind::Event, true}
@@ -228,6 +233,8 @@ parseRoute(http::Method method, const QStringList &path, bool watch, const State
     const bool lacksNamespace = found->namespaced && route.ns.isEmpty();
     if ((!found->namespaced && !route.ns.isEmpty()) || (lacksNamespace && isNamed))
         return fail(unknownPathError());
+    if (found->endpoint == Endpoint::Proxy && method == http::Method::Options)
+        method = http::Method::Get;
     const auto verb = verbOf(method, isNamed, isWatchPath || (watch && !isNamed));
     if (!verb || !found->verbs.contains(*verb) || (isWatchPath && verb != Verb::Watch) ||
         (verb == Verb::Create && isNamed && subresource.isEmpty()))

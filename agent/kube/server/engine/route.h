@@ -29,7 +29,8 @@ enum class Endpoint {
     EphemeralContainers,
     Alias, ///< the stored objects in another group version; see aliases.h
     Metrics,
-    Review, ///< answers a question and stores nothing
+    Components, ///< ComponentStatus
+    Review,     ///< answers a question and stores nothing
 };
 
 /// A resource or a subresource.

@@ -68,28 +68,62 @@ QString audienceList(const QStringList &audiences)
     return "[\"" + audiences.join("\" \"") + "\"]";
 }
 
-} // namespace
-
-QByteArray tokenKeyOf(const QByteArray &authorityKeyPem)
+/// The length of the signature selects the key, so nothing unsigned is parsed.
+bool hasValidSignature(
+    const QByteArray &content, const QByteArray &signature, const TokenKeys &keys)
 {
-    return QMessageAuthenticationCode::hash(
-        "service account tokens", authorityKeyPem, QCryptographicHash::Sha256);
+    constexpr qsizetype kHmacChars = 43;
+    // Comparing the signatures' own HMACs keeps the time of the comparison from revealing anything.
+    if (signature.size() == kHmacChars)
+        return hmac(signature, keys.secret) == hmac(hmac(content, keys.secret), keys.secret);
+    const QByteArray bytes = QByteArray::fromBase64(signature, kJwtEncoding);
+    return bytes.toBase64(kJwtEncoding) == signature && keys.pair.verifies(content, bytes);
 }
 
-QByteArray signToken(const TokenClaims &claims, const QByteArray &key)
+} // namespace
+
+Result<TokenKeys> tokenKeysOf(const QByteArray &authorityKeyPem)
 {
-    const QByteArray content = QByteArray(R"({"alg":"HS256","typ":"JWT"})").toBase64(kJwtEncoding) +
-                               '.' + toCompactJson(payloadOf(claims)).toBase64(kJwtEncoding);
-    return content + '.' + hmac(content, key);
+    QD_TRY_ASSIGN(
+        pair, security::SigningKey::load(
+                  security::deriveKey(authorityKeyPem, "service account signatures")));
+    return TokenKeys{
+        QMessageAuthenticationCode::hash(
+            "service account tokens", authorityKeyPem, QCryptographicHash::Sha256),
+        *pair};
+}
+
+Result<QByteArray>
+signToken(const TokenClaims &claims, const TokenKeys &keys, TokenAlgorithm algorithm)
+{
+    const bool usesSecret = algorithm == TokenAlgorithm::Hs256;
+    QJsonObject header{{"alg", usesSecret ? "HS256" : "ES256"}, {"typ", "JWT"}};
+    if (!usesSecret)
+        header.insert(u"kid", keys.pair.publicKey().value(u"kid"));
+    const QByteArray content = toCompactJson(header).toBase64(kJwtEncoding) + '.' +
+                               toCompactJson(payloadOf(claims)).toBase64(kJwtEncoding);
+    if (usesSecret)
+        return content + '.' + hmac(content, keys.secret);
+    QD_TRY_ASSIGN(signature, keys.pair.sign(content));
+    return content + '.' + signature->toBase64(kJwtEncoding);
+}
+
+QJsonObject issuerDocument()
+{
+    return {
+        {"issuer", kApiAudience},
+        {"jwks_uri", kApiAudience + kKeySetPath},
+        {"response_types_supported", QJsonArray{"id_token"}},
+        {"subject_types_supported", QJsonArray{"public"}},
+        {"id_token_signing_alg_values_supported", QJsonArray{"ES256"}}};
 }
 
 Result<TokenClaims> verifyToken(
-    const QByteArray &token, const QByteArray &key, qint64 nowSeconds, const QStringList &audiences)
+    const QByteArray &token, const TokenKeys &keys, qint64 nowSeconds, const QStringList &audiences)
 {
     const QByteArrayList parts =
         token.size() <= kMaxTokenBytes ? token.split('.') : QByteArrayList();
-    // Comparing the signatures' own HMACs keeps the time of the comparison from revealing anything.
-    if (parts.size() != 3 || hmac(parts[2], key) != hmac(hmac(parts[0] + '.' + parts[1], key), key))
+    if (parts.size() != 3 || !hasValidSignature(parts[0] + '.' + parts[1], parts[2], keys))
         return fail(invalidTokenError({}));
     const QJsonObject payload =
         parseJsonObject(QByteArray::fromBase64(parts[1], kJwtEncoding)).value_or(QJsonObject());

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "shared/base/result.h"
+#include "shared/net/security/signing_key.h"
 
 #include <QStringList>
 
-/// Service account tokens: JSON Web Tokens signed with HMAC-SHA256.
+/// Service account tokens: JSON Web Tokens signed with ES256. Version 0.2 knows only HS256.
 namespace qd::kube::server {
 
 inline constexpr qsizetype kMaxTokenBytes = 8192;
@@ -36,15 +36,28 @@ struct TokenClaims {
     QString userName() const { return "system:serviceaccount:" + ns + u':' + name; }
 };
 
-/// Derived from the CA's key, which every voter has. Replacing the CA invalidates all tokens.
-QByteArray tokenKeyOf(const QByteArray &authorityKeyPem);
+struct TokenKeys {
+    QByteArray secret; ///< for HS256
+    security::SigningKey pair;
+};
+enum class TokenAlgorithm { Es256, Hs256 };
 
-QByteArray signToken(const TokenClaims &claims, const QByteArray &key);
+/// Derived from the CA's key, which every voter has. Replacing the CA invalidates all tokens.
+Result<TokenKeys> tokenKeysOf(const QByteArray &authorityKeyPem);
+
+Result<QByteArray> signToken(
+    const TokenClaims &claims, const TokenKeys &keys,
+    TokenAlgorithm algorithm = TokenAlgorithm::Es256);
 /// Checks the signature, the period of validity, and that the token is for one of `audiences`. The
 /// result has only those audiences. Fails with 401.
 Result<TokenClaims> verifyToken(
-    const QByteArray &token, const QByteArray &key, qint64 nowSeconds,
+    const QByteArray &token, const TokenKeys &keys, qint64 nowSeconds,
     const QStringList &audiences = {kApiAudience});
+
+inline const QString kIssuerPath = QStringLiteral("/.well-known/openid-configuration");
+inline const QString kKeySetPath = QStringLiteral("/openid/v1/jwks");
+/// The OpenID Provider Metadata at kIssuerPath.
+QJsonObject issuerDocument();
 
 /// A 401 with the reason that a TokenReview reports.
 Error invalidTokenError(const QString &why);

@@ -105,6 +105,8 @@ QByteArray View::list(const Page &page, quint64 revision, qint64 nowMs) const
     QJsonObject metadata{{"resourceVersion", QString::number(revision)}};
     if (page.next)
         metadata.insert("continue", page.next->encode());
+    if (page.remaining > 0)
+        metadata.insert("remainingItemCount", page.remaining);
     const bool isTable = m_form == Form::Table;
     QByteArrayList parts{head(metadata, true, true), isTable ? R"(,"rows":[)" : R"(,"items":[)"};
     const QByteArray comma = ",";

@@ -10,24 +10,32 @@ constexpr quint8 kCloseChannel = 255;
 
 } // namespace
 
-ChannelServer::ChannelServer(const QList<Channel> &channels, bool canHalfClose)
+ChannelServer::ChannelServer(const QList<Channel> &channels, bool canHalfClose, bool isBase64)
     : m_canHalfClose(canHalfClose)
+    , m_isBase64(isBase64)
 {
     for (quint32 number = 0; number < channels.size(); ++number) {
         const Channel &channel = channels[number];
         m_open.insert(number);
         m_events.append({StreamEvent::Type::Open, number, {}, channel.headers});
         if (channel.greeting)
-            m_framer.send(char(number) + *channel.greeting);
+            write(number, *channel.greeting);
     }
 }
 
 Result<StreamEvents> ChannelServer::receive(QByteArrayView bytes)
 {
     QD_TRY_ASSIGN(messages, m_framer.receive(bytes));
-    for (const QByteArray &message : *messages) {
+    for (QByteArray message : *messages) {
         if (message.size() < 2)
             continue;
+        if (m_isBase64) {
+            const auto data = QByteArray::fromBase64Encoding(
+                message.sliced(1), QByteArray::AbortOnBase64DecodingErrors);
+            if (!data)
+                return fail(code::badInput, QStringLiteral("Malformed base64 message"));
+            message = char(message[0] - '0') + *data;
+        }
         const bool isClose = m_canHalfClose && quint8(message[0]) == kCloseChannel;
         if (isClose && message.size() != 2)
             return fail(code::badInput, QStringLiteral("Malformed close message"));
@@ -45,7 +53,15 @@ Result<StreamEvents> ChannelServer::receive(QByteArrayView bytes)
 void ChannelServer::send(quint32 stream, QByteArrayView bytes)
 {
     if (m_open.contains(stream) && !bytes.isEmpty())
-        m_framer.send(QByteArray(1, char(stream)).append(bytes));
+        write(stream, bytes);
+}
+
+void ChannelServer::write(quint32 channel, QByteArrayView bytes)
+{
+    if (m_isBase64)
+        m_framer.sendText(char('0' + channel) + bytes.toByteArray().toBase64());
+    else
+        m_framer.send(QByteArray(1, char(channel)).append(bytes));
 }
 
 void ChannelServer::close(quint32 stream)

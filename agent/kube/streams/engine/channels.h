@@ -9,7 +9,7 @@
 
 namespace qd::kube::streams {
 
-/// v4.channel.k8s.io and v5.channel.k8s.io: a WebSocket message starts with its channel's number.
+/// The versions of channel.k8s.io: a WebSocket message starts with its channel's number.
 /// The channels are fixed, so the first receive() reports them as streams that a SPDY client would
 /// have opened.
 class ChannelServer final : public Multiplexer {
@@ -20,7 +20,8 @@ public:
     };
 
     /// `canHalfClose`: version 5, in which the message {255, N} closes channel N.
-    ChannelServer(const QList<Channel> &channels, bool canHalfClose);
+    /// `isBase64`: messages are text, and the channels are numbered from the character "0".
+    ChannelServer(const QList<Channel> &channels, bool canHalfClose, bool isBase64 = false);
 
     Result<StreamEvents> receive(QByteArrayView bytes) override;
     bool isClosedByPeer() const override { return m_framer.isClosedByPeer(); }
@@ -32,10 +33,13 @@ public:
     QByteArray takeOutput() override { return m_framer.takeOutput(); }
 
 private:
+    void write(quint32 channel, QByteArrayView bytes);
+
     websocket::Framer m_framer{websocket::Framer::Role::Server};
     std::set<quint32> m_open;
     StreamEvents m_events;
     bool m_canHalfClose;
+    bool m_isBase64;
 };
 
 /// Reads the resize stream, a sequence of {"Width":100,"Height":30}.

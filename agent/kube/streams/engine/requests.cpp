@@ -16,6 +16,8 @@ constexpr const char *kChannelsV4 = "v4.channel.k8s.io";
 constexpr const char *kChannelsV5 = "v5.channel.k8s.io";
 constexpr const char *kPortForward = "portforward.k8s.io";
 constexpr const char *kTunnelledPortForward = "SPDY/3.1+portforward.k8s.io";
+/// The channels of further ports would not be ASCII characters.
+constexpr qsizetype kMaxBase64Ports = 40;
 
 /// The values of each parameter, in order.
 using Query = QMap<QByteArray, QStringList>;
@@ -211,9 +213,17 @@ Result<Upgrade> negotiateWebSocket(const http::Request &headers, const StreamReq
 {
     const bool isForward = request.target.kind == u"portforward";
     QByteArrayList supported{kChannelsV5, kChannelsV4};
+    if (request.ports.size() <= kMaxBase64Ports)
+        supported.append("v4.base64.channel.k8s.io");
     if (isForward)
         supported.append(kTunnelledPortForward);
-    QD_TRY_ASSIGN(protocol, selectProtocol(headers, "Sec-WebSocket-Protocol", supported));
+    else
+        supported << "channel.k8s.io"
+                  << "base64.channel.k8s.io";
+    Result<QByteArray> protocol; // without an offer: version 1
+    if (!headers.field("Sec-WebSocket-Protocol").isEmpty())
+        protocol = selectProtocol(headers, "Sec-WebSocket-Protocol", supported);
+    QD_TRY(protocol);
     const auto fields = websocket::responseFields(
         headers.field("Sec-WebSocket-Key"), headers.field("Sec-WebSocket-Version"), *protocol);
     if (!fields)
@@ -223,7 +233,10 @@ Result<Upgrade> negotiateWebSocket(const http::Request &headers, const StreamReq
     if (isForward && request.ports.isEmpty())
         return badRequest("query parameter \"ports\" is required");
     return Upgrade{
-        *fields, std::make_unique<ChannelServer>(channelsFor(request), *protocol == kChannelsV5)};
+        *fields,
+        std::make_unique<ChannelServer>(
+            channelsFor(request), *protocol == kChannelsV5, protocol->contains("base64")),
+        protocol->startsWith('v')};
 }
 
 } // namespace

@@ -30,6 +30,7 @@ std::optional<quint16> parsePort(const QByteArray &text);
 struct Upgrade {
     QByteArray responseFields;
     std::unique_ptr<Multiplexer> multiplexer;
+    bool sendsStatus = true; ///< before version 4, the error stream has only a failure's message
 };
 
 /// Selects the transport and the subprotocol for exec, attach or portforward.

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/operations/monitoring/engine/samples.h"
 
-#include <QLocale>
+#include "agent/kube/stats/engine/exposition.h"
+
 #include <QMetaEnum>
-#include <map>
 
 namespace qd::monitoring {
 namespace {
@@ -14,11 +14,6 @@ template <class Enum>
 QString enumLabel(Enum value)
 {
     return QString::fromLatin1(QMetaEnum::fromType<Enum>().valueToKey(int(value)));
-}
-
-QByteArray escapedText(QByteArray text)
-{
-    return text.replace('\\', "\\\\").replace('\n', "\\n");
 }
 
 } // namespace
@@ -164,25 +159,10 @@ Samples samplesOf(const kube::Object &pod)
 
 QByteArray exposition(const Samples &samples)
 {
-    std::map<QByteArray, std::map<QByteArray, const operations::Sample *>> families;
-    for (const operations::Sample &sample : samples) {
-        QByteArrayList labels;
-        for (const auto &[name, value] : sample.labels.asKeyValueRange())
-            labels.append(
-                name.toLatin1() + "=\"" + escapedText(value.toUtf8()).replace('"', "\\\"") + '"');
-        families[sample.name][labels.join(',')] = &sample;
-    }
-    QByteArray text;
-    for (const auto &[name, series] : families) {
-        text += "# HELP " + name + ' ' + escapedText(series.begin()->second->help) + '\n';
-        text += "# TYPE " + name + (name.endsWith("_total") ? " counter\n" : " gauge\n");
-        for (const auto &[labels, sample] : series) {
-            text += labels.isEmpty() ? name : QByteArray(name + '{' + labels + '}');
-            text +=
-                ' ' + QByteArray::number(sample->value, 'g', QLocale::FloatingPointShortest) + '\n';
-        }
-    }
-    return text;
+    Exposition page;
+    for (const operations::Sample &sample : samples)
+        page.add(sample.name, sample.help, sample.value, sample.labels);
+    return page.text();
 }
 
 } // namespace qd::monitoring

@@ -366,32 +366,6 @@ private Q_SLOTS:
         }
     }
 
-    void openApiIsCompleteAndResolves()
-    {
-        const QJsonObject index = objectAt(parseJsonObject(openApiIndex()).value(), "paths");
-        qsizetype kinds = 0;
-        for (const QString &path : index.keys()) {
-            const QByteArray text = openApiDocument(path);
-            const QJsonObject document = parseJsonObject(text).value();
-            const QJsonObject schemas = objectAt(document, "components.schemas");
-            kinds += objectAt(document, "paths").size();
-            for (const auto &match :
-                 QRegularExpression("#/components/schemas/([^\"]+)").globalMatch(QString(text)))
-                QVERIFY2(
-                    !schemas[match.captured(1)].toObject().isEmpty(), qPrintable(match.captured()));
-            if (path == "api/v1") {
-                const QJsonObject ports = objectAt(
-                    schemas["io.k8s.api.core.v1.Container"].toObject(), "properties.ports");
-                QCOMPARE(stringAt(ports, "x-kubernetes-patch-merge-key"), "containerPort");
-                QCOMPARE(
-                    stringsAt(ports, "x-kubernetes-list-map-keys"),
-                    QStringList({"containerPort", "protocol"}));
-            }
-        }
-        QCOMPARE(kinds, std::ssize(resources()));
-        QVERIFY(openApiDocument("apis/none/v1").isEmpty());
-    }
-
     void costOfCreatingAPod()
     {
         const QJsonObject step = fromYaml("{operation: create, manager: a, body: {metadata: {name: "

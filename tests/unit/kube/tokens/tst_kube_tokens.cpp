@@ -42,6 +42,11 @@ int statusOf(const Result<T> &result)
     return result ? 200 : httpCodeOf(result.error());
 }
 
+TokenKeys keys()
+{
+    return tokenKeysOf("key").value();
+}
+
 } // namespace
 
 class TestKubeTokens : public QObject {
@@ -86,18 +91,19 @@ private Q_SLOTS:
                                    '.' + toCompactJson(payload).toBase64(encoding);
         const QByteArray token =
             content + '.' + hmac(content, hmac("service account tokens", "pem")).toBase64(encoding);
-        const auto claims = verifyToken(token, tokenKeyOf("pem"), 15);
+        const auto claims = verifyToken(token, tokenKeysOf("pem").value(), 15);
         QVERIFY(claims && checkTokenObjects(m_state, *claims, 15));
         QVERIFY(userOfToken(*claims).extra.isEmpty());
     }
 
     void checksTheStartAndTheAudience()
     {
-        const QByteArray token = signToken(request("{'audiences':['x','y']}").value(), "key");
+        const QByteArray token =
+            signToken(request("{'audiences':['x','y']}").value(), keys()).value();
         QCOMPARE(
-            verifyToken(token, "key", kNow - 60, {"y", "z"}).value().audiences, QStringList{"y"});
-        QCOMPARE(statusOf(verifyToken(token, "key", kNow - 61, {"y"})), 401);
-        QCOMPARE(statusOf(verifyToken(token, "key", kNow)), 401);
+            verifyToken(token, keys(), kNow - 60, {"y", "z"}).value().audiences, QStringList{"y"});
+        QCOMPARE(statusOf(verifyToken(token, keys(), kNow - 61, {"y"})), 401);
+        QCOMPARE(statusOf(verifyToken(token, keys(), kNow)), 401);
     }
 
     void refusesBadBindings()
@@ -121,8 +127,8 @@ private Q_SLOTS:
             init();
             const QString spec = QStringLiteral("{'boundObjectRef':{'kind':'%1','name':'%2'}}")
                                      .arg(resourceOf(key.kind).kindName, key.name);
-            const QByteArray token = signToken(request(spec.toUtf8()).value(), "key");
-            const TokenClaims claims = verifyToken(token, "key", kNow).value();
+            const QByteArray token = signToken(request(spec.toUtf8()).value(), keys()).value();
+            const TokenClaims claims = verifyToken(token, keys(), kNow).value();
             QVERIFY(checkTokenObjects(m_state, claims, kNow));
             QJsonObject deleting;
             setAt(deleting, "metadata.deletionTimestamp", formatTime(kNow * 1000));
