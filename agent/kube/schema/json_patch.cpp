@@ -145,7 +145,7 @@ QString runOperation(QJsonValue &document, const QJsonObject &operation, PatchCo
     if (op == u"remove")
         return editAt(document, *path, 0, Edit::Remove, {}) ? "" : "the path does not exist";
     if (value.isUndefined())
-        return "\"value\" is missing";
+        value = QJsonValue::Null; // as in Kubernetes, whose clients omit an empty value
     if (path->size() + depthOf(value) > kMaxJsonPatchDepth)
         return QStringLiteral("more than %1 levels of nesting").arg(kMaxJsonPatchDepth);
     // Kubernetes lets "replace" create a missing member of an object.

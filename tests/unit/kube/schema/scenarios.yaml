@@ -205,3 +205,8 @@ steps:
 path: /apis/discovery.k8s.io/v1/namespaces/default/endpointslices/e
 steps:
 - create: {addressType: IPv4, endpoints: [{addresses: [10.0.0.1]}], ports: [{port: 80}]}
+---
+path: /api/v1/namespaces/default/configmaps/omitted
+steps:
+- create: {data: {a: b}}
+- json: [{op: add, path: /data/c}, {op: replace, path: /data/a}]
