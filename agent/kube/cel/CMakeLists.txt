@@ -1,0 +1,1 @@
+qd_library(qd_kube_cel LINKS qd_kube)
