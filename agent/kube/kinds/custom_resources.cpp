@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/kinds/custom_resources.h"
 #include "agent/kube/kinds/definition.h"
+#include "agent/kube/kinds/expressions.h"
 #include "agent/kube/kinds/webhooks.h"
 #include "agent/kube/schema/structural.h"
 #include "shared/base/string_utils.h"
@@ -95,9 +96,8 @@ void checkListMapKeys(const Field &node)
     }
 }
 
-/// The rules on which pruning, defaults and server-side apply depend. Returns whether the schema
-/// has CEL rules.
-bool checkStructure(const Field &node)
+/// The rules on which pruning, defaults and server-side apply depend.
+void checkStructure(const Field &node)
 {
     const QJsonObject json = node.value().toObject();
     const QString type = stringAt(json, "type");
@@ -128,18 +128,16 @@ bool checkStructure(const Field &node)
     }
     if (!arrayAt(json, "x-kubernetes-list-map-keys").isEmpty())
         checkListMapKeys(node);
-    bool hasRules = json.contains(u"x-kubernetes-validations");
     if (type == u"array" && node["items"].require()) {
         node["x-kubernetes-list-type"].expectOneOf({"atomic", "set", "map"});
         if (stringAt(json, "x-kubernetes-list-type") == u"map")
             node["x-kubernetes-list-map-keys"].require();
-        hasRules |= checkStructure(node["items"]);
+        checkStructure(node["items"]);
     }
     if (json.value(u"additionalProperties").isObject())
-        hasRules |= checkStructure(node["additionalProperties"]);
+        checkStructure(node["additionalProperties"]);
     for (const auto &property : node["properties"].entries())
-        hasRules |= checkStructure(property.second);
-    return hasRules;
+        checkStructure(property.second);
 }
 
 void checkCustomVersion(const Field &version)
@@ -148,8 +146,8 @@ void checkCustomVersion(const Field &version)
     version["name"].expectDnsLabel();
     const Field root = version["schema.openAPIV3Schema"];
     root["type"].expectOneOf({"object"});
-    if (root.require() && checkStructure(root))
-        root.warn("ignored: the CEL rules in x-kubernetes-validations are not evaluated");
+    if (root.require())
+        checkStructure(root);
     const auto checkPath = [](const Field &path, const QStringList &roots) {
         if (path.isPresent() && !(matchesWhole(path.text(), R"((\.[-\w]+){2,17})") &&
                                   roots.contains(path.text().section(u'.', 1, 1))))
@@ -234,6 +232,7 @@ void validateDefinition(const Field &definition, const QJsonObject &previous)
         if (version["storage"].value().toBool())
             ++storageVersions;
     }
+    checkDefinitionRules(definition, previous);
     if (storageVersions != 1)
         spec["versions"].invalid("must have exactly one version marked as storage version");
     for (const Field &name : definition["status.storedVersions"].elements()) {

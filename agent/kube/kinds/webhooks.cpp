@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/kinds/webhooks.h"
 #include "agent/kube/kinds/definition.h"
+#include "agent/kube/kinds/expressions.h"
 
 #include <QUrl>
 
@@ -36,33 +37,9 @@ ValidatingWebhook: 1 name string !; 2 clientConfig WebhookClientConfig !;
   11 matchConditions []MatchCondition keys=name merge;
 )";
 
-void checkWebhookRule(const Field &rule)
+void validateWebhooks(const Field &configuration, const QJsonObject &previous)
 {
-    for (const char *list : {"operations", "apiGroups", "apiVersions", "resources"})
-        rule[list].require();
-    for (const Field &list : {rule["operations"], rule["apiGroups"], rule["apiVersions"]}) {
-        if (const QJsonArray items = list.value().toArray();
-            items.size() > 1 && items.contains("*"))
-            list.invalid("if '*' is present, must not specify other items");
-    }
-    for (const char *list : {"apiVersions", "resources"})
-        std::ranges::for_each(rule[list].elements(), &Field::require);
-    rule["scope"].expectOneOf({"*", "Cluster", "Namespaced"});
-    for (const Field &operation : rule["operations"].elements()) {
-        operation.expectOneOf({"*", "CONNECT", "CREATE", "DELETE", "UPDATE"});
-        if (operation.text() == u"CONNECT")
-            operation.warn("ignored: exec, attach and port-forward are not sent to webhooks");
-    }
-    for (const Field &resource : rule["resources"].elements()) {
-        if (const QString part = resource.text().section(u'/', 1);
-            !part.isEmpty() && part != u"status" && part != u"ephemeralcontainers")
-            resource.warn("ignored: only the subresources status and ephemeralcontainers are sent "
-                          "to webhooks");
-    }
-}
-
-void validateWebhooks(const Field &configuration, const QJsonObject &)
-{
+    checkWebhookConditions(configuration, previous);
     QSet<QString> names;
     for (const Field &hook : configuration["webhooks"].elements()) {
         const Field name = hook["name"];
@@ -81,15 +58,6 @@ void validateWebhooks(const Field &configuration, const QJsonObject &)
         admission::checkLabelSelector(hook["namespaceSelector"]);
         admission::checkLabelSelector(hook["objectSelector"]);
         checkReviewVersions(hook["admissionReviewVersions"]);
-        QSet<QString> conditions;
-        for (const Field &condition : hook["matchConditions"].elements()) {
-            condition["name"].expectQualifiedName();
-            condition["name"].expectUnique(conditions);
-            condition["expression"].require();
-        }
-        if (!hook["matchConditions"].isEmpty())
-            hook["matchConditions"].warn(
-                "ignored: CEL is not evaluated, so every condition counts as true");
     }
 }
 
@@ -112,6 +80,29 @@ Kind defineWebhooks(const QString &kindName, const char *fields)
 }
 
 } // namespace
+
+void checkWebhookRule(const Field &rule)
+{
+    for (const char *list : {"operations", "apiGroups", "apiVersions", "resources"})
+        rule[list].require();
+    for (const Field &list : {rule["operations"], rule["apiGroups"], rule["apiVersions"]}) {
+        if (const QJsonArray items = list.value().toArray();
+            items.size() > 1 && items.contains("*"))
+            list.invalid("if '*' is present, must not specify other items");
+    }
+    for (const char *list : {"apiVersions", "resources"})
+        std::ranges::for_each(rule[list].elements(), &Field::require);
+    rule["scope"].expectOneOf({"*", "Cluster", "Namespaced"});
+    for (const Field &operation : rule["operations"].elements())
+        operation.expectOneOf({"*", "CONNECT", "CREATE", "DELETE", "UPDATE"});
+    for (const Field &resource : rule["resources"].elements()) {
+        const QString part = resource.text().section(u'/', 1);
+        if (part == u"scale")
+            resource.warn("ignored: scaling is reviewed as an update of the object");
+        else if (part == u"binding" || part == u"finalize" || part == u"token")
+            resource.warn("ignored: this subresource is not reviewed");
+    }
+}
 
 void checkWebhookClient(const Field &client)
 {

@@ -8,6 +8,7 @@ namespace qd::kube::kinds {
 extern const Kind kMutatingWebhooks;
 extern const Kind kValidatingWebhooks;
 
+void checkWebhookRule(const admission::Field &rule);
 void checkWebhookClient(const admission::Field &client);
 void checkReviewVersions(const admission::Field &list);
 

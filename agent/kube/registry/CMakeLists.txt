@@ -1,1 +1,1 @@
-qd_library(qd_kube_registry LINKS qd_kube_core qd_kube_kinds)
+qd_library(qd_kube_registry LINKS qd_kube_core qd_kube_kinds qd_kube_server_engine)

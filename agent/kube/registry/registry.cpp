@@ -234,7 +234,7 @@ private:
         return {{object, !in.current, decision.warnings}, decision.action == Action::Delete};
     }
 
-    /// Empty if no webhook has a rule for the write.
+    /// Empty if no webhook or policy has a rule for the write.
     std::optional<Review>
     reviewFor(const Inputs &in, const WriteOptions &options, Intent intent) const
     {
@@ -246,7 +246,7 @@ private:
             : in.current             ? "UPDATE"
                                      : "CREATE",
             options};
-        return hasWebhooks(m_cache.state(), review) ? std::optional(review) : std::nullopt;
+        return needsReview(m_cache.state(), review) ? std::optional(review) : std::nullopt;
     }
 
     /// Decides from the cache and writes conditionally, so the usual write needs no read. An

@@ -40,16 +40,27 @@ postReview(const State *state, QJsonObject client, QJsonObject review, qint64 ti
     if (url.isEmpty())
         url.setPath(stringAt(client, "service.path"));
     const QByteArray path = url.path(QUrl::FullyEncoded).toLatin1();
+    const QByteArray target =
+        (path.isEmpty() ? "/" : path) + "?timeout=" + QByteArray::number(timeoutSeconds) + 's';
     const QByteArray request = http::formatRequest(
-        "POST",
-        (path.isEmpty() ? "/" : path) + "?timeout=" + QByteArray::number(timeoutSeconds) + 's',
-        place->serverName.toLatin1(),
+        "POST", target, place->serverName.toLatin1(),
         "Content-Type: application/json\r\nAccept: application/json\r\nConnection: close\r\n",
         toCompactJson(review));
     auto exchange = withTimeout(
         http::fetch(*place, request, {0, 0, 0}, kMaxResponseBytes),
         std::chrono::seconds(timeoutSeconds));
-    QD_CO_TRY_ASSIGN(response, co_await exchange);
+    const auto response = co_await exchange;
+    if (!response) {
+        const Error &error = response.error();
+        co_return fail(
+            error.code, QStringLiteral("failed to call webhook: Post \"https://%1:%2%3\": %4")
+                            .arg(
+                                place->serverName,
+                                QString::number(integerAt(client, "service.port", url.port(443))),
+                                QString::fromLatin1(target),
+                                error.code == code::deadline ? QString("context deadline exceeded")
+                                                             : error.text()));
+    }
     if (response->status / 100 != 2)
         co_return fail(
             code::io, QStringLiteral("it responded with the status %1").arg(response->status));

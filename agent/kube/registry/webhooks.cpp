@@ -3,6 +3,7 @@
 
 #include "agent/kube/kinds/webhooks.h"
 #include "agent/kube/registry/conversion.h"
+#include "agent/kube/registry/policies.h"
 #include "agent/kube/registry/webhook_client.h"
 #include "shared/async/run_all.h"
 #include "shared/formats/kube/status.h"
@@ -10,31 +11,36 @@
 namespace qd::kube::registry {
 namespace {
 
-Task<> callWebhook(Inputs in, Webhook hook, bool mayMutate, Review *review)
+Task<>
+callWebhook(const State *state, cel::Session *session, Webhook hook, bool mayMutate, Review *review)
 {
-    if (!selectsObject(in.state, hook, *review))
+    if (!selectsObject(*state, hook.json, *review))
         co_return {};
-    const State *state = &in.state;
-    QD_CO_TRY_ASSIGN(
-        object, co_await convertJson(state, in.key.kind, review->object, hook.version));
-    QD_CO_TRY_ASSIGN(
-        previous, co_await convertJson(state, in.key.kind, review->previous, hook.version));
-    Review sent{review->key, review->operation, review->options, *object, *previous};
+    QD_CO_TRY_ASSIGN(converted, co_await convertReview(state, *review, hook.version));
+    Review sent = *converted;
+    const bool failsOpen = stringAt(hook.json, "failurePolicy") == u"Ignore";
+    if (const auto conditions = objectsAt(hook.json, "matchConditions"); !conditions.isEmpty()) {
+        const auto matches = ReviewScope(*state, *session, sent, hook.version).matches(conditions);
+        if (!matches && !failsOpen)
+            co_return fail(forbiddenError(sent.key, matches.error().text()));
+        if (!matches.value_or(false))
+            co_return {};
+    }
     const auto response = co_await postReview(
         state, objectAt(hook.json, "clientConfig"), reviewRequest(hook, sent),
         integerAt(hook.json, "timeoutSeconds"));
     if (response) {
         QD_CO_TRY(applyReviewResponse(hook, *response, mayMutate, sent));
         review->warnings += sent.warnings;
-        if (sent.object == *object)
+        if (sent.object == converted->object)
             co_return {};
         QD_CO_TRY_ASSIGN(
             mutated,
-            co_await convertJson(state, in.key.kind, sent.object, review->options.version));
+            co_await convertJson(state, sent.key.kind, sent.object, review->options.version));
         review->object = *mutated;
         co_return {};
     }
-    if (stringAt(hook.json, "failurePolicy") == u"Ignore")
+    if (failsOpen)
         co_return {};
     co_return fail(statusError(
         500, "InternalError",
@@ -42,29 +48,42 @@ Task<> callWebhook(Inputs in, Webhook hook, bool mayMutate, Review *review)
             "\": " + response.error().text()));
 }
 
-Task<> callMutatingWebhooks(Inputs in, Review *review)
+Task<> callMutatingWebhooks(const State *state, cel::Session *session, Review *review)
 {
-    const QList<Webhook> hooks = webhooksFor(in.state, kinds::kMutatingWebhooks, *review);
+    const bool mayMutate = review->subresource.isEmpty();
+    const QList<Webhook> hooks = webhooksFor(*state, kinds::kMutatingWebhooks, *review);
     QList<QJsonObject> results;
     for (const Webhook &hook : hooks) {
-        QD_CO_TRY(co_await callWebhook(in, hook, true, review));
+        QD_CO_TRY(co_await callWebhook(state, session, hook, mayMutate, review));
         results.append(review->object);
     }
     for (const Webhook &hook : hooks) {
         if (results.takeFirst() != review->object &&
             stringAt(hook.json, "reinvocationPolicy") == u"IfNeeded") {
-            QD_CO_TRY(co_await callWebhook(in, hook, true, review));
+            QD_CO_TRY(co_await callWebhook(state, session, hook, mayMutate, review));
         }
     }
     co_return {};
 }
 
+Task<> validateReview(const State *state, cel::Session *session, Review *review)
+{
+    QD_CO_TRY(co_await runPolicies(state, session, review));
+    std::vector<Task<>> calls;
+    for (const Webhook &hook : webhooksFor(*state, kinds::kValidatingWebhooks, *review))
+        calls.push_back(callWebhook(state, session, hook, false, review));
+    auto all = runAllOrFail(std::move(calls));
+    QD_CO_TRY(co_await all);
+    co_return {};
+}
+
 } // namespace
 
-bool hasWebhooks(const State &state, const Review &review)
+bool needsReview(const State &state, const Review &review)
 {
     return !webhooksFor(state, kinds::kMutatingWebhooks, review).isEmpty() ||
-           !webhooksFor(state, kinds::kValidatingWebhooks, review).isEmpty();
+           !webhooksFor(state, kinds::kValidatingWebhooks, review).isEmpty() ||
+           !policiesFor(state, review).isEmpty();
 }
 
 Task<Review> runWebhooks(Inputs in, DecideWrite decide, Review review)
@@ -78,16 +97,22 @@ Task<Review> runWebhooks(Inputs in, DecideWrite decide, Review review)
     };
     review.previous = in.current ? in.current->json : QJsonObject();
     QD_CO_TRY(decideObject(true));
-    QD_CO_TRY(co_await callMutatingWebhooks(in, &review));
+    cel::Session session;
+    QD_CO_TRY(co_await callMutatingWebhooks(&in.state, &session, &review));
     in.mutated = review.object;
     QD_CO_TRY(decideObject(false));
-    std::vector<Task<>> calls;
-    for (const Webhook &hook : webhooksFor(in.state, kinds::kValidatingWebhooks, review))
-        calls.push_back(callWebhook(in, hook, false, &review));
-    auto all = runAllOrFail(std::move(calls));
-    QD_CO_TRY(co_await all);
+    QD_CO_TRY(co_await validateReview(&in.state, &session, &review));
     review.object = *in.mutated;
     co_return review;
+}
+
+Task<QStringList> reviewAction(const State *state, Review review)
+{
+    Q_ASSERT(!review.subresource.isEmpty());
+    cel::Session session;
+    QD_CO_TRY(co_await callMutatingWebhooks(state, &session, &review));
+    QD_CO_TRY(co_await validateReview(state, &session, &review));
+    co_return review.warnings;
 }
 
 } // namespace qd::kube::registry

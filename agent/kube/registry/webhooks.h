@@ -7,9 +7,12 @@ namespace qd::kube::registry {
 
 using DecideWrite = std::function<Result<Decision>(const Inputs &)>;
 
-bool hasWebhooks(const State &state, const Review &review);
-/// Calls the mutating webhooks, decides the write, and calls the validating ones. The result's
-/// object is the value for Inputs::mutated.
+/// Whether a webhook or a policy has a rule for it.
+bool needsReview(const State &state, const Review &review);
+/// Calls the mutating webhooks, decides the write, and runs the policies and the validating
+/// webhooks. The result's object is the value for Inputs::mutated.
 Task<Review> runWebhooks(Inputs in, DecideWrite decide, Review review);
+/// For a review with a `subresource`, which webhooks cannot patch. Produces the warnings.
+Task<QStringList> reviewAction(const State *state, Review review);
 
 } // namespace qd::kube::registry

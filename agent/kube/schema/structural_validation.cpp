@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/schema/patch.h"
 #include "agent/kube/schema/structural.h"
+#include "shared/base/string_utils.h"
 #include "shared/formats/kube/json.h"
 
+#include <QDate>
 #include <QRegularExpression>
 #include <QScopedValueRollback>
 #include <QSet>
+#include <arpa/inet.h>
 #include <bit>
 #include <cmath>
 
@@ -45,8 +48,33 @@ QString schemaTypeOf(const QJsonValue &value)
     return value.isString() ? "string" : value.isBool() ? "boolean" : "null";
 }
 
+/// True for an unknown format.
+bool hasFormat(const QString &text, const QString &format)
+{
+    if (format == u"ipv4")
+        return matchesWhole(text, R"((0*(?:25[0-5]|2[0-4]\d|1?\d?\d))(?:\.(?1)){3})") ||
+               (text.contains(u'.') && hasFormat(text, "ipv6"));
+    if (in6_addr address{}; format == u"ipv6")
+        return inet_pton(AF_INET6, text.toUtf8().constData(), &address) == 1;
+    if (format == u"cidr") {
+        const bool isV6 = text.contains(u':');
+        return matchesWhole(text, R"([^/]+/\d{1,3})") &&
+               text.section(u'/', 1).toInt() <= (isV6 ? 128 : 32) &&
+               hasFormat(text.section(u'/', 0, 0), isV6 ? "ipv6" : "ipv4");
+    }
+    if (format == u"uuid")
+        return matchesWhole(text, "[[:xdigit:]]{8}(-?[[:xdigit:]]{4}){4}[[:xdigit:]]{8}");
+    return format != u"date" ||
+           (text.size() == 10 && QDate::fromString(text, Qt::ISODate).isValid());
+}
+
 class SchemaValidator {
 public:
+    explicit SchemaValidator(Formats formats)
+        : m_formats(formats)
+    {
+    }
+
     struct Node {
         QJsonObject schema;
         QJsonValue value;
@@ -78,12 +106,12 @@ private:
         return jsonText(isScalar ? value : schemaTypeOf(value)).left(kMaxQuotedValue);
     }
 
-    void invalid(const Node &node, const QString &why)
+    void invalid(const Node &node, const QString &why, const char *reason = "FieldValueInvalid")
     {
         if (m_isTrial)
             return m_errors.append(FieldError());
         m_errors.append(
-            {"FieldValueInvalid", node.path,
+            {reason, node.path,
              "Invalid value: " + quote(node.value) + ": " + node.path + " in body " + why});
     }
 
@@ -98,7 +126,9 @@ private:
                                  ? "integer,string"
                                  : stringAt(schema, "type");
         if (!type.isEmpty() && !type.contains(actual) && !(type == u"number" && value.isDouble()))
-            return invalid({{}, actual, path}, "must be of type " + type + ": " + quote(actual));
+            return invalid(
+                {{}, actual, path}, "must be of type " + type + ": " + quote(actual),
+                "FieldValueTypeInvalid");
         if (const QJsonArray allowed = arrayAt(schema, "enum");
             !allowed.isEmpty() && spend(allowed.size() / 8) && !allowed.contains(value)) {
             QStringList shown;
@@ -123,10 +153,25 @@ private:
     void
     checkSize(const Node &node, qsizetype size, const std::string &keyword, const QString &unit)
     {
+        const bool isText = node.value.isString();
         if (const qint64 minimum = integerAt(node.schema, "min" + keyword); size < minimum)
-            invalid(node, QStringLiteral("should have at least %1 %2").arg(minimum).arg(unit));
-        if (const qint64 maximum = integerAt(node.schema, "max" + keyword, size); size > maximum)
-            invalid(node, QStringLiteral("should have at most %1 %2").arg(maximum).arg(unit));
+            invalid(
+                isText ? node : Node{{}, size, node.path},
+                QString(isText ? "should be at least %1 %2 long" : "should have at least %1 %2")
+                    .arg(minimum)
+                    .arg(unit));
+        const qint64 maximum = integerAt(node.schema, "max" + keyword, size);
+        if (size <= maximum)
+            return;
+        const QString limit =
+            QString::number(maximum) + (isText ? " byte" : " item") + (maximum == 1 ? "" : "s");
+        if (isText)
+            m_errors.append(
+                {"FieldValueTooLong", node.path, "Too long: may not be more than " + limit});
+        else
+            m_errors.append(
+                {"FieldValueTooMany", node.path,
+                 "Too many: " + QString::number(size) + ": must have at most " + limit});
     }
 
     void checkNumber(const Node &node)
@@ -153,13 +198,15 @@ private:
     void checkString(const Node &node)
     {
         const QString text = node.value.toString();
-        checkSize(node, text.toUcs4().size(), "Length", "characters");
+        checkSize(node, text.toUcs4().size(), "Length", "chars");
         // A typed client fails to decode a whole list if one value of these formats is wrong.
         const QString format = stringAt(node.schema, "format");
         if ((format == u"date-time" && !parseTime(text)) ||
+            (m_formats == Formats::All && !hasFormat(text, format)) ||
             (format == u"byte" && !QByteArray::fromBase64Encoding(
                                       text.toLatin1(), QByteArray::AbortOnBase64DecodingErrors)))
-            invalid(node, "must be of type " + format + ": " + quote(text));
+            invalid(
+                node, "must be of type " + format + ": " + quote(text), "FieldValueTypeInvalid");
         const QString pattern = stringAt(node.schema, "pattern");
         const quint64 limit = kMatchStepsPerCharacter * std::bit_ceil(quint64(text.size()) + 64);
         if (pattern.isEmpty() || !spend(qsizetype(limit / kMatchStepsPerSchemaStep)))
@@ -174,10 +221,11 @@ private:
         const QJsonArray items = node.value.toArray();
         checkSize(node, items.size(), "Items", "items");
         const QString listType = stringAt(node.schema, "x-kubernetes-list-type");
+        const PreviousItems previous(node.schema, node.previous);
         QSet<QString> seen;
         for (qsizetype i = 0; i < items.size() && spend(1); ++i) {
             const QString path = node.path + u'[' + QString::number(i) + u']';
-            check({objectAt(node.schema, "items"), items[i], path});
+            check({objectAt(node.schema, "items"), items[i], path, previous.of(items[i])});
             if (listType != u"set" && listType != u"map")
                 continue;
             const QString identity = jsonText(itemIdentity(node.schema, items[i]));
@@ -227,6 +275,7 @@ private:
             invalid(node, "must not validate the schema (not)");
     }
 
+    Formats m_formats;
     QList<FieldError> m_errors;
     qsizetype m_steps = 0;
     bool m_isTrial = false; ///< in an alternative, whose errors need no text
@@ -235,16 +284,32 @@ private:
 
 } // namespace
 
+PreviousItems::PreviousItems(QJsonObject listSchema, const QJsonValue &previousList)
+    : m_schema(std::move(listSchema))
+{
+    if (stringAt(m_schema, "x-kubernetes-list-type") != u"map")
+        return;
+    for (const QJsonValue item : previousList.toArray())
+        m_items.insert(jsonText(itemIdentity(m_schema, item)), item);
+}
+
+QJsonValue PreviousItems::of(const QJsonValue &item) const
+{
+    if (m_items.isEmpty())
+        return QJsonValue::Undefined;
+    return m_items.value(jsonText(itemIdentity(m_schema, item)), QJsonValue::Undefined);
+}
+
 bool isValidPattern(const QString &pattern)
 {
     return pattern.size() <= kMaxPatternLength &&
            QRegularExpression("(*NO_JIT)" + withLiteralHyphens(pattern)).isValid();
 }
 
-QList<FieldError>
-validateValue(const QJsonObject &schema, const QJsonValue &value, const QJsonValue &previous)
+QList<FieldError> validateValue(
+    const QJsonObject &schema, const QJsonValue &value, const QJsonValue &previous, Formats formats)
 {
-    return SchemaValidator().run({schema, value, {}, previous});
+    return SchemaValidator(formats).run({schema, value, {}, previous});
 }
 
 } // namespace qd::kube::schema

@@ -3,6 +3,7 @@
 #include "agent/kube/server/engine/options.h"
 #include "agent/kube/server/engine/view.h"
 #include "agent/kube/server/handlers.h"
+#include "agent/kube/server/versioned_filter.h"
 #include "shared/formats/kube/status.h"
 
 namespace qd::kube::server {
@@ -37,9 +38,9 @@ Task<http::Response> serveRead(const Context &context, CallPtr call)
             setAt(status, "metadata.continue", from.encode());
         co_return jsonResponse(410, status);
     }
-    const Page page =
-        selectPage(cache.state(), cache.history(), options->filter, from, options->limit);
-    co_return co_await listResponse(context, *view, page, from.revision);
+    QD_CO_TRY_ASSIGN(
+        page, co_await selectInVersion(context, route, options->filter, from, options->limit));
+    co_return co_await listResponse(context, *view, *page, from.revision);
 }
 
 Task<ObjectPtr> inRequestVersion(const Context &context, const Call &call, ObjectPtr object)

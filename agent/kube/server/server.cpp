@@ -5,6 +5,7 @@
 #include "agent/cluster/control/interfaces.h"
 #include "agent/kube/core/dns_service.h"
 #include "agent/kube/core/settings.h"
+#include "agent/kube/server/action_review.h"
 #include "agent/kube/server/api_services.h"
 #include "agent/kube/server/engine/forwarding.h"
 #include "agent/kube/server/engine/impersonation.h"
@@ -399,6 +400,7 @@ Result<void> Server::trackStream(const Call &call, const std::optional<security:
 
 Task<> Server::serveStream(CallPtr call, std::optional<security::Peer> peer)
 {
+    QD_CO_TRY(co_await reviewConnection(m_context, call));
     QD_CO_TRY(trackStream(*call, peer));
     if (call->route.resource->name() == u"nodes/proxy")
         co_return co_await serveNodeProxy(call);

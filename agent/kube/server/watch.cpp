@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/kube/core/packed_object.h"
 #include "agent/kube/registry/conversion.h"
 #include "agent/kube/server/engine/options.h"
 #include "agent/kube/server/engine/view.h"
 #include "agent/kube/server/handlers.h"
+#include "agent/kube/server/versioned_filter.h"
 #include "agent/kube/streams/engine/streamed_body.h"
 #include "shared/formats/kube/status.h"
 
@@ -29,6 +31,7 @@ public:
         , m_body(std::move(body))
         , m_options(std::move(options))
         , m_view(std::move(view))
+        , m_versioned(takeVersionedFields(m_view.resource(), m_options.filter))
     {
     }
 
@@ -98,7 +101,10 @@ private:
             return;
         m_revision = change.revision;
         if (const auto event = watchEventOf(m_options.filter, change)) {
-            m_reportedRevision = m_revision;
+            if (!m_versioned)
+                m_reportedRevision = m_revision;
+            else if (qstrcmp(event->type, "MODIFIED") == 0)
+                m_pending.push_back({nullptr, unpackObject(change.before)});
             m_pending.push_back(*event);
             sendPending();
         }
@@ -119,8 +125,24 @@ private:
                 });
                 return;
             }
-            sendObject(event.type, *event.object);
+            if (m_versioned)
+                sendIfSelected(event);
+            else
+                sendObject(event.type, *event.object);
         }
+    }
+
+    /// An event without a type holds the previous version of the next event's object.
+    void sendIfSelected(const WatchEvent &event)
+    {
+        const Object &object = *event.object;
+        const ObjectPtr before = std::exchange(m_before, event.type ? nullptr : event.object);
+        const bool matched = before && m_versioned->matches(*before);
+        if (event.type && m_versioned->matches(object))
+            sendObject(before && !matched ? "ADDED" : event.type, object);
+        else if (matched)
+            sendObject(
+                "DELETED", *makeObject(object.key.kind, before->json, object.resourceVersion));
     }
 
     Task<> convertPending()
@@ -193,6 +215,8 @@ private:
     streams::StreamedBody m_body;
     ReadOptions m_options;
     View m_view;
+    std::optional<Filter> m_versioned;
+    ObjectPtr m_before;
     std::deque<WatchEvent> m_pending;
     quint64 m_revision = 0;         ///< every change up to it has been handled
     quint64 m_reportedRevision = 0; ///< from which the client would resume

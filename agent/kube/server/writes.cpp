@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/schema/schema.h"
+#include "agent/kube/server/action_review.h"
 #include "agent/kube/server/engine/aliases.h"
 #include "agent/kube/server/engine/duplicate_fields.h"
 #include "agent/kube/server/engine/options.h"
 #include "agent/kube/server/engine/view.h"
 #include "agent/kube/server/handlers.h"
+#include "agent/kube/server/versioned_filter.h"
 #include "shared/async/run_all.h"
 #include "shared/formats/kube/status.h"
 
@@ -110,7 +112,8 @@ Task<Written> putObject(const Context &context, CallPtr call, WriteOptions optio
     co_return co_await context.api.update(kind, content->toObject(), options);
 }
 
-http::Response successResponse(int status, const QJsonObject &details = {})
+http::Response
+successResponse(int status, const QJsonObject &details = {}, const QStringList &warnings = {})
 {
     QJsonObject body{
         {"kind", "Status"},
@@ -121,7 +124,7 @@ http::Response successResponse(int status, const QJsonObject &details = {})
         body.insert("code", status);
     else
         body.insert("details", details);
-    return jsonResponse(status, body);
+    return jsonResponse(status, body, warnings);
 }
 
 Result<DeleteOptions> deleteOptionsOf(Call &call)
@@ -258,11 +261,12 @@ Task<http::Response> serveDeleteCollection(const Context &context, CallPtr call)
         co_return fail(options ? read.error() : options.error());
     QD_CO_TRY(co_await syncCache(context.cache));
     const Continuation from = read->continuation.value_or(Continuation{context.cache.revision()});
-    const Page page = selectPage(context.state(), {}, read->filter, from, read->limit);
+    QD_CO_TRY_ASSIGN(
+        page, co_await selectInVersion(context, call->route, read->filter, from, read->limit));
     Deletions deletions;
-    deletions.pending.assign(page.objects.begin(), page.objects.end());
+    deletions.pending.assign(page->objects.begin(), page->objects.end());
     deletions.options = *options;
-    deletions.removed.next = page.next;
+    deletions.removed.next = page->next;
     std::vector<Task<>> workers;
     workers.reserve(kConcurrentDeletes);
     for (int worker = 0; worker < kConcurrentDeletes; ++worker)
@@ -278,8 +282,9 @@ Task<http::Response> serveEviction(const Context &context, CallPtr call)
 {
     QD_CO_TRY_ASSIGN(options, deleteOptionsOf(*call));
     const Key key = call->route.key();
-    const auto removed = co_await context.api.remove(key, *options);
-    co_return removed.map([](const Removed &) { return successResponse(201); });
+    QD_CO_TRY_ASSIGN(warnings, co_await reviewEviction(context, call));
+    QD_CO_TRY(co_await context.api.remove(key, *options));
+    co_return successResponse(201, {}, *warnings);
 }
 
 Task<http::Response> serveScale(const Context &context, CallPtr call)

@@ -141,6 +141,7 @@ class Extension(KubeCase):
         def version(name, field):
             spec = {"type": "object", "properties": {field: {"type": "integer"}}}
             return {"name": name, "served": True, "storage": name == storage,
+                    "selectableFields": [{"jsonPath": f".spec.{field}"}],
                     "schema": {"openAPIV3Schema": {"type": "object", "properties": {"spec": spec}}}}
         client = {"service": {"namespace": "default", "name": "hook", "path": path}, "caBundle": self.bundle}
         self.api.apply(manifest("CustomResourceDefinition", "gauges.example.com", spec={
@@ -148,6 +149,19 @@ class Extension(KubeCase):
             "versions": [version("v1", "m"), version("v2", "cm")],
             "conversion": {"strategy": "Webhook",
                            "webhook": {"clientConfig": client, "conversionReviewVersions": ["v1"]}}}))
+
+    def check_selection_in_another_version(self, stored, converted):
+        watcher = self.client().connection
+        watcher.request("GET", f"{converted}?watch=true&fieldSelector=spec.cm=100")
+        events = map(json.loads, watcher.getresponse())
+        self.api.call("POST", stored, {"metadata": {"name": "b"}, "spec": {"m": 1}})
+        for patch in {"spec": {"m": 2}}, {"spec": {"m": 3}}, {"spec": {"m": 1}}, {"metadata": {"labels": {"a": "b"}}}:
+            self.api.call("PATCH", f"{stored}/b", patch, {"Content-Type": "application/merge-patch+json"})
+        for method in "GET", "DELETE":
+            items = self.api.call(method, converted, fieldSelector="spec.cm=100")["items"]
+            self.assertEqual([each["metadata"]["name"] for each in items], ["b"])
+        self.assertEqual([next(events)["type"] for _ in range(5)], ["ADDED", "DELETED", "ADDED", "MODIFIED", "DELETED"])
+        watcher.close()
 
     @proves()
     def test_a_webhook_converts_between_versions(self):
@@ -163,6 +177,8 @@ class Extension(KubeCase):
         for metres in range(3, 30):
             self.api.call("PATCH", f"{old}/a", {"spec": {"m": metres}}, merge)
         self.assertEqual([next(events)["object"]["spec"]["cm"] for _ in range(28)], list(range(200, 3000, 100)))
+
+        self.check_selection_in_another_version(old, new)
 
         rule = {"operations": ["*"], "apiGroups": ["*"], "apiVersions": ["v1"], "resources": ["gauges"]}
         self.register("Mutating", rules=[rule])
@@ -279,6 +295,21 @@ class Extension(KubeCase):
         self.api.create(service("denied"))
 
     @proves()
+    def test_webhooks_are_called_only_if_their_conditions_hold(self):
+        rule = {"operations": ["CONNECT"], "apiGroups": [""], "apiVersions": ["v1"], "resources": ["pods/attach"]}
+        with self.assertRaisesRegex(ApiError, "422 .*compilation failed"):
+            self.register("Validating", matchConditions=[{"name": "bad", "expression": "... bad"}])
+        self.register("Validating", rules=[rule],
+                      matchConditions=[{"name": "main", "expression": "object.container == 'main'"}])
+        attach = path_of("Pod", "denied", subresource="attach")
+        self.assertIn("not this one", self.api.request("POST", attach, container="main", stdin=True).text)
+        self.assertEqual(next(each["object"] for each in Hook.requests if each.get("operation") == "CONNECT"),
+                         {"apiVersion": "v1", "kind": "PodAttachOptions", "container": "main", "stdin": True})
+        self.assertEqual(self.api.request("POST", attach, container="other").code, 404)
+        with self.assertRaisesRegex(ApiError, "403 .*no such key: container"):
+            self.api.call("POST", attach)
+
+    @proves()
     def test_webhooks_need_a_trusted_certificate_for_their_name(self):
         for client in ({"service": {"namespace": "default", "name": "hook"}},
                        {"url": f"https://{HOOK_ADDRESS}:9443", "caBundle": self.bundle}):
@@ -293,6 +324,9 @@ class Extension(KubeCase):
             slow = pool.submit(self.client().request, "POST", path_of("Service"), service("hangs"))
             self.assertTrue(Hook.hanging.wait(60))
             self.api.create(service("quick"))
+            self.register("Validating", timeoutSeconds=1)
+            with self.assertRaisesRegex(ApiError, r"hook.default.svc:443/Validating\?timeout=1s.*deadline exceeded"):
+                self.api.create(workload("Job", "hangs"))
             self.register("Validating", timeoutSeconds=1, failurePolicy="Ignore")
             self.api.create(workload("Job", "hangs"))
             self.assertFalse(slow.done())

@@ -41,7 +41,6 @@ DIFFERENCES = {
     r'(remove|replace (""|\{\}|\[\]))': "the empty field gets its default or its generated value",
     r"accepted POST Service spec.ipFamil\w+ add .* in alias": "an ExternalName Service drops these fields",
     r"accepted (PATCH Service spec.healthCheckNodePort|POST StorageClass allowedTopologies)": "ignored, with a warning",
-    r"accepted POST \w+ webhooks.matchConditions.expression .*compilation failed": "there is no CEL",
 }
 # The real server reports these fields by their place in its internal types.
 INTERNAL_NAMES = {

@@ -554,6 +554,29 @@ items:
   kind: MutatingWebhookConfiguration
   metadata: {name: mutating}
   webhooks: [{<<: *hook, clientConfig: &client {url: "https://127.0.0.1:1/"}, reinvocationPolicy: IfNeeded}]
+- apiVersion: admissionregistration.k8s.io/v1
+  kind: ValidatingAdmissionPolicy
+  metadata: {name: policy}
+  spec:
+    failurePolicy: Ignore
+    paramKind: {apiVersion: v1, kind: ConfigMap}
+    matchConstraints: &constraints
+      matchPolicy: Exact
+      objectSelector: *selector
+      resourceRules:
+      - {operations: [CREATE], apiGroups: [example.org], apiVersions: [v1], resources: [a], resourceNames: [b]}
+    matchConditions: [{name: always, expression: "true"}]
+    variables: [{name: limit, expression: "int(params.data.limit)"}]
+    validations: [{expression: "variables.limit > 0", message: low, messageExpression: "'low'", reason: Forbidden}]
+    auditAnnotations: [{key: note, valueExpression: "'seen'"}]
+- apiVersion: admissionregistration.k8s.io/v1
+  kind: ValidatingAdmissionPolicyBinding
+  metadata: {name: binding}
+  spec:
+    policyName: policy
+    paramRef: {name: limits, namespace: default, parameterNotFoundAction: Allow}
+    matchResources: *constraints
+    validationActions: [Warn, Audit]
 - apiVersion: apiextensions.k8s.io/v1
   kind: CustomResourceDefinition
   metadata: {name: gadgets.example.com}

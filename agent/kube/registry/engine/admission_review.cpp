@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/registry/engine/admission_review.h"
 
+#include "agent/kube/kinds/admission_policy.h"
 #include "agent/kube/kinds/custom_resources.h"
 #include "agent/kube/kinds/webhooks.h"
 #include "shared/formats/kube/labels.h"
@@ -24,9 +25,12 @@ QStringList equivalentVersions(const State &state, const Review &review)
     return names;
 }
 
-QString subresourceOf(const WriteOptions &options)
+QString subresourceOf(const Review &review)
 {
-    return options.status ? "status" : options.ephemeral ? "ephemeralcontainers" : "";
+    const WriteOptions &options = review.options;
+    return options.status      ? "status"
+           : options.ephemeral ? "ephemeralcontainers"
+                               : review.subresource;
 }
 
 bool matchesWebhookRule(const QJsonObject &rule, const Review &review, const QString &version)
@@ -40,45 +44,60 @@ bool matchesWebhookRule(const QJsonObject &rule, const Review &review, const QSt
     };
     return lists("apiGroups", resource.group) && lists("operations", review.operation) &&
            lists("apiVersions", version) &&
+           (!rule.contains(u"resourceNames") ||
+            arrayAt(rule, "resourceNames").contains(review.key.name)) &&
            fits(
                stringAt(rule, "scope"),
                resource.has(Resource::Namespaced) ? "Namespaced" : "Cluster") &&
            std::ranges::any_of(stringsAt(rule, "resources"), [&](const QString &name) {
                return fits(name.section(u'/', 0, 0), resource.plural) &&
-                      fits(name.section(u'/', 1), subresourceOf(review.options));
+                      fits(name.section(u'/', 1), subresourceOf(review));
            });
 }
 
 } // namespace
 
+RuleMatcher::RuleMatcher(const State &state, const Review &review)
+    : m_review(review)
+    , m_versions(equivalentVersions(state, review))
+{
+}
+
+std::optional<QString> RuleMatcher::match(const QJsonObject &owner, const char *rules) const
+{
+    for (const QString &version :
+         m_versions.mid(0, stringAt(owner, "matchPolicy") == u"Exact" ? 1 : -1)) {
+        for (const QJsonObject &rule : objectsAt(owner, rules)) {
+            if (matchesWebhookRule(rule, m_review, version))
+                return version;
+        }
+    }
+    return std::nullopt;
+}
+
 QList<Webhook> webhooksFor(const State &state, Kind configurations, const Review &review)
 {
-    // A broken webhook must not prevent its own removal.
+    // A broken webhook must not prevent its own removal, nor that of a policy that protects it.
     if (state.all(configurations).empty() || review.key.kind == kinds::kMutatingWebhooks ||
-        review.key.kind == kinds::kValidatingWebhooks)
+        review.key.kind == kinds::kValidatingWebhooks ||
+        review.key.kind == kinds::kAdmissionPolicy ||
+        review.key.kind == kinds::kAdmissionPolicyBinding)
         return {};
-    const QStringList versions = equivalentVersions(state, review);
+    const RuleMatcher matcher(state, review);
     QList<Webhook> hooks;
     for (const auto &entry : state.all(configurations)) {
         for (const QJsonObject &hook : objectsAt(entry.second->json, "webhooks")) {
-            for (const QString &version :
-                 versions.mid(0, stringAt(hook, "matchPolicy") == u"Exact" ? 1 : -1)) {
-                if (std::ranges::any_of(objectsAt(hook, "rules"), [&](const QJsonObject &rule) {
-                        return matchesWebhookRule(rule, review, version);
-                    })) {
-                    hooks.append({hook, version});
-                    break;
-                }
-            }
+            if (const auto version = matcher.match(hook, "rules"))
+                hooks.append({hook, *version});
         }
     }
     return hooks;
 }
 
-bool selectsObject(const State &state, const Webhook &hook, const Review &review)
+bool selectsObject(const State &state, const QJsonObject &owner, const Review &review)
 {
     const auto selects = [&](const char *field, const QJsonObject &object) {
-        return !object.isEmpty() && Selector::fromLabelSelector(objectAt(hook.json, field))
+        return !object.isEmpty() && Selector::fromLabelSelector(objectAt(owner, field))
                                         .value_or(Selector())
                                         .matches(stringMapAt(object, "metadata.labels"));
     };
@@ -101,7 +120,8 @@ QJsonObject reviewRequest(const Webhook &hook, const Review &review)
     const auto shown = [&](QJsonObject object) -> QJsonValue {
         if (object.isEmpty())
             return QJsonValue::Null;
-        object.insert(u"apiVersion", resource.apiVersion());
+        if (review.subresource.isEmpty())
+            object.insert(u"apiVersion", resource.apiVersion());
         return object;
     };
     const WriteOptions &options = review.options;
@@ -110,9 +130,9 @@ QJsonObject reviewRequest(const Webhook &hook, const Review &review)
         options.user.name.isEmpty()
             ? Requester{"system:kube-controller-manager", {"system:authenticated"}}
             : options.user;
-    const QString subresource = subresourceOf(options);
+    const QString subresource = subresourceOf(review);
     const QString verb = review.operation.left(1) + review.operation.mid(1).toLower();
-    const QJsonObject request{
+    QJsonObject request{
         {"kind", named("kind", resource.kindName, hook.version)},
         {"resource", named("resource", resource.plural, hook.version)},
         {"subResource", subresource},
@@ -128,6 +148,17 @@ QJsonObject reviewRequest(const Webhook &hook, const Review &review)
         {"oldObject", shown(review.previous)},
         {"dryRun", options.dryRun},
         {"options", QJsonObject{{"apiVersion", "meta.k8s.io/v1"}, {"kind", verb + "Options"}}}};
+    if (!review.subresource.isEmpty()) {
+        const QString apiVersion = stringAt(review.object, "apiVersion");
+        const QJsonObject kind{
+            {"group", apiVersion.section(u'/', -2, -2)},
+            {"version", apiVersion.section(u'/', -1)},
+            {"kind", stringAt(review.object, "kind")}};
+        request.insert(u"kind", kind);
+        request.insert(u"requestKind", kind);
+    }
+    if (review.operation == u"CONNECT")
+        request.insert(u"options", QJsonValue::Null);
     const bool speaksV1 = arrayAt(hook.json, "admissionReviewVersions").contains("v1");
     return {
         {"apiVersion", speaksV1 ? "admission.k8s.io/v1" : "admission.k8s.io/v1beta1"},

@@ -8,11 +8,13 @@ namespace qd::kube::registry {
 
 struct Review {
     Key key;
-    QString operation; ///< "CREATE", "UPDATE" or "DELETE"
+    QString operation; ///< "CREATE", "UPDATE", "DELETE" or "CONNECT"
     WriteOptions options;
     QJsonObject object = {}; ///< empty for a deletion
     QJsonObject previous = {};
-    QStringList warnings = {}; ///< from the webhooks
+    QStringList warnings = {}; ///< from the webhooks and policies
+    /// Set if `object` is not of the key's kind, but describes an action such as "exec".
+    QString subresource = {};
 };
 
 struct Webhook {
@@ -22,10 +24,22 @@ struct Webhook {
     QString name() const { return stringAt(json, "name"); }
 };
 
+/// Matches a review, which must outlive it, against the rules of webhooks and policies.
+class RuleMatcher {
+public:
+    RuleMatcher(const State &state, const Review &review);
+    /// The version of the kind that one of the owner's `rules` matches, by its matchPolicy.
+    std::optional<QString> match(const QJsonObject &owner, const char *rules) const;
+
+private:
+    const Review &m_review;
+    QStringList m_versions;
+};
+
 /// The webhooks of one kind of configuration whose rules match, in the order of their calls.
 QList<Webhook> webhooksFor(const State &state, Kind configurations, const Review &review);
-/// By the webhook's namespace and object selectors.
-bool selectsObject(const State &state, const Webhook &hook, const Review &review);
+/// By the owner's namespace and object selectors.
+bool selectsObject(const State &state, const QJsonObject &owner, const Review &review);
 
 QJsonObject reviewRequest(const Webhook &hook, const Review &review);
 /// The field "response". An error is a failure of the call, to which failurePolicy applies.

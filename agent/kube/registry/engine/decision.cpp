@@ -13,6 +13,7 @@
 #include "agent/kube/registry/engine/pod_admission.h"
 #include "agent/kube/schema/schema.h"
 #include "agent/kube/schema/structural.h"
+#include "agent/kube/schema/validation_rules.h"
 
 namespace qd::kube::registry {
 namespace {
@@ -208,8 +209,16 @@ check(const Inputs &in, const Versioned &as, const QJsonObject &object, const Wr
                                                   : admission::validate(kind, object, as.previous);
     if (definition)
         definition->validate(admission::Field(findings, object), as.previous);
-    if (as.type.custom)
-        findings.errors += schema::validateValue(*as.type.custom, object, as.previous);
+    if (as.type.custom) {
+        // A restore brings back objects that an earlier release stored with fewer checks.
+        const bool isClient = !options.user.name.isEmpty();
+        findings.errors += schema::validateValue(
+            *as.type.custom, object, as.previous,
+            isClient ? schema::Formats::All : schema::Formats::Essential);
+        if (isClient)
+            findings.warnings +=
+                schema::applyValidationRules(*as.type.custom, object, as.previous, findings.errors);
+    }
     if (!as.replicasPath.isEmpty()) {
         const admission::Field replicas(
             findings, valueAt(object, as.replicasPath.mid(1).toStdString()), as.replicasPath);

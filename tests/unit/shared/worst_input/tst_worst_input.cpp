@@ -3,6 +3,7 @@
 #include "agent/fleet/engine/diagnosis.h"
 #include "agent/fleet/http/machine_patch.h"
 #include "agent/fleet/http/unit_request.h"
+#include "agent/kube/cel/session.h"
 #include "agent/kube/dns/engine/responder.h"
 #include "agent/kube/registry/engine/decision.h"
 #include "agent/kube/schema/schema.h"
@@ -487,6 +488,42 @@ Result<void> validateCustom(const QByteArray &json)
                             : fail(code::badInput, "invalid: " + errors.first().message);
 }
 
+/// Repeats a true expression until the budget of a request is exhausted.
+Result<void> repeatExpression(const QByteArray &body)
+{
+    kube::cel::Session session;
+    const kube::cel::Value text = kube::cel::makeString(QString(20'000, u'a'));
+    const QString loop =
+        "[lists.range(1000)].all(l, l.all(i, l.all(j, " + QString::fromUtf8(body) + ")))";
+    while (!session.budget.isExhausted()) {
+        const auto value =
+            session.evaluate(loop, [&](const QString &) { return std::optional(text); });
+        if (value.text != kube::cel::outOfBudget().text)
+            return fail(code::badInput, "ended early: " + value.text);
+    }
+    return {};
+}
+
+std::vector<WorstInput> worstExpressions()
+{
+    return {
+        {"CEL: operators", nullptr, READ(repeatExpression, "i + j >= 0")},
+        {"CEL: maps", nullptr, READ(repeatExpression, "{'b': i, 'a': j}.a == j")},
+        {"CEL: errors", nullptr, READ(repeatExpression, "{}[1.5] || true")},
+        {"CEL: sorting", nullptr, READ(repeatExpression, "l.reverse().sort() == l")},
+        {"CEL: strings", nullptr, READ(repeatExpression, "text.upperAscii().size() > 0")},
+        {"CEL: splitting", nullptr, READ(repeatExpression, "text.split('') != []")},
+        {"CEL: matching", nullptr, READ(repeatExpression, "!text.matches('(a*){200}b')")},
+        {"CEL: new patterns", nullptr,
+         READ(repeatExpression, "!''.matches('a{9}' + string(i * 1000 + j))")},
+        {"CEL: time zones", nullptr,
+         READ(repeatExpression, "timestamp(j).getHours('Asia/Tokyo') >= 0")},
+        {"CEL: unknown time zones", nullptr,
+         READ(repeatExpression, "timestamp(j).getHours('A' + string(j)) > 0 || true")},
+        {"CEL: versions", nullptr,
+         READ(repeatExpression, "isSemver('1.2.3-a.1') && isQuantity('1')")}};
+}
+
 std::vector<WorstInput> worstCustomResources()
 {
     return {
@@ -581,7 +618,8 @@ std::vector<WorstInput> worstInputs()
 {
     std::vector<WorstInput> all;
     for (const auto &part :
-         {worstDocuments(), worstCustomResources(), worstHttpAndUnits(), worstMethods()})
+         {worstDocuments(), worstCustomResources(), worstExpressions(), worstHttpAndUnits(),
+          worstMethods()})
         all.insert(all.end(), part.begin(), part.end());
     return all;
 }
