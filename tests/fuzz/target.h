@@ -76,6 +76,7 @@ Target keyspaceTarget();
 Target kvKeyspaceTarget();
 Target kubeRequestTarget();
 Target kubeCustomTarget();
+Target kubeCelTarget();
 Target spdyClientTarget();
 Target kubeValuesTarget();
 Target rpcFrameTarget();

@@ -90,7 +90,9 @@ public:
         const WriteOptions common{.dryRun = options.dryRun, .user = options.user};
         const Intent intent = options.isEviction ? Intent::Evict : Intent::Delete;
         const auto done = co_await commit(key, decide, common, intent);
-        co_return done.map([](const Committed &c) { return Removed{c.written.object, c.gone}; });
+        co_return done.map([](const Committed &c) {
+            return Removed{c.written.object, c.gone, c.written.warnings};
+        });
     }
 
     Task<ObjectPtr> mutate(Key key, QString uid, Mutation mutation) override

@@ -243,14 +243,15 @@ Task<http::Response> serveDelete(const Context &context, CallPtr call)
     if (!removed->gone || key.kind == Kind::Pod || key.kind == Kind::Service ||
         key.kind == Kind::ServiceAccount) {
         QD_CO_TRY_ASSIGN(shown, co_await inRequestVersion(context, *call, removed->object));
-        co_return jsonResponse(200, View(*call->route.resource).object(**shown, 0) + '\n');
+        co_return jsonResponse(
+            200, View(*call->route.resource).object(**shown, 0) + '\n', removed->warnings);
     }
     const ApiResource &resource = *call->route.resource;
     QJsonObject details{
         {"name", key.name}, {"kind", resource.plural}, {"uid", removed->object->uid}};
     if (!resource.group.isEmpty())
         details.insert("group", resource.group);
-    co_return successResponse(200, details);
+    co_return successResponse(200, details, removed->warnings);
 }
 
 Task<http::Response> serveDeleteCollection(const Context &context, CallPtr call)
@@ -310,7 +311,7 @@ Task<http::Response> serveScale(const Context &context, CallPtr call)
     const auto written = co_await context.api.patch(key, PatchType::Merge, content, *options);
     QD_CO_TRY(written);
     QD_CO_TRY_ASSIGN(scaled, co_await inRequestVersion(context, *call, written->object));
-    co_return jsonResponse(200, scaleOf(*call->route.resource, **scaled));
+    co_return jsonResponse(200, scaleOf(*call->route.resource, **scaled), written->warnings);
 }
 
 Task<http::Response> serveBinding(const Context &context, CallPtr call)

@@ -34,7 +34,7 @@ class Scenarios:
     def expect(self, pattern: str, method: str, path: str, body: Any = None, user: str = "", **query: Any) -> None:
         """Waits for "CODE MESSAGE WARNINGS", as the real server loads policies late. By default, it is a dry run."""
         headers = {"Content-Type": PATCH_TYPES["merge"]} if method == "PATCH" else {}
-        headers.update({"Impersonate-User": user} if user else {})
+        headers.update({"Impersonate-User": user, "Impersonate-Extra-Team": "red"} if user else {})
         seen = []
 
         def matches() -> bool:
@@ -151,6 +151,7 @@ class Scenarios:
         self.enforce("loud", {"expression": "false"}, binding={"validationActions": ["Warn"]})
         self.expect("201 299 - \"Validation failed for ValidatingAdmissionPolicy 'loud' with binding 'loud': "
                     "failed expression: false\"$", "POST", CONFIG_MAPS, manifest("ConfigMap", "a"))
+        self.expect("200 299 .*'loud'", "DELETE", f"{CONFIG_MAPS}/old")
 
     @proves()
     def test_a_policy_that_denies_everything_can_be_removed(self) -> None:
@@ -177,6 +178,7 @@ class Scenarios:
                                  roleRef={"kind": "ClusterRole", "name": "ann"}))
         policy = self.enforce(
             "owner", {"expression": "authorizer.requestResource.check('own').allowed()"},
+            {"expression": "request.name != 'hers' || request.userInfo.extra.team == ['red']"},
             {"expression": "!authorizer.serviceAccount('a', 'b').group('').resource('pods').check('get').allowed()"})
         self.expect("422", "POST", CONFIG_MAPS, manifest("ConfigMap", "his"), user="ann")
         self.expect("201", "POST", CONFIG_MAPS, manifest("ConfigMap", "hers"), user="ann")

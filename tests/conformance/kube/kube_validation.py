@@ -34,6 +34,7 @@ DIFFERENCES = {
     r"refused POST \w+ (metadata.ownerReferences|subsets.ports|spec.volumeClaimTemplates) add": "a duplicate item",
     r'refused POST StorageClass reclaimPolicy replace ""': "the policy decides whether data is deleted",
     r"refused POST Job spec.selector\S* (remove|replace \{\})": "the Job would adopt every pod of its namespace",
+    r"refused PATCH CertificateSigningRequest spec": "Kubernetes silently drops the change",
     r"refused POST LimitRange metadata.*name or generateName is required": "every object needs a name",
     r"refused POST CustomResourceDefinition .*already defined by": "Kubernetes stores it, but never serves it",
     r"refused POST Service spec.ports.nodePort .*valid range": "Kubernetes checks the range, but not in a dry run",

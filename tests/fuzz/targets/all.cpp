@@ -27,7 +27,7 @@ std::vector<Target> targets()
         keyspaceTarget(),
         kubePatchTarget(),
         kubeProtobufTarget(),
-        kubeRequestTarget(), kubeCustomTarget(), spdyClientTarget(),
+        kubeRequestTarget(), kubeCustomTarget(), kubeCelTarget(), spdyClientTarget(),
         kubeValuesTarget(),
         kubeYamlTarget(),
         kubeconfigTarget(),

@@ -148,6 +148,10 @@ QJsonObject reviewRequest(const Webhook &hook, const Review &review)
         {"oldObject", shown(review.previous)},
         {"dryRun", options.dryRun},
         {"options", QJsonObject{{"apiVersion", "meta.k8s.io/v1"}, {"kind", verb + "Options"}}}};
+    if (!user.uid.isEmpty())
+        setAt(request, "userInfo.uid", user.uid);
+    for (auto it = user.extra.begin(); it != user.extra.end(); ++it)
+        setEntry(request, "userInfo.extra", it.key(), QJsonArray::fromStringList(*it));
     if (!review.subresource.isEmpty()) {
         const QString apiVersion = stringAt(review.object, "apiVersion");
         const QJsonObject kind{

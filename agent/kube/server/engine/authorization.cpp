@@ -55,7 +55,8 @@ User namedUser(const QString &name, const QStringList &groups)
 Requester requesterOf(const User &user)
 {
     return {
-        user.certificate.isEmpty() ? user.name : "quarterdeck:" + user.certificate, user.groups};
+        user.certificate.isEmpty() ? user.name : "quarterdeck:" + user.certificate, user.groups,
+        user.uid, user.extra};
 }
 
 bool isAllowed(const State &state, const User &user, const rbac::Action &action)
