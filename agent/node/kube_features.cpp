@@ -233,9 +233,7 @@ control::Feature startKubernetes(
     all->dns = kube::dns::start(context, agent, all->view);
     metrics.followPods(context);
     trimHeapAfterBursts(all->cache, all->heapTrim);
-    all->pages.emplace(
-        context, agent, runtime,
-        std::bind_front(&kube::kubelet::NodePods::currentPods, all->kubelet.get()));
+    all->pages.emplace(context, agent, runtime, *all->kubelet);
     if (core.access)
         startApiServer(*all, agent, core);
     const auto voter = startKubeletAccess(

@@ -45,6 +45,11 @@ public:
     void setAutonomy(Autonomy autonomy) override;
     SavedPods savedPods() const override;
     QList<QJsonObject> currentPods() const override;
+    ProbeCounts probeCounts(const QString &uid) const override
+    {
+        const auto worker = find(uid);
+        return worker ? (*worker)->machine().probeCounts() : ProbeCounts();
+    }
     Task<qint64> whilePaused(QList<Key> claims, qint64 limitMs, PodPauses::Work work) override;
     bool usesClaim(const Key &claim) const override;
     QString logFileError() const override { return m_logExport ? m_logExport->error() : QString(); }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "agent/kube/core/local_pods.h"
+#include "agent/kube/core/probe_counts.h"
 #include "agent/kube/core/state.h"
 #include "agent/kube/kubelet/engine/saved_pod.h"
 
@@ -24,6 +25,7 @@ public:
     virtual SavedPods savedPods() const = 0;
     /// With the kubelet's own status, which the API may lack.
     virtual QList<QJsonObject> currentPods() const = 0;
+    virtual ProbeCounts probeCounts(const QString & /*uid*/) const { return {}; }
     /// Runs `work` while the pods with these claims are frozen, and returns how many milliseconds
     /// they were. Their probes, starts and stops wait. Errors besides the work's: code::deadline if
     /// they resumed at the limit; code::conflict if a container is just starting or ending.

@@ -460,6 +460,12 @@ SelfSubjectAccessReview kind: 1 metadata ObjectMeta; 2 spec SelfSubjectAccessRev
 SelfSubjectAccessReviewSpec: 1 resourceAttributes *ResourceAttributes;
   2 nonResourceAttributes *NonResourceAttributes;
 SelfSubjectRulesReview kind: 1 metadata ObjectMeta; 2 spec SelfSubjectRulesReviewSpec !;
+  3 status SubjectRulesReviewStatus;
+SubjectRulesReviewStatus: 1 resourceRules []ResourceRule required;
+  2 nonResourceRules []NonResourceRule required; 3 incomplete bool !; 4 evaluationError string;
+ResourceRule: 1 verbs []string required; 2 apiGroups []string; 3 resources []string;
+  4 resourceNames []string;
+NonResourceRule: 1 verbs []string required; 2 nonResourceURLs []string;
 SelfSubjectRulesReviewSpec: 1 namespace string;
 SubjectAccessReview kind: 1 metadata ObjectMeta; 2 spec SubjectAccessReviewSpec !;
   3 status SubjectAccessReviewStatus;
@@ -476,7 +482,8 @@ TokenRequest kind: 1 metadata ObjectMeta; 2 spec TokenRequestSpec !; 3 status To
 TokenRequestSpec: 1 audiences []string !; 4 expirationSeconds *int64 keep;
   3 boundObjectRef *BoundObjectReference keep;
 TokenRequestStatus: 1 token string !; 2 expirationTimestamp time !;
-TokenReview kind: 1 metadata ObjectMeta; 2 spec TokenReviewSpec !;
+TokenReview kind: 1 metadata ObjectMeta; 2 spec TokenReviewSpec !; 3 status TokenReviewStatus;
+TokenReviewStatus: 1 authenticated bool; 2 user UserInfo; 3 error string; 4 audiences []string;
 TokenReviewSpec: 1 token string; 2 audiences []string;
 UserInfo: 1 username string; 2 uid string; 3 groups []string; 4 extra {}raw;
 )";

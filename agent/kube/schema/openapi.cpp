@@ -208,9 +208,12 @@ private:
 
     QJsonObject stringOr(const char *type, const QString &name, const char *format = nullptr)
     {
-        m_schemas["io.k8s.apimachinery.pkg." + name] =
-            isV2() ? typed("string", format)
-                   : QJsonObject{{"oneOf", QJsonArray{typed(type), typed("string")}}};
+        QJsonObject &schema = m_schemas["io.k8s.apimachinery.pkg." + name];
+        schema = typed("string", format);
+        if (!isV2()) {
+            schema.remove(u"type");
+            schema.insert(u"oneOf", QJsonArray{typed(type), typed("string")});
+        }
         return allOf("io.k8s.apimachinery.pkg." + name);
     }
 

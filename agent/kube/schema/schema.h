@@ -84,9 +84,4 @@ void recordUpdate(
     const TypeInfo &type, const QJsonObject &before, QJsonObject &after,
     const FieldManager &manager);
 
-/// The body of /openapi/v3. `customTag` must change whenever one of the custom types does.
-QByteArray openApiIndex(const QList<TypeInfo> &custom = {}, const QByteArray &customTag = {});
-/// The body of /openapi/v3/PATH, for "api/v1", "apis/apps/v1", ...; empty if there is none.
-QByteArray openApiDocument(const QString &path, const QList<TypeInfo> &custom = {});
-
 } // namespace qd::kube::schema

@@ -4,6 +4,7 @@
 #include "agent/cluster/control/node_links.h"
 #include "agent/containers/native/instance.h"
 #include "agent/containers/native/native_runtime.h"
+#include "agent/kube/kubelet/node_pods.h"
 #include "agent/kube/stats/engine/pages.h"
 #include "agent/store/etcd_api/process_figures.h"
 #include "shared/async/file_worker.h"
@@ -71,11 +72,11 @@ void addProcessMetrics(Exposition &page)
 
 NodePages::NodePages(
     Context context, const control::FeatureContext &agent,
-    const nativeruntime::NativeRuntime &runtime, Pods pods)
+    const nativeruntime::NativeRuntime &runtime, const kubelet::NodePods &pods)
     : m_context(std::move(context))
     , m_links(agent.links)
     , m_runtime(runtime)
-    , m_pods(std::move(pods))
+    , m_pods(pods)
     , m_stateDirectory(agent.workloads.stateDirectory)
     , m_unavailable(agent.workloads.unavailable)
 {
@@ -123,9 +124,11 @@ Task<api::KubeletPage> NodePages::local(api::KubeletPageRequest request)
     if (path == u"/healthz")
         co_return api::KubeletPage{"text/plain", "ok"};
     if (path == u"/pods")
-        co_return api::KubeletPage{"application/json", podListPage(m_pods())};
+        co_return api::KubeletPage{"application/json", podListPage(m_pods.currentPods())};
     if (path == u"/metrics")
         co_return api::KubeletPage{Exposition::kContentType, ownMetrics()};
+    if (path == u"/metrics/probes")
+        co_return api::KubeletPage{Exposition::kContentType, probeMetrics()};
     if (path == u"/stats/summary") {
         QD_CO_TRY_ASSIGN(node, co_await measureWithRates());
         co_return api::KubeletPage{"application/json", summaryPage(*node)};
@@ -140,7 +143,7 @@ Task<api::KubeletPage> NodePages::local(api::KubeletPageRequest request)
 NodeStats NodePages::runningPods() const
 {
     NodeStats node{m_context.nodeName, m_context.nowMs()};
-    for (const QJsonObject &json : m_pods()) {
+    for (const QJsonObject &json : m_pods.currentPods()) {
         PodStats pod{json};
         for (const nativeruntime::Instance *each :
              m_runtime.podContainers(stringAt(json, "metadata.uid"))) {
@@ -194,6 +197,27 @@ QByteArray NodePages::ownMetrics() const
     page.add(
         "kubelet_running_containers", "Containers of pods.", double(containers),
         {{"container_state", "running"}});
+    return page.text();
+}
+
+QByteArray NodePages::probeMetrics() const
+{
+    Exposition page;
+    for (const QJsonObject &pod : m_pods.currentPods()) {
+        const Key key = keyOf(Kind::Pod, pod);
+        const QString uid = stringAt(pod, "metadata.uid");
+        for (const auto &[probe, count] : m_pods.probeCounts(uid)) {
+            const auto &[container, type, result] = probe;
+            page.add(
+                "prober_probe_total", "Probes that have ended.", double(count),
+                {{"namespace", key.ns},
+                 {"pod", key.name},
+                 {"pod_uid", uid},
+                 {"container", container},
+                 {"probe_type", type},
+                 {"result", result}});
+        }
+    }
     return page.text();
 }
 

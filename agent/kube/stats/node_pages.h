@@ -7,6 +7,9 @@
 #include "shared/net/http/message.h"
 #include "shared/protocol/api/methods/kubelet.h"
 
+namespace qd::kube::kubelet {
+class NodePods;
+}
 namespace qd::nativeruntime {
 class NativeRuntime;
 }
@@ -21,12 +24,10 @@ void addProcessMetrics(Exposition &page);
 /// The read-only part of the kubelet's API. It measures only when a page is requested.
 class NodePages : public QObject {
 public:
-    using Pods = std::function<QList<QJsonObject>()>;
-
     /// Also serves this node's pages to the voters.
     NodePages(
         Context context, const control::FeatureContext &agent,
-        const nativeruntime::NativeRuntime &runtime, Pods pods);
+        const nativeruntime::NativeRuntime &runtime, const kubelet::NodePods &pods);
 
     /// A page of any node. The caller has authorized the user.
     Task<http::Response> get(QString nodeName, QString path);
@@ -38,11 +39,12 @@ private:
     Task<NodeStats> measure();
     Task<NodeStats> measureWithRates();
     QByteArray ownMetrics() const;
+    QByteArray probeMetrics() const;
 
     Context m_context;
     control::NodeLinks &m_links;
     const nativeruntime::NativeRuntime &m_runtime;
-    Pods m_pods;
+    const kubelet::NodePods &m_pods;
     QString m_stateDirectory;
     QString m_unavailable;
 };

@@ -38,8 +38,9 @@ class Endpoints(KubeCase):
     @classmethod
     def setUpClass(cls):
         super().setUpClass()
+        probe = {"tcpSocket": {"port": 8080}, "periodSeconds": 1, "failureThreshold": 600}
         for node in NODES:
-            cls.api.create(pod(node, container(script=SITE + IDLE), nodeName=node))
+            cls.api.create(pod(node, container(script=SITE + IDLE, startupProbe=probe), nodeName=node))
         cls.api.create(pod("reader", container(script='while read -r line; do echo "got $line"; done', stdin=True),
                            nodeName="node-2", terminationGracePeriodSeconds=0))
 
@@ -205,6 +206,7 @@ class Endpoints(KubeCase):
                 for page in (self.scrape(node, path, token), self.api.call("GET", proxy + path)):
                     used = re.search(rf'_memory_working_set_bytes{{container="main".*pod="{node}"}} (\S+)', page)
                     self.assertTrue(4096 < float(used[1]) < 64 << 20, used[0])
+            self.assertIn('"Startup",result="successful"} 1\n', self.api.call("GET", proxy + "/metrics/probes"))
             self.assertIn(f'kubelet_node_name{{node="{node}"}} 1', self.scrape(node, "/metrics", token))
             self.assertEqual([self.scrape(node, "/metrics", each)[-3:] for each in ("", "a.b.c", self.token("login"))],
                              ["401", "401", "403"])

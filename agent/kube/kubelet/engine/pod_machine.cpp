@@ -441,6 +441,9 @@ void PodMachine::completeProbe(Slot &slot, const Action &action, const Result<vo
     Supervision &supervision = slot.supervision;
     Probe &probe = supervision.probes[size_t(action.type)];
     const QString title = QLatin1String(kProbeKinds[size_t(action.type)].title);
+    const char *failure =
+        outcome || outcome.error().code == code::unknownOutcome ? "unknown" : "failed";
+    ++m_probeCounts[{stringAt(slot.spec, "name"), title, outcome ? "successful" : failure}];
     probe.isInFlight = false;
     if (outcome) {
         probe.streak = std::max<qint64>(probe.streak, 0) + 1;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "agent/kube/core/probe_counts.h"
 #include "shared/formats/kube/json.h"
 
 #include <QSet>
@@ -116,6 +117,7 @@ public:
     bool canEvict() const { return !m_isReleasing && outcome().isEmpty(); }
     /// No container runs or will run, and the sandbox has been released.
     bool isFinished() const { return m_isReleased; }
+    const ProbeCounts &probeCounts() const { return m_probeCounts; }
 
 private:
     enum class Role { Init, Sidecar, App, Ephemeral };
@@ -209,6 +211,7 @@ private:
     bool isReady(const Slot &slot) const;
 
     QJsonObject m_pod;
+    ProbeCounts m_probeCounts;
     QJsonObject m_status;
     std::vector<Slot> m_slots; ///< init containers first, ephemeral ones last
     Observation m_seen;
