@@ -10,6 +10,7 @@
 #include <QDir>
 #include <QJsonDocument>
 #include <QStandardPaths>
+#include <sys/mount.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 
@@ -100,6 +101,18 @@ prepareMounts(const Layout &layout, const Record &record, const RootDirectory &i
                 QStringLiteral("Cannot create the volume for %1").arg(mount.target)));
     }
     return mounts;
+}
+
+/// The monitor of such a container keeps the node's mounts shared. A private bundle keeps the
+/// container's root, and the volumes in it, from appearing on the node.
+Result<void> prepareMountSharing(const QString &bundle)
+{
+    const QByteArray path = QFile::encodeName(bundle);
+    QD_TRY(makeDirectory(bundle));
+    if (mount(path.constData(), path.constData(), nullptr, MS_BIND, nullptr) != 0 ||
+        mount(nullptr, path.constData(), nullptr, MS_PRIVATE, nullptr) != 0)
+        return systemError(u"Cannot mount", bundle);
+    return writeFile(bundle + QLatin1String(monitor::kSharesMountsMarker), {});
 }
 
 Result<void> makeFifo(const QString &path)
@@ -202,6 +215,8 @@ Result<void> createBundle(const Layout &layout, const Record &record, const Sand
         {launch.limits.memoryBytes > 0 && containers::canLimitSwap(),
          launch.privileged ? nodeDevices(QStringLiteral("/dev")) : QJsonArray()}));
     const QString bundle = layout.bundle(record.id) + u'/';
+    if (std::ranges::any_of(launch.mounts, &Mount::sharesMounts))
+        QD_TRY(prepareMountSharing(bundle));
     return makeDirectory(bundle + "rootfs")
         .and_then([&] { return makeFifo(bundle + QLatin1String(monitor::kEventsFifo)); })
         .and_then([&] { return makeFifo(bundle + QLatin1String(monitor::kControlFifo)); })
@@ -221,6 +236,9 @@ Result<void> removeBundle(const Layout &layout, const QString &id)
                   QStringLiteral("--force"), id}});
         });
         QD_TRY(deleted);
+    }
+    const QByteArray bundle = QFile::encodeName(layout.bundle(id));
+    while (umount2(bundle.constData(), MNT_DETACH | UMOUNT_NOFOLLOW) == 0) {
     }
     return removeTree(layout.bundle(id));
 }

@@ -17,7 +17,8 @@ struct Mount {
     QString target;
     bool readOnly = false;
     bool receivesMounts = false; ///< those that the node makes below the source later
-    QD_FIELDS(source, target, readOnly, receivesMounts)
+    bool sharesMounts = false;   ///< in both directions
+    QD_FIELDS(source, target, readOnly, receivesMounts, sharesMounts)
 };
 
 struct Process {

@@ -46,9 +46,11 @@ QJsonArray ociMounts(const Launch &launch, const SandboxAccess &sandbox)
     }
     for (const Mount &bind : std::as_const(binds)) {
         // "rro" makes the mounts below the source read-only too.
-        const QByteArray options =
-            QByteArray(bind.receivesMounts ? "rbind rslave" : "rbind rprivate") +
-            (bind.readOnly ? " ro rro" : "");
+        const QByteArray options = QByteArray(
+                                       bind.sharesMounts     ? "rbind rshared"
+                                       : bind.receivesMounts ? "rbind rslave"
+                                                             : "rbind rprivate") +
+                                   (bind.readOnly ? " ro rro" : "");
         mounts.append(QJsonObject{
             {"destination", bind.target},
             {"type", "bind"},
@@ -191,6 +193,8 @@ QJsonObject ociConfig(
         platform.remove(u"readonlyPaths");
         platform.insert(u"devices", node.devices);
     }
+    if (std::ranges::any_of(launch.mounts, &Mount::sharesMounts))
+        platform.insert(u"rootfsPropagation", "rshared");
     QJsonObject sysctls;
     if (!sandbox.usesHostNetwork) // as in Docker, any user may bind low ports and send pings
         sysctls = {

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/admission/field.h"
+#include "agent/kube/admission/storage_spec.h"
 #include "shared/base/string_utils.h"
 #include "shared/formats/kube/labels.h"
 #include "shared/formats/kube/quantity.h"
@@ -518,6 +519,7 @@ void checkPodAnnotations(const Field &annotations)
 
 void checkPodSpec(const Field &spec, const QList<QJsonObject> &claimTemplates)
 {
+    checkPodStorage(spec);
     constexpr qsizetype kMaxTokenSources = 32;
     qsizetype tokens = 0;
     for (const Field &volume : spec["volumes"].elements()) {

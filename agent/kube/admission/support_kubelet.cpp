@@ -10,8 +10,6 @@ constexpr const char *kUnsupportedVolumes[] = {
     "volumes[].azureFile",
     "volumes[].cephfs",
     "volumes[].cinder",
-    "volumes[].csi",
-    "volumes[].ephemeral",
     "volumes[].fc",
     "volumes[].flexVolume",
     "volumes[].flocker",
@@ -91,10 +89,6 @@ UnsupportedFields unsupportedByKubelet()
         {"containers[].restartPolicy", warn, "the pod's restartPolicy applies"},
         {"initContainers[].restartPolicy", warn, "the pod's restartPolicy applies", {"Always"}},
         {"container.lifecycle.stopSignal", warn, "the image's StopSignal applies"},
-        {"container.volumeMounts[].mountPropagation",
-         warn,
-         "mounts do not propagate to the node",
-         {"None", "HostToContainer"}},
     };
     const UnsupportedFields refused = refusedByKubelet();
     rules.insert(rules.end(), refused.begin(), refused.end());

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/kinds/storage.h"
+#include "agent/kube/admission/storage_spec.h"
 #include "agent/kube/kinds/cells.h"
+#include "agent/kube/kinds/csi.h"
 #include "agent/kube/kinds/definition.h"
 #include "agent/kube/kinds/replication.h"
 #include "shared/formats/kube/labels.h"
@@ -91,28 +93,6 @@ const QString kDefaultStorageAnnotation =
     QStringLiteral("storageclass.kubernetes.io/is-default-class");
 constexpr auto kRefuseStorage = admission::UnsupportedField::Verdict::Refuse;
 
-/// The fields that claims and volumes share.
-void checkStorageSpec(const Field &spec, const Field &size)
-{
-    const Field modes = spec["accessModes"];
-    if (modes.isEmpty())
-        modes.missing("at least 1 access mode is required");
-    for (const Field &mode : modes.elements()) {
-        mode.expectOneOf({"ReadOnlyMany", "ReadWriteMany", "ReadWriteOnce", "ReadWriteOncePod"});
-        if (mode.text() == u"ReadWriteOncePod" && modes.value().toArray().size() > 1)
-            modes.forbidden("may not use ReadWriteOncePod with other access modes");
-    }
-    if (size.require() && milliOf(size.value()) <= 0)
-        size.invalid("must be greater than zero");
-    spec["volumeMode"].expectOneOf({"Block", "Filesystem"});
-    spec["storageClassName"].expectDnsSubdomain();
-    spec.expectSupported(
-        {{"volumeMode", kRefuseStorage, "volumes are directories", {"Filesystem"}},
-         {"dataSource", kRefuseStorage, "a new volume is empty"},
-         {"dataSourceRef", kRefuseStorage, "a new volume is empty"},
-         {"volumeAttributesClassName", kRefuseStorage, "there are no CSI drivers"}});
-}
-
 void protectFromDeletion(const Write &write, QJsonObject &object)
 {
     const QString &finalizer = write.key.kind == kClaim ? kClaimFinalizer : kVolumeFinalizer;
@@ -125,6 +105,8 @@ void protectFromDeletion(const Write &write, QJsonObject &object)
 void completeClaim(const Write &write, QJsonObject &claim)
 {
     protectFromDeletion(write, claim);
+    setIfAbsent(claim, "spec.dataSourceRef", valueAt(claim, "spec.dataSource"));
+    setIfAbsent(claim, "spec.dataSource", valueAt(claim, "spec.dataSourceRef"));
     if (const QString name = defaultStorageClass(write.state);
         write.previous.isEmpty() && !name.isEmpty())
         setIfAbsent(claim, "spec.storageClassName", name);
@@ -145,8 +127,10 @@ void validateClaim(const Field &claim, const QJsonObject &previous)
     const Field size = claim["spec.resources.requests.storage"];
     if (unitsOf(size.value()) < unitsOf(valueAt(allowed, "resources.requests.storage")))
         size.forbidden("field can not be less than previous value");
-    if (stringAt(previous, "status.phase") == u"Bound")
+    if (stringAt(previous, "status.phase") == u"Bound") {
         setAt(allowed, "resources.requests.storage", size.value());
+        setAt(allowed, "volumeAttributesClassName", valueAt(spec, "volumeAttributesClassName"));
+    }
     if (spec != allowed)
         claim["spec"].forbidden(
             "spec is immutable after creation except resources.requests for bound claims");
@@ -154,6 +138,15 @@ void validateClaim(const Field &claim, const QJsonObject &previous)
 
 Result<void> admitClaim(const Write &write)
 {
+    if (const QString obstacle = builtInObstacle(write.object); !obstacle.isEmpty()) {
+        const ObjectPtr next = makeObject(kClaim, write.object, 0);
+        const ObjectPtr bound = boundVolumeOf(write.state, *next);
+        const QString provisioner = provisionerOf(write.state, *next);
+        if (builtInObstacle(write.previous).isEmpty() &&
+            (bound ? !CsiVolumeId::of(*bound)
+                   : provisioner == kLocalDriver || provisioner == kReplicatedProvisioner))
+            return fail(forbiddenError(write.key, obstacle));
+    }
     constexpr std::string_view size = "spec.resources.requests.storage";
     if (write.previous.isEmpty() ||
         unitsOf(valueAt(write.object, size)) == unitsOf(valueAt(write.previous, size)))
@@ -161,7 +154,7 @@ Result<void> admitClaim(const Write &write)
     const ObjectPtr claim = makeObject(kClaim, write.previous, 0);
     const ObjectPtr volume = boundVolumeOf(write.state, *claim);
     const ObjectPtr storageClass = classOf(write.state, *claim);
-    if (volume && !managingNodeOf(*volume).isEmpty() && storageClass &&
+    if (volume && valueAt(volume->json, "spec.csi").isObject() && storageClass &&
         boolAt(storageClass->json, "allowVolumeExpansion"))
         return {};
     return fail(forbiddenError(
@@ -188,7 +181,7 @@ void completeVolume(const Write &write, QJsonObject &volume)
 void validateVolume(const Field &volume, const QJsonObject &previous)
 {
     const Field spec = volume["spec"];
-    checkStorageSpec(spec, spec["capacity.storage"]);
+    admission::checkStorageSpec(spec, spec["capacity.storage"]);
     if (spec["capacity"].value().toObject().size() > 1)
         spec["capacity"].invalid("may only have the resource storage");
     if (spec["nodeAffinity"].isPresent() && spec["nodeAffinity.required"].require())
@@ -208,19 +201,25 @@ void validateVolume(const Field &volume, const QJsonObject &previous)
         if (types.size() > 1)
             spec[name.toStdString()].forbidden("may not specify more than 1 volume type");
     }
+    const bool hasDriver = type == "csi" && source["driver"].text() != kLocalDriver;
     if (type == "nfs")
         source["server"].require();
-    else
-        spec.expectSupported({{"mountOptions", kRefuseStorage, "only NFS volumes have options"}});
+    else if (!hasDriver)
+        spec.expectSupported(
+            {{"mountOptions", kRefuseStorage, "only NFS and CSI volumes have options"}});
+    if (!hasDriver)
+        spec["volumeAttributesClassName"].expectAbsent("it needs a CSI driver");
     if (type == "hostPath" || type == "local" || type == "nfs")
         source["path"].expectAbsolutePath();
-    else if (type != "csi" || source["driver"].text() != kLocalDriver)
-        return source.forbidden("not supported: use hostPath, local or nfs");
+    else if (hasDriver)
+        checkCsiSource(source);
+    else if (type != "csi")
+        return source.forbidden("not supported: use csi, hostPath, local or nfs");
     else if (
         source["volumeAttributes.node"].require() &&
         source["volumeHandle"].text() != volume["metadata.name"].text())
         source["volumeHandle"].invalid("must be the volume's name");
-    if (type != "hostPath" && type != "nfs" &&
+    if (type != "hostPath" && type != "nfs" && !hasDriver &&
         spec["nodeAffinity.required.nodeSelectorTerms"].isEmpty())
         spec["nodeAffinity"].missing("Local volume requires node affinity");
     if (!previous.isEmpty())
@@ -235,9 +234,18 @@ void validateStorageClass(const Field &object, const QJsonObject &previous)
     if (provisioner.require() && !isQualifiedName(provisioner.text().toLower()))
         provisioner.invalid("must be a name with an optional DNS subdomain prefix");
     object["reclaimPolicy"].expectOneOf({"Delete", "Retain"});
-    if (!object["allowedTopologies"].isEmpty())
-        object["allowedTopologies"].warn("ignored: a volume is created on its first pod's node");
+    if (object["allowedTopologies"].value() != valueAt(previous, "allowedTopologies"))
+        checkAllowedTopologies(object.strict()["allowedTopologies"]);
+    const QStringList aliases{kLocalDriver, kK3sProvisioner};
+    if (provisioner.text() == kK3sProvisioner && !object["parameters"].isEmpty())
+        object["parameters"].warn("ignored, unless you run local-path-provisioner");
+    if (!previous.isEmpty() && !(aliases.contains(provisioner.text()) &&
+                                 aliases.contains(stringAt(previous, "provisioner"))))
+        provisioner.expectUnchanged(valueAt(previous, "provisioner"));
     if (provisioner.text() == kLocalDriver || provisioner.text() == kReplicatedProvisioner) {
+        if (!object["allowedTopologies"].isEmpty())
+            object["allowedTopologies"].warn(
+                "ignored: a volume is created on its first pod's node");
         object["volumeBindingMode"].expectOneOf({"WaitForFirstConsumer"});
         object.expectSupported(
             {{"parameters", kRefuseStorage, "this provisioner has none"},
@@ -245,7 +253,7 @@ void validateStorageClass(const Field &object, const QJsonObject &previous)
     } else {
         object["volumeBindingMode"].expectOneOf({"Immediate", "WaitForFirstConsumer"});
     }
-    for (const char *name : {"provisioner", "parameters", "reclaimPolicy", "volumeBindingMode"}) {
+    for (const char *name : {"parameters", "reclaimPolicy", "volumeBindingMode"}) {
         if (!previous.isEmpty())
             object[name].expectUnchanged(valueAt(previous, name));
     }
@@ -287,7 +295,7 @@ QJsonArray claimCells(const Object &claim, const QString &age, qint64)
         stringAt(json, "status.capacity.storage"),
         accessModesCell(json, "status.accessModes"),
         stringAt(json, "spec.storageClassName"),
-        "<unset>",
+        cellAt(json, "spec.volumeAttributesClassName", "<unset>"),
         age,
         stringAt(json, "spec.volumeMode")};
 }
@@ -304,7 +312,7 @@ QJsonArray volumeCells(const Object &volume, const QString &age, qint64)
         storagePhaseCell(volume),
         claim.name.isEmpty() ? QString() : claim.ns + u'/' + claim.name,
         stringAt(spec, "storageClassName"),
-        "<unset>",
+        cellAt(spec, "volumeAttributesClassName", "<unset>"),
         stringAt(volume.json, "status.reason"),
         age,
         stringAt(spec, "volumeMode")};
@@ -369,8 +377,7 @@ const Kind kStorageClass = define({
 
 void checkClaimSpec(const Field &spec)
 {
-    checkStorageSpec(spec, spec["resources.requests.storage"]);
-    admission::checkLabelSelector(spec["selector"]);
+    admission::checkClaimRequest(spec);
 }
 
 QString defaultStorageClass(const State &state)

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "agent/kube/kinds/storage.h"
+#include "agent/kube/kinds/csi.h"
 #include "shared/formats/kube/labels.h"
 #include "shared/formats/kube/quantity.h"
 
@@ -14,22 +14,63 @@ qint64 capacityOf(const ObjectPtr &volume)
 bool satisfiesClaim(const ObjectPtr &volume, const Object &claim)
 {
     const QStringList modes = stringsAt(volume->json, "spec.accessModes");
+    constexpr std::string_view attributes = "spec.volumeAttributesClassName";
     return !volume->deleting &&
+           stringAt(volume->json, attributes) == stringAt(claim.json, attributes) &&
            capacityOf(volume) >= unitsOf(valueAt(claim.json, "spec.resources.requests.storage")) &&
            std::ranges::all_of(stringsAt(claim.json, "spec.accessModes"), [&](const QString &mode) {
                return modes.contains(mode);
            });
 }
 
+bool runsK3sProvisioner(const State &state)
+{
+    for (const auto &entry : state.all(Kind::Deployment)) {
+        for (const auto &each : objectsAt(entry.second->json, "spec.template.spec.containers")) {
+            if ((stringsAt(each, "command") << stringAt(each, "image"))
+                    .join(u' ')
+                    .contains(u"local-path-provisioner"))
+                return true;
+        }
+    }
+    return false;
+}
+
 } // namespace
+
+Key claimOfPodVolume(const QJsonObject &pod, const QJsonObject &volume)
+{
+    return {
+        kClaim, stringAt(pod, "metadata.namespace"),
+        volume.contains(u"ephemeral")
+            ? QString(stringAt(pod, "metadata.name") + u'-' + stringAt(volume, "name"))
+            : stringAt(volume, "persistentVolumeClaim.claimName")};
+}
+
+bool isEphemeralClaim(const Object &claim)
+{
+    return std::ranges::any_of(
+        objectsAt(claim.json, "metadata.ownerReferences"), [&](const QJsonObject &owner) {
+            return boolAt(owner, "controller") && stringAt(owner, "kind") == u"Pod" &&
+                   claim.key.name.startsWith(stringAt(owner, "name") + u'-');
+        });
+}
+
+QString builtInObstacle(const QJsonObject &claim)
+{
+    if (valueAt(claim, "spec.dataSourceRef").isObject())
+        return QStringLiteral("a data source needs a CSI driver; a built-in volume starts empty");
+    if (!stringAt(claim, "spec.volumeAttributesClassName").isEmpty())
+        return QStringLiteral("volumeAttributesClassName needs a CSI driver");
+    return {};
+}
 
 QList<Key> claimsOf(const QJsonObject &pod)
 {
     QList<Key> keys;
     for (const QJsonObject &volume : objectsAt(pod, "spec.volumes")) {
-        if (const QString name = stringAt(volume, "persistentVolumeClaim.claimName");
-            !name.isEmpty())
-            keys.append({kClaim, stringAt(pod, "metadata.namespace"), name});
+        if (volume.contains(u"persistentVolumeClaim") || volume.contains(u"ephemeral"))
+            keys.append(claimOfPodVolume(pod, volume));
     }
     return keys;
 }
@@ -91,6 +132,8 @@ QString provisionerOf(const State &state, const Object &claim)
         !objectAt(claim.json, "spec.selector").isEmpty())
         return {};
     const QString name = stringAt(storageClass->json, "provisioner");
+    if (name == kK3sProvisioner && !runsK3sProvisioner(state))
+        return kLocalDriver;
     return name == u"kubernetes.io/no-provisioner" ? QString() : name;
 }
 

@@ -219,7 +219,7 @@ Task<> PodWorker::useOwnClaim(bool isRunning)
     const QJsonObject pod = m_machine.pod();
     QD_CO_TRY_ASSIGN(claims, co_await awaitClaims());
     const ClaimedVolume claim = claims->value(composepod::kOwnVolume);
-    if (claim.nfs)
+    if (claim.nfs || claim.isCsi)
         co_return fail(code::unsupported, "An image's volumes need a claim on the node");
     const auto filled =
         co_await inWorker(m_services.workers, fillOwnClaim, m_paths, pod, claim, isRunning);

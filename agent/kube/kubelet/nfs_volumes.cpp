@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/kubelet/nfs_volumes.h"
 
+#include "agent/kube/kubelet/volume_ownership.h"
 #include "shared/async/timeout.h"
 #include "shared/os/files.h"
 #include "shared/os/process.h"
 
 #include <QFileInfo>
+#include <filesystem>
 
 namespace qd::kube::kubelet {
 namespace {
@@ -50,11 +52,16 @@ prepareNfsMount(const PodPaths &paths, const QString &name, const NfsExport &sou
     if (program.isEmpty())
         return fail(
             code::unsupported, "mount.nfs is missing on this node; install the package nfs-common");
-    QD_TRY(appendToFile(nfsListOf(paths), QByteArray(name.toUtf8() + '\n')));
+    QD_TRY(markRemoteVolume(paths, name));
     return QStringList{program} + *arguments;
 }
 
 } // namespace
+
+Result<void> markRemoteVolume(const PodPaths &paths, const QString &name)
+{
+    return appendToFile(nfsListOf(paths), QByteArray(name.toUtf8() + '\n'));
+}
 
 Task<> mountNfsVolumes(PodPaths paths, ClaimedVolumes volumes, std::function<bool()> isCancelled)
 {
@@ -82,7 +89,11 @@ Task<> checkNfsServers(PodPaths paths, QList<VolumeMount> mounts)
             continue;
         // The client does not cache the response to statfs().
         auto checking = runNfsTool({"stat", "-f", paths.run + "/volumes/" + name}, kNfsCallTimeout);
-        const auto checked = co_await checking;
+        auto checked = co_await checking;
+        std::error_code missing;
+        if (!checked && checked.error().code == code::deadline &&
+            std::filesystem::is_symlink((paths.run + "/volumes/" + name).toStdString(), missing))
+            checked = fail(code::deadline, "the CSI volume is not responding");
         if (!checked)
             co_return fail(volumeError(checked.error(), name));
     }
@@ -95,8 +106,7 @@ poolForMounts(const PodPaths &paths, const QList<VolumeMount> &mounts, QThreadPo
     if (std::ranges::all_of(mounts, &QString::isEmpty, &VolumeMount::subPath) ||
         !QFileInfo::exists(nfsListOf(paths)))
         return usual;
-    static auto *const pool = new QThreadPool; // never destroyed, which would wait for its threads
-    return *pool;
+    return slowVolumePool();
 }
 
 Task<> detachNfsVolumes(PodPaths paths)

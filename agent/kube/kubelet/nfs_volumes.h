@@ -12,6 +12,8 @@ namespace qd::kube::kubelet {
 
 /// Call it after createVolumes(). It gives up once `isCancelled` returns true.
 Task<> mountNfsVolumes(PodPaths paths, ClaimedVolumes volumes, std::function<bool()> isCancelled);
+/// Has the functions below treat a CSI volume like an NFS volume. It blocks.
+Result<void> markRemoteVolume(const PodPaths &paths, const QString &name);
 /// Fails unless the server of each NFS volume among `mounts` responds.
 Task<> checkNfsServers(PodPaths paths, QList<VolumeMount> mounts);
 /// Unmounts and removes the run directory. Call it before removeVolumes().

@@ -41,7 +41,8 @@ bool isInMemory(const QJsonObject &volume)
 
 bool isMountedLater(const QJsonObject &volume)
 {
-    return volume.contains(u"persistentVolumeClaim") || volume.contains(u"nfs");
+    return volume.contains(u"persistentVolumeClaim") || volume.contains(u"nfs") ||
+           volume.contains(u"ephemeral") || volume.contains(u"csi");
 }
 
 QString volumePath(const PodPaths &paths, const QJsonObject &volume)
@@ -104,6 +105,34 @@ void unmountAll(const QString &path)
 {
     while (umount2(nativePath(path).constData(), MNT_DETACH | UMOUNT_NOFOLLOW) == 0) {
     }
+}
+
+/// Removes what Bidirectional mounts have left, so that deleting the directory cannot enter it.
+Result<void> unmountBelow(const QString &directory)
+{
+    constexpr int kMaxMounts = 1024;
+    const QByteArray root = nativePath(QFileInfo(directory).canonicalFilePath());
+    for (int count = 0; !root.isEmpty(); ++count) {
+        const QByteArray table = readOrEmpty("/proc/self/mountinfo");
+        QByteArray outermost;
+        for (const QByteArray &line : table.split('\n')) {
+            QByteArray point = line.split(' ').value(4);
+            point.replace("\\040", " ")
+                .replace("\\011", "\t")
+                .replace("\\012", "\n")
+                .replace("\\134", "\\");
+            if (point.startsWith(root + '/') && (outermost.isEmpty() || point < outermost))
+                outermost = point;
+        }
+        if (outermost.isEmpty() && !table.isEmpty())
+            break;
+        // Private first, or the source of a recursive bind would lose its mounts too.
+        if (count == kMaxMounts ||
+            mount(nullptr, outermost.constData(), nullptr, MS_REC | MS_PRIVATE, nullptr) != 0 ||
+            umount2(outermost.constData(), MNT_DETACH | UMOUNT_NOFOLLOW) != 0)
+            return systemError(u"Cannot unmount the file systems in", directory);
+    }
+    return {};
 }
 
 Result<void> createIpcNamespace(const QString &path)
@@ -343,7 +372,7 @@ Result<void>
 mountClaims(const PodPaths &paths, const QJsonObject &pod, const ClaimedVolumes &claims)
 {
     const auto mountOne = [&](const QString &name, const ClaimedVolume &claim) -> Result<void> {
-        if (claim.nfs)
+        if (claim.nfs || claim.isCsi)
             return {};
         if (claim.isNew && !QFileInfo::exists(claim.path)) {
             QD_TRY(makeDirectory(QFileInfo(claim.path).path(), 0700));
@@ -378,6 +407,7 @@ Result<void> removeVolumes(const PodPaths &paths, bool keepsData)
     // Not recursive: after a failed unmount, it would enter the node's directories.
     if (rmdir(nativePath(paths.run).constData()) != 0 && errno != ENOENT)
         return systemError(u"Cannot remove", paths.run);
+    QD_TRY(unmountBelow(paths.state + "/volumes"));
     return keepsData ? Result<void>() : nativeruntime::removeTree(paths.state + "/volumes");
 }
 
@@ -406,7 +436,9 @@ Result<QList<nativeruntime::Mount>> prepareRunMounts(
                         "failed to prepare subPath for volumeMount \"%1\" of container \"%2\"")
                         .arg(stringAt(mount.volume, "name"), stringAt(container, "name"))));
         }
-        byTarget.insert(mount.target, {source, mount.target, mount.readOnly, mount.receivesMounts});
+        byTarget.insert(
+            mount.target,
+            {source, mount.target, mount.readOnly, mount.receivesMounts, mount.sharesMounts});
     }
     const auto target = containers::parsePath(
         u'/' + container.value(u"terminationMessagePath").toString("/dev/termination-log"),

@@ -12,6 +12,7 @@
 #include "agent/kube/kubelet/engine/node_admission.h"
 #include "agent/kube/kubelet/handlers.h"
 #include "agent/kube/kubelet/nfs_volumes.h"
+#include "agent/kube/kubelet/volume_ownership.h"
 #include "shared/async/async.h"
 #include "shared/base/log.h"
 #include "shared/base/random.h"
@@ -125,6 +126,7 @@ PodWorker::PodWorker(NodeServices &node, const QJsonObject &pod)
     node.pauses->thaw(m_uid);
     m_isAdmitted =
         !needsAdmission(pod) || sandbox() || !node.runtime.podContainers(m_uid).isEmpty();
+    node.csiVolumes->adopt(pod, this, [this] { noteInputChange(); });
     m_needsClaim = needsOwnClaim(m_paths, pod) || isConditionTrue(pod, composepod::kNeedsClaim);
     weighAdoptedRuns().spawn(&m_tasks, ignore); // it records its failures
     m_timer.setTimerType(Qt::PreciseTimer);
@@ -349,6 +351,10 @@ Task<> PodWorker::createSandbox()
     const std::function<bool()> isCancelled = [this] { return m_machine.isEnding(); };
     if (done)
         done = co_await mountNfsVolumes(m_paths, *claims, isCancelled);
+    if (done)
+        done = co_await applyFsGroupToClaims(*claims, pod);
+    if (done)
+        done = co_await m_node.csiVolumes->setUp(pod, *claims, isCancelled);
     if (!done)
         co_return failWithReason("FailedMount", done.error());
     m_sandbox = makeSandbox();
@@ -396,6 +402,8 @@ Task<> PodWorker::releaseSandbox(bool keepsData)
     if (hasRunDirectory && !keepsData)
         ignore(co_await m_services.units.stop(
             podSlice(m_uid))); // an empty slice that remains is harmless
+    if (removed && !keepsData)
+        removed = co_await m_node.csiVolumes->tearDown(m_uid);
     co_return removed ? released : removed;
 }
 

@@ -5,6 +5,7 @@
 #include "agent/containers/native/instance.h"
 #include "agent/containers/native/native_runtime.h"
 #include "agent/kube/core/context.h"
+#include "agent/kube/kubelet/csi_volumes.h"
 #include "agent/kube/kubelet/engine/pod_machine.h"
 #include "agent/kube/kubelet/image_volumes.h"
 #include "agent/kube/kubelet/node_pods.h"
@@ -37,6 +38,7 @@ struct NodeServices {
     const PodWorkers *workers = nullptr;
     DeviceManager *devices = nullptr;
     Autonomy autonomy = {};
+    std::shared_ptr<CsiVolumes> csiVolumes = CsiVolumes::create(context, runtime, tokens);
     std::shared_ptr<PodPauses> pauses = std::make_shared<PodPauses>(runtime);
 };
 

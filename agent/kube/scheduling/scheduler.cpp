@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/scheduling/scheduler.h"
 
-#include "agent/kube/kinds/storage.h"
+#include "agent/kube/kinds/csi.h"
 #include "agent/kube/scheduling/engine/pod_queue.h"
 #include "shared/async/retry.h"
 #include "shared/base/log.h"
@@ -41,8 +41,9 @@ private:
     void apply(const Change &change)
     {
         const Kind kind = change.kind();
-        if (m_queue &&
-            (kind == kinds::kClaim || kind == kinds::kVolume || kind == kinds::kStorageClass)) {
+        if (m_queue && (kind == kinds::kClaim || kind == kinds::kVolume ||
+                        kind == kinds::kStorageClass || kind == kinds::kCsiNode ||
+                        kind == kinds::kCsiDriver || kind == kinds::kStorageCapacity)) {
             m_queue->wake({.mayFit = true});
             m_soon.schedule();
         }

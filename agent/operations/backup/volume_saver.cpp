@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/operations/backup/volume_saver.h"
 
+#include "agent/kube/kinds/csi.h"
 #include "agent/operations/backup/engine/restic_error.h"
 #include "agent/operations/backup/engine/volume_choice.h"
 #include "shared/async/timeout.h"
@@ -51,6 +52,12 @@ VolumeSaver::VolumeSaver(Job job, OpenTarget &open)
 
 Task<> VolumeSaver::start()
 {
+    for (const auto &entry : m_job.objects().all(kube::kinds::kVolume)) {
+        if (const auto id = kube::kinds::CsiVolumeId::of(*entry.second))
+            m_job.report(
+                "Not saving " + claimNameOf(*entry.second) +
+                ": its data belongs to the CSI driver " + id->driver);
+    }
     for (const VolumeGroup &group : m_plan.groups)
         QD_CO_TRY(co_await saveOrRetry(group, std::nullopt));
     const QStringList namespaces = m_plan.hooked.keys();

@@ -23,6 +23,8 @@ inline constexpr const char *kOutputFifo = "output";
 /// A FIFO for standard input, if the container has any. The monitor is a writer until
 /// "release-input"; after that, the input ends when the agent closes it.
 inline constexpr const char *kInputFifo = "input";
+/// Exists if the container's mounts propagate to the node. The bundle is then a private mount.
+inline constexpr const char *kSharesMountsMarker = "shares-mounts";
 
 /// With the container's ID, the name of its cgroup below the unit's.
 inline constexpr const char *kCgroupPrefix = "container-";

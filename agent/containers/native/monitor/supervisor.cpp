@@ -73,7 +73,11 @@ bool hasOomKills(const std::string &id)
 /// that ends. Returns an error message, or nothing.
 std::string prepareRoot(const SupervisorOptions &options)
 {
-    if (unshare(CLONE_NEWNS) != 0 || mount(nullptr, "/", nullptr, MS_REC | MS_SLAVE, nullptr) != 0)
+    // prepareCgroups() unmounts a file system, which must never reach the node.
+    const std::string marker = options.bundleDirectory + '/' + kSharesMountsMarker;
+    const char *const isolated = access(marker.c_str(), F_OK) == 0 ? "/sys/fs/cgroup" : "/";
+    if (unshare(CLONE_NEWNS) != 0 ||
+        mount(nullptr, isolated, nullptr, MS_REC | MS_SLAVE, nullptr) != 0)
         return withErrno("Cannot create a mount namespace");
     // Relative paths, because commas and colons have a meaning in these options.
     const std::string target = options.bundleDirectory + "/rootfs";

@@ -3,6 +3,7 @@
 
 #include "agent/kube/controllers/engine/endpoints.h"
 #include "agent/kube/controllers/engine/objects.h"
+#include "agent/kube/controllers/engine/pod_volumes.h"
 #include "agent/kube/core/settings.h"
 #include "agent/kube/kinds/custom_resources.h"
 #include "agent/kube/kinds/disruption_budget.h"
@@ -210,6 +211,9 @@ Plan reconcile(const Input &input, const Work &work)
         break;
     case Controller::Endpoints:
         reconcileEndpoints(input, work.key, plan);
+        break;
+    case Controller::EphemeralVolume:
+        withSubject(reconcileEphemeralClaims);
         break;
     case Controller::JobPod:
         withSubject(reconcileJobPod);

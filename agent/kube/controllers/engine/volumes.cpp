@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/controllers/engine/objects.h"
-#include "agent/kube/controllers/engine/reconcile.h"
+#include "agent/kube/controllers/engine/pod_volumes.h"
+#include "agent/kube/kinds/csi.h"
 #include "agent/kube/kinds/volume_place.h"
 #include "agent/kube/scheduling/engine/volume_needs.h"
 #include "shared/formats/kube/compose_pod.h"
@@ -10,7 +11,8 @@
 namespace qd::kube::controllers {
 namespace {
 
-const QString kSelectedNodeAnnotation = QStringLiteral("volume.kubernetes.io/selected-node");
+const QString kSelectedAtAnnotation = QStringLiteral("quarterdeck/selected-at");
+constexpr qint64 kReselectDelayMs = 30'000;
 /// Events expire after an hour.
 constexpr qint64 kNoticeIntervalMs = 1'800'000;
 
@@ -95,13 +97,24 @@ void bindClaim(const State &state, const ObjectPtr &volume, Plan &plan)
     if (!kinds::managingNodeOf(*volume).isEmpty() &&
         annotationOf(json, kinds::kUsedAnnotation).isEmpty() && hasRunWith(state, *plan.subject))
         setEntry(json, "metadata.annotations", kinds::kUsedAnnotation, "true");
+    const bool isFirst = stringAt(claim, "status.phase") != u"Bound";
+    // The workload of a volume that 0.2 has bound may depend on the modes of its files.
+    if (isFirst && valueAt(json, "spec.local").isObject() &&
+        annotationOf(json, kinds::kFsGroupAnnotation).isEmpty())
+        setEntry(json, "metadata.annotations", kinds::kFsGroupAnnotation, "true");
     setAt(json, "status.phase", "Bound");
     plan.update(volume, json);
     setAt(claim, "spec.volumeName", volume->key.name);
     setEntry(claim, "metadata.annotations", "pv.kubernetes.io/bind-completed", "yes");
     setAt(claim, "status.phase", "Bound");
     setAt(claim, "status.accessModes", valueAt(json, "spec.accessModes"));
-    if (!replication || replication->bytes >= unitsOf(valueAt(json, "spec.capacity.storage")))
+    if (isFirst)
+        setAt(
+            claim, "status.currentVolumeAttributesClassName",
+            valueAt(json, "spec.volumeAttributesClassName"));
+    // A driver's resizer and the kubelet report the later sizes of its volume.
+    if (replication ? replication->bytes >= unitsOf(valueAt(json, "spec.capacity.storage"))
+                    : isFirst || !kinds::CsiVolumeId::of(*volume))
         setAt(claim, "status.capacity", valueAt(json, "spec.capacity"));
     plan.update(plan.subject, claim);
 }
@@ -119,6 +132,10 @@ Notice pendingNotice(const State &state, const Object &claim, const QString &pro
         return {
             "ProvisioningFailed", "storageclass.storage.k8s.io \"" + className + "\" not found",
             EventType::Warning};
+    if (provisioner == kinds::kLocalDriver)
+        return {
+            "ProvisioningFailed", "the class needs volumeBindingMode: WaitForFirstConsumer",
+            EventType::Warning};
     if (provisioner.isEmpty())
         return {"FailedBinding", "no persistent volumes available for this claim"};
     return {
@@ -127,7 +144,20 @@ Notice pendingNotice(const State &state, const Object &claim, const QString &pro
                                     kinds::kLocalDriver + " is built in."};
 }
 
-void findOrProvisionVolume(const State &state, Plan &plan)
+/// A provisioner removes the annotation if it has no space for that node, and retries as soon as
+/// it is back.
+void selectNodeForClaim(QJsonObject &claim, const QString &node, qint64 nowMs, Plan &plan)
+{
+    if (annotationOf(claim, kinds::kSelectedNodeAnnotation) == node)
+        return;
+    const auto lastMs = parseTime(annotationOf(claim, kSelectedAtAnnotation));
+    if (lastMs && *lastMs <= nowMs && nowMs < *lastMs + kReselectDelayMs)
+        return plan.requeueAt(*lastMs + kReselectDelayMs);
+    setEntry(claim, "metadata.annotations", kinds::kSelectedNodeAnnotation, node);
+    setEntry(claim, "metadata.annotations", kSelectedAtAnnotation, formatTime(nowMs));
+}
+
+void findOrProvisionVolume(const State &state, qint64 nowMs, Plan &plan)
 {
     const Object &claim = *plan.subject;
     const bool waits = kinds::waitsForPod(state, claim);
@@ -145,8 +175,11 @@ void findOrProvisionVolume(const State &state, Plan &plan)
         return plan.create(
             kinds::kStorageClass,
             kinds::storageClassFor(kinds::kReplicatedClass, kinds::kReplicatedProvisioner), {});
-    if ((provisioner == kinds::kLocalDriver || provisioner == kinds::kReplicatedProvisioner) &&
-        node)
+    const bool isBuiltIn =
+        provisioner == kinds::kLocalDriver || provisioner == kinds::kReplicatedProvisioner;
+    if (const QString why = kinds::builtInObstacle(claim.json); isBuiltIn && !why.isEmpty())
+        return plan.notices.append({"ProvisioningFailed", why, EventType::Warning});
+    if (isBuiltIn && node)
         return plan.create(
             kinds::kVolume, localVolumeFor(state, claim, *node),
             {{"ProvisioningSucceeded", "Successfully provisioned a volume on " + node->key.name}});
@@ -160,7 +193,7 @@ void findOrProvisionVolume(const State &state, Plan &plan)
               "volume.beta.kubernetes.io/storage-provisioner"})
             setEntry(json, "metadata.annotations", key, provisioner);
         if (node)
-            setEntry(json, "metadata.annotations", kSelectedNodeAnnotation, node->key.name);
+            selectNodeForClaim(json, node->key.name, nowMs, plan);
     }
     plan.update(plan.subject, json);
     if (plan.actions.empty() && (node || !waits))
@@ -192,7 +225,7 @@ void reconcileClaim(const Input &input, Plan &plan)
             plan.subject, json,
             {{"ClaimLost", "Bound claim has lost its PersistentVolume", EventType::Warning}});
     } else {
-        findOrProvisionVolume(input.state, plan);
+        findOrProvisionVolume(input.state, input.nowMs, plan);
         if (!plan.notices.isEmpty())
             plan.requeueAt(input.nowMs + kNoticeIntervalMs);
     }
@@ -200,6 +233,7 @@ void reconcileClaim(const Input &input, Plan &plan)
 
 void reconcileVolume(const Input &input, Plan &plan)
 {
+    reconcileAttachments(input, plan);
     const Object &volume = *plan.subject;
     const QString uid = stringAt(volume.json, "spec.claimRef.uid");
     const ObjectPtr claim = input.state.find(kinds::claimKeyOf(volume));
@@ -224,6 +258,7 @@ void reconcileVolume(const Input &input, Plan &plan)
 
 void addStorageWork(const State &state, const Change &change, std::vector<Work> &work)
 {
+    addPodVolumeWork(state, change, work);
     const Object &object = change.object();
     if (change.kind() == Kind::Pod && !state.all(kinds::kClaim).empty()) {
         for (const Key &claim : kinds::claimsOf(object.json))

@@ -23,6 +23,7 @@ enum class Controller {
     ClusterRole, ///< aggregation
     StatefulSet,
     CronJob,
+    EphemeralVolume,
     Claim,
     Volume,
     DisruptionBudget,

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/kubelet/engine/claimed_volume.h"
 
+#include "agent/kube/kinds/csi.h"
 #include "agent/kube/kinds/volume_place.h"
 #include "agent/kube/scheduling/engine/volume_needs.h"
 #include "shared/base/invalid.h"
@@ -21,6 +22,8 @@ ClaimedVolume
 directoryOfVolume(const Object &volume, const Object &node, const QString &stateDirectory)
 {
     const QJsonObject spec = objectAt(volume.json, "spec");
+    if (kinds::CsiVolumeId::of(volume))
+        return {.isCsi = true};
     if (spec.contains(u"nfs"))
         return exportedVolume(objectAt(spec, "nfs"), stringsAt(spec, "mountOptions"));
     if (spec.contains(u"hostPath"))
@@ -29,6 +32,17 @@ directoryOfVolume(const Object &volume, const Object &node, const QString &state
         return {stringAt(spec, "local.path"), "Directory"};
     const bool isNew = isNewVolume(volume, scheduling::machineIdOf(node.json));
     return {currentVolumePath(stateDirectory, volume), "Directory", isNew};
+}
+
+/// The files of a `local` volume keep their group while another pod runs with them.
+bool takesGroupOfPod(const State &state, const Object &volume, const QJsonObject &pod)
+{
+    return valueAt(volume.json, "spec.local").isObject() &&
+           annotationOf(volume.json, kinds::kFsGroupAnnotation) == u"true" &&
+           std::ranges::none_of(kinds::podsOfVolume(state, volume), [&pod](const ObjectPtr &other) {
+               return other->uid != stringAt(pod, "metadata.uid") &&
+                      stringAt(other->json, "status.phase") == u"Running";
+           });
 }
 
 } // namespace
@@ -82,11 +96,14 @@ resolveClaims(const State &state, const QJsonObject &pod, const QString &stateDi
     for (const QJsonObject &each : objectsAt(pod, "spec.volumes")) {
         if (each.contains(u"nfs"))
             resolved.insert(stringAt(each, "name"), exportedVolume(objectAt(each, "nfs"), {}));
-        if (!each.contains(u"persistentVolumeClaim"))
+        const Key key = kinds::claimOfPodVolume(pod, each);
+        const QString &name = key.name;
+        if (name.isEmpty())
             continue;
-        const QString name = stringAt(each, "persistentVolumeClaim.claimName");
-        const ObjectPtr claim =
-            state.find({kinds::kClaim, stringAt(pod, "metadata.namespace"), name});
+        const ObjectPtr claim = state.find(key);
+        if (claim && each.contains(u"ephemeral") &&
+            claim->controllerUid != stringAt(pod, "metadata.uid"))
+            return fail(code::conflict, "PVC " + name + " was not created for this pod");
         const ObjectPtr volume = claim ? kinds::boundVolumeOf(state, *claim) : nullptr;
         if (!volume || !node)
             return fail(code::notFound, "persistentvolumeclaim \"" + name + "\" is not bound");
@@ -95,7 +112,10 @@ resolveClaims(const State &state, const QJsonObject &pod, const QString &stateDi
                 code::conflict, "persistentvolume \"" + volume->key.name + "\" is on another node");
         if (kinds::VolumePlace::of(volume->json).isHeld())
             return fail(code::conflict, "persistentvolume \"" + volume->key.name + "\" is moving");
-        resolved.insert(stringAt(each, "name"), directoryOfVolume(*volume, *node, stateDirectory));
+        ClaimedVolume claimed = directoryOfVolume(*volume, *node, stateDirectory);
+        claimed.takesFsGroup =
+            !boolAt(each, "persistentVolumeClaim.readOnly") && takesGroupOfPod(state, *volume, pod);
+        resolved.insert(stringAt(each, "name"), claimed);
     }
     return resolved;
 }

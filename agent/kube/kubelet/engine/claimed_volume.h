@@ -21,6 +21,8 @@ struct ClaimedVolume {
     QString type;                      ///< as that of a hostPath
     bool isNew = false;                ///< it may be created, with the permissions of an emptyDir
     std::optional<NfsExport> nfs = {}; ///< replaces the other fields
+    bool isCsi = false;                ///< likewise; CsiVolumes mounts it
+    bool takesFsGroup = false;
 };
 /// By the name of the pod's volume.
 using ClaimedVolumes = QMap<QString, ClaimedVolume>;

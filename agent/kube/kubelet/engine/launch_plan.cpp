@@ -143,8 +143,10 @@ plannedMounts(const QJsonObject &pod, const QJsonObject &container, const Variab
             {*volume, subPath, *target,
              boolAt(mount, "readOnly") || isProjected(*volume) ||
                  boolAt(*volume, "persistentVolumeClaim.readOnly") ||
-                 boolAt(*volume, "nfs.readOnly"),
-             stringAt(mount, "mountPropagation") == u"HostToContainer"});
+                 boolAt(*volume, "nfs.readOnly") || boolAt(*volume, "csi.readOnly"),
+             stringAt(mount, "mountPropagation") == u"HostToContainer",
+             stringAt(mount, "mountPropagation") == u"Bidirectional" &&
+                 boolAt(container, "securityContext.privileged")});
     }
     return mounts;
 }

@@ -21,6 +21,7 @@ struct VolumeMount {
     QString target;
     bool readOnly = false;
     bool receivesMounts = false;
+    bool sharesMounts = false;
 };
 
 struct ContainerPlan {

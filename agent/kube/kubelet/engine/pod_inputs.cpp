@@ -404,6 +404,8 @@ QList<Key> referencedObjects(const QJsonObject &pod)
     for (const QJsonObject &volume : objectsAt(pod, "spec.volumes")) {
         for (const QJsonObject &part : projectionSources(volume))
             addReferences(keys, pod, part, &DataSource::volume);
+        if (const auto secret = objectAt(volume, "csi.nodePublishSecretRef"); !secret.isEmpty())
+            keys += referencedKey(pod, Kind::Secret, secret);
     }
     for (const QJsonObject &reference : objectsAt(pod, "spec.imagePullSecrets"))
         keys += referencedKey(pod, Kind::Secret, reference);

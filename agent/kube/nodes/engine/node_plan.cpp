@@ -2,6 +2,7 @@
 #include "agent/kube/nodes/engine/node_plan.h"
 
 #include "agent/kube/core/static_pod.h"
+#include "agent/kube/kinds/csi.h"
 #include "agent/kube/kinds/disruption_budget.h"
 #include "agent/kube/kinds/volume_place.h"
 #include "agent/kube/nodes/engine/node_object.h"
@@ -60,10 +61,10 @@ QString podPath(const Object &pod)
     return pod.key.ns + u'/' + pod.key.name;
 }
 
-bool hasEmptyDir(const Object &pod)
+bool hasVolumeOfType(const Object &pod, QStringView type)
 {
     for (const QJsonObject &volume : objectsAt(pod.json, "spec.volumes")) {
-        if (volume.contains(u"emptyDir"))
+        if (volume.contains(type))
             return true;
     }
     return false;
@@ -75,7 +76,23 @@ bool hasVolumeOn(const State &state, const Object &pod, const Object &node)
         const ObjectPtr claim = state.find(key);
         const ObjectPtr volume = claim ? kinds::boundVolumeOf(state, *claim) : nullptr;
         const auto reach = volume ? scheduling::reachOf(*volume) : scheduling::NodeConstraints();
+        const auto isAlternative = [&](const auto &other) {
+            return other.first != node.key &&
+                   reach.selects(scheduling::NodeTraits::of(other.second->json));
+        };
+        if (volume && (kinds::isEphemeralClaim(*claim) ||
+                       std::ranges::any_of(state.all(Kind::Node), isAlternative)))
+            return false;
         return reach.requiredTerms && reach.selects(scheduling::NodeTraits::of(node.json));
+    });
+}
+
+bool hasCsiVolume(const State &state, const Object &pod)
+{
+    return std::ranges::any_of(kinds::claimsOf(pod.json), [&state](const Key &key) {
+        const ObjectPtr claim = state.find(key);
+        const ObjectPtr volume = claim ? kinds::boundVolumeOf(state, *claim) : nullptr;
+        return volume && kinds::CsiVolumeId::of(*volume);
     });
 }
 
@@ -277,7 +294,8 @@ std::vector<ObjectPtr> volumesToDrain(const State &state, const QString &nodeNam
                          std::ranges::all_of(kinds::siblingsOf(state, volume), isImage)))
             continue;
         const ObjectPtr claim = state.find(kinds::claimKeyOf(volume));
-        if (claim && claim->deleting) // it goes to the trash when its pod ends
+        // It goes to the trash when its pod ends.
+        if (claim && (claim->deleting || kinds::isEphemeralClaim(*claim)))
             continue;
         const bool isPinned = claim && annotationOf(claim->json, "quarterdeck/pinned") == u"true";
         if (!isPinned && std::ranges::none_of(kinds::podsOfVolume(state, volume), staysOnNode))
@@ -303,9 +321,14 @@ planDrain(const State &state, const Object &node, int atOnce, bool isForced, boo
         if (controller.isEmpty())
             step.move.reason = QStringLiteral("it has no controller and will not be replaced");
         else if (!deletedClaim.isEmpty())
-            step.move.reason = kDeletedClaimReason + ", so its volume goes to the trash";
-        else if (hasEmptyDir(*pod))
+            step.move.reason =
+                kDeletedClaimReason + (hasCsiVolume(state, *pod)
+                                           ? ", so its CSI driver may delete the data"
+                                           : ", so its volume goes to the trash");
+        else if (hasVolumeOfType(*pod, u"emptyDir"))
             step.move.reason = QStringLiteral("the data in its emptyDir volumes is deleted");
+        else if (hasVolumeOfType(*pod, u"ephemeral"))
+            step.move.reason = QStringLiteral("its ephemeral volumes are deleted");
         else if (followsVolume)
             step.move.reason = QStringLiteral("it moves with its volume");
         else if (hasVolumeOn(state, *pod, node))

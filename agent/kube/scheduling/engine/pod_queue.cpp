@@ -27,6 +27,8 @@ QByteArray classIdOf(const Object &pod)
     for (const char *list : {"containers", "initContainers", "volumes"}) {
         QJsonArray items;
         for (QJsonObject item : objectsAt(spec, list)) {
+            if (item.contains(u"ephemeral")) // each pod has its own claim
+                item.insert(u"ephemeral", pod.uid);
             item.remove(u"name");
             item.remove(u"volumeMounts");
             items.append(item);

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/scheduling/engine/volume_needs.h"
 
+#include "agent/kube/core/owners.h"
+#include "agent/kube/kinds/csi.h"
 #include "agent/kube/kinds/volume_place.h"
+#include "agent/kube/scheduling/engine/csi_needs.h"
 
 namespace qd::kube::scheduling {
 namespace {
@@ -25,6 +28,8 @@ nodesForClaim(const State &state, const Key &key, const ClaimUsers &users)
     const ObjectPtr claim = state.find(key);
     if (!claim || claim->deleting)
         return refuse(claim ? "is being deleted" : "not found");
+    if (kinds::isEphemeralClaim(*claim) && !controllerOf(state, *claim))
+        return refuse("belongs to an earlier pod");
     const auto used = users.find(key);
     if (used != users.end() &&
         arrayAt(claim->json, "spec.accessModes").contains("ReadWriteOncePod"))
@@ -76,6 +81,11 @@ VolumeNeeds VolumeNeeds::of(const State &state, const QList<Key> &claims, const 
             return {nodes.error().message};
         needs.choices.append(*nodes);
     }
+    const auto served = nodesForDrivers(state, claims, users);
+    if (!served)
+        return {served.error().message};
+    if (served->requiredTerms)
+        needs.choices.append(QList{*served});
     return needs;
 }
 

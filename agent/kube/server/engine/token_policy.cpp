@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/server/engine/token_policy.h"
 
+#include "agent/kube/kinds/csi.h"
 #include "shared/formats/kube/status.h"
 
 namespace qd::kube::server {
@@ -98,7 +99,8 @@ Result<TokenClaims> claimsForPod(
     // One error for all of these, so that a node learns nothing about the pods of others.
     if (!pod || pod->uid != request.uid || nodeName.isEmpty() || pod->nodeName != nodeName)
         return fail(forbiddenError(request.pod, "the pod is not bound to this node"));
-    if (!tokenSpecsOf(pod->json).contains(request.spec))
+    if (!(tokenSpecsOf(pod->json) + kinds::csiTokenSpecsOf(state, pod->json))
+             .contains(request.spec))
         return fail(forbiddenError(request.pod, "no volume of the pod names such a token"));
     QJsonObject spec{
         {"expirationSeconds", request.spec.seconds},

@@ -4,6 +4,7 @@
 #include "agent/fleet/engine/documents.h"
 #include "agent/fleet/restore_hold.h"
 #include "agent/kube/core/storage.h"
+#include "agent/kube/kinds/csi.h"
 #include "agent/kube/kinds/volume_place.h"
 #include "agent/kube/kubelet/engine/pod_inputs.h"
 #include "agent/kube/scheduling/engine/fit.h"
@@ -139,7 +140,8 @@ Audience podAudience(const kube::Object &pod)
     return audience;
 }
 
-/// A pod grants its claims, and a claim its volume. A node also holds the volumes that it manages.
+/// A pod grants its claims, a claim its volume, and that its Secrets. A node also holds the volumes
+/// that it manages.
 Audience storageAudience(const QString &path, const kube::Object &object)
 {
     if (const QString node = kube::kinds::managingNodeOf(object); !node.isEmpty()) {
@@ -151,7 +153,10 @@ Audience storageAudience(const QString &path, const kube::Object &object)
     }
     if (const QString volume = kube::stringAt(object.json, "spec.volumeName"); !volume.isEmpty())
         return {path, {{path, kube::storage::pathOf({kube::kinds::kVolume, {}, volume})}}};
-    return {path};
+    Audience audience{path};
+    for (const kube::Key &secret : kube::kinds::nodeSecretsOf(object))
+        audience.grants.append({path, kube::storage::pathOf(secret)});
+    return audience;
 }
 
 Audience objectAudience(const QString &path, const QByteArray &value)
@@ -167,12 +172,19 @@ Audience objectAudience(const QString &path, const QByteArray &value)
         return {topic::kAll};
     if (kind == Kind::Secret || kind == Kind::ConfigMap)
         return {path};
+    if (kind == kube::kinds::kCsiDriver)
+        return {topic::kAll};
+    if (kind == kube::kinds::kCsiNode)
+        return {topic::node(key->name)};
+    const bool isAttachment = kind == kube::kinds::kVolumeAttachment;
     const bool isStorage = kind == kube::kinds::kClaim || kind == kube::kinds::kVolume;
     const bool belongsToNode =
-        isStorage || kind == Kind::Pod || kind == Kind::Node || kind == Kind::Event;
+        isStorage || isAttachment || kind == Kind::Pod || kind == Kind::Node || kind == Kind::Event;
     const kube::ObjectPtr object = belongsToNode ? kube::storage::decode(*key, value, 0) : nullptr;
     if (!object)
         return {};
+    if (isAttachment)
+        return {topic::node(kube::stringAt(object->json, "spec.nodeName"))};
     if (isStorage)
         return storageAudience(path, *object);
     if (kind == Kind::Pod)

@@ -6,7 +6,7 @@
 #include "agent/kube/core/settings.h"
 #include "agent/kube/core/static_pod.h"
 #include "agent/kube/core/storage.h"
-#include "agent/kube/kinds/storage.h"
+#include "agent/kube/kinds/csi.h"
 #include "agent/kube/kubelet/engine/pod_inputs.h"
 #include "agent/kube/scheduling/engine/fit.h"
 #include "agent/network/overlay/engine/lease.h"
@@ -67,6 +67,8 @@ QJsonObject protectedPartOf(const kube::Object &node)
     kube::setEntry(
         part, "metadata.annotations", "quarterdeck/metadata-labels", QJsonValue::Undefined);
     kube::setEntry(part, "metadata.annotations", "quarterdeck/api-port", QJsonValue::Undefined);
+    kube::setEntry(
+        part, "metadata.annotations", kube::kinds::kCsiNodeIdAnnotation, QJsonValue::Undefined);
     return part;
 }
 
@@ -447,7 +449,8 @@ bool WriteCheck::allowsObject(const kube::Key &key)
 {
     using kube::Kind;
     if (key.kind != Kind::Node && key.kind != Kind::Pod && key.kind != Kind::Event &&
-        key.kind != kube::kinds::kVolume)
+        key.kind != kube::kinds::kVolume && key.kind != kube::kinds::kClaim &&
+        key.kind != kube::kinds::kCsiNode)
         return false;
     if (key.kind == Kind::Event ? !fits(kMaxDocumentBytes) || !hasTtl(kMaxEventTtlSeconds)
                                 : !fits(kube::kMaxObjectBytes))
@@ -460,6 +463,14 @@ bool WriteCheck::allowsObject(const kube::Key &key)
     if ((m_current && !before) || (!m_isDelete && !after) ||
         m_request.ttl.has_value() != (key.kind == Kind::Event))
         return false;
+    if (key.kind == kube::kinds::kCsiNode)
+        return after && hasNode(key.name) && fits(kMaxDocumentBytes);
+    if (key.kind == kube::kinds::kClaim) { // the end of an expansion
+        const std::initializer_list<const char *> changeable{
+            "status.capacity", "status.conditions", "status.allocatedResourceStatuses"};
+        return before && after && m_views.holds(m_id, m_request.key) &&
+               withoutFields(before->json, changeable) == withoutFields(after->json, changeable);
+    }
     if (key.kind == kube::kinds::kVolume)
         return before && !after && kube::kinds::isReclaimable(*before) &&
                hasNode(kube::kinds::managingNodeOf(*before));

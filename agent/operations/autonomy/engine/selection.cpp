@@ -26,8 +26,10 @@ QString whyPodNeedsQuorum(const kube::Object &pod)
             return QStringLiteral("it belongs to a StatefulSet");
     }
     for (const QJsonObject &volume : kube::objectsAt(pod.json, "spec.volumes")) {
-        if (volume.contains(u"persistentVolumeClaim"))
+        if (volume.contains(u"persistentVolumeClaim") || volume.contains(u"ephemeral"))
             return QStringLiteral("it uses a PersistentVolumeClaim");
+        if (volume.contains(u"csi"))
+            return QStringLiteral("it uses a CSI volume");
         if (volume.contains(u"nfs") && !kube::boolAt(volume, "nfs.readOnly"))
             return QStringLiteral("it writes to an NFS volume");
     }

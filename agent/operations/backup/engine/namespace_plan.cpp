@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/operations/backup/engine/namespace_plan.h"
 
+#include "agent/kube/kinds/csi.h"
 #include "agent/kube/kinds/custom_resources.h"
 #include "agent/kube/kinds/storage.h"
 #include "agent/operations/backup/engine/destinations.h"
@@ -74,7 +75,8 @@ bool writesOutsideClaims(const kube::Object &workload)
         }
     }
     return std::ranges::any_of(kube::objectsAt(spec, "volumes"), [&](const QJsonObject &volume) {
-        return (volume.contains(u"hostPath") || volume.contains(u"nfs")) &&
+        return (volume.contains(u"hostPath") || volume.contains(u"nfs") ||
+                (volume.contains(u"csi") && !kube::boolAt(volume, "csi.readOnly"))) &&
                written.contains(kube::stringAt(volume, "name"));
     });
 }
@@ -145,6 +147,8 @@ private:
     Result<void> add(kube::ObjectPtr object)
     {
         if (object->key.kind == kube::kinds::kClaim) {
+            if (kube::kinds::isEphemeralClaim(*object))
+                return {};
             QD_TRY_ASSIGN(volumeName, volumeFor(*object));
             QJsonObject json = object->json;
             if (!volumeName->isEmpty())
@@ -154,7 +158,8 @@ private:
         provide({kube::kinds::kDefinition, {}, kube::resourceOf(object->key.kind).qualifiedName()});
         if (isCopy() && saved_objects::isRestorable(*object) && writesOutsideClaims(*object))
             skip(
-                object->key, "is skipped: it would write to the original's hostPath or NFS volume");
+                object->key,
+                "is skipped: it would write to the original's hostPath, NFS or CSI volume");
         else
             m_plan.objects.push_back(object);
         return {};

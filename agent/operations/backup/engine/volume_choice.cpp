@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/operations/backup/engine/volume_choice.h"
 
+#include "agent/kube/kinds/csi.h"
 #include "agent/kube/kinds/volume_place.h"
 #include "agent/operations/backup/engine/records.h"
 #include "shared/base/invalid.h"
@@ -60,6 +61,8 @@ std::vector<kube::ObjectPtr> chosenVolumes(const kube::State &state, const QStri
             continue;
         const QString mark =
             kube::annotationOf((claim ? claim : volume)->json, "quarterdeck/backup");
+        if (claim && kube::kinds::isEphemeralClaim(*claim))
+            continue;
         if (mark.isEmpty() ? choice == u"all" : mark != u"false")
             chosen.push_back(volume);
     }

@@ -3,6 +3,7 @@
 
 #include "agent/kube/core/settings.h"
 #include "agent/kube/core/static_pod.h"
+#include "agent/kube/kinds/csi.h"
 #include "agent/kube/kinds/storage.h"
 #include "shared/formats/kube/pod.h"
 
@@ -112,6 +113,7 @@ Phase phaseOf(Kind kind)
         {"ResourceQuota", Phase::Admission},
         {"APIService", Phase::Admission},
         {"MutatingWebhookConfiguration", Phase::Admission},
+        {"ValidatingAdmissionPolicyBinding", Phase::Admission},
         {"ValidatingWebhookConfiguration", Phase::Admission}};
     const Resource &resource = resourceOf(kind);
     return resource.has(Resource::Custom) ? Phase::Served
@@ -138,6 +140,11 @@ bool isRestorable(const Object &object)
     case Kind::ConfigMap:
         return object.key.name != kRootCaConfigMap;
     default:
+        const Kind kind = object.key.kind;
+        if (kind == kinds::kCsiNode || kind == kinds::kVolumeAttachment ||
+            kind == kinds::kStorageCapacity ||
+            (kind == kinds::kClaim && kinds::isEphemeralClaim(object)))
+            return false;
         const QString name = resourceOf(object.key.kind).qualifiedName();
         return name != u"leases.coordination.k8s.io" && name != u"controllerrevisions.apps";
     }

@@ -2,6 +2,7 @@
 #include "agent/operations/trash/engine/records.h"
 
 #include "agent/kube/core/storage.h"
+#include "agent/kube/kinds/csi.h"
 #include "agent/kube/kinds/custom_resources.h"
 #include "agent/kube/kinds/storage.h"
 #include "agent/kube/kubelet/engine/pod_inputs.h"
@@ -19,7 +20,10 @@ constexpr qsizetype kMaxNeeds = 256;
 
 bool isReclaimedWithClaim(const Object &volume)
 {
-    return !kinds::managingNodeOf(volume).isEmpty() &&
+    const bool hasProvisioner =
+        kinds::CsiVolumeId::of(volume) &&
+        !annotationOf(volume.json, "pv.kubernetes.io/provisioned-by").isEmpty();
+    return (!kinds::managingNodeOf(volume).isEmpty() || hasProvisioner) &&
            stringAt(volume.json, "spec.persistentVolumeReclaimPolicy") == u"Delete";
 }
 
@@ -97,7 +101,8 @@ recordDeletion(const State &state, const Object &current, const QJsonObject &nex
             kind == kinds::kClaim ? kinds::boundVolumeOf(state, current) : nullptr) {
         record.volume = volume->key.name;
         record.isReclaimed = isReclaimedWithClaim(*volume);
-        record.isUsed = !annotationOf(volume->json, kinds::kUsedAnnotation).isEmpty();
+        record.isUsed = kinds::CsiVolumeId::of(*volume) ||
+                        !annotationOf(volume->json, kinds::kUsedAnnotation).isEmpty();
     }
     return store::putRequest(
         kObjectRoot + u'/' + current.uid,

@@ -41,6 +41,11 @@ planClaim(const State &state, const Contents &contents, const Deleted &claim, Re
         return {};
     if (volume && stringAt(volume->json, "spec.claimRef.uid") == claim.uid) {
         const QString node = kinds::managingNodeOf(*volume);
+        if (claim.isReclaimed && node.isEmpty() &&
+            stringAt(volume->json, "spec.persistentVolumeReclaimPolicy") == u"Delete")
+            return invalid(
+                "A CSI driver is deleting the data of " + name +
+                ". To try to keep it, set the reclaim policy of " + claim.volume + " to Retain");
         if (!awaitsNode(state, *volume) && !volume->deleting)
             return require(!live, "A new claim " + name + " exists; delete it first");
         if (node.isEmpty() || state.find({Kind::Node, {}, node}))
