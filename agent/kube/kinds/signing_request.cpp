@@ -33,14 +33,23 @@ constexpr const char *kKeyUsages =
     "ipsec user,key agreement,key encipherment,microsoft sgc,netscape sgc,ocsp signing,s/mime,"
     "server auth,signing,timestamping";
 
+QJsonObject identityOf(const Requester &user)
+{
+    QJsonObject identity{
+        {"username", user.name}, {"groups", QJsonArray::fromStringList(user.groups)}};
+    if (!user.uid.isEmpty())
+        setAt(identity, "uid", user.uid);
+    for (auto each = user.extra.begin(); each != user.extra.end(); ++each)
+        setEntry(identity, "extra", each.key(), QJsonArray::fromStringList(*each));
+    return identity;
+}
+
 /// Approvers rely on the requester's identity, so the server writes it.
 void completeSigningRequest(const Write &write, QJsonObject &object)
 {
     QJsonObject identity = objectAt(write.previous, "spec");
     if (identity.isEmpty() && !write.user.name.isEmpty())
-        identity = {
-            {"username", write.user.name},
-            {"groups", QJsonArray::fromStringList(write.user.groups)}};
+        identity = identityOf(write.user);
     for (const char *name : {"username", "groups", "uid", "extra"})
         setEntry(object, "spec", name, valueAt(identity, name));
 }
@@ -204,14 +213,11 @@ const Kind kSigningRequest = define({
 
 qint64 expiryOfSigningRequest(const QJsonObject &request)
 {
-    constexpr qint64 kHourMs = 3'600'000;
+    constexpr qint64 kRetentionMs = 24 * 3'600'000;
     qint64 lastMs = parseTime(stringAt(request, "metadata.creationTimestamp")).value_or(0);
     for (const QJsonObject &condition : objectsAt(request, "status.conditions"))
         lastMs = std::max(lastMs, parseTime(stringAt(condition, "lastUpdateTime")).value_or(0));
-    const bool isSettled = isConditionTrue(request, "Denied") ||
-                           isConditionTrue(request, "Failed") ||
-                           !stringAt(request, "status.certificate").isEmpty();
-    return lastMs + (isSettled ? 1 : 24) * kHourMs;
+    return lastMs + kRetentionMs;
 }
 
 } // namespace qd::kube::kinds

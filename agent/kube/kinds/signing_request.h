@@ -7,8 +7,8 @@ namespace qd::kube::kinds {
 
 extern const Kind kSigningRequest;
 
-/// When a CertificateSigningRequest is deleted, in milliseconds since 1970: an hour after it was
-/// denied, failed, or approved and issued, and otherwise a day after its creation or approval.
+/// When a request is deleted, in milliseconds since 1970: a day after its creation or latest
+/// condition.
 qint64 expiryOfSigningRequest(const QJsonObject &request);
 
 } // namespace qd::kube::kinds

@@ -2,6 +2,7 @@
 #include "agent/kube/kubelet/engine/node_admission.h"
 
 #include "agent/kube/core/static_pod.h"
+#include "agent/kube/kinds/runtime_class.h"
 #include "agent/kube/kubelet/engine/pressure.h"
 #include "agent/kube/scheduling/engine/pod_needs.h"
 #include "shared/formats/kube/quantity.h"
@@ -86,7 +87,7 @@ checkNodeFit(const QJsonObject &pod, const QJsonObject &node, const QList<QJsonO
 Result<void> checkRuntimeHandler(const QJsonObject &pod)
 {
     const QString name = stringAt(pod, "spec.runtimeClassName");
-    const QString handler = annotationOf(pod, "quarterdeck/runtime-handler");
+    const QString handler = annotationOf(pod, kinds::kRuntimeHandlerAnnotation);
     if (name.isEmpty() || handler == u"runc")
         return {};
     return fail(

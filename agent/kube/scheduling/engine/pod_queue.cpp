@@ -73,8 +73,16 @@ void PodQueue::apply(const Change &change)
     const ObjectPtr &pod = change.after;
     if (change.before && (!pod || pod->uid != change.before->uid))
         remove(change.before->uid);
-    if (pod)
-        add(pod);
+    if (!pod)
+        return;
+    add(pod);
+    if (pod->nodeName.isEmpty() || !change.before || !change.before->nodeName.isEmpty())
+        return;
+    // While its bind was in flight, the pod took room but could not be a victim.
+    for (const ClassPtr &podClass : std::as_const(m_withoutVictims)) {
+        if (podClass->priority > integerAt(pod->json, "spec.priority"))
+            activate(podClass);
+    }
 }
 
 void PodQueue::add(const ObjectPtr &pod)
@@ -125,6 +133,7 @@ void PodQueue::remove(const QString &uid)
     if (podClass->pods.empty()) {
         m_classes.remove(podClass->id);
         m_withRules.remove(podClass->id);
+        m_withoutVictims.remove(podClass->id);
         if (m_nominees.remove(podClass->id))
             wake({.mayFit = true});
     }
@@ -188,6 +197,7 @@ std::optional<Decision> PodQueue::preemptOrPark(const ClassPtr &podClass, QStrin
     const ObjectPtr pod = podClass->pods.begin()->second;
     const QString &nominated = podClass->nominatedNode;
     Preemption plan;
+    m_withoutVictims.remove(podClass->id);
     if (m_ledger.hasPodsBelow(podClass->priority) && kinds::mayPreempt(m_state, pod->json)) {
         if (!isSwitchedOn(m_state, kPreemptionSwitch)) {
             failure += " Preemption is off in this cluster.";
@@ -195,6 +205,8 @@ std::optional<Decision> PodQueue::preemptOrPark(const ClassPtr &podClass, QStrin
             Ledger::Trial trial(m_ledger);
             reserveForNominees(trial, *podClass);
             plan = planPreemption(*pod, podClass->needs, nominated, m_ledger, m_state);
+            if (plan.nodeName.isEmpty())
+                m_withoutVictims.insert(podClass->id, podClass);
         }
     }
     park(podClass, failure);

@@ -80,8 +80,9 @@ private:
     QHash<QString, std::pair<ClassPtr, quint64>> m_pods;      ///< by UID
     std::multimap<qint64, ClassPtr, std::greater<>> m_active; ///< by priority, then by arrival
     std::deque<ClassPtr> m_reporting;
-    QHash<QByteArray, ClassPtr> m_withRules; ///< a subset of m_classes
-    QHash<QByteArray, ClassPtr> m_nominees;  ///< likewise
+    QHash<QByteArray, ClassPtr> m_withRules;      ///< a subset of m_classes
+    QHash<QByteArray, ClassPtr> m_nominees;       ///< likewise
+    QHash<QByteArray, ClassPtr> m_withoutVictims; ///< likewise; their last search found no node
     bool m_isPreempting = false;
     quint64 m_arrivals = 0;
     quint64 m_attempts = 0;

@@ -187,6 +187,25 @@ private Q_SLOTS:
         QVERIFY(cluster.state.find(inDefault(Kind::EndpointSlice, "kubernetes")));
     }
 
+    void aSigningRequestIsKeptForADay()
+    {
+        Cluster cluster;
+        const ObjectPtr request = cluster.create(
+            json("{'kind':'CertificateSigningRequest','metadata':{'name':'a'},'spec':{"
+                 "'signerName':'example.com/a','usages':['any'],'request':'"
+                 "LS0tLS1CRUdJTiBDRVJUSUZJQ0FURSBSRVFVRVNULS0tLS0KTUlHTE1EOENBUUF3RERFS01BZ0dBMVVF"
+                 "QXd3QllUQXFNQVVHQXl0bGNBTWhBSlB0czFLbEtaYW9ING01cG1JbgpnRzhsUjQvTkg1Ylp6VmJ2ZjlR"
+                 "U0h4QTRvQUF3QlFZREsyVndBMEVBcjd6RkcxK0RiTTRIMzduN2Y5Uk04dktyCmQwMnpyTkMrZnRTQks3"
+                 "RUErSzdoSDN1ZDZoN0hHcGVWSDJ6YnU0NHlsellhaVZQWWZBUXc4dExtMkhIT0RnPT0KLS0tLS1FTkQg"
+                 "Q0VSVElGSUNBVEUgUkVRVUVTVC0tLS0tCg=="
+                 "'}}"));
+        QVERIFY(request);
+        cluster.run(86'399'000);
+        QVERIFY(cluster.state.find(request->key));
+        cluster.run(2000);
+        QVERIFY(!cluster.state.find(request->key));
+    }
+
     void aPartitionKeepsTheOldTemplateAlsoForReplacedPods()
     {
         Cluster cluster;

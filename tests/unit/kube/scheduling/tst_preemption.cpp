@@ -122,6 +122,17 @@ private Q_SLOTS:
         QCOMPARE(cluster.preempt(), "db");
     }
 
+    void aPodIsPreemptedOnceItsBindIsStored()
+    {
+        PreemptingCluster cluster({"a"});
+        cluster.add("low", 1, 2000);
+        const auto bind = cluster.decide().value();
+        cluster.add("high", 9, 2000);
+        QCOMPARE(cluster.preempt(), "");
+        cluster.store(bind);
+        QCOMPARE(cluster.preempt(), "low");
+    }
+
     void antiAffinityChoosesTheVictim()
     {
         PreemptingCluster cluster({"a"});
