@@ -19,7 +19,7 @@ PURE = (*(f"agent/store/{module}/" for module in ("raft", "v2", "v3", "replica")
         "agent/units/engine/", "agent/fleet/engine/", "agent/fleet/scheduler/",
         "shared/formats/unitfile/", "shared/formats/codec/", "agent/node/events/engine/", "agent/containers/images/engine/", "agent/network/overlay/engine/",
         "agent/network/balancer/engine/", "shared/formats/kube/", "agent/kube/schema/", "agent/kube/admission/",
-        "agent/containers/rkt/engine/", "agent/node/health/engine/", "shared/protocol/health/",
+        "agent/kube/cel/", "agent/containers/rkt/engine/", "agent/node/health/engine/", "shared/protocol/health/",
         "agent/store/encryption/engine/", "agent/cluster/membership/engine/", "console/client/provision/plan.",
         *(f"agent/operations/{module}/engine/"
           for module in ("addresses", "autonomy", "backup", "certificates", "ingress", "monitoring", "volumes")),

@@ -4,7 +4,7 @@
 namespace qd::kube::cel {
 namespace {
 
-constexpr qint64 kInstructionsPerStep = 6;
+constexpr qint64 kInstructionsPerStep = 4;
 
 bool isListedIn(const Regex::CharacterSet &set, char32_t c, qint64 &work)
 {

@@ -1,6 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Validation rules and admission policies. kube_cel_reference.py runs the Scenarios on the real API server too."""
+import base64
 import re
+import subprocess
+import tempfile
 from typing import Any
 
 from kube_case import PATCH_TYPES, Api, KubeCase, manifest, path_of
@@ -54,7 +57,7 @@ class Scenarios:
 
     def enforce(self, name: str, *validations: dict, resources: str = "configmaps", binding: dict | None = None,
                 **spec: Any) -> dict:
-        rule = {"apiGroups": ["*" if resources == "*" else ""], "apiVersions": ["v1"], "operations": ["*"],
+        rule = {"apiGroups": ["" if resources == "configmaps" else "*"], "apiVersions": ["v1"], "operations": ["*"],
                 "resources": resources.split()}
         policy = self.api.call("POST", POLICIES, {"metadata": {"name": name}, "spec": {
             "matchConstraints": {"resourceRules": [rule]}, "validations": validations, **spec}})
@@ -168,6 +171,17 @@ class Scenarios:
         self.expect("404", "POST", f"{pod}/exec", command=["ls", "sh"], stdout=True)
         self.expect("422 .*denied request", "POST", f"{pod}/eviction",
                     {"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": "none"}})
+
+    @proves()
+    def test_a_policy_tells_an_approval_from_the_status(self) -> None:
+        requests = "/apis/certificates.k8s.io/v1/certificatesigningrequests"
+        pem = subprocess.run("openssl req -new -newkey rsa:2048 -nodes -keyout key -subj /CN=a".split(), check=True,
+                             capture_output=True, cwd=self.enterContext(tempfile.TemporaryDirectory())).stdout
+        self.api.call("POST", requests, {"metadata": {"name": "a"}, "spec": {
+            "request": base64.b64encode(pem).decode(), "signerName": "example.com/a", "usages": ["client auth"]}})
+        self.enforce("approval", {"expression": "false"}, resources="certificatesigningrequests/approval")
+        self.expect("422 .*denied request", "PATCH", f"{requests}/a/approval", {})
+        self.expect("200", "PATCH", f"{requests}/a/status", {})
 
     @proves()
     def test_permissions_apply_to_expressions_and_parameters(self) -> None:

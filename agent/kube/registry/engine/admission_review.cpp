@@ -28,6 +28,8 @@ QStringList equivalentVersions(const State &state, const Review &review)
 QString subresourceOf(const Review &review)
 {
     const WriteOptions &options = review.options;
+    if (options.approval)
+        return "approval";
     return options.status      ? "status"
            : options.ephemeral ? "ephemeralcontainers"
                                : review.subresource;
