@@ -72,7 +72,8 @@ struct SandboxSpec {
     QString fullName;                  ///< precedes `hostname` in /etc/hosts; may be empty
     QString extraHosts;                ///< more lines for /etc/hosts
     std::optional<QString> resolvConf; ///< instead of the node's
-    QD_FIELDS(network, hostname, ports, fullName, extraHosts, resolvConf)
+    QString hostsHeader;               ///< the first lines of /etc/hosts
+    QD_FIELDS(network, hostname, ports, fullName, extraHosts, resolvConf, hostsHeader)
 };
 
 /// What a container joins of its network sandbox.

@@ -59,6 +59,7 @@ Result<void> writeSandboxFiles(const SandboxSetup &setup)
     QByteArray hosts = usesHostNetwork ? nodeFile("/etc/hosts") : baseHostsFile();
     const QByteArray resolver =
         setup.spec.resolvConf ? setup.spec.resolvConf->toUtf8() : nodeResolvConf(usesHostNetwork);
+    hosts.prepend(setup.spec.hostsHeader.toUtf8());
     hosts += setup.spec.extraHosts.toUtf8();
     if (setup.spec.network == u"none")
         hosts += "127.0.0.1\t" + hostname + '\n';

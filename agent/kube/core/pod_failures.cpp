@@ -14,7 +14,7 @@ struct PodFailureRule {
 };
 
 constexpr auto kPodWarning = ClusterEvent::Severity::Warning;
-constexpr std::array<PodFailureRule, 10> kPodFailureRules{{
+constexpr std::array<PodFailureRule, 11> kPodFailureRules{{
     {"BackOff", "pod.crashLoop", "is in a crash loop"},
     {"OOMKilled", "pod.oomKilled", "ran out of memory"},
     {"Error", "pod.failed", "failed"},
@@ -24,6 +24,7 @@ constexpr std::array<PodFailureRule, 10> kPodFailureRules{{
     {"Failed", "pod.startFailed", "cannot start", kPodWarning},
     {"FailedMount", "pod.startFailed", "cannot start", kPodWarning},
     {"FailedCreatePodSandBox", "pod.startFailed", "cannot start", kPodWarning},
+    {"FailedDeviceAllocation", "pod.startFailed", "cannot start", kPodWarning},
     {"ErrImageNeverPull", "pod.startFailed", "cannot start", kPodWarning},
 }};
 

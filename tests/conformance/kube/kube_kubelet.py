@@ -17,7 +17,7 @@ from pathlib import Path
 
 from device_plugin import DIRECTORY, DevicePlugin
 from grpc_mock import Connection, Message, Status, encode
-from kube_case import KubeCase, container, is_ready, manifest, pod, workload
+from kube_case import HTTPD, KubeCase, container, is_ready, manifest, pod, workload
 from local_cluster import NODE_TOOLS
 from qdtest import FULL, main, proves, wait_for
 
@@ -124,10 +124,10 @@ class Kubelet(KubeletCase):
 
     @proves()
     def test_admission_fails_a_pod_that_does_not_fit(self) -> None:
-        self.switch("node-admission", "on")
         self.api.patch("Node", NODE, {"status": {"capacity": {"example.com/seat": "2"}}}, subresource="status")
         self.wait_supply("example.com/seat", 2, 2)
         self.start("holder", on_port(8090), using("example.com/seat", name="seated"))
+        self.assertEqual(self.in_pod("holder", "head -1 /etc/hosts"), "# Kubernetes-managed hosts file.\n")
         self.create("port", on_port(8090))
         self.create("seats", using("example.com/seat", 2))
         self.create("picky", nodeSelector={"disk": "none"})
@@ -273,6 +273,26 @@ class Slow(KubeletCase):
             self.assertEqual(status["reason"], "Evicted")
             self.assertIn(text, status["message"])
         self.assertTrue(is_ready(self.api.get("Pod", "modest")))
+
+    @proves()
+    def test_a_container_of_the_last_release_keeps_its_probes(self) -> None:
+        self.create("old", container(script=HTTPD, readinessProbe={"grpc": {"port": 8080}, "periodSeconds": 1}))
+        self.wait_event("old", "health rpc probe failed")
+        path, = Path(self.cluster.dir, NODE).glob("state/native/containers/*/record.json")
+        record = json.loads(path.read_text())
+        del record["pod"]["hasFullProbes"], record["launch"]["hardware"]
+        path.write_text(json.dumps(record))
+        self.cluster.restart_agent(NUMBER)
+        self.assertEqual(restarts(self.wait_ready("old")), 0)
+
+    @proves()
+    def test_without_its_ledger_a_node_hands_out_no_device(self) -> None:
+        Path(self.cluster.dir, NODE, "state/kube/devices.json").write_text("{")
+        self.cluster.restart_agent(NUMBER)
+        wait_for(lambda: "devices.json" in self.cluster.agent_log(NUMBER), 30, "the agent has read it")
+        self.create("needy", using("example.com/any"))
+        self.wait_event("needy", "remove the file and restart the agent")
+        self.start("bystander")
 
     @proves()
     def test_variable_names_may_have_any_printable_character(self) -> None:

@@ -227,6 +227,8 @@ nativeruntime::SandboxSpec planPodSandbox(const QJsonObject &pod, const NodeFact
 {
     nativeruntime::SandboxSpec spec{"host", node.hostname};
     spec.resolvConf = podResolvConf(pod, node);
+    spec.hostsHeader = QStringLiteral("# Kubernetes-managed hosts file%1.\n")
+                           .arg(boolAt(pod, "spec.hostNetwork") ? " (host network)" : "");
     for (const QJsonObject &alias : objectsAt(pod, "spec.hostAliases")) {
         QStringList words = QStringList{stringAt(alias, "ip")} + stringsAt(alias, "hostnames");
         std::ranges::transform(words, words.begin(), asWord);
