@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/kinds/cells.h"
 #include "agent/kube/kinds/definition.h"
+#include "shared/base/string_utils.h"
 
 // The kinds of dynamic resource allocation. kube-scheduler does not start without them, but no
 // built-in component acts on them.
@@ -121,6 +122,12 @@ void checkDeviceDriverName(const Field &name)
     name.expectMaxLength(63);
 }
 
+void checkPropertyName(const Field &name)
+{
+    if (!matchesWhole(name.text(), R"(([-.\w]{1,63}/)?[A-Za-z_]\w{0,31})"))
+        name.invalid("must be a C identifier of at most 32 characters, with an optional domain");
+}
+
 void checkDeviceSelectors(const Field &selectors)
 {
     selectors.expectMaxItems(kMaxClaimItems);
@@ -185,8 +192,12 @@ void validateResourceSlice(const Field &object, const QJsonObject &previous)
     expectExactlyOne(spec, {"nodeName", "nodeSelector", "allNodes", "perDeviceNodeSelection"});
     checkGivenName(spec["nodeName"]);
     for (const Field &device : checkNamedItems(spec["devices"], kMaxSliceDevices)) {
-        for (const auto &attribute : device["attributes"].entries())
-            expectExactlyOne(attribute.second, {"bool", "int", "string", "version"});
+        for (const auto &[name, attribute] : device["attributes"].entries()) {
+            checkPropertyName(attribute.with(name));
+            expectExactlyOne(attribute, {"bool", "int", "string", "version"});
+        }
+        for (const auto &[name, capacity] : device["capacity"].entries())
+            checkPropertyName(capacity.with(name));
     }
     if (previous.isEmpty())
         return;

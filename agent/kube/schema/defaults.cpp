@@ -206,11 +206,17 @@ void defaultMessage(const Message &message, QJsonObject &object)
             field->defaultValue.isUndefined() ? field->unsetValue : field->defaultValue;
         if (!fallback.isUndefined() && !object.contains(field->name))
             object.insert(field->name, fallback);
-        if (field->message) {
-            editObjects(object, field->name, [field](QJsonObject &child) {
-                defaultMessage(*field->message, child);
-            });
-        }
+        if (!field->message)
+            continue;
+        const auto complete = [field](QJsonObject &child) {
+            defaultMessage(*field->message, child);
+        };
+        editObjects(object, field->name, [&](QJsonObject &child) {
+            if (field->shape != Shape::Map)
+                return complete(child);
+            for (const QString &key : child.keys())
+                editObjects(child, key, complete);
+        });
     }
 }
 

@@ -176,6 +176,21 @@ class OutsidePrograms(KubeCase):
         self.assertTrue(review["status"]["allowed"])
 
     @proves()
+    def test_a_device_claim_warns_and_returns_with_its_namespace(self):
+        claims = "/apis/resource.k8s.io/v1/namespaces/lab/resourceclaims"
+        self.api.create(manifest("Namespace", "lab"))
+        template = self.api.create(manifest("PodTemplate", "a", namespace="lab", template={"spec": pod("a")["spec"]}))
+        claim = self.api.request("POST", claims, {"metadata": {"name": "gpu"}, "spec": {
+            "devices": {"requests": [{"name": "a", "exactly": {"deviceClassName": "gpu"}}]}}})
+        self.assertIn("no dynamic resource allocation", claim.warnings[0])
+        self.api.delete("Namespace", "lab")
+        self.wait_gone("Namespace", "lab")
+        self.assertEqual(self.api.call("GET", claims)["items"], [])
+        self.cluster.ctl("trash", "restore", "lab")
+        self.assertEqual(self.api.call("GET", claims + "/gpu")["spec"], claim.body["spec"])
+        self.assertEqual(self.api.get("PodTemplate", "a", "lab")["template"], template["template"])
+
+    @proves()
     def test_the_real_scheduler_binds_a_pod_with_its_default_roles(self):
         for role in "system:kube-scheduler", "system:volume-scheduler":
             self.kubectl("create", "clusterrolebinding", role, f"--clusterrole={role}", "--user=second")

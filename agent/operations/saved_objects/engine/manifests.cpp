@@ -46,7 +46,7 @@ bool hasManualAddresses(const Object &endpoints)
 void dropGeneratedFields(Kind kind, QJsonObject &json)
 {
     if (kind == Kind::Pod) {
-        for (const char *path : {"spec.ephemeralContainers", "spec.priority"})
+        for (const char *path : {"spec.ephemeralContainers", "spec.overhead", "spec.priority"})
             removeAt(json, path);
         const auto isOnNode = [](const QJsonObject &volume) {
             return volume.contains(u"hostPath");
