@@ -29,6 +29,7 @@ struct WriteOptions {
     QString version = {};                    ///< of a custom kind; empty: the storage version
     bool ephemeral = false;                  ///< the subresource ephemeralcontainers
     bool approval = false;                   ///< with `status`: the subresource approval
+    bool scale = false;                      ///< for the subresource scale
 };
 
 struct Written {

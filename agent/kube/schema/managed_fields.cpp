@@ -43,9 +43,10 @@ bool isValidEntry(const QJsonValue &entry)
 }
 
 /// Appends the owner if it is new.
-Owner &ownerOf(Owners &owners, const QString &manager, bool applies, bool status)
+Owner &ownerOf(
+    Owners &owners, const QString &manager, bool applies, bool status, const QString &other = {})
 {
-    const QString subresource = status ? QStringLiteral("status") : QString();
+    const QString subresource = status && other.isEmpty() ? QStringLiteral("status") : other;
     const auto found = std::ranges::find_if(owners, [&](const Owner &owner) {
         return owner.manager == manager && owner.applies == applies &&
                owner.subresource == subresource;
@@ -283,7 +284,8 @@ void recordUpdate(
         for (Owner &owner : owners)
             owner.fields = subtract(owner.fields, touched);
         if (!difference.changed.isEmpty()) {
-            Owner &updater = ownerOf(owners, manager.name, false, manager.status);
+            Owner &updater =
+                ownerOf(owners, manager.name, false, manager.status, manager.subresource);
             updater.fields = unite(updater.fields, difference.changed);
             updater.time = manager.time;
         }

@@ -68,6 +68,7 @@ struct FieldManager {
     QString name;
     QString time; ///< RFC 3339
     bool status = false;
+    QString subresource = {}; ///< recorded for an update; empty: as `status` says
 };
 
 /// Server-side apply. Pass the configuration as it was sent: conform() would remove zeros such as

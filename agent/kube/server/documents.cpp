@@ -6,12 +6,15 @@
 #include "shared/base/string_utils.h"
 #include "shared/formats/kube/status.h"
 
+#include <QScopeGuard>
+
 namespace qd::kube::server {
 namespace {
 
 using schema::OpenApiFormat;
 
 constexpr std::chrono::milliseconds kDiscoverySyncTimeout(1000);
+constexpr int kMaxQueuedDocuments = 64;
 constexpr const char *kOpenApiProtobuf =
     "application/com.github.proto-openapi.spec.v2.v1.0+protobuf";
 
@@ -70,6 +73,13 @@ Task<http::Response> serveOpenApi(const State *state, CallPtr call, QString root
         *call, *format == OpenApiFormat::V2Protobuf ? kOpenApiProtobuf : "application/json",
         source.tag);
     if (response.status == 200) {
+        static int queued = 0;
+        if (queued == kMaxQueuedDocuments) {
+            call->answer.also("Retry-After: 1\r\n");
+            co_return fail(statusError(429, "TooManyRequests", "too many requests for OpenAPI"));
+        }
+        ++queued;
+        const auto leave = qScopeGuard([] { --queued; });
         auto building = inWorker(builder, buildOpenApi, source, *format);
         QD_CO_TRY_ASSIGN(body, co_await building);
         response.body = *body;

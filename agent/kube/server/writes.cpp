@@ -22,6 +22,7 @@ Result<WriteOptions> writeOptionsOf(Call &call)
     if (options) {
         options->status = call.route.resource->endpoint == Endpoint::Status;
         options->approval = call.route.resource->subresource == u"approval";
+        options->scale = call.route.resource->endpoint == Endpoint::Scale;
         options->ephemeral = call.route.resource->endpoint == Endpoint::EphemeralContainers;
         options->user = requesterOf(call.user);
         if (call.route.resource->custom)

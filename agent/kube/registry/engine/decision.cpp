@@ -140,7 +140,11 @@ QJsonObject withinScope(const Inputs &in, const Versioned &as, QJsonObject objec
 
 schema::FieldManager managerOf(const Inputs &in, const WriteOptions &options)
 {
-    return {options.manager, formatTime(in.nowMs), options.status};
+    const char *subresource = options.scale       ? "scale"
+                              : options.ephemeral ? "ephemeralcontainers"
+                              : options.approval  ? "approval"
+                                                  : "";
+    return {options.manager, formatTime(in.nowMs), options.status, subresource};
 }
 
 /// An external IP, or the address of the DNS server, captures traffic from all namespaces. A load
