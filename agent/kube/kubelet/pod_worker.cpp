@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/kubelet/pod_worker.h"
 
-#include "agent/containers/images/engine/reference.h"
 #include "agent/containers/native/blocking.h"
 #include "agent/containers/native/log_reader.h"
 #include "agent/containers/native/monitor/stop_notice.h"
@@ -407,51 +406,6 @@ Task<> PodWorker::releaseSandbox(bool keepsData)
     co_return removed ? released : removed;
 }
 
-Task<> PodWorker::pull(QJsonObject container)
-{
-    const QString name = stringAt(container, "name");
-    const QString image = stringAt(container, "image");
-    const QString policy = stringAt(container, "imagePullPolicy");
-    if (const auto reference = images::parseReference(image); !reference)
-        co_return failWithReason("InvalidImageName", reference.error());
-    if ((usesCheckpoint() || m_node.autonomy.isAlone) && useSavedImage(name, image))
-        co_return {};
-    Result<images::UnpackedImage> unpacked = fail(code::notFound, {});
-    if (policy != u"Always")
-        unpacked = co_await m_node.images.prepare(image, images::PullPolicy::Never);
-    if (unpacked) {
-        record(
-            {false, "Pulled",
-             QStringLiteral("Container image \"%1\" already present on machine").arg(image), name});
-    } else if (policy == u"Never" && unpacked.error().code == code::notFound) {
-        co_return fail(
-            "ErrImageNeverPull",
-            QStringLiteral("Container image \"%1\" is not present with pull policy of Never")
-                .arg(image));
-    } else if (unpacked.error().code == code::notFound) {
-        record({false, "Pulling", QStringLiteral("Pulling image \"%1\"").arg(image), name});
-        const qint64 beganMs = m_node.context.clock.monotonicMs();
-        const images::RegistryAuths credentials = pullCredentials(inputs());
-        unpacked =
-            co_await m_node.images.prepareWith(image, images::PullPolicy::Always, credentials);
-        const QString seconds =
-            QString::number(double(m_node.context.clock.monotonicMs() - beganMs) / 1000);
-        if (unpacked)
-            record(
-                {false, "Pulled",
-                 QStringLiteral("Successfully pulled image \"%1\" in %2s").arg(image, seconds),
-                 name});
-    }
-    if (!unpacked && useSavedImage(name, image)) {
-        record({true, "FailedPull", "Using the previous image: " + unpacked.error().text(), name});
-        co_return {};
-    }
-    if (!unpacked)
-        co_return failWithReason("ErrImagePull", unpacked.error());
-    m_pulled.insert(name, *unpacked);
-    co_return {};
-}
-
 Task<> PodWorker::start(Action action)
 {
     const char *configError = "CreateContainerConfigError";
@@ -514,6 +468,13 @@ Task<> PodWorker::start(Action action)
         QFile::remove(m_paths.message(run.id));
         co_return failWithReason("CreateContainerError", started.error());
     }
+    recordStart(run);
+    co_return {};
+}
+
+void PodWorker::recordStart(const nativeruntime::Record &run) const
+{
+    const QString &name = run.pod->container;
     record({false, "Created", "Created container: " + name, name});
     for (const QString &warning : containers::limitWarnings(run.launch.limits))
         record({true, "LimitNotEnforced", warning, name});
@@ -523,7 +484,6 @@ Task<> PodWorker::start(Action action)
         else if (seen.id == run.id)
             record({false, "Started", "Started container " + name, name});
     }
-    co_return {};
 }
 
 /// It needs no image: its root is empty but for the monitor and the node's libraries.

@@ -126,6 +126,7 @@ private:
     Result<void> project(Projections &projections) const;
     std::unique_ptr<nativeruntime::NetworkSandbox> makeSandbox() const;
     void record(const PodEvent &event) const;
+    void recordStart(const nativeruntime::Record &run) const;
     void reportFailedRuns(const Observation &observation) const;
 
     NodeServices &m_node;

@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+// The part of PodWorker that gets the images of its containers.
+#include "agent/containers/images/engine/reference.h"
+#include "agent/kube/kubelet/pod_worker.h"
+
+namespace qd::kube::kubelet {
+
+Task<> PodWorker::pull(QJsonObject container)
+{
+    const QString name = stringAt(container, "name");
+    const QString image = stringAt(container, "image");
+    const QString policy = stringAt(container, "imagePullPolicy");
+    if (const auto reference = images::parseReference(image); !reference)
+        co_return fail("InvalidImageName", reference.error().text());
+    if ((usesCheckpoint() || m_node.autonomy.isAlone) && useSavedImage(name, image))
+        co_return {};
+    Result<images::UnpackedImage> unpacked = fail(code::notFound, {});
+    if (policy != u"Always")
+        unpacked = co_await m_node.images.prepare(image, images::PullPolicy::Never);
+    if (unpacked) {
+        record(
+            {false, "Pulled",
+             QStringLiteral("Container image \"%1\" already present on machine").arg(image), name});
+    } else if (policy == u"Never" && unpacked.error().code == code::notFound) {
+        co_return fail(
+            "ErrImageNeverPull",
+            QStringLiteral("Container image \"%1\" is not present with pull policy of Never")
+                .arg(image));
+    } else if (unpacked.error().code == code::notFound) {
+        record({false, "Pulling", QStringLiteral("Pulling image \"%1\"").arg(image), name});
+        const qint64 beganMs = m_node.context.clock.monotonicMs();
+        const images::RegistryAuths credentials = pullCredentials(inputs());
+        unpacked =
+            co_await m_node.images.prepareWith(image, images::PullPolicy::Always, credentials);
+        const QString seconds =
+            QString::number(double(m_node.context.clock.monotonicMs() - beganMs) / 1000);
+        if (unpacked)
+            record(
+                {false, "Pulled",
+                 QStringLiteral("Successfully pulled image \"%1\" in %2s").arg(image, seconds),
+                 name});
+    }
+    if (!unpacked && useSavedImage(name, image)) {
+        record({true, "FailedPull", "Using the previous image: " + unpacked.error().text(), name});
+        co_return {};
+    }
+    if (!unpacked)
+        co_return fail("ErrImagePull", unpacked.error().text());
+    m_pulled.insert(name, *unpacked);
+    co_return {};
+}
+
+} // namespace qd::kube::kubelet
