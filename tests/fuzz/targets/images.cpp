@@ -3,6 +3,7 @@
 #include "agent/containers/images/engine/records.h"
 #include "agent/containers/images/engine/reference.h"
 #include "agent/containers/images/engine/registries.h"
+#include "shared/base/retry_after.h"
 #include "tests/fuzz/target.h"
 
 namespace qd::fuzz {
@@ -54,6 +55,10 @@ Finding parseImageDocument(const QByteArray &input)
         return {"registries.conf leaves no source", {}};
     way += QByteArray::number(images::parseChallenge(input).contains("realm"));
     way += QByteArray::number(images::matchingSecrets({{input, "auth"}}, reference).size());
+    const auto delay = retryAfterSeconds(input, QDateTime::fromSecsSinceEpoch(1'800'000'000));
+    if (delay && (*delay < 0 || *delay > 7 * 86'400))
+        return {"Retry-After exceeds its limits", {}};
+    way += QByteArray::number(delay.has_value());
     return {{}, way};
 }
 
@@ -73,6 +78,8 @@ QByteArrayList imageDocumentSeeds()
         "[[registry]]\nlocation = 'a.example.org'\nmirror = [{location = 'm.io', insecure = true}]",
         R"(Bearer realm="https://example.org/token",service=registry)",
         "https://*.example.org/v2/team",
+        "3600",
+        "Fri, 15 Jan 2027 09:00:00 GMT",
         images::encodeRecord(images::LayerRecord{1, 2, 3, {{kDigest, "4"}}}),
         R"([{"Config":"c.json","RepoTags":["web:1","quay.io/a/b:2"],"Layers":["l.tar"]}])",
         R"({"os":"linux","created":"2023-06-10T00:00:00Z","rootfs":{"diff_ids":["x"]}})",
