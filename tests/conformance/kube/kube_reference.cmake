@@ -1,1 +1,1 @@
-qd_python_test(conformance_kube_reference SCRIPT kube_reference.py TIMEOUT 400 LABEL conformance AREA pods FULL)
+qd_python_test(conformance_kube_reference SCRIPT kube_reference.py TIMEOUT 900 LABEL conformance AREA pods FULL)

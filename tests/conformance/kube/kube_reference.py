@@ -13,6 +13,7 @@ import subprocess
 import termios
 import time
 
+import reference_facts as facts
 from kube_case import HTTPD, Api, KubeCase, manifest, path_of, pod
 from qdtest import SOURCE, main, proves, wait_for
 from real_kubernetes import HOST, RealKubernetes, tool
@@ -32,6 +33,61 @@ DIFFERENCES = [
     r"(?<=a lowercase RFC 1123 label must consist of).*",
     r'"data.colour" is not a known field selector.*|field label not supported: data.colour',
     r"Warning: v1 Endpoints is deprecated.*\n"]
+# These match lines of the form "key: theirs != ours".
+RESOURCE_DIFFERENCES = [
+    r"metrics\.k8s\.io",  # built in here
+    r"^/api/v1/nodes/proxy: ",  # only GET
+    r"^/api/v1/\S*/resize\b.* != None$", r"^/apis/autoscaling/v1/\S*/status\b.* != None$"]
+OPENAPI_DIFFERENCES = [
+    r"meta\.v1\.\w+ kind: .* != None$",  # Status, DeleteOptions and the like
+    r"^/apis/example.com/\S*/scale ",  # marked as Scale, as for the built-in kinds
+    r"/log get: .* != None$",
+    r"\.(FlowSubject|CSITokenRequest)'",  # named differently
+    r"PersistentVolumeClaim kind: .* != None$",  # as a part of a StatefulSet
+    r"\.openAPIV3Schema: ",  # an object of any form
+    r"\.(v1.HorizontalPodAutoscalerSpec.scaleTargetRef|Event.series|WebhookConversion.clientConfig): ",  # shared types
+    r"\.(claimRef|allocatedResourceStatuses): .*'granular'", r"PodDisruptionBudgetSpec.selector: .*'replace'"]
+METADATA_DIFFERENCES = [
+    r"annotations (pv.kubernetes.io/bound-by-controller|kubernetes.io/limit-ranger): .* != None$",
+    # Kubernetes records the client as the owner of what the server has removed or added.
+    r"^services .*/f:(externalTrafficPolicy|nodePort): owned != None$",
+    r"^daemonsets .*/f:annotations/(\.|f:deprecated.daemonset.template.generation): owned != None$",
+    r"^widgets .*/f:extra/f:a/\.: owned != None$",  # an object without a schema, beside its fields
+    r"^widgets .* Update scale\b.*: None != "]
+# The kinds that commands.txt writes.
+COLLECTIONS = [f"/{root}/{plural}" for root, plurals in {
+    "api/v1": "namespaces configmaps secrets services endpoints serviceaccounts pods replicationcontrollers "
+              "persistentvolumes resourcequotas limitranges",
+    "apis/apps/v1": "deployments daemonsets statefulsets", "apis/batch/v1": "jobs cronjobs",
+    "apis/rbac.authorization.k8s.io/v1": "roles rolebindings", "apis/coordination.k8s.io/v1": "leases",
+    "apis/networking.k8s.io/v1": "ingresses", "apis/policy/v1": "poddisruptionbudgets",
+    "apis/apiextensions.k8s.io/v1": "customresourcedefinitions", "apis/example.com/v1": "widgets"}.items()
+    for plural in plurals.split()]
+
+
+def client_of(case, real):
+    api = Api(HOST, ssl.create_default_context(cafile=real.certificate), real.port,
+              {"Authorization": f"Bearer {real.token}"})
+    case.addCleanup(api.close)
+    return api
+
+
+class Documents(KubeCase):
+    @proves()
+    def test_discovery_and_openapi_agree(self):
+        with RealKubernetes() as real:
+            both = client_of(self, real), self.api
+            for kubectl in (real.kubectl, self.kubectl):
+                kubectl("apply", "-f", os.path.join(FILES, "kinds.yaml"))
+            for path in ("/apis", "/openapi/v2", "/openapi/v3"):
+                wait_for(lambda: "example.com/v1beta1" in both[0].request("GET", path).text, 60, f"Widget in {path}")
+            found = set(facts.differences(*map(facts.discovery, both), RESOURCE_DIFFERENCES))
+            common = set(facts.roots(both[0])) & set(facts.roots(both[1]))
+            for path in ("/openapi/v2", *("/openapi/v3" + root for root in common)):
+                theirs, ours = (api.call("GET", path) for api in both)
+                found.update(facts.differences(facts.openapi(theirs, ours), facts.openapi(ours, theirs),
+                                               RESOURCE_DIFFERENCES + OPENAPI_DIFFERENCES))
+        self.assertFalse(bool(found), "\n" + "\n".join(sorted(found)))
 
 
 class Reference(KubeCase):
@@ -47,12 +103,22 @@ class Reference(KubeCase):
             text = re.sub(pattern, replacement, text, flags=re.M)
         return [*text.splitlines(), f"exit status {run.returncode}"]
 
+    def metadata_differences(self, real_api, reported):
+        """Those that remain once the controllers of both sides have acted."""
+        deadline = time.monotonic() + 30
+        while True:
+            both = [facts.metadata(api, COLLECTIONS) for api in (real_api, self.api)]
+            found = [line for line in facts.differences(*both, METADATA_DIFFERENCES) if line not in reported]
+            if not found or time.monotonic() > deadline:
+                return found
+
     @proves()
     def test_the_same_commands_give_the_same_output(self):
         with open(os.path.join(FILES, "commands.txt"), encoding="utf-8") as file:
             lines = [line for line in file.read().splitlines() if not line.startswith("#")]
         differences = []
         with RealKubernetes(controllers=True) as real:
+            real_api = client_of(self, real)
             for line in lines:
                 deadline = time.monotonic() + (60 if line.startswith("~") else 0)
                 while True:
@@ -61,6 +127,9 @@ class Reference(KubeCase):
                         break
                 if theirs != ours:
                     differences += [f"$ {line}", *list(difflib.unified_diff(theirs, ours, lineterm="", n=1))[2:]]
+                if not re.search(r"\b(get|describe|auth|history) ", line):
+                    if found := self.metadata_differences(real_api, differences):
+                        differences += [f"metadata after $ {line}", *found]
         self.assertFalse(bool(differences), "\n" + "\n".join(differences))
 
     @proves()
@@ -89,9 +158,7 @@ class Reference(KubeCase):
                 "reportingInstance": "g"}}
         protobuf = "application/vnd.kubernetes.protobuf"
         with RealKubernetes() as real:
-            api = Api(HOST, ssl.create_default_context(cafile=real.certificate), real.port,
-                      {"Authorization": f"Bearer {real.token}"})
-            self.addCleanup(api.close)
+            api = client_of(self, real)
             for path, sample in samples.items():
                 theirs = api.call("POST", path, sample, dryRun="All")
                 encoded = api.request("POST", path, sample, {"Accept": protobuf}, dryRun="All").data
