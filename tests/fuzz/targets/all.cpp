@@ -16,6 +16,7 @@ std::vector<Target> targets()
         composeTarget(),
         containerRequestTarget(),
         deployFormTarget(),
+        devicePluginTarget(),
         dockerApiTarget(),
         etcdV3Target(),
         externalLogTarget(),
