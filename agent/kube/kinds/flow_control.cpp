@@ -34,7 +34,8 @@ PriorityLevelConfigurationCondition: 1 type string; 2 status string; 3 lastTrans
 PriorityLevelConfigurationReference: 1 name string !;
 PriorityLevelConfigurationSpec: 1 type string !; 2 limited *LimitedPriorityLevelConfiguration;
   3 exempt *ExemptPriorityLevelConfiguration;
-PriorityLevelConfigurationStatus: 1 conditions []PriorityLevelConfigurationCondition keys=type merge;
+PriorityLevelConfigurationStatus:
+  1 conditions []PriorityLevelConfigurationCondition keys=type merge;
 QueuingConfiguration: 1 queues int32 keep; 2 handSize int32 keep; 3 queueLengthLimit int32 keep;
 ResourcePolicyRule: 1 verbs []string ! set; 2 apiGroups []string ! set; 3 resources []string ! set;
   4 clusterScope bool; 5 namespaces []string set;
