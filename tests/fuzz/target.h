@@ -49,6 +49,7 @@ Target walSnapshotTarget();
 Target rebootTicketTarget();
 Target trashRecordTarget();
 Target replicaStateTarget();
+Target csiResponseTarget();
 Target nodeToolsTarget();
 Target externalLogTarget();
 Target sealedValueTarget();

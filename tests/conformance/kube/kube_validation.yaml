@@ -475,6 +475,65 @@ items:
     nodeName: a
     pool: {name: a, generation: 1, resourceSliceCount: 1}
     devices: [{name: a, attributes: {cores: {int: 4}}}]
+- apiVersion: storage.k8s.io/v1
+  kind: CSIDriver
+  metadata: {name: disks.example.com}
+  spec:
+    attachRequired: false
+    podInfoOnMount: true
+    fsGroupPolicy: File
+    volumeLifecycleModes: [Ephemeral]
+    tokenRequests: [{audience: vault, expirationSeconds: 600}]
+
+- apiVersion: storage.k8s.io/v1
+  kind: CSINode
+  metadata: {name: none}
+  spec: {drivers: [{name: disks.example.com, nodeID: one, topologyKeys: [zone], allocatable: {count: 2}}]}
+
+- apiVersion: storage.k8s.io/v1
+  kind: VolumeAttachment
+  metadata: {name: attachment}
+  spec: {attacher: disks.example.com, nodeName: none, source: {persistentVolumeName: none}}
+
+- apiVersion: storage.k8s.io/v1
+  kind: CSIStorageCapacity
+  metadata: {name: capacity}
+  storageClassName: class
+  nodeTopology: {matchLabels: {zone: a}}
+  maximumVolumeSize: 1Gi
+
+- apiVersion: storage.k8s.io/v1
+  kind: VolumeAttributesClass
+  metadata: {name: fast}
+  driverName: disks.example.com
+  parameters: {tier: gold}
+
+- apiVersion: v1
+  kind: PersistentVolume
+  metadata: {name: driven}
+  spec:
+    accessModes: [ReadWriteOnce]
+    capacity: {storage: 1Gi}
+    storageClassName: none
+    csi: {driver: disks.example.com, volumeHandle: one, nodePublishSecretRef: {name: login, namespace: default}}
+
+- apiVersion: v1
+  kind: Pod
+  metadata: {name: driven}
+  spec:
+    schedulerName: none
+    containers: [{name: main, image: localhost/none}]
+    volumes:
+    - {name: a, csi: {driver: disks.example.com, nodePublishSecretRef: {name: login}}}
+    - name: b
+      ephemeral:
+        volumeClaimTemplate:
+          metadata: {labels: {a: b}}
+          spec:
+            accessModes: [ReadWriteOnce]
+            resources: {requests: {storage: 1Gi}}
+            dataSource: {kind: PersistentVolumeClaim, name: none}
+
 - apiVersion: autoscaling/v2
   kind: HorizontalPodAutoscaler
   metadata: {name: scaler}

@@ -51,6 +51,7 @@ std::vector<Target> targets()
         rebootTicketTarget(),
         trashRecordTarget(),
         replicaStateTarget(),
+        csiResponseTarget(),
         releaseHeaderTarget(),
         releaseDeltaTarget(),
         replInputTarget(),
