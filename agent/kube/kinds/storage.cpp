@@ -125,7 +125,12 @@ void validateClaim(const Field &claim, const QJsonObject &previous)
     for (const char *name : {"volumeName", "storageClassName"})
         setIfAbsent(allowed, name, valueAt(spec, name));
     const Field size = claim["spec.resources.requests.storage"];
-    if (unitsOf(size.value()) < unitsOf(valueAt(allowed, "resources.requests.storage")))
+    // An expansion that a driver cannot complete may be reduced.
+    const bool isRecovery =
+        valueAt(previous, "status.allocatedResources").isObject() &&
+        unitsOf(size.value()) > unitsOf(valueAt(previous, "status.capacity.storage"));
+    if (!isRecovery &&
+        unitsOf(size.value()) < unitsOf(valueAt(allowed, "resources.requests.storage")))
         size.forbidden("field can not be less than previous value");
     if (stringAt(previous, "status.phase") == u"Bound") {
         setAt(allowed, "resources.requests.storage", size.value());

@@ -416,8 +416,13 @@ Result<QList<nativeruntime::Mount>> prepareRunMounts(
     const QString &runId, const ContainerPlan &plan)
 {
     QMap<QString, nativeruntime::Mount> byTarget; // a directory sorts before its subdirectories
-    const auto add = [&byTarget](const QString &source, const QString &target, bool readOnly) {
-        byTarget.insert(target, {source, target, readOnly});
+    const auto add = [&](const QString &source, const QString &target, bool readOnly) {
+        // Below a Bidirectional mount, such as /dev, it would cover the node's own file.
+        const auto sharesTarget = [&target](const VolumeMount &each) {
+            return each.sharesMounts && target.startsWith(each.target + u'/');
+        };
+        if (std::ranges::none_of(plan.mounts, sharesTarget))
+            byTarget.insert(target, {source, target, readOnly});
     };
     for (const nativeruntime::Mount &declared : plan.launch.mounts)
         add(declared.source, declared.target, false);

@@ -49,7 +49,7 @@ class Csi(KubeCase):
         mounts[-1]["mountPropagation"] = "Bidirectional"
         plugin = container(command=["/usr/bin/python3", "/store/csi_mock.py", name, "$(NODE)"], volumeMounts=mounts,
                            env=[{"name": "NODE", "valueFrom": {"fieldRef": {"fieldPath": "spec.nodeName"}}}],
-                           securityContext={"privileged": True})
+                           securityContext={"privileged": True}, terminationMessagePath="/var/lib/kubelet/message")
         volumes = [{"name": f"v{i}", "hostPath": {"path": path, "type": "Directory"}}
                    for i, path in enumerate(paths.values())]
         self.api.create(manifest("CSIDriver", name, spec=spec))
@@ -142,7 +142,10 @@ class Csi(KubeCase):
 
     @proves()
     def test_03_the_node_finishes_an_expansion(self):
-        size = {"storage": "2Gi"}
+        size, excess = {"storage": "2Gi"}, {"storage": "9Ti"}
+        self.api.patch("PersistentVolumeClaim", "disk", {"spec": {"resources": {"requests": excess}}})
+        self.api.patch("PersistentVolumeClaim", "disk", {"status": {"allocatedResources": excess}},
+                       subresource="status")
         self.api.patch("PersistentVolumeClaim", "disk", {"spec": {"resources": {"requests": size}}})
         self.api.patch("PersistentVolume", "disk", {"spec": {"capacity": size}})
         pending = {"conditions": [{"type": "FileSystemResizePending", "status": "True"}]}
@@ -179,7 +182,12 @@ class Csi(KubeCase):
         self.assertEqual(self.cluster.in_node(2, "ls", "/var/lib/kubelet/pods").stdout, "")
 
     @proves()
-    def test_06_the_trash_does_not_claim_to_have_the_data(self):
+    def test_06_backups_and_the_trash_do_not_claim_to_have_the_data(self):
+        password = self.store / "password"
+        password.write_text("a password for the test")
+        self.cluster.ctl("backup", "target", str(self.store / "backups"), "--password-file", str(password))
+        saved = self.cluster.ctl("backup", "create", timeout=240)
+        self.assertIn("Not saving default/disk", saved.stdout + saved.stderr)
         self.stop("c")
         self.api.delete("PersistentVolumeClaim", "disk")
         self.wait_object("PersistentVolume", "disk", lambda each: each["status"]["phase"] == "Released")
@@ -230,6 +238,7 @@ class Csi(KubeCase):
         table = self.cluster.in_node(2, "cat", "/proc/self/mountinfo").stdout
         self.assertIn("/sound/mount ", table)
         self.assertNotIn("/rootfs", table)
+        self.assertNotIn("/kubelet/message", table)
 
     @proves()
     def test_10_an_ephemeral_volume_of_k3s_class_lives_as_long_as_its_pod(self):

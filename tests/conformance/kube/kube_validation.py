@@ -28,7 +28,7 @@ MAPS = {"labels", "annotations", "matchLabels", "nodeSelector", "data", "binaryD
 DIFFERENCES = {
     r"refused POST Pod \S+(hostIP|dnsConfig.options.name|limits.memory) replace": "the node could not apply it",
     r"refused POST \w+ \S+(hostPath|local|nfs).path replace": "a volume's path must be absolute, without '..'",
-    r"refused POST PersistentVolume spec.mountOptions add": "only NFS volumes are mounted",
+    r"refused POST PersistentVolume spec.mountOptions add": "only NFS and CSI volumes are mounted",
     r"refused POST (EndpointSlice ports.port|\w+ webhooks.clientConfig.service.name\w*) replace": "it is unreachable",
     r'refused POST (LimitRange \S+|StatefulSet spec.revisionHistoryLimit) replace "?-1': "no limit is negative",
     r"refused POST \w+ (metadata.ownerReferences|subsets.ports|spec.volumeClaimTemplates) add": "a duplicate item",
@@ -45,6 +45,7 @@ DIFFERENCES = {
 }
 # The real server reports these fields by their place in its internal types.
 INTERNAL_NAMES = {
+    r"^spec.persistentvolumesource$": "spec.csi",
     r"^spec.validation\b": "spec.versions.schema", r"^spec(?=.additionalPrinterColumns)": "spec.versions",
     r"securityContext.(?=shareProcessNamespace)": "", r"^nodeAffinity": "spec.nodeAffinity",
     r"^annotations\..*": "metadata.annotations", r"clusterIPs": "clusterIP",

@@ -104,6 +104,16 @@ void reconcileAttachments(const Input &input, Plan &plan)
     }
 }
 
+bool hasAttachment(const State &state, const Object &volume)
+{
+    const auto id = kinds::CsiVolumeId::of(volume);
+    return id && std::ranges::any_of(state.all(kinds::kVolumeAttachment), [&](const auto &entry) {
+               const QJsonObject spec = objectAt(entry.second->json, "spec");
+               return stringAt(spec, "source.persistentVolumeName") == volume.key.name &&
+                      entry.first == id->attachmentKey(stringAt(spec, "nodeName"));
+           });
+}
+
 void reconcileEphemeralClaims(const Input &input, Plan &plan)
 {
     const Object &pod = *plan.subject;

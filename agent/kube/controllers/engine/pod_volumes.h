@@ -8,6 +8,8 @@ namespace qd::kube::controllers {
 
 /// plan.subject is a PersistentVolume.
 void reconcileAttachments(const Input &input, Plan &plan);
+/// Whether reconcileAttachments() still has to detach the volume, whose object must then stay.
+bool hasAttachment(const State &state, const Object &volume);
 /// plan.subject is a pod.
 void reconcileEphemeralClaims(const Input &input, Plan &plan);
 void addPodVolumeWork(const State &state, const Change &change, std::vector<Work> &work);

@@ -251,7 +251,8 @@ void reconcileVolume(const Input &input, Plan &plan)
     setAt(json, "status.phase", uid.isEmpty() || isImported ? "Available" : "Released");
     const bool awaitsNode = kinds::isReclaimable(volume) &&
                             input.state.find({Kind::Node, {}, kinds::managingNodeOf(volume)});
-    if (volume.deleting && json == volume.json && !awaitsNode)
+    if (volume.deleting && json == volume.json && !awaitsNode &&
+        !hasAttachment(input.state, volume))
         json = withoutFinalizer(json, kinds::kVolumeFinalizer);
     plan.update(plan.subject, json);
 }

@@ -121,6 +121,22 @@ private Q_SLOTS:
         QCOMPARE(attachedNodes(), "b");
     }
 
+    void aDeletedVolumeStaysUntilItIsDetached()
+    {
+        putPod("a");
+        QCOMPARE(attachedNodes(), "a");
+        const Key key =
+            put(kinds::kVolume, "v",
+                "'metadata': {'deletionTimestamp': '1970-01-01T00:00:00Z', 'finalizers': "
+                "['kubernetes.io/pv-protection']}, 'status': {'phase': 'Available'}, 'spec': {" +
+                    m_source + '}')
+                ->key;
+        for (const qsizetype finalizers : {1, 0}) {
+            QCOMPARE(attachedNodes(), "");
+            QCOMPARE(arrayAt(m_state.find(key)->json, "metadata.finalizers").size(), finalizers);
+        }
+    }
+
     void aPodGoesWhereItsDriverCanServeIt()
     {
         const Key claim =

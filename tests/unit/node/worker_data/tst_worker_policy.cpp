@@ -202,6 +202,29 @@ private Q_SLOTS:
         QVERIFY(!voter.sees(secret));
     }
 
+    void aCsiVolumeRevealsOnlyTheSecretsOfNodes()
+    {
+        Voter voter;
+        const QString claimKey = "/registry/persistentvolumeclaims/default/c";
+        const QJsonObject claim =
+            with(with(apiObject("default", "c"), "spec.volumeName", "v"), "status.phase", "Bound");
+        const QJsonObject grown = with(claim, "status.capacity.storage", "2");
+        const auto seesSecretIn = [&voter](const char *path) {
+            const QJsonObject secret{{"namespace", "default"}, {"name", "theirs"}};
+            voter.put("/registry/persistentvolumes/v", with(apiObject({}, "v"), path, secret));
+            return voter.sees("/registry/secrets/default/theirs");
+        };
+        voter.put(claimKey, claim);
+        QVERIFY(!seesSecretIn("spec.csi.nodeStageSecretRef") && !voter.allowsSwap(claimKey, grown));
+        const QJsonArray volumes{with({}, "persistentVolumeClaim.claimName", "c")};
+        voter.put(kOwnPod, with(podOn("own", "a", "mine"), "spec.volumes", volumes));
+        QVERIFY(seesSecretIn("spec.csi.nodeStageSecretRef") && voter.allowsSwap(claimKey, grown));
+        QVERIFY(!seesSecretIn("spec.csi.controllerPublishSecretRef"));
+        QVERIFY(!voter.allowsSwap(claimKey, with(claim, "spec.volumeName", "other")));
+        QVERIFY(voter.allowsSwap("/registry/csinodes/a", apiObject({}, "a")));
+        QVERIFY(!voter.allowsSwap("/registry/csinodes/b", apiObject({}, "b")));
+    }
+
     void aNetworkPolicyRevealsOnlySummaries()
     {
         Voter voter;
