@@ -228,13 +228,14 @@ private:
                 return reject("illegal base64 data");
             return QString::fromLatin1(bytes.decoded.toBase64());
         }
-        const std::optional<qint64> time = parseTime(text);
+        // Qt would round the fraction to milliseconds, which can reach the next second.
+        static const QRegularExpression fraction(QStringLiteral("\\.([0-9]{1,6})[0-9]*"));
+        const std::optional<qint64> time = parseTime(QString(text).replace(fraction, ".0"));
         if (!time)
             return reject("expected a time such as \"2006-01-02T15:04:05Z\"");
         if (type == Type::Time)
             return formatTime(*time);
         // Go's clients fail to decode a whole list if one MicroTime lacks its six digits.
-        static const QRegularExpression fraction(QStringLiteral("\\.([0-9]{1,6})"));
         const QString micros = fraction.match(text).captured(1).leftJustified(6, u'0');
         return formatTime(*time).chopped(1) + u'.' + micros + u'Z';
     }

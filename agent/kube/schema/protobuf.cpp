@@ -12,7 +12,8 @@
 namespace qd::kube::schema {
 namespace {
 
-constexpr qint64 kMaxTimeSeconds = 253'402'300'799; // the end of the year 9999
+constexpr qint64 kZeroTimeSeconds = -62'135'596'800; // Go's unset time, the start of the year 1
+constexpr qint64 kMaxTimeSeconds = 253'402'300'799;  // the end of the year 9999
 
 enum WireType { Varint = 0, Fixed64 = 1, Delimited = 2, Fixed32 = 5 };
 
@@ -176,7 +177,9 @@ private:
     QJsonValue time(Type type, QByteArrayView bytes)
     {
         const auto seconds = qint64(find(bytes, 1).integer);
-        if (bytes.isEmpty() || seconds < 0 || seconds > kMaxTimeSeconds)
+        if (seconds < kZeroTimeSeconds || seconds > kMaxTimeSeconds)
+            reject("a time must be in the years 1 to 9999");
+        if (bytes.isEmpty() || seconds == kZeroTimeSeconds || !m_error.isEmpty())
             return QJsonValue::Undefined;
         const QString text = formatTime(seconds * 1000);
         if (type == Type::Time)

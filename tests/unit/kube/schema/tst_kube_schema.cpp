@@ -277,6 +277,25 @@ private Q_SLOTS:
             QVERIFY2(!decodeProtobuf(body), body.left(40).toHex());
     }
 
+    void timesKeepTheirValue()
+    {
+        const auto eventAt = [](qint64 seconds) {
+            QByteArray time("\x08");
+            auto rest = quint64(seconds);
+            for (; rest > 127; rest >>= 7)
+                time += char(rest | 128);
+            return decodeProtobuf(envelope("Event", delimited(10, time + static_cast<char>(rest))));
+        };
+        const auto stored = [](const QJsonObject &event) {
+            return stringAt(normalized(Kind::Event, event), "eventTime");
+        };
+        QCOMPARE(stored(eventAt(-62'135'596'798).value()), "0001-01-01T00:00:02.000000Z");
+        QVERIFY(!eventAt(-62'135'596'801));
+        QVERIFY(!eventAt(253'402'300'800));
+        const QString late = "2026-01-02T03:04:05.999700Z";
+        QCOMPARE(stored({{"eventTime", late}}), late);
+    }
+
     void jsonPatchIsBounded()
     {
         const auto problem = [](const QByteArray &operation, qsizetype count) {
