@@ -132,9 +132,12 @@ void LogReader::advance()
     QList<LogChunk> chunks;
     auto step = JournalReader::Step::Busy;
     for (qsizetype size = 0; size < kLogBatchBytes && step != JournalReader::Step::End;) {
-        step = reader.next();
+        // The container may have written more since the start of the tail was found.
+        const bool hasWholeTail = !m_selection.follow && m_entriesRead == m_selection.tail;
+        step = hasWholeTail ? JournalReader::Step::End : reader.next();
         if (step != JournalReader::Step::Entry)
             continue;
+        ++m_entriesRead;
         const bool isError = reader.field("PRIORITY").toInt() == monitor::kStandardErrorPriority;
         if (chunks.isEmpty() || chunks.last().isStandardError != isError)
             chunks.append({{}, isError});

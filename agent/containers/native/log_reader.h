@@ -59,6 +59,7 @@ private:
     Cursor m_output;
     Cursor m_exitEntry;
     QTimer m_patience{this};
+    qint64 m_entriesRead = 0;
     bool m_hasExited = false;
     bool m_isInLine = false;
     bool m_isRequested = false;

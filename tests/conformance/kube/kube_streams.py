@@ -141,6 +141,15 @@ class Streams(KubeCase):
                 self.api.logs(name, **query)
 
     @proves()
+    def test_the_tail_of_a_growing_log_has_the_requested_length(self):
+        self.api.create(pod("chatty", container(script="trap exit TERM; while :; do echo line; usleep 2000; done")))
+        self.addCleanup(self.wait_gone, "Pod", "chatty")
+        self.addCleanup(self.api.delete, "Pod", "chatty")
+        self.wait_ready("chatty")
+        wait_for_api(lambda: self.api.logs("chatty"), 30, "the first line")
+        self.assertEqual({self.api.logs("chatty", tailLines=1) for _ in range(30)}, {"line\n"})
+
+    @proves()
     def test_attach_and_follow(self):
         follower = self.start_kubectl("logs", "-f", "pair", "-c", "shell")
         with Channels(self.api, "pair", "attach", container="shell", stdin=True, stdout=True) as attached:
