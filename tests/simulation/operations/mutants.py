@@ -36,7 +36,7 @@ MUTANTS = [
            "state.find(key); claim && claim->deleting", "ORIGINAL && !MUTANT",
            "--sweep --workflows drain-deleted-claim", "a drain stopped the last user of a deleted claim"),
     Mutant("drain-of-deleted-claim", "agent/kube/nodes/engine/node_plan.cpp",
-           "claim->deleting) // it goes", "!MUTANT && ORIGINAL"),
+           "(claim->deleting || kinds::isEphemeralClaim(*claim))", "!MUTANT && ORIGINAL"),
     Mutant("switch-under-a-pod", "agent/operations/volumes/engine/move_plan.cpp",
            "placed.empty() && !needsTransfer(move, group, true)", "MUTANT || (ORIGINAL)",
            "--sweep --workflows move", "violated"),
