@@ -10,6 +10,7 @@ namespace qd::kube {
 inline constexpr QLatin1String kPreemptionSwitch("quarterdeck/preemption");
 inline constexpr QLatin1String kStorageLimitsSwitch("quarterdeck/ephemeral-storage-limits");
 inline constexpr QLatin1String kNodeAdmissionSwitch("quarterdeck/node-admission");
+inline constexpr QLatin1String kKubeletPortSwitch("quarterdeck/standard-kubelet-port");
 
 inline Key switchesKey()
 {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/stats/kubelet_port.h"
 
+#include "agent/kube/core/cluster_switches.h"
 #include "shared/base/log.h"
 #include "shared/formats/kube/status.h"
 
@@ -24,7 +25,8 @@ KubeletPort::KubeletPort(const Context &context, NodePages &pages, Voter voter)
     , m_node{Kind::Node, {}, context.nodeName}
 {
     connect(&context.cache, &Cache::changed, this, [this](const Change &change) {
-        if (change.object().key == m_node && !m_timer.isActive())
+        if (const Key &key = change.object().key;
+            (key == m_node || key == switchesKey()) && !m_timer.isActive())
             m_timer.start(0);
     });
     m_timer.start(0);
@@ -34,7 +36,14 @@ void KubeletPort::update()
 {
     const ObjectPtr node = m_context.state().find(m_node);
     if (!node || stringAt(node->json, "status.nodeInfo.machineID") != m_context.machineId ||
-        m_opening.isRunning() || (m_http && integerAt(node->json, kPortField) == m_http->tlsPort()))
+        m_opening.isRunning() || !m_context.state().find(switchesKey()))
+        return;
+    // In an upgraded cluster, a workload may need the port, and after a reboot it would come
+    // second.
+    const quint16 wanted = isSwitchedOn(m_context.state(), kKubeletPortSwitch) ? kUsualPort : 0;
+    if (std::exchange(m_wantedPort, wanted) != wanted)
+        m_http.reset();
+    if (m_http && integerAt(node->json, kPortField) == m_http->tlsPort())
         return;
     m_opening = open().spawn(&m_tasks, [this](const Result<void> &opened) {
         m_failures = opened ? 0 : m_failures + 1;
@@ -56,7 +65,7 @@ Task<> KubeletPort::open()
         auto server = std::make_unique<http::Server>(
             std::bind_front(&KubeletPort::accept, this), kKubeletLimits);
         const QHostAddress address(m_context.nodeIp);
-        if (const auto usual = server->listenTls(address, kUsualPort, tls); !usual) {
+        if (const auto usual = server->listenTls(address, m_wantedPort, tls); !usual) {
             QD_CO_TRY(server->listenTls(address, 0, tls));
             qCInfo(lcNode).noquote() << "The kubelet uses port" << server->tlsPort()
                                      << "instead:" << usual.error().text();

@@ -35,6 +35,7 @@ private:
     http::TlsContext m_tls;
     qint64 m_renewedMs = 0;
     int m_failures = 0;
+    quint16 m_wantedPort = 0;
     std::unique_ptr<http::Server> m_http;
     SingleShotTimer m_timer{[this] { update(); }};
     TaskHandle m_opening;

@@ -226,6 +226,17 @@ class Endpoints(KubeCase):
                           worker.call("worker.kubeletCertificate", {"nodeName": "node-1"})["error"]["message"])
 
     @proves()
+    def test_an_upgraded_cluster_leaves_the_kubelets_port_to_workloads(self):
+        for value in (None, "on"):
+            self.api.patch("Namespace", "kube-system",
+                           {"metadata": {"annotations": {"quarterdeck/standard-kubelet-port": value}}})
+            for number, node in enumerate(NODES, 1):
+                self.wait_object("Node", node, lambda each: (
+                    port := each["status"]["daemonEndpoints"]["kubeletEndpoint"]["Port"]
+                ) and (port == 10250) == bool(value))
+                self.assertEqual(":10250 " in self.cluster.in_node(number, "ss", "-ltn").stdout, bool(value))
+
+    @proves()
     def test_the_proxy_rewrites_links(self):
         self.wait_site("node-1")
         proxy = path_of("Pod", "node-1:8080", subresource="proxy")
