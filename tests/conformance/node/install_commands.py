@@ -34,9 +34,14 @@ mkdir -p '/var/lib/quarterdeck/kube/pods/a b' /var/lib/quarterdeck/network /run/
 echo precious >/run/volume/file
 mount --bind /run/volume '/var/lib/quarterdeck/kube/pods/a b'
 mount -t tmpfs none /run/quarterdeck/native
+touch /run/csi.json
+install -D /run/csi.json /var/lib/quarterdeck/kube/pods/ours/csi.json
+mount --mkdir --bind /run/volume /var/lib/kubelet/pods/ours/mount
+mount --mkdir --bind /run/volume /var/lib/kubelet/plugins/kubernetes.io/csi/nas/globalmount
 echo '{"removed": false}' >/var/lib/quarterdeck/identity.json
 """
 FOREIGN = """
+mount --mkdir -t tmpfs none /var/lib/kubelet/pods/foreign/mount
 ip link add podman0 type bridge
 nft add table inet filter
 nft add table inet quarterdeck-admin
@@ -131,7 +136,7 @@ class Machine(Case):
         self.assertEqual((reset(), shell(STATE)), (0, before))
         self.assertTrue(os.path.exists("/var/lib/quarterdeck/identity.json"))
         self.assertEqual(reset("--delete-data", "--force"), 0)
-        self.assertEqual(os.listdir("/var/lib"), [])
+        self.assertEqual(os.listdir("/var/lib"), ["kubelet"])
         self.assertEqual(Path("/run/volume/file").read_text(), "precious\n")
 
 
