@@ -143,7 +143,7 @@ void NodeTrash::report(const Item &item, const QString &kind, const QString &wha
 {
     const bool isCopy = item.reason == reason::kMoved || item.reason == reason::kPruned;
     const bool isEarlyLoss = kind == u"trash.purged" && item.reason != reason::kMoved &&
-                             remainingSeconds(item, nowMs()) > 0;
+                             !item.isEphemeral && remainingSeconds(item, nowMs()) > 0;
     m_agent.events.record(
         {.severity = isEarlyLoss ? ClusterEvent::Severity::Warning : ClusterEvent::Severity::Info,
          .kind = kind,

@@ -19,6 +19,8 @@ inline const QString kSelectedNodeAnnotation = QStringLiteral("volume.kubernetes
 inline const QString kCsiNodeIdAnnotation = QStringLiteral("csi.volume.kubernetes.io/nodeid");
 /// "true" on a `local` volume whose files get their pods' fsGroup.
 inline const QString kFsGroupAnnotation = QStringLiteral("quarterdeck/fs-group");
+/// On the volume of an ephemeral claim, which is gone when the data enters the trash.
+inline const QString kEphemeralAnnotation = QStringLiteral("quarterdeck/ephemeral");
 /// An alias of kLocalDriver, unless the cluster runs that provisioner.
 inline const QString kK3sProvisioner = QStringLiteral("rancher.io/local-path");
 

@@ -6,6 +6,7 @@
 #include "agent/containers/native/root_directory.h"
 #include "agent/containers/service/syntax.h"
 #include "agent/kube/core/settings.h"
+#include "agent/kube/kubelet/engine/csi_plan.h"
 #include "shared/formats/kube/labels.h"
 #include "shared/formats/kube/quantity.h"
 #include "shared/os/files.h"
@@ -131,6 +132,24 @@ Result<void> unmountBelow(const QString &directory)
             mount(nullptr, outermost.constData(), nullptr, MS_REC | MS_PRIVATE, nullptr) != 0 ||
             umount2(outermost.constData(), MNT_DETACH | UMOUNT_NOFOLLOW) != 0)
             return systemError(u"Cannot unmount the file systems in", directory);
+    }
+    return {};
+}
+
+/// Unless a CSI driver's mounts reach the node, pods would write to the bare mount points.
+Result<void> checkDriverPropagation(const QString &source)
+{
+    struct statx about {};
+    if (!source.startsWith(csi::kKubeletDirectory) ||
+        statx(AT_FDCWD, nativePath(source).constData(), 0, STATX_MNT_ID, &about) != 0 ||
+        (about.stx_mask & STATX_MNT_ID) == 0)
+        return {};
+    const QByteArray id = QByteArray::number(about.stx_mnt_id) + ' ';
+    for (const QByteArray &line : readOrEmpty("/proc/self/mountinfo").split('\n')) {
+        if (line.startsWith(id) && !line.contains(" shared:"))
+            return fail(
+                code::unsupported,
+                source + " is not on a shared mount; run mount --make-rshared /");
     }
     return {};
 }
@@ -430,6 +449,8 @@ Result<QList<nativeruntime::Mount>> prepareRunMounts(
     for (qsizetype i = 0; i < plan.mounts.size(); ++i) {
         const VolumeMount &mount = plan.mounts[i];
         QString source = volumePath(paths, mount.volume);
+        if (mount.sharesMounts)
+            QD_TRY(checkDriverPropagation(source));
         if (!mount.subPath.isEmpty()) {
             const QString bound =
                 QStringLiteral("%1/subpaths/%2/%3")

@@ -2,6 +2,7 @@
 #include "agent/kube/kubelet/volume_reclaimer.h"
 
 #include "agent/host/trash/node_trash.h"
+#include "agent/kube/kinds/csi.h"
 #include "agent/kube/kinds/volume_place.h"
 #include "agent/kube/kubelet/engine/claimed_volume.h"
 #include "shared/async/retry.h"
@@ -23,7 +24,8 @@ trash::Item trashItemOf(const Object &volume, const QString &reason)
         .claimUid = stringAt(volume.json, "spec.claimRef.uid"),
         .capacity = stringAt(volume.json, "spec.capacity.storage"),
         .storageClass = stringAt(volume.json, "spec.storageClassName"),
-        .accessModes = modes};
+        .accessModes = modes,
+        .isEphemeral = !annotationOf(volume.json, kinds::kEphemeralAnnotation).isEmpty()};
 }
 
 VolumeReclaimer::VolumeReclaimer(

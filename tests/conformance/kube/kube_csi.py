@@ -279,6 +279,16 @@ class Csi(KubeCase):
         self.stop("fuse")
         self.assertEqual((self.store / "kept/log").read_text(), "kept\n")
 
+    @proves()
+    def test_13_a_driver_whose_mounts_would_not_reach_the_node_does_not_start(self):
+        path = "/var/lib/kubelet/private"
+        self.cluster.in_node(1, "mount", "--mkdir", "--make-private", "-t", "tmpfs", "none", path)
+        plugin = container(volumeMounts=[{**DATA, "mountPropagation": "Bidirectional"}],
+                           securityContext={"privileged": True})
+        self.api.create(pod("private", plugin, nodeName="node-1",
+                            volumes=[{"name": "data", "hostPath": {"path": path}}]))
+        self.wait_event("private", "not on a shared mount")
+
 
 if __name__ == "__main__":
     main()

@@ -37,7 +37,7 @@ qint64 remainingSeconds(const Item &item, qint64 nowMs)
 QList<Item> inPurgeOrder(QList<Item> items)
 {
     std::ranges::stable_sort(items, {}, [](const Item &item) {
-        return std::pair(item.reason != reason::kMoved, item.deletedMs);
+        return std::tuple(item.reason != reason::kMoved, !item.isEphemeral, item.deletedMs);
     });
     return items;
 }

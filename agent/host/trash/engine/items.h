@@ -29,8 +29,10 @@ struct Item {
     QStringList accessModes = {};
     qint64 deletedMs = 0; ///< since 1970
     qint64 bytes = -1;    ///< -1 until it is measured
+    bool isEphemeral = false;
     QD_FIELDS(
-        id, reason, name, volume, claimUid, capacity, storageClass, accessModes, deletedMs, bytes)
+        id, reason, name, volume, claimUid, capacity, storageClass, accessModes, deletedMs, bytes,
+        isEphemeral)
 };
 
 Result<Item> decodeItem(const QByteArray &json);
@@ -44,7 +46,7 @@ QString locationOf(const Item &item);
 
 /// By this node's clock: from 0 to kRetentionSeconds.
 qint64 remainingSeconds(const Item &item, qint64 nowMs);
-/// Copies that moves have left come first, and then the oldest.
+/// Copies that moves have left come first, then ephemeral volumes, and then the oldest.
 QList<Item> inPurgeOrder(QList<Item> items);
 /// A copy from an earlier move of a volume that has moved again, or above kMaxItems, the first item
 /// of the namespace that has the most.

@@ -44,6 +44,18 @@ bool hasRunWith(const State &state, const Object &claim)
         });
 }
 
+/// An object that is created from an export names a claim that it has never had here. Releasing
+/// it would delete the data that it is meant to recover. A provisioner's new volume has no data.
+bool isImportedVolume(const Object &volume)
+{
+    const auto isByUser = [](const QJsonObject &entry) {
+        return !stringAt(entry, "manager").endsWith(u"-provisioner");
+    };
+    return stringAt(volume.json, "status.phase") == u"Pending" &&
+           valueAt(volume.json, "spec.csi").isObject() &&
+           std::ranges::any_of(objectsAt(volume.json, "metadata.managedFields"), isByUser);
+}
+
 /// Its name follows from the claim, so two leaders cannot create two volumes.
 QJsonObject localVolumeFor(const State &state, const Object &claim, const Object &node)
 {
@@ -97,6 +109,11 @@ void bindClaim(const State &state, const ObjectPtr &volume, Plan &plan)
     if (!kinds::managingNodeOf(*volume).isEmpty() &&
         annotationOf(json, kinds::kUsedAnnotation).isEmpty() && hasRunWith(state, *plan.subject))
         setEntry(json, "metadata.annotations", kinds::kUsedAnnotation, "true");
+    if (const bool isEphemeral = kinds::isEphemeralClaim(*plan.subject);
+        isEphemeral == annotationOf(json, kinds::kEphemeralAnnotation).isEmpty())
+        setEntry(
+            json, "metadata.annotations", kinds::kEphemeralAnnotation,
+            isEphemeral ? QJsonValue("true") : QJsonValue(QJsonValue::Undefined));
     const bool isFirst = stringAt(claim, "status.phase") != u"Bound";
     // The workload of a volume that 0.2 has bound may depend on the modes of its files.
     if (isFirst && valueAt(json, "spec.local").isObject() &&
@@ -240,11 +257,7 @@ void reconcileVolume(const Input &input, Plan &plan)
     if (claim && claim->uid == uid &&
         valueAt(claim->json, "spec.volumeName").toString(volume.key.name) == volume.key.name)
         return;
-    // An object that is created from an export names a claim that it has never had here. Releasing
-    // it would delete the data that it is meant to recover.
-    const bool isImported = stringAt(volume.json, "status.phase") == u"Pending" &&
-                            valueAt(volume.json, "metadata.managedFields").isArray() &&
-                            !kinds::managingNodeOf(volume).isEmpty();
+    const bool isImported = isImportedVolume(volume);
     QJsonObject json = volume.json;
     if (isImported)
         removeAt(json, "spec.claimRef.uid");

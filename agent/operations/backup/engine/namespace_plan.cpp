@@ -227,9 +227,11 @@ private:
             m_plan.released.push_back(live);
         else
             return false;
-        skip(
-            claim,
-            "has no data in this backup; it gets its volume " + saved.key.name + " as it is");
+        const char *const how =
+            !live && kube::kinds::CsiVolumeId::of(saved)
+                ? " with the policy Retain, unless the CSI driver has deleted it"
+                : " as it is";
+        skip(claim, "has no data in this backup; it gets its volume " + saved.key.name + how);
         return true;
     }
 

@@ -60,6 +60,9 @@ void dropGeneratedFields(Kind kind, QJsonObject &json)
     } else if (kind == kinds::kVolume) {
         removeAt(json, "spec.claimRef.uid");
         removeAt(json, "spec.claimRef.resourceVersion");
+        // The cluster that made the backup may still use a driver's volume.
+        if (kinds::CsiVolumeId::of(*makeObject(kind, json, 0)))
+            setAt(json, "spec.persistentVolumeReclaimPolicy", "Retain");
     } else if (stringAt(json, "type") == u"kubernetes.io/service-account-token") {
         removeAt(json, "data");
     }

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/host/trash/engine/items.h"
 #include "agent/kube/controllers/engine/pod_volumes.h"
 #include "agent/kube/kubelet/engine/claimed_volume.h"
 #include "agent/kube/kubelet/engine/csi_plan.h"
+#include "agent/kube/kubelet/volume_reclaimer.h"
 #include "agent/kube/nodes/engine/node_plan.h"
 #include "agent/kube/scheduling/engine/volume_needs.h"
 #include "tests/support/proof.h"
@@ -134,6 +136,35 @@ private Q_SLOTS:
         for (const qsizetype finalizers : {1, 0}) {
             QCOMPARE(attachedNodes(), "");
             QCOMPARE(arrayAt(m_state.find(key)->json, "metadata.finalizers").size(), finalizers);
+        }
+    }
+
+    void aVolumeFromAnExportIsNotReleasedToItsDriver()
+    {
+        const QString fields =
+            "'metadata': {'managedFields': [{'manager': '%1'}]}, 'status': {'phase': 'Pending'}, "
+            "'spec': {'claimRef': {'name': 'c', 'uid': 'old'}, %2}";
+        for (const auto &[manager, phase] :
+             {std::pair("kubectl", "Available"), {"csi-provisioner", "Released"}}) {
+            const Key key = put(kinds::kVolume, "v", fields.arg(manager, m_source))->key;
+            settle(controllers::Controller::Volume, key);
+            QCOMPARE(stringAt(m_state.find(key)->json, "status.phase"), phase);
+        }
+    }
+
+    void anEphemeralVolumeLeavesTheTrashBeforeOlderData()
+    {
+        const Key volume =
+            put(kinds::kVolume, "v", "'spec': {'claimRef': {'name': 'p-c', 'uid': 'p-c'}}")->key;
+        const QString fields = "'metadata': {'ownerReferences': [{'kind': '%1', 'name': 'p', "
+                               "'controller': true}]}, 'spec': {'volumeName': 'v'}";
+        for (const auto &[owner, first] : {std::pair("Pod", "v"), {"StatefulSet", "older"}}) {
+            settle(
+                controllers::Controller::Claim, put(kinds::kClaim, "p-c", fields.arg(owner))->key);
+            const QList<trash::Item> items{
+                {.volume = "older", .deletedMs = -1},
+                trashItemOf(*m_state.find(volume), trash::reason::kDeleted)};
+            QCOMPARE(trash::inPurgeOrder(items).first().volume, first);
         }
     }
 

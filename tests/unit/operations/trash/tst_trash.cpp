@@ -221,6 +221,18 @@ private Q_SLOTS:
         QCOMPARE(surplusOf(items)->id, "1");
     }
 
+    void aRestoredVolumeOfADriverIsRetained()
+    {
+        constexpr std::string_view policy = "spec.persistentVolumeReclaimPolicy";
+        for (const QString &driver : {kinds::kLocalDriver, QStringLiteral("nas")}) {
+            QJsonObject json;
+            setAt(json, "spec.csi.driver", driver);
+            setAt(json, policy, "Delete");
+            json = saved_objects::manifestOf(*makeObject(kinds::kVolume, json, 0), {});
+            QCOMPARE(stringAt(json, policy), driver == u"nas" ? "Retain" : "Delete");
+        }
+    }
+
     void copiesFromMovesGoFirst()
     {
         QList<Item> items{
