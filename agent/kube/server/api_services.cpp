@@ -15,6 +15,7 @@
 namespace qd::kube::server {
 namespace {
 
+const Key kProxyNamespace{Kind::Namespace, {}, "kube-system"};
 const Key kProxyConfig{Kind::ConfigMap, "kube-system", kinds::kProxyConfigMap};
 const QString kProxyCertificate = QStringLiteral("quarterdeck/client-certificate");
 constexpr std::chrono::seconds kAvailabilityTimeout{5};
@@ -121,6 +122,8 @@ Result<http::Exchange::Place> extensionServerOf(
 bool concernsApiServices(const State &state, const Change &change)
 {
     const Object &object = change.object();
+    if (object.key == kProxyNamespace || object.key == kProxyConfig)
+        return !state.find(kProxyConfig);
     if (change.kind() == kinds::kApiService)
         return !change.before ||
                valueAt(change.before->json, "spec") != valueAt(object.json, "spec");
@@ -133,7 +136,8 @@ bool concernsApiServices(const State &state, const Change &change)
 
 Task<bool> checkApiServices(Context context, Result<security::Authority> authority)
 {
-    if (context.state().all(kinds::kApiService).empty())
+    const bool hasServices = !context.state().all(kinds::kApiService).empty();
+    if (!hasServices && (!authority || !context.state().find(kProxyNamespace)))
         co_return false;
     QD_CO_TRY(authority);
     const auto published = co_await publishProxyConfig(context, *authority);
@@ -143,7 +147,7 @@ Task<bool> checkApiServices(Context context, Result<security::Authority> authori
     auto all = runAllOrFail(std::move(checks));
     QD_CO_TRY(co_await all);
     QD_CO_TRY(published);
-    co_return true;
+    co_return hasServices;
 }
 
 } // namespace qd::kube::server

@@ -211,6 +211,18 @@ class KubeRbac(KubeCase):
             self.assertEqual(published["data"], data)
 
     @proves()
+    def test_delegated_authentication_is_configured_without_an_api_service(self):
+        name, uid = "extension-apiserver-authentication", None
+        self.assertEqual(self.api.list("APIService"), [])
+        for _ in range(2):
+            found = self.wait_object("ConfigMap", name, lambda each: each["metadata"]["uid"] != uid,
+                                     namespace="kube-system")
+            for key in ("client-ca-file", "requestheader-client-ca-file"):
+                self.assertIn("BEGIN CERTIFICATE", found["data"][key])
+            uid = found["metadata"]["uid"]
+            self.api.delete("ConfigMap", name, "kube-system")
+
+    @proves()
     def test_a_name_that_the_store_would_hide_is_refused(self):
         self.assertEqual(self.api.request("POST", path_of("Role"), manifest("Role", "_hidden")).code, 422)
         self.api.create(manifest("Role", "system:odd.Name"))

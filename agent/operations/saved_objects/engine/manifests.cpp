@@ -3,6 +3,7 @@
 
 #include "agent/kube/core/settings.h"
 #include "agent/kube/core/static_pod.h"
+#include "agent/kube/kinds/api_service.h"
 #include "agent/kube/kinds/csi.h"
 #include "agent/kube/kinds/storage.h"
 #include "shared/formats/kube/pod.h"
@@ -141,7 +142,8 @@ bool isRestorable(const Object &object)
     case Kind::Endpoints:
         return hasManualAddresses(object);
     case Kind::ConfigMap:
-        return object.key.name != kRootCaConfigMap;
+        return object.key.name != kRootCaConfigMap &&
+               object.key != Key{Kind::ConfigMap, "kube-system", kinds::kProxyConfigMap};
     default:
         const Kind kind = object.key.kind;
         if (kind == kinds::kCsiNode || kind == kinds::kVolumeAttachment ||
