@@ -31,7 +31,8 @@ RequestDialog {
          + "volume.down volume.degraded volume.differed volume.full", "volume"],
         [qsTr("Open the trash"), "volume.deleted volume.emptied trash.restore trash.failed",
          "trash"],
-        [qsTr("Manage backups"), "backup.failed backup.inconsistent backup.missed", "backup"],
+        [qsTr("Manage backups"), "backup.failed backup.inconsistent backup.missed backup.omitted",
+         "backup"],
         [qsTr("Review runs"), "automation.failed automation.missed", "automation"],
         [qsTr("Open settings"), "alert.delivery", "alertReceiver"],
         [qsTr("Review task"), "rollout.halted rollout.timedOut rollout.blocked rollout.rolledBack "

@@ -349,6 +349,13 @@ QList<HealthProblem> Service::problems() const
     if (state && !state->target.isEmpty() && !state->flaws.isEmpty())
         found.append(health::problemOf(
             "backup.inconsistent", health::Severity::Warning, subject, state->flaws));
+    if (state && !state->target.isEmpty()) {
+        if (const QStringList claims = omittedClaims(m_job.objects(), state->volumes);
+            !claims.isEmpty())
+            found.append(health::problemOf(
+                "backup.omitted", health::Severity::Warning, subject,
+                "Not saved: " + claims.join(", ")));
+    }
     if (const qint64 due = state ? missedSinceMs(*state, isRunning, nowMs()) : 0)
         found.append(health::problemOf(
             "backup.missed", health::Severity::Error, subject,

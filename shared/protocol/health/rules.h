@@ -170,6 +170,10 @@ inline constexpr Rule kRules[] = {
     {"backup.missed", "backup",
      QT_TRANSLATE_NOOP("Health", "A scheduled backup was missed"),
      QT_TRANSLATE_NOOP("Health", "Remove the cause, then run qdctl backup create")},
+    {"backup.omitted", "backup",
+     QT_TRANSLATE_NOOP("Health", "Backups omit the data of CSI volumes"),
+     QT_TRANSLATE_NOOP("Health", "Back them up on their storage system, then annotate their claims "
+                                 "with quarterdeck/backup=false.")},
     {"automation.failed", "automation",
      QT_TRANSLATE_NOOP("Health", "The last run of automation %1 failed"),
      QT_TRANSLATE_NOOP("Health", "Read its log with qdctl automation logs %1")},

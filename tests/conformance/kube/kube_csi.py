@@ -188,6 +188,12 @@ class Csi(KubeCase):
         self.cluster.ctl("backup", "target", str(self.store / "backups"), "--password-file", str(password))
         saved = self.cluster.ctl("backup", "create", timeout=240)
         self.assertIn("Not saving default/disk", saved.stdout + saved.stderr)
+
+        def health():
+            return self.cluster.ctl("cluster", "health", "--json", check=False).stdout
+        wait_for(lambda: "Not saved: default/disk" in health(), SECONDS, "health names the claim")
+        self.api.patch("PersistentVolumeClaim", "disk", {"metadata": {"annotations": {"quarterdeck/backup": "false"}}})
+        wait_for(lambda: (report := health()) and "backup.omitted" not in report, SECONDS, "the warning ends")
         self.stop("c")
         self.api.delete("PersistentVolumeClaim", "disk")
         self.wait_object("PersistentVolume", "disk", lambda each: each["status"]["phase"] == "Released")

@@ -31,6 +31,12 @@ Result<QString> dumpDirectory(const kube::Object &pod, const QString &claim)
     return directory;
 }
 
+bool isChosen(const kube::Object &claimOrVolume, const QString &choice)
+{
+    const QString mark = kube::annotationOf(claimOrVolume.json, "quarterdeck/backup");
+    return choice != u"none" && (mark.isEmpty() ? choice == u"all" : mark != u"false");
+}
+
 } // namespace
 
 QString claimNameOf(const kube::Object &volume)
@@ -49,8 +55,7 @@ std::vector<kube::ObjectPtr> chosenVolumes(const kube::State &state, const QStri
 {
     std::vector<kube::ObjectPtr> chosen;
     for (const auto &[key, volume] : state.all(kube::kinds::kVolume)) {
-        if (choice == u"none" || kube::kinds::managingNodeOf(*volume).isEmpty() ||
-            kube::kinds::isReclaimable(*volume))
+        if (kube::kinds::managingNodeOf(*volume).isEmpty() || kube::kinds::isReclaimable(*volume))
             continue;
         const kube::ObjectPtr claim = state.find(kube::kinds::claimKeyOf(*volume));
         // A volume keeps its last backup, which must be one that still has its workloads.
@@ -59,14 +64,26 @@ std::vector<kube::ObjectPtr> chosenVolumes(const kube::State &state, const QStri
         if (ns && ns->deleting &&
             kube::stringAt(volume->json, "spec.persistentVolumeReclaimPolicy") == u"Delete")
             continue;
-        const QString mark =
-            kube::annotationOf((claim ? claim : volume)->json, "quarterdeck/backup");
         if (claim && kube::kinds::isEphemeralClaim(*claim))
             continue;
-        if (mark.isEmpty() ? choice == u"all" : mark != u"false")
+        if (isChosen(claim ? *claim : *volume, choice))
             chosen.push_back(volume);
     }
     return chosen;
+}
+
+QStringList omittedClaims(const kube::State &state, const QString &choice)
+{
+    QStringList omitted;
+    for (const auto &[key, volume] : state.all(kube::kinds::kVolume)) {
+        if (!kube::kinds::CsiVolumeId::of(*volume))
+            continue;
+        const kube::ObjectPtr claim = state.find(kube::kinds::claimKeyOf(*volume));
+        if (claim && kube::stringAt(claim->json, "spec.volumeName") == key.name &&
+            !kube::kinds::isEphemeralClaim(*claim) && isChosen(*claim, choice))
+            omitted.append(claimNameOf(*volume));
+    }
+    return omitted;
 }
 
 bool awaitsData(const kube::ObjectPtr &volume)

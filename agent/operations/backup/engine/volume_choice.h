@@ -11,6 +11,8 @@ QString claimNameOf(const kube::Object &volume);
 QString machineOf(const kube::Object &volume);
 /// `choice` is State::volumes.
 std::vector<kube::ObjectPtr> chosenVolumes(const kube::State &state, const QString &choice);
+/// The claims that `choice` includes, but whose data only a CSI driver has.
+QStringList omittedClaims(const kube::State &state, const QString &choice);
 /// Whether the volume belongs to a restored cluster and has no data yet. It may be null.
 bool awaitsData(const kube::ObjectPtr &volume);
 
