@@ -32,7 +32,8 @@ Privilege requiredPrivilege(const rbac::Action &action)
     // Only the core group has Secrets, but no group of a review may make them look readable.
     if (!reads || resource == u"secrets" || resource == u"*")
         return Privilege::Operator;
-    if (subresource.isEmpty() || subresource == u"status" || subresource == u"scale")
+    if (subresource.isEmpty() || subresource == u"status" || subresource == u"scale" ||
+        subresource == u"approval")
         return Privilege::LocalUser;
     return subresource == u"log" ? Privilege::Viewer : Privilege::Operator;
 }
