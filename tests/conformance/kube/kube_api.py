@@ -60,7 +60,7 @@ class KubeApi(KubeCase):
                     for row in table["rows"]:
                         self.assertEqual(len(row["cells"]), len(table["columnDefinitions"]))
                     listed.append(resource["name"])
-        self.assertEqual(len(listed), 39, listed)
+        self.assertEqual(len(listed), 57, listed)
         for entry in self.api.call("GET", "/openapi/v3")["paths"].values():
             self.assertIn("paths", self.api.call("GET", entry["serverRelativeURL"]))
         self.assertIn("io.k8s.api.core.v1.Pod", self.api.call("GET", "/openapi/v2")["definitions"])

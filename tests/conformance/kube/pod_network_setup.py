@@ -185,7 +185,7 @@ class PodNetworkSetup(Case):
         self.first.ctl("pod", "list")  # creates the Service kubernetes, at 10.100.0.1
 
         def cluster_ips():
-            return self.first.space.attempt("nft list set ip quarterdeck cluster-ips").stdout
+            return self.first.space.attempt("nft list set ip quarterdeck cluster-ips").stdout.replace(",", " ").split()
         wait_for(lambda: "10.100.0.1" in cluster_ips(), 20, "the Service's rules")
         self.first.kill()
         self.first.space.sh("ip address add 10.100.0.1/32 dev eth0")
