@@ -28,18 +28,10 @@ namespace {
 
 /// The host's own Docker and containerd must not show through, in data or in configuration.
 constexpr std::array kPrivateDirectories{
-    "/etc/docker",
-    "/etc/containerd",
-    "/var/lib/docker",
-    "/var/lib/containerd",
-    "/etc/rkt",
-    "/var/lib/rkt",
-    "/var/lib/cni",
-    "/var/lib/kubelet",
-    "/var/lib/coreos-install",
-    "/var/lib/machines",
-    "/var/lib/toolbox",
-    "/etc/quarterdeck/manifests"};
+    "/etc/docker",         "/etc/containerd",  "/var/lib/docker",
+    "/var/lib/containerd", "/etc/rkt",         "/var/lib/rkt",
+    "/var/lib/cni",        "/var/lib/kubelet", "/var/lib/coreos-install",
+    "/var/lib/machines",   "/var/lib/toolbox", "/etc/quarterdeck/manifests"};
 /// Mount points on a host that is itself a container. The node has its own.
 constexpr std::array kPrivateFiles{"/etc/hosts",       "/etc/resolv.conf", "/etc/hostname",
                                    "/etc/environment", "/etc/machine-id",  "/etc/passwd",

@@ -26,9 +26,9 @@ Result<NodeStats> withLiveFigures(NodeStats node, const QString &stateDirectory)
 {
     readFigures(node, [](const QString &path) { return readOrEmpty(path, kMaxKernelFileBytes); });
     if (struct statvfs disk{}; statvfs(qPrintable(stateDirectory), &disk) == 0) {
-        node.diskBytes = qint64(disk.f_blocks * disk.f_frsize);
-        node.diskUsedBytes = qint64((disk.f_blocks - disk.f_bfree) * disk.f_frsize);
-        node.diskAvailableBytes = qint64(disk.f_bavail * disk.f_frsize);
+        node.diskBytes = qint64(disk.f_blocks) * qint64(disk.f_frsize);
+        node.diskUsedBytes = qint64(disk.f_blocks - disk.f_bfree) * qint64(disk.f_frsize);
+        node.diskAvailableBytes = qint64(disk.f_bavail) * qint64(disk.f_frsize);
     }
     return node;
 }
