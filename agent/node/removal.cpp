@@ -3,6 +3,7 @@
 
 #include "agent/cluster/membership/identity.h"
 #include "agent/host/systemd/systemd1_backend.h"
+#include "agent/kube/kubelet/csi_records.h"
 #include "agent/kube/kubelet/pod_files.h"
 #include "agent/node/run_task.h"
 #include "agent/node/services.h"
@@ -21,15 +22,20 @@ namespace {
 constexpr std::chrono::seconds kLeftoverEngineTimeout{5};
 constexpr std::chrono::milliseconds kLeftoverPollInterval{20};
 
+QStringList podUidsOf(const NodePaths &paths)
+{
+    const QDir pods(kube::kubelet::PodPaths::parent({paths.state, paths.run, {}}));
+    QStringList uids = pods.entryList(QDir::Dirs | QDir::NoDotAndDotDot);
+    uids.removeIf(std::not_fn(kube::kubelet::isPodUid));
+    return uids;
+}
+
 /// Not kubepods.slice as a whole: under systemd, another kubelet may use it too.
 QStringList podSlicesOf(const NodePaths &paths)
 {
-    const QDir pods(kube::kubelet::PodPaths::parent({paths.state, paths.run, {}}));
     QStringList slices;
-    for (const QString &uid : pods.entryList(QDir::Dirs | QDir::NoDotAndDotDot)) {
-        if (kube::kubelet::isPodUid(uid))
-            slices.append(kube::kubelet::podSlice(uid));
-    }
+    for (const QString &uid : podUidsOf(paths))
+        slices.append(kube::kubelet::podSlice(uid));
     return slices;
 }
 
@@ -105,12 +111,21 @@ Result<void> stopLeftovers(const Config &config, Leftovers which)
     QStringList units = podSlicesOf(config.paths);
     if (which == Leftovers::PodsAndUnits)
         units += engine.files().keys() + operationUnitsOf(config.paths);
-    const auto stopped =
+    Result<void> outcome =
         units.isEmpty() ? Result<void>() : runTask(stopRunningUnits(engine, units));
-    const auto erased = eraseSecrets(config.paths, which);
-    if (!stopped && !erased)
-        return fail(stopped.error().code, stopped.error().text() + "; " + erased.error().text());
-    return stopped ? erased : stopped;
+    const auto add = [&outcome](const Result<void> &next) {
+        if (outcome)
+            outcome = next;
+        else if (!next)
+            outcome =
+                fail(outcome.error().code, outcome.error().text() + "; " + next.error().text());
+    };
+    add(eraseSecrets(config.paths, which));
+    // Other nodes may now attach these disks.
+    const nativeruntime::Layout layout{config.paths.state, config.paths.run, {}};
+    for (const QString &uid : podUidsOf(config.paths))
+        add(kube::kubelet::csi::detachMounts({layout, uid}, uid));
+    return outcome;
 }
 
 } // namespace qd::node

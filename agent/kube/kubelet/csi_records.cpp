@@ -10,6 +10,7 @@
 #include "shared/os/text_file.h"
 
 #include <QFileInfo>
+#include <sys/mount.h>
 
 namespace qd::kube::kubelet::csi {
 namespace {
@@ -86,6 +87,22 @@ Result<void> removeMountPoint(const QString &path)
         parent = QFileInfo(parent).path();
     } while (parent.startsWith(kKubeletDirectory + "/pods/"));
     return {};
+}
+
+Result<void> detachMounts(const PodPaths &paths, const QString &podUid)
+{
+    QD_TRY_ASSIGN(records, loadRecords(paths));
+    Result<void> outcome;
+    for (const auto &[directory, record] : records->asKeyValueRange()) {
+        for (const QString &path : {targetPathOf(podUid, directory), stagingPathOf(record.id)}) {
+            const QByteArray native = QFile::encodeName(path);
+            while (umount2(native.constData(), MNT_DETACH | UMOUNT_NOFOLLOW) == 0) {
+            }
+            if (const int error = errno; error != EINVAL && error != ENOENT)
+                outcome = fail(code::io, "cannot unmount " + path + ": " + qt_error_string(error));
+        }
+    }
+    return outcome;
 }
 
 QString linkOf(const PodPaths &paths, const QString &volume)

@@ -27,6 +27,9 @@ Result<void> prepareMountPoint(const QString &path, const QJsonObject &descripti
 /// Removes the same and its empty parents. Never recursive: it fails if the path is still a mount
 /// point, and leaves any files.
 Result<void> removeMountPoint(const QString &path);
+/// Unmounts a pod's volumes without their drivers, on a node that runs no pods any more. Continues
+/// after a failure.
+Result<void> detachMounts(const PodPaths &paths, const QString &podUid);
 
 /// A symbolic link to the target path, which exists once the volume is ready.
 QString linkOf(const PodPaths &paths, const QString &volume);

@@ -295,6 +295,19 @@ class Csi(KubeCase):
                             volumes=[{"name": "data", "hostPath": {"path": path}}]))
         self.wait_event("private", "not on a shared mount")
 
+    @proves()
+    def test_14_a_removed_node_unmounts_its_volumes(self):
+        def mounts():
+            table = self.cluster.in_node(2, "cat", "/proc/self/mountinfo").stdout
+            return [line for line in table.splitlines() if "/store/last " in line]
+        self.start_driver("san", attachRequired=False, fsGroupPolicy="File")
+        self.start("last", self.static_volume("last", csi={"driver": "san", "volumeHandle": "last"}))
+        self.wait_log("last", "last")
+        self.assertTrue(mounts())
+        self.cluster.ctl("node", "remove", "node-2")
+        wait_for(lambda: not mounts(), SECONDS, "the volume is unmounted")
+        self.assertEqual((self.store / "last/log").read_text(), "last\n")
+
 
 if __name__ == "__main__":
     main()
