@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/kubelet/nfs_volumes.h"
 
+#include "agent/kube/kubelet/csi_records.h"
 #include "agent/kube/kubelet/volume_ownership.h"
 #include "shared/async/timeout.h"
 #include "shared/os/files.h"
 #include "shared/os/process.h"
 
 #include <QFileInfo>
-#include <filesystem>
 
 namespace qd::kube::kubelet {
 namespace {
@@ -90,10 +90,10 @@ Task<> checkNfsServers(PodPaths paths, QList<VolumeMount> mounts)
         // The client does not cache the response to statfs().
         auto checking = runNfsTool({"stat", "-f", paths.run + "/volumes/" + name}, kNfsCallTimeout);
         auto checked = co_await checking;
-        std::error_code missing;
+        // Even lstat() of the volume would block the event loop.
         if (!checked && checked.error().code == code::deadline &&
-            std::filesystem::is_symlink((paths.run + "/volumes/" + name).toStdString(), missing))
-            checked = fail(code::deadline, "the CSI volume is not responding");
+            !csi::loadRecords(paths).value_or(csi::MountRecords()).isEmpty())
+            checked = fail(code::deadline, "the volume's server is not responding");
         if (!checked)
             co_return fail(volumeError(checked.error(), name));
     }
