@@ -5,6 +5,7 @@
 
 #include <QHash>
 #include <QJsonObject>
+#include <QMap>
 #include <vector>
 
 /// The parsed field table. Internal to this module.
@@ -68,7 +69,8 @@ struct Message {
     bool atomic = false;
     std::vector<Field> wireFields;
     /// The fields in JSON: those of inlined messages take the place of the message.
-    QHash<QString, const Field *> fields;
+    /// Not a QHash, which allocates 48 entries at a time.
+    QMap<QString, const Field *> fields;
     /// The fields that have, or can contain, a default or an unset value.
     std::vector<const Field *> defaulted;
 

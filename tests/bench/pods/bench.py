@@ -28,6 +28,7 @@ from report import Figure, Report, Target  # noqa: E402
 
 READY = "start to serving, ms"
 IDLE = "idle memory, MiB"
+IDLE_LIMIT = "the idle agent, MiB"
 BIND = "create and bind, CPU ms per pod"
 LIST_CPU = "list all pods, CPU ms"
 LIST_WALL = "list all pods, ms"
@@ -44,7 +45,8 @@ RESIDENT = "a voter with running pods, PSS MiB"
 TARGETS = {READY: Target(times=10), IDLE: Target(times=10), BIND: Target(times=5), LIST_CPU: Target(times=2),
            LIST_WALL: Target(times=2), GROWTH: Target(most=1.5), START: Target(most=500), ENDPOINT: Target(most=200),
            FAILOVER: Target(most=15), CHARTS_CPU: Target(times=5), CHARTS_MEMORY: Target(times=10),
-           SERVICES: Target(most=1.5), CUSTOM: Target(most=1.5), RESIDENT: Target(most=60)}
+           SERVICES: Target(most=1.5), CUSTOM: Target(most=1.5), RESIDENT: Target(most=60),
+           IDLE_LIMIT: Target(most=25)}
 SETTLE_SECONDS = 5
 
 
@@ -163,6 +165,8 @@ def main():
     theirs = {} if options.alone else measure_side(real_plane(), real_plane(), *load)
     for name, ours in measure_side(our_plane(), our_plane("shared"), *load).items():
         report.tell(Figure(name, ours, theirs.get(name)))
+        if name == IDLE:
+            report.tell(Figure(IDLE_LIMIT, ours))
     for name, measure, count in ((GROWTH, pod_growth, options.growth),
                                  (SERVICES, applications.service_growth, max(options.growth * 3 // 10, 1)),
                                  (CUSTOM, applications.custom_growth, options.growth)):
