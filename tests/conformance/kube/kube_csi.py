@@ -158,6 +158,7 @@ class Csi(KubeCase):
     def test_04_a_volume_stays_staged_for_its_last_pod_and_returns_after_a_reboot(self):
         self.start("b", claimed("disk"))
         self.wait_log("disk", "a", "b")
+        self.wait_ready("b")  # a start that the agent's death interrupts is repeated
         self.kill_agent()
         self.stop("a")
         self.assertEqual([each["method"] for each in self.calls("disk") if "tage" in each["method"]], ["Stage"])
@@ -215,6 +216,7 @@ class Csi(KubeCase):
         wait_for(lambda: len(self.calls("hang")) >= 2, SECONDS, "the driver hangs")
         self.start("sound", self.static_volume("sound"))
         self.wait_log("sound", "sound")
+        self.wait_ready("sound")
         for name, text in (("unserved", "registered CSI drivers"), ("fail", "the array is offline"),
                            ("lie", "Cannot apply fsGroup")):
             self.wait_event(name, text)
