@@ -9,6 +9,8 @@
 namespace qd::compose {
 namespace {
 
+const QString kPastedDirectory = QStringLiteral("/pasted/compose/project");
+
 Survey surveyOf(Context &context, const Value &model)
 {
     Survey survey;
@@ -134,7 +136,7 @@ void Workload::addObject(const QString &kind, const QString &id, QJsonObject obj
         Variables{{"Deployment", "apps/v1"}, {"Job", "batch/v1"}}.value(kind, "v1");
     object["kind"] = kind;
     kube::setAt(object, "metadata.name", id);
-    kube::setAt(object, "metadata.namespace", context.project.name);
+    kube::setAt(object, "metadata.namespace", context.project.ns);
     kube::setAt(object, "metadata.labels", labels());
     context.project.objects += object;
 }
@@ -168,12 +170,56 @@ Files localFiles()
     return {info, list, readFileBytes};
 }
 
+Files pastedFiles(const QString &text, Options &options)
+{
+    options.directory = kPastedDirectory;
+    options.files = QStringList{"compose.yaml"};
+    QString variables; // a name alone takes its value from the options
+    for (const QString &name : options.environment.keys())
+        variables += name + u'\n';
+    const Variables contents{
+        {kPastedDirectory + "/compose.yaml", text}, {kPastedDirectory + "/.env", variables}};
+    const auto read = [contents](const QString &path, qsizetype maxBytes) -> Result<QByteArray> {
+        const QString name = QDir(kPastedDirectory).relativeFilePath(path);
+        if (!contents.contains(path))
+            return fail(code::notFound, "Pasted text has no " + name + "; deploy from a file");
+        if (contents[path].size() > maxBytes)
+            return fail(code::limit, name + " is larger than " + formatSize(maxBytes));
+        return contents[path].toUtf8();
+    };
+    return {
+        [contents](const QString &path) { return FileInfo{contents.contains(path)}; },
+        [](const QString &) { return QStringList(); }, read};
+}
+
+Result<QList<Variable>> variablesOf(const Options &options, const Files &files)
+{
+    Context context{options, files};
+    context.references.emplace();
+    mergeFiles(context, locateProject(context));
+    if (context.error)
+        return fail(*context.error);
+    context.references->remove("COMPOSE_PROJECT_NAME");
+    for (Variable &variable : *context.references) {
+        if (context.variables.contains(variable.name) &&
+            !options.environment.contains(variable.name)) {
+            variable.defaultValue = context.variables[variable.name];
+            variable.hasDefault = true;
+        }
+    }
+    return context.references->values();
+}
+
 Result<Project> convert(const Options &options, const Files &files)
 {
-    if (options.wantsOnlyName && !options.name.isEmpty())
-        return Project{objectName(options.name)};
+    if (options.wantsOnlyName && !options.name.isEmpty()) {
+        const QString name = objectName(options.name);
+        return Project{.name = name, .ns = options.ns.isEmpty() ? name : options.ns};
+    }
     Context context{options, files};
     const QStringList paths = locateProject(context);
+    if (context.project.isNamedByDirectory && context.directory == kPastedDirectory)
+        context.reject({}, "The application needs a name");
     const Value model = options.wantsOnlyName ? Value() : loadProject(context, paths);
     Survey survey = surveyOf(context, model);
     for (const auto &service : model["services"].map())

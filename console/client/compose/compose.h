@@ -47,7 +47,24 @@ struct Options {
     Variables environment;
     QStringList profiles;
     bool wantsOnlyName = false; ///< then the services need not be valid
+    QString ns = {};            ///< of the objects; empty: the project's name
 };
+
+/// For text that was pasted: sets the directory and files of `options`, and returns files that have
+/// only the text and a .env of `options.environment`. The options or the text must give a name.
+Files pastedFiles(const QString &text, Options &options);
+
+/// A variable that the files refer to.
+struct Variable {
+    QString name;
+    QString defaultValue = {}; ///< from an env file, or else from ${NAME:-DEFAULT}
+    bool hasDefault = false;
+    bool isRequired = false; ///< ${NAME:?MESSAGE}
+    QString message = {};
+};
+
+/// Sorted by name. It works while values are missing, and fails if a file cannot be parsed.
+Result<QList<Variable>> variablesOf(const Options &options, const Files &files);
 
 /// Something in the files that the objects do not honour.
 struct Warning {
@@ -60,7 +77,7 @@ struct Warning {
 };
 
 struct Project {
-    QString name;               ///< of the application, and of its namespace
+    QString name;               ///< of the application
     QList<QJsonObject> objects; ///< without the Namespace itself
     QList<Warning> warnings;
     QJsonObject model; ///< the merged files in long syntax, as in `docker compose config`
@@ -69,6 +86,7 @@ struct Project {
     QStringList services; ///< the names of their objects, also for inactive profiles
     bool isNamedByDirectory = false;
     bool mountsDirectories = false; ///< those in kProjectClaim
+    QString ns = {};
 };
 
 /// An error's message starts with "FILE:LINE: ", and its details have "file" and "line".

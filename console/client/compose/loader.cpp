@@ -252,10 +252,11 @@ QStringList locateProject(Context &context)
         name = QFileInfo(context.directory).fileName().toLower();
     context.variables.insert("COMPOSE_PROJECT_NAME", name);
     context.project.name = objectName(name);
+    context.project.ns = options.ns.isEmpty() ? context.project.name : options.ns;
     return paths;
 }
 
-Value loadProject(Context &context, const QStringList &paths)
+Value mergeFiles(Context &context, const QStringList &paths)
 {
     Value model;
     for (const QString &path : paths) {
@@ -266,6 +267,12 @@ Value loadProject(Context &context, const QStringList &paths)
                 extended(context, written, service, context.directory, 0);
         merge(model, own);
     }
+    return model;
+}
+
+Value loadProject(Context &context, const QStringList &paths)
+{
+    Value model = mergeFiles(context, paths);
     QStringList active = context.options.profiles;
     if (active.isEmpty())
         active = context.variables.value("COMPOSE_PROFILES").remove(u' ').split(u',');

@@ -18,6 +18,8 @@ void expandService(Context &context, Value &service, const QString &directory);
 QStringList locateProject(Context &context);
 /// The merged files, with only the services of the active profiles.
 Value loadProject(Context &context, const QStringList &paths);
+/// The merged files, with all services and without the content of their env files.
+Value mergeFiles(Context &context, const QStringList &paths);
 /// A valid name for a Service, with room for a suffix.
 QString objectName(const QString &name);
 

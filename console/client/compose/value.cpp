@@ -143,7 +143,7 @@ void Context::audit(const Value &value, const QString &path)
 
 bool Context::expect(const Value &value, bool isValid, const QString &expected)
 {
-    if (value && !isValid)
+    if (value && !isValid && !references)
         reject(value, "Invalid value \"" + value.scalar.left(80) + "\"; expected " + expected);
     return value && isValid;
 }

@@ -65,6 +65,8 @@ struct Context {
     std::optional<Error> error;
     qsizetype work = 0;
     QSet<QString> reported;
+    /// Only for variablesOf(). Then an invalid or missing value is no error.
+    std::optional<QMap<QString, Variable>> references;
 
     void warn(const Value &at, const QString &message);
     void reject(const Value &at, const QString &message);

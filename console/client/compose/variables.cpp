@@ -25,6 +25,18 @@ qsizetype closingBrace(QStringView text)
     return std::max<qsizetype>(text.lastIndexOf(u'}'), 0);
 }
 
+/// `rest` follows the name and the colon.
+void noteReference(Context &context, const QString &name, QStringView rest, const QString &word)
+{
+    Variable &variable = (*context.references)[name];
+    variable.name = name;
+    if (rest.startsWith(u'-') && !std::exchange(variable.hasDefault, true))
+        variable.defaultValue = word;
+    variable.isRequired |= rest.startsWith(u'?');
+    if (rest.startsWith(u'?') && !word.isEmpty())
+        variable.message = word;
+}
+
 /// `body` is NAME, optionally followed by an operator and its word.
 QString
 substitute(Context &context, const Value &at, QStringView body, const Variables &more, int depth)
@@ -33,7 +45,9 @@ substitute(Context &context, const Value &at, QStringView body, const Variables 
     QString value = context.variables.value(name, more.value(name));
     const bool isSet = context.variables.contains(name) || more.contains(name);
     if (!name.isEmpty() && body == name) {
-        if (!isSet)
+        if (context.references)
+            noteReference(context, name, {}, {});
+        else if (!isSet)
             context.warn(at, "The variable " + name + " is not set; using an empty string");
         return value;
     }
@@ -45,7 +59,11 @@ substitute(Context &context, const Value &at, QStringView body, const Variables 
         context.reject(at, "Invalid ${...} expression; write $$ for a literal dollar sign");
     else if (depth >= kMaxNesting)
         context.reject(at, "Variables are nested too deeply");
-    else if (rest[0] == (isPresent ? u'+' : u'-'))
+    else if (context.references) {
+        const QString text = word();
+        noteReference(context, name, rest, text);
+        return rest[0] == (isPresent ? u'+' : u'-') ? text : value;
+    } else if (rest[0] == (isPresent ? u'+' : u'-'))
         return word();
     else if (rest[0] == u'?' && !isPresent)
         context.reject(
