@@ -25,6 +25,8 @@ struct FileInfo {
     bool isFile = false;
     bool isDirectory = false;
     bool isExecutable = false;
+    qint64 size = 0;
+    qint64 modifiedMs = 0;
 };
 
 /// The converter's only access to the outside. Paths are absolute and clean.
@@ -48,6 +50,8 @@ struct Options {
     QStringList profiles;
     bool wantsOnlyName = false; ///< then the services need not be valid
     QString ns = {};            ///< of the objects; empty: the project's name
+    /// The caller performs Project::uploads. Otherwise local files become read-only Secrets.
+    bool transfers = false;
 };
 
 /// For text that was pasted: sets the directory and files of `options`, and returns files that have
@@ -76,6 +80,24 @@ struct Warning {
     QString text() const;
 };
 
+/// A local file or directory that must be in kProjectClaim before its service starts.
+struct Upload {
+    QString service; ///< the name of its objects
+    QString source;
+    QString path; ///< in the claim
+    bool isWritable = false;
+};
+
+/// An image that is built on this machine.
+struct Build {
+    QString service;       ///< the name of its objects
+    QString image;         ///< in the objects, until the name of the built one replaces it
+    QString repository;    ///< of the built images
+    QStringList arguments; ///< for `docker build` or `buildah build`; the last is the context
+    QByteArray input = {}; ///< an inline Dockerfile
+    bool isForced = false; ///< pull_policy: build
+};
+
 struct Project {
     QString name;               ///< of the application
     QList<QJsonObject> objects; ///< without the Namespace itself
@@ -87,6 +109,9 @@ struct Project {
     bool isNamedByDirectory = false;
     bool mountsDirectories = false; ///< those in kProjectClaim
     QString ns = {};
+    QList<Upload> uploads = {};
+    QList<Build> builds = {};
+    QStringList files = {}; ///< the Compose files
 };
 
 /// An error's message starts with "FILE:LINE: ", and its details have "file" and "line".
