@@ -3,6 +3,7 @@
 #include "shared/base/invalid.h"
 #include "shared/base/string_utils.h"
 #include "shared/formats/kube/labels.h"
+#include "shared/formats/kube/quantity.h"
 
 #include <QProcess>
 #include <QRegularExpression>
@@ -13,6 +14,8 @@ namespace {
 using kube::setAt;
 using kube::stringAt;
 using Map = QJsonObject;
+
+const QString kMountPathAnnotation = QStringLiteral("quarterdeck/mount-path");
 
 QString field(const Application &app, const char *name, const QString &fallback = {})
 {
@@ -27,23 +30,6 @@ void add(Application &app, const QString &kind, const QString &name, const Map &
     setAt(object, "metadata.name", name);
     setAt(object, kind == u"Secret" ? "data" : "spec", content);
     app.objects.append(object);
-}
-
-Result<kube::StringMap> parseVariables(const Application &app, const char *name)
-{
-    static const QRegularExpression assignment(R"(^[\s\x{feff}]*([A-Za-z_][\w.-]*)=(.*?)\r?$)");
-    kube::StringMap values;
-    const QStringList lines = stringAt(app.input, name).split(u'\n');
-    for (qsizetype index = 0; index < lines.size(); ++index) {
-        if (lines[index].trimmed().isEmpty() || lines[index].startsWith(u'#'))
-            continue;
-        const auto match = assignment.match(lines[index]);
-        const QString place = QStringLiteral("Line %1 of the %2: ").arg(index + 1).arg(name);
-        QD_TRY(require(match.hasMatch(), place + "expected NAME=VALUE"));
-        QD_TRY(require(!values.contains(match.captured(1)), place + "the name is set twice"));
-        values.insert(match.captured(1), match.captured(2));
-    }
-    return values;
 }
 
 Result<void> addPorts(Application &app, const Map &labels, Map &container)
@@ -74,14 +60,134 @@ Result<void> addPorts(Application &app, const Map &labels, Map &container)
     return {};
 }
 
+Result<void> addHealthAndLimits(const Application &app, Map &container)
+{
+    if (const QString path = field(app, "health"); !path.isEmpty()) {
+        const QJsonValue port = kube::valueAt(container, "readinessProbe.tcpSocket.port");
+        QD_TRY(require(matchesWhole(path, R"(/\S*)"), "Invalid health path; expected /healthz"));
+        QD_TRY(require(port.isDouble(), "The health path needs a TCP port"));
+        const Map get{{"path", path}, {"port", port}};
+        container["readinessProbe"] =
+            Map{{"httpGet", get}, {"periodSeconds", 2}, {"timeoutSeconds", 5}};
+    }
+    if (const QString cpu = field(app, "cpu"); !cpu.isEmpty()) {
+        QD_TRY(require(kube::milliOf(cpu) >= 10, "Invalid CPU limit; expected 0.5 or 2"));
+        setAt(container, "resources.limits.cpu", cpu);
+        setAt(container, "resources.requests.cpu", "10m"); // the default would reserve the limit
+    }
+    if (const QString memory = field(app, "memory"); !memory.isEmpty()) {
+        const bool isUsable = kube::unitsOf(memory) >= 4 << 20; // "512m" is half a byte
+        QD_TRY(require(isUsable, "Invalid memory limit; expected 512Mi or 2Gi"));
+        setAt(container, "resources.limits.memory", memory);
+    }
+    return {};
+}
+
+/// A claim's name never depends on its position or path, so an edit cannot exchange data.
+Result<void> addVolumes(Application &app, Map &spec, Map &container)
+{
+    QList<Map> rows = kube::objectsAt(app.input, "volumes");
+    for (Map &row : rows) {
+        const QString name = stringAt(row, "name").trimmed();
+        QD_TRY(
+            require(kube::isDnsLabel(name), "Each further volume needs a name of a-z, 0-9 and -"));
+        row["suffix"] = QString(u'-' + name);
+    }
+    if (!field(app, "volume").isEmpty())
+        rows.prepend(app.input);
+    // Never omitted: the server's default for rollingUpdate would prevent a change to Recreate.
+    const Map rolling{{"rollingUpdate", Map{{"maxSurge", "25%"}, {"maxUnavailable", 0}}}};
+    spec["strategy"] = rows.isEmpty() ? rolling : Map();
+    setAt(spec, "strategy.type", rows.isEmpty() ? "RollingUpdate" : "Recreate");
+    if (rows.isEmpty())
+        return {};
+    QD_TRY(require(
+        spec["replicas"].toInt() <= 1, "An application with a volume can have only one replica"));
+    QJsonArray volumes;
+    QJsonArray mounts;
+    for (const Map &row : std::as_const(rows)) {
+        const Application fields{.input = row};
+        const QString path = field(fields, "volume");
+        const QString claimName = app.name + field(fields, "suffix");
+        const QString name = "data" + field(fields, "suffix");
+        QD_TRY(require(path.startsWith(u'/'), "The volume needs an absolute path, such as /data"));
+        Map claim{{"accessModes", QJsonArray{"ReadWriteOnce"}}};
+        setAt(claim, "resources.requests.storage", field(fields, "size", "1Gi"));
+        add(app, "PersistentVolumeClaim", claimName, claim);
+        Map annotations{{kMountPathAnnotation, path}};
+        if (const QString copies = field(fields, "copies"); !copies.isEmpty()) {
+            QD_TRY(require(copies == u"1" || copies == u"2", "A volume has 1 or 2 copies"));
+            annotations["quarterdeck/replicated"] = copies == u"2" ? "true" : "false";
+        }
+        setAt(app.objects.last(), "metadata.annotations", annotations);
+        volumes += Map{{"name", name}, {"persistentVolumeClaim", Map{{"claimName", claimName}}}};
+        mounts += Map{{"name", name}, {"mountPath", path}};
+    }
+    setAt(spec, "template.spec.volumes", volumes);
+    container["volumeMounts"] = mounts;
+    return {};
+}
+
+Result<void> addDomainRoute(Application &app, const QList<Map> &backends, const Domain &domain)
+{
+    QD_TRY(require(kube::isDnsSubdomain(domain.host), "Invalid domain; expected shop.example.com"));
+    static const QRegularExpression separator("[_.]");
+    QStringList wanted = domain.service.toLower().replace(separator, "-").split(u':');
+    if (domain.service.toUShort() > 0)
+        wanted.prepend(QString());
+    QMap<QString, std::pair<Map, int>> targets; // the selector and port, by SERVICE:PORT
+    for (const Map &object : backends) {
+        const Map labels = kube::objectAt(object, "spec.selector");
+        const QString service = labels["app.kubernetes.io/component"].toString(app.name);
+        QList<int> ports;
+        for (const Map &entry : kube::objectsAt(object, "spec.ports"))
+            ports += stringAt(entry, "protocol") == u"UDP" ? 0 : entry["targetPort"].toInt();
+        for (const int port : wanted.size() > 1 ? QList<int>{wanted[1].toUShort()} : ports) {
+            if ((wanted[0].isEmpty() || wanted[0] == service) && port > 0 &&
+                stringAt(object, "kind") == u"Service" &&
+                (targets.isEmpty() || app.source != u"form"))
+                targets[service + u':' + QString::number(port)] = {labels, port};
+        }
+    }
+    QD_TRY(require(!targets.isEmpty(), "The domain needs an existing service and its TCP port"));
+    if (targets.size() > 1)
+        return invalid("Choose the service for the domain: " + targets.keys().join(", "));
+    const auto [selector, port] = targets.first();
+    const QString &name = domain.objectName;
+    add(app, "Service", name, {{"selector", selector}, {"ports", QJsonArray{Map{{"port", port}}}}});
+    Map route{{"path", "/"}, {"pathType", "Prefix"}};
+    setAt(route, "backend.service", Map{{"name", name}, {"port", Map{{"number", port}}}});
+    const Map rule{{"host", domain.host}, {"http", Map{{"paths", QJsonArray{route}}}}};
+    const Map tls{{"hosts", QJsonArray{domain.host}}, {"secretName", name}};
+    add(app, "Ingress", name, {{"rules", QJsonArray{rule}}, {"tls", QJsonArray{tls}}});
+    return {};
+}
+
 } // namespace
+
+Result<kube::StringMap> parseVariables(const QJsonObject &input, const char *name)
+{
+    static const QRegularExpression assignment(R"(^[\s\x{feff}]*([A-Za-z_][\w.-]*)=(.*?)\r?$)");
+    kube::StringMap values;
+    const QStringList lines = stringAt(input, name).split(u'\n');
+    for (qsizetype index = 0; index < lines.size(); ++index) {
+        if (lines[index].trimmed().isEmpty() || lines[index].startsWith(u'#'))
+            continue;
+        const auto match = assignment.match(lines[index]);
+        const QString place = QStringLiteral("Line %1 of the %2: ").arg(index + 1).arg(name);
+        QD_TRY(require(match.hasMatch(), place + "expected NAME=VALUE"));
+        QD_TRY(require(!values.contains(match.captured(1)), place + "the name is set twice"));
+        values.insert(match.captured(1), match.captured(2));
+    }
+    return values;
+}
 
 Result<void> addFormObjects(Application &app)
 {
     QD_TRY(require(kube::toCompactJson(app.input).size() <= kMaxFormBytes, "The form is too long"));
     QD_TRY(require(!field(app, "image").isEmpty(), "Enter an image, such as nginx:1.27"));
-    QD_TRY_ASSIGN(variables, parseVariables(app, "variables"));
-    QD_TRY_ASSIGN(secrets, parseVariables(app, "secrets"));
+    QD_TRY_ASSIGN(variables, parseVariables(app.input, "variables"));
+    QD_TRY_ASSIGN(secrets, parseVariables(app.input, "secrets"));
     bool isNumber = false;
     const int replicas = field(app, "replicas", "1").toUShort(&isNumber);
     QD_TRY(require(isNumber, "Invalid replicas; expected a number from 0 to 65535"));
@@ -108,27 +214,8 @@ Result<void> addFormObjects(Application &app)
         const QString checksum = sha256Hex(kube::toCompactJson(data)).left(6);
         setAt(spec, "template.metadata.annotations.quarterdeck/checksum", checksum);
     }
-    const QString path = field(app, "volume");
-    // Never omitted: the server's default for rollingUpdate would prevent a change to Recreate.
-    const Map rolling{{"rollingUpdate", Map{{"maxSurge", "25%"}, {"maxUnavailable", 0}}}};
-    spec["strategy"] = path.isEmpty() ? rolling : Map();
-    setAt(spec, "strategy.type", path.isEmpty() ? "RollingUpdate" : "Recreate");
-    if (!path.isEmpty()) {
-        QD_TRY(require(path.startsWith(u'/'), "The volume needs an absolute path, such as /data"));
-        QD_TRY(require(replicas <= 1, "An application with a volume can have only one replica"));
-        Map claim{{"accessModes", QJsonArray{"ReadWriteOnce"}}};
-        setAt(claim, "resources.requests.storage", field(app, "size", "1Gi"));
-        add(app, "PersistentVolumeClaim", app.name, claim);
-        if (const QString copies = field(app, "copies"); !copies.isEmpty()) {
-            QD_TRY(require(copies == u"1" || copies == u"2", "A volume has 1 or 2 copies"));
-            kube::setEntry(
-                app.objects.last(), "metadata.annotations", "quarterdeck/replicated",
-                copies == u"2" ? "true" : "false");
-        }
-        const Map volume{{"name", "data"}, {"persistentVolumeClaim", Map{{"claimName", app.name}}}};
-        setAt(spec, "template.spec.volumes", QJsonArray{volume});
-        container["volumeMounts"] = QJsonArray{Map{{"name", "data"}, {"mountPath", path}}};
-    }
+    QD_TRY(addVolumes(app, spec, container));
+    QD_TRY(addHealthAndLimits(app, container));
     setAt(spec, "template.metadata.labels", labels);
     setAt(spec, "template.spec.containers", QJsonArray{container});
     add(app, "Deployment", app.name, spec);
@@ -140,8 +227,8 @@ Result<QStringList> reuseSecrets(Application &app, const QList<QJsonObject> &kep
     const auto secret = std::ranges::find(kept, QString("Secret/" + app.name), nameOf);
     if (secret == kept.end())
         return QStringList();
-    QD_TRY_ASSIGN(variables, parseVariables(app, "variables"));
-    QD_TRY_ASSIGN(secrets, parseVariables(app, "secrets"));
+    QD_TRY_ASSIGN(variables, parseVariables(app.input, "variables"));
+    QD_TRY_ASSIGN(secrets, parseVariables(app.input, "secrets"));
     QStringList lines = stringAt(app.input, "secrets").split(u'\n', Qt::SkipEmptyParts);
     QStringList reused;
     const kube::StringMap data = kube::stringMapAt(*secret, "data");
@@ -156,51 +243,64 @@ Result<QStringList> reuseSecrets(Application &app, const QList<QJsonObject> &kep
     return reused;
 }
 
+void restoreVolumeFields(QJsonObject &input, const QJsonObject &claim)
+{
+    const QString name = stringAt(claim, "metadata.name").mid(stringAt(input, "name").size() + 1);
+    Map further{{"name", name}};
+    Map &row = name.isEmpty() ? input : further;
+    row["volume"] = kube::annotationOf(claim, kMountPathAnnotation);
+    row["size"] = stringAt(claim, "spec.resources.requests.storage");
+    const kube::StringMap copies{{"true", "2"}, {"false", "1"}};
+    row["copies"] = copies[kube::annotationOf(claim, "quarterdeck/replicated")];
+    if (!name.isEmpty())
+        input["volumes"] = kube::arrayAt(input, "volumes") + further;
+}
+
+QList<Domain> domainsOf(const Application &app)
+{
+    QList<Domain> domains;
+    for (const Map &row : QList<Map>{app.input} + kube::objectsAt(app.input, "domains")) {
+        const QString text = stringAt(row, "domain").toLower().replace(u',', u' ').simplified();
+        const QStringList hosts = text.split(u' ', Qt::SkipEmptyParts);
+        const bool isList = hosts.filter(".") == hosts; // otherwise the space is a mistake
+        for (const QString &host : isList ? hosts : QStringList{text}) {
+            QString name = app.name + "-https";
+            if (!domains.isEmpty())
+                name += u'-' + sha256Hex(host.toUtf8()).left(6);
+            domains += Domain{host, stringAt(row, "service").trimmed(), name};
+        }
+    }
+    return domains;
+}
+
 Result<QStringList> addDomain(Application &app)
 {
-    const QString domain = field(app, "domain").toLower();
-    QD_TRY(require(kube::isDnsSubdomain(domain), "Invalid domain; expected shop.example.com"));
-    static const QRegularExpression separator("[_.]");
-    const QStringList wanted = field(app, "service").toLower().replace(separator, "-").split(u':');
-    QMap<QString, std::pair<Map, int>> targets; // the selector and port, by SERVICE:PORT
+    const QList<Domain> domains = domainsOf(app);
+    if (domains.isEmpty() || domains.size() > kMaxDomains)
+        return invalid(QStringLiteral("Expected 1 to %1 domains").arg(kMaxDomains));
+    const QList<Map> backends = app.objects;
+    for (const Domain &domain : domains) {
+        if (std::ranges::count(domains, domain.host, &Domain::host) > 1)
+            return invalid("The domain " + domain.host + " is listed twice");
+        QD_TRY(addDomainRoute(app, backends, domain));
+    }
     QStringList warnings;
     for (Map &object : app.objects) {
-        const Map labels = kube::objectAt(object, "spec.selector");
-        const QString service = labels["app.kubernetes.io/component"].toString(app.name);
-        const bool isPublished = stringAt(object, "spec.type") == u"LoadBalancer";
-        QList<int> ports;
+        if (stringAt(object, "spec.type") != u"LoadBalancer")
+            continue;
         QJsonArray kept;
         for (const Map &entry : kube::objectsAt(object, "spec.ports")) {
             const int port = stringAt(entry, "protocol") == u"UDP" ? 0 : entry["port"].toInt();
-            ports += port > 0 ? entry["targetPort"].toInt() : 0;
-            if (isPublished && (port == 80 || port == 443))
+            if (port == 80 || port == 443)
                 warnings += QStringLiteral("Port %1 is left to the domain's ingress").arg(port);
             else
                 kept += entry;
         }
-        for (const int port : wanted.size() > 1 ? QList<int>{wanted[1].toUShort()} : ports) {
-            if ((wanted[0].isEmpty() || wanted[0] == service) && port > 0 &&
-                stringAt(object, "kind") == u"Service" &&
-                (targets.isEmpty() || app.source != u"form"))
-                targets[service + u':' + QString::number(port)] = {labels, port};
-        }
-        if (isPublished && kept.isEmpty())
+        setAt(object, "spec.ports", kept);
+        if (kept.isEmpty())
             object = Map();
-        else if (isPublished)
-            setAt(object, "spec.ports", kept);
     }
     app.objects.removeAll(Map());
-    QD_TRY(require(!targets.isEmpty(), "The domain needs an existing service and its TCP port"));
-    if (targets.size() > 1)
-        return invalid("Choose the service for the domain: " + targets.keys().join(", "));
-    const auto [selector, port] = targets.first();
-    const QString name = app.name + "-https";
-    add(app, "Service", name, {{"selector", selector}, {"ports", QJsonArray{Map{{"port", port}}}}});
-    Map route{{"path", "/"}, {"pathType", "Prefix"}};
-    setAt(route, "backend.service", Map{{"name", name}, {"port", Map{{"number", port}}}});
-    const Map rule{{"host", domain}, {"http", Map{{"paths", QJsonArray{route}}}}};
-    const Map tls{{"hosts", QJsonArray{domain}}, {"secretName", name}};
-    add(app, "Ingress", name, {{"rules", QJsonArray{rule}}, {"tls", QJsonArray{tls}}});
     return warnings;
 }
 

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/client/deploy/logins.h"
 #include "console/client/deploy/revisions.h"
 #include "console/client/deploy/sources.h"
 #include "console/client/kube/open_context.h"
@@ -6,20 +7,119 @@
 #include "shared/base/host_port.h"
 #include "shared/base/invalid.h"
 #include "shared/formats/kube/labels.h"
+#include "shared/formats/kube/status.h"
+#include "shared/formats/kube/yaml.h"
 #include "shared/os/file_descriptor.h"
 #include "shared/os/process.h"
 
 #include <QProcessEnvironment>
+#include <QUrl>
 #include <fcntl.h>
 #include <sys/mman.h>
 
 namespace qd::deploy {
+namespace {
 
 using kube::stringAt;
 
-Task<QByteArray> runHelm(session::Client &session, Application release, QStringList arguments)
+Task<QByteArray> helmOutput(os::Command command)
 {
     QD_CO_TRY(require(!os::findProgram("helm").isEmpty(), "Cannot find helm in PATH; install it"));
+    QD_CO_TRY_ASSIGN(ran, co_await os::run(command));
+    QD_CO_TRY(require(ran->exitCode == 0, "helm: " + QString::fromUtf8(ran->errors).trimmed()));
+    co_return ran->output;
+}
+
+/// helm's dry run fails on an object whose kind the chart itself defines, so this needs no server.
+Task<Application> renderWithDefinitions(session::Client &session, Application release)
+{
+    const QString version = "--version=" + stringAt(release.input, "version");
+    const QString chart = stringAt(release.input, "chart");
+    const kubeclient::Client client(kubeclient::sessionTransport(session));
+    const kubeclient::Request request{"GET", "/version"};
+    QD_CO_TRY_ASSIGN(server, co_await client.send(request));
+    const QStringList show{"show", "chart", version, "--", chart};
+    QD_CO_TRY_ASSIGN(shown, co_await runLocalHelm(show));
+    QD_CO_TRY_ASSIGN(metadata, parseManifests(*shown));
+    const QStringList render{
+        "template",
+        "--include-crds",
+        "--kube-version=" + stringAt(server->object, "gitVersion"),
+        "-f",
+        "-",
+        version,
+        "--",
+        release.name,
+        chart};
+    QD_CO_TRY_ASSIGN(text, co_await runHelm(session, release, render));
+    QD_CO_TRY_ASSIGN(objects, parseManifests(*text));
+    QString hooks;
+    for (const QJsonObject &object : *objects) {
+        if (!kube::annotationOf(object, "helm.sh/hook").isEmpty())
+            hooks += "---\n" + kube::toYaml(object);
+        else if (object.contains("kind")) // helm also prints what it pulls
+            release.objects += object;
+    }
+    release.input = {
+        {"version", metadata->value(metadata->size() - 1).value("version")}, {"hooks", hooks}};
+    co_return release;
+}
+
+/// Names the Secret where most charts expect it, unless the values already name one.
+Result<void> addLoginToValues(Application &release)
+{
+    Application checked = release;
+    QD_TRY(addLogins(checked));
+    const QString text = stringAt(release.input, "values");
+    QD_TRY_ASSIGN(documents, kube::parseYamlDocuments(text.toUtf8()));
+    QJsonObject values = documents->value(0);
+    if (text.contains(loginSecretName(release)) || documents->size() > 1)
+        return {};
+    const QJsonObject name{{"name", loginSecretName(release)}};
+    values["imagePullSecrets"] = kube::arrayAt(values, "imagePullSecrets") + name;
+    release.input["values"] = kube::toYaml(values);
+    return {};
+}
+
+} // namespace
+
+Task<QByteArray> runLocalHelm(QStringList arguments, QByteArray input)
+{
+    arguments.prepend("helm");
+    return helmOutput({arguments, 120'000, std::move(input)});
+}
+
+Task<> prepareHelm(kubeclient::Client client, Application release)
+{
+    // helm's --create-namespace fails for a confined user even if the namespace exists.
+    QJsonObject home{{"apiVersion", "v1"}, {"kind", "Namespace"}};
+    kube::setAt(home, "metadata.name", release.ns);
+    const auto stored = co_await client.getStored(home, release.ns);
+    if (!stored && kube::hasReason(stored.error(), "NotFound"))
+        QD_CO_TRY(co_await client.create(home));
+    const kube::Resource &type = kube::resourceOf(kube::Kind::Secret);
+    const QString name = loginSecretName(release);
+    const auto old = co_await client.get(type, release.ns, name);
+    if (!old && !kube::hasReason(old.error(), "NotFound"))
+        co_return fail(old.error());
+    const bool isOwn = old && kube::annotationOf(*old, kSourceAnnotation) == u"helm";
+    release.objects.clear();
+    QD_CO_TRY(addLogins(release));
+    if (isOwn && release.objects.isEmpty())
+        QD_CO_TRY(co_await client.remove(type, release.ns, name));
+    for (QJsonObject &secret : release.objects) {
+        QD_CO_TRY(require(!old || isOwn, nameOf(secret) + " already exists for another purpose"));
+        const QString owner = release.ns + u'/' + release.name;
+        kube::setEntry(secret, "metadata.annotations", kOwnerAnnotation, owner);
+        kube::setEntry(secret, "metadata.annotations", kSourceAnnotation, "helm");
+        const kubeclient::WriteOptions options{release.ns, false, true};
+        QD_CO_TRY(co_await client.apply(secret, options));
+    }
+    co_return {};
+}
+
+Task<QByteArray> runHelm(session::Client &session, Application release, QStringList arguments)
+{
     QD_CO_TRY(require(kube::isDnsSubdomain(release.name), "Invalid name; use a-z, 0-9 and -"));
     os::Command command{{"helm", "--namespace=" + release.ns}, 15 * 60'000};
     command.input = stringAt(release.input, "values").toUtf8();
@@ -48,16 +148,17 @@ Task<QByteArray> runHelm(session::Client &session, Application release, QStringL
                           << "--kube-tls-server-name=" + access->serverName;
     }
     command.arguments += arguments;
-    QD_CO_TRY_ASSIGN(ran, co_await os::run(command));
-    QD_CO_TRY(require(ran->exitCode == 0, "helm: " + QString::fromUtf8(ran->errors).trimmed()));
-    co_return ran->output;
+    co_return co_await helmOutput(command);
 }
 
 QStringList helmUpgrade(const Application &release)
 {
-    return QString("upgrade --install --create-namespace --reset-values -f - -o json").split(u' ')
-           << "--version=" + stringAt(release.input, "version") << "--" << release.name
-           << stringAt(release.input, "chart");
+    const QString chart = stringAt(release.input, "chart");
+    const QString origin =
+        chart.contains("://") ? QUrl(chart).toString(QUrl::RemoveUserInfo) : chart;
+    return QString("upgrade --install --reset-values -f - -o json").split(u' ')
+           << "--description=" + kChartNote + origin
+           << "--version=" + stringAt(release.input, "version") << "--" << release.name << chart;
 }
 
 Task<Plan> planHelm(session::Client &session, Application release)
@@ -65,17 +166,39 @@ Task<Plan> planHelm(session::Client &session, Application release)
     QD_CO_TRY(require(!stringAt(release.input, "chart").isEmpty(), "Enter a chart"));
     QStringList arguments = helmUpgrade(release);
     arguments.insert(1, "--dry-run=server");
-    QD_CO_TRY_ASSIGN(output, co_await runHelm(session, release, arguments));
-    QD_CO_TRY_ASSIGN(json, kube::parseJsonObject(output->mid(output->indexOf('{'))));
-    QD_CO_TRY_ASSIGN(rendered, decodeRelease(*json));
+    const bool hasLogins = !kube::arrayAt(release.input, "logins").isEmpty();
+    if (hasLogins)
+        QD_CO_TRY(addLoginToValues(release));
+    const auto output = co_await runHelm(session, release, arguments);
+    auto rendered = output.and_then([](const QByteArray &text) {
+        return kube::parseJsonObject(text.mid(text.indexOf('{'))).and_then(decodeRelease);
+    });
     const kubeclient::Client client(kubeclient::sessionTransport(session));
     QD_CO_TRY_ASSIGN(history, co_await revisions(client, release));
-    release.input["version"] = rendered->input["version"];
+    // Only an installation creates the definitions.
+    if (!output && history->isEmpty() && output.error().text().contains("no matches for kind")) {
+        QD_CO_TRY_ASSIGN(local, co_await renderWithDefinitions(session, release));
+        if (stringAt(local->objects.value(0), "kind") == u"CustomResourceDefinition")
+            rendered = local;
+    }
+    QD_CO_TRY(rendered);
+    const auto usesLogin = [name = loginSecretName(release).toUtf8()](const QJsonObject &object) {
+        return kube::toCompactJson(object).contains(name);
+    };
+    if (hasLogins && std::ranges::none_of(rendered->objects, usesLogin))
+        co_return invalid(
+            "To use the login, set the chart's value for pull secrets to " +
+            loginSecretName(release));
+    release.input["version"] = rendered->input.value("version");
     Plan result{release, compare(history->value(0).application.objects, rendered->objects)};
     QD_CO_TRY_ASSIGN(kept, co_await keptSecrets(client, release));
     result.warnings += replacedSecretWarnings(*kept, rendered->objects);
-    for (const QJsonObject &hook : kube::objectsAt(*json, "hooks"))
-        result.warnings += "The chart also has the hook " + stringAt(hook, "name");
+    result.baseRevision = history->value(0).number;
+    if (!output)
+        result.warnings += "The objects are not validated, because the chart defines new kinds";
+    QD_CO_TRY_ASSIGN(hooks, parseManifests(stringAt(rendered->input, "hooks").toUtf8()));
+    for (const QJsonObject &hook : *hooks)
+        result.warnings += "The chart also has the hook " + stringAt(hook, "metadata.name");
     co_return result;
 }
 

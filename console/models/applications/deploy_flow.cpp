@@ -302,6 +302,8 @@ Task<> DeployFlow::execute()
         QD_CO_TRY(co_await fromFuture(setting));
         setStep(tr("Issuer"), Tone::Good, tr("Ready"));
     }
+    if (m_helm.value(0) == u"upgrade")
+        QD_CO_TRY(co_await deploy::prepareHelm(m_kube, m_plan.application));
     if (!m_helm.isEmpty())
         QD_CO_TRY(co_await deploy::runHelm(*m_direct, m_plan.application, m_helm));
     if (m_helm.isEmpty() || m_helm.first() == u"uninstall")

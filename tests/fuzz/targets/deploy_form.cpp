@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/client/deploy/catalogue.h"
+#include "console/client/deploy/logins.h"
 #include "console/client/deploy/revisions.h"
 #include "console/client/deploy/sources.h"
 #include "shared/formats/kube/json.h"
@@ -7,26 +9,42 @@
 namespace qd::fuzz {
 namespace {
 
-/// The input is read as a stored revision, and its `input` as the form.
+/// The input is read as a catalogue; or else as a stored revision, and its `input` as the form.
 Finding readDeployForm(const QByteArray &input)
 {
+    if (const auto templates = deploy::parseCatalogue(input)) {
+        const auto fields = deploy::templateInput(templates->value(0));
+        const bool isUsable = !fields || deploy::parseVariables(*fields, "variables");
+        return {
+            isUsable ? "" : "a template has invalid variables", fields ? "template" : "refused"};
+    }
     QJsonObject secret;
     kube::setAt(secret, "data.release", QString::fromLatin1(qCompress(input).mid(4).toBase64()));
     const auto revision = deploy::decodeRevision(secret);
     if (!revision)
         return {{}, revision.error().code.toUtf8()};
     deploy::Application app{"shop", "web", "form", {}, revision->application.input};
-    const auto made = deploy::addFormObjects(app).and_then([&] { return deploy::addDomain(app); });
+    const auto made =
+        deploy::addFormObjects(app).and_then([&] { return deploy::addLogins(app); }).and_then([&] {
+            return deploy::addDomain(app);
+        });
     if (!made)
         return {{}, made.error().text().left(12).toUtf8()};
-    const bool isRouted = deploy::nameOf(app.objects.last()) == u"Ingress/web-https";
+    const bool isRouted = deploy::nameOf(app.objects.last()).startsWith(u"Ingress/web-https");
     return {isRouted ? "" : "the domain has no Ingress", QByteArray::number(app.objects.size())};
 }
 
 QByteArrayList deployFormSeeds()
 {
-    return {R"({"version":1,"input":{"image":"a","ports":"80:81,53/udp","domain":"a.test",)"
-            R"("variables":"A=1\nB=2","secrets":"C=3","volume":"/d","service":"web:81"}})"};
+    return {
+        R"({"version":1,"input":{"image":"a","ports":"80:81,53/udp","domain":"a.test",)"
+        R"("variables":"A=1\nB=2","secrets":"C=3","volume":"/d","service":"web:81"}})",
+        R"({"version":1,"input":{"image":"a","ports":"80","domains":[{"domain":"b.test"}],)"
+        R"("health":"/","cpu":"1","memory":"1Gi","volumes":[{"name":"a","volume":"/a"}],)"
+        R"("logins":[{"registry":"r","user":"u","password":"p"}]}})",
+        R"({"version":"3","templates":[{"type":1,"title":"A","image":"a","ports":["80/tcp"],)"
+        R"("volumes":[{"container":"/d"}],"env":[{"name":"A","default":"1"},)"
+        R"({"name":"B","select":[{"value":"x","default":true}]}]}]})"};
 }
 
 } // namespace

@@ -1,0 +1,167 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/client/deploy/catalogue.h"
+#include "console/client/deploy/editing.h"
+#include "console/client/deploy/logins.h"
+#include "console/client/deploy/revisions.h"
+#include "console/client/deploy/sources.h"
+
+#include <QRandomGenerator>
+#include <QTemporaryDir>
+#include <QTest>
+
+using namespace qd;
+using namespace qd::deploy;
+using kube::stringAt;
+
+namespace {
+
+QJsonObject yaml(const QByteArray &fields)
+{
+    return parseManifests("x: {" + fields + "}").value().value(0)["x"].toObject();
+}
+
+Result<Application> formOf(const QByteArray &fields)
+{
+    Application app{"shop", "web", "form", {}, yaml("image: nginx, " + fields)};
+    QD_TRY(addFormObjects(app));
+    QD_TRY(addLogins(app));
+    if (!domainsOf(app).isEmpty())
+        QD_TRY(addDomain(app));
+    return app;
+}
+
+QJsonObject named(const Application &app, const QString &name)
+{
+    return app.objects.value(std::ranges::find(app.objects, name, nameOf) - app.objects.begin());
+}
+
+QJsonObject podOf(const Application &app)
+{
+    return kube::objectAt(named(app, "Deployment/web"), "spec.template.spec");
+}
+
+Result<compose::Project> projectOf(const QJsonObject &input)
+{
+    QD_TRY_ASSIGN(source, composeSource(input));
+    return compose::convert(source->options, source->files);
+}
+
+} // namespace
+
+class TestDeployInput : public QObject {
+    Q_OBJECT
+
+private Q_SLOTS:
+    void anEarlierInputKeepsItsPodAndClaim()
+    {
+        QCOMPARE(
+            podOf(formOf("volume: /data, size: '', copies: '', domain: ''").value()),
+            yaml("containers: [{name: web, image: nginx, volumeMounts: [{name: data, mountPath: "
+                 "/data}]}], volumes: [{name: data, persistentVolumeClaim: {claimName: web}}]"));
+    }
+
+    void claimsFollowNamesAndRestoreTheirFields()
+    {
+        const QByteArray further = "volumes: [{name: logs, volume: /log, size: 2Gi, copies: '2'}]";
+        const QByteArray both = "name: web, volume: /data, size: 1Gi, copies: '', " + further;
+        QCOMPARE(nameOf(formOf(further).value().objects[0]), "PersistentVolumeClaim/web-logs");
+        QJsonObject input{{"name", "web"}};
+        for (const QJsonObject &claim : formOf(both).value().objects.first(2))
+            restoreVolumeFields(input, claim);
+        QCOMPARE(input, yaml(both));
+    }
+
+    void eachDomainHasItsOwnRoute()
+    {
+        const auto app = formOf("ports: '80:3000 90', domain: 'a.test b.test', "
+                                "domains: [{domain: c.test, service: '90'}]")
+                             .value();
+        QStringList routes;
+        for (const Domain &domain : domainsOf(app)) {
+            const auto rules =
+                kube::objectsAt(named(app, "Ingress/" + domain.objectName), "spec.rules");
+            const auto ports =
+                kube::objectsAt(named(app, "Service/" + domain.objectName), "spec.ports");
+            routes << stringAt(rules.value(0), "host")
+                   << QString::number(ports.value(0)["port"].toInt());
+        }
+        QCOMPARE(routes.join(u' '), "a.test 3000 b.test 3000 c.test 90");
+        QCOMPARE(domainsOf(app).first().objectName, "web-https");
+    }
+
+    void loginsAreOnlyInTheirSecret()
+    {
+        const auto app =
+            formOf("logins: [{registry: 'r.test:5000', user: u, password: ' sesame'}]").value();
+        QCOMPARE(
+            loginsIn(named(app, "Secret/web-registry-login")), kube::arrayAt(app.input, "logins"));
+        QCOMPARE(
+            podOf(app), yaml("containers: [{name: web, image: nginx}], "
+                             "imagePullSecrets: [{name: web-registry-login}]"));
+    }
+
+    void mistakesAreNamed()
+    {
+        const QList<QByteArrayList> cases{
+            {"memory: 512m", "512Mi"},
+            {"cpu: half", "CPU"},
+            {"health: /up", "TCP port"},
+            {"health: up, ports: '80'", "/healthz"},
+            {"volumes: [{volume: /a}]", "needs a name"},
+            {"volumes: [{name: a}]", "absolute"},
+            {"logins: [{user: u}]", "Invalid registry"},
+            {"logins: [{registry: r, user: u}]", "password"},
+            {"domain: 'a.test A.test'", "twice"}};
+        for (const QByteArrayList &each : cases) {
+            const auto app = formOf(each[0]);
+            QVERIFY2(!app && app.error().text().contains(each[1]), each[0].constData());
+        }
+    }
+
+    void onlyAFileSeesThisMachine()
+    {
+        qputenv("DEPLOY_TAG", "local");
+        auto input = yaml("name: a, compose: 'services: {a: {image: \"a:${DEPLOY_TAG-none}\"}}'");
+        QCOMPARE(imagesOf(projectOf(input).value().objects), "a:none");
+        const QTemporaryDir directory;
+        QVERIFY(QFile(directory.filePath("compose.yaml")).open(QIODevice::WriteOnly));
+        input["file"] = directory.path();
+        QCOMPARE(imagesOf(projectOf(input).value().objects), "a:local");
+        input["variables"] = "DEPLOY_TAG=typed";
+        QCOMPARE(imagesOf(projectOf(input).value().objects), "a:typed");
+    }
+
+    void aTemplatesTextsSurviveTheConversion()
+    {
+        QRandomGenerator random(7);
+        const QString alphabet = "a1 $${}:#'\"\\-&*é";
+        QJsonObject entry = yaml("type: 1, title: My App!, image: a, registry: r.test, "
+                                 "ports: [':80/tcp'], volumes: [{container: /data}]");
+        for (int round = 0; round < 100; ++round) {
+            QString text;
+            for (int length = random.bounded(1, 12); length > 0; --length)
+                text += alphabet[random.bounded(alphabet.size())];
+            entry["env"] = QJsonArray{QJsonObject{{"name", "A.b"}, {"default", text}}};
+            const auto project = templateInput(entry).and_then(projectOf).value();
+            QCOMPARE(kube::stringMapAt(project.model, "services.my-app.environment")["A.b"], text);
+            QCOMPARE(imagesOf(project.objects), "r.test/a");
+            QVERIFY(!named({.objects = project.objects}, "PersistentVolumeClaim/my-app-data")
+                         .isEmpty());
+        }
+    }
+
+    void cataloguesAreChecked()
+    {
+        const QByteArray start = "\xef\xbb\xbf{\r\n\t\"version\": 3, \"templates\": [{}";
+        QCOMPARE(parseCatalogue(start + "]}").value().size(), 1);
+        QVERIFY(!parseCatalogue(start + QByteArray(",{}").repeated(kMaxTemplates) + "]}"));
+        QVERIFY(!parseCatalogue(start + "]}" + QByteArray(kMaxCatalogueBytes, ' ')));
+        QVERIFY(!parseCatalogue("{\"version\": \"4\", \"templates\": []}"));
+        QVERIFY(!parseCatalogue("[]"));
+        QVERIFY(!templateInput(yaml("type: 1, platform: windows")));
+        QVERIFY(!templateInput(yaml("type: 1, env: [{name: A, default: \"1\\nB=2\"}]")));
+    }
+};
+
+QTEST_GUILESS_MAIN(TestDeployInput)
+#include "tst_deploy_input.moc"
