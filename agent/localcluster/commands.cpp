@@ -13,8 +13,10 @@
 #include <QDir>
 #include <QFile>
 #include <QHostAddress>
+#include <csignal>
 #include <cstdio>
 #include <filesystem>
+#include <pwd.h>
 
 namespace qd::host {
 
@@ -34,7 +36,7 @@ int usage()
         "usage: quarterdeckd local up --dir DIR [--nodes N] [--base ADDR] [--fresh]\n"
         "                             [--host PROGRAM] [--presence-ttl SECONDS]\n"
         "                             [--network own|shared] [--tools DIR] [--host-ports LIST]\n"
-        "                             [--cloud-config FILE] [--workers N]\n"
+        "                             [--cloud-config FILE] [--workers N] [--attached]\n"
         "                             [--etcd-endpoints URLS [--etcd-OPTION VALUE]...]\n"
         "       quarterdeckd local down --dir DIR\n"
         "       quarterdeckd local crash|start|restart-agent|wake --dir DIR --node N\n"
@@ -45,6 +47,7 @@ int usage()
         "  --workers N             number of additional nodes without a vote (default: 0)\n"
         "  --base ADDR             address of the first node (default: 127.0.0.11)\n"
         "  --fresh                 delete the cluster in DIR and create a new one\n"
+        "  --attached              print \"ready\", and stop the cluster when standard input ends\n"
         "  --host PROGRAM          program that runs each node instead of quarterdeckd host\n"
         "  --presence-ttl SECONDS  time before a silent node is considered lost (default: 5)\n"
         "  --network own|shared    own: a network namespace for each node, which containers\n"
@@ -88,6 +91,7 @@ struct LocalOptions {
     QString cloudConfig;                      ///< likewise
     int node = 0;
     bool fresh = false;
+    bool isAttached = false;
     QStringList command;
 };
 
@@ -98,6 +102,7 @@ bool parse(const QStringList &words, LocalOptions &out)
     out.verb = words.first();
     static const QList<options::Spec> specs{
         {"fresh"},
+        {"attached"},
         {"dir", true},
         {"base", true},
         {"host", true},
@@ -129,6 +134,8 @@ bool parse(const QStringList &words, LocalOptions &out)
         bool number = true;
         if (token.name == u"fresh")
             out.fresh = true;
+        else if (token.name == u"attached")
+            out.isAttached = true;
         else if (token.name == u"dir")
             out.dir = QDir(token.value).absolutePath();
         else if (token.name == u"base")
@@ -343,6 +350,36 @@ Result<void> up(const LocalOptions &options)
     return started;
 }
 
+/// One authorization covers the start and the stop, and a caller that crashes leaves no cluster.
+Result<void> runAttached(const LocalOptions &options)
+{
+    const auto earlier = LocalCluster::load(options.dir);
+    const bool wasRunning = earlier && earlier->hasRunningNode();
+    const auto started = up(options);
+    if (started) {
+        std::signal(SIGPIPE, SIG_IGN);
+        puts("ready");
+        fflush(stdout);
+        while (getchar() != EOF) {
+        }
+    }
+    auto cluster = LocalCluster::load(options.dir);
+    if (wasRunning || !cluster)
+        return started;
+    const auto stopped = cluster->down();
+    return started ? stopped : started;
+}
+
+/// The cluster's owner is known by sudo's variables, which pkexec does not set.
+void adoptPkexecUser()
+{
+    const int user = qEnvironmentVariableIntValue("PKEXEC_UID");
+    if (const passwd *account = user > 0 ? getpwuid(uid_t(user)) : nullptr) {
+        qputenv("SUDO_UID", QByteArray::number(account->pw_uid));
+        qputenv("SUDO_GID", QByteArray::number(account->pw_gid));
+    }
+}
+
 } // namespace
 
 int hostCommand(const QStringList &words)
@@ -370,11 +407,12 @@ int localCommand(const QStringList &words)
     LocalOptions options;
     if (!parse(words, options))
         return usage();
+    adoptPkexecUser();
     auto cluster = LocalCluster::load(options.dir);
     if (const auto allowed = cluster ? requireControl(*cluster) : Result<void>(); !allowed)
         return report(allowed);
     if (options.verb == QLatin1String("up"))
-        return report(up(options));
+        return report(options.isAttached ? runAttached(options) : up(options));
     if (!cluster)
         return report(fail(cluster.error()));
     if (options.verb == QLatin1String("switch")) // started by `up`

@@ -21,7 +21,8 @@ public:
         const QString program = QCoreApplication::applicationDirPath() + "/quarterdeck";
         QStringList arguments{"--demo", "--profile", "harbour"};
         if (isLocal)
-            arguments = {"--local", "--dir", expandHome("~/.local/share/quarterdeck/local")};
+            arguments = {
+                "--local", "--containers", "--dir", expandHome("~/.local/share/quarterdeck/local")};
         if (const QString config = Preferences::instance().directory(); !config.isEmpty())
             arguments << "--config" << config;
         if (!QProcess::startDetached(program, arguments))

@@ -1,16 +1,40 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/ui/window/local_nodes.h"
 
+#include <QDir>
+#include <unistd.h>
+
 namespace qd::window {
+namespace {
+
+/// Runs its arguments as root. Like pkexec, it exits with 126 or 127 if that is not possible.
+constexpr char kAsRootScript[] = R"(
+if sudo -n true 2>/dev/null; then exec sudo -n "$@"; fi
+command -v pkexec >/dev/null || { echo "Install pkexec, which asks for root's rights."; exit 127; }
+exec pkexec --disable-internal-agent "$@")";
+/// Also the status of a machine that cannot give the nodes their own network.
+const QList<int> kNoContainersStatuses{4, 126, 127};
+
+} // namespace
 
 LocalNodes::LocalNodes(Setup setup, QObject *parent)
     : QObject(parent)
     , m_setup(std::move(setup))
 {
     m_process.setProcessChannelMode(QProcess::MergedChannels);
+    connect(&m_process, &QProcess::readyRead, this, [this] {
+        m_output += m_process.readAll();
+        if (m_isAttached && m_done && m_output.split('\n').contains("ready")) {
+            m_output.clear();
+            std::exchange(m_done, {})({});
+        }
+    });
     connect(&m_process, &QProcess::finished, this, [this](int status) {
-        const QString said = QString::fromUtf8(m_process.readAll()).trimmed();
+        const QString said = QString::fromUtf8(std::exchange(m_output, {})).trimmed();
         const Done done = std::exchange(m_done, {});
+        m_isAttached = false;
+        if (!done)
+            return;
         if (status == 0)
             done({});
         else
@@ -27,18 +51,58 @@ LocalNodes::LocalNodes(Setup setup, QObject *parent)
     });
 }
 
-void LocalNodes::up(Done done)
+QStringList LocalNodes::upArguments() const
 {
     QStringList words{QStringLiteral("up"), QStringLiteral("--dir"), m_setup.dir};
     if (m_setup.nodes > 0)
         words << QStringLiteral("--nodes") << QString::number(m_setup.nodes);
     if (!m_setup.base.isEmpty())
         words << QStringLiteral("--base") << m_setup.base;
-    run(words, std::move(done));
+    return words;
+}
+
+void LocalNodes::up(Done done)
+{
+    if (!QFileInfo::exists(m_setup.program))
+        return done(fail(
+            code::notFound, tr("Install the package quarterdeck-agent to run a local cluster.")));
+    if (m_setup.wantsContainers)
+        upAsRoot(done);
+    else
+        run(upArguments(), std::move(done));
+}
+
+void LocalNodes::upAsRoot(const Done &done)
+{
+    if (!QDir().mkpath(m_setup.dir)) // root must not create the user's directories
+        return done(fail(code::io, tr("Cannot create %1.").arg(m_setup.dir)));
+    QStringList command = QStringList{m_setup.program, "local"} + upArguments();
+    command << "--attached"
+            << "--network"
+            << "own";
+    // A build tree has its own runc. The package depends on the system's.
+    const QString tools = QDir::cleanPath(m_setup.program + "/../../../node-tools");
+    command << "--tools" << (QFileInfo::exists(tools + "/packages") ? tools : QString("none"));
+    if (geteuid() != 0)
+        command = QStringList{"/bin/sh", "-c", kAsRootScript, "sh"} + command;
+    m_done = [this, done](const Result<void> &started) {
+        if (started || !kNoContainersStatuses.contains(m_process.exitCode()))
+            return done(started);
+        m_shortfall = started.error().text();
+        run(upArguments() << "--network"
+                          << "shared",
+            done);
+    };
+    m_isAttached = true;
+    m_process.start(command.first(), command.mid(1));
 }
 
 void LocalNodes::down(Done done)
 {
+    if (std::exchange(m_isAttached, false)) {
+        m_done = std::move(done);
+        return m_process.closeWriteChannel();
+    }
     run({QStringLiteral("down"), QStringLiteral("--dir"), m_setup.dir}, std::move(done));
 }
 

@@ -20,6 +20,7 @@ public:
         QString dir;
         int nodes = 0; ///< as many as there are, or the default
         QString base;  ///< empty: likewise
+        bool wantsContainers = false;
     };
     explicit LocalNodes(Setup setup, QObject *parent = nullptr);
 
@@ -28,13 +29,20 @@ public:
     /// `done` comes when every node is healthy; else with what the program said.
     void up(Done done);
     void down(Done done);
+    /// Why the cluster was started without the containers that were asked for; otherwise empty.
+    QString shortfall() const { return m_shortfall; }
 
 private:
+    QStringList upArguments() const;
+    void upAsRoot(const Done &done);
     void run(const QStringList &words, Done done);
 
     Setup m_setup;
     QProcess m_process;
     Done m_done;
+    bool m_isAttached = false; ///< the cluster runs until the input of m_process is closed
+    QByteArray m_output;
+    QString m_shortfall;
 };
 
 } // namespace qd::window

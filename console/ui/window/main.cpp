@@ -88,10 +88,14 @@ openSources(models::Clusters &clusters, const window::Options &options, window::
     }
     clusters.setCurrent(first);
     if (nodes) {
-        nodes->up([first](const Result<void> &result) {
+        nodes->up([first, nodes](const Result<void> &result) {
             first->setNotice(result ? QString() : result.error().text());
             if (result)
                 first->connectTo(QStringLiteral("local"));
+            if (!nodes->shortfall().isEmpty())
+                Q_EMIT first->failed(
+                    QCoreApplication::translate("Window", "This cluster cannot run applications"),
+                    nodes->shortfall());
         });
     }
     return {};
@@ -147,7 +151,7 @@ int showLocal(const window::Options &options)
 {
     window::LocalNodes nodes(
         {beside("quarterdeckd"), QDir(options.localDir).absolutePath(), options.localNodes,
-         options.localBase});
+         options.localBase, options.localContainers});
     window::RemoteConnector connector(nodes.configFolder(), beside("qdctl"));
     return show(connector, options, &nodes);
 }

@@ -29,6 +29,7 @@ QStringList describe(QCommandLineParser &parser)
     add("open", "Open a capture file. May be repeated.", "FILE");
     add("local",
         "Start a local cluster and connect to it. The cluster stops when the window closes.");
+    add("containers", "With --local: run the nodes as root, which containers need.");
     add("nodes", "With --local: number of nodes (default: 3).", "N");
     add("dir", "With --local: state directory of the nodes (default: .qd/local).", "DIR");
     add("base", "With --local: loopback address of the first node (default: 127.0.0.11).", "ADDR");
@@ -99,6 +100,7 @@ Result<Options> readOptions(const QStringList &arguments)
     out.captures = parser.values(QStringLiteral("open"));
     out.readOnly = parser.isSet(QStringLiteral("read-only"));
     out.local = parser.isSet(QStringLiteral("local"));
+    out.localContainers = parser.isSet(QStringLiteral("containers"));
     out.localNodes = text("nodes").toInt();
     out.localDir = text("dir", QStringLiteral(".qd/local"));
     out.localBase = text("base");

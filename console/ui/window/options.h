@@ -21,6 +21,7 @@ struct Options {
     QString driveFile;     ///< keys and clicks to play, then the end
     bool local = false;    ///< host a local cluster and open it
     int localNodes = 0;    ///< not said: as the nodes are, or three
+    bool localContainers = false;
     QString localDir;
     QString localBase;
     std::optional<bool> dark;  ///< no value: as the user left it

@@ -329,6 +329,19 @@ class Hosting(ConsoleCase):
         console.finish()
         wait_for(lambda: not os.path.exists(f"/proc/{pid}"), 10, "the node's end")
 
+    @proves()
+    def test_a_cluster_with_containers_ends_with_a_window_that_crashes(self):
+        place = LocalCluster(1, "127.0.0.76")
+        self.addCleanup(place.stop)
+        console = self.console(["await text: live", "picture hosted", "await text: never shown"], "--local",
+                               "--containers", "--nodes", "1", "--dir", place.dir, "--base", place.base)
+        console.await_text("hosted")
+        pid = place.first_process(1)
+        self.assertNotEqual(os.readlink(f"/proc/{pid}/ns/net"), os.readlink("/proc/self/ns/net"))
+        self.assertIn("runc version", place.in_node(1, "runc", "--version").stdout)
+        console.process.kill()
+        wait_for(lambda: not os.path.exists(f"/proc/{pid}"), 60, "the node's end")
+
 
 if __name__ == "__main__":
     main()
