@@ -19,6 +19,8 @@ QByteArray requestUrl(const api::SetAlertReceiver &settings, const QString &node
     const QString base = path == u"/" ? QString() : path;
     if (settings.kind == u"alertmanager" && !base.endsWith(u"/api/v2/alerts"))
         url.setPath(base + "/api/v2/alerts", QUrl::StrictMode);
+    else if (isDiscord(settings) && base.endsWith(u"/slack"))
+        url.setPath(base.section(u'/', 0, -2), QUrl::StrictMode);
     else if (settings.kind == u"smtp" && base.isEmpty())
         url.setPath(u'/' + node); // curl's name in EHLO
     else if (std::ranges::all_of(settings.url, [](QChar c) { return c.unicode() < 0x80; }))

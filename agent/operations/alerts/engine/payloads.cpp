@@ -4,6 +4,7 @@
 #include "shared/base/visible.h"
 
 #include <QLocale>
+#include <QRegularExpression>
 
 namespace qd::alerts {
 namespace {
@@ -11,6 +12,8 @@ namespace {
 constexpr qsizetype kMaxTitleLength = 150;
 /// ntfy turns a longer message into an attachment, and Slack splits it.
 constexpr qsizetype kMaxChatBytes = 3'500;
+/// Discord refuses more than 2,000 characters, which include the title and the last lines.
+constexpr qsizetype kMaxDiscordBytes = 1'450;
 constexpr qsizetype kMaxMailBytes = 256 << 10;
 /// RFC 2047 allows 75 characters for an encoded word.
 constexpr qsizetype kEncodedWordBytes = 36;
@@ -132,6 +135,15 @@ Payload slackPayload(const Notification &message, const Origin &origin)
         {"unfurl_media", false}});
 }
 
+/// A code block turns markup off.
+Payload discordPayload(const Notification &message, const Origin &origin)
+{
+    QString text = titleOf(message) + u'\n' + textOf(message, origin, kMaxDiscordBytes);
+    return jsonPayload(QJsonObject{
+        {"content", QString("```\n" + text.replace(u'`', u'\'') + "\n```")},
+        {"allowed_mentions", QJsonObject{{"parse", QJsonArray()}}}});
+}
+
 Payload ntfyPayload(const Notification &message, const Origin &origin)
 {
     const Alerts &news = message.hasNews() ? message.fresh : message.ongoing;
@@ -196,9 +208,19 @@ Payload mailPayload(
 
 } // namespace
 
+bool isDiscord(const api::SetAlertReceiver &settings)
+{
+    static const QRegularExpression webhook(
+        R"(^https?://[^/]+/api(/v\d+)?/webhooks/\d{17,20}/[\w-]{60,}(/slack)?/?(\?|$))");
+    return (settings.kind == u"webhook" || settings.kind == u"slack") &&
+           settings.url.contains(webhook);
+}
+
 Payload
 payloadFor(const api::SetAlertReceiver &settings, const Notification &message, const Origin &origin)
 {
+    if (isDiscord(settings))
+        return discordPayload(message, origin);
     if (settings.kind == u"slack")
         return slackPayload(message, origin);
     if (settings.kind == u"ntfy")

@@ -16,6 +16,8 @@ struct Payload {
     QByteArray body;
 };
 
+/// Whether the URL has the path of a Discord webhook, which accepts only its own format.
+bool isDiscord(const api::SetAlertReceiver &settings);
 /// Formats a notification for the receiver's kind. The texts of alerts are never markup or syntax.
 Payload payloadFor(
     const api::SetAlertReceiver &settings, const Notification &message, const Origin &origin);

@@ -184,6 +184,25 @@ private Q_SLOTS:
             QVERIFY2(line.size() <= 77, line.constData());
     }
 
+    void discordGetsItsOwnFormatAndLimit()
+    {
+        Alert loud = alert("a");
+        loud.summary = "``` @everyone " + QString(240, u'x');
+        const QString url =
+            "https://chat.example/api/webhooks/123456789012345678/" + QString(68, u't');
+        for (const char *kind : {"webhook", "slack"}) {
+            auto settings = receiver(kind);
+            settings.url = url + (settings.kind == u"slack" ? "/slack" : "");
+            const Origin origin{QString(253, u'n'), kNow};
+            const QByteArray body = payloadFor(settings, {Alerts(500, loud)}, origin).body;
+            const QString content = QJsonDocument::fromJson(body)[u"content"].toString();
+            QVERIFY(content.size() <= 2'000 && content.contains(u"and 495 more"));
+            QCOMPARE(content.count(u'`'), 6);
+            QVERIFY(body.contains(R"("allowed_mentions":{"parse":[]})"));
+            QVERIFY(curlConfig(settings, {}, {}, {}).contains(QString(url + u'"').toUtf8()));
+        }
+    }
+
     void aLongListIsCut()
     {
         Alert wide = alert("a");
