@@ -44,6 +44,7 @@ RequestDialog {
         [qsTr("Troubleshoot"), "unit.unscheduled", "placement"],
         [qsTr("Troubleshoot"), "pod.failing pod.unschedulable object.failing workload.stalled "
          + "workload.unavailable service.endpoints", "kube", "pods"],
+        [qsTr("Troubleshoot"), "application.unhealthy deployment.failed", "application"],
         [qsTr("Manage access"), "certificate.expired certificate.expiring", "certificate"]
     ]
     readonly property RequestAction uncordon: RequestAction {

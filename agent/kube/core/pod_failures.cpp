@@ -49,6 +49,9 @@ std::optional<ClusterEvent> PodFailures::eventFor(
     event.kind = QLatin1String(rule->kind);
     event.subject = pod.key.ns + u'/' + pod.key.name;
     event.message = "Pod " + event.subject + u' ' + rule->text;
+    const QString owner = pod.labels.value("app.kubernetes.io/instance", pod.labels.value("app"));
+    if (!owner.isEmpty())
+        event.message.prepend("Application " + owner + ": ");
     if (reason != u"BackOff") // its message only repeats the pod's name
         event.message += ": " + message;
     return event;

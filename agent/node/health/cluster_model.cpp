@@ -3,6 +3,8 @@
 
 #include "agent/cluster/control/node_links.h"
 #include "agent/fleet/engine/documents.h"
+#include "agent/kube/core/cluster_switches.h"
+#include "agent/node/health/engine/application_rules.h"
 #include "agent/node/health/engine/node_rules.h"
 #include "agent/node/health/engine/workload_rules.h"
 #include "shared/protocol/api/methods/access.h"
@@ -103,6 +105,8 @@ Task<> ClusterModel::evaluate()
     }
     problems += clusterProblems(cluster) + nodeProblems(cluster, checked) +
                 workloadProblems(m_setup.kubernetes.state(), m_setup.kubernetes.nowMs());
+    if (kube::isSwitchedOn(m_setup.kubernetes.state(), kube::kApplicationProblemsSwitch))
+        problems = groupedByApplication(problems, m_setup.kubernetes.state());
     publish(ranked(problems));
 
     for (qsizetype i = 0; i < earlierRequests; ++i) {

@@ -123,6 +123,11 @@ class Health(KubeCase):
         self.api.create(service("shop"))
         self.addCleanup(self.api.delete, "Service", "shop")
         self.addCleanup(self.api.delete, "Deployment", "shop")
+        found = self.detect("application.unhealthy")
+        self.assertEqual(found["application.unhealthy"]["object"], "default/shop")
+        self.assertNotIn("service.endpoints", found)
+        as_upgraded = {"metadata": {"annotations": {"quarterdeck/application-problems": None}}}
+        self.api.patch("Namespace", "kube-system", as_upgraded)
         self.assertEqual(self.detect("service.endpoints")["service.endpoints"]["object"], "services/default/shop")
         self.assertRegex(self.detect("workload.stalled")["workload.stalled"]["cause"],
                          "0 of 2 available.*Readiness probe failed")

@@ -138,7 +138,8 @@ void initializeObject(const Inputs &in, QJsonObject &object)
     }
     if (in.key == switchesKey()) { // it cannot be deleted, so the cluster has no workloads yet
         for (const QLatin1String name :
-             {kPreemptionSwitch, kStorageLimitsSwitch, kNodeAdmissionSwitch, kKubeletPortSwitch})
+             {kPreemptionSwitch, kStorageLimitsSwitch, kNodeAdmissionSwitch, kKubeletPortSwitch,
+              kApplicationProblemsSwitch})
             setEntry(object, "metadata.annotations", name, "on");
     }
     completeByKind(in.key, object, {});

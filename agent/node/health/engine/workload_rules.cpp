@@ -314,6 +314,7 @@ private:
     {
         const StringMap labels = stringMapAt(service.json, "spec.selector");
         if (labels.isEmpty() || service.deleting ||
+            !annotationOf(service.json, "quarterdeck/address-of").isEmpty() || // that one reports
             stringAt(service.json, "spec.type") == u"ExternalName" ||
             ageMs(service.json, "metadata.creationTimestamp") < kUnreadyGraceMs)
             return;

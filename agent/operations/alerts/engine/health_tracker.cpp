@@ -28,10 +28,23 @@ bool isReportedByLeader(const HealthProblem &problem)
 bool isFoundInStore(const QString &rule)
 {
     static const QStringList prefixes{
-        "alert.",       "certificate.", "check.node",        "cluster.",       "node.cordoned",
-        "node.drained", "node.lost",    "object.",           "pod.",           "rollout.",
-        "unit.failed",  "workload.",    "service.endpoints", "unit.crashLoop", "unit.unscheduled",
-        "update.halted"};
+        "alert.",
+        "certificate.",
+        "check.node",
+        "cluster.",
+        "node.cordoned",
+        "node.drained",
+        "node.lost",
+        "object.",
+        "pod.",
+        "rollout.",
+        "unit.failed",
+        "workload.",
+        "service.endpoints",
+        "unit.crashLoop",
+        "unit.unscheduled",
+        "update.halted",
+        "application.unhealthy"};
     return startsWithAny(rule, prefixes);
 }
 

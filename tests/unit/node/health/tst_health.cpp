@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/kube/kinds/ingress.h"
 #include "agent/kube/nodes/engine/node_plan.h"
+#include "agent/node/health/engine/application_rules.h"
 #include "agent/node/health/engine/liveness.h"
 #include "agent/node/health/engine/metrics.h"
 #include "agent/node/health/engine/node_rules.h"
@@ -194,6 +196,42 @@ private Q_SLOTS:
         QCOMPARE(linesOf(workloadProblems(state, 15'000)), QStringList());
         put(state, kube::Kind::Service, "web", "'spec': {'selector': {'app': 'shpo'}}");
         QCOMPARE(workloadProblems(state, 15'000).value(0).cause, "No ready pod matches app=shpo");
+    }
+
+    void oneCauseIsOneProblemOfItsApplication()
+    {
+        kube::State state = neverReady();
+        const auto ownedBy = [](const QByteArray &kind, const QByteArray &name) -> QByteArray {
+            return "'metadata': {'ownerReferences': [{'apiVersion': 'apps/v1', 'controller': true,"
+                   "'kind': '" +
+                   kind + "', 'name': '" + name + "', 'uid': '" + name + "'}]}";
+        };
+        const Problems early = groupedByApplication(workloadProblems(state, 15'000), state);
+        put(state, kube::Kind::ReplicaSet, "rs", ownedBy("Deployment", "shop"));
+        put(state, kube::Kind::Pod, "killed",
+            ownedBy("ReplicaSet", "rs") +
+                ", 'spec': {'containers': [{'resources': {'limits': {'memory': '8Mi'}}}]}, "
+                "'status':"
+                "{'containerStatuses': [{'lastState': {'terminated': {'reason': 'OOMKilled'}}}]}");
+        put(state, kube::Kind::Pod, "bare", "'spec': {}");
+        put(state, kube::kinds::kIngress, "site", "'spec': {}");
+        Problems all = workloadProblems(state, 15'000);
+        for (const QString pod : {"killed", "bare"})
+            all += problemOf("pod.failing", Severity::Error, {"pods/default/" + pod, pod}, "Crash");
+        for (const QString cause : {"no endpoints available for service \"web\"", "No certificate"})
+            all += problemOf(
+                "ingress.route", Severity::Warning, {"ingress/default/site#0", "a"},
+                "ingress/default/site: " + cause);
+
+        const Problems grouped = groupedByApplication(all, state);
+        QCOMPARE(grouped.size(), 3);
+        QCOMPARE(grouped[0].summary, "Application default/shop is unhealthy");
+        QCOMPARE(grouped[0].cause, "Deployment shop · Out of memory at its limit of 8Mi · Crash");
+        QCOMPARE(grouped[1].summary, "Pod bare is failing");
+        QVERIFY(grouped[2].cause.endsWith(u"No certificate"));
+        QCOMPARE(early.size(), 1);
+        QCOMPARE(early[0].id, grouped[0].id);
+        QCOMPARE(early[0].severity, Severity::Error);
     }
 
     void aSlowStartGetsTimeButAFailedOneDoesNot()

@@ -1,0 +1,14 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "agent/kube/core/state.h"
+#include "shared/protocol/health/problems.h"
+
+namespace qd::health {
+
+/// Replaces the problems of a workload, its pods, and the Services and routes that it leaves
+/// without endpoints by one `application.unhealthy`, whose ID outlasts the pods. It has their worst
+/// severity and their most specific cause. Volumes are named by their claims.
+Problems groupedByApplication(const Problems &problems, const kube::State &state);
+
+} // namespace qd::health
