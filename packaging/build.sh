@@ -38,6 +38,14 @@ mkdir "$work/debian" "$work/packages"
 touch "$work/debian/control" # dpkg-shlibdeps requires the file
 cd "$work"
 
+# usage: bundle_simdjson ROOT. With its own copy, one console package serves Debian 12 and 13.
+bundle_simdjson() {
+    local library
+    library=$(ldd "$1/usr/bin/quarterdeck" | awk '/libsimdjson/ { print $3 }')
+    install -D -m 644 -t "$1/usr/lib/quarterdeck-console" "$library"
+    install -m 644 /usr/share/doc/libsimdjson-dev/copyright "$1/usr/share/doc/quarterdeck-console/copyright.simdjson"
+}
+
 build_package() {
     local name=quarterdeck-$1
     local root=$work/debian/$name programs libraries script program
@@ -48,6 +56,7 @@ build_package() {
     [ "$1" != cli ] || "$packaging/cli_support_files.sh" "$root/usr/bin/qdctl" "$root/usr/share"
     for program in "${programs[@]}"; do "$packaging/man_page.sh" "$program" "$root/usr/share"; done
     [ "$1" != agent ] || echo "$version" >"$root/usr/lib/quarterdeck/version" # shared/base/build_version.h
+    [ "$1" != console ] || bundle_simdjson "$root"
 
     mkdir "$root/DEBIAN"
     libraries=$(dpkg-shlibdeps "${search[@]}" -O "${programs[@]}" | sed -n 's/^shlibs:Depends=//p')

@@ -17,6 +17,8 @@ set(ahead_of_time "")
 if(CMAKE_BUILD_TYPE STREQUAL "Debug")
     set(ahead_of_time NO_CACHEGEN)
 endif()
+# Generated C++ would call the private ABI of one Qt release. Another release ignores the byte code.
+set_target_properties(qd_qml PROPERTIES QT_QMLCACHEGEN_ARGUMENTS --only-bytecode)
 qt_add_qml_module(qd_qml URI Quarterdeck VERSION 1.0 RESOURCE_PREFIX /
     OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/qml-modules/Quarterdeck
     IMPORT_PATH ${CMAKE_BINARY_DIR}/qml-modules

@@ -2,6 +2,8 @@
 qd_library(qd_window
     LINKS qd_base qd_model qd_codec qd_security qd_session qd_capture qd_models qd_scripting qd_terminal qd_demo qd_qml Qt6::Quick Qt6::QuickControls2)
 qd_program(quarterdeck COMPONENT console SOURCES main.cpp LINKS qd_window qd_qmlplugin qd_modelsplugin qd_chartsplugin qd_itemsplugin qd_terminalplugin)
+# Each Debian release has another ABI of simdjson, so packaging/build.sh ships the one that was linked.
+set_target_properties(quarterdeck PROPERTIES INSTALL_RPATH "$ORIGIN/../lib/quarterdeck-console")
 
 find_program(QD_LRELEASE lrelease HINTS ${QT6_INSTALL_PREFIX}/${QT6_INSTALL_BINS} REQUIRED)
 set(catalogue ${CMAKE_SOURCE_DIR}/resources/translations/zh_CN.po)
