@@ -19,6 +19,7 @@ UiDialog {
 
     z: 1 // above the dialog whose action prompts
     title: dialog.prompts.sudo ? qsTr("Password for sudo")
+           : dialog.prompts.password ? qsTr("SSH password")
            : dialog.prompts.machine ? qsTr("Trust this machine?")
            : dialog.prompts.passphrase ? qsTr("Unlock SSH key") : qsTr("Trust this jump host?")
     width: 520
@@ -32,7 +33,7 @@ UiDialog {
             text: dialog.title
         }
         MutedParagraph {
-            text: dialog.prompts.sudo ? qsTr("The password is also tried on the next machines.")
+            text: dialog.prompts.password ? qsTr("The password is also tried on the next machines.")
                   : dialog.prompts.passphrase
                   ? qsTr("Enter the passphrase for this key. It is remembered until the console "
                          + "exits.")
@@ -69,15 +70,15 @@ UiDialog {
             objectName: "sshPassphrase"
             width: parent.width
             visible: dialog.prompts.passphrase
-            label: dialog.prompts.sudo ? qsTr("Password") : qsTr("Passphrase")
+            label: dialog.prompts.password ? qsTr("Password") : qsTr("Passphrase")
             echoMode: TextInput.Password
             wrong: dialog.prompts.retry
             onAccepted: dialog.submit()
         }
         UiText {
             visible: dialog.prompts.retry
-            text: dialog.prompts.sudo ? qsTr("Wrong password. Try again.")
-                                      : qsTr("Wrong passphrase. Try again.")
+            text: dialog.prompts.password ? qsTr("Wrong password. Try again.")
+                                          : qsTr("Wrong passphrase. Try again.")
             color: Theme.bad
         }
         DialogButtons {

@@ -43,7 +43,7 @@ Flow {
                         "minimal": minimal.visible && minimal.value};
         for (const field of Array.from(form.children).filter(item => item.visible && item.key)) {
             values[field.key] = field.text;
-            if (["packages", "keyFile", "user"].includes(field.key))
+            if (["packages", "keyFile", "user", "identity"].includes(field.key))
                 Preferences.setValue(field.objectName, field.text);
         }
         return values;
@@ -56,6 +56,33 @@ Flow {
         width: (form.width - form.spacing) / 2
         text: Preferences.value(objectName, "")
         onAccepted: form.accepted()
+    }
+    component Browse: Item {
+        id: chooser
+
+        property string name
+        property string title
+
+        signal chosen(string path)
+
+        width: button.width
+        height: via.height
+
+        UiButton {
+            id: button
+
+            objectName: chooser.name
+            anchors.bottom: parent.bottom
+            glyph: "folder"
+            hint: chooser.title
+            onClicked: picker.open()
+        }
+        FilePicker {
+            id: picker
+
+            title: chooser.title
+            onChosen: file => chooser.chosen(LocalFiles.path(file))
+        }
     }
 
     width: parent.width
@@ -82,26 +109,13 @@ Flow {
         example: qsTr("Default: the machine's apt sources")
         width: via.width - browse.width - form.spacing
     }
-    Item {
+    Browse {
+        id: browse
+
         visible: form.installs
-        width: browse.width
-        height: packages.height
-
-        UiButton {
-            id: browse
-
-            objectName: "provision.browse"
-            anchors.bottom: parent.bottom
-            glyph: "folder"
-            hint: picker.title
-            onClicked: picker.open()
-        }
-        FilePicker {
-            id: picker
-
-            title: qsTr("Choose one of the packages")
-            onChosen: file => packages.text = LocalFiles.path(file).replace(/[^\/]*$/, "")
-        }
+        name: "provision.browse"
+        title: qsTr("Choose one of the packages")
+        onChosen: path => packages.text = path.replace(/[^\/]*$/, "")
     }
     Field { key: "version"; visible: form.installs; label: qsTr("Package version (optional)") }
     Field {
@@ -166,6 +180,19 @@ Flow {
         visible: form.restores
         label: qsTr("Backup ID")
         example: qsTr("Default: the newest")
+    }
+    Field {
+        id: identity
+
+        key: "identity"
+        label: qsTr("SSH key for the machines (optional)")
+        example: qsTr("Default: your keys, or else a password")
+        width: via.width - browse.width - form.spacing
+    }
+    Browse {
+        name: "provision.browseKey"
+        title: qsTr("Choose an SSH key")
+        onChosen: path => identity.text = path
     }
     FormChoice {
         id: minimal

@@ -66,9 +66,9 @@ def listed_in_qd(*arrays: str) -> list[str]:
     return [name for array in arrays for name in re.search(rf"(?m)^{array}=\(([^)]*)\)", script)[1].split()]
 
 
-def dependencies(directory: Path) -> list[str]:
-    """What the packages of a node need from Debian."""
+def dependencies(directory: Path, components: tuple[str, ...] = ("agent", "cli")) -> list[str]:
+    """What the packages, by default those of a node, need from Debian."""
     fields = [subprocess.check_output(["dpkg-deb", "--field", package, "Depends"], text=True)
-              for component in ("agent", "cli") for package in directory.glob(f"quarterdeck-{component}_*.deb")]
-    assert len(fields) == 2, f"{directory} must have one agent package and one CLI package"
+              for component in components for package in directory.glob(f"quarterdeck-{component}_*.deb")]
+    assert len(fields) == len(components), f"{directory} must have one package for each of {components}"
     return sorted({item.strip() for item in ",".join(fields).split(",") if "quarterdeck" not in item})

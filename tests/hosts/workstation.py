@@ -28,7 +28,7 @@ class Workstation:
             "QT_QPA_PLATFORM": "xcb", "QT_QUICK_BACKEND": "software", "QD_DRIVE_TIMEOUT": str(COMMAND_TIMEOUT)}
         (self.home / "password").write_text(PASSWORD + "\n")
         (self.home / "askpass").write_text(
-            '#!/bin/sh\necho "$1" >>~/prompts\ncase $1 in *sudo*) cat ~/password;; *) echo yes;; esac\n')
+            '#!/bin/sh\necho "$1" >>~/prompts\ncase $1 in *password*) cat ~/password;; *) echo yes;; esac\n')
         self._start('ssh-agent -D -a "$SSH_AUTH_SOCK"').stdout.readline()
         self.run("chmod +x askpass && ssh-keygen -q -t ed25519 -N '' -f key && ssh-add key")
         self._start('dbus-daemon --session --print-address --address "$DBUS_SESSION_BUS_ADDRESS"').stdout.readline()

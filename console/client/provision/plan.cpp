@@ -132,6 +132,7 @@ Result<Facts> Facts::parse(const QByteArray &output, qint64 nowSeconds)
         .addresses = values["addresses"].split(u' ', Qt::SkipEmptyParts),
         .version = values["agent"] == values["cli"] ? values["agent"] : QString(),
         .hasSystemd = values["systemd"] == u"yes",
+        .readOnly = values["readonly"].trimmed(),
         .cpus = values["cpus"].toUInt(),
         .memoryKiB = values["memory"].toLongLong(),
         .freeKiB = values["free"].toLongLong(),
@@ -208,6 +209,9 @@ Result<QStringList> Plan::review(const Machine &machine) const
         return reviewDeparture(*this, machine);
     const Facts &facts = *machine.facts;
     QD_TRY(require(facts.hasSystemd && !facts.architecture.isEmpty(), "It needs systemd and apt"));
+    QD_TRY(require(
+        facts.readOnly.isEmpty() || request.action == Action::Reset,
+        "It has a read-only file system at " + facts.readOnly));
     for (const Machine &other : machines) {
         if (&other == &machine || !other.facts)
             continue;

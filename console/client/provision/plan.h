@@ -43,6 +43,7 @@ struct Facts {
     QStringList addresses;
     QString version; ///< of the packages, if both are installed
     bool hasSystemd = false;
+    QString readOnly; ///< system directories that cannot be written
     qint64 cpus = 0, memoryKiB = 0, freeKiB = 0, clockSkewSeconds = 0;
     QString clusterId, clusterName, nodeName, nodeAddress; ///< empty on a blank machine
     bool isFounder = false, isWorker = false, isRemoved = false;

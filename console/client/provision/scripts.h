@@ -17,6 +17,7 @@ addresses=$(hostname -I)
 agent=$(version quarterdeck-agent)
 cli=$(version quarterdeck-cli)
 systemd=$(test -d /run/systemd/system && echo yes)
+readonly=$(for path in /usr /etc /var/lib; do test -w $path || printf '%s ' $path; done)
 cpus=$(nproc)
 memory=$(grep MemTotal /proc/meminfo | tr -cd 0-9)
 free=$(df -k --output=avail /var/lib | tail -1)
@@ -38,9 +39,21 @@ mv "$1.part" "$1")sh";
 inline constexpr const char *kInstallScript = R"sh(
 trap '' PIPE
 export DEBIAN_FRONTEND=noninteractive NEEDRESTART_SUSPEND=1
-apt-get -q update --error-on=any || test "$1" = cached
-dpkg --force-confold --configure -a || true
-apt-get -qy -o DPkg::Lock::Timeout=300 -o Dpkg::Use-Pty=0 -o Dpkg::Options::=--force-confold \
+exec 3>&1
+# On a new machine, cloud-init or unattended-upgrades holds the locks. apt waits only for one.
+patiently() {
+    until errors=$("$@" 2>&1 >&3 3>&-); do
+        lock=$(grep -Em1 'Could not get lock|locked by another process' <<<"$errors") &&
+            ((SECONDS < 900)) || { echo "$errors" >&2; return 1; }
+        test "$lock" = "$reported" || echo "Waiting for the lock. ${lock#E: }" || true
+        reported=$lock
+        sleep 2
+    done
+    echo "$errors" >&2 || true
+}
+patiently apt-get -q update --error-on=any || test "$1" = cached
+patiently dpkg --force-confold --configure -a || true
+patiently apt-get -qy -o Dpkg::Use-Pty=0 -o Dpkg::Options::=--force-confold \
     install --no-install-recommends --no-remove "${@:3}"
 rm -rf "$2")sh";
 

@@ -6,6 +6,9 @@
 #include "console/client/ssh/jump_host.h"
 #include "shared/async/timeout.h"
 
+#include <QFileInfo>
+#include <QRegularExpression>
+
 namespace qd::provision {
 namespace {
 
@@ -22,7 +25,10 @@ struct Account {
 
 Task<QByteArray> runScript(Account account, Script script)
 {
-    const QString prelude = "umask 022; PATH=$PATH:/usr/sbin:/sbin; export LC_ALL=C.UTF-8; ";
+    // sudo-rs may read past the password's line, so the input waits until the script has started.
+    bool awaitsStart = !account.password.isEmpty() && !script.input.isEmpty();
+    const QString prelude = "umask 022; PATH=$PATH:/usr/sbin:/sbin; export LC_ALL=C.UTF-8; " +
+                            QString(awaitsStart ? "printf '\\6' >&2; " : "");
     QString command =
         account.sudo + "bash -eo pipefail -c " + shellQuote(prelude + script.text) + " bash";
     for (const QString &argument : std::as_const(script.arguments))
@@ -46,11 +52,20 @@ Task<QByteArray> runScript(Account account, Script script)
         output = output.append(bytes).right(kMaxOutputBytes);
         take(partialOutput, bytes);
     });
-    QObject::connect(channel.get(), &ssh::Channel::complained, [&](const QByteArray &bytes) {
+    const auto sendInput = [&] {
+        channel->write(std::exchange(script.input, {}));
+        channel->endInput();
+    };
+    QObject::connect(channel.get(), &ssh::Channel::complained, [&](QByteArray bytes) {
+        if (bytes.contains('\6') && std::exchange(awaitsStart, false)) {
+            bytes.replace('\6', "");
+            sendInput();
+        }
         take(partialErrors, bytes);
     });
-    channel->write(account.password + std::exchange(script.input, {}));
-    channel->endInput();
+    channel->write(account.password);
+    if (!awaitsStart)
+        sendInput();
     auto ended = fromCallback<int>([&](const auto &done) {
         QObject::connect(
             channel.get(), &ssh::Channel::ended, [done](int status, const Error &error) {
@@ -78,10 +93,12 @@ Task<Account> becomeRoot(Account account, ssh::Target target, std::shared_ptr<Ss
             co_return account;
     }
     account.sudo = "env LC_ALL=C sudo -kS -p '' ";
-    QByteArray password = options->sudoPassword;
+    static const QRegularExpression needsPassword("password|[Aa]uthenticat|[Ii]nteraction");
+    QByteArray password =
+        options->sudoPassword.isEmpty() ? options->password.toUtf8() : options->sudoPassword;
     ssh::Prompt prompt{ssh::Prompt::Kind::SudoPassword, target.user + u'@' + target.host};
     for (int prompts = 0;
-         prompts < kPasswordPrompts && result.error().message.contains("password");) {
+         prompts < kPasswordPrompts && result.error().message.contains(needsPassword);) {
         if (password.isEmpty()) {
             prompt.isRetry = prompts++ > 0;
             auto asking = fromCallback<QString>(
@@ -101,6 +118,24 @@ Task<Account> becomeRoot(Account account, ssh::Target target, std::shared_ptr<Ss
     co_return fail(result.error().during(target.user + " cannot become root with sudo"));
 }
 
+ssh::Prompter reusingPassword(const ssh::Prompter &ask, const std::shared_ptr<SshOptions> &options)
+{
+    return
+        [ask, options](const ssh::Prompt &prompt, QObject *context, const ssh::PromptDone &done) {
+            if (prompt.kind != ssh::Prompt::Kind::Password) {
+                ask(prompt, context, done);
+            } else if (!prompt.isRetry && !options->password.isEmpty()) {
+                QMetaObject::invokeMethod(
+                    context, [done, options] { done(options->password); }, Qt::QueuedConnection);
+            } else {
+                ask(prompt, context, [done, options](const Result<QString> &password) {
+                    options->password = password.value_or(QString());
+                    done(password);
+                });
+            }
+        };
+}
+
 Task<Shell>
 logIn(ssh::Prompter prompter, std::shared_ptr<SshOptions> options, QString destination, QString via)
 {
@@ -112,6 +147,15 @@ logIn(ssh::Prompter prompter, std::shared_ptr<SshOptions> options, QString desti
     };
     auto target = ssh::resolveDestination(destination).map(configured);
     QD_CO_TRY(target);
+    target->prompter = reusingPassword(prompter, options);
+    target->asksForPassword = true;
+    if (!options->identityFile.isEmpty()) {
+        QString file = ssh::fullPath(options->identityFile);
+        if (file.endsWith(u".pub") && QFileInfo::exists(file.chopped(4)))
+            file.chop(4);
+        target->identityFiles = QStringList{file};
+        target->identitiesOnly = true;
+    }
     via = via.isEmpty() ? target->proxyJump : via;
     std::shared_ptr<ssh::JumpHost> jumpHost;
     if (!via.isEmpty()) {

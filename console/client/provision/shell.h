@@ -31,6 +31,8 @@ using Login = std::function<Task<Shell>(const QString &destination, const QStrin
 struct SshOptions {
     bool acceptsNewKeys = false;
     QByteArray sudoPassword; ///< tried first; replaced by the last one that worked
+    QString identityFile;    ///< the only key for the machines; empty: as configured
+    QString password;        ///< the last one entered for a machine; tried first on the next
 };
 Login sshLogin(const ssh::Prompter &prompter, const SshOptions &options);
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/client/ssh/authenticator.h"
 
+#include "console/client/ssh/agent_filter.h"
 #include "console/client/ssh/bounded_file.h"
 #include "console/client/ssh/connection.h"
 #include "console/client/ssh/passphrase_cache.h"
@@ -81,24 +82,37 @@ int signInWithCertificate(ssh_session session, ssh_key certificate, ssh_key priv
 Authenticator::Authenticator(ssh_session_struct *session, const Target &target)
     : m_session(session)
     , m_prompter(target.prompter)
+    , m_account(target.user + u'@' + target.host)
+    , m_asksForPassword(target.asksForPassword && target.prompter)
 {
     const bool hasKeyFile = !target.keyFile.isEmpty();
     std::deque<Identity> encrypted;
+    KeySelection selection{.isExclusive = target.identitiesOnly};
     for (const QString &file : hasKeyFile ? QStringList{target.keyFile} : target.identityFiles) {
-        if (auto identity = load(file)) {
+        auto identity = load(file);
+        if (!identity || !identity->privateKey) { // the agent may hold it
+            const QByteArray fields = publicFields(importPublicKeyOf(file).get(), 1);
+            if (!fields.isEmpty())
+                selection.preferred += fields;
+            else if (identity) // any of its keys may be this one
+                selection.isExclusive = false;
+        }
+        if (identity) {
             addCertificates(*identity, target.certificateFiles);
             (identity->privateKey ? m_identities : encrypted).push_back(*identity);
         } else {
             m_unusable.append(identity.error().message);
         }
     }
-    // libssh cannot select among the agent's keys. With IdentitiesOnly, the agent is used only if
-    // it may hold a key that cannot be loaded here.
-    const bool needsAgent = !target.identitiesOnly || !encrypted.empty() || !m_unusable.isEmpty();
+    const bool needsAgent = !selection.isExclusive || !selection.preferred.isEmpty();
     const QString agent = target.agentSocket.value_or(qEnvironmentVariable("SSH_AUTH_SOCK"));
     if (!hasKeyFile && needsAgent && !agent.isEmpty()) {
-        ssh_options_set(session, SSH_OPTIONS_IDENTITY_AGENT, QFile::encodeName(agent).constData());
-        m_identities.emplace_back();
+        if (auto socket = connectToAgent(agent, selection)) {
+            ssh_set_agent_socket(session, socket->release());
+            m_identities.emplace_back();
+        } else {
+            m_notes.append(socket.error().text());
+        }
     }
     m_identities.insert(m_identities.end(), encrypted.begin(), encrypted.end());
 }
@@ -165,7 +179,38 @@ Result<Authenticator::Progress> Authenticator::step()
     }
     if (m_isPrompting)
         return Progress::WaitingForUser;
-    return fail(rejection());
+    return m_asksForPassword ? stepWithPassword() : fail(rejection());
+}
+
+Result<Authenticator::Progress> Authenticator::stepWithPassword()
+{
+    int result = SSH_AUTH_DENIED;
+    if (!m_password.isEmpty())
+        result = ssh_userauth_password(m_session, nullptr, m_password.constData());
+    else if (m_passwordPrompts == 0) // the reply lists the server's methods
+        result = ssh_userauth_none(m_session, nullptr);
+    if (result == SSH_AUTH_AGAIN)
+        return Progress::WaitingForServer;
+    m_password.clear();
+    if (result == SSH_AUTH_SUCCESS)
+        return Progress::Done;
+    if (result == SSH_AUTH_ERROR)
+        return fail(code::unreachable, QString::fromUtf8(ssh_get_error(m_session)));
+    if ((ssh_userauth_list(m_session, nullptr) & SSH_AUTH_METHOD_PASSWORD) == 0)
+        return fail(rejection());
+    if (m_passwordPrompts == kMaxPassphrasePrompts)
+        return fail(code::denied, "the server rejects the password of " + m_account);
+    m_isPrompting = true;
+    const Prompt prompt{Prompt::Kind::Password, m_account, {}, m_passwordPrompts++ > 0};
+    m_prompter(prompt, this, [this](const Result<QString> &password) {
+        m_isPrompting = false;
+        m_password = password.value_or(QString()).toUtf8();
+        m_asksForPassword = !m_password.isEmpty();
+        if (!password)
+            m_notes.append("it accepts a password, but " + password.error().text());
+        Q_EMIT resumed();
+    });
+    return Progress::WaitingForUser;
 }
 
 /// For an encrypted key, success means only that it is worth unlocking.
@@ -230,6 +275,7 @@ Error Authenticator::rejection() const
         reasons.append("the server accepts none of the keys (tried " + m_rejected.join(", ") + ')');
     if (reasons.isEmpty())
         reasons.append("there is no key file and no ssh-agent");
+    reasons += m_notes;
     return {m_unusable.isEmpty() ? code::denied : codePrivateKey, reasons.join("; "), {}, nullptr};
 }
 

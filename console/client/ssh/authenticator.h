@@ -19,7 +19,7 @@ inline const QString codePrivateKey = QStringLiteral("ssh.private_key");
 
 /// Public key authentication on a non-blocking session. Offers the key files that need no prompt,
 /// then the agent's keys, then the encrypted key files. A passphrase is requested only if the
-/// server accepts the public key, or if that cannot be read without it.
+/// server accepts the public key, or if that cannot be read without it. A password comes last.
 class Authenticator : public QObject {
     Q_OBJECT
 public:
@@ -49,6 +49,7 @@ private:
     static Result<Identity> load(const QString &file);
     static void addCertificates(Identity &identity, const QStringList &configured);
     int offer(Identity &identity);
+    Result<Progress> stepWithPassword();
     void requestPassphrase();
     void unlock(const Result<QString> &passphrase);
     void skip(const QString &reason);
@@ -56,6 +57,11 @@ private:
 
     ssh_session_struct *const m_session;
     const Prompter m_prompter;
+    const QString m_account;
+    bool m_asksForPassword;
+    QByteArray m_password; ///< until the server has replied
+    int m_passwordPrompts = 0;
+    QStringList m_notes;               ///< why other methods could not be used
     std::deque<Identity> m_identities; ///< the first is being tried
     QStringList m_rejected;
     QStringList m_unusable; ///< why key files could not be used

@@ -4,9 +4,12 @@
 #include "console/client/ssh/bounded_file.h"
 #include "console/client/ssh/host_pattern.h"
 #include "shared/os/home_directory.h"
+#include "shared/os/process.h"
 
+#include <QCryptographicHash>
 #include <QDir>
 #include <QFileInfo>
+#include <QNetworkInterface>
 #include <QRegularExpression>
 #include <QSysInfo>
 #include <glob.h>
@@ -18,6 +21,37 @@ namespace qd::ssh {
 namespace {
 
 constexpr int kMaxConnectTimeoutSeconds = 3600;
+constexpr int kMatchCommandTimeoutMs = 30'000;
+
+bool runMatchCommand(const QString &command)
+{
+    const auto ended = os::runBlocking(
+        {{qEnvironmentVariable("SHELL", "/bin/sh"), "-c", command}, kMatchCommandTimeoutMs});
+    if (!ended)
+        qWarning().noquote() << ended.error().during("Skipping a Match exec block").text();
+    return ended && ended->exitCode == 0;
+}
+
+bool isLocalNetwork(const QString &subnet)
+{
+    return std::ranges::any_of(QNetworkInterface::allAddresses(), [&](const QHostAddress &each) {
+        return each.isInSubnet(QHostAddress::parseSubnet(subnet));
+    });
+}
+
+/// An unset variable stays as it is written, so that the error about the file names it.
+QString expandVariables(const QString &text)
+{
+    static const QRegularExpression variable(R"(\$\{(\w+)\})");
+    QString expanded;
+    qsizetype end = 0;
+    for (const QRegularExpressionMatch &match : variable.globalMatch(text)) {
+        expanded += text.mid(end, match.capturedStart() - end) +
+                    qEnvironmentVariable(qPrintable(match.captured(1)), match.captured());
+        end = match.capturedEnd();
+    }
+    return expanded + text.mid(end);
+}
 
 /// Splits at white space outside quotes, up to a comment. Nothing if a quote is not closed.
 std::optional<QStringList> splitArguments(QStringView text)
@@ -87,10 +121,12 @@ Result<Destination> Destination::parse(const QString &text)
     return Destination{match.captured(1), match.captured(2) + match.captured(3), port};
 }
 
-ClientConfig::ClientConfig(Destination destination, QString localUser, QString home)
+ClientConfig::ClientConfig(
+    Destination destination, QString localUser, QString home, Execute execute)
     : m_destination(std::move(destination))
     , m_localUser(std::move(localUser))
     , m_home(std::move(home))
+    , m_execute(std::move(execute))
 {
 }
 
@@ -139,7 +175,7 @@ Result<void>
 ClientConfig::includeFiles(const QStringList &patterns, const Include &include, int depth)
 {
     for (const QString &pattern : patterns) {
-        QD_TRY_ASSIGN(files, include(pattern));
+        QD_TRY_ASSIGN(files, include(expandVariables(pattern)));
         for (const ConfigFile &file : *files) {
             QD_TRY(parse(file, include, depth));
         }
@@ -147,13 +183,14 @@ ClientConfig::includeFiles(const QStringList &patterns, const Include &include, 
     return {};
 }
 
-/// A block with any other criterion, such as `exec`, never applies.
+/// A block with any other criterion, such as `canonical`, never applies.
 bool ClientConfig::matchesCriteria(const QStringList &criteria) const
 {
     const QMap<QString, QString> subjects{
         {"host", hostName()},
         {"originalhost", m_destination.host},
         {"user", user()},
+        {"tagged", value("tag")},
         {"localuser", m_localUser}};
     for (qsizetype i = 0; i < criteria.size(); ++i) {
         const bool negated = criteria[i].startsWith(u'!');
@@ -161,6 +198,10 @@ bool ClientConfig::matchesCriteria(const QStringList &criteria) const
         bool matched = name == u"all" || name == u"final";
         if (subjects.contains(name))
             matched = matchesPatterns(subjects[name], criteria.value(++i).split(u','));
+        else if (name == u"exec" && m_execute)
+            matched = m_execute(expandTokens(criteria.value(++i), endpoint()));
+        else if (name == u"localnetwork")
+            matched = std::ranges::any_of(criteria.value(++i).split(u','), isLocalNetwork);
         else if (!matched)
             return false;
         if (matched == negated)
@@ -184,13 +225,28 @@ QString ClientConfig::user() const
     return m_destination.user.isEmpty() ? value("user", m_localUser) : m_destination.user;
 }
 
+Target ClientConfig::endpoint() const
+{
+    Target target;
+    target.host = hostName();
+    target.user = user();
+    target.port = m_destination.port != 0 ? m_destination.port : value("port", "22").toUShort();
+    return target;
+}
+
 QString ClientConfig::expandTokens(const QString &text, const Target &target) const
 {
+    const QString local = QSysInfo::machineHostName();
+    const QString connection = local + target.host + QString::number(target.port) + target.user;
     const QMap<QChar, QString> tokens{
         {u'%', "%"},
         {u'd', m_home},
         {u'h', target.host},
-        {u'l', QSysInfo::machineHostName()},
+        {u'C', QCryptographicHash::hash(connection.toUtf8(), QCryptographicHash::Sha1).toHex()},
+        {u'i', QString::number(::getuid())},
+        {u'k', value("hostkeyalias", m_destination.host)},
+        {u'L', local.section(u'.', 0, 0)},
+        {u'l', local},
         {u'n', m_destination.host},
         {u'p', QString::number(target.port)},
         {u'r', target.user},
@@ -212,7 +268,7 @@ ClientConfig::paths(const char *keyword, const QStringList &fallback, const Targ
     QStringList files;
     for (const QString &file : m_settings.value(QLatin1String(keyword), fallback)) {
         if (file != u"none" && !file.isEmpty())
-            files.append(expandTokens(file, target));
+            files.append(expandVariables(expandTokens(file, target)));
     }
     return files;
 }
@@ -241,10 +297,7 @@ Result<Target> ClientConfig::target() const
     const auto isOn = [this](const char *keyword) {
         return QStringList{"yes", "true"}.contains(value(keyword).toLower());
     };
-    Target target;
-    target.host = hostName();
-    target.user = user();
-    target.port = m_destination.port != 0 ? m_destination.port : value("port", "22").toUShort();
+    Target target = endpoint();
     if (target.port == 0)
         return fail(code::corrupt, QStringLiteral("Invalid Port \"%1\"").arg(value("port")));
     if (const int seconds = value("connecttimeout").toInt(); seconds > 0)
@@ -253,8 +306,9 @@ Result<Target> ClientConfig::target() const
     target.identityFiles = paths("identityfile", {}, target);
     target.certificateFiles = paths("certificatefile", {}, target);
     target.identitiesOnly = isOn("identitiesonly");
-    if (const QString agent = value("identityagent", "SSH_AUTH_SOCK"); agent.startsWith(u'$'))
-        target.agentSocket = qEnvironmentVariable(qPrintable(agent.mid(1).remove('{').remove('}')));
+    if (const QString agent = value("identityagent", "SSH_AUTH_SOCK");
+        agent.startsWith(u'$') && !agent.startsWith(u"${"))
+        target.agentSocket = qEnvironmentVariable(qPrintable(agent.mid(1)));
     else if (agent != u"SSH_AUTH_SOCK")
         target.agentSocket = paths("identityagent", {}, target).value(0);
 
@@ -286,7 +340,7 @@ Result<Target> resolveDestination(const QString &text)
     const passwd *const account = ::getpwuid(::geteuid());
     const QString localUser = account ? account->pw_name : qEnvironmentVariable("USER");
     const QDir userDirectory(fullPath("~/.ssh"));
-    ClientConfig config(*destination, localUser, homeDirectory());
+    ClientConfig config(*destination, localUser, homeDirectory(), runMatchCommand);
     for (const auto &top : {std::pair(userDirectory, "config"), {QDir("/etc/ssh"), "ssh_config"}}) {
         const auto include = [&top](const QString &pattern) {
             return readConfigFiles(top.first.filePath(fullPath(pattern)));

@@ -36,7 +36,10 @@ public:
     /// Returns the files that the argument of an Include names.
     using Include = std::function<Result<QList<ConfigFile>>(const QString &pattern)>;
 
-    ClientConfig(Destination destination, QString localUser, QString home);
+    /// Whether the command of a `Match exec` succeeds. Without one, such a block never applies.
+    using Execute = std::function<bool(const QString &command)>;
+
+    ClientConfig(Destination destination, QString localUser, QString home, Execute execute = {});
 
     Result<void> parse(const ConfigFile &file, const Include &include, int depth = 0);
     /// The settings with ssh's defaults. Its identityFiles are empty if none is configured.
@@ -48,6 +51,8 @@ private:
     QString value(const char *keyword, const QString &fallback = {}) const;
     QString hostName() const;
     QString user() const;
+    /// Only the host, the port and the user.
+    Target endpoint() const;
     QString expandTokens(const QString &text, const Target &target) const;
     QStringList paths(const char *keyword, const QStringList &fallback, const Target &target) const;
     Result<QString> proxyCommand(const Target &target) const;
@@ -55,6 +60,7 @@ private:
     const Destination m_destination;
     const QString m_localUser;
     const QString m_home;
+    const Execute m_execute;
     QMap<QString, QStringList> m_settings; ///< by keyword in lower case
     int m_fileCount = 0;
 };

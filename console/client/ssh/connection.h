@@ -24,11 +24,12 @@ struct Target {
     QString host;
     quint16 port = 22;
     QString user;
-    QString knownHosts;     ///< the file; empty: whatever key the server shows will do
-    QString keyFile;        ///< the only key to offer; none: the agent's and identityFiles
-    int timeoutMs = 10'000; ///< until it is ready, but for the time that a person needs
-    int descriptor = -1;    ///< of a stream that leads there already; it is taken over
-    Prompter prompter;      ///< asks for passphrases
+    QString knownHosts;           ///< the file; empty: whatever key the server shows will do
+    QString keyFile;              ///< the only key to offer; none: the agent's and identityFiles
+    int timeoutMs = 10'000;       ///< until it is ready, but for the time that a person needs
+    int descriptor = -1;          ///< of a stream that leads there already; it is taken over
+    Prompter prompter;            ///< asks for passphrases
+    bool asksForPassword = false; ///< if the server accepts no key
 
     // The remaining settings come from ssh_config(5).
     enum class NewHostKeys { Ask, Accept, Reject };

@@ -53,6 +53,9 @@ QString promptText(const Prompt &prompt)
     if (prompt.kind == Prompt::Kind::SudoPassword)
         return QStringLiteral("%1[sudo] password for %2: ")
             .arg(prompt.isRetry ? "Sorry, try again.\n" : "", prompt.subject);
+    if (prompt.kind == Prompt::Kind::Password)
+        return QStringLiteral("%1%2's password: ")
+            .arg(prompt.isRetry ? "Permission denied, please try again.\n" : "", prompt.subject);
     if (!prompt.isSecret())
         return QStringLiteral("The authenticity of host '%1' can't be established.\n"
                               "Its key fingerprint is %2.\n"

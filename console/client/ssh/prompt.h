@@ -11,12 +11,12 @@ namespace qd::ssh {
 /// A question for the user during login.
 struct Prompt {
     /// HostKey is a jump host's, MachineKey that of a machine on which commands will run.
-    enum class Kind { Passphrase, HostKey, MachineKey, SudoPassword };
+    enum class Kind { Passphrase, HostKey, MachineKey, SudoPassword, Password };
     Kind kind = Kind::Passphrase;
     QString subject;     ///< the key file, or the host
     QString fingerprint; ///< of the host key, with its algorithm
     bool isRetry = false;
-    bool isSecret() const { return kind == Kind::Passphrase || kind == Kind::SudoPassword; }
+    bool isSecret() const { return kind != Kind::HostKey && kind != Kind::MachineKey; }
     bool operator==(const Prompt &) const = default;
 };
 

@@ -143,6 +143,9 @@ void ProvisionModel::begin(const QVariantMap &form)
     }
     provision::Environment environment{.login = logInToDemo};
     clusters->connector().enableProvisioning(environment);
+    if (environment.profiles && !text("identity").isEmpty())
+        environment.login =
+            provision::sshLogin(environment.prompter, {.identityFile = text("identity")});
     if (!environment.profiles && !request.joins())
         return setPhase(Editing, tr("The demo changes no machine."));
     m_run = std::make_unique<provision::Run>(request, environment, client);

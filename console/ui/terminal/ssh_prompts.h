@@ -17,6 +17,7 @@ class SshPrompts : public QObject {
     Q_PROPERTY(bool pending READ isPending NOTIFY changed)
     Q_PROPERTY(bool passphrase READ isPassphrase NOTIFY changed)
     Q_PROPERTY(bool sudo READ isSudo NOTIFY changed)
+    Q_PROPERTY(bool password READ isPassword NOTIFY changed)
     Q_PROPERTY(bool machine READ isMachine NOTIFY changed)
     Q_PROPERTY(bool retry READ isRetry NOTIFY changed)
     Q_PROPERTY(QString subject READ subject NOTIFY changed)
@@ -28,6 +29,7 @@ public:
     bool isPending() const { return !m_queue.isEmpty(); }
     bool isPassphrase() const { return current().isSecret(); }
     bool isSudo() const { return current().kind == ssh::Prompt::Kind::SudoPassword; }
+    bool isPassword() const { return isSudo() || current().kind == ssh::Prompt::Kind::Password; }
     bool isMachine() const { return current().kind == ssh::Prompt::Kind::MachineKey; }
     bool isRetry() const { return current().isRetry; }
     QString subject() const { return current().subject; }

@@ -166,6 +166,31 @@ class JumpHost(ClientCase):
         self.qdctl("node", "list")
 
     @proves()
+    def test_configurations_that_openssh_accepts(self):
+        self.pair("--via", VIA)
+        agent = self.home / "agent"
+        self.spawn("ssh-agent", "-D", "-a", agent, stdout=subprocess.DEVNULL)
+        others = [self.home / f"other{i}" for i in range(8)]  # more than the server's MaxAuthTries
+        for key in others:
+            subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", key], check=True)
+        wait_for(lambda: self.execute("ssh-add", *others, self.keys / "user", SSH_AUTH_SOCK=agent).returncode == 0,
+                 10, "agent")
+        public = self.home / f"{os.getuid()}-{HOST}.pub"
+        public.write_text(self.public("user"))
+        variables = {"KEYS": self.keys, "RUNTIME": self.home}
+        from_agent = ["IdentityAgent ${RUNTIME}/agent", f"IdentityFile {self.home}/%i-%k.pub"]
+        for lines in (["IdentityFile ${KEYS}/user"], from_agent, [*from_agent, "IdentitiesOnly yes"],
+                      ["Match exec false", "HostKeyAlias wrong", f'Match exec "test %h:%p = {HOST}:{PORT}"',
+                       f"IdentityFile {self.keys}/user"]):
+            with self.subTest(lines):
+                self.configure(None, f"UserKnownHostsFile {self.known_hosts}", *lines)
+                peer = self.execute("ssh", "-F", self.home / ".ssh/config", f"ssh://{VIA}", "true", **variables)
+                self.assertEqual(peer.returncode, 0, peer.stderr)
+                self.qdctl("node", "list", **variables)
+        self.configure("locked-stranger", f"IdentityAgent {agent}", "IdentitiesOnly yes")
+        self.assertIn("accepts none of the keys", self.qdctl("node", "list", status=1).stderr)
+
+    @proves()
     def test_a_user_certificate_is_offered(self):
         self.pair("--via", VIA)
         self.stop_sshd()

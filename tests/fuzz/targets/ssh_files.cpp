@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/client/provision/plan.h"
+#include "console/client/ssh/agent_filter.h"
 #include "console/client/ssh/client_config.h"
 #include "console/client/ssh/known_hosts.h"
 #include "tests/fuzz/target.h"
@@ -45,6 +46,10 @@ Finding parseSshFiles(const QByteArray &input)
     const auto machine = provision::Machine::parse(QString::fromUtf8(input));
     if (machine && (machine->destination.startsWith(u'-') || machine->destination.contains(u' ')))
         return {"a destination is not one word", {}};
+    const ssh::KeySelection selection{{"key"}, true};
+    const QByteArray selected = ssh::selectAgentKeys(input, selection);
+    if (selected.size() > input.size() || ssh::selectAgentKeys(selected, selection) != selected)
+        return {"selecting an agent's keys is not stable", {}};
     const Finding hosts = parseKnownHosts(input);
     const Finding config = parseClientConfig(input);
     return {hosts.complaint + config.complaint, hosts.way + ' ' + config.way};
@@ -55,6 +60,7 @@ QByteArrayList sshFileSeeds()
     return {
         "[jump]:2222,!other ssh-ed25519 " + kKey + " comment\n|1|c2FsdA==|aGFzaA== ssh-rsa AAAA\n",
         "@cert-authority *.example ssh-ed25519 " + kKey + "\n# comment\nju?p ssh-ed25519 " + kKey,
+        QByteArray::fromHex("0c 00000002 00000001 78 00000000 00000003 6b6579 00000001 63"),
         "ann@[fd00::1]:22=10.0.0.1",
         "name=a\ntime=1\nvoter={\"clusterId\": \"c\"}\nid=" + QByteArray(32, 'a'),
         "Host j* !x\n HostName=%h.example\n IdentityFile \"~/a b\"\n ProxyJump a,u@b:2\n",

@@ -85,6 +85,7 @@ void provisionMachines(Action action, Invocation &run)
     if (const auto valid = provision::validate(request); !valid)
         return run.wrongUsage(valid.error().text());
     provision::SshOptions options{values.has("accept-new-host-keys")};
+    options.identityFile = values.text("identity");
     if (values.has("sudo-password-file")) {
         const auto text =
             readTextFileOrStdin(values.text("sudo-password-file"), kMaxConfigFileBytes);
@@ -149,6 +150,7 @@ QList<Option> provisionOptions(Action action)
          {"yes", {}, "do not ask for confirmation"}},
         {true, {"ssh-user", "USER", "root, or a user with sudo (default: as ssh chooses)"}},
         {true, {"via", "HOST", "SSH jump host, as [user@]host[:port]"}},
+        {true, {"identity", "FILE", "log in with only this SSH key"}},
         {true, {"sudo-password-file", "FILE", "read sudo's password from FILE, or - for stdin"}},
         {true, {"accept-new-host-keys", {}, "trust unknown host keys without asking"}},
         {true, {"dry-run", {}, "only log in and check the machines"}},
