@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/client/kube/http_transport.h"
 
+#include "console/client/kube/idle_connections.h"
 #include "console/client/kube/spdy_channels.h"
 #include "shared/base/host_port.h"
 #include "shared/base/signs_of_life.h"
@@ -56,6 +57,15 @@ QStringList warningsIn(const QByteArray &fields)
     return warnings;
 }
 
+bool keepsAlive(const QByteArray &response)
+{
+    const QByteArrayList lines = response.left(response.indexOf("\r\n\r\n")).toLower().split('\n');
+    return response.startsWith("HTTP/1.1 ") && !response.startsWith("HTTP/1.1 1") &&
+           std::ranges::none_of(lines, [](const QByteArray &line) {
+               return line.startsWith("connection:") && line.contains("close");
+           });
+}
+
 Error refusalOf(int httpCode, const QByteArray &body)
 {
     const auto status = kube::parseJsonObject(body);
@@ -69,8 +79,11 @@ Error refusalOf(int httpCode, const QByteArray &body)
 
 class HttpStream final : public Stream {
 public:
-    HttpStream(Request request, const std::function<Task<Endpoint>()> &resolve)
+    HttpStream(
+        Request request, const std::function<Task<Endpoint>()> &resolve,
+        std::weak_ptr<IdleConnections> idle)
         : m_request(std::move(request))
+        , m_idle(std::move(idle))
     {
         QTimer::singleShot(0, this, [this, resolve] {
             resolve().spawn(this, [this](const Result<Endpoint> &endpoint) {
@@ -101,15 +114,27 @@ private:
     void dial(const Endpoint &endpoint)
     {
         m_endpoint = endpoint;
-        m_socket = new QSslSocket;
-        m_socket->setProxy(QNetworkProxy::NoProxy);
-        m_socket->setReadBufferSize(kReadAheadBytes);
+        const auto idle = m_request.protocols.isEmpty() && !m_isReused ? m_idle.lock() : nullptr;
+        m_socket = idle ? idle->take(endpoint).release() : nullptr;
+        m_isReused = m_socket != nullptr;
+        if (!m_isReused)
+            m_socket = new QSslSocket;
         connect(m_socket, &QSslSocket::readyRead, this, &HttpStream::read);
         connect(m_socket, &QSslSocket::errorOccurred, this, [this] {
             m_lostBecause = m_socket->errorString();
             // Qt may still decrypt buffered bytes after this signal.
             QTimer::singleShot(0, this, [this] { read(); });
         });
+        if (!m_isReused)
+            return connectSocket(endpoint);
+        m_deadline.start();
+        writeRequest();
+    }
+
+    void connectSocket(const Endpoint &endpoint)
+    {
+        m_socket->setProxy(QNetworkProxy::NoProxy);
+        m_socket->setReadBufferSize(kReadAheadBytes);
         connect(m_socket, &QSslSocket::sslErrors, this, [this](const QList<QSslError> &errors) {
             if (std::ranges::all_of(errors, endsInTrustedIntermediate))
                 m_socket->ignoreSslErrors(errors);
@@ -193,6 +218,9 @@ private:
             return read();
         if (!m_isUpgraded && m_reader.ended())
             return finishBody();
+        if (m_isReused && m_head.isEmpty() &&
+            (m_request.method == "GET" || m_request.value("dryRun") == u"All"))
+            return resendAfter(0);
         const bool mayHaveWritten = m_isSent && m_request.method != "GET";
         abort(mayHaveWritten ? code::unknownOutcome : code::unreachable, m_lostBecause);
     }
@@ -262,6 +290,8 @@ private:
     void readBody(const QByteArray &bytes)
     {
         const bool hadHead = m_reader.hasHead();
+        if (!hadHead)
+            m_head = (m_head + bytes).left(kReadAheadBytes);
         const auto part = m_reader.feed(bytes);
         if (!part)
             return finish(part.error());
@@ -283,8 +313,19 @@ private:
             finishBody();
     }
 
+    void keepConnection()
+    {
+        const auto idle = m_idle.lock();
+        if (!idle || !m_socket || !m_reader.isComplete() || !m_request.protocols.isEmpty() ||
+            !m_lostBecause.isEmpty() || queued() > 0 || !keepsAlive(m_head))
+            return;
+        m_socket->disconnect(this);
+        idle->put(m_endpoint, IdleConnections::Socket(std::exchange(m_socket, nullptr)));
+    }
+
     void finishBody()
     {
+        keepConnection();
         const int status = m_reader.head().status;
         if (status == 403 && !m_request.value("command").isEmpty() && !m_spdy) {
             m_spdy = std::make_unique<SpdyChannels>(m_request);
@@ -307,6 +348,7 @@ private:
         release();
         m_reader = http::AnswerReader(false);
         m_buffer.clear();
+        m_head.clear();
         m_lostBecause.clear();
         m_isSent = false;
         QTimer::singleShot(
@@ -347,6 +389,7 @@ private:
     }
 
     Request m_request;
+    std::weak_ptr<IdleConnections> m_idle;
     Endpoint m_endpoint;
     QSslSocket *m_socket = nullptr;
     SingleShotTimer m_deadline{
@@ -356,9 +399,11 @@ private:
     std::unique_ptr<SpdyChannels> m_spdy; ///< after a forbidden exec over WebSocket
     QByteArray m_handshakeKey;
     QByteArray m_buffer; ///< the response to the upgrade, or the body of a refusal
+    QByteArray m_head;   ///< the first bytes of the response
     QByteArrayList m_earlyMessages;
     QString m_lostBecause;
     int m_throttledRetries = 0;
+    bool m_isReused = false;
     bool m_isSent = false;
     bool m_awaitsUpgrade = false;
     bool m_isUpgraded = false;
@@ -368,10 +413,11 @@ private:
 
 struct HttpTransport final : Transport {
     std::function<Task<Endpoint>()> resolve;
+    std::shared_ptr<IdleConnections> idle = std::make_shared<IdleConnections>();
 
     std::unique_ptr<Stream> open(const Request &request) override
     {
-        return std::make_unique<HttpStream>(request, resolve);
+        return std::make_unique<HttpStream>(request, resolve, idle);
     }
 };
 

@@ -19,7 +19,8 @@ struct Endpoint {
     std::function<void()> onUnauthorized;
 };
 
-/// HTTP/1.1 with one connection for each request. `resolve` is called for each request.
+/// HTTP/1.1. `resolve` is called for each request. Connections are reused; if such a one is lost
+/// before the response, only a read or a dry run is repeated.
 std::shared_ptr<Transport> httpTransport(std::function<Task<Endpoint>()> resolve);
 
 } // namespace qd::kubeclient

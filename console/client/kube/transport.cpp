@@ -4,6 +4,7 @@
 #include "console/client/kube/http_transport.h"
 #include "console/client/session/kube_access.h"
 
+#include <QDeadlineTimer>
 #include <QHash>
 #include <QPointer>
 #include <QSslKey>
@@ -11,10 +12,19 @@
 namespace qd::kubeclient {
 namespace {
 
-Task<Endpoint> sessionEndpoint(QPointer<session::Client> session)
+/// Spares a burst of requests the call to the agent, and the parsing of the key.
+struct RecentEndpoint : QObject {
+    Endpoint endpoint;
+    QDeadlineTimer expiry{0};
+};
+
+Task<Endpoint>
+sessionEndpoint(QPointer<session::Client> session, std::shared_ptr<RecentEndpoint> recent)
 {
     if (!session)
         co_return fail(code::cancelled, QStringLiteral("The session was closed"));
+    if (!recent->expiry.hasExpired())
+        co_return recent->endpoint;
     QD_CO_TRY_ASSIGN(access, co_await fromFuture(session::kubeAccess(*session)));
     QSslConfiguration tls;
     tls.setPeerVerifyMode(QSslSocket::VerifyPeer);
@@ -27,6 +37,8 @@ Task<Endpoint> sessionEndpoint(QPointer<session::Client> session)
     endpoint.tls = tls;
     endpoint.serverName = access->serverName;
     endpoint.tunnel = access->tunnel;
+    recent->endpoint = endpoint;
+    recent->expiry.setRemainingTime(std::chrono::seconds(2));
     co_return endpoint;
 }
 
@@ -41,7 +53,12 @@ std::shared_ptr<Transport> sessionTransport(session::Client &session)
 {
     if (auto *const provider = dynamic_cast<TransportProvider *>(&session))
         return provider->kubeTransport();
-    return httpTransport([session = QPointer(&session)] { return sessionEndpoint(session); });
+    const auto recent = std::make_shared<RecentEndpoint>();
+    QObject::connect(
+        &session, &session::Client::stateChanged, recent.get(),
+        [stale = recent.get()] { stale->expiry.setRemainingTime(0); });
+    return httpTransport(
+        [session = QPointer(&session), recent] { return sessionEndpoint(session, recent); });
 }
 
 } // namespace qd::kubeclient
