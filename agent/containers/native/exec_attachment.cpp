@@ -8,6 +8,7 @@
 #include "shared/async/async.h"
 #include "shared/base/json_text.h"
 #include "shared/base/string_utils.h"
+#include "shared/formats/tree/tool.h"
 #include "shared/os/files.h"
 #include "shared/os/terminal.h"
 
@@ -46,9 +47,14 @@ Result<QByteArray> execProcessJson(const Record &record, int pid, const api::Con
     return compactJson(json);
 }
 
-Result<std::shared_ptr<ExecDescriptors>> spawnExecMonitor(
-    const Layout &layout, const Record &record, int pid, const api::ContainerExec &request)
+Result<std::shared_ptr<ExecDescriptors>>
+spawnExecMonitor(const Layout &layout, const Record &record, int pid, api::ContainerExec request)
 {
+    QString mode = request.terminal ? "terminal" : "pipes";
+    if (!request.terminal && request.command.value(0) == QLatin1String(tree::kToolCommand)) {
+        mode = "tool";
+        request.command = QStringList{"/proc/self/fd/3", "files"} + request.command.mid(1);
+    }
     const auto json = execProcessJson(record, pid, request);
     const auto runc = findRunc();
     if (!json || !runc)
@@ -69,7 +75,7 @@ Result<std::shared_ptr<ExecDescriptors>> spawnExecMonitor(
     monitor::Spawn spawn;
     spawn.arguments = toStdStrings(
         {layout.monitorProgram, QStringLiteral("exec"), *runc, layout.runcState(), record.id,
-         directory, request.terminal ? QStringLiteral("terminal") : QStringLiteral("pipes")});
+         directory, mode});
     spawn.descriptors = {
         input.reader.get(), output.writer.get(), errors.writer.get(), monitorChannel.get()};
     const pid_t child = monitor::spawnProcess(std::move(spawn));

@@ -2,14 +2,38 @@
 // The part of PodWorker that gets the images of its containers.
 #include "agent/containers/images/engine/reference.h"
 #include "agent/kube/kubelet/pod_worker.h"
+#include "shared/async/async.h"
+#include "shared/formats/tree/tool.h"
+#include "shared/os/files.h"
+
+#include <QFile>
 
 namespace qd::kube::kubelet {
+namespace {
+
+Result<void> createToolImage(const QString &root, const QString &monitor)
+{
+    QD_TRY(makeDirectory(root, 0755));
+    const QString program = root + tree::kToolPath;
+    if (QFile file(monitor); !QFile::exists(program) && !file.copy(program))
+        return fail(code::io, "Cannot copy " + monitor + ": " + file.errorString());
+    return {};
+}
+
+} // namespace
 
 Task<> PodWorker::pull(QJsonObject container)
 {
     const QString name = stringAt(container, "name");
     const QString image = stringAt(container, "image");
     const QString policy = stringAt(container, "imagePullPolicy");
+    if (image == QLatin1String(tree::kToolImage)) {
+        const QString root = m_paths.state + "/tool";
+        QD_CO_TRY(co_await inWorker(
+            m_services.workers, createToolImage, root, m_services.layout.monitorProgram));
+        m_pulled.insert(name, {.rootDirectory = root});
+        co_return {};
+    }
     if (const auto reference = images::parseReference(image); !reference)
         co_return fail("InvalidImageName", reference.error().text());
     if ((usesCheckpoint() || m_node.autonomy.isAlone) && useSavedImage(name, image))

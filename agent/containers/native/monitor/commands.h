@@ -2,6 +2,7 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 namespace qd::monitor {
 
@@ -26,6 +27,10 @@ int supervise(SupervisorOptions options);
 
 /// Runs `directory`/process.json in a container and reports on kExecChannel. If the channel closes
 /// first, it kills the command's session. It continues in the background and removes `directory`.
-int execute(const RuncContainer &container, const std::string &directory, bool hasTerminal);
+/// `mode` is "terminal", "pipes", or "tool", which passes a copy of this program as descriptor 3.
+int execute(const RuncContainer &container, const std::string &directory, const std::string &mode);
+
+/// Lists, sends or receives files, inside a container. Returns the exit status.
+int serveFiles(const std::vector<std::string> &words);
 
 } // namespace qd::monitor

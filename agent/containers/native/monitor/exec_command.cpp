@@ -8,7 +8,9 @@
 #include <cstdio>
 #include <cstdlib>
 #include <poll.h>
+#include <sys/mman.h>
 #include <sys/prctl.h>
+#include <sys/sendfile.h>
 
 namespace qd::monitor {
 namespace {
@@ -25,9 +27,24 @@ int waitOrKill(pid_t pid)
     return waitForExit(pid);
 }
 
-/// Returns the command's PID, or 0 after printing an error.
-pid_t startCommand(const RuncContainer &container, bool hasTerminal)
+/// A container could overwrite the node's own file through /proc.
+FileDescriptor sealedCopyOfProgram()
 {
+    const FileDescriptor program(open("/proc/self/exe", O_RDONLY | O_CLOEXEC));
+    FileDescriptor copy(memfd_create("quarterdeck-files", MFD_CLOEXEC | MFD_ALLOW_SEALING));
+    ssize_t size = 1;
+    while (size > 0)
+        size = sendfile(copy.get(), program.get(), nullptr, 1 << 30);
+    const int seals = F_SEAL_SEAL | F_SEAL_SHRINK | F_SEAL_GROW | F_SEAL_WRITE;
+    if (size < 0 || fcntl(copy.get(), F_ADD_SEALS, seals) != 0)
+        return {};
+    return copy;
+}
+
+/// Returns the command's PID, or 0 after printing an error.
+pid_t startCommand(const RuncContainer &container, const std::string &mode)
+{
+    const bool hasTerminal = mode == "terminal";
     Spawn runc;
     runc.arguments = {container.program, "--root", container.stateDirectory, "--log", "/dev/null"};
     runc.arguments.insert(runc.arguments.end(), {"exec", "--detach"});
@@ -37,8 +54,16 @@ pid_t startCommand(const RuncContainer &container, bool hasTerminal)
         listener = listenForTerminal();
         runc.arguments.insert(runc.arguments.end(), {"--console-socket", kConsoleSocket});
     }
-    runc.arguments.push_back(container.id);
     runc.descriptors = {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO};
+    const FileDescriptor tool = mode == "tool" ? sealedCopyOfProgram() : FileDescriptor();
+    if (tool.isValid()) {
+        runc.arguments.insert(runc.arguments.end(), {"--preserve-fds", "1"});
+        runc.descriptors.push_back(tool.get());
+    } else if (mode == "tool") {
+        perror("Cannot copy the file tool");
+        return 0;
+    }
+    runc.arguments.push_back(container.id);
     const pid_t runcPid = spawnProcess(std::move(runc));
     if (runcPid < 0)
         perror(container.program.c_str());
@@ -56,7 +81,7 @@ pid_t startCommand(const RuncContainer &container, bool hasTerminal)
 
 } // namespace
 
-int execute(const RuncContainer &container, const std::string &directory, bool hasTerminal)
+int execute(const RuncContainer &container, const std::string &directory, const std::string &mode)
 {
     const pid_t background = chdir(directory.c_str()) == 0 ? fork() : -1;
     if (background < 0)
@@ -65,7 +90,7 @@ int execute(const RuncContainer &container, const std::string &directory, bool h
         return background < 0 ? 1 : 0;
     setsid();
     prctl(PR_SET_CHILD_SUBREAPER, 1);
-    const pid_t pid = startCommand(container, hasTerminal);
+    const pid_t pid = startCommand(container, mode);
     for (const char *name : {"process.json", "pid", kConsoleSocket})
         unlink(name);
     rmdir(directory.c_str());

@@ -63,8 +63,9 @@ int main(int argc, char **argv)
              atoi(words[7].c_str()),
              words.back() == "terminal"});
     if (words.size() == 6 && words[0] == "exec")
-        return qd::monitor::execute(
-            {words[1], words[2], words[3]}, words[4], words[5] == "terminal");
+        return qd::monitor::execute({words[1], words[2], words[3]}, words[4], words[5]);
+    if (!words.empty() && words[0] == "files")
+        return qd::monitor::serveFiles({words.begin() + 1, words.end()});
     if (words.size() == 2 && words[0] == "await-network")
         return awaitNetwork(words[1]);
     if (words.size() > 2 && words[0] == "freeze")

@@ -1,0 +1,1 @@
+qd_library(qd_tree LINKS qd_base)
