@@ -22,19 +22,33 @@ QSize terminalSize()
     return {80, 24};
 }
 
-ExecInput::ExecInput(session::ContainerStream &stream, const api::ContainerExec &request)
-    : m_stream(stream)
-    , m_size(request.columns, request.rows)
+template <class Process, class Flow>
+void ExecInput::attach(Process &process, Flow &flow, bool hasInput, bool hasTerminal)
 {
-    connect(&stream, &session::ContainerStream::finished, this, &ExecInput::stop);
-    connect(&stream.bytes(), &session::ByteStream::drained, this, &ExecInput::pace);
+    m_write = std::bind_front(&Process::write, &process);
+    m_closeInput = std::bind_front(&Process::closeInput, &process);
+    m_resize = std::bind_front(&Process::resize, &process);
+    m_queued = std::bind_front(&Flow::queued, &flow);
+    connect(&process, &Process::finished, this, &ExecInput::stop);
+    connect(&flow, &Flow::drained, this, &ExecInput::pace);
     connect(&m_sizeTimer, &QTimer::timeout, this, &ExecInput::sendSize);
-    if (request.terminal)
+    if (hasTerminal)
         m_sizeTimer.start(kSizePollMs);
-    if (request.input)
-        connect(
-            &stream.bytes(), &session::ByteStream::opened, this,
-            [this, isRaw = request.terminal] { startReading(isRaw); });
+    if (hasInput)
+        connect(&flow, &Flow::opened, this, [this, hasTerminal] { startReading(hasTerminal); });
+}
+
+ExecInput::ExecInput(session::ContainerStream &stream, const api::ContainerExec &request)
+    : m_size(request.columns, request.rows)
+{
+    attach(stream, stream.bytes(), request.input, request.terminal);
+}
+
+ExecInput::ExecInput(kubeclient::Exec &exec, const kubeclient::ExecOptions &options)
+{
+    attach(exec, exec.stream(), options.input, options.terminal);
+    if (options.terminal)
+        sendSize();
 }
 
 ExecInput::~ExecInput()
@@ -47,7 +61,7 @@ void ExecInput::startReading(bool isRaw)
     // If stdin was closed at the start, descriptor 0 is one of this process's own, which have
     // FD_CLOEXEC. An inherited descriptor never has it.
     if (fcntl(STDIN_FILENO, F_GETFD) != 0)
-        return m_stream.closeInput();
+        return m_closeInput();
     if (isRaw && !m_rawMode)
         m_rawMode.emplace();
     m_notifier = std::make_unique<QSocketNotifier>(STDIN_FILENO, QSocketNotifier::Read);
@@ -61,9 +75,9 @@ void ExecInput::read()
     if (size < 0 && (errno == EAGAIN || errno == EINTR))
         return;
     if (size > 0) {
-        m_stream.write(bytes.first(size));
+        m_write(bytes.first(size));
     } else {
-        m_stream.closeInput();
+        m_closeInput();
         m_isStopped = true;
     }
     pace();
@@ -72,14 +86,14 @@ void ExecInput::read()
 void ExecInput::pace()
 {
     if (m_notifier)
-        m_notifier->setEnabled(!m_isStopped && m_stream.bytes().queued() < kMaxUnsentBytes);
+        m_notifier->setEnabled(!m_isStopped && m_queued() < kMaxUnsentBytes);
 }
 
 void ExecInput::sendSize()
 {
     const QSize size = terminalSize();
     if (std::exchange(m_size, size) != size)
-        m_stream.resize(size.width(), size.height());
+        m_resize(size.width(), size.height());
 }
 
 void ExecInput::stop()

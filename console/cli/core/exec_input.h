@@ -2,6 +2,7 @@
 #pragma once
 
 #include "console/client/api/workload_streams.h"
+#include "console/client/kube/exec.h"
 #include "shared/os/terminal.h"
 
 #include <QSize>
@@ -19,16 +20,22 @@ public:
     /// With both `request.input` and `request.terminal`, the local terminal is in raw mode until
     /// the stream finishes. Construct it before connecting to finished().
     ExecInput(session::ContainerStream &stream, const api::ContainerExec &request);
+    ExecInput(kubeclient::Exec &exec, const kubeclient::ExecOptions &options);
     ~ExecInput() override;
 
 private:
+    template <class Process, class Flow>
+    void attach(Process &process, Flow &flow, bool hasInput, bool hasTerminal);
     void startReading(bool isRaw);
     void read();
     void pace();
     void sendSize();
     void stop();
 
-    session::ContainerStream &m_stream;
+    std::function<void(const QByteArray &)> m_write;
+    std::function<void()> m_closeInput;
+    std::function<void(int, int)> m_resize;
+    std::function<qint64()> m_queued;
     std::unique_ptr<QSocketNotifier> m_notifier;
     std::optional<RawTerminal> m_rawMode;
     QSize m_size;

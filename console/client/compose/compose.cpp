@@ -4,6 +4,7 @@
 #include "shared/formats/kube/compose_pod.h"
 #include "shared/os/text_file.h"
 
+#include <QDateTime>
 #include <QDir>
 
 namespace qd::compose {
@@ -160,7 +161,9 @@ Files localFiles()
 {
     const auto info = [](const QString &path) {
         const QFileInfo file(path);
-        return FileInfo{file.isFile(), file.isDir(), file.isExecutable()};
+        return FileInfo{
+            file.isFile(), file.isDir(), file.isExecutable(), file.size(),
+            file.lastModified().toMSecsSinceEpoch()};
     };
     const auto list = [](const QString &path) -> Result<QStringList> {
         if (!QDir(path).isReadable())
@@ -220,6 +223,7 @@ Result<Project> convert(const Options &options, const Files &files)
     const QStringList paths = locateProject(context);
     if (context.project.isNamedByDirectory && context.directory == kPastedDirectory)
         context.reject({}, "The application needs a name");
+    context.project.files = paths;
     const Value model = options.wantsOnlyName ? Value() : loadProject(context, paths);
     Survey survey = surveyOf(context, model);
     for (const auto &service : model["services"].map())

@@ -50,7 +50,7 @@ struct Options {
     QStringList profiles;
     bool wantsOnlyName = false; ///< then the services need not be valid
     QString ns = {};            ///< of the objects; empty: the project's name
-    /// The caller performs Project::uploads. Otherwise local files become read-only Secrets.
+    /// The caller performs Project::uploads and builds. Otherwise, files become read-only Secrets.
     bool transfers = false;
 };
 

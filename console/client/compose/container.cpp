@@ -18,11 +18,14 @@ QJsonArray escaped(QStringList words)
 void convertProcess(Workload &w)
 {
     const Value &service = w.service;
-    if (service["image"].text().isEmpty())
-        w.context.reject(service, w.key + " has no \"image\"; build and import one, and name it");
+    const QString image =
+        service["build"] && w.context.options.transfers ? convertBuild(w) : service["image"].text();
+    if (image.isEmpty())
+        w.context.reject(
+            service, w.key + " has no \"image\"; name one, or use \"build\" with qdctl compose up");
     w.context.expect(
         service["image"], service["image"].accept(R"(\w[\w.:/@-]*(?<=\w))"), "an image");
-    w.container = {{"name", w.name}, {"image", service["image"].text()}};
+    w.container = {{"name", w.name}, {"image", image}};
     const Value &pull = service["pull_policy"];
     pull.accept("always|never|missing|if_not_present");
     w.container["imagePullPolicy"] =

@@ -78,6 +78,8 @@ Value expandMount(Context &context, const Value &mount)
             out.fields["read_only"] = mount.make("true");
         else if (option == u"nocopy")
             out.fields["volume"] = mount.makeMap({{"nocopy", "true"}});
+        else if (matchesWhole(option, "r?slave"))
+            out.fields["bind"] = mount.makeMap({{"propagation", option}});
         else if (!matchesWhole(option, "rw|z|Z|r?private|cached|delegated|consistent"))
             context.warn(mount, "The mount option " + option + " is not supported");
     }
@@ -120,6 +122,18 @@ Value listToMap(Context &context, const Value &list)
     return out;
 }
 
+void expandBuild(Context &context, Value &build, const QString &directory)
+{
+    if (build.kind == Value::Kind::Text)
+        build = build.makeMap({{"context", build.scalar}});
+    for (auto &[key, value] : build.fields) {
+        if (key == u"context" && !matchesWhole(value.scalar, R"((\w+://|git@).*)"))
+            value.scalar = context.resolve(directory, value.scalar);
+        else if (value.kind == Value::Kind::List && matchesWhole(key, "args|labels"))
+            value = listToMap(context, value);
+    }
+}
+
 } // namespace
 
 void expandService(Context &context, Value &service, const QString &directory)
@@ -142,6 +156,8 @@ void expandService(Context &context, Value &service, const QString &directory)
             Value &test = value.fields["test"];
             test.items = {test.make("CMD-SHELL"), test};
             test.kind = Value::Kind::List;
+        } else if (key == u"build") {
+            expandBuild(context, value, directory);
         } else if (key == u"ports") {
             expandPorts(context, value);
         }

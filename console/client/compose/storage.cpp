@@ -2,6 +2,7 @@
 #include "console/client/compose/workload.h"
 #include "shared/base/string_utils.h"
 
+#include <QCryptographicHash>
 #include <QDir>
 
 namespace qd::compose {
@@ -9,6 +10,13 @@ namespace {
 
 const QString kUploads = QStringLiteral("0-uploads");
 constexpr size_t kMaxMounts = 1000;
+/// Of all bind mounts of a project, if the others can be uploaded. Its revision must fit in 1 MiB.
+constexpr qint64 kMaxSecretBytes = 768 << 10;
+
+bool isGitFile(const QString &name)
+{
+    return matchesWhole(name, R"(\.(git|gitkeep|gitignore|keep))");
+}
 
 QString volume(Workload &w, const QString &type, const QJsonObject &source)
 {
@@ -98,10 +106,76 @@ uploadTree(Workload &w, const Value &source, const QString &root, const QString 
         w.context.reject(source, names.error().text());
     QStringList found;
     for (const QString &name : names.value_or(QStringList())) {
-        if (!matchesWhole(name, R"(\.(git|gitkeep|gitignore|keep))"))
+        if (!isGitFile(name))
             found += uploadTree(w, source, root, suffix + u'/' + name);
     }
     return found;
+}
+
+/// Reads a local tree for as long as it is small enough for a Secret.
+struct SmallTree {
+    Context &context;
+    const Value &at;
+    qint64 bytes = 0;
+    size_t entries = 0;
+    size_t files = 0;
+    QCryptographicHash hash{QCryptographicHash::Sha256};
+
+    bool read(const QString &suffix = {})
+    {
+        const QString path = at.text() + suffix;
+        const FileInfo info = context.files.info(path);
+        bytes += info.isFile ? info.size : 0;
+        if (++entries > kMaxMounts || bytes > kMaxSecretBytes || suffix.count(u'/') > kMaxNesting ||
+            !context.spend(at, kValueCost + (info.isFile ? info.size / 16 : 0)))
+            return false;
+        if (info.isFile) {
+            const auto content = context.files.read(path, kMaxSecretBytes);
+            ++files;
+            hash.addData(suffix.toUtf8() + (info.isExecutable ? '*' : ' '));
+            hash.addData(content.value_or(QByteArray()));
+            return content.has_value();
+        }
+        const auto names = info.isDirectory ? context.files.list(path) : QStringList();
+        return names && std::ranges::all_of(*names, [&](const QString &name) {
+                   return isGitFile(name) || read(suffix + u'/' + name);
+               });
+    }
+};
+
+void mountProjectPath(Workload &w, const Value &entry, bool isReadOnly, const QString &shown)
+{
+    w.context.project.mountsDirectories = true;
+    if (replicatesDirectories(w) && !w.model["x-quarterdeck-size"])
+        w.context.warn(
+            entry, shown + " is replicated too, in 1 GiB for all of the project's directories; "
+                           "set x-quarterdeck-size at the top level");
+    const QString path = projectPath(w.context, entry["source"]);
+    mount(w, entry["target"], claim(w, kProjectClaim), isReadOnly, path);
+}
+
+/// Returns whether the source has files that the caller uploads, in place of a Secret.
+bool addTransfer(Workload &w, const Value &source, bool isWritten)
+{
+    SmallTree tree{w.context, source};
+    const bool isSmall = tree.read();
+    const bool isEmpty = isSmall && tree.files == 0;
+    if (isSmall && !isEmpty && !isWritten && w.survey.secretBytes + tree.bytes <= kMaxSecretBytes) {
+        w.survey.secretBytes += tree.bytes;
+        return false;
+    }
+    w.context.project.uploads +=
+        Upload{w.name, source.text(), projectPath(w.context, source), isWritten};
+    // New pods read the edited configuration. A mounted file is replaced only for new pods.
+    const FileInfo info = w.context.files.info(source.text());
+    if (info.isFile || (isSmall && !isEmpty)) {
+        const QString key = QStringLiteral("quarterdeck/checksum-uploads");
+        const QByteArray version =
+            isSmall ? tree.hash.result() : QByteArray::number(info.modifiedMs);
+        w.annotations[key] =
+            sha256Hex(w.annotations.value(key).toString().toUtf8() + version).left(6);
+    }
+    return !isEmpty;
 }
 
 void addVolume(Workload &w, const Value &entry, bool isReadOnly)
@@ -132,18 +206,23 @@ void addNodePath(Workload &w, const Value &entry, bool isReadOnly)
     if (!isReadOnly)
         claim(w, kProjectClaim);
     mount(w, entry["target"], volume(w, "hostPath", source), isReadOnly);
+    if (entry["bind"]["propagation"].accept("r?slave"))
+        w.mounts[w.context.resolve("", entry["target"].text())]["mountPropagation"] =
+            "HostToContainer";
 }
 
 void addLocalPath(Workload &w, const Value &entry, bool isReadOnly)
 {
     const Value &source = entry["source"];
-    const QString root = QString::number(w.uploadItems.size());
-    const QStringList files = uploadTree(w, source, root);
     const QString shown = QDir(w.context.directory).relativeFilePath(source.text());
     w.context.spend(entry, kValueCost * w.survey.writablePaths.size());
     const bool isWritten = std::ranges::any_of(w.survey.writablePaths, [&](const QString &path) {
         return isPathWithin(path, source.text()) || isPathWithin(source.text(), path);
     });
+    if (w.context.options.transfers && addTransfer(w, source, isWritten))
+        return mountProjectPath(w, entry, isReadOnly, shown);
+    const QString root = QString::number(w.uploadItems.size());
+    const QStringList files = uploadTree(w, source, root);
     if (!isReadOnly && !files.isEmpty())
         w.context.warn(
             entry, "Files uploaded from " + shown + " are read-only; add :ro to confirm");
@@ -153,12 +232,7 @@ void addLocalPath(Workload &w, const Value &entry, bool isReadOnly)
         w.context.warn(entry, "This copy of " + shown + " lacks what other mounts write there");
     if (!files.isEmpty() && (isReadOnly || files[0].isEmpty()))
         return mount(w, entry["target"], kUploads, true, root);
-    w.context.project.mountsDirectories = true;
-    if (replicatesDirectories(w) && !w.model["x-quarterdeck-size"])
-        w.context.warn(
-            entry, shown + " is replicated too, in 1 GiB for all of the project's directories; "
-                           "set x-quarterdeck-size at the top level");
-    mount(w, entry["target"], claim(w, kProjectClaim), isReadOnly, projectPath(w.context, source));
+    mountProjectPath(w, entry, isReadOnly, shown);
     for (const QString &file : files) {
         if (const QString target = QDir::cleanPath(entry["target"].text() + file);
             !w.mounts.contains(target))
@@ -172,6 +246,18 @@ void addMemory(Workload &w, const Value &target, qint64 bytes)
     if (bytes > 0)
         source["sizeLimit"] = QString::number(bytes);
     mount(w, target, volume(w, "emptyDir", source), false);
+}
+
+void addShortTmpfs(Workload &w, const Value &entry)
+{
+    qint64 bytes = 0;
+    for (const QString &option : entry.text().section(u':', 1).split(u',', Qt::SkipEmptyParts)) {
+        if (matchesWhole(option, R"(size=\d+[kmgKMG]?)"))
+            bytes = w.context.bytes(entry.make(option.mid(5)));
+        else if (!matchesWhole(option, "rw|exec|mode=[01]?777"))
+            w.context.warn(entry, "The tmpfs option " + option + " is not supported");
+    }
+    addMemory(w, entry.make(entry.text().section(u':', 0, 0)), bytes);
 }
 
 void addMount(Workload &w, const Value &entry)
@@ -223,11 +309,8 @@ void convertStorage(Workload &w)
 {
     for (const Value &entry : w.service["volumes"].list())
         addMount(w, entry);
-    for (const Value &entry : w.service["tmpfs"].list()) {
-        if (entry.text().contains(u':'))
-            w.context.warn(entry, "These tmpfs options are not supported; use the long syntax");
-        addMemory(w, entry.make(entry.text().section(u':', 0, 0)), 0);
-    }
+    for (const Value &entry : w.service["tmpfs"].list())
+        addShortTmpfs(w, entry);
     if (const Value &node = w.service["x-quarterdeck-node"])
         kube::setEntry(w.pod, "nodeSelector", "kubernetes.io/hostname", node.text());
     if (const Value &size = w.service["shm_size"])

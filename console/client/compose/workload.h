@@ -16,6 +16,7 @@ struct Survey {
     QMap<QString, QStringList> linkAliases;
     QMap<QString, int> volumeMounts;
     QSet<QString> writablePaths;
+    qint64 secretBytes = 0; ///< of bind mounts
     bool hasNodeData = false;
     std::set<QString> taken; ///< the names of objects and the published ports so far
     std::map<QString, QString> claimOwners;
@@ -54,6 +55,8 @@ struct Workload {
 void append(QJsonObject &object, std::string_view path, const QJsonValue &value);
 
 void convertContainer(Workload &workload);
+/// Returns the name of the image.
+QString convertBuild(Workload &workload);
 void convertNetwork(Workload &workload);
 void convertStorage(Workload &workload);
 /// The place of a local path in the project's claim; empty for a path on the node.

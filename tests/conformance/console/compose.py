@@ -64,7 +64,8 @@ class ComposeCase(KubeCase):
     def compose(self, *words: str, status: int = 0, role: str = "admin", **variables: str) -> str:
         run = subprocess.run([program("qdctl"), "--config", self.config_directory(role), "compose", *words],
                              cwd=os.path.join(self.cluster.dir, "shop"), env={**os.environ, **variables},
-                             stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=180, check=False)
+                             stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
+                             timeout=180, check=False)
         self.assertEqual(run.returncode, status, run.stdout)
         return run.stdout
 
@@ -90,7 +91,8 @@ class Compose(ComposeCase):
         self.assertIn("Deployment/web: create", self.compose("up", "--dry-run"))
         self.assertIn("forbidden", self.compose("up", role="viewer", status=1))
         self.assertIsNone(self.api.get("Namespace", "shop"))
-        self.assertNotIn("Warning", self.compose("up", "-d"))
+        (warning,) = [line for line in self.compose("up", "-d").splitlines() if "Warning" in line]
+        self.assertIn("its own copy of ./state.", warning)
         self.assertEqual(self.in_web('cat /state/seen /run/secrets/password /etc/motd; echo " $TEXT"'),
                          "shop\nhunter2 port 8081 a $(whoami) $$\n")
         for name in ("shop_db", "the_database", "db.internal", "shop_db.shop"):
@@ -113,7 +115,7 @@ class Compose(ComposeCase):
     @proves()
     def test_3_a_second_project_runs_beside_it(self) -> None:
         self.assertRegex(self.compose("-p", "other", "--with-profile", "extra", "up", PORT="8082"),
-                         r"docker-compose.yml:\d+: Files uploaded from site are read-only")
+                         r"its own copy of \./site, \./state\.")
         self.assertLessEqual({"worker", "once"}, set(self.pods("other")))
         worker = self.kubectl("-n", "other", "exec", "deploy/worker", "--",
                               "sh", "-ec", "echo ! >/site/new; cat /site/*")

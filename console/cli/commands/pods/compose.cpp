@@ -1,20 +1,15 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/client/compose/compose.h"
+#include "console/cli/commands/pods/compose_changes.h"
 #include "console/cli/core/applets.h"
-#include "console/cli/core/confirm.h"
 #include "console/cli/core/container_options.h"
+#include "console/cli/core/pod_streams.h"
 #include "console/cli/core/workload_output.h"
 #include "console/client/compose/loader.h"
-#include "console/client/deploy/deploy.h"
-#include "console/client/deploy/project_origin.h"
-#include "console/client/deploy/revisions.h"
-#include "console/client/deploy/sources.h"
-#include "shared/async/run_all.h"
-#include "shared/formats/kube/pod.h"
+#include "shared/base/string_utils.h"
+#include "shared/formats/kube/json.h"
 #include "shared/formats/kube/yaml.h"
 
-#include <QDir>
-#include <QProcessEnvironment>
+#include <unistd.h>
 
 namespace qd::cli {
 namespace {
@@ -29,131 +24,90 @@ Task<> composeConfig(Invocation *run, compose::Project project)
     co_return {};
 }
 
-/// Adds what only events report: why a health check or a mount fails.
-Task<> failWithEvents(kubeclient::Client client, QString ns, QString text)
+/// The other command's end is that of `run`.
+Task<> continueAs(Invocation *run, const CommandLine &line)
 {
-    const kubeclient::Query query{ns};
-    const auto pods = co_await client.list(kube::resourceOf(kube::Kind::Pod), query);
-    const auto events = co_await client.list(kube::resourceOf(kube::Kind::Event), query);
-    for (const QJsonObject &pod : pods &&events ? pods->items : QList<QJsonObject>()) {
-        const QString name = kube::stringAt(pod, "metadata.name");
-        for (const QJsonObject &event : events->items) {
-            const bool isCause = event["reason"] == "Unhealthy" || event["reason"] == "FailedMount";
-            if (isCause && kube::stringAt(event, "involvedObject.name") == name &&
-                !kube::isPodReady(pod))
-                text += "; " + name + ": " + kube::stringAt(event, "message").simplified();
-        }
-    }
-    co_return fail("deploy.failed", text);
-}
-
-/// What only the node knows: a path that it lacks, or an image's VOLUME that got no claim.
-Task<QStringList> volumeWarnings(kubeclient::Client client, QString ns)
-{
-    const kubeclient::Query query{ns};
-    QD_CO_TRY_ASSIGN(pods, co_await client.list(kube::resourceOf(kube::Kind::Pod), query));
-    QD_CO_TRY_ASSIGN(events, co_await client.list(kube::resourceOf(kube::Kind::Event), query));
-    QStringList warnings;
-    for (const QJsonObject &event : events->items) {
-        for (const QJsonObject &pod : pods->items) {
-            if ((event["reason"] == "ImageVolume" || event["reason"] == "EmptyNodePath") &&
-                kube::stringAt(event, "involvedObject.uid") == kube::stringAt(pod, "metadata.uid"))
-                warnings += deploy::nameOf(pod) + ": " + kube::stringAt(event, "message");
-        }
-    }
-    co_return warnings;
-}
-
-/// Adds the domain that the console gave the last revision, which is not in the files.
-Task<QStringList> keepDomain(kubeclient::Client client, deploy::Application *application)
-{
-    QD_CO_TRY_ASSIGN(history, co_await deploy::revisions(client, *application));
-    application->input = history->value(0).application.input;
-    const QString domain = kube::stringAt(application->input, "domain");
-    if (domain.isEmpty())
-        co_return QStringList();
-    const auto added = deploy::addDomain(*application);
-    if (!added)
-        co_return fail(added.error().during("Cannot keep " + domain + "; edit it in the console"));
-    co_return added;
-}
-
-/// Both `up` and `down`.
-Task<> composeApply(Invocation *run, compose::Project project)
-{
-    const kubeclient::Client client(kubeclient::sessionTransport(run->client()));
-    const bool isUp = run->applet().words.last() == u"up";
-    deploy::Application application{project.name, project.name, "compose"};
-    const QDeadlineTimer deadline(
-        qMin<qint64>(run->values().number("wait-timeout", 600), INT_MAX) * 1000);
-    deploy::Removal removal{run->values().has("volumes"), {}, project.externalClaims};
-    if (!run->values().has("directories"))
-        removal.keptClaims += compose::kProjectClaim;
-    else if (!removal.deletesVolumes)
-        co_return fail(code::badInput, "--directories needs --volumes");
-    QD_CO_TRY_ASSIGN(doubts, co_await deploy::checkOrigin(client, project));
-    if (!confirmLosses(*run, *doubts, "Is it the same project?"))
-        co_return fail(code::cancelled, "Cancelled");
-    if (isUp) {
-        application.objects = deploy::objectsWithOrigin(project);
-        QD_CO_TRY_ASSIGN(warnings, co_await keepDomain(client, &application));
-        printWarnings(run->out(), *warnings);
-    }
-    const auto planning = isUp ? deploy::plan(client, application)
-                               : deploy::planRemoval(client, application, removal);
-    QD_CO_TRY_ASSIGN(plan, co_await planning);
-    printWarnings(run->out(), plan->warnings);
-    static const QStringList verbs{"create", "update", "replace", "unchanged", "delete", "keep"};
-    for (const deploy::Change &change : plan->changes)
-        run->out().line(visible(deploy::nameOf(change.object)) + ": " + verbs[change.action]);
-    if (run->values().has("dry-run"))
-        co_return {};
-    const deploy::Progress progress = [run](const QString &object, const deploy::Status &status) {
-        run->out().note(visible(object + ": " + status.text));
-    };
-    auto done = co_await deploy::apply(client, *plan, progress, deadline);
-    if (done)
-        done = co_await deploy::waitUntilReady(client, *plan, progress, deadline);
-    if (!done)
-        co_return co_await failWithEvents(client, project.name, done.error().text());
-    if (isUp) {
-        const auto warnings = co_await volumeWarnings(client, project.name);
-        printWarnings(run->out(), warnings ? *warnings : QStringList{warnings.error().text()});
-    }
-    run->out().line("Project " + project.name + (isUp ? " is ready." : " is down."));
-    co_return {};
+    auto *other = run->keep(std::make_unique<Invocation>(line, run->out(), &run->client()));
+    QObject::connect(other, &Invocation::finished, run, &Invocation::finish);
+    return fromCallback<void>([other](const auto &) { other->applet().run(*other); });
 }
 
 Task<> composePs(Invocation *run, compose::Project project)
 {
     const QString selector = compose::kProjectLabel + u'=' + project.name;
-    CommandLine line = parse({"pod", "list", "-n", project.name, "-l", selector}, applets());
+    CommandLine line = parse({"pod", "list", "-n", project.ns, "-l", selector}, applets());
     if (run->json())
         line.values.add("json", {});
-    auto *list = run->keep(std::make_unique<Invocation>(line, run->out(), &run->client()));
-    QObject::connect(list, &Invocation::finished, run, &Invocation::finish);
-    return fromCallback<void>([list](const auto &) { list->applet().run(*list); });
+    return continueAs(run, line);
 }
 
-Task<> printServiceLog(Invocation *run, const kubeclient::Stream *stream, const QByteArray &prefix)
+int replicaIndex(const Values &values, int fallback)
 {
-    constexpr qsizetype kMaxLineBytes = 1 << 20;
-    const auto print = [run, prefix,
-                        rest = std::make_shared<QByteArray>()](const QByteArray &bytes) {
-        QByteArrayList lines = (*rest + bytes).split('\n');
-        const bool flushes = lines.last().size() > (bytes.isEmpty() ? 0 : kMaxLineBytes);
-        *rest = flushes ? QByteArray() : lines.takeLast();
-        for (const QByteArray &line : std::as_const(lines))
-            run->out().bytes(prefix + line + '\n');
-        finishIfOutputFailed(*run);
+    return values.has("index") ? int(std::clamp<qint64>(values.number("index", 1), 1, INT_MAX))
+                               : fallback;
+}
+
+Task<> composeExec(Invocation *run, compose::Project project)
+{
+    const Values &values = run->values();
+    const kubeclient::Client client(kubeclient::sessionTransport(run->client()));
+    const QString service = compose::objectName(values.text("SERVICE"));
+    QD_CO_TRY_ASSIGN(
+        pods, co_await project::runningPods(client, project.ns, service, replicaIndex(values, 1)));
+    kubeclient::ExecOptions options{service, values.all("COMMAND") + values.all("ARGS"), true};
+    options.terminal =
+        !values.has("no-tty") && isatty(STDIN_FILENO) != 0 && isatty(STDOUT_FILENO) != 0;
+    if (values.has("workdir"))
+        options.command =
+            QStringList{"sh", "-c", R"(cd -- "$0" && exec "$@")", values.text("workdir")} +
+            options.command;
+    if (!values.has("user") && !values.has("env")) {
+        QD_CO_TRY_ASSIGN(exitCode, co_await execInPod(run, project.ns, pods->first(), options));
+        finishWithExitCode(*run, std::optional(*exitCode));
+        co_return {};
+    }
+    // Kubernetes' exec has neither.
+    QD_CO_TRY_ASSIGN(
+        pod, co_await client.get(kube::resourceOf(kube::Kind::Pod), project.ns, pods->first()));
+    const QJsonObject status = kube::objectsAt(*pod, "status.containerStatuses").value(0);
+    const QString id = kube::stringAt(status, "containerID").section(u'/', -1);
+    CommandLine line = parse(
+        QStringList{"container", "exec", options.terminal ? "-it" : "-i", "--", id} +
+            options.command,
+        applets());
+    line.values.add("node", kube::stringAt(*pod, "spec.nodeName"));
+    for (const char *option : {"user", "env"}) {
+        for (const QString &value : values.all(option))
+            line.values.add(option, value);
+    }
+    co_return co_await continueAs(run, line);
+}
+
+Task<> composeCopy(Invocation *run, compose::Project project)
+{
+    const auto isRemote = [](const QString &path) {
+        return matchesWhole(path, R"((?s)\w[\w.-]*:.+)");
     };
-    QObject::connect(stream, &kubeclient::Stream::received, run, print);
-    return fromCallback<void>([run, stream, print](const auto &done) {
-        QObject::connect(stream, &kubeclient::Stream::ended, run, [=](const Error &error) {
-            print({});
-            done(error.code.isEmpty() ? Result<void>() : fail(error));
-        });
-    });
+    QString remote = run->values().text("SOURCE");
+    QString local = run->values().text("DESTINATION");
+    const bool isUpload = isRemote(local);
+    if (isUpload)
+        remote.swap(local);
+    if (!isRemote(remote) || isRemote(local) || local == u"-")
+        co_return fail(code::badInput, "Expected one SERVICE:PATH and one local path");
+    const project::Copy request{
+        project.ns,
+        compose::objectName(remote.section(u':', 0, 0)),
+        remote.section(u':', 1),
+        local,
+        isUpload,
+        run->values().has("archive"),
+        replicaIndex(run->values(), 0)};
+    const kubeclient::Client client(kubeclient::sessionTransport(run->client()));
+    auto copying = project::copy(client, request, transferProgress(run));
+    QD_CO_TRY_ASSIGN(warnings, co_await copying);
+    printWarnings(run->out(), *warnings);
+    co_return {};
 }
 
 Task<> composeLogs(Invocation *run, compose::Project project)
@@ -161,20 +115,39 @@ Task<> composeLogs(Invocation *run, compose::Project project)
     const kubeclient::Client client(kubeclient::sessionTransport(run->client()));
     kubeclient::LogOptions options{.follow = run->values().has("follow")};
     options.tailLines = int(qMin<qint64>(run->values().number("tail", -1), INT_MAX));
-    kubeclient::Query query{project.name, compose::kProjectLabel + u'=' + project.name};
+    kubeclient::Query query{project.ns, compose::kProjectLabel + u'=' + project.name};
     if (const QString service = run->values().text("SERVICE"); !service.isEmpty())
         query.labelSelector += u',' + compose::kServiceLabel + u'=' + compose::objectName(service);
     QD_CO_TRY_ASSIGN(pods, co_await client.list(kube::resourceOf(kube::Kind::Pod), query));
     if (pods->items.isEmpty())
         co_return fail(code::notFound, "No matching pods in the project " + project.name);
-    std::vector<Task<>> logs;
-    for (const QJsonObject &pod : pods->items) {
-        const QString name = kube::stringAt(pod, "metadata.name");
-        const auto *stream = run->keep(client.logs(project.name, name, options));
-        logs.push_back(printServiceLog(run, stream, name.toUtf8() + " | "));
+    QStringList names;
+    for (const QJsonObject &pod : pods->items)
+        names += kube::stringAt(pod, "metadata.name");
+    co_return co_await printPodLogs(run, project.ns, names, options);
+}
+
+Result<compose::Project> loadFor(const QString &verb, compose::Options options)
+{
+    options.wantsOnlyName = !matchesWhole(verb, "up|down|config|build|pull");
+    if (verb == u"config") { // objects that need no upload can be given to kubectl
+        options.transfers = false;
+        if (auto complete = compose::convert(options, compose::localFiles()))
+            return complete;
+        options.transfers = true;
     }
-    const auto all = runAllOrFail(std::move(logs));
-    co_return co_await all;
+    auto project = compose::convert(options, compose::localFiles());
+    if (!project && verb == u"down") { // it must also work with broken files, or none
+        options.wantsOnlyName = true;
+        project = compose::convert(options, compose::localFiles());
+    } else if (verb == u"down") {
+        project->warnings.clear();
+    } else if (project && verb == u"config") {
+        project->warnings += compose::Warning{
+            project->files.value(0), 1,
+            "These objects need the uploads or builds of qdctl compose up"};
+    }
+    return project;
 }
 
 Applet composeApplet(
@@ -184,26 +157,14 @@ Applet composeApplet(
     applet.options = {
         {"file", "FILE", "a Compose file; may be repeated", verb == u"logs" ? u'\0' : u'f'},
         singleOption("project-name", "NAME", "the project's name and namespace", u'p'),
+        singleOption("namespace", "NAME", "another namespace than the project's name"),
         {"env-file", "FILE", "read variables from this file instead of .env"},
         {"with-profile", "NAME", "activate a Compose profile; may be repeated"}};
     applet.examples = QStringList{"qdctl compose " + verb, "qdctl compose -f shop.yaml " + verb};
     applet.needsCluster = verb != u"config";
     applet.json = verb == u"config" || verb == u"ps";
     applet.run = [verb, action](Invocation &run) {
-        compose::Options options{QDir::currentPath(), run.values().all("file")};
-        options.name = run.values().text("project-name");
-        options.envFiles = run.values().all("env-file");
-        options.profiles = run.values().all("with-profile");
-        options.wantsOnlyName = verb == u"ps" || verb == u"logs";
-        for (const QString &name : QProcessEnvironment::systemEnvironment().keys())
-            options.environment[name] = qEnvironmentVariable(qPrintable(name));
-        auto project = compose::convert(options, compose::localFiles());
-        if (!project && verb == u"down") { // it must also work with broken files, or none
-            options.wantsOnlyName = true;
-            project = compose::convert(options, compose::localFiles());
-        } else if (verb == u"down") {
-            project->warnings.clear();
-        }
+        const auto project = loadFor(verb, composeOptions(run));
         if (!project)
             return run.fail(project.error());
         for (const compose::Warning &warning : project->warnings)
@@ -215,6 +176,33 @@ Applet composeApplet(
     return applet;
 }
 
+QList<Applet> composeContainerApplets()
+{
+    const Option index{"index", "N", "the replica, counted from 1", {}, {}, true};
+    Applet exec = composeApplet("exec", composeExec, "Run a command in a service's container.");
+    exec.details = "Options must precede COMMAND. --user and --env need the operator role.";
+    exec.arguments = {
+        {"SERVICE", "the service"},
+        {"COMMAND", "program to run"},
+        {"ARGS", "arguments passed to the program", Argument::Count::Rest}};
+    exec.options << index << environmentOption() << containerUserOption()
+                 << singleOption("workdir", "DIR", "the working directory; needs sh", u'w')
+                 << Option{"no-tty", {}, "do not use a pseudo-terminal", u'T'}
+                 << Option{"interactive", {}, "has no effect: input is always connected", u'i'}
+                 << Option{"tty", {}, "has no effect: it is the default on a terminal", u't'};
+    exec.examples =
+        QStringList{"qdctl compose exec web sh", "qdctl compose exec -T db pg_dump shop"};
+    exec.exits = QStringList{"N the command's exit status"};
+    Applet copy = composeApplet("cp", composeCopy, "Copy files to or from a service.");
+    copy.arguments = {
+        {"SOURCE", "a local path, or SERVICE:PATH; DIR/. means its contents"},
+        {"DESTINATION", "SERVICE:PATH, or a local path"}};
+    copy.options << index << Option{"archive", {}, "keep the owners", u'a'};
+    copy.examples =
+        QStringList{"qdctl compose cp scan.pdf web:/consume", "qdctl compose cp web:/export ."};
+    return {exec, copy};
+}
+
 } // namespace
 
 QD_COMMAND(655)
@@ -223,9 +211,21 @@ QList<Applet> composeApplets()
     const QList<Option> changing{
         {"dry-run", {}, "only validate and print the changes"},
         {"wait-timeout", "SECONDS", "the maximum wait (default: 600)", {}, {}, true}};
-    Applet up = composeApplet("up", composeApply, "Deploy a project and wait until it is ready.");
+    Applet up = composeApplet("up", composeUp, "Deploy a project and wait until it is ready.");
     up.options << changing << Option{"detach", {}, "has no effect: logs are not attached", u'd'};
-    Applet down = composeApplet("down", composeApply, "Remove a project, but keep its volumes.");
+    up.options << Option{"no-deps", {}, "leave the dependencies of SERVICE as they are"}
+               << Option{"build", {}, "build images even if the cluster has them"}
+               << Option{"no-build", {}, "do not build missing images"}
+               << Option{"remove-orphans", {}, "has no effect: it is the default without SERVICE"}
+               << Option{"wait", {}, "has no effect: it always waits"};
+    Applet build = composeApplet("build", composeBuild, "Build images here, and import them.");
+    build.options << Option{"no-cache", {}, "do not use the builder's cache"}
+                  << Option{"pull", {}, "pull newer base images"}
+                  << Option{"build-arg", "NAME=VALUE", "set a build argument; may be repeated"};
+    QList<Applet> all{up, build};
+    for (Applet &applet : all)
+        applet.arguments = {{"SERVICE", "only these services", Argument::Count::Any}};
+    Applet down = composeApplet("down", composeDown, "Remove a project, but keep its volumes.");
     down.options
         << changing << Option{"volumes", {}, "also delete its volumes, except external ones", u'v'}
         << Option{"directories", {}, "with -v, also delete relative directories such as ./data"};
@@ -235,7 +235,8 @@ QList<Applet> composeApplets()
                  << Option{"tail", "N", "start with the last N lines", u'n', {}, true};
     Applet config = composeApplet("config", composeConfig, "Print a project's Kubernetes objects.");
     config.options << Option{"model", {}, "print the merged Compose files instead"};
-    return {up, down, composeApplet("ps", composePs, "List the pods of a project."), logs, config};
+    return all << down << composeApplet("ps", composePs, "List the pods of a project.") << logs
+               << composeContainerApplets() << config;
 }
 
 } // namespace qd::cli

@@ -1,0 +1,18 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "console/cli/core/invocation.h"
+#include "console/client/project/project.h"
+
+/// The Compose commands that change a project.
+namespace qd::cli {
+
+compose::Options composeOptions(const Invocation &run);
+/// A bar on a terminal; otherwise a line for each step, and every few seconds.
+project::Progress transferProgress(Invocation *run);
+
+Task<> composeUp(Invocation *run, compose::Project project);
+Task<> composeDown(Invocation *run, compose::Project project);
+Task<> composeBuild(Invocation *run, compose::Project project);
+
+} // namespace qd::cli

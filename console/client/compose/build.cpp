@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/client/compose/workload.h"
+
+namespace qd::compose {
+
+QString convertBuild(Workload &w)
+{
+    const Value &build = w.service["build"];
+    const Project &project = w.context.project;
+    Build out{w.name, w.service["image"].text()};
+    // An imported name hides the registry's image from the whole cluster, so it is the service's
+    // own.
+    out.repository =
+        QStringList{"quarterdeck.invalid", project.ns, project.name, w.name}.join(u'/');
+    out.image = out.image.isEmpty() ? out.repository : out.image;
+    out.isForced = w.service["pull_policy"].accept("build");
+    out.input = build["dockerfile_inline"].text().toUtf8();
+    const QString context = build["context"] ? build["context"].text() : w.context.directory;
+    const auto add = [&out](const QString &option, const QString &value) {
+        if (!value.isEmpty())
+            out.arguments += "--" + option + u'=' + value;
+    };
+    const QString file = build["dockerfile"].text();
+    if (!out.input.isEmpty())
+        add("file", "-");
+    else if (!file.isEmpty())
+        add("file", context.startsWith(u'/') ? w.context.resolve(context, file) : file);
+    add("target", build["target"].text());
+    add("network", build["network"].text());
+    add("platform", w.service["platform"].text());
+    for (const auto &[name, value] : build["args"].map()) {
+        if (value || w.context.variables.contains(name))
+            add("build-arg", name + u'=' + (value ? value.text() : w.context.variables[name]));
+    }
+    for (const auto &[name, value] : build["labels"].map())
+        add("label", name + u'=' + value.text());
+    for (const QString &image : build["cache_from"].texts())
+        add("cache-from", image);
+    if (w.context.flag(build["no_cache"]))
+        out.arguments += "--no-cache";
+    if (w.context.flag(build["pull"]))
+        out.arguments += "--pull";
+    out.arguments += context;
+    w.context.project.builds += out;
+    return out.image;
+}
+
+} // namespace qd::compose

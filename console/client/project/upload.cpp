@@ -1,0 +1,233 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/client/project/file_tool.h"
+#include "console/client/project/upload_plan.h"
+#include "shared/async/file_worker.h"
+#include "shared/formats/kube/json.h"
+#include "shared/os/files.h"
+
+#include <QCryptographicHash>
+#include <QFileInfo>
+#include <QTemporaryFile>
+
+namespace qd::project {
+namespace {
+
+using kube::stringAt;
+
+/// On the claim: the digest of the local files, while all of them are known to have been uploaded.
+constexpr const char *kUploadedMark = "quarterdeck/uploaded";
+constexpr const char *kLedgerPath = "./uploads";
+constexpr qint64 kMaxHashedBytes = 256 << 10;
+const QStringList kWriteClaim{"/claim", ".", "upload"};
+
+struct Scan {
+    LocalFiles files;
+    QString digest;
+    QStringList warnings;
+};
+
+Result<void> scanSource(
+    Scan &found, const compose::Upload &source, const QString &directory,
+    const CancelFlag &isCancelled)
+{
+    const std::string root = "./" + source.path.toStdString();
+    const auto add = [&](const tree::Entry &entry) -> tree::Failure {
+        if (isCancelled || found.files.size() >= kMaxUploadEntries)
+            return {"More than 2,000,000 files"};
+        if (entry.type == tree::Type::Special)
+            found.warnings +=
+                shownPath(entry.path) + " is a socket, pipe or device, and is not uploaded";
+        // An empty source may be a disk that is not mounted, which must delete nothing.
+        else if (entry.path != root || entry.type != tree::Type::Directory || entry.stamp.size > 0)
+            found.files[entry.path] = {entry, root, source.isWritable};
+        return {};
+    };
+    if (access(qPrintable(source.source), F_OK) != 0 && errno == ENOENT)
+        return {};
+    return resultOf(
+        tree::scan(source.source.toStdString(), root, add, directory.toStdString() + "/.git"));
+}
+
+Result<Scan>
+scanProject(const compose::Project &project, const QString &uploaded, const CancelFlag &isCancelled)
+{
+    std::map<QString, compose::Upload> sources; // an inner one follows the outer one, and prevails
+    for (const compose::Upload &source : project.uploads)
+        sources[source.path] = source;
+    Scan found;
+    QCryptographicHash digest(QCryptographicHash::Sha256);
+    QStringList names;
+    for (const auto &[path, source] : sources) {
+        QD_TRY(scanSource(found, source, project.directory, isCancelled));
+        names += shownPath("./" + path.toStdString());
+        digest.addData(path.toUtf8());
+    }
+    found.warnings +=
+        "The cluster has its own copy of " + names.join(u", ") +
+        ". Local changes arrive only with the next deployment, and nothing comes back; "
+        "qdctl compose cp copies both ways";
+    for (const auto &each : found.files)
+        digest.addData(QByteArray::fromStdString(tree::encode(each.second)));
+    found.digest = QString::fromLatin1(digest.result().toHex());
+    for (auto &[path, file] : found.files) {
+        if (found.digest == uploaded || isCancelled || file.type != tree::Type::File ||
+            file.stamp.size > kMaxHashedBytes)
+            continue;
+        const FileDescriptor input(open(file.source.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC));
+        if (input.isValid()) // otherwise, sending it reports the error
+            file.hash = QCryptographicHash::hash(
+                readUpTo(input.get(), kMaxHashedBytes), QCryptographicHash::Sha256);
+    }
+    return found;
+}
+
+Task<Ledger> loadLedger(FileTool tool)
+{
+    QByteArray bytes;
+    tree::Decoder decoder{[](const tree::Entry &) { return tree::Failure(); }};
+    decoder.onContent = [&bytes](std::string_view part, bool) {
+        bytes.append(part.data(), std::ssize(part));
+        return tree::Failure{bytes.size() > kMaxLedgerBytes ? "Too many files were uploaded" : ""};
+    };
+    auto reading =
+        tool.receive("read", "/claim/uploads", std::bind_front(&tree::Decoder::feed, &decoder));
+    const auto read = co_await reading;
+    if (!read && read.error().text().endsWith(u"/claim/uploads: No such file or directory"))
+        co_return Ledger();
+    QD_CO_TRY(read);
+    co_return decodeLedger(bytes);
+}
+
+Task<> storeLedger(FileTool tool, QByteArray bytes)
+{
+    QTemporaryFile file;
+    if (!file.open() || file.write(bytes) != bytes.size() || !file.flush())
+        co_return fail(code::io, "Cannot write a temporary file: " + file.errorString());
+    std::vector<tree::Entry> entries;
+    const auto add = [&entries](const tree::Entry &entry) {
+        entries.push_back(entry);
+        return tree::Failure();
+    };
+    QD_CO_TRY(resultOf(tree::scan(file.fileName().toStdString(), kLedgerPath, add)));
+    auto sending = tool.send(kWriteClaim, entries, {});
+    co_return co_await sending;
+}
+
+Task<> synchronize(Scan *local, Progress progress, FileTool tool)
+{
+    QD_CO_TRY_ASSIGN(ledger, co_await loadLedger(tool));
+    RemoteFiles remote;
+    tree::Decoder listing{[&](const tree::Entry &entry) {
+        if (local->files.contains(entry.path) || ledger->contains(entry.path))
+            remote[entry.path] = entry;
+        return tree::Failure();
+    }};
+    auto reading = tool.receive("list", "/claim", std::bind_front(&tree::Decoder::feed, &listing));
+    QD_CO_TRY(co_await reading);
+    if (!listing.hasEnded)
+        co_return fail(code::io, "The list of the cluster's files is incomplete");
+    const UploadPlan plan = planUpload(local->files, remote, *ledger);
+    if (!plan.entries.empty()) {
+        QD_CO_TRY(co_await storeLedger(tool, encodeLedger(plan.before)));
+        QD_CO_TRY(co_await tool.send(kWriteClaim, plan.entries, progress));
+    }
+    local->warnings += plan.warnings;
+    if (plan.hasConflicts)
+        local->digest.clear();
+    co_return co_await storeLedger(tool, encodeLedger(plan.after));
+}
+
+/// The first pod decides the node of a new claim, so it goes where the claim's services can run.
+Task<QJsonObject> placementOf(kubeclient::Client client, deploy::Application application)
+{
+    QJsonObject spec;
+    QStringList related;
+    for (const QJsonObject &object : std::as_const(application.objects)) {
+        const QJsonObject pod = kube::objectAt(object, "spec.template.spec");
+        QStringList names{stringAt(object, "metadata.name") + ".volumes-0"};
+        for (const QJsonObject &volume : kube::objectsAt(pod, "volumes"))
+            names += stringAt(volume, "persistentVolumeClaim.claimName");
+        if (!names.contains(compose::kProjectClaim))
+            continue;
+        related += names;
+        if (pod.contains(u"nodeSelector"))
+            spec["nodeSelector"] = pod["nodeSelector"];
+    }
+    auto listing = client.list(deploy::claimResource(), {application.ns});
+    QD_CO_TRY_ASSIGN(claims, co_await listing);
+    QStringList listed{compose::kProjectClaim};
+    for (const QJsonObject &claim : claims->items) {
+        const QString name = stringAt(claim, "metadata.name");
+        if (related.contains(name) && !stringAt(claim, "spec.volumeName").isEmpty())
+            listed += name;
+    }
+    const bool isPlaced = listed.removeDuplicates() > 0;
+    QJsonArray volumes;
+    for (const QString &name : listed.mid(0, isPlaced ? 1 : -1))
+        volumes += QJsonObject{
+            {"name", QString::number(volumes.size())},
+            {"persistentVolumeClaim", QJsonObject{{"claimName", name}}}};
+    spec["volumes"] = volumes;
+    co_return spec;
+}
+
+Task<kubeclient::Written>
+markClaim(const kubeclient::Client &client, const QString &ns, const QString &digest)
+{
+    QJsonObject patch;
+    kube::setEntry(patch, "metadata.annotations", kUploadedMark, digest);
+    return client.patch(
+        deploy::claimResource(), ns, compose::kProjectClaim, kube::PatchType::Merge,
+        kube::toCompactJson(patch));
+}
+
+bool isProjectClaim(const deploy::Change &change)
+{
+    return deploy::nameOf(change.object) == "PersistentVolumeClaim/" + compose::kProjectClaim;
+}
+
+} // namespace
+
+Task<deploy::Plan>
+upload(kubeclient::Client client, compose::Project project, deploy::Plan plan, Progress progress)
+{
+    plan.warnings.clear();
+    const auto claim = std::ranges::find_if(plan.changes, isProjectClaim);
+    if (project.uploads.isEmpty() || claim == plan.changes.end())
+        co_return plan;
+    const QString ns = plan.application.ns;
+    const QString uploaded = kube::annotationOf(claim->before, kUploadedMark);
+    auto scanning = onWorker<Scan>(std::bind_front(scanProject, project, uploaded));
+    auto local = co_await scanning;
+    if (!local)
+        co_return fail(local.error().during("Cannot upload the project's files"));
+    if (local->digest == uploaded)
+        co_return plan;
+    for (deploy::Change &change : plan.changes) {
+        if (stringAt(change.object, "kind") != u"Namespace" && !isProjectClaim(change))
+            continue;
+        auto applying = client.apply(change.object, {ns, false, true});
+        QD_CO_TRY_ASSIGN(stored, co_await applying);
+        change = {deploy::Change::Unchanged, change.object, stored->object, stored->object};
+    }
+    if (!local->files.empty()) {
+        QD_CO_TRY(co_await markClaim(client, ns, QString()));
+        QD_CO_TRY(co_await removeToolPods(client, ns));
+        QD_CO_TRY_ASSIGN(spec, co_await placementOf(client, plan.application));
+        if (progress)
+            progress("Comparing files", 0, 0);
+        const QJsonArray mounts = QJsonArray()
+                                  << QJsonObject{{"name", "0"}, {"mountPath", "/claim"}};
+        auto sending =
+            withToolPod(client, ns, *spec, mounts, std::bind_front(synchronize, &*local, progress));
+        const auto sent = co_await sending;
+        if (!sent)
+            co_return fail(sent.error().during("Cannot upload the project's files"));
+    }
+    QD_CO_TRY_ASSIGN(marked, co_await markClaim(client, ns, local->digest));
+    claim->before = claim->after = marked->object;
+    plan.warnings = local->warnings;
+    co_return plan;
+}
+
+} // namespace qd::project
