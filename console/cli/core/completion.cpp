@@ -97,6 +97,8 @@ constexpr NameSource kNameSources[] = {
     {"--profile |^profile \\S+ NAME$", "profile list"},
     {"--node | (NODE|MACHINE)$", "node list"},
     {"^systemctl .* (UNIT|PATTERN)$", "systemctl list-units --all", "name", "node"},
+    {"^app undelete APP$", "app deleted"},
+    {" APP$", "app list", "key"},
     {"^logs TARGET$", "pod list", "metadata.name", "namespace", "pod/"},
     {"^logs TARGET$", "container list", "name", "node", "container/"},
     {"^logs TARGET$", "unit list", "name", "", "unit/"},

@@ -139,7 +139,8 @@ QList<HelpSection> declaredSections()
 {
     return {
         {"workloads",
-         {{"compose", "Run the services of a Compose file as an application."},
+         {{"app", "Inspect, restart, update, back up and restore applications."},
+          {"compose", "Run the services of a Compose file as an application."},
           {"unit", "Submit, edit, start, stop and roll out cluster units."},
           {"automation", "Run scripts in the cluster: on a schedule, on events or always."},
           {"pod", "List pods and perform rolling updates."},

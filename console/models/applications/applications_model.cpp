@@ -134,7 +134,8 @@ void ApplicationsModel::regroup()
         if (revision)
             grouping.addRevision(*revision);
         else
-            grouping.groups[key].addPart(tr("Revision"), {}, Tone::Warn, revision.error().text());
+            grouping.groups[key].addPart(
+                tr("Revision"), {}, applications::Degraded, revision.error().text());
     }
     const UnitsModel &all = *session()->units();
     const bool isLive = !session()->staleness()->value().isTotal();
@@ -175,7 +176,7 @@ void ApplicationsModel::refresh()
         const QString source = sources.value(group.source, tr("Manifests"));
         ObjectRow row{key, source, key.section(u'/', 0, 0), key.section(u'/', 1)};
         row.state = isKnown ? states[group.tone] : tr("Unknown");
-        row.tone = isKnown ? group.tone : Tone::Neutral;
+        row.tone = isKnown ? Tone::Value(group.tone) : Tone::Neutral;
         row.address = group.urls.value(0);
         row.contents = group.cause.isEmpty() ? group.summary : group.cause;
         rows += codec::toCbor(row);

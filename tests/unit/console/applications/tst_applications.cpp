@@ -8,7 +8,6 @@
 
 using namespace qd;
 using namespace qd::deploy;
-namespace Tone = qd::models::Tone;
 
 namespace {
 
@@ -180,7 +179,7 @@ private Q_SLOTS:
         grouping.addObject(object("PersistentVolumeClaim", "shared", "spec: {}"));
         QCOMPARE(grouping.groups.keys().join(u' '), "shop/api shop/web");
         const auto web = grouping.groups["shop/web"];
-        QCOMPARE(web.tone, Tone::Good);
+        QCOMPARE(web.tone, applications::Healthy);
         QVERIFY(web.urls.value(0).endsWith("10.0.0.1:30080"));
         QCOMPARE(
             web.parts.keys().join(u' '),
@@ -193,9 +192,9 @@ private Q_SLOTS:
     {
         models::ApplicationGrouping grouping;
         grouping.addUnit({.name = "web@1.service", .activeState = "active"}, false);
-        QCOMPARE(grouping.groups["/web"].tone, Tone::Good);
+        QCOMPARE(grouping.groups["/web"].tone, applications::Healthy);
         grouping.addUnit({.name = "web@2.service", .activeState = "active"}, true);
-        QCOMPARE(grouping.groups["/web"].tone, Tone::Warn);
+        QCOMPARE(grouping.groups["/web"].tone, applications::Degraded);
     }
 };
 

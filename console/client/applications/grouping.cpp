@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/models/applications/grouping.h"
+#include "console/client/applications/grouping.h"
 
+#include "console/client/applications/workloads.h"
 #include "shared/base/host_port.h"
 #include "shared/formats/kube/labels.h"
 
-namespace qd::models {
+namespace qd::applications {
 namespace {
 
 using kube::objectsAt;
@@ -15,10 +16,39 @@ QString partPath(const QString &kind, const QString &ns, const QString &name)
     return kind.toLower() + (kind.endsWith(u's') ? "es/" : "s/") + ns + u'/' + name;
 }
 
-QJsonObject podTemplateOf(const QJsonObject &object)
+QString portsOf(const QJsonObject &service)
 {
-    const bool isCron = stringAt(object, "kind") == u"CronJob";
-    return kube::objectAt(object, isCron ? "spec.jobTemplate.spec.template" : "spec.template");
+    QStringList ports;
+    for (const QJsonObject &port : objectsAt(service, "spec.ports")) {
+        const int nodePort = port["nodePort"].toInt();
+        ports += QString::number(port["port"].toInt()) +
+                 (nodePort > 0 ? u':' + QString::number(nodePort) : QString()) + u'/' +
+                 port["protocol"].toString("TCP");
+    }
+    return ports.join(", ");
+}
+
+} // namespace
+
+Health healthOf(const QJsonObject &object, const deploy::Status &status)
+{
+    const QString kind = stringAt(object, "kind");
+    const bool isDone = status.state == deploy::Status::Done;
+    if (status.state >= deploy::Status::Failing)
+        return Failing;
+    if (!kube::valueAt(object, "spec.template").isObject() || isStopped(object))
+        return isDone || kind == u"Job" ? Idle : Progressing;
+    if (kube::boolAt(object, "spec.paused"))
+        return Degraded;
+    if (isDone)
+        return readyOf(object) > 0 ? Healthy : Idle;
+    const bool isRolling =
+        !status.text.endsWith(u" ready") ||
+        stringAt(kube::findCondition(object, "Progressing"), "reason") == u"ReplicaSetUpdated" ||
+        kube::integerAt(
+            object, kind == u"DaemonSet" ? "status.currentNumberScheduled" : "status.replicas") !=
+            replicasOf(object);
+    return isRolling ? Progressing : readyOf(object) > 0 ? Degraded : Failing;
 }
 
 QString ingressUrl(const IngressSettings &ingress, const QString &host, bool isTls)
@@ -28,20 +58,17 @@ QString ingressUrl(const IngressSettings &ingress, const QString &host, bool isT
            (port == (isTls ? 443 : 80) ? host : formatHostPort(host, quint16(port)));
 }
 
-} // namespace
-
-void ApplicationGroup::addPart(
-    const QString &name, const QString &path, Tone::Value state, const QString &note)
+void Group::addPart(const QString &name, const QString &path, Health state, const QString &note)
 {
     if (parts.size() < kMaxParts || state > tone)
         parts[name] =
             QVariantMap{{"name", name}, {"note", note}, {"tone", int(state)}, {"path", path}};
-    if (state > std::max(tone, Tone::Good))
+    if (state > std::max(tone, Healthy))
         cause = name + ": " + note;
     tone = std::max(tone, state);
 }
 
-QStringList ApplicationGrouping::usersOf(const QJsonObject &object) const
+QStringList Grouping::usersOf(const QJsonObject &object) const
 {
     if (const QString owner = deploy::ownerOf(object); !owner.isEmpty())
         return {owner};
@@ -69,8 +96,7 @@ QStringList ApplicationGrouping::usersOf(const QJsonObject &object) const
 }
 
 // NOLINTNEXTLINE(misc-no-recursion): the JSON parser limits the depth
-void ApplicationGrouping::addReferences(
-    const QString &key, const QString &ns, const QJsonValue &value)
+void Grouping::addReferences(const QString &key, const QString &ns, const QJsonValue &value)
 {
     for (const auto &element : value.toArray())
         addReferences(key, ns, element);
@@ -88,8 +114,7 @@ void ApplicationGrouping::addReferences(
     }
 }
 
-void ApplicationGrouping::addRoutes(
-    ApplicationGroup &group, const QString &source, const QString &path) const
+void Grouping::addRoutes(Group &group, const QString &source, const QString &path) const
 {
     for (const IngressRoute &route : routes) {
         if (route.source != source)
@@ -97,14 +122,14 @@ void ApplicationGrouping::addRoutes(
         if (source.startsWith(u"unit/") && !route.host.contains(u'*'))
             group.urls += ingressUrl(ingress, route.host, !route.tlsSecret.isEmpty()) + route.path;
         const auto certificate = certificates.find(route.tlsSecret);
-        if (route.state != IngressRoute::State::Active && group.tone == Tone::Good)
-            group.addPart(route.host, path, Tone::Warn, route.message);
+        if (route.state != IngressRoute::State::Active && group.tone == Healthy)
+            group.addPart(route.host, path, Degraded, route.message);
         if (certificate != certificates.end() && certificate->state != TlsCertificate::State::Valid)
-            group.addPart(route.host, path, Tone::Warn, "TLS: " + certificate->message);
+            group.addPart(route.host, path, Degraded, "TLS: " + certificate->message);
     }
 }
 
-void ApplicationGrouping::addUrls(ApplicationGroup &group, const QJsonObject &object) const
+void Grouping::addUrls(Group &group, const QJsonObject &object) const
 {
     QStringList secured;
     for (const QJsonObject &tls : objectsAt(object, "spec.tls"))
@@ -122,58 +147,56 @@ void ApplicationGrouping::addUrls(ApplicationGroup &group, const QJsonObject &ob
     }
 }
 
-void ApplicationGrouping::addObject(const QJsonObject &object)
+void Grouping::addObject(const QJsonObject &object)
 {
     using deploy::Status;
-    const ObjectRow row = ObjectSummary::rowOf(object);
+    const QString ns = stringAt(object, "metadata.namespace");
+    const QString name = stringAt(object, "metadata.name");
     const QString kind = stringAt(object, "kind");
-    if (ObjectSummary::ownerKeyOf(object).startsWith(u"CronJob/"))
+    if (stringAt(objectsAt(object, "metadata.ownerReferences").value(0), "kind") == u"CronJob")
         return;
     Status status = deploy::statusOf(object);
     if (kind == u"Ingress" && objectsAt(object, "status.loadBalancer.ingress").isEmpty())
-        status = {Status::Waiting, ObjectSummary::tr("No ingress has given it an address")};
-    auto tone = Tone::Value(row.tone);
-    if (status.state != Status::Done) {
+        status = {Status::Waiting, QObject::tr("No ingress has given it an address")};
+    if (status.state != Status::Done)
         status = diagnoses.value(deploy::identityOf(object), status);
-        tone = status.state >= Status::Failing ? Tone::Bad : std::max(tone, Tone::Busy);
-    } else if (tone == Tone::Busy) {
-        tone = Tone::Good;
-    }
-    const QString path = partPath(kind, row.ns, row.name);
+    const Health tone = healthOf(object, status);
+    const QString path = partPath(kind, ns, name);
     const QStringList users = m_users[path] = usersOf(object);
     for (const QString &key : users) {
-        ApplicationGroup &group = groups[key];
+        Group &group = groups[key];
         const bool isPlain = status.text == u"Applied";
-        group.addPart(deploy::nameOf(object), path, tone, isPlain ? row.contents : status.text);
-        if (users.size() == 1)
-            group.objects += object;
+        group.addPart(deploy::nameOf(object), path, tone, isPlain ? portsOf(object) : status.text);
+        (users.size() == 1 ? group.objects : group.shared) += object;
+        group.isStopped = (group.isStopped || isStopped(object)) && group.tone == Idle;
+        group.hasNewerImage |= !newerImageOf(object).isEmpty();
         if (!kube::annotationOf(object, "meta.helm.sh/release-name").isEmpty())
             group.source = "helm";
         else if (group.source.isEmpty())
             group.source = kube::annotationOf(object, deploy::kSourceAnnotation);
         addUrls(group, object);
-        addRoutes(group, kind.toLower() + u'/' + row.ns + u'/' + row.name, path);
+        addRoutes(group, kind.toLower() + u'/' + ns + u'/' + name, path);
         const QJsonObject pod = podTemplateOf(object);
         if (!pod.isEmpty())
-            m_podLabels[row.ns].append({kube::stringMapAt(pod, "metadata.labels"), key});
-        addReferences(key, row.ns, pod["spec"]);
+            m_podLabels[ns].append({kube::stringMapAt(pod, "metadata.labels"), key});
+        addReferences(key, ns, pod["spec"]);
         for (const QJsonObject &claim : objectsAt(object, "spec.volumeClaimTemplates")) {
-            const QString pattern = stringAt(claim, "metadata.name") + u'-' + row.name + "-*";
-            m_users[partPath("PersistentVolumeClaim", row.ns, pattern)] += key;
+            const QString pattern = stringAt(claim, "metadata.name") + u'-' + name + "-*";
+            m_users[partPath("PersistentVolumeClaim", ns, pattern)] += key;
         }
     }
 }
 
-void ApplicationGrouping::addRevision(const deploy::Revision &revision)
+void Grouping::addRevision(const deploy::Revision &revision)
 {
     const deploy::Application &app = revision.application;
-    ApplicationGroup &group = groups[app.ns + u'/' + app.name];
+    Group &group = groups[app.ns + u'/' + app.name];
     group.source = app.source;
     if (app.source == u"helm") {
         const QString state = stringAt(revision.record, "metadata.labels.status");
-        const auto tone = state.startsWith(u"pending") ? Tone::Busy : Tone::Neutral;
+        const auto tone = state.startsWith(u"pending") ? Progressing : Idle;
         group.summary = app.note.section(u':', 0, 0);
-        group.addPart("Helm", {}, state == u"failed" ? Tone::Bad : tone, app.note);
+        group.addPart("Helm", {}, state == u"failed" ? Failing : tone, app.note);
     }
     for (const QJsonObject &object : app.objects) {
         const QString ns = kube::valueAt(object, "metadata.namespace").toString(app.ns);
@@ -183,21 +206,8 @@ void ApplicationGrouping::addRevision(const deploy::Revision &revision)
                                 !stringAt(object, "apiVersion").contains(u'.'));
         if (isWatched && !kube::valueAt(object, "spec.ttlSecondsAfterFinished").isDouble() &&
             !m_users.contains(partPath(kind, ns, stringAt(object, "metadata.name"))))
-            group.addPart(deploy::nameOf(object), {}, Tone::Warn, ObjectSummary::tr("Missing"));
+            group.addPart(deploy::nameOf(object), {}, Degraded, QObject::tr("Missing"));
     }
 }
 
-void ApplicationGrouping::addUnit(const Unit &unit, bool isStale)
-{
-    if (unit.name.contains(u"@."))
-        return;
-    ApplicationGroup &group = groups[u'/' + unit.name.section(u'.', 0, -2).section(u'@', 0, 0)];
-    group.source = "units";
-    group.summary = unit.description;
-    const QString note = waitsForNode(unit) ? unit.reason : lastKnownIf(isStale, stateOf(unit));
-    const Tone::Value tone = std::max(toneOf(unit), isStale ? Tone::Warn : Tone::Neutral);
-    group.addPart(unit.name, unit.name, tone, note);
-    addRoutes(group, "unit/" + unit.name, unit.name);
-}
-
-} // namespace qd::models
+} // namespace qd::applications

@@ -1,0 +1,283 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/cli/core/confirm.h"
+#include "console/cli/core/workload_output.h"
+#include "console/client/applications/applications.h"
+#include "shared/base/invalid.h"
+#include "shared/base/string_utils.h"
+#include "shared/formats/kube/json.h"
+#include "shared/os/text_file.h"
+
+namespace qd::cli {
+namespace {
+
+Cell appCell(const QJsonObject &row, const QString &path)
+{
+    const QJsonValue value = kube::valueAt(row, path.toStdString());
+    const QString text = value.isArray() ? value.toVariant().toStringList().join(", ")
+                                         : value.toVariant().toString();
+    if (path == u"health")
+        return {
+            text,
+            QMap<QString, Tone>{
+                {"healthy", Tone::Good}, {"degraded", Tone::Warning}, {"failing", Tone::Bad}}
+                .value(text)};
+    if (path.endsWith(u"bytes", Qt::CaseInsensitive))
+        return value.toInteger() > 0 ? formatSize(value.toInteger()) : QString();
+    if (path == u"current" || path == u"latest")
+        return shortId(text);
+    return path == u"value" && text.isEmpty() && row["secret"].toBool() ? QString("********")
+                                                                        : visible(text);
+}
+
+/// Each column is a field of the rows, or HEADING=FIELD.
+void printAppRows(Output &out, const QList<QJsonObject> &rows, const QString &columns)
+{
+    QStringList headings;
+    for (const QString &column : columns.split(u' '))
+        headings += column.section(u'=', 0, 0).toUpper();
+    Table table(headings);
+    for (const QJsonObject &row : rows) {
+        QList<Cell> cells;
+        for (const QString &column : columns.split(u' '))
+            cells += appCell(row, column.section(u'=', -1));
+        table.add(cells);
+    }
+    table.print(out);
+}
+
+constexpr const char *kVariableColumns = "service variable=name value from";
+constexpr const char *kHistoryColumns = "revision time images backup note";
+
+void printApp(Output &out, const QJsonObject &app)
+{
+    for (const QString field :
+         {"Name=key", "Health=health", "Cause=cause", "Source=source", "URLs=urls",
+          "Deployment=deployment.message", "Follows=git.repository", "Commit=git.commit",
+          "Git error=git.error"}) {
+        if (const Cell cell = appCell(app, field.section(u'=', 1)); !cell.text.isEmpty())
+            out.line(
+                QString(field.section(u'=', 0, 0) + u':').leftJustified(12) +
+                out.coloured(cell.text, cell.tone));
+    }
+    const std::pair<const char *, const char *> tables[] = {
+        {"services", "service=name kind health image newer=newerImage status"},
+        {"variables", kVariableColumns},
+        {"domains",
+         "domain=host state certificate=certificate.state expires=certificate.expires message"},
+        {"volumes", "volume=name state used=usedBytes capacity node copies backup=lastBackup"},
+        {"history", kHistoryColumns}};
+    for (const auto &[field, columns] : tables) {
+        if (const auto rows = kube::objectsAt(app, field); !rows.isEmpty()) {
+            out.line({});
+            printAppRows(out, rows, columns);
+        }
+    }
+}
+
+/// Options and arguments have the names of the request's fields.
+Result<QJsonObject> appRequest(const Invocation &run)
+{
+    const Values &values = run.values();
+    QJsonObject request;
+    for (const Option &option : run.applet().options) {
+        const QString &name = option.name;
+        if (!values.has(name) || matchesWhole(name, "yes|secret-file|filter|watch"))
+            continue;
+        if (name == u"no-wait" || name == u"off")
+            request[name == u"off" ? "enabled" : "wait"] = false;
+        else if (name == u"unset")
+            request[name] = QJsonArray::fromStringList(values.all(name));
+        else if (option.number)
+            request[name] = values.number(name, 0);
+        else
+            request[name] = option.value.isEmpty() ? QJsonValue(true) : values.text(name);
+    }
+    for (const Argument &argument : run.applet().arguments) {
+        const QString field = argument.name == u"APP" ? "name" : argument.name.toLower();
+        const QStringList words = values.all(argument.name);
+        QD_TRY(require(!words.contains(QString()), argument.name + " is empty"));
+        if (words.isEmpty() || field == u"variable")
+            continue;
+        if (field == u"service")
+            request["services"] = QJsonArray::fromStringList(words);
+        else if (matchesWhole(field, "replicas|revision") && matchesWhole(words[0], "[0-9]{1,9}"))
+            request[field] = words[0].toInt();
+        else
+            request[field] = words[0];
+    }
+    for (const QString &word : values.all("VARIABLE")) {
+        QD_TRY(
+            require(word.contains(u'='), "Expected NAME=VALUE; choose a service with --service"));
+        kube::setEntry(request, "set", word.section(u'=', 0, 0), word.section(u'=', 1));
+    }
+    for (const QString &word : values.all("secret-file")) {
+        QD_TRY(require(word.contains(u'='), "Expected --secret-file NAME=FILE"));
+        QD_TRY_ASSIGN(bytes, readTextFileOrStdin(word.section(u'=', 1), kMaxConfigFileBytes));
+        const qsizetype ending = bytes->endsWith("\r\n") ? 2 : bytes->endsWith('\n');
+        kube::setEntry(
+            request, "secrets", word.section(u'=', 0, 0),
+            QString::fromUtf8(bytes->chopped(ending)));
+    }
+    return request;
+}
+
+Task<> runApp(Invocation *run, QString columns)
+{
+    const QString verb = run->applet().words.last();
+    auto request = appRequest(*run);
+    if (!request) {
+        run->wrongUsage(request.error().text());
+        co_return {};
+    }
+    const bool removes = verb == u"remove";
+    if ((removes || verb == u"restore" || request->contains("restore")) &&
+        !confirmAtPrompt(
+            *run, (removes ? "Remove " : "Replace the data of ") +
+                      visible(run->values().text("APP")) + u'?'))
+        co_return fail(code::cancelled, "Cancelled");
+    const bool listsVariables = verb == u"env" && !request->contains("set") &&
+                                !request->contains("secrets") && !request->contains("unset");
+    applications::Context context{run->client()};
+    if (!run->json())
+        context.progress = [run](const QString &object, const deploy::Status &status) {
+            run->out().note(visible(object + ": " + status.text));
+        };
+    const QString operation = listsVariables ? "show" : verb;
+    auto reply = co_await applications::call(context, operation, *request);
+    QD_CO_TRY(reply);
+    printWarnings(run->out(), kube::stringsAt(*reply, "warnings"));
+    if (listsVariables)
+        reply = QJsonObject{{"items", reply->value("variables")}};
+    if (run->json())
+        run->out().json(*reply);
+    else if (verb == u"show")
+        printApp(run->out(), *reply);
+    else if (reply->contains("items"))
+        printAppRows(run->out(), kube::objectsAt(*reply, "items"), columns);
+    else
+        run->out().line(visible(kube::stringAt(*reply, "message")));
+    for (const QJsonObject &item : kube::objectsAt(*reply, "items"))
+        QD_CO_TRY(
+            require(kube::stringAt(item, "error").isEmpty(), "Not all images could be checked"));
+    co_return {};
+}
+
+/// `example` starts with the verb.
+Applet appApplet(
+    const QString &example, const QString &summary, const QList<Argument> &arguments,
+    const QList<Option> &options = {}, const QString &columns = {},
+    Task<> (*action)(Invocation *, QString) = runApp)
+{
+    return {
+        .words = {"app", example.section(u' ', 0, 0)},
+        .summary = summary,
+        .arguments = arguments,
+        .options = options,
+        .examples = {"qdctl app " + example},
+        .json = action == runApp,
+        .run = [columns, action](Invocation &run) {
+            action(&run, columns).spawn(&run, [&run](const Result<void> &done) {
+                done ? run.finish() : run.fail(done.error());
+            });
+        }};
+}
+
+} // namespace
+
+QD_COMMAND(654)
+QList<Applet> appApplets()
+{
+    using enum Argument::Count;
+    const Argument app{"APP", "NAMESPACE/NAME, or a name that only one application has"};
+    const Argument services{"SERVICE", "only these services", Any};
+    const Option ns = singleOption("namespace", "NAME", "only this namespace", u'n');
+    const Option service =
+        singleOption("service", "NAME", "the service, if there are several", u's');
+    const Option reveal{"reveal", {}, "print the values of secrets"};
+    const Option yes{"yes", {}, "do not ask for confirmation", u'y'};
+    const Option noWait{"no-wait", {}, "do not wait for the result"};
+    const Option timeout{"timeout", "SECONDS", "the time to become healthy (default: 600)",
+                         {},        {},        true};
+    return {
+        appApplet(
+            "list", "List the applications.", {}, {ns}, "namespace name health source urls cause"),
+        appApplet(
+            "show shop", "Show an application's health, services, domains and volumes.", {app},
+            {reveal}),
+        appApplet(
+            "restart shop web", "Replace an application's pods.", {app, services},
+            {noWait, timeout}),
+        appApplet(
+            "stop shop", "Stop an application, and remember its replicas.", {app, services},
+            {noWait, timeout}),
+        appApplet("start shop", "Start a stopped application.", {app, services}, {noWait, timeout}),
+        appApplet(
+            "scale shop 3 -s web", "Set the number of a service's replicas.",
+            {app, {"REPLICAS", "the number"}}, {service, noWait, timeout}),
+        appApplet(
+            "env shop -s web MODE=fast --unset DEBUG", "List, set or unset variables.",
+            {app, {"VARIABLE", "NAME=VALUE", Any}},
+            {service,
+             {"secret-file", "NAME=FILE", "set a secret from a file; - for stdin"},
+             {"unset", "NAME", "remove a variable"},
+             reveal,
+             noWait,
+             timeout},
+            kVariableColumns),
+        appApplet(
+            "check shop", "Ask the registries whether tags have newer images.", {app}, {},
+            "service image current latest newer error"),
+        appApplet(
+            "watch shop", "Check for newer images every 6 hours.", {app},
+            {{"off", {}, "stop checking"}}),
+        appApplet(
+            "update shop --backup", "Deploy the newest images, and roll back if that fails.",
+            {app, services},
+            {singleOption("image", "IMAGE", "give one service another image"),
+             {"backup", {}, "back up the volumes first"},
+             noWait,
+             timeout}),
+        appApplet("history shop", "List an application's revisions.", {app}, {}, kHistoryColumns),
+        appApplet(
+            "rollback shop", "Deploy an earlier revision, with the images that it had.",
+            {app, {"REVISION", "default: the previous one that worked", Optional}},
+            {{"restore", {}, "also restore the backup from before the next update"},
+             yes,
+             noWait,
+             timeout}),
+        appApplet("backup shop", "Back up an application's volumes.", {app}),
+        appApplet(
+            "backups shop", "List the backups that have an application's volumes.", {app}, {},
+            "id created state volumes"),
+        appApplet(
+            "restore shop", "Replace an application's data with that of a backup.",
+            {app, {"ID", "the backup (default: the newest)", Optional}}, {yes, noWait, timeout}),
+        appApplet(
+            "remove shop", "Move an application to the trash.", {app},
+            {{"data",
+              "WHAT",
+              "the data to delete too (default: keep)",
+              {},
+              {"keep", "volumes", "all"}},
+             yes,
+             noWait,
+             timeout}),
+        appApplet(
+            "deleted", "List the applications in the trash.", {}, {ns},
+            "id name state deleted expires data=bytes"),
+        appApplet(
+            "undelete shop", "Bring an application back from the trash.",
+            {{"APP", "its name, or its ID in the trash"}}),
+        appApplet(
+            "follow shop/shop https://git.example.org/shop.git",
+            "Deploy each new commit of a Git repository.",
+            {app, {"REPOSITORY", "its http or https URL"}},
+            {singleOption("ref", "NAME", "a branch or tag"),
+             singleOption("path", "PATH", "a Compose file, a manifest or a directory"),
+             singleOption("schedule", "WHEN", "a calendar event (default: every 5 minutes)"),
+             singleOption(
+                 "secret", "NAME", "a Secret with the Git login and Compose's variables")}),
+        appApplet("unfollow shop", "Stop following a Git repository.", {app})};
+}
+
+} // namespace qd::cli

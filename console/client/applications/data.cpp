@@ -1,0 +1,156 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+// Backups, removal and the trash.
+#include "console/client/applications/target.h"
+#include "console/client/compose/compose.h"
+#include "shared/formats/codec/codec.h"
+#include "shared/protocol/api/methods/backup.h"
+
+namespace qd::applications {
+
+using namespace kube;
+
+namespace {
+
+QStringList boundClaimsOf(const Target &target)
+{
+    QStringList names;
+    for (const QJsonObject &claim : target.objectsOf(u"PersistentVolumeClaim")) {
+        if (!stringAt(claim, "spec.volumeName").isEmpty())
+            names += stringAt(claim, "metadata.name");
+    }
+    return names;
+}
+
+} // namespace
+
+Task<QList<Backup>> readBackups(const Target *target)
+{
+    QD_CO_TRY_ASSIGN(all, co_await target->call(api::kBackupList));
+    const QStringList claims = boundClaimsOf(*target);
+    QList<Backup> found;
+    for (Backup each : all->items) {
+        const QStringList saved = std::exchange(each.volumes, claims);
+        each.volumes.removeIf(
+            [&](const QString &name) { return !saved.contains(target->ns + u'/' + name); });
+        if (!each.volumes.isEmpty())
+            found.prepend(each);
+    }
+    co_return found;
+}
+
+Response backups(Target *target)
+{
+    QD_CO_TRY_ASSIGN(found, co_await readBackups(target));
+    QJsonArray items;
+    for (const Backup &each : *found)
+        items += codec::toJson(each);
+    co_return QJsonObject{{"items", items}};
+}
+
+Response backUp(Target *target)
+{
+    const api::AppVolumes request{target->ns, boundClaimsOf(*target)};
+    QD_CO_TRY(require(!request.claims.isEmpty(), target->key() + " has no volumes"));
+    QD_CO_TRY_ASSIGN(backup, co_await target->call(api::kAppBackup, request, Target::kTransferMs));
+    for (const QString &claim : request.claims) {
+        if (!backup->volumes.contains(request.ns + u'/' + claim))
+            target->warnings += "Backups exclude the volume " + claim;
+    }
+    if (backup->state == u"inconsistent")
+        target->warnings += backup->message;
+    co_return QJsonObject{
+        {"id", backup->id}, {"message", QObject::tr("Created the backup %1").arg(backup->id)}};
+}
+
+Response restore(Target *target)
+{
+    QD_CO_TRY_ASSIGN(found, co_await readBackups(target));
+    const QString id = target->text("id");
+    const auto backup = std::ranges::find_if(*found, [&id](const Backup &each) {
+        return id.isEmpty() ? each.state != u"damaged" : each.id == id;
+    });
+    if (backup == found->end())
+        co_return fail(code::notFound, (target->key() + " has no backup " + id).trimmed());
+    for (const QString &claim : boundClaimsOf(*target)) {
+        if (backup->volumes.contains(claim))
+            continue;
+        target->warnings += "The backup " + backup->id + " lacks the volume " + claim;
+        QD_CO_TRY(require(
+            !id.isEmpty(), target->warnings.last() + ". To restore the others, name the backup"));
+    }
+    const api::AppVolumes request{target->ns, backup->volumes, backup->id};
+    QD_CO_TRY(co_await target->call(api::kAppRestore, request, Target::kTransferMs));
+    QD_CO_TRY(co_await awaitHealthy(target, target->services().value_or(Objects())));
+    co_return messageOf(
+        QObject::tr("Restored %1 from the backup %2").arg(target->key(), request.id));
+}
+
+Response removeApplication(Target *target)
+{
+    const QString data = target->request.value("data").toString("keep");
+    QD_CO_TRY(require(
+        matchesWhole(data, "keep|volumes|all"), "Invalid data; expected keep, volumes or all"));
+    const deploy::Application app{
+        target->ns, target->name, target->group.source, target->group.objects};
+    deploy::Removal removal{data != u"keep"};
+    if (app.source == u"compose" && data != u"all")
+        removal.keptClaims += compose::kProjectClaim;
+    QD_CO_TRY_ASSIGN(plan, co_await deploy::planRemoval(target->client, app, removal));
+    target->warnings += plan->warnings;
+    if (app.source == u"helm")
+        target->warnings += QStringLiteral("The chart's hooks were not run");
+    QStringList kept;
+    for (const deploy::Change &change : plan->changes) {
+        if (change.action == deploy::Change::Keep)
+            kept += deploy::nameOf(change.object);
+    }
+    const QDeadlineTimer deadline(target->timeoutSeconds() * 1000LL);
+    QD_CO_TRY(co_await deploy::apply(target->client, *plan, target->progress, deadline));
+    if (target->waits())
+        QD_CO_TRY(
+            co_await deploy::waitUntilReady(target->client, *plan, target->progress, deadline));
+    co_return messageOf(
+        kept.isEmpty()
+            ? QObject::tr("Removed %1").arg(target->key())
+            : QObject::tr("Removed %1, and kept %2").arg(target->key(), kept.join(", ")));
+}
+
+Response deleted(Target *target)
+{
+    QJsonArray items;
+    const QStringList namespaces = target->namespaces();
+    for (const QString &ns : namespaces) {
+        auto listing =
+            ns.isEmpty() ? target->call(api::kTrashList) : target->call(api::kAppDeleted, {ns});
+        QD_CO_TRY_ASSIGN(entries, co_await listing);
+        for (const TrashEntry &entry : entries->items) {
+            if (entry.kind == u"application")
+                items += codec::toJson(entry);
+        }
+    }
+    co_return QJsonObject{{"items", items}};
+}
+
+Response undelete(Target *target)
+{
+    QD_CO_TRY_ASSIGN(all, co_await deleted(target));
+    QStringList matches;
+    api::AppName request;
+    for (const QJsonObject &entry : objectsAt(*all, "items")) {
+        const QString key = stringAt(entry, "name");
+        if (entry["id"] != target->name && key.section(u'/', 1) != target->name)
+            continue;
+        request = {key.section(u'/', 0, 0), stringAt(entry, "id")};
+        matches += request.name + " (" + key + ", " + stringAt(entry, "deleted") + u')';
+    }
+    if (matches.isEmpty())
+        co_return fail(
+            code::notFound, "The trash has no application \"" + target->text("name") + u'"');
+    QD_CO_TRY(require(matches.size() == 1, "Name one by its ID: " + matches.join(", ")));
+    QD_CO_TRY_ASSIGN(
+        restored, co_await target->call(api::kAppUndelete, request, Target::kTransferMs));
+    target->warnings += restored->notes;
+    co_return messageOf(QObject::tr("Restored %1").arg(restored->name));
+}
+
+} // namespace qd::applications

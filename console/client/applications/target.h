@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "console/client/applications/applications.h"
+#include "console/client/applications/grouping.h"
+#include "console/client/applications/workloads.h"
+#include "console/client/session/calls.h"
+#include "shared/base/invalid.h"
+#include "shared/net/rpc/unknown_method.h"
+#include "shared/protocol/api/methods/applications.h"
+
+/// What the operations share. Only this library includes it.
+namespace qd::applications {
+
+/// One request, and the application that it names.
+struct Target : Context {
+    static constexpr int kReadMs = 30'000;
+    static constexpr int kTransferMs = 3'600'000;
+
+    kubeclient::Client client;
+    QJsonObject request;
+    QString ns = {};
+    QString name = {};
+    Grouping grouping = {};
+    Group group = {};
+    QStringList warnings = {};
+
+    QString key() const { return ns + u'/' + name; }
+    QString text(const char *field) const { return kube::stringAt(request, field); }
+    bool waits() const { return kube::boolAt(request, "wait", true); }
+    int timeoutSeconds() const { return request["timeout"].toInt(600); }
+    /// `ns`, or else those of the user. An empty one stands for all.
+    QStringList namespaces() const;
+    /// The workloads that the request names, or all.
+    Result<Objects> services() const;
+    Result<QJsonObject> onlyService() const;
+    Objects objectsOf(QStringView kind) const;
+
+    template <class Request, class Reply>
+    Task<Reply> call(
+        const api::Method<Request, Reply> &method, const Request &fields = {},
+        int deadlineMs = kReadMs) const
+    {
+        return fromFuture(session::call(session, method, fields, {.deadlineMs = deadlineMs}));
+    }
+    /// Turns an error into a warning, unless the server simply lacks the feature.
+    template <class T>
+    T orWarn(const Result<T> &result)
+    {
+        if (!result && result.error().code != code::unsupported &&
+            !rpc::isUnknownMethod(result.error()))
+            warnings += result.error().text();
+        return result.value_or(T());
+    }
+};
+
+using Response = Task<QJsonObject>;
+
+inline QJsonObject messageOf(const QString &text)
+{
+    return {{"message", text}};
+}
+kube::Resource resourceNamed(const QString &kind);
+/// Fills `grouping`.
+Task<> readGroups(Target *target);
+/// Also sets `ns` and `group`.
+Task<> findApplication(Target *target);
+/// Newest first.
+Task<QList<deploy::Revision>> readRevisions(const Target *target);
+/// Those that have a volume of the application, newest first, with only its claims' names.
+Task<QList<Backup>> readBackups(const Target *target);
+/// Returns at once if the request does not wait.
+Task<> awaitHealthy(const Target *target, Objects workloads);
+
+// describe.cpp
+Response list(Target *target);
+Response show(Target *target);
+Response history(Target *target);
+// running.cpp
+Response restart(Target *target);
+Response stop(Target *target);
+Response start(Target *target);
+Response scale(Target *target);
+Response checkImages(Target *target);
+Response watchImages(Target *target);
+// changes.cpp
+Response setVariables(Target *target);
+Response update(Target *target);
+Response rollBack(Target *target);
+// data.cpp
+Response backUp(Target *target);
+Response backups(Target *target);
+Response restore(Target *target);
+Response removeApplication(Target *target);
+Response deleted(Target *target);
+Response undelete(Target *target);
+// git.cpp
+Response follow(Target *target);
+Response unfollow(Target *target);
+
+} // namespace qd::applications

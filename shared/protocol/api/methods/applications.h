@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "shared/protocol/api/methods/trash.h"
+#include "shared/protocol/model/backup.h"
+
+/// Each method touches only the namespace `ns`, so users who are confined to it can call it too.
+namespace qd::api {
+
+struct AppName {
+    QString ns;
+    QString name;
+    QD_FIELDS(ns, name)
+};
+
+struct AppVolumes {
+    QString ns;
+    QStringList claims;
+    QString id = {}; ///< of the backup to restore
+    QD_FIELDS(ns, claims, id)
+};
+
+/// The tag of a container's image. The digests are those of manifests.
+struct AppImage {
+    QString container;
+    QString image;        ///< as in the workload
+    QString current = {}; ///< empty: unknown
+    QString latest = {};
+    QString error = {};
+    QD_FIELDS(container, image, current, latest, error)
+};
+
+struct AppRepository {
+    QString ns;
+    QString name;
+    QString repository; ///< empty: none
+    QString ref = {};
+    QString path = {};     ///< of a Compose file, a manifest or a directory
+    QString schedule = {}; ///< empty: every 5 minutes
+    QString secret = {};   ///< with GIT_USERNAME, GIT_PASSWORD and Compose's variables
+    QString error = {};    ///< of the last run
+    QD_FIELDS(ns, name, repository, ref, path, schedule, secret, error)
+};
+
+inline constexpr Method<AppVolumes, Backup> kAppBackup{
+    "app.backup", Access::Operator, "Back up only these claims."};
+inline constexpr Method<AppVolumes, Backup> kAppRestore{
+    "app.restore", Access::Operator, "Replace the data of these claims with that of a backup."};
+inline constexpr Method<AppVolumes, Backup> kNodeAppBackup{
+    "nodeapp.backup", Access::Node, "As app.backup, for a deployment."};
+inline constexpr Method<AppVolumes, Backup> kNodeAppRestore{
+    "nodeapp.restore", Access::Node, "As app.restore, for a deployment."};
+inline constexpr Method<AppName, Items<TrashEntry>> kAppDeleted{
+    "app.deleted", Access::Operator, "List a namespace's deleted applications.", Effect::Read};
+inline constexpr Method<AppName, TrashRestored> kAppUndelete{
+    "app.undelete", Access::Operator, "Restore a deleted application, by its ID in the trash."};
+inline constexpr Method<AppName, Items<AppImage>> kAppImages{
+    "app.images", Access::Operator, "Look for newer images of the workload KIND/NAME."};
+inline constexpr Method<AppRepository, void> kAppFollow{
+    "app.follow", Access::Operator, "Deploy each new commit of a Git repository, or stop that."};
+inline constexpr Method<AppName, AppRepository> kAppRepository{
+    "app.repository", Access::Viewer, "Get the Git repository that an application follows."};
+
+} // namespace qd::api
