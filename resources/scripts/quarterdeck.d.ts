@@ -2357,6 +2357,22 @@ interface Api {
         /** End a silence. Role: operator. */
         removeSilence(request?: {id?: string}, node?: string): {};
     };
+    readonly app: {
+        /** Back up only these claims. Role: operator. */
+        backup(request?: {ns?: string, claims?: string[], id?: string}, node?: string): Backup;
+        /** Replace the data of these claims with that of a backup. Role: operator. */
+        restore(request?: {ns?: string, claims?: string[], id?: string}, node?: string): Backup;
+        /** List a namespace's deleted applications. Role: operator. */
+        deleted(request?: {ns?: string, name?: string}, node?: string): {items: TrashEntry[]};
+        /** Restore a deleted application, by its ID in the trash. Role: operator. */
+        undelete(request?: {ns?: string, name?: string}, node?: string): {name: string, restored: string[], notes: string[]};
+        /** Look for newer images of the workload KIND/NAME. Role: operator. */
+        images(request?: {ns?: string, name?: string}, node?: string): {items: {container: string, image: string, current: string, latest: string, error: string}[]};
+        /** Deploy each new commit of a Git repository, or stop that. Role: operator. */
+        follow(request?: {ns?: string, name?: string, repository?: string, ref?: string, path?: string, schedule?: string, secret?: string, error?: string}, node?: string): {};
+        /** Get the Git repository that an application follows. Role: viewer. */
+        repository(request?: {ns?: string, name?: string}, node?: string): {ns: string, name: string, repository: string, ref: string, path: string, schedule: string, secret: string, error: string};
+    };
     readonly automation: {
         /** Run a script in the cluster. Role: operator. */
         create(request?: {name?: string, script?: string, file?: string, arguments?: string[], schedule?: string, events?: string[], always?: boolean, role?: string, allowNet?: string[], allowRead?: string[], allowWrite?: string[], secrets?: string[], git?: string, gitRef?: string, timeoutSeconds?: number, turnSeconds?: number, memoryMiB?: number, retries?: number, replace?: boolean}, node?: string): Automation;

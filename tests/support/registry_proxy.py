@@ -12,6 +12,7 @@ import urllib.parse
 
 class RegistryProxy(http.server.ThreadingHTTPServer):
     """`faults` maps a tag or digest to what its next GETs receive: a status, or "cut" for half of the body.
+    The key "HEAD" stands for all HEAD requests.
 
     If `login` is "USER:PASSWORD", requests need a bearer token for it, as on Docker Hub.
     """
@@ -40,7 +41,7 @@ class RegistryProxy(http.server.ThreadingHTTPServer):
                 self.respond(401, {"WWW-Authenticate": f'Bearer realm="http://{proxy.host}/token",service="test"'})
                 return
             proxy.requests.append((self.command, url.path))
-            faults = proxy.faults.get(os.path.basename(url.path)) if self.command == "GET" else None
+            faults = proxy.faults.get(os.path.basename(url.path) if self.command == "GET" else "HEAD")
             fault = faults.pop(0) if faults else None
             if isinstance(fault, int):
                 self.respond(fault, {"Retry-After": proxy.retry_after}, proxy.fault_body)

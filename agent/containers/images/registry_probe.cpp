@@ -2,6 +2,7 @@
 #include "agent/containers/images/registry_probe.h"
 
 #include "agent/containers/images/engine/documents.h"
+#include "shared/base/retry_after.h"
 #include "shared/base/visible.h"
 #include "shared/net/http/network_reply.h"
 #include "shared/os/home_directory.h"
@@ -177,7 +178,19 @@ Task<ManifestHead> probeManifest(Reference reference, QJsonObject authFile)
 {
     QD_CO_TRY_ASSIGN(found, co_await probeSources(std::move(reference), std::move(authFile), true));
     const QString digest = found->reply.headers.value("docker-content-digest");
-    if (found->reply.status != 200 || !isDigest(digest))
+    if (const http::FinishedReply &reply = found->reply; reply.status != 200) {
+        Error error{
+            code::io, found->registry.isEmpty() ? "the registry has no such image"
+                      : reply.status == 0       ? "cannot reach " + found->registry
+                                                : visible(reply.statusText.left(100))};
+        const auto seconds =
+            retryAfterSeconds(reply.headers.value("retry-after"), QDateTime::currentDateTimeUtc());
+        if (reply.status == 429)
+            error.detail["retryAfter"] =
+                QString::number(std::clamp<qint64>(seconds.value_or(600), 1, 86'400));
+        co_return fail(error);
+    }
+    if (!isDigest(digest))
         co_return fail(code::io, "the registry did not report the digest of the manifest");
     co_return ManifestHead{
         digest, found->registry == kDockerHub || found->reply.headers.contains("ratelimit-limit")};

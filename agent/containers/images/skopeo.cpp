@@ -54,7 +54,8 @@ Skopeo::Skopeo(ImageStore::Staging staging)
 {
     // Otherwise skopeo keeps a cache in /var/lib/containers, which only pushes would use.
     m_environment.insert("_CONTAINERS_ROOTLESS_UID", "1");
-    m_environment.insert("XDG_DATA_HOME", *m_staging);
+    if (m_staging)
+        m_environment.insert("XDG_DATA_HOME", *m_staging);
 }
 
 ToolCall Skopeo::call(const QStringList &arguments) const
@@ -115,6 +116,8 @@ Task<QJsonObject> Skopeo::useCredentials(store::StoreClient *store, QMap<QString
     }
     file->insert(u"credHelpers", helpers);
     file->insert(u"auths", auths);
+    if (!m_staging) // the caller only sends a probe
+        co_return file;
     // With --authfile, skopeo would no longer fall back to ~/.docker/config.json.
     m_environment.remove("REGISTRY_AUTH_FILE");
     m_environment.insert("XDG_RUNTIME_DIR", *m_staging);

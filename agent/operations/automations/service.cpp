@@ -3,6 +3,8 @@
 
 #include "agent/cluster/access/service.h"
 #include "agent/operations/automations/dispatcher.h"
+#include "agent/operations/automations/follower.h"
+#include "agent/operations/core/confined_caller.h"
 #include "shared/base/invalid.h"
 #include "shared/base/string_utils.h"
 #include "shared/net/rpc/serve.h"
@@ -12,6 +14,7 @@ namespace {
 
 /// A row's state also depends on the time.
 constexpr int kRefreshMs = 5'000;
+constexpr qsizetype kMaxFollowers = 10; ///< of a confined user
 
 Result<void> requireRole(const rpc::Caller &caller, const Definition &definition)
 {
@@ -43,6 +46,9 @@ private:
     Task<Payload> payloadFor(Definition definition, QString oldRevision);
     Task<> pause(rpc::Caller caller, QString name, bool paused);
     Task<> remove(rpc::Caller caller, QString name);
+    Task<> follow(rpc::Caller caller, api::AppRepository wish);
+    Task<api::AppRepository> followed(api::AppName application);
+    Task<> removeOrphan(Definition follower);
     Task<api::AutomationVerdict> renew(api::AutomationLease lease);
     qint64 nowMs() const { return m_context.kubernetes.nowMs(); }
 
@@ -114,6 +120,10 @@ void Service::serveMethods()
     rpc::serve(methods, api::kAutomationRemove, [this](const auto &call) {
         remove(call.caller(), call->name).spawn(&m_tasks, call);
     });
+    rpc::serve(methods, api::kAppFollow, [this](const auto &call) {
+        follow(call.caller(), call.request()).spawn(&m_tasks, call);
+    });
+    rpc::serveTask(methods, api::kAppRepository, this, &Service::followed, &m_tasks);
     rpc::serveTask(methods, api::kAutomationRenew, this, &Service::renew, &m_tasks);
     rpc::serve(methods, api::kAutomationFinish, [this](const auto &call) {
         if (!isAutomationName(call->name) || call->token.isEmpty() ||
@@ -143,6 +153,9 @@ void Service::refresh(operations::Step &step)
 {
     for (const auto &[name, record] : m_catalog.records.all().asKeyValueRange()) {
         step.repeatIn(kRefreshMs);
+        if (m_context.runtime.isLeader() &&
+            isOrphaned(m_context.kubernetes.state(), record.definition))
+            step.act(name, removeOrphan(record.definition));
         if (problemsOf(record, step.wallMs).value(0).cause != m_messages.value(name))
             m_changed.insert(name);
     }
@@ -257,6 +270,56 @@ Task<> Service::remove(rpc::Caller caller, QString name)
     QD_CO_TRY(requireRole(caller, record.value_or(Record()).definition));
     QD_CO_TRY(co_await m_context.access->revokeNamed(kIdentityPrefix + name));
     co_return co_await m_catalog.remove(name);
+}
+
+Task<> Service::follow(rpc::Caller caller, api::AppRepository wish)
+{
+    const QString name = followerName(wish.ns, wish.name);
+    QD_CO_TRY(co_await m_catalog.records.sync());
+    if (wish.repository.isEmpty()) {
+        QD_CO_TRY(
+            require(m_catalog.records.indexOf(name) != 0, wish.name + " does not follow Git"));
+        co_return co_await remove(caller, name);
+    }
+    const auto others = std::ranges::count_if(m_catalog.records.all(), [&](const Record &each) {
+        return each.creator == caller.text() && each.definition.name != name;
+    });
+    if (operations::isConfined(caller) && others >= kMaxFollowers)
+        co_return fail(code::limit, "At most 10 of your applications can follow Git");
+    QD_CO_TRY_ASSIGN(definition, followerOf(m_context, caller, wish));
+    QD_CO_TRY(co_await create(caller, *definition));
+    const Change runNow = [this](Record &record) {
+        return requestRun(record, nowMs()).map([](const auto &) {});
+    };
+    co_return co_await change(caller, name, runNow);
+}
+
+Task<api::AppRepository> Service::followed(api::AppName application)
+{
+    const QString name = followerName(application.ns, application.name);
+    QD_CO_TRY(co_await m_catalog.records.sync());
+    QD_CO_TRY_ASSIGN(record, m_catalog.records.get(name));
+    const Definition &given = record->definition;
+    if (given.git.isEmpty())
+        co_return api::AppRepository{application.ns, application.name};
+    co_return api::AppRepository{
+        application.ns,
+        application.name,
+        given.git,
+        given.gitRef,
+        given.arguments.value(2),
+        given.schedule,
+        given.secrets.value(0).section(u'/', 1),
+        record->paused ? "The automation " + name + " is paused" : rowNamed(name).message};
+}
+
+Task<> Service::removeOrphan(Definition follower)
+{
+    QD_CO_TRY(co_await m_context.kubernetes.cache.sync());
+    const rpc::Caller cluster{{}, security::Role::Admin};
+    if (isOrphaned(m_context.kubernetes.state(), follower))
+        QD_CO_TRY(co_await remove(cluster, follower.name));
+    co_return {};
 }
 
 Task<api::AutomationVerdict> Service::renew(api::AutomationLease lease)

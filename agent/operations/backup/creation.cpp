@@ -5,6 +5,7 @@
 #include "agent/cluster/membership/identity.h"
 #include "agent/operations/backup/cluster_files.h"
 #include "agent/operations/backup/engine/policy.h"
+#include "agent/operations/backup/engine/volume_choice.h"
 #include "agent/operations/backup/volume_saver.h"
 
 namespace qd::backup {
@@ -34,7 +35,7 @@ Task<Manifest> saveEverything(Job job, OpenTarget *open, qint64 startMs, QString
 {
     QD_CO_TRY_ASSIGN(identity, node::loadIdentity(job.context.config.paths));
     Manifest manifest{{}, open->state.series, identity->clusterName, startMs};
-    VolumeSaver volumes(job, *open);
+    VolumeSaver volumes(job, *open, chosenVolumes(job.objects(), open->state.volumes));
     job.report("Saving the store, the CA, images and releases");
     QD_CO_TRY_ASSIGN(missing, co_await saveClusterFiles(job.context, open->repository, &manifest));
     QD_CO_TRY(co_await volumes.start());
@@ -132,6 +133,38 @@ Task<Backup> takeBackup(Job job, qint64 startMs, std::optional<Manifest> *writte
 }
 
 } // namespace
+
+Task<Backup> backUpClaims(Job job, QString ns, QStringList claims)
+{
+    auto open = co_await openTarget(job);
+    QD_CO_TRY(open);
+    open->repository.markLocks(open->state.series);
+    VolumeGroup chosen = chosenVolumes(job.objects(), open->state.volumes);
+    std::erase_if(chosen, [&](const kube::ObjectPtr &volume) {
+        const QString name = claimNameOf(*volume);
+        return !name.startsWith(ns + u'/') || !claims.contains(name.section(u'/', 1));
+    });
+    if (chosen.empty())
+        co_return fail(code::notFound, "Backups include none of the volumes " + claims.join(", "));
+    QD_CO_TRY_ASSIGN(identity, node::loadIdentity(job.context.config.paths));
+    Manifest manifest{
+        {}, open->state.series, identity->clusterName, job.context.kubernetes.nowMs()};
+    QD_CO_TRY(co_await saveClusterFiles(job.context, open->repository, &manifest));
+    VolumeSaver volumes(job, *open, chosen);
+    QD_CO_TRY(co_await volumes.start());
+    QD_CO_TRY(co_await volumes.finish());
+    manifest = volumes.describe(manifest, {});
+    if (!manifest.missing.isEmpty())
+        co_return fail(code::io, "Cannot save the " + manifest.missing);
+    manifest.missing = kOnlyOneApplication;
+    QD_CO_TRY(co_await commitBackup(job, &*open, manifest));
+    const Backup row = StoredRow::of(open->contents.backups.last()).toBackup();
+    const auto expired = co_await expireBackups(job, &*open);
+    job.record("created", row.id, expired.map([&row] {
+        return QString("Created the backup " + row.id + " of " + row.volumes.join(", "));
+    }));
+    co_return row;
+}
 
 Task<Backup> createBackup(Job job)
 {

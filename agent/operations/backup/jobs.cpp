@@ -130,7 +130,8 @@ Task<Backup> verifyBackup(Job job, QString id)
     QD_CO_TRY_ASSIGN(open, co_await openTarget(job));
     QString newest;
     for (const Manifest &each : open->contents.backups) {
-        if (each.series == open->state.series && open->contents.unreadable.isEmpty())
+        if (each.series == open->state.series && !each.isPartial() &&
+            open->contents.unreadable.isEmpty())
             newest = each.id;
     }
     QD_CO_TRY_ASSIGN(manifest, chooseBackup(open->contents, id.isEmpty() ? newest : id));
@@ -155,7 +156,7 @@ Task<Backup> verifyBackup(Job job, QString id)
     });
     QD_CO_TRY(co_await note);
     QD_CO_TRY(outcome);
-    if (!manifest->missing.isEmpty())
+    if (!manifest->missing.isEmpty() && !manifest->isPartial())
         co_return fail(
             code::conflict,
             "The backup " + manifest->id + " is readable, but incomplete: " + manifest->missing);

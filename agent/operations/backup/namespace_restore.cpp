@@ -30,7 +30,8 @@ Task<PreparedRestore> prepareRestore(Job job, OpenTarget *open, Scope scope, QSt
     const kube::Key key{kube::Kind::Namespace, {}, scope.ns};
     const QList<Manifest> &backups = open->contents.backups;
     for (auto manifest = backups.rbegin(); manifest != backups.rend(); ++manifest) {
-        if (id.isEmpty() ? manifest->series != open->state.series : manifest->id != id)
+        if (id.isEmpty() ? manifest->series != open->state.series || manifest->isPartial()
+                         : manifest->id != id)
             continue;
         job.report("Reading the backup " + manifest->id);
         const auto saved =

@@ -13,6 +13,7 @@
 #include "shared/net/rpc/serve.h"
 #include "shared/os/text_file.h"
 #include "shared/protocol/api/backup_target.h"
+#include "shared/protocol/api/methods/applications.h"
 #include "shared/protocol/health/problems.h"
 
 #include <QFile>
@@ -148,6 +149,16 @@ Service::Service(const operations::Context &context)
     rpc::serve(methods, api::kBackupCreate, [this](const auto &call) {
         stream(call.raw(), "backup", "Created", createBackup);
     });
+    for (const auto &method : {api::kAppBackup, api::kNodeAppBackup})
+        rpc::serve(methods, method, [this](const auto &call) {
+            exclusively("backup", backUpClaims(m_job, call->ns, call->claims))
+                .spawn(&m_tasks, call);
+        });
+    for (const auto &method : {api::kAppRestore, api::kNodeAppRestore})
+        rpc::serve(methods, method, [this](const auto &call) {
+            exclusively("restore", restoreClaims(m_job, call->ns, call->claims, call->id))
+                .spawn(&m_tasks, call);
+        });
     rpc::serve(methods, api::kBackupVerify, [this](const auto &call) {
         stream(call.raw(), "verification", "Verified", [&call](const Job &job) {
             return verifyBackup(job, call->id);

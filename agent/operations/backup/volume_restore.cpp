@@ -5,8 +5,10 @@
 #include "agent/fleet/service.h"
 #include "agent/kube/scheduling/engine/fit.h"
 #include "agent/operations/backup/engine/destinations.h"
+#include "agent/operations/backup/engine/policy.h"
 #include "agent/operations/backup/engine/volume_choice.h"
 #include "agent/operations/backup/namespace_restore.h"
+#include "agent/operations/core/confined_caller.h"
 #include "agent/operations/volumes/assignment.h"
 
 namespace qd::backup {
@@ -50,16 +52,22 @@ Result<void> requireLost(const Job &job, const kube::Object &volume)
                             ", is up. To go back to the backup's data all the same, use --replace");
 }
 
-/// A node that has returned during the download may have acknowledged new writes.
-Task<> discardUnlessLost(Job job, kube::ObjectPtr volume, kube::kinds::VolumeCopy fetched)
+Task<kube::ObjectPtr>
+discardCopy(const Job &job, const kube::Object &volume, const kube::kinds::VolumeCopy &fetched)
 {
-    const auto lost = requireLost(job, *volume);
     const auto discard = volumes::placeMutation([fetched](kube::kinds::VolumePlace &place) {
         place.old.append({fetched, kube::kinds::OldCopy::Fate::Redundant});
         return Result<void>();
     });
+    return job.context.kubernetes.api.mutate(volume.key, volume.uid, discard);
+}
+
+/// A node that has returned during the download may have acknowledged new writes.
+Task<> discardUnlessLost(Job job, kube::ObjectPtr volume, kube::kinds::VolumeCopy fetched)
+{
+    const auto lost = requireLost(job, *volume);
     if (!lost)
-        QD_CO_TRY(co_await job.context.kubernetes.api.mutate(volume->key, volume->uid, discard));
+        QD_CO_TRY(co_await discardCopy(job, *volume, fetched));
     co_return lost;
 }
 
@@ -93,6 +101,27 @@ Task<Backup> restoreTo(
     const auto restored =
         co_await switchVolume(job, open, volume, node, source->volume, request.replace);
     co_return finishRestore(job, source->manifest, claimNameOf(*volume), what, restored);
+}
+
+using FetchedCopies = QList<std::pair<kube::ObjectPtr, kube::kinds::VolumeCopy>>;
+
+Task<> fetchClaims(
+    Job job, OpenTarget *open, Manifest manifest, QStringList claims, FetchedCopies *fetched)
+{
+    QMap<QString, QString> successors; // volumes that shared a machine stay together
+    for (const QString &machine : job.liveMachines())
+        successors[machine] = machine;
+    for (const QString &claim : std::as_const(claims)) {
+        QD_CO_TRY_ASSIGN(volume, volumes::findVolume(job.objects(), claim));
+        const SavedVolume *const saved = manifest.findVolume(claim);
+        if (!saved)
+            co_return fail(code::notFound, "It lacks the volume " + claim);
+        QD_CO_TRY_ASSIGN(node, destinationOf(job, **volume, {}, successors[machineOf(**volume)]));
+        QD_CO_TRY_ASSIGN(copy, co_await fetchCopy(job, open, *saved, (*volume)->key.name, *node));
+        successors[machineOf(**volume)] = copy->machineId;
+        fetched->append({*volume, *copy});
+    }
+    co_return {};
 }
 
 } // namespace
@@ -151,6 +180,40 @@ Task<Backup> restoreVolume(Job job, api::BackupRestore request)
     if (request.id.isEmpty() && awaitsData(*volume))
         request.id = open->state.restoredFrom;
     co_return co_await restoreTo(job, &*open, *volume, *node, request);
+}
+
+Task<Backup> restoreClaims(Job job, QString ns, QStringList claims, QString id)
+{
+    auto open = co_await openTarget(job);
+    QD_CO_TRY(open);
+    QD_CO_TRY_ASSIGN(manifest, chooseBackup(open->contents, id));
+    if (manifest->series != open->state.series ||
+        operations::predatesNamespace(job.objects(), ns, manifest->createdMs))
+        co_return fail(
+            code::denied,
+            "The backup is of an earlier namespace; an admin can use qdctl backup restore");
+    claims.removeDuplicates();
+    for (QString &claim : claims)
+        claim.prepend(ns + u'/');
+    FetchedCopies fetched;
+    const auto downloaded = co_await fetchClaims(job, &*open, *manifest, claims, &fetched);
+    for (const auto &each : std::as_const(fetched)) {
+        if (!downloaded) {
+            QD_CO_TRY(co_await discardCopy(job, *each.first, each.second));
+            continue;
+        }
+        using enum kube::kinds::OldCopy::Fate; // to the trash, unless its node is lost
+        const auto fate = each.second.machineId == machineOf(*each.first) ? Redundant : Outdated;
+        const auto switched =
+            co_await volumes::reassign(job.context.kubernetes, each.first, each.second, fate);
+        if (!switched)
+            co_return fail(switched.error().during("The restore is incomplete; repeat it"));
+    }
+    auto done = finishRestore(
+        job, *manifest, ns, u' ' + claims.join(", ") + " from " + manifest->id, downloaded);
+    QD_CO_TRY(done);
+    co_return Backup{
+        .id = done->id, .created = done->created, .state = done->state, .volumes = claims};
 }
 
 std::vector<AwaitedVolume> awaitedVolumes(const Job &job, const State &state)

@@ -20,6 +20,8 @@ Result<Backup> finishRestore(
 
 /// The claim may have been deleted.
 Task<Backup> restoreVolume(Job job, api::BackupRestore request);
+/// Replaces the data of existing claims. None changes before all have been downloaded.
+Task<Backup> restoreClaims(Job job, QString ns, QStringList claims, QString id);
 
 /// A volume of a restored cluster that has no data yet.
 struct AwaitedVolume {

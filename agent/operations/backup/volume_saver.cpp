@@ -38,10 +38,10 @@ QString lastIdleSnapshot(const QList<Manifest> &backups, const QString &volume, 
 
 } // namespace
 
-VolumeSaver::VolumeSaver(Job job, OpenTarget &open)
+VolumeSaver::VolumeSaver(Job job, OpenTarget &open, VolumeGroup volumes)
     : m_job(std::move(job))
     , m_open(open)
-    , m_volumes(chosenVolumes(m_job.objects(), open.state.volumes))
+    , m_volumes(std::move(volumes))
     , m_plan(planSaving(m_job.objects(), m_volumes))
 {
     for (const kube::ObjectPtr &volume : m_volumes)

@@ -12,7 +12,7 @@ namespace qd::backup {
 /// namespace runs its hooks, and the next one waits for it only briefly.
 class VolumeSaver {
 public:
-    VolumeSaver(Job job, OpenTarget &open);
+    VolumeSaver(Job job, OpenTarget &open, VolumeGroup volumes);
 
     /// Ends when every volume is done, except in namespaces whose hooks are slow.
     Task<> start();

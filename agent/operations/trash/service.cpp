@@ -6,12 +6,14 @@
 #include "agent/containers/native/layout.h"
 #include "agent/containers/service/syntax.h"
 #include "agent/host/trash/node_trash.h"
+#include "agent/operations/core/confined_caller.h"
+#include "agent/operations/trash/engine/restore_plan.h"
 #include "agent/operations/trash/restore_steps.h"
 #include "agent/operations/volumes/assignment.h"
 #include "shared/async/async.h"
 #include "shared/base/invalid.h"
 #include "shared/net/rpc/serve.h"
-#include "shared/protocol/api/methods/trash.h"
+#include "shared/protocol/api/methods/applications.h"
 #include "shared/protocol/health/problems.h"
 
 namespace qd::trash {
@@ -96,6 +98,10 @@ public:
         rpc::serveTask(methods, api::kTrashList, this, &VoterService::list, this);
         rpc::serveTask(methods, api::kTrashRestore, this, &VoterService::restore, this);
         rpc::serveTask(methods, api::kTrashEmpty, this, &VoterService::empty, this);
+        rpc::serveTask(methods, api::kAppDeleted, this, &VoterService::listApplications, this);
+        rpc::serve(methods, api::kAppUndelete, [this](const auto &call) {
+            undelete(call.caller(), call.request()).spawn(this, call);
+        });
         for (const operations::RecordMirror *records : m_catalog.all())
             connect(
                 records, &operations::RecordMirror::changed, &m_refresh,
@@ -231,6 +237,54 @@ private:
     {
         QD_CO_TRY_ASSIGN(all, co_await currentEntries());
         co_return replyOf(rowsOf(*all));
+    }
+
+    bool isIn(const QString &ns, const Deleted &record) const
+    {
+        return record.key.ns == ns && record.namespaceUid.isEmpty() &&
+               !operations::predatesNamespace(state(), ns, record.deletedMs);
+    }
+
+    /// Those that were entirely in the present namespace of this name.
+    Task<QList<Entry>> applicationsIn(QString ns)
+    {
+        auto all = co_await currentEntries();
+        QD_CO_TRY(all);
+        all->removeIf([&](const Entry &entry) {
+            return entry.kind != u"application" ||
+                   !std::ranges::all_of(
+                       entry.objects, std::bind_front(&VoterService::isIn, this, ns));
+        });
+        co_return all;
+    }
+
+    Task<api::Items<TrashEntry>> listApplications(api::AppName request)
+    {
+        QD_CO_TRY_ASSIGN(all, co_await applicationsIn(request.ns));
+        co_return replyOf(rowsOf(*all));
+    }
+
+    /// It brings back only what the caller could create.
+    Task<api::TrashRestored> undelete(rpc::Caller caller, api::AppName request)
+    {
+        QD_CO_TRY_ASSIGN(all, co_await applicationsIn(request.ns));
+        const auto entry = std::ranges::find(*all, request.name, &Entry::id);
+        if (entry == all->end())
+            co_return fail(
+                code::notFound, "It is not an application within " + request.ns +
+                                    "; an admin can use qdctl trash restore");
+        for (const Deleted &record :
+             objectsToRestore(state(), m_catalog.contents(), {.objects = uidsOf(*entry)})) {
+            const Resource &type = resourceOf(record.key.kind);
+            const bool mayCreate = isIn(request.ns, record) && !type.group.startsWith(u"rbac.") &&
+                                   rbac::allows(
+                                       state(), {caller.origin, {}},
+                                       {"create", type.group, type.plural, {}, request.ns});
+            if (operations::isConfined(caller) && !mayCreate)
+                co_return fail(code::denied, "Only an admin can restore its " + type.kindName);
+        }
+        const api::TrashRestore whole{entry->id};
+        co_return co_await restore(whole);
     }
 
     /// A claim that is deleted but in use may have no record: it can outlast one, or predate them.

@@ -163,13 +163,14 @@ Mutation placeMutation(PlaceEdit edit)
     };
 }
 
-Task<> reassign(Context context, ObjectPtr volume, kinds::VolumeCopy target)
+Task<>
+reassign(Context context, ObjectPtr volume, kinds::VolumeCopy target, kinds::OldCopy::Fate fate)
 {
     const kinds::VolumeCopy previous = kinds::VolumePlace::of(volume->json).current;
     const Mutation change = placeMutation([=](kinds::VolumePlace &place) -> Result<void> {
         if (place.current != previous)
             return fail(code::conflict, "The volume has been moved or restored in the meantime");
-        place.switchTo(target, kinds::OldCopy::Fate::Outdated);
+        place.switchTo(target, fate);
         return {};
     });
     const Mutation switchOnce = [=](QJsonObject &json) -> Result<void> {

@@ -61,7 +61,9 @@ kube::Mutation placeMutation(PlaceEdit edit);
 /// Then it deletes the pods that may use the previous copy, regardless of disruption budgets: at
 /// once if their node is lost or gone, otherwise gracefully. Their controllers replace them on the
 /// target. The switch records that this is due, so it also happens after an error or a crash.
-Task<> reassign(kube::Context context, kube::ObjectPtr volume, kube::kinds::VolumeCopy target);
+Task<> reassign(
+    kube::Context context, kube::ObjectPtr volume, kube::kinds::VolumeCopy target,
+    kube::kinds::OldCopy::Fate fate = kube::kinds::OldCopy::Fate::Outdated);
 
 /// Whether pods may still use the copy that reassign() has replaced.
 bool hasStalePods(const kube::Object &volume);

@@ -117,6 +117,7 @@ Response removeApplication(Target *target)
 
 Response deleted(Target *target)
 {
+    QD_CO_TRY(co_await readGroups(target));
     QJsonArray items;
     const QStringList namespaces = target->namespaces();
     for (const QString &ns : namespaces) {
@@ -124,7 +125,10 @@ Response deleted(Target *target)
             ns.isEmpty() ? target->call(api::kTrashList) : target->call(api::kAppDeleted, {ns});
         QD_CO_TRY_ASSIGN(entries, co_await listing);
         for (const TrashEntry &entry : entries->items) {
-            if (entry.kind == u"application")
+            // An update that drops a service also leaves an entry.
+            const Objects live = target->grouping.groups.value(entry.name).objects;
+            const bool isBack = entry.state == u"ready" && !podTemplateOf(live.value(0)).isEmpty();
+            if (entry.kind == u"application" && !isBack)
                 items += codec::toJson(entry);
         }
     }
@@ -140,13 +144,16 @@ Response undelete(Target *target)
         const QString key = stringAt(entry, "name");
         if (entry["id"] != target->name && key.section(u'/', 1) != target->name)
             continue;
-        request = {key.section(u'/', 0, 0), stringAt(entry, "id")};
-        matches += request.name + " (" + key + ", " + stringAt(entry, "deleted") + u')';
+        if (!matches.contains(key)) // the newest is first
+            request = {key.section(u'/', 0, 0), stringAt(entry, "id")};
+        matches += key;
     }
+    matches.removeDuplicates();
     if (matches.isEmpty())
         co_return fail(
             code::notFound, "The trash has no application \"" + target->text("name") + u'"');
-    QD_CO_TRY(require(matches.size() == 1, "Name one by its ID: " + matches.join(", ")));
+    QD_CO_TRY(
+        require(matches.size() == 1, "Several applications had this name: " + matches.join(", ")));
     QD_CO_TRY_ASSIGN(
         restored, co_await target->call(api::kAppUndelete, request, Target::kTransferMs));
     target->warnings += restored->notes;

@@ -135,10 +135,12 @@ QJsonArray domainRows(const Target &target)
                 if (route.source != source || route.host != host ||
                     !stringAt(row, "message").isEmpty())
                     continue;
-                row["state"] = codec::toJson(route).value("state");
+                row["state"] = stringAt(codec::toJson(route), "state").toLower();
                 row["message"] = route.message;
-                if (known.certificates.contains(route.tlsSecret))
-                    row["certificate"] = codec::toJson(known.certificates[route.tlsSecret]);
+                if (!known.certificates.contains(route.tlsSecret))
+                    continue;
+                row["certificate"] = codec::toJson(known.certificates[route.tlsSecret]);
+                setAt(row, "certificate.state", stringAt(row, "certificate.state").toLower());
             }
             rows += row;
         }
@@ -170,7 +172,7 @@ Task<QJsonArray> volumeRows(Target *target)
             {"node", volume.nodeName},
             {"copies", volume.replication == u"current" ? 2 : int(isKnown)},
             {"replication", volume.replication},
-            {"state", isKnown ? stringAt(codec::toJson(volume), "state")
+            {"state", isKnown ? stringAt(codec::toJson(volume), "state").toLower()
                               : stringAt(claim, "status.phase").toLower()},
             {"message", volume.message},
             {"lastBackup", last == saved.end() ? QString() : last->created.toString(Qt::ISODate)}};

@@ -155,6 +155,10 @@ void Grouping::addObject(const QJsonObject &object)
     const QString kind = stringAt(object, "kind");
     if (stringAt(objectsAt(object, "metadata.ownerReferences").value(0), "kind") == u"CronJob")
         return;
+    if (!kube::annotationOf(object, "quarterdeck/address-of").isEmpty()) { // a helper of Compose
+        m_users.insert(partPath(kind, ns, name), {});
+        return;
+    }
     Status status = deploy::statusOf(object);
     if (kind == u"Ingress" && objectsAt(object, "status.loadBalancer.ingress").isEmpty())
         status = {Status::Waiting, QObject::tr("No ingress has given it an address")};

@@ -14,6 +14,7 @@ constexpr qint64 kHourMs = 3'600'000;
 constexpr qint64 kStartGraceMs = 300'000;
 constexpr qint64 kRunGraceMs = 6 * kHourMs;
 constexpr int kMaxKept = 500;
+constexpr int kKeptPartial = 5; ///< for each volume
 constexpr qsizetype kMaxDeletedVolumes = 5'000;
 constexpr qsizetype kMaxScheduleLength = 200;
 
@@ -62,13 +63,16 @@ QSet<QString> keptByPeriod(const QList<Manifest> &backups, const Retention &keep
 }
 
 QSet<QString> retained(
-    const QList<Manifest> &backups, const Retention &keep, const QSet<QString> &damaged,
+    QList<Manifest> backups, const Retention &keep, const QSet<QString> &damaged,
     QSet<QString> volumes)
 {
     const bool keepsAll = keep.last + keep.daily + keep.weekly + keep.monthly == 0;
     QSet<QString> kept;
     QList<Manifest> good;
     QSet<QString> withoutConsistentCopy = volumes;
+    QHash<QString, int> partialsLeft;
+    for (const QString &name : std::as_const(volumes))
+        partialsLeft[name] = kKeptPartial;
     for (auto backup = backups.rbegin(); backup != backups.rend(); ++backup) {
         if (keepsAll)
             kept.insert(backup->id);
@@ -77,12 +81,18 @@ QSet<QString> retained(
         if (backup->missing.isEmpty())
             good.prepend(*backup);
         for (const SavedVolume &volume : backup->volumes) {
+            if (backup->isPartial()) { // it never displaces a backup of the cluster
+                if (--partialsLeft[volume.name] >= 0)
+                    kept.insert(backup->id);
+                continue;
+            }
             if (volume.data.flaw.isEmpty() && withoutConsistentCopy.remove(volume.name))
                 kept.insert(backup->id);
             if (volumes.remove(volume.name))
                 kept.insert(backup->id);
         }
     }
+    backups.removeIf(std::mem_fn(&Manifest::isPartial));
     return kept + keptByPeriod(good, keep) + keptByPeriod(backups, keep);
 }
 
@@ -193,9 +203,10 @@ Expiry planExpiry(
 
 Result<Manifest> chooseBackup(const Contents &contents, const QString &id)
 {
-    const QList<Manifest> &all = contents.backups;
+    QList<Manifest> all = contents.backups;
     if (const auto found = std::ranges::find(all, id, &Manifest::id); found != all.end())
         return *found;
+    all.removeIf(std::mem_fn(&Manifest::isPartial));
     const QString remedy = ". List the backups, and choose one by its ID";
     if (!contents.unreadable.isEmpty())
         return fail(code::corrupt, "A backup is unreadable: " + contents.unreadable + remedy);

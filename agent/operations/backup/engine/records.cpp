@@ -66,8 +66,9 @@ StoredRow StoredRow::of(const Manifest &manifest)
 
 Backup StoredRow::toBackup() const
 {
-    const QString &whole = manifest.flaws.isEmpty() ? kComplete : kInconsistent;
-    const QString &state = manifest.missing.isEmpty() ? whole : kIncomplete;
+    const QString &sound = manifest.isPartial() ? kPartial : kComplete;
+    const QString &whole = manifest.flaws.isEmpty() ? sound : kInconsistent;
+    const QString &state = manifest.missing.isEmpty() || manifest.isPartial() ? whole : kIncomplete;
     QStringList remarks{manifest.missing, manifest.flaws};
     remarks.removeAll(QString());
     return {

@@ -23,6 +23,10 @@ inline const QString kComplete = QStringLiteral("complete");
 inline const QString kInconsistent = QStringLiteral("inconsistent");
 inline const QString kIncomplete = QStringLiteral("incomplete");
 inline const QString kDamaged = QStringLiteral("damaged");
+inline const QString kPartial = QStringLiteral("partial");
+/// Manifest::missing of a partial backup. Older agents therefore never restore a cluster from one
+/// by default.
+inline const QString kOnlyOneApplication = QStringLiteral("only the volumes of one application");
 
 struct SavedVolume {
     QString name;
@@ -52,6 +56,7 @@ struct Manifest {
         id, series, clusterName, createdMs, files, missing, sizeBytes, keys, images, releases,
         volumes, carrier, flaws, sequence)
 
+    bool isPartial() const { return missing == kOnlyOneApplication; }
     qint64 order() const { return sequence > 0 ? sequence : createdMs; }
     /// By its name or its claim.
     const SavedVolume *findVolume(const QString &word) const;

@@ -68,6 +68,24 @@ private Q_SLOTS:
             planExpiry(all, {.series = "own", .keep = {0, 0, 0, 0}}, {}, {}).carriers.isEmpty());
     }
 
+    void partialBackupsDisplaceNoOthers()
+    {
+        Contents contents;
+        for (int hour = 0; hour < 10; ++hour) {
+            Manifest &each = contents.backups.emplace_back(backupAt(kMonday + hour * kHour));
+            each.id = QString::number(hour);
+            each.missing = hour < 2 ? QString() : kOnlyOneApplication;
+            each.volumes = {{hour == 2 ? "other" : "data", {}, {each.carrier}}};
+        }
+        const State state{.series = "own", .keep = {2, 0, 0, 0}};
+        QCOMPARE(
+            planExpiry(contents.backups, state, {}, {"data", "other"}).kept,
+            QSet<QString>({"0", "1", "2", "5", "6", "7", "8", "9"}));
+        QCOMPARE(planExpiry(contents.backups, state, {}, {}).kept, QSet<QString>({"0", "1"}));
+        QCOMPARE(chooseBackup(contents, {})->id, "1");
+        QCOMPARE(chooseBackup(contents, "9")->id, "9");
+    }
+
     void neverExpiresTheLastGoodCopy()
     {
         QRandomGenerator random(32);
