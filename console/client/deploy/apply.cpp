@@ -1,182 +1,124 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/client/deploy/client_target.h"
 #include "console/client/deploy/revisions.h"
-#include "console/client/kube/discovery.h"
-#include "shared/formats/kube/json.h"
-#include "shared/formats/kube/status.h"
+#include "shared/base/string_utils.h"
+#include "shared/formats/kube/labels.h"
 
 namespace qd::deploy {
 namespace {
 
-using kube::stringAt;
-
-constexpr std::chrono::milliseconds kPollInterval{400};
-
-/// The execution of one plan.
-struct Execution {
-    kubeclient::Client client;
-    Plan plan;
-    Progress progress;
-    QDeadlineTimer deadline;
-    QHash<QString, Status> reported = {};
-    kubeclient::Discovery served = {};
-
-    void report(const QJsonObject &object, const Status &status)
-    {
-        if (std::exchange(reported[identityOf(object)], status) != status && progress)
-            progress(nameOf(object), status);
-    }
-
-    Task<Status> check(Change change) const
-    {
-        const auto stored = co_await client.getStored(change.object, plan.application.ns);
-        const bool isGone = !stored && kube::hasReason(stored.error(), "NotFound");
-        if (!stored && !isGone)
-            co_return Status{Status::Failing, stored.error().text()};
-        if (change.action == Change::Delete)
-            co_return Status{isGone ? Status::Done : Status::Waiting, isGone ? "Gone" : "Deleting"};
-        if (!isGone)
-            co_return co_await diagnose(client, *stored);
-        const QJsonValue ttl = kube::valueAt(change.object, "spec.ttlSecondsAfterFinished");
-        co_return Status{ttl.isDouble() ? Status::Done : Status::Failed, "It no longer exists"};
-    }
-
-    Task<> await(QList<Change> pending)
-    {
-        while (!pending.isEmpty()) {
-            QStringList causes;
-            const QList<Change> round = std::exchange(pending, {});
-            for (const Change &change : round) {
-                QD_CO_TRY_ASSIGN(status, co_await check(change));
-                report(change.object, *status);
-                if (status->state == Status::Done)
-                    continue;
-                causes.append(nameOf(change.object) + ": " + status->text);
-                if (status->state == Status::Failed)
-                    co_return fail("deploy.failed", causes.last());
-                pending.append(change);
-            }
-            if (!pending.isEmpty() && deadline.hasExpired())
-                co_return fail(code::deadline, "Timed out: " + causes.join("; "));
-            if (!pending.isEmpty())
-                co_await sleepFor(kPollInterval);
-        }
-        co_return {};
-    }
-
-    /// Deletes only this incarnation. A workload remains until its pods are gone.
-    Task<> erase(QJsonObject stored)
-    {
-        if (served.kinds.isEmpty()) {
-            auto discovery = kubeclient::discover(client);
-            QD_CO_TRY_ASSIGN(found, co_await discovery);
-            served = *found;
-        }
-        const QString group = stringAt(stored, "apiVersion").section(u'/', -2, -2);
-        const auto *const kind = served.find(stringAt(stored, "kind") + u'.' + group);
-        if (!kind)
-            co_return fail(code::notFound, "The server does not list this kind");
-        const bool hasPods = kube::valueAt(stored, "spec.template").isObject();
-        QJsonObject options{{"propagationPolicy", hasPods ? "Foreground" : "Background"}};
-        kube::setAt(options, "preconditions.uid", stringAt(stored, "metadata.uid"));
-        const QString path = kind->type.path(
-            stringAt(stored, "metadata.namespace"), stringAt(stored, "metadata.name"));
-        const kubeclient::Request request{
-            "DELETE", path, {}, "application/json", kube::toCompactJson(options)};
-        const auto deleted = co_await client.send(request);
-        if (!deleted && !kube::hasReason(deleted.error(), "NotFound"))
-            co_return fail(deleted.error());
-        co_return {};
-    }
-
-    Task<> disown(QJsonObject claim) const
-    {
-        QJsonObject patch;
-        for (const QString &key : {kOwnerAnnotation, kSourceAnnotation})
-            kube::setEntry(patch, "metadata.annotations", key, QJsonValue::Null);
-        auto patching = client.patch(
-            claimResource(), stringAt(claim, "metadata.namespace"),
-            stringAt(claim, "metadata.name"), kube::PatchType::Merge, kube::toCompactJson(patch));
-        QD_CO_TRY(co_await patching);
-        co_return {};
-    }
-
-    Task<> execute(Change change)
-    {
-        if (change.disowns)
-            co_return co_await disown(change.before);
-        if (change.action == Change::Delete)
-            co_return co_await erase(change.before);
-        const QStringList needs =
-            kube::annotationOf(change.object, "quarterdeck/depends-on").split(u',');
-        QList<Change> awaited;
-        for (const Change &other : std::as_const(plan.changes)) {
-            if (needs.contains(nameOf(other.object) + "=ready") ||
-                stringAt(other.object, "spec.names.kind") == stringAt(change.object, "kind")) {
-                awaited.append(other);
-                report(change.object, {Status::Waiting, "Waiting for " + nameOf(other.object)});
-            }
-        }
-        if (change.action == Change::Replace) {
-            QD_CO_TRY(co_await erase(change.before));
-            awaited.append({Change::Delete, change.before});
-        }
-        QD_CO_TRY(co_await await(awaited));
-        const kubeclient::WriteOptions options{plan.application.ns, false, true};
-        QD_CO_TRY_ASSIGN(written, co_await client.apply(change.object, options));
-        report(change.object, statusOf(written->object));
-        co_return {};
-    }
-
-    /// Precedes the objects, so that the next plan knows those of an interrupted run.
-    Task<> record()
-    {
-        const Application &app = plan.application;
-        QD_CO_TRY_ASSIGN(history, co_await revisions(client, app));
-        const Revision last = history->value(0);
-        if (last.number != plan.baseRevision)
-            co_return fail(code::conflict, app.name + " was deployed after this plan; plan again");
-        if (last.application.objects == app.objects)
-            co_return {};
-        auto creation = client.create(encodeRevision(app, last.number + 1));
-        const auto created = co_await creation;
-        if (!created)
-            co_return fail(created.error().during("Cannot record the revision"));
-        for (const Revision &old : history->mid(kMaxRevisions - 1))
-            plan.changes.append({Change::Delete, old.record, old.record});
-        co_return {};
-    }
-};
+Task<> runPart(kubeclient::Client client, Order order, Progress progress, QDeadlineTimer deadline)
+{
+    order.options.rollsBack = false;
+    ClientTarget target(client, order.plan.application.ns);
+    Execution run = Execution::begin(order, randomHex(8), target.nowMs());
+    run.deadlineMs = deadline.isForever() ? LLONG_MAX : target.nowMs() + deadline.remainingTime();
+    const Observer observer{progress};
+    QD_CO_TRY_ASSIGN(end, co_await target.execute(order, run, observer));
+    if (!end->hasSucceeded())
+        co_return fail(end->code, end->cause);
+    co_return {};
+}
 
 } // namespace
 
+qint64 ClientTarget::nowMs() const
+{
+    return QDateTime::currentMSecsSinceEpoch();
+}
+
+Task<QJsonObject> ClientTarget::send(Request request)
+{
+    kubeclient::Request sent{request.method, request.path, request.query};
+    if (request.method != "GET") {
+        sent.contentType = request.contentType;
+        sent.body = kube::toCompactJson(request.body);
+    }
+    QD_CO_TRY_ASSIGN(response, co_await m_client.send(sent));
+    warnings += response->warnings;
+    co_return response->object;
+}
+
+Task<QByteArray> ClientTarget::readLog(QJsonObject pod, QString container, bool previous)
+{
+    kubeclient::Request request;
+    request.path =
+        kubeclient::podPath(namespaceOf(pod), kube::stringAt(pod, "metadata.name"), "log");
+    request.add("container", container);
+    request.add("previous", previous ? "true" : "");
+    request.add("tailLines", QString::number(kLogLines));
+    request.add("limitBytes", QString::number(kMaxLogBytes));
+    co_return co_await m_client.read(request);
+}
+
+Task<Deployment> ClientTarget::execute(Order order, Execution run, Observer observer)
+{
+    notify(observer, {}, run.deployment);
+    while (run.deployment.isRunning()) {
+        if (observer.wantsAbort && observer.wantsAbort())
+            run.abortedBy = "the user";
+        QD_CO_TRY_ASSIGN(next, co_await deploy::advance(this, order, run, false));
+        notify(observer, std::exchange(run, *next).deployment, next->deployment);
+    }
+    co_return run.deployment;
+}
+
+void notify(const Observer &observer, const Deployment &before, const Deployment &now)
+{
+    if (observer.changed && api::toMap(before) != api::toMap(now))
+        observer.changed(now);
+    for (qsizetype index = 0; observer.progress && index < now.objects.size(); ++index) {
+        const auto &[object, state, text] = now.objects[index];
+        if (const auto old = before.objects.value(index); old.state != state || old.text != text)
+            observer.progress(
+                object, {Status::State(std::clamp<int>(state, 0, Status::Failed)), text});
+    }
+}
+
+Task<Order> orderOf(kubeclient::Client client, Plan plan, Options options)
+{
+    QD_CO_TRY_ASSIGN(history, co_await revisions(client, plan.application));
+    if (history->value(0).number != plan.baseRevision)
+        co_return fail(
+            code::conflict, plan.application.name + " was deployed after this plan; plan again");
+    Order order{plan, options, Order::Whole, history->value(0).application};
+    for (const Revision &old : history->mid(kMaxRevisions - 1))
+        order.expired += referenceTo(old.record);
+    co_return order;
+}
+
+Task<Status> diagnose(kubeclient::Client client, QJsonObject object)
+{
+    const Status own = statusOf(object);
+    const auto selector = kube::podSelectorOf(object);
+    if (own.state == Status::Done || !selector || kube::stringAt(object, "kind") == u"Service")
+        co_return own;
+    const kubeclient::Query query{
+        kube::stringAt(object, "metadata.namespace"), selector->toString()};
+    const auto request = kubeclient::pageRequest(kube::resourceOf(kube::Kind::Pod), query, 50, {});
+    const auto page = co_await client.send(request);
+    if (!page)
+        co_return Status{own.state, own.text + "; cannot read the pods: " + page.error().text()};
+    co_return statusWithPods(object, kube::objectsAt(page->object, "items"));
+}
+
 Task<> apply(kubeclient::Client client, Plan plan, Progress progress, QDeadlineTimer deadline)
 {
-    Execution run{client, plan, progress, deadline};
-    bool isRecorded = plan.application.objects.isEmpty();
-    for (qsizetype index = 0; index < run.plan.changes.size(); ++index) { // record() appends
-        const Change change = run.plan.changes.at(index);
-        if (stringAt(change.object, "kind") != u"Namespace" && !std::exchange(isRecorded, true))
-            QD_CO_TRY(co_await run.record());
-        if (change.action == Change::Keep && !change.disowns)
-            continue;
-        const auto executed = co_await run.execute(change);
-        if (!executed) {
-            run.report(change.object, {Status::Failed, executed.error().text()});
-            co_return fail(executed.error().during(nameOf(change.object)));
-        }
-    }
-    co_return {};
+    Result<Order> order = Order{plan, {}};
+    if (plan.application.objects.isEmpty())
+        QD_CO_TRY(co_await forgetDeployment(client, plan.application.ns, plan.application.name));
+    else
+        order = co_await orderOf(client, plan, order->options);
+    QD_CO_TRY(order);
+    order->mode = Order::ApplyOnly;
+    co_return co_await runPart(client, *order, progress, deadline);
 }
 
 Task<>
 waitUntilReady(kubeclient::Client client, Plan plan, Progress progress, QDeadlineTimer deadline)
 {
-    plan.changes.removeIf([](const Change &change) { return change.action == Change::Keep; });
-    Execution run{client, plan, progress, deadline};
-    QD_CO_TRY(co_await run.await(plan.changes));
-    // A container without a probe is ready for a moment even if it exits at once.
-    co_await sleepFor(3 * kPollInterval);
-    co_return co_await run.await(plan.changes);
+    return runPart(
+        std::move(client), {std::move(plan), {}, Order::WaitOnly}, std::move(progress), deadline);
 }
 
 } // namespace qd::deploy

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/client/deploy/client_target.h"
 #include "console/client/deploy/revisions.h"
 #include "console/client/deploy/sources.h"
 #include "shared/base/invalid.h"
+#include "shared/formats/kube/image_pins.h"
 #include "shared/formats/kube/labels.h"
 #include "shared/formats/kube/quantity.h"
 #include "shared/formats/kube/status.h"
@@ -84,38 +86,97 @@ Task<> checkReplication(Client client, QJsonObject claim)
     co_return {};
 }
 
-Task<Change> planObject(Client client, Plan &plan, QJsonObject object)
+/// Whether `stored` has every value of the manifest, as it is written there.
+bool covers(const QJsonValue &stored, const QJsonValue &manifest)
+{
+    if (manifest.isArray()) {
+        const QJsonArray have = stored.toArray();
+        const QJsonArray want = manifest.toArray();
+        return std::equal(have.begin(), have.end(), want.begin(), want.end(), covers);
+    }
+    if (!manifest.isObject())
+        return stored == manifest;
+    const QJsonObject wanted = manifest.toObject();
+    for (auto it = wanted.begin(); it != wanted.end(); ++it) {
+        const bool isAtomic = it.key().endsWith(u"selector", Qt::CaseInsensitive);
+        if (isAtomic ? stored[it.key()] != *it : !covers(stored[it.key()], *it))
+            return false;
+    }
+    return stored.isObject();
+}
+
+/// The cluster, read with one request for each kind.
+struct Survey : ClientTarget {
+    using ClientTarget::ClientTarget;
+
+    Task<QJsonObject> lookUp(QJsonObject manifest, QString application)
+    {
+        const QString group = stringAt(manifest, "apiVersion") + u' ' + stringAt(manifest, "kind") +
+                              u' ' + namespaceOf(manifest) + u' ';
+        if (!listed.contains(group)) {
+            listed.insert(group, {});
+            const auto items = co_await list(manifest, kInstanceLabel + u'=' + application);
+            for (const QJsonObject &item : items.value_or(QList<QJsonObject>())) // else find()
+                listed.insert(group + stringAt(item, "metadata.name"), item);
+        }
+        if (const auto item = listed.value(group + stringAt(manifest, "metadata.name"));
+            !item.isEmpty())
+            co_return item;
+        co_return co_await find(manifest);
+    }
+
+    QHash<QString, QJsonObject> listed;
+    QHash<QString, QJsonObject> applied; ///< the manifests of a revision that was applied whole
+};
+
+/// Applying a template without its pins would replace the pods.
+void keepPins(QJsonObject &object, const QJsonObject &stored, const kube::StringMap &recorded)
+{
+    const QJsonObject pins = kube::imagePinsOf(podOf(stored));
+    kube::StringMap images;
+    for (const QString &image : pins.keys()) {
+        const QString key = imageKey(object, image);
+        const QString pin = pins[image].toString();
+        images.insert(key, kube::isSameImage(pin, recorded.value(key, pin)) ? pin : recorded[key]);
+    }
+    pinImages(object, images);
+}
+
+Task<Change> planObject(Survey *cluster, Plan &plan, QJsonObject object)
 {
     const Application &app = plan.application;
     const QString kind = stringAt(object, "kind");
-    Change change{Change::Create, object, {}, object};
-    if (creates(plan, u"CustomResourceDefinition", "spec.names.kind", kind)) {
-        plan.warnings += nameOf(object) + " is not validated, because its kind is new";
-        co_return change;
-    }
-    const auto stored = co_await client.getStored(object, app.ns);
-    if (!stored && !hasReason(stored.error(), "NotFound"))
-        co_return fail(stored.error());
-    kubeclient::WriteOptions options{app.ns, true, true};
-    const QString ns = kube::valueAt(object, "metadata.namespace").toString(app.ns);
-    if (!stored && creates(plan, u"Namespace", "metadata.name", ns)) {
-        kube::removeAt(object, "metadata.namespace"); // a dry run needs an existing one
-        options.ns = "default";
-        const auto trial = co_await client.create(object, options);
-        if (trial)
-            plan.warnings += trial->warnings;
-        else if (hasReason(trial.error(), "Forbidden") || hasReason(trial.error(), "NotFound"))
-            plan.warnings += nameOf(object) + " is not validated, because its namespace is new";
-        else if (!hasReason(trial.error(), "AlreadyExists"))
-            co_return fail(trial.error());
-        co_return change;
-    }
-    change.before = stored.value_or(QJsonObject());
-    if (const QString owner = ownerOf(change.before); stored && kind != u"Namespace") {
+    const bool wasApplied = cluster->applied.value(identityOf(object)) == object;
+    QD_CO_TRY_ASSIGN(stored, co_await cluster->lookUp(object, app.name));
+    const bool exists = !stored->isEmpty();
+    keepPins(object, *stored, app.images);
+    Change change{exists ? Change::Update : Change::Create, object, *stored, object};
+    if (const QString owner = ownerOf(*stored); exists && kind != u"Namespace") {
         if (owner.isEmpty())
             plan.warnings += nameOf(object) + " already exists, and becomes part of " + app.name;
         else if (kube::annotationOf(*stored, kOwnerAnnotation) != ownerOf(object))
             co_return fail(code::conflict, "It belongs to the application or release " + owner);
+    }
+    for (const Change &other : std::as_const(plan.changes)) {
+        if (isWrite(other) && stringAt(other.object, "spec.names.kind") == kind) {
+            plan.warnings += nameOf(object) + " is not validated, because its kind " +
+                             (other.action == Change::Create ? "is new" : "changes");
+            co_return change;
+        }
+    }
+    if (wasApplied && covers(*stored, object) && statusOf(*stored).state != Status::Failed)
+        co_return Change{Change::Unchanged, object, *stored, *stored};
+    const QString ns = kube::valueAt(object, "metadata.namespace").toString(app.ns);
+    if (!exists && creates(plan, u"Namespace", "metadata.name", ns)) {
+        kube::setAt(object, "metadata.namespace", "default"); // a dry run needs an existing one
+        const auto trial = co_await cluster->write(Target::Create, object, true);
+        if (trial)
+            co_return change;
+        if (hasReason(trial.error(), "Forbidden") || hasReason(trial.error(), "NotFound"))
+            plan.warnings += nameOf(object) + " is not validated, because its namespace is new";
+        else if (!hasReason(trial.error(), "AlreadyExists"))
+            co_return fail(trial.error());
+        co_return change;
     }
     // A claim cannot shrink, and health advises to enlarge one, which no Compose file records.
     constexpr std::string_view size = "spec.resources.requests.storage";
@@ -126,19 +187,18 @@ Task<Change> planObject(Client client, Plan &plan, QJsonObject object)
         if (app.source != u"compose")
             plan.warnings += nameOf(object) + " keeps its larger size, " + stringAt(object, size);
     }
-    const auto trial = co_await client.apply(object, options);
-    if (stored && (kind == u"Job" || kind == u"Pod") &&
+    const auto trial = co_await cluster->write(Target::Apply, object, true);
+    if (exists && (kind == u"Job" || kind == u"Pod") &&
         (trial ? statusOf(*stored).state == Status::Failed : hasReason(trial.error(), "Invalid"))) {
-        const auto fresh = co_await client.create(object, options);
+        const auto fresh = co_await cluster->write(Target::Create, object, true);
         if (!fresh && !hasReason(fresh.error(), "AlreadyExists"))
             co_return fail(fresh.error());
         change.action = Change::Replace;
         co_return change;
     }
     QD_CO_TRY(trial);
-    plan.warnings += trial->warnings;
-    if (stored) {
-        change.after = trial->object;
+    if (exists) {
+        change.after = *trial;
         const bool isSame = desiredPart(*stored) == desiredPart(change.after);
         change.action = isSame ? Change::Unchanged : Change::Update;
     }
@@ -227,19 +287,6 @@ void keepSecretsWithClaims(Plan &plan)
 
 } // namespace
 
-QString nameOf(const QJsonObject &object)
-{
-    return stringAt(object, "kind") + u'/' + stringAt(object, "metadata.name");
-}
-
-QString ownerOf(const QJsonObject &object)
-{
-    const QString release = kube::annotationOf(object, "meta.helm.sh/release-name");
-    if (release.isEmpty())
-        return kube::annotationOf(object, kOwnerAnnotation);
-    return kube::annotationOf(object, "meta.helm.sh/release-namespace") + u'/' + release;
-}
-
 const kube::Resource &claimResource()
 {
     static const kube::Resource type{{}, "PersistentVolumeClaim",   {}, "persistentvolumeclaims",
@@ -262,17 +309,36 @@ Task<Plan> plan(Client client, Application application)
     QD_CO_TRY(prepare(application));
     QD_CO_TRY_ASSIGN(history, co_await revisions(client, application));
     Plan result{application, {}, {}, history->value(0).number};
-    QD_CO_TRY_ASSIGN(kept, co_await keptSecrets(client, application));
-    result.warnings += replacedSecretWarnings(*kept, application.objects);
+    Survey cluster(client, application.ns);
+    if (history->isEmpty()) {
+        QD_CO_TRY_ASSIGN(kept, co_await keptSecrets(client, application));
+        result.warnings += replacedSecretWarnings(*kept, application.objects);
+    } else {
+        const Application &last = history->first().application;
+        result.replaces =
+            QStringLiteral("This replaces the existing application %1/%2 (%3, revision %4)")
+                .arg(last.ns, last.name, last.source)
+                .arg(result.baseRevision);
+        if (last.source != application.source)
+            result.warnings += result.replaces;
+        const auto known = co_await deployments(client, last.ns, last.name); // it only saves work
+        const Deployment run = known.value_or(QList<Deployment>()).value(0);
+        for (const QJsonObject &object : last.objects) {
+            if (run.hasSucceeded() && !run.options.onlyPrepares &&
+                run.revision == result.baseRevision)
+                cluster.applied.insert(identityOf(object), object);
+        }
+    }
     QJsonObject home{{"apiVersion", "v1"}, {"kind", "Namespace"}};
     kube::setAt(home, "metadata.name", application.ns);
-    const auto stored = co_await client.getStored(home, application.ns); // may be forbidden
-    if (!stored && hasReason(stored.error(), "NotFound") &&
+    const auto stored = co_await cluster.find(home); // may be forbidden
+    if (stored && stored->isEmpty() &&
         std::ranges::count(application.objects, nameOf(home), nameOf) == 0)
         result.changes.append({Change::Create, home, {}, home});
     for (const QJsonObject &object : std::as_const(application.objects)) {
         QD_CO_TRY(co_await checkReplication(client, object));
-        const auto change = co_await planObject(client, result, object);
+        const auto change = co_await planObject(&cluster, result, object);
+        result.warnings += std::exchange(cluster.warnings, {});
         if (!change)
             co_return fail(change.error().during(nameOf(object)));
         result.changes.append(*change);
@@ -297,7 +363,9 @@ Task<Plan> planRemoval(Client client, Application application, Removal removal)
     QD_CO_TRY_ASSIGN(claims, co_await ownedObjects(client, application, claimResource()));
     const kube::Resource &secretType = kube::resourceOf(kube::Kind::Secret);
     QD_CO_TRY_ASSIGN(secrets, co_await ownedObjects(client, application, secretType));
-    further += *claims + *secrets;            // those that an earlier removal has kept
+    const kube::Resource &mapType = kube::resourceOf(kube::Kind::ConfigMap);
+    QD_CO_TRY_ASSIGN(maps, co_await ownedObjects(client, application, mapType));
+    further += *claims + *secrets + *maps;    // kept by an earlier removal, or in no revision
     for (const Revision &revision : *history) // last, so that a failed removal can be repeated
         further.append(revision.record);
     for (const QJsonObject &object : std::as_const(further))

@@ -39,17 +39,17 @@ Result<QByteArray> decompress(QByteArray packed)
 Result<Application> decodeOwn(const QJsonObject &record)
 {
     QD_TRY(require(kube::integerAt(record, "version") == 1, "Unknown format; update this client"));
-    Application app{{}, {}, stringAt(record, "source"), kube::objectsAt(record, "objects")};
+    const Application app = applicationFrom(record);
     QD_TRY(require(app.source != u"helm" && app.source != u"deployment", "Invalid source"));
-    app.input = kube::objectAt(record, "input");
-    app.note = stringAt(record, "note");
     return app;
 }
 
 Revision revisionIn(const QJsonObject &record, const QString &number, const Application &content)
 {
     const QString created = stringAt(record, "metadata.creationTimestamp");
-    return {number.toInt(), QDateTime::fromString(created, Qt::ISODate), content, record};
+    return {
+        number.toInt(), QDateTime::fromString(created, Qt::ISODate), content, record,
+        kube::annotationOf(record, kBackupAnnotation)};
 }
 
 Revision templateRevision(const QJsonObject &replicaSet, Application content)
@@ -75,24 +75,6 @@ Result<QList<QJsonObject>> parseManifests(const QByteArray &text)
         objects += isList ? kube::objectsAt(document, "items") : QList<QJsonObject>{document};
     }
     return objects;
-}
-
-QJsonObject encodeRevision(const Application &application, int number)
-{
-    const auto &[ns, name, source, objects, input, note] = application;
-    QJsonArray list;
-    for (const QJsonObject &object : objects)
-        list.append(object);
-    const QJsonObject record{
-        {"version", 1}, {"source", source}, {"objects", list}, {"input", input}, {"note", note}};
-    const QString version = QString::number(number);
-    const QString id = "quarterdeck." + name + ".v" + version;
-    const QJsonObject labels{{"owner", "quarterdeck"}, {"name", name}, {"version", version}};
-    QJsonObject secret{{"apiVersion", "v1"}, {"kind", "Secret"}, {"type", "quarterdeck/revision"}};
-    secret["metadata"] = QJsonObject{{"name", id}, {"namespace", ns}, {"labels", labels}};
-    const QByteArray packed = qCompress(kube::toCompactJson(record)).mid(4); // without Qt's header
-    kube::setAt(secret, "data.release", QString::fromLatin1(packed.toBase64()));
-    return secret;
 }
 
 Result<Application> decodeRelease(const QJsonObject &release)
@@ -149,12 +131,6 @@ Task<QList<Revision>> revisions(kubeclient::Client client, Application applicati
     }
     std::ranges::sort(found, std::greater(), &Revision::number);
     co_return found;
-}
-
-QString identityOf(const QJsonObject &manifest, const QString &defaultNs)
-{
-    return stringAt(manifest, "apiVersion").section(u'/', -2, -2) + u'/' + nameOf(manifest) + u'/' +
-           kube::valueAt(manifest, "metadata.namespace").toString(defaultNs);
 }
 
 QList<Change> compare(const QList<QJsonObject> &before, const QList<QJsonObject> &after)

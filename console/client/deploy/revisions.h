@@ -14,13 +14,13 @@ struct Revision {
     int number = 0;
     QDateTime time;
     Application application;
-    QJsonObject record; ///< the Secret or ReplicaSet that holds it
+    QJsonObject record;  ///< the Secret or ReplicaSet that holds it
+    QString backup = {}; ///< the ID of the one that was taken just before it
 };
 
 /// The objects of YAML or JSON documents, with each List expanded.
 Result<QList<QJsonObject>> parseManifests(const QByteArray &text);
-QJsonObject encodeRevision(const Application &application, int number);
-/// Reads such a Secret, or one of Helm's.
+/// Reads a Secret of encodeRevision(), or one of Helm's.
 Result<Revision> decodeRevision(const QJsonObject &secret);
 /// Reads a release as Helm stores and prints it.
 Result<Application> decodeRelease(const QJsonObject &release);
@@ -30,8 +30,6 @@ Result<Application> decodeRelease(const QJsonObject &release);
 Task<QList<Revision>> revisions(kubeclient::Client client, Application application);
 /// The changes between two lists of manifests.
 QList<Change> compare(const QList<QJsonObject> &before, const QList<QJsonObject> &after);
-/// Distinguishes the manifests of one application.
-QString identityOf(const QJsonObject &manifest, const QString &defaultNs = {});
 QString imagesOf(const QList<QJsonObject> &objects);
 
 } // namespace qd::deploy

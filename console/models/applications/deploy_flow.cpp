@@ -334,7 +334,7 @@ Task<> DeployFlow::readHistory(deploy::Application application)
     const QString newest = !isLive   ? tr("%1 (latest)")
                            : *isLive ? tr("%1 (current)")
                                      : tr("%1 (not fully applied, or changed since)");
-    for (const auto &[number, time, app, record] : *history) {
+    for (const auto &[number, time, app, record, backup] : *history) {
         const QString what = app.note.isEmpty() ? deploy::imagesOf(app.objects) : app.note;
         const QString date = QLocale::c().toString(time.toLocalTime(), tr("d MMM yyyy, HH:mm:ss"));
         const QString note = m_steps.isEmpty() ? newest.arg(date) : date;

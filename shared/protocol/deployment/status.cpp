@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/client/deploy/deploy.h"
 #include "shared/formats/kube/compose_pod.h"
-#include "shared/formats/kube/labels.h"
 #include "shared/formats/kube/pod.h"
+#include "shared/protocol/deployment/plan.h"
 
 namespace qd::deploy {
 namespace {
@@ -21,15 +20,12 @@ Status podStatus(const QJsonObject &pod)
     if (kube::isPodReady(pod) || phase == u"Succeeded")
         return {Status::Done, "Ready"};
     const auto bad = phase == u"Failed" ? Status::Failed : Status::Failing;
-    for (const QJsonObject &container : kube::objectsAt(pod, "status.initContainerStatuses") +
-                                            kube::objectsAt(pod, "status.containerStatuses")) {
+    for (const QJsonObject &container : containerStatusesOf(pod)) {
         const QString reason = stringAt(container, "state.waiting.reason");
         const QJsonObject end = kube::objectAt(
             container, reason == u"CrashLoopBackOff" ? "lastState.terminated" : "state.terminated");
-        const qint64 exitCode = integerAt(end, "exitCode");
-        const QString exit = QStringLiteral(" exited with code %1: ").arg(exitCode);
-        if (exitCode != 0)
-            return {bad, stringAt(container, "name") + exit + stringAt(end, "reason")};
+        if (integerAt(end, "exitCode") != 0)
+            return {bad, exitText(pod, stringAt(container, "name"), end)};
         if (!reason.isEmpty() && reason != u"ContainerCreating" && reason != u"PodInitializing")
             return {bad, reason + ": " + stringAt(container, "state.waiting.message")};
     }
@@ -99,25 +95,34 @@ Status statusOf(const QJsonObject &object)
     return {Status::Done, "Applied"};
 }
 
-Task<Status> diagnose(kubeclient::Client client, QJsonObject object)
+QString exitText(const QJsonObject &pod, const QString &container, const QJsonObject &end)
+{
+    const QString reason = stringAt(end, "reason");
+    if (reason != u"OOMKilled")
+        return container +
+               QStringLiteral(" exited with code %1: ").arg(integerAt(end, "exitCode")) + reason;
+    for (const QJsonObject &each : containersOf(pod)) {
+        const QString limit = stringAt(each, "resources.limits.memory");
+        if (stringAt(each, "name") != container || limit.isEmpty())
+            continue;
+        const qint64 bytes = limit.toLongLong(); // Compose's limits have no unit
+        return container + " ran out of memory; its limit is " +
+               (bytes > 0 ? formatSize(bytes) : limit);
+    }
+    return container + " was killed because its node ran out of memory; it has no limit";
+}
+
+Status statusWithPods(const QJsonObject &object, const QList<QJsonObject> &pods)
 {
     const Status own = statusOf(object);
-    const auto selector = kube::podSelectorOf(object);
-    if (own.state == Status::Done || !selector || stringAt(object, "kind") == u"Service")
-        co_return own;
-    kubeclient::Request request;
-    request.path = kube::resourceOf(kube::Kind::Pod).path(stringAt(object, "metadata.namespace"));
-    request.add("labelSelector", selector->toString());
-    request.add("limit", "50");
-    const auto page = co_await client.send(request);
-    if (!page)
-        co_return Status{own.state, own.text + "; cannot read the pods: " + page.error().text()};
-    for (const QJsonObject &pod : kube::objectsAt(page->object, "items")) {
+    if (own.state == Status::Done)
+        return own;
+    for (const QJsonObject &pod : pods) {
         const Status cause = podStatus(pod);
         if (cause.state >= Status::Failing && stringAt(pod, "metadata.deletionTimestamp").isEmpty())
-            co_return Status{std::max(own.state, Status::Failing), cause.text};
+            return {std::max(own.state, Status::Failing), cause.text};
     }
-    co_return own;
+    return own;
 }
 
 } // namespace qd::deploy

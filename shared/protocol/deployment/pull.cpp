@@ -1,0 +1,129 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "shared/async/run_all.h"
+#include "shared/formats/kube/image_pins.h"
+#include "shared/protocol/deployment/runner.h"
+
+namespace qd::deploy {
+namespace {
+
+using kube::stringAt;
+
+constexpr qsizetype kParallelPulls = 4;
+
+/// Returns the pods' nodes.
+QStringList noteUse(Execution &run, const QJsonObject &workload, const QList<QJsonObject> &pods)
+{
+    QStringList nodes;
+    for (const QJsonObject &pod : pods) {
+        run.oldPods += podIdOf(pod);
+        nodes += stringAt(pod, "spec.nodeName");
+        for (const QJsonObject &volume : kube::objectsAt(pod, "spec.volumes")) {
+            if (stringAt(pod, "metadata.namespace") == run.deployment.ns && !nodes.last().isEmpty())
+                run.claims += stringAt(volume, "persistentVolumeClaim.claimName");
+        }
+    }
+    for (const QJsonObject &container : containersOf(kube::objectAt(workload, "spec.template"))) {
+        const QString image = stringAt(container, "image");
+        QString pin = kube::imagePinsOf(podOf(workload)).value(image).toString();
+        for (const QJsonObject &pod : pods) {
+            for (const QJsonObject &status : containerStatusesOf(pod)) {
+                if (pin.isEmpty() && stringAt(status, "image") == image)
+                    pin = stringAt(status, "imageID");
+            }
+        }
+        if (pin.startsWith(u"sha256:"))
+            run.oldImages.insert(imageKey(workload, image), pin);
+    }
+    return nodes;
+}
+
+ImageNeed
+needOf(const Order &order, const Execution &run, const Change &change, const QJsonObject &container)
+{
+    const QString image = stringAt(container, "image");
+    const QString key = imageKey(change.object, image);
+    ImageNeed need{change.object, {}, image, stringAt(container, "imagePullPolicy")};
+    need.restarts = restartsPods(change);
+    need.previous = run.oldImages.value(key);
+    need.isExact = order.plan.application.images.contains(key) && !order.options.pullsNewest;
+    need.pin = order.plan.application.images.value(key, run.pulled.value(key, need.previous));
+    const bool isLatest = image.endsWith(u":latest") || !image.section(u'/', -1).contains(u':');
+    if (need.policy == u"Never")
+        return need;
+    const bool asks = order.options.pullsNewest || need.policy == u"Always" ||
+                      (need.policy.isEmpty() && isLatest && need.restarts);
+    need.policy = asks && !need.isExact ? "Always" : "IfNotPresent";
+    return need;
+}
+
+Task<> pullEach(Target *target, QList<ImageNeed> *queue, Execution *run)
+{
+    while (!queue->isEmpty()) {
+        const ImageNeed need = queue->takeFirst();
+        const auto pins = co_await target->pull(need);
+        if (!pins && pins.error().code == code::unsupported &&
+            !run->deployment.options.pullsNewest) {
+            if (need.restarts)
+                run->deployment.notes += "Images were not pulled first: " + pins.error().text();
+            continue;
+        }
+        if (!pins) {
+            queue->clear();
+            co_return fail(pins.error().during(nameOf(need.workload)));
+        }
+        if (pins->pin.isEmpty() || !kube::valueAt(need.workload, "spec.template").isObject())
+            continue;
+        const QString key = imageKey(need.workload, need.image);
+        const bool isSame = kube::isSameImage(pins->pin, need.previous);
+        run->images.insert(key, isSame ? pins->previous : pins->pin);
+        if (!need.previous.isEmpty())
+            run->oldImages.insert(key, pins->previous);
+        if (need.restarts || (!isSame && (!need.previous.isEmpty() || !need.isExact)))
+            run->pinned += identityOf(need.workload);
+    }
+    co_return {};
+}
+
+} // namespace
+
+Task<> pullImages(Target *target, Order order, Execution *run)
+{
+    QList<ImageNeed> needs;
+    QStringList unused;
+    for (const Change &change : std::as_const(order.plan.changes)) {
+        if (stringAt(change.before, "kind") == u"PersistentVolumeClaim" &&
+            stringAt(change.before, "status.phase") == u"Bound" &&
+            target->namespaceOf(change.before) == run->deployment.ns)
+            (change.action == Change::Keep ? unused : run->claims) +=
+                stringAt(change.before, "metadata.name");
+        if (podOf(change.object).isEmpty())
+            continue;
+        QD_CO_TRY_ASSIGN(pods, co_await target->podsOf(change.before));
+        const QStringList nodes = noteUse(*run, change.before, *pods);
+        if (change.action == Change::Delete || change.action == Change::Keep ||
+            order.mode == Order::Helm)
+            continue;
+        for (const QJsonObject &container : containersOf(podOf(change.object))) {
+            ImageNeed need = needOf(order, *run, change, container);
+            need.nodes = nodes;
+            if (!need.previous.isEmpty())
+                run->images.insert(imageKey(change.object, need.image), need.previous);
+            if (need.restarts || !need.pin.isEmpty() || order.options.pullsNewest)
+                needs += need;
+        }
+    }
+    // A backup from before a later revision lacks the claims that this has added.
+    run->claims.removeIf([&](const QString &claim) {
+        return claim.isEmpty() || (unused.contains(claim) && !order.options.restoreFrom.isEmpty());
+    });
+    std::vector<Task<>> workers;
+    while (std::ssize(workers) < kParallelPulls)
+        workers.push_back(pullEach(target, &needs, run));
+    auto all = runAllOrFail(std::move(workers));
+    const auto pulled = co_await all;
+    for (QStringList *list : {&run->claims, &run->oldPods, &run->pinned, &run->deployment.notes})
+        list->removeDuplicates();
+    co_return pulled;
+}
+
+} // namespace qd::deploy

@@ -1,0 +1,438 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "shared/protocol/deployment/runner.h"
+
+#include "shared/formats/kube/pod.h"
+#include "shared/formats/kube/status.h"
+
+namespace qd::deploy {
+namespace {
+
+using kube::stringAt;
+
+constexpr std::chrono::milliseconds kPollInterval{400};
+/// A container without a probe is ready for a moment even if it exits at once, or soon.
+constexpr qint64 kBriefSettleMs = 1'200;
+constexpr qint64 kSettleMs = 10'000;
+constexpr qsizetype kMaxTextLength = 400;
+constexpr qsizetype kMinSecretLength = 6;
+constexpr const char *kDeploymentAnnotation = "app.quarterdeck/deployment";
+
+QString uidOf(const QJsonObject &object)
+{
+    return stringAt(object, "metadata.uid");
+}
+
+QString withoutSecrets(QString text, const Plan &plan)
+{
+    for (const Change &change : plan.changes) {
+        if (stringAt(change.object, "kind") != u"Secret")
+            continue;
+        QStringList values = kube::stringMapAt(change.object, "stringData").values();
+        for (const QString &encoded : kube::stringMapAt(change.object, "data"))
+            values += QString::fromUtf8(QByteArray::fromBase64(encoded.toLatin1()));
+        for (const QString &value : std::as_const(values)) {
+            if (value.trimmed().size() >= kMinSecretLength)
+                text.replace(value.trimmed(), "***");
+        }
+    }
+    return text;
+}
+
+/// A deleted object, without what the server assigns.
+QJsonObject creatable(QJsonObject object)
+{
+    for (const char *path : {"status", "metadata.uid", "metadata.resourceVersion"})
+        kube::removeAt(object, path);
+    if (stringAt(object, "kind") == u"Job" && !kube::boolAt(object, "spec.manualSelector")) {
+        kube::removeAt(object, "spec.selector");
+        for (const char *key : {"controller-uid", "batch.kubernetes.io/controller-uid"})
+            kube::setEntry(object, "spec.template.metadata.labels", key, QJsonValue::Undefined);
+    }
+    return object;
+}
+
+/// One attempt at one step. Its functions produce false if the step has to wait.
+struct Attempt {
+    Target &target;
+    const Order &order;
+    Execution &run;
+    Deployment &record = run.deployment;
+    const QList<Change> changes = changesOf(order, run);
+
+    void report(const QJsonObject &object, const Status &status)
+    {
+        const ObjectProgress entry{nameOf(object), status.state, status.text.left(kMaxTextLength)};
+        const auto found = std::ranges::find(record.objects, entry.object, &ObjectProgress::object);
+        (found == record.objects.end() ? record.objects.emplace_back() : *found) = entry;
+    }
+
+    Result<bool> waitFor(const QString &what) const
+    {
+        if (target.nowMs() < run.deadlineMs)
+            return false;
+        return fail(withoutRetry({code::deadline, "Timed out: " + what}));
+    }
+
+    Task<QJsonObject> findRevision(int number) const
+    {
+        return target.find(encodeRevision({record.ns, record.name}, number));
+    }
+
+    /// It must not undo a removal, or the work of a client that has deployed by itself.
+    Task<> checkRevision() const
+    {
+        QD_CO_TRY_ASSIGN(own, co_await findRevision(record.revision));
+        QD_CO_TRY_ASSIGN(next, co_await findRevision(record.revision + 1));
+        if (own->isEmpty() && record.revision > 0)
+            co_return fail(kInterrupted, record.name + " has been removed");
+        if (!next->isEmpty() && kube::annotationOf(*next, kDeploymentAnnotation) != record.id)
+            co_return fail(kInterrupted, record.name + " was deployed after this plan; plan again");
+        co_return {};
+    }
+
+    Task<bool> checkObjects() const
+    {
+        for (const Change &change : order.plan.changes) {
+            QD_CO_TRY_ASSIGN(stored, co_await target.find(change.object));
+            if (isStale(change, *stored))
+                co_return fail(
+                    code::conflict,
+                    nameOf(change.object) + " was changed after this plan; plan again");
+        }
+        co_return true;
+    }
+
+    Task<bool> pull()
+    {
+        if (!order.options.restoreFrom.isEmpty() && !record.isInCluster)
+            co_return fail(code::unsupported, "This cluster cannot restore in a deployment");
+        QD_CO_TRY(co_await pullImages(&target, order, &run));
+        co_return true;
+    }
+
+    Task<bool> copyData(QString backup)
+    {
+        if (run.claims.isEmpty()) {
+            record.notes += "It has no volumes to back up or restore";
+            co_return true;
+        }
+        QD_CO_TRY_ASSIGN(id, co_await target.copyData(run.claims, backup));
+        if (backup.isEmpty())
+            record.backup = *id;
+        record.notes += backup.isEmpty() ? "Took the backup " + *id
+                                         : "Restored the backup " + backup +
+                                               "; the displaced data goes to the trash";
+        co_return true;
+    }
+
+    Task<bool> recordRevision()
+    {
+        const int base = order.plan.baseRevision;
+        Application app = run.isRollingBack() ? order.previous : order.plan.application;
+        if (order.mode == Order::Whole)
+            app.images = run.isRollingBack() ? run.oldImages : run.images;
+        if (run.isRollingBack()) {
+            app.note = "Automatic rollback to " + QString::number(base);
+        } else if (base > 0 && order.previous.images.isEmpty() && !run.oldImages.isEmpty()) {
+            Application previous = order.previous; // it predates pins
+            previous.images = run.oldImages;
+            QD_CO_TRY(co_await target.write(Target::Merge, encodeRevision(previous, base)));
+        }
+        const int number = record.revision + 1;
+        QJsonObject secret = encodeRevision(app, number);
+        kube::setEntry(secret, "metadata.annotations", kDeploymentAnnotation, record.id);
+        if (!run.isRollingBack() && !record.backup.isEmpty())
+            kube::setEntry(secret, "metadata.annotations", kBackupAnnotation, record.backup);
+        const auto created = co_await target.write(Target::Create, secret);
+        if (!created && !kube::hasReason(created.error(), "AlreadyExists"))
+            co_return fail(created.error().during("Cannot record the revision"));
+        if (!created)
+            QD_CO_TRY(co_await checkRevision());
+        if (!run.isRollingBack())
+            record.revision = number;
+        co_return true;
+    }
+
+    Task<QJsonObject> scale(const QJsonObject &workload, qint64 replicas) const
+    {
+        QJsonObject patch = referenceTo(workload);
+        kube::setAt(patch, "spec.replicas", replicas);
+        return target.write(Target::Merge, patch);
+    }
+
+    Task<bool> stop()
+    {
+        for (const Change &change : changes) {
+            if (!isScalable(change.before) || change.action == Change::Keep)
+                continue;
+            QD_CO_TRY_ASSIGN(stored, co_await target.find(change.before));
+            if (kube::integerAt(*stored, "spec.replicas") > 0)
+                QD_CO_TRY(co_await scale(*stored, 0));
+        }
+        auto listing = target.list(referenceTo("Pod", record.ns), {});
+        QD_CO_TRY_ASSIGN(pods, co_await listing);
+        for (const QJsonObject &pod : *pods) {
+            for (const QJsonObject &volume : kube::objectsAt(pod, "spec.volumes")) {
+                const QString claim = stringAt(volume, "persistentVolumeClaim.claimName");
+                if (run.claims.contains(claim) && !kube::isPodTerminal(pod))
+                    co_return waitFor(
+                        "cannot restore " + claim + " while " + nameOf(pod) + " runs");
+            }
+        }
+        co_return true;
+    }
+
+    Task<bool> erase(QList<QJsonObject> objects) const
+    {
+        for (const QJsonObject &object : std::as_const(objects))
+            QD_CO_TRY(co_await target.erase(object));
+        co_return true;
+    }
+
+    Task<bool> disown(QJsonObject claim) const
+    {
+        for (const QString &key : {kOwnerAnnotation, kSourceAnnotation})
+            kube::setEntry(claim, "metadata.annotations", key, QJsonValue::Null);
+        QD_CO_TRY(co_await target.write(Target::Merge, claim));
+        co_return true;
+    }
+
+    Task<bool> apply(Change change)
+    {
+        if (change.action == Change::Replace) {
+            QD_CO_TRY_ASSIGN(stored, co_await target.find(change.object));
+            if (uidOf(*stored) == uidOf(change.before))
+                co_return waitFor("it is still being deleted");
+        }
+        QD_CO_TRY_ASSIGN(written, co_await target.write(Target::Apply, change.object));
+        if (!order.options.restoreFrom.isEmpty() && isScalable(change.before) &&
+            !isScalable(change.object))
+            QD_CO_TRY(co_await scale(*written, kube::integerAt(change.before, "spec.replicas")));
+        report(change.object, statusOf(*written));
+        co_return true;
+    }
+
+    Task<bool> discard(Change change)
+    {
+        QD_CO_TRY_ASSIGN(stored, co_await target.find(change.object));
+        if (!stored->isEmpty() && uidOf(*stored) != uidOf(change.before) &&
+            ownerOf(*stored) == ownerOf(change.object))
+            QD_CO_TRY(co_await target.erase(*stored));
+        report(change.object, {Status::Done, "Removed again"});
+        co_return true;
+    }
+
+    Task<bool> revert(Change change) const
+    {
+        QJsonObject old = change.before;
+        const bool wasErased = change.action == Change::Delete || change.action == Change::Replace;
+        if (kube::isPodTerminal(old) || kube::isConditionTrue(old, "Complete") ||
+            statusOf(old).state == Status::Failed)
+            co_return true; // it must not run a second time
+        auto stored = co_await target.find(old);
+        QD_CO_TRY(stored);
+        if (!stringAt(*stored, "metadata.deletionTimestamp").isEmpty())
+            co_return waitFor("it is still being deleted");
+        if (uidOf(*stored) == uidOf(old)) {
+            for (const char *path : {"status", "metadata.resourceVersion", "metadata.finalizers"})
+                kube::setAt(old, path, kube::valueAt(*stored, path));
+            stored = co_await target.write(Target::Replace, old);
+        } else if (!wasErased) {
+            co_return fail(code::conflict, "It has been deleted meanwhile");
+        } else if (stored->isEmpty()) {
+            stored = co_await target.write(Target::Create, creatable(old));
+        }
+        QD_CO_TRY(stored);
+        // That write has taken over the fields, so that no later apply could remove them.
+        QJsonObject patch = referenceTo(*stored);
+        kube::setAt(patch, "metadata.managedFields", kube::valueAt(old, "metadata.managedFields"));
+        QD_CO_TRY(co_await target.write(Target::Merge, patch));
+        co_return true;
+    }
+
+    Task<bool> helm() const
+    {
+        const auto ran = co_await target.runHelm(run.isRollingBack());
+        if (!ran)
+            co_return fail(withoutRetry(ran.error()));
+        co_return true;
+    }
+
+    Task<Observation> look(Change change) const
+    {
+        const QString name = nameOf(change.object);
+        QD_CO_TRY_ASSIGN(stored, co_await target.find(change.object));
+        const bool isGone = stored->isEmpty();
+        if (change.action == Change::Delete && !run.isRollingBack())
+            co_return Observation{
+                name, {isGone ? Status::Done : Status::Waiting, isGone ? "Gone" : "Deleting"}};
+        const bool mayEnd =
+            kube::valueAt(change.object, "spec.ttlSecondsAfterFinished").isDouble() ||
+            run.isRollingBack();
+        if (isGone)
+            co_return Observation{
+                name, {mayEnd ? Status::Done : Status::Failed, "It no longer exists"}};
+        auto pods = co_await target.podsOf(*stored);
+        QD_CO_TRY(pods);
+        // A StatefulSet never replaces a pod that is not ready.
+        const QString wanted = stringAt(*stored, "status.updateRevision");
+        for (const QJsonObject &pod : std::as_const(*pods)) {
+            if (run.isRollingBack() && !wanted.isEmpty() && !kube::isPodReady(pod) &&
+                !run.oldPods.contains(podIdOf(pod)) &&
+                stringAt(pod, "metadata.labels.controller-revision-hash") != wanted &&
+                stringAt(pod, "metadata.deletionTimestamp").isEmpty())
+                QD_CO_TRY(co_await target.erase(pod));
+        }
+        const Status whole = statusWithPods(*stored, *pods);
+        pods->removeIf([this](const auto &pod) { return run.oldPods.contains(podIdOf(pod)); });
+        Observation seen = observe(*stored, *pods);
+        if (!restartsPods(change))
+            seen.status = whole;
+        co_return seen;
+    }
+
+    Task<bool> await(QList<Change> awaited, qint64 settleMs)
+    {
+        QList<Observation> seen;
+        for (const Change &change : std::as_const(awaited)) {
+            QD_CO_TRY_ASSIGN(each, co_await look(change));
+            report(change.object, each->status);
+            seen += *each;
+        }
+        const Result<bool> verdict = judge(run, seen, settleMs, target.nowMs());
+        if (verdict || run.isRollingBack() || seen[0].pod.isEmpty() ||
+            order.mode == Order::WaitOnly)
+            co_return verdict;
+        const QJsonObject container = seen[0].container;
+        const bool isPrevious =
+            seen[0].crashes > 0 && !kube::valueAt(container, "state.terminated").isObject();
+        const auto log =
+            co_await target.readLog(seen[0].pod, stringAt(container, "name"), isPrevious);
+        if (!log && seen[0].crashes > 0)
+            record.notes += "Cannot read the log: " + log.error().text();
+        const QString text = withoutSecrets(QString::fromUtf8(log.value_or("")), order.plan);
+        for (const QString &line : text.split(u'\n', Qt::SkipEmptyParts).mid(0, kLogLines))
+            record.log += line.left(kMaxTextLength);
+        co_return verdict;
+    }
+
+    Task<bool> verify()
+    {
+        const bool writes = std::ranges::any_of(changes, isWrite);
+        const bool isStrict = order.options.rollsBack && !run.isRollingBack();
+        const bool knowsBefore = order.plan.application.source != u"helm";
+        QList<Change> awaited;
+        qint64 settleMs = 0;
+        for (const Change &change : changes) {
+            if (change.action == Change::Keep ||
+                (run.isRollingBack() && change.action == Change::Create))
+                continue;
+            const Status before = statusOf(change.before);
+            const bool hasPods = !podOf(change.object).isEmpty();
+            const bool isIdle = before.state == Status::Done && !isWrite(change) &&
+                                !(hasPods && (writes || record.isInCluster));
+            const bool wasBroken =
+                before.state != Status::Done &&
+                (run.isRollingBack() || (isStrict && writes && !isWrite(change)));
+            if (knowsBefore && (isIdle || wasBroken)) {
+                report(change.object, before);
+                if (wasBroken)
+                    record.notes +=
+                        nameOf(change.object) + " was not ready before, and is not awaited";
+                continue;
+            }
+            awaited += change;
+            if (hasPods && change.action != Change::Delete &&
+                (isWrite(change) || before.state != Status::Done))
+                settleMs = std::max(
+                    settleMs, isStrict && restartsPods(change) ? kSettleMs : kBriefSettleMs);
+        }
+        record.notes.removeDuplicates();
+        return await(awaited, settleMs);
+    }
+
+    Task<bool> start(const Step &step)
+    {
+        switch (step.kind) {
+        case Step::Check:
+            return checkObjects();
+        case Step::Pull:
+            return pull();
+        case Step::BackUp:
+            return copyData({});
+        case Step::Record:
+        case Step::RecordRollback:
+            return recordRevision();
+        case Step::Stop:
+            return stop();
+        case Step::Restore:
+            return copyData(run.isRollingBack() ? record.backup : order.options.restoreFrom);
+        case Step::Await: {
+            const QList<Change> needed = prerequisitesOf(step.change.object, changes);
+            for (const Change &other : needed)
+                report(
+                    step.change.object, {Status::Waiting, "Waiting for " + nameOf(other.object)});
+            return await(needed, 0);
+        }
+        case Step::Erase:
+            return erase({step.change.before});
+        case Step::Prune:
+            return erase(order.expired);
+        case Step::Disown:
+            return disown(referenceTo(step.change.before));
+        case Step::Apply:
+            return apply(step.change);
+        case Step::Helm:
+            return helm();
+        case Step::Discard:
+            return discard(step.change);
+        case Step::Revert:
+            return revert(step.change);
+        case Step::Verify:
+            break;
+        }
+        return verify();
+    }
+
+    Task<bool> perform(Step step)
+    {
+        if (order.mode == Order::Whole && !order.options.onlyPrepares) {
+            const auto allowed = co_await checkRevision();
+            if (!allowed && QList{401, 403}.contains(kube::httpCodeOf(allowed.error())))
+                co_return fail(
+                    kInterrupted, "Its author has lost access: " + allowed.error().text());
+            QD_CO_TRY(allowed);
+        }
+        // The outcome of these would be unknown.
+        const bool mustFinish =
+            step.kind == Step::Record || step.kind == Step::Restore || step.kind == Step::Prune;
+        if (!run.abortedBy.isEmpty() && !run.isRollingBack() && !mustFinish)
+            co_return fail("deploy.aborted", "Aborted by " + run.abortedBy);
+        const auto outcome = co_await start(step);
+        if (outcome || step.change.object.isEmpty())
+            co_return outcome;
+        report(step.change.object, {Status::Failed, outcome.error().text()});
+        co_return fail(outcome.error().during(nameOf(step.change.object)));
+    }
+};
+
+} // namespace
+
+Task<Execution> advance(Target *target, Order order, Execution run, bool waits)
+{
+    const QCborMap before = api::toMap(run);
+    do {
+        const QList<Step> steps = stepsOf(order, run);
+        const std::pair place(run.next, run.failedAt);
+        Attempt attempt{*target, order, run};
+        Result<bool> outcome = true;
+        if (run.next < steps.size())
+            outcome = co_await attempt.perform(steps[run.next]);
+        conclude(order, run, outcome, target->nowMs());
+        if (run.deployment.isRunning() && place == std::pair(run.next, run.failedAt))
+            co_await sleepFor(kPollInterval);
+    } while (waits && api::toMap(run) == before);
+    co_return run;
+}
+
+} // namespace qd::deploy

@@ -1,0 +1,22 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "shared/protocol/deployment/steps.h"
+#include "shared/protocol/deployment/target.h"
+
+namespace qd::deploy {
+
+/// Attempts the next step until the state has changed, or at most once unless `waits`. The task
+/// never fails. It may be cancelled at any point, and repeated with the same state.
+Task<Execution> advance(Target *target, Order order, Execution run, bool waits);
+
+/// Step::Pull. It also notes which pods, images and claims are in use.
+Task<> pullImages(Target *target, Order order, Execution *run);
+
+/// Short, because a record lists many.
+inline QString podIdOf(const QJsonObject &pod)
+{
+    return kube::stringAt(pod, "metadata.uid").right(8);
+}
+
+} // namespace qd::deploy

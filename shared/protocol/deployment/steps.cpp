@@ -1,0 +1,334 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "shared/protocol/deployment/steps.h"
+
+#include "shared/formats/kube/image_pins.h"
+#include "shared/formats/kube/status.h"
+
+namespace qd::deploy {
+namespace {
+
+using kube::stringAt;
+
+constexpr qint64 kRetryMs = 120'000;
+constexpr qint64 kDataRetryMs = 3'600'000; ///< another backup may hold the lock
+constexpr qint64 kMinRollbackMs = 120'000;
+constexpr qsizetype kMaxCauseLength = 2'000;
+
+/// A rollback neither deletes nor reverts these.
+bool holdsData(const QJsonObject &object)
+{
+    const QString kind = stringAt(object, "kind");
+    return kind.startsWith(u"PersistentVolume") || kind == u"Namespace" ||
+           kind == u"CustomResourceDefinition";
+}
+
+void addWrites(QList<Step> &steps, const Change &change)
+{
+    if (change.disowns)
+        steps.append({Step::Disown, change});
+    if (!isWrite(change))
+        return;
+    if (change.action != Change::Delete &&
+        (stringAt(change.object, "apiVersion").contains(u'.') ||
+         !kube::annotationOf(change.object, "quarterdeck/depends-on").isEmpty()))
+        steps.append({Step::Await, change});
+    if (change.action == Change::Delete || change.action == Change::Replace)
+        steps.append({Step::Erase, change});
+    if (change.action != Change::Delete)
+        steps.append({Step::Apply, change});
+}
+
+QList<Step> forwardSteps(const Order &order, const Execution &run)
+{
+    if (order.mode == Order::WaitOnly)
+        return {Step{Step::Verify}};
+    if (order.mode == Order::Helm)
+        return {Step{Step::Pull}, Step{Step::Helm}, Step{Step::Verify}};
+    const QList<Change> changes = changesOf(order, run);
+    const bool writes = std::ranges::any_of(changes, isWrite);
+    const bool isRemoval = order.plan.application.objects.isEmpty();
+    QList<Step> steps;
+    if (order.mode == Order::Whole)
+        steps.append({Step::Pull});
+    if (order.options.backsUp && (writes || order.options.onlyPrepares))
+        steps.append({Step::BackUp});
+    if (order.options.onlyPrepares)
+        return steps;
+    if (!isRemoval && (writes || run.deployment.isInCluster))
+        steps.append({Step::Check});
+    auto change = changes.begin();
+    for (; change != changes.end() && stringAt(change->object, "kind") == u"Namespace"; ++change)
+        addWrites(steps, *change);
+    // The revision precedes its objects, so that the next plan knows those of an interrupted run.
+    const bool records =
+        !isRemoval && (order.previous.objects != order.plan.application.objects ||
+                       run.images != run.oldImages || (order.options.backsUp && writes));
+    if (records)
+        steps.append({Step::Record});
+    if (!order.options.restoreFrom.isEmpty())
+        steps << Step{Step::Stop} << Step{Step::Restore};
+    for (; change != changes.end(); ++change)
+        addWrites(steps, *change);
+    // Failures that are rolled back must not displace the revisions that worked.
+    const bool prunes = records && !order.expired.isEmpty();
+    if (order.mode == Order::Whole)
+        steps.append({Step::Verify});
+    if (prunes)
+        steps.insert(
+            steps.size() - int(order.mode == Order::Whole && !order.options.rollsBack),
+            {Step::Prune});
+    return steps;
+}
+
+QList<Step> rollbackSteps(const Order &order, const Execution &run)
+{
+    if (order.mode == Order::Helm)
+        return {Step{Step::Helm}, Step{Step::Verify}};
+    QList<Step> steps;
+    QList<Step> reverts;
+    QStringList reverted;
+    bool hasStopped = false;
+    bool hasStarted = false;
+    for (const auto &[kind, change] : forwardSteps(order, run).mid(0, run.failedAt + 1)) {
+        hasStopped = hasStopped || kind == Step::Stop;
+        if ((kind != Step::Apply && kind != Step::Erase) || holdsData(change.object))
+            continue;
+        hasStarted = hasStarted || (kind == Step::Apply && restartsPods(change));
+        if (kind == Step::Apply && change.action != Change::Update) {
+            steps.prepend({Step::Discard, change});
+        } else { // the old pods may need what was deleted
+            reverts.insert(
+                change.action == Change::Delete ? 0 : reverts.size(), {Step::Revert, change});
+            reverted += identityOf(change.before);
+        }
+    }
+    // The new revision must not start on the restored data, nor the old one on the changed data.
+    const bool restores = order.options.restoresData && !run.deployment.backup.isEmpty() &&
+                          (hasStarted || hasStopped);
+    if (restores)
+        steps << Step{Step::Stop} << Step{Step::Restore};
+    for (const Change &change : changesOf(order, run)) {
+        if ((restores || hasStopped) && isScalable(change.before) &&
+            !reverted.contains(identityOf(change.before)))
+            reverts.append({Step::Revert, change});
+    }
+    steps += reverts;
+    if (order.plan.baseRevision > 0 && run.deployment.revision != order.plan.baseRevision)
+        steps.append({Step::RecordRollback});
+    return steps << Step{Step::Verify};
+}
+
+/// What the plan relies on, without what controllers change.
+QJsonObject reviewedPart(QJsonObject stored, const QJsonObject &manifest)
+{
+    QJsonObject metadata{{"uid", stringAt(stored, "metadata.uid")}};
+    for (const char *path : {"metadata.labels", "metadata.annotations"}) {
+        for (const QString &key : kube::objectAt(manifest, path).keys())
+            metadata.insert(path + key, kube::objectAt(stored, path).value(key));
+    }
+    stored.insert(u"metadata", metadata);
+    stored.remove(u"status");
+    for (const char *path :
+         {"spec.replicas", "spec.volumeName", "spec.nodeName", "spec.claimRef"}) {
+        if (kube::valueAt(manifest, path).isUndefined())
+            kube::removeAt(stored, path);
+    }
+    return stored;
+}
+
+bool isTransient(const Error &error)
+{
+    if (error.cause && error.cause->code == error.code && error.detail.isEmpty())
+        return isTransient(*error.cause);
+    const int status = kube::httpCodeOf(error);
+    return !error.code.startsWith(u"deploy.") && !error.detail.contains("final") &&
+           (status >= 500 || status == 429 || kube::hasReason(error, "Conflict"));
+}
+
+/// Returns the final phase; empty if it continues.
+QString handleFailure(const Order &order, Execution &run, const Error &error)
+{
+    const QList<Step> steps = stepsOf(order, run);
+    const Step::Kind kind = steps.at(run.next).kind;
+    Deployment &record = run.deployment;
+    const QString text = error.text().left(kMaxCauseLength);
+    if (run.isRollingBack()) { // it undoes as much as it can
+        if (!std::exchange(run.isIncomplete, true))
+            record.cause += ". The rollback failed too: " + text;
+        run.next += kind == Step::Stop ? 2 : 1;
+        return error.code == kInterrupted ? QString(phase::kFailed) : QString();
+    }
+    if (kind == Step::Prune) {
+        record.notes += "Cannot delete old revisions: " + text;
+        ++run.next;
+        return {};
+    }
+    record.cause = text;
+    record.code = error.code;
+    if (kind <= Step::Record)
+        return phase::kRefused;
+    const bool hasChanged = std::ranges::any_of(steps, [](const Step &step) {
+        return step.kind == Step::Helm || step.kind == Step::Apply || step.kind == Step::Erase;
+    });
+    const bool existed = order.plan.baseRevision > 0 ||
+                         std::ranges::any_of(order.plan.changes, [](const Change &change) {
+                             return !podOf(change.before).isEmpty();
+                         });
+    if ((!order.options.rollsBack && run.abortedBy.isEmpty()) || error.code == kInterrupted)
+        return phase::kFailed;
+    if (!hasChanged || !existed) {
+        record.notes += "There is nothing to roll back to";
+        return phase::kFailed;
+    }
+    run.failedAt = std::exchange(run.next, 0);
+    return {};
+}
+
+QString phaseOf(Step::Kind kind)
+{
+    static const QMap<Step::Kind, QString> phases{
+        {Step::Pull, phase::kPulling},     {Step::BackUp, phase::kBackingUp},
+        {Step::Stop, phase::kRestoring},   {Step::Restore, phase::kRestoring},
+        {Step::Verify, phase::kVerifying}, {Step::Prune, phase::kVerifying}};
+    return phases.value(kind, phase::kApplying);
+}
+
+} // namespace
+
+Execution Execution::begin(const Order &order, const QString &id, qint64 nowMs)
+{
+    Execution run;
+    const Application &app = order.plan.application;
+    run.deployment = {
+        .id = id,
+        .ns = app.ns,
+        .name = app.name,
+        .phase = phase::kPulling,
+        .options = order.options,
+        .revision = order.plan.baseRevision,
+        .startedMs = nowMs};
+    run.deadlineMs = nowMs + order.options.timeoutSeconds * 1000LL;
+    return run;
+}
+
+bool isWrite(const Change &change)
+{
+    return change.action != Change::Unchanged && change.action != Change::Keep;
+}
+
+bool isScalable(const QJsonObject &object)
+{
+    return !podOf(object).isEmpty() && kube::valueAt(object, "spec.replicas").isDouble();
+}
+
+bool restartsPods(const Change &change)
+{
+    return isWrite(change) && change.action != Change::Delete && !podOf(change.object).isEmpty() &&
+           (change.action != Change::Update || podOf(change.before) != podOf(change.after));
+}
+
+bool isStale(const Change &change, const QJsonObject &stored)
+{
+    if (change.action == Change::Keep)
+        return false;
+    if (stored.isEmpty()) // a finished Job may expire
+        return change.action == Change::Update ||
+               (change.action == Change::Unchanged && stringAt(change.object, "kind") != u"Job");
+    if (change.action == Change::Create)
+        return stringAt(stored, "kind") != u"Namespace";
+    QJsonObject manifest = change.action == Change::Delete ? QJsonObject() : change.object;
+    if (holdsData(stored))
+        manifest.remove(u"metadata");
+    return ownerOf(stored) != ownerOf(change.before) ||
+           reviewedPart(stored, manifest) != reviewedPart(change.before, manifest);
+}
+
+QList<Change> changesOf(const Order &order, const Execution &run)
+{
+    QList<Change> changes = order.plan.changes;
+    for (Change &change : changes) {
+        if (change.action == Change::Delete || change.action == Change::Keep)
+            continue;
+        if (change.action == Change::Unchanged && isScalable(change.before) &&
+            !order.options.restoreFrom.isEmpty())
+            change.action = Change::Update;
+        if (!run.pinned.contains(identityOf(change.object)))
+            continue;
+        pinImages(change.object, run.images);
+        change.after = change.object;
+        if (change.action != Change::Create)
+            change.action =
+                stringAt(change.object, "kind") == u"Job" ? Change::Replace : Change::Update;
+        const auto hasMoved = [&](const QJsonObject &container) {
+            const QString key = imageKey(change.object, stringAt(container, "image"));
+            return run.images.contains(key) && run.images[key] != run.oldImages.value(key);
+        };
+        if (kube::imagePinsOf(podOf(change.before)).isEmpty() &&
+            std::ranges::any_of(containersOf(podOf(change.before)), hasMoved))
+            pinImages(change.before, run.oldImages);
+    }
+    return changes;
+}
+
+QList<Step> stepsOf(const Order &order, const Execution &run)
+{
+    return run.isRollingBack() ? rollbackSteps(order, run) : forwardSteps(order, run);
+}
+
+QList<Change> prerequisitesOf(const QJsonObject &object, const QList<Change> &changes)
+{
+    const QStringList needs = kube::annotationOf(object, "quarterdeck/depends-on").split(u',');
+    QList<Change> awaited = changes;
+    awaited.removeIf([&](const Change &other) {
+        return !needs.contains(nameOf(other.object) + "=ready") &&
+               stringAt(other.object, "spec.names.kind") != stringAt(object, "kind");
+    });
+    return awaited;
+}
+
+void conclude(const Order &order, Execution &run, const Result<bool> &outcome, qint64 nowMs)
+{
+    Q_ASSERT(run.deployment.isRunning());
+    const Step::Kind kind = stepsOf(order, run).value(run.next, {Step::Verify}).kind;
+    const bool isSlow = kind == Step::BackUp || kind == Step::Restore;
+    const bool wasRollingBack = run.isRollingBack();
+    if (outcome && !*outcome) {
+        run.wait.erringSinceMs = 0;
+        return;
+    }
+    if (!outcome && isTransient(outcome.error()) && order.mode != Order::ApplyOnly) {
+        if (run.wait.erringSinceMs == 0)
+            run.wait.erringSinceMs = nowMs;
+        if (nowMs - run.wait.erringSinceMs < (isSlow ? kDataRetryMs : kRetryMs))
+            return;
+    }
+    run.wait = {};
+    run.next += int(outcome.has_value());
+    QString end = outcome ? QString() : handleFailure(order, run, outcome.error());
+    if (isSlow || kind == Step::Pull || kind == Step::Stop || run.isRollingBack() != wasRollingBack)
+        run.deadlineMs = nowMs + std::max(
+                                     order.options.timeoutSeconds * 1000LL,
+                                     run.isRollingBack() ? kMinRollbackMs : 0);
+    const QList<Step> steps = stepsOf(order, run);
+    Q_ASSERT(!wasRollingBack || run.isRollingBack());
+    if (end.isEmpty() && run.next < steps.size()) {
+        run.deployment.phase =
+            run.isRollingBack() ? QString(phase::kRollingBack) : phaseOf(steps[run.next].kind);
+        return;
+    }
+    if (end.isEmpty())
+        end = run.isIncomplete      ? phase::kFailed
+              : run.isRollingBack() ? phase::kRolledBack
+                                    : phase::kSucceeded;
+    run.deployment.phase = end;
+    run.deployment.finishedMs = nowMs;
+    if (run.deployment.hasSucceeded() && order.options.onlyPrepares)
+        run.pulled.insert(run.images);
+    else if (run.deployment.hasSucceeded() && run.images != run.oldImages)
+        run.pulled.removeIf([&run](const auto &each) {
+            return run.images.value(each.key()) != run.oldImages.value(each.key());
+        });
+    run = Execution{.deployment = run.deployment, .pulled = run.pulled};
+}
+
+} // namespace qd::deploy

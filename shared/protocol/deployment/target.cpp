@@ -1,0 +1,152 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "shared/protocol/deployment/target.h"
+
+#include "shared/base/invalid.h"
+#include "shared/formats/kube/labels.h"
+#include "shared/formats/kube/patch_type.h"
+#include "shared/formats/kube/status.h"
+
+namespace qd::deploy {
+
+using kube::hasReason;
+using kube::stringAt;
+
+QJsonObject referenceTo(const QJsonObject &object)
+{
+    QJsonObject reference;
+    for (const char *path :
+         {"apiVersion", "kind", "metadata.namespace", "metadata.name", "metadata.uid"})
+        kube::setAt(reference, path, kube::valueAt(object, path));
+    return reference;
+}
+
+QJsonObject referenceTo(const QString &kind, const QString &ns, const QString &name)
+{
+    const QJsonObject metadata{{"namespace", ns}, {"name", name}};
+    return {{"apiVersion", "v1"}, {"kind", kind}, {"metadata", metadata}};
+}
+
+Task<ImagePins> Target::pull(ImageNeed)
+{
+    co_return fail(code::unsupported, "this cluster does not run the deployment");
+}
+
+Task<QString> Target::copyData(QStringList, QString)
+{
+    co_return fail(code::unsupported, "This cluster cannot back up or restore in a deployment");
+}
+
+Task<> Target::runHelm(bool)
+{
+    co_return fail(code::unsupported, "Only a client runs helm");
+}
+
+QString Target::namespaceOf(const QJsonObject &manifest) const
+{
+    const QString ns = stringAt(manifest, "metadata.namespace");
+    return ns.isEmpty() ? m_ns : ns;
+}
+
+Task<QString> Target::collectionOf(QJsonObject manifest)
+{
+    const QString version = stringAt(manifest, "apiVersion");
+    const QString kind = stringAt(manifest, "kind");
+    const QString base = (version.contains(u'/') ? "/apis/" : "/api/") + version;
+    if (!m_resources.contains(version + u' ' + kind) && version.count(u'/') < 2) {
+        const Request request{.path = base};
+        const auto served = co_await send(request);
+        if (!served && !hasReason(served.error(), "NotFound"))
+            co_return fail(served.error());
+        for (const auto &entry : kube::objectsAt(served.value_or(QJsonObject()), "resources")) {
+            if (!stringAt(entry, "name").contains(u'/'))
+                m_resources.insert(version + u' ' + stringAt(entry, "kind"), entry);
+        }
+    }
+    const QJsonObject entry = m_resources.value(version + u' ' + kind);
+    if (entry.isEmpty())
+        co_return invalid("no matches for kind \"" + kind + "\" in version \"" + version + u'"');
+    if (!kube::boolAt(entry, "namespaced"))
+        co_return base + u'/' + stringAt(entry, "name");
+    QD_CO_TRY(require(kube::isDnsLabel(namespaceOf(manifest)), "Invalid namespace"));
+    co_return base + "/namespaces/" + namespaceOf(manifest) + u'/' + stringAt(entry, "name");
+}
+
+Task<QString> Target::pathOf(QJsonObject manifest)
+{
+    const QString name = stringAt(manifest, "metadata.name");
+    if (name.isEmpty() || name.contains(u'/') || name == u"." || name == u"..")
+        co_return invalid("Invalid name \"" + name + u'"');
+    QD_CO_TRY_ASSIGN(collection, co_await collectionOf(manifest));
+    co_return *collection + u'/' + name;
+}
+
+Task<QJsonObject> Target::find(QJsonObject manifest)
+{
+    const auto path = co_await pathOf(manifest);
+    if (!path && path.error().code == code::badInput)
+        co_return QJsonObject();
+    QD_CO_TRY(path);
+    const Request request{.path = *path};
+    const auto stored = co_await send(request);
+    co_return !stored && hasReason(stored.error(), "NotFound") ? QJsonObject() : stored;
+}
+
+Task<QList<QJsonObject>> Target::list(QJsonObject manifest, QString labelSelector)
+{
+    QD_CO_TRY_ASSIGN(path, co_await collectionOf(manifest));
+    const Request request{"GET", *path, {{"labelSelector", labelSelector}, {"limit", "500"}}};
+    QD_CO_TRY_ASSIGN(page, co_await send(request));
+    QList<QJsonObject> items = kube::objectsAt(*page, "items");
+    for (QJsonObject &item : items) {
+        for (const char *key : {"apiVersion", "kind"})
+            kube::setAt(item, key, stringAt(manifest, key));
+    }
+    co_return items;
+}
+
+Task<QList<QJsonObject>> Target::podsOf(QJsonObject workload)
+{
+    if (stringAt(workload, "kind") == u"Pod")
+        co_return QList<QJsonObject>(1, workload);
+    const auto selector = kube::podSelectorOf(workload);
+    if (!selector || podOf(workload).isEmpty())
+        co_return QList<QJsonObject>();
+    auto listing = list(referenceTo("Pod", namespaceOf(workload)), selector->toString());
+    co_return co_await listing;
+}
+
+Task<QJsonObject> Target::write(Verb verb, QJsonObject object, bool isDryRun)
+{
+    auto locating = verb == Create ? collectionOf(object) : pathOf(object);
+    QD_CO_TRY_ASSIGN(path, co_await locating);
+    Request request{
+        verb == Create ? "POST" : "PUT",
+        *path,
+        {{"fieldManager", "quarterdeck"}, {"fieldValidation", "Strict"}},
+        object};
+    if (verb == Apply || verb == Merge) {
+        request.method = "PATCH";
+        request.contentType =
+            kube::contentTypeOf(verb == Apply ? kube::PatchType::Apply : kube::PatchType::Merge);
+    }
+    if (verb == Apply)
+        request.query.emplaceBack("force", "true");
+    if (isDryRun)
+        request.query.emplaceBack("dryRun", "All");
+    co_return co_await send(request);
+}
+
+Task<> Target::erase(QJsonObject stored)
+{
+    QD_CO_TRY_ASSIGN(path, co_await pathOf(stored));
+    const bool hasPods = kube::valueAt(stored, "spec.template").isObject();
+    Request request{"DELETE", *path};
+    request.body.insert(u"propagationPolicy", hasPods ? "Foreground" : "Background");
+    kube::setAt(request.body, "preconditions.uid", stringAt(stored, "metadata.uid"));
+    const auto deleted = co_await send(request);
+    if (!deleted && !hasReason(deleted.error(), "NotFound"))
+        co_return fail(deleted.error());
+    co_return {};
+}
+
+} // namespace qd::deploy

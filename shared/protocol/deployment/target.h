@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "shared/async/task.h"
+#include "shared/protocol/deployment/plan.h"
+
+#include <QHash>
+
+namespace qd::deploy {
+
+inline constexpr int kLogLines = 20;
+inline constexpr int kMaxLogBytes = 64 << 10;
+
+/// One image of a workload.
+struct ImageNeed {
+    QJsonObject workload;
+    QStringList nodes; ///< of its pods
+    QString image;
+    QString policy;        ///< an imagePullPolicy; "Always" ignores `pin`
+    QString pin;           ///< empty: whatever the name means
+    bool isExact = false;  ///< otherwise an imported image takes precedence over `pin`
+    QString previous;      ///< the pin that runs, which has to stay available
+    bool restarts = false; ///< even if the image stays the same
+};
+
+struct ImagePins {
+    QString pin;
+    QString previous;
+};
+
+/// The cluster, with the rights of a deployment's author. It must outlive its tasks.
+class Target {
+public:
+    struct Request {
+        QByteArray method = "GET";
+        QString path = {};
+        QList<std::pair<QString, QString>> query = {};
+        QJsonObject body = {};
+        QByteArray contentType = "application/json";
+    };
+    enum Verb { Create, Apply, Replace, Merge };
+
+    explicit Target(QString defaultNs)
+        : m_ns(std::move(defaultNs))
+    {
+    }
+    virtual ~Target() = default;
+    Q_DISABLE_COPY_MOVE(Target)
+
+    virtual qint64 nowMs() const = 0;
+    virtual Task<QJsonObject> send(Request request) = 0;
+    virtual Task<QByteArray> readLog(QJsonObject pod, QString container, bool previous) = 0;
+    /// By default, these fail with code::unsupported.
+    virtual Task<ImagePins> pull(ImageNeed need);
+    /// Takes a backup and produces its ID, or with `backup`, restores that one.
+    virtual Task<QString> copyData(QStringList claims, QString backup);
+    virtual Task<> runHelm(bool rollsBack);
+
+    QString namespaceOf(const QJsonObject &manifest) const;
+    /// Fails with code::badInput if the kind is not served. Discovery is read once.
+    Task<QString> collectionOf(QJsonObject manifest);
+    /// The stored object; empty if it, or its kind, does not exist.
+    Task<QJsonObject> find(QJsonObject manifest);
+    /// At most 500 objects with the manifest's kind and namespace.
+    Task<QList<QJsonObject>> list(QJsonObject manifest, QString labelSelector);
+    Task<QList<QJsonObject>> podsOf(QJsonObject workload);
+    Task<QJsonObject> write(Verb verb, QJsonObject object, bool isDryRun = false);
+    /// Deletes only this incarnation, if it exists. A workload remains until its pods are gone.
+    Task<> erase(QJsonObject stored);
+
+private:
+    Task<QString> pathOf(QJsonObject manifest);
+
+    QString m_ns;
+    QHash<QString, QJsonObject> m_resources; ///< by apiVersion and kind
+};
+
+/// Only what identifies it.
+QJsonObject referenceTo(const QJsonObject &object);
+/// An object of the core group.
+QJsonObject referenceTo(const QString &kind, const QString &ns, const QString &name = {});
+
+} // namespace qd::deploy
