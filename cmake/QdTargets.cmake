@@ -74,7 +74,8 @@ function(qd_program name)
         qd_fast_build(${name})
     endif()
     if(CMAKE_BUILD_TYPE STREQUAL "Debug")
-        set_target_properties(${name} PROPERTIES ENABLE_EXPORTS ON) # function names in crash reports
+        # Function names in crash reports. Qt's inline functions would replace those of a newer Qt.
+        target_link_options(${name} PRIVATE "LINKER:--export-dynamic-symbol=_Z*N2qd*,--export-dynamic-symbol=_ZNK2qd*")
     endif()
     if(A_COMPONENT)
         install(TARGETS ${name} RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR} COMPONENT ${A_COMPONENT})

@@ -399,7 +399,9 @@ private Q_SLOTS:
         QVERIFY(failures.eventFor(replica, "Error", {}, 0));
         replica.uid = "another";
         QVERIFY(!failures.eventFor(replica, "Error", {}, PodFailures::kRepeatMs - 1));
-        QVERIFY(failures.eventFor(replica, "Error", {}, PodFailures::kRepeatMs));
+        replica.labels["app"] = "shop";
+        const auto again = failures.eventFor(replica, "Error", {}, PodFailures::kRepeatMs);
+        QVERIFY(again && again->message.startsWith(u"Application shop: Pod "));
     }
 
     void repeatedEventsAreCounted()
