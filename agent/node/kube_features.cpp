@@ -153,7 +153,8 @@ void startApiServer(Kubernetes &all, const control::FeatureContext &agent, const
         core.audit,
         *all.leadership,
         [&fleet = core.fleet] { return fleet.state().lease().has_value(); },
-        std::bind_front(&kube::stats::NodePages::get, &*all.pages)};
+        std::bind_front(&kube::stats::NodePages::get, &*all.pages),
+        [access = core.access] { return access->credentials(); }};
     all.server =
         std::make_unique<kube::server::Server>(all.context, agent, setup, all.streams.get());
     QObject::connect(

@@ -23,6 +23,12 @@ FormDialog {
         dialog.open();
         path.edit();
     }
+    // For RecentContexts.
+    function remember(entry: string): void {
+        const others = Preferences.value("kubeconfigs", "").split("\t")
+            .filter(each => each !== "" && each !== entry);
+        Preferences.setValue("kubeconfigs", [entry, ...others.slice(0, 5)].join("\t"));
+    }
     function read(file: string): void {
         dialog.config = Clusters.readKubeconfig(file);
         path.text = dialog.config.path;
@@ -83,7 +89,7 @@ FormDialog {
             width: dialog.availableWidth
             visible: choice.visible
             label: qsTr("Namespace")
-            example: dialog.context.ns || qsTr("All namespaces")
+            example: dialog.context.namespaces || dialog.context.ns || qsTr("All namespaces")
         },
         FieldGrid {
             width: dialog.availableWidth
@@ -115,6 +121,7 @@ FormDialog {
                                                    ns.text.trim());
         if (dialog.errorText !== "")
             return;
+        dialog.remember([dialog.config.path, choice.value, ns.text.trim()].join("\n"));
         dialog.close();
         Clusters.current.showObject("kube", dialog.resource || "deployments", "");
     }

@@ -84,6 +84,7 @@ FocusScope {
                     }
                 }
             }
+            RecentContexts { width: parent.width }
             Divider { width: parent.width; visible: !screen.hosting }
             SectionTitle { width: parent.width; visible: screen.pairing; text: qsTr("Connect") }
             ProfileList {

@@ -16,9 +16,21 @@ Column {
     // False: a choice only emits chosen(), and the owner sets `value`.
     property bool setsValue: true
     property bool showsLabel: true
+    // Adds check boxes. `value` is then a comma-separated list, and the entry "" stands for none.
+    property bool multiple: false
+    readonly property var ticked: choice.value.split(",").filter(Boolean)
 
     signal chosen(string value)
 
+    function choose(value: string): void {
+        if (choice.setsValue)
+            choice.value = value;
+        choice.chosen(value);
+    }
+    function toggle(id: string): void {
+        const others = choice.ticked.filter(each => each !== id);
+        choice.choose(others.concat(choice.ticked.includes(id) ? [] : [id]).sort().join(","));
+    }
     function reset(): void {
         choice.value = Qt.binding(() => choice.initial);
     }
@@ -36,13 +48,15 @@ Column {
         height: Theme.controlHeight
         model: choice.choices.length
         currentIndex: choice.index
-        displayText: Format.oneLine(choice.choices[choice.index]?.name ?? "")
+        displayText: Format.oneLine(choice.choices[choice.index]?.name
+                                    ?? (choice.multiple ? choice.ticked.join(", ") : ""))
         Accessible.name: choice.label + ": " + box.displayText
-        onActivated: index => {
-            const id = choice.choices[index].id;
-            if (choice.setsValue)
-                choice.value = id;
-            choice.chosen(id);
+        onActivated: index => choice.choose(choice.choices[index].id)
+        Keys.onRightPressed: event => {
+            const id = choice.choices[box.highlightedIndex]?.id;
+            event.accepted = choice.multiple && Boolean(id);
+            if (event.accepted)
+                choice.toggle(id);
         }
 
         contentItem: UiText {
@@ -66,10 +80,12 @@ Column {
             id: item
 
             required property int index
+            readonly property string key: choice.choices[item.index]?.id ?? ""
 
             width: box.width - Theme.xs * 2
             height: Theme.rowHeight
             padding: 6
+            leftPadding: choice.multiple ? 30 : 6
             text: Format.oneLine(choice.choices[item.index]?.name ?? "")
             highlighted: box.highlightedIndex === item.index
 
@@ -81,6 +97,23 @@ Column {
             background: Rectangle {
                 radius: Theme.radiusSmall
                 color: item.highlighted ? Theme.selected : "transparent"
+            }
+
+            UiButton {
+                objectName: "tick." + item.key
+                anchors.verticalCenter: parent.verticalCenter
+                x: Theme.xs
+                width: 20
+                height: 20
+                leftPadding: 2
+                visible: choice.multiple && item.key !== ""
+                focusPolicy: Qt.NoFocus
+                primary: choice.ticked.includes(item.key)
+                glyph: primary ? "check" : ""
+                hint: qsTr("Add or remove %1 (Right)").arg(item.text)
+                Accessible.role: Accessible.CheckBox
+                Accessible.checked: primary
+                onClicked: choice.toggle(item.key)
             }
         }
         popup: Popup {

@@ -9,6 +9,8 @@ Button {
 
     property string glyph
     property string hint
+    // Why the user may not use the button. If set, it disables the button and replaces the hint.
+    property string refusal
     // If set, the tooltip is to the left of this item instead of below the button.
     property Item hintBefore
     // From a click until the pointer leaves, so that the tooltip does not cover what has opened.
@@ -37,7 +39,7 @@ Button {
     font.pixelSize: Theme.body
     Accessible.role: Accessible.Button
     Accessible.name: button.text || button.hint
-    Accessible.description: button.text ? button.hint : ""
+    Accessible.description: button.refusal || (button.text ? button.hint : "")
     onPressed: button.isHintDismissed = button.hovered
     onHoveredChanged: button.isHintDismissed = false
     Keys.onReturnPressed: button.clicked()
@@ -80,16 +82,28 @@ Button {
         }
     }
 
+    Binding {
+        target: button
+        property: "enabled"
+        value: false
+        when: button.refusal !== ""
+    }
+    HoverHandler { // unlike `hovered`, it works while the button is disabled
+        id: refusalHover
+
+        enabled: button.refusal !== ""
+    }
     Loader {
         anchors.fill: parent
-        active: button.hovered && !button.isHintDismissed && button.hint !== ""
+        active: button.refusal ? refusalHover.hovered
+                               : button.hovered && !button.isHintDismissed && button.hint !== ""
         sourceComponent: UiToolTip {
             objectName: "buttonTip"
             x: button.hintBefore ? button.mapFromItem(button.hintBefore, 0, 0).x - width - Theme.xs
                                  : (button.width - width) / 2
             y: button.hintBefore ? (button.height - height) / 2 : button.height + Theme.xs
             visible: true
-            text: button.hint
+            text: button.refusal || button.hint
         }
     }
 }

@@ -41,12 +41,21 @@ Row {
           && !actions.model.session?.kubernetesOnly
           ? " " + qsTr("Its data stays in the trash for 7 days.") : ""
 
+    readonly property var permissions: ({"scale": scaling, "delete": deleting,
+                                         "forward": forwarding, "shell": executing})
+    // Empty under All kinds, where `object.denied` applies.
+    readonly property string reviewedKind: actions.model.kind.id ? "" : actions.object.kind ?? ""
+
     signal editWanted(string key)
 
+    function refusalOf(verb: string): string {
+        return (actions.object.denied ?? []).includes(verb) ? qsTr("Your role does not allow this.")
+               : (actions.permissions[verb] ?? changing).reason;
+    }
     function isAllowed(verb: string): bool {
         const isMasked = actions.object.kind === "Secret" && !actions.details.revealed;
         return actions.model.mayChange && !(verb === "edit" && isMasked)
-                && !(actions.object.denied ?? []).includes(verb);
+                && actions.refusalOf(verb) === "";
     }
     function handleKey(key: int): bool {
         const verb = actions.verbs.find(each => actions.catalog[each][2] === key);
@@ -102,6 +111,17 @@ Row {
 
     spacing: Theme.sm
 
+    component Right: Permission {
+        session: actions.model.session
+        ns: actions.object.ns ?? ""
+        name: verb === "create" ? "" : actions.object.name ?? ""
+        resource: actions.reviewedKind
+    }
+    Right { id: changing }
+    Right { id: deleting; verb: "delete" }
+    Right { id: scaling; resource: actions.reviewedKind && actions.reviewedKind + "/scale" }
+    Right { id: forwarding; verb: "create"; resource: actions.reviewedKind && "pods/portforward" }
+    Right { id: executing; verb: "create"; resource: actions.reviewedKind && "pods/exec" }
     Repeater {
         model: Object.keys(actions.catalog)
 
@@ -114,6 +134,7 @@ Row {
             objectName: button.modelData + "Object"
             visible: actions.verbs.includes(button.modelData)
             enabled: actions.isAllowed(button.modelData)
+            refusal: actions.refusalOf(button.modelData)
             danger: button.modelData === "delete"
             text: button.glyph ? "" : button.entry[0]
             glyph: button.danger || actions.compact ? button.entry[1] : ""

@@ -13,6 +13,8 @@ FocusScope {
     property alias rowActions: dataTable.rowActions
     readonly property var kind: list.model.kind
     readonly property bool needsKind: list.model.section === "kinds" && !list.kind.id
+    readonly property bool spansNamespaces: list.model.ns === "" || list.model.ns.includes(",")
+    property bool mayCreate
     // [label, title while empty]
     readonly property var texts: ({
         "workloads": [qsTr("List of workloads"), qsTr("No workloads")],
@@ -26,14 +28,18 @@ FocusScope {
             list.column(qsTr("Status"), ObjectTable.State, 124, "state", 0),
             list.column(qsTr("Kind"), ObjectTable.Kind, 150, "text", 520),
             list.column(qsTr("Ready"), ObjectTable.ReadyCount, 64, "number", 0),
-            list.column(qsTr("Images"), ObjectTable.Contents, 0, "text", 860)
+            list.column(qsTr("CPU"), ObjectTable.Cpu, 68, "number", 860),
+            list.column(qsTr("Memory"), ObjectTable.Memory, 88, "number", 860),
+            list.column(qsTr("Images"), ObjectTable.Contents, 0, "text", 1000)
         ],
         "pods": [
             list.column(qsTr("Status"), ObjectTable.State, 164, "state", 0),
             list.column(qsTr("Ready"), ObjectTable.ReadyCount, 64, "number", 460),
             list.column(qsTr("Restarts"), ObjectTable.Restarts, 84, "number", 560),
+            list.column(qsTr("CPU"), ObjectTable.Cpu, 68, "number", 1000),
+            list.column(qsTr("Memory"), ObjectTable.Memory, 88, "number", 1000),
             list.column(qsTr("Node"), ObjectTable.NodeName, 120, "text", 880),
-            list.column(qsTr("Address"), ObjectTable.Address, 128, "mono", 1020)
+            list.column(qsTr("Address"), ObjectTable.Address, 128, "mono", 1160)
         ],
         "events": [
             list.column(qsTr("Reason"), ObjectTable.State, 164, "state", 0),
@@ -71,7 +77,7 @@ FocusScope {
     // As many of the server's columns as fit; those of `kubectl get -o wide` are dropped first.
     function kindColumns(): var {
         const all = [list.column(qsTr("Name"), ObjectTable.Name, 0, "text", 0)];
-        if (list.model.ns === "" && list.kind.namespaced)
+        if (list.spansNamespaces && list.kind.namespaced)
             all.push(list.column(qsTr("Namespace"), ObjectTable.Namespace, 116, "text", 0));
         let needed = all.length > 1 ? 320 : 204;
         const add = (title, index, numeric) => {
@@ -105,7 +111,7 @@ FocusScope {
             if (list.model.section === "events")
                 return own.filter(column => dataTable.fits(column));
             const all = [own[0], list.column(qsTr("Name"), ObjectTable.Name, 0, "text", 0)];
-            if (list.model.ns === "")
+            if (list.spansNamespaces)
                 all.push(list.column(qsTr("Namespace"), ObjectTable.Namespace, 116, "text", 680));
             const created = list.column(qsTr("Created"), ObjectTable.Created, 80, "number", 760);
             return all.concat(own.slice(1), [created]).filter(column => dataTable.fits(column));
@@ -121,7 +127,7 @@ FocusScope {
         emptyTitle: list.model.selector !== "" ? qsTr("Nothing matches the selector")
                                                : list.texts[1]
         emptyText: qsTr("Apply a manifest here, or with kubectl.")
-        emptyAction: list.model.mayChange ? qsTr("New manifest") : ""
+        emptyAction: list.mayCreate ? qsTr("New manifest") : ""
         onCreateWanted: list.createWanted()
     }
     StateView {

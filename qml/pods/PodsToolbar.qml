@@ -18,7 +18,6 @@ Item {
         ["graph", qsTr("Graph")],
         ["kinds", qsTr("All kinds")]
     ]).concat(toolbar.model.context ? [["events", qsTr("Events")]] : [])
-    readonly property var namespaces: ["", ...Array.from(toolbar.model.namespaces)]
 
     // The keyboard should go to the list.
     signal dismissed
@@ -55,19 +54,13 @@ Item {
                     toolbar.dismissed();
             }
         }
-        FormChoice {
+        NamespacePicker {
             Layout.preferredWidth: 150
             enabled: toolbar.kind.namespaced ?? true
             opacity: enabled ? 1 : 0.55
-            label: qsTr("Namespace")
-            showsLabel: false
-            setsValue: false
-            choices: toolbar.namespaces.map(name => ({
-                "id": name,
-                "name": name || qsTr("All namespaces")
-            }))
-            value: toolbar.model.ns
-            onChosen: value => toolbar.model.ns = value
+            namespaces: toolbar.model.namespaces
+            selected: toolbar.model.ns
+            onPicked: list => toolbar.model.ns = list
         }
         UiField {
             id: selector

@@ -12,7 +12,7 @@ FocusScope {
     readonly property bool editing: draft.stage !== ManifestDraft.Closed
     readonly property bool detailed: pane.title !== "" && pods.section !== "graph"
     readonly property var mainWindow: view.Window.window
-    readonly property bool mayCreate: pods.mayChange && !view.editing
+    readonly property bool mayCreate: pods.mayChange && !view.editing && creation.allowed
     readonly property DataTable table: list.table
     // resource: [section, kind]
     readonly property var resources: ({
@@ -33,7 +33,7 @@ FocusScope {
         const [resource, ns, name] = path.split("/");
         const [section, kind] = view.resources[resource] ?? ["pods", ""];
         // The user of a context may be unable to list all namespaces.
-        if (pods.ns !== "" && pods.ns !== ns)
+        if (pods.ns !== "" && !pods.ns.split(",").includes(ns))
             pods.ns = view.session.kubernetesOnly ? ns || pods.ns : "";
         pods.selector = "";
         pods.section = section;
@@ -95,6 +95,19 @@ FocusScope {
         session: view.session
         active: view.visible
     }
+    ListUsage {
+        model: view.visible && !pods.loading && view.session.link === ConsoleSession.Live
+               && ["pods", "workloads"].includes(pods.section) ? pods : null
+    }
+    Permission {
+        id: creation
+
+        session: view.session
+        ns: pods.ns
+        verb: "create"
+        resource: ({"pods": "pods", "services": "services", "config": "configmaps",
+                    "workloads": "deployments"})[pods.section] ?? ""
+    }
     ObjectDetails {
         id: details
 
@@ -149,6 +162,7 @@ FocusScope {
         UiButton {
             objectName: "newManifest"
             enabled: view.mayCreate
+            refusal: creation.reason
             primary: true
             glyph: "plus"
             text: qsTr("New")
@@ -171,6 +185,7 @@ FocusScope {
             id: toolbar
 
             width: parent.width
+            visible: !(pane.expanded && view.detailed)
             model: pods
             onDismissed: view.focusList()
             onKindWanted: view.chooseKind()
@@ -178,7 +193,7 @@ FocusScope {
         NoticeStrip {
             id: notices
 
-            anchors.top: toolbar.bottom
+            anchors.top: toolbar.visible ? toolbar.bottom : parent.top
             width: parent.width
             lines: [
                 pods.selectorError && qsTr("The selector is ignored: %1").arg(pods.selectorError),
@@ -205,6 +220,7 @@ FocusScope {
                     visible: pods.section !== "graph"
                     focus: true
                     model: pods
+                    mayCreate: view.mayCreate
                     onCreateWanted: draft.open("")
                     onKindWanted: view.chooseKind()
                     rowActions: [
@@ -222,7 +238,7 @@ FocusScope {
                             glyph: "terminal"
                             bulk: false
                             permitted: view.session.mayOperate
-                            enabled: pane.hasPods && pods.mayChange
+                            enabled: pane.hasPods && pane.actions.isAllowed("shell")
                             onTriggered: keys => view.showTab(keys[0], "shell")
                         },
                         ObjectRowAction {

@@ -101,6 +101,7 @@ Server::Server(
     , m_pods(pods)
     , m_authenticator(
           m_context, m_setup.access, {m_setup.address, context.nodeIp, context.nodeName})
+    , m_gateway{context.cache, agent.methods, agent.membership, agent.machineId, m_setup.credentials}
     , m_apiServices(
           context.cache, m_setup.leadership,
           std::bind_front(concernsApiServices, std::cref(context.state())),
@@ -227,6 +228,8 @@ Task<> Server::serve(CallPtr call, Credentials credentials)
         QD_CO_TRY(trackStream(*call, *peer));
         co_return co_await forward(call, *path, apiService);
     }
+    if (path->size() == 3 && path->at(0) == u"quarterdeck" && path->at(1) == u"v1")
+        co_return co_await m_gateway.serve(call, path->last());
     const auto send = [&call](const http::Response &response) { call->answer.send(response); };
     if (!isResourcePath(*path)) {
         const auto response = co_await serveNonResource(call, *path);

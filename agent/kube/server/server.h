@@ -7,6 +7,7 @@
 #include "agent/kube/core/pod_access.h"
 #include "agent/kube/server/authenticator.h"
 #include "agent/kube/server/engine/request_metrics.h"
+#include "agent/kube/server/gateway.h"
 #include "shared/net/http/access.h"
 #include "shared/net/http/change.h"
 #include "shared/net/http/server.h"
@@ -27,6 +28,7 @@ public:
         std::function<bool()> hasLeader;
         /// A page of a node's kubelet.
         std::function<Task<http::Response>(QString nodeName, QString path)> nodePage;
+        std::function<security::Credentials()> credentials;
     };
     /// `pods` may be null, which makes logs, streams and metrics unavailable.
     Server(
@@ -72,6 +74,7 @@ private:
     Setup m_setup;
     PodAccess *m_pods;
     Authenticator m_authenticator;
+    Gateway m_gateway;
     RequestMetrics m_metrics;
     Result<void> m_listening;
     bool m_isActivated = false;

@@ -100,6 +100,21 @@ fetchPages(TransportPointer transport, kube::Resource type, Query query, Client:
     co_return listing;
 }
 
+/// The listing has no version, because no single watch can continue it.
+Task<Listing> fetchNamespaces(
+    TransportPointer transport, kube::Resource type, Query query, Client::PageHandler onPage)
+{
+    Listing all;
+    const QStringList namespaces = query.ns.split(u',', Qt::SkipEmptyParts);
+    for (const QString &ns : namespaces) {
+        query.ns = ns;
+        QD_CO_TRY_ASSIGN(listing, co_await fetchPages(transport, type, query, onPage));
+        all.items += listing->items;
+        all.columns = listing->columns;
+    }
+    co_return all;
+}
+
 /// The path of the collection that a manifest belongs to.
 Task<QString> collectionOf(TransportPointer transport, QJsonObject manifest, QString defaultNs)
 {
@@ -182,6 +197,8 @@ Client::get(const kube::Resource &type, const QString &ns, const QString &name) 
 Task<Listing>
 Client::list(const kube::Resource &type, const Query &query, const PageHandler &onPage) const
 {
+    if (query.ns.contains(u',') && type.has(kube::Resource::Namespaced))
+        return fetchNamespaces(m_transport, type, query, onPage);
     return fetchPages(m_transport, type, query, onPage);
 }
 

@@ -73,8 +73,47 @@ Task<Listing> Informer::fetch()
     return m_client.list(m_type, m_query, [this](const auto &items) { takePage(items); });
 }
 
+void Informer::startParts()
+{
+    for (const QString &ns : m_query.ns.split(u',', Qt::SkipEmptyParts)) {
+        Query query = m_query;
+        query.ns = ns;
+        Informer *const part =
+            m_parts.emplace_back(std::make_unique<Informer>(m_client, m_type, query)).get();
+        part->m_isPolling = m_isPolling;
+        connect(part, &Informer::stateChanged, this, &Informer::mergeStates);
+        connect(part, &Informer::listed, this, [this, part] {
+            m_columns = part->m_columns;
+            m_isPolling = part->m_isPolling;
+            Q_EMIT listed();
+        });
+        connect(
+            part, &Informer::changed, this,
+            [this](const auto &added, const auto &modified, const auto &removed) {
+                for (const QJsonObject &object : removed + modified)
+                    m_objects.take(keyOf(object));
+                for (const QJsonObject &object : added + modified)
+                    m_objects.insert(keyOf(object), object);
+                Q_EMIT changed(added, modified, removed);
+            });
+    }
+}
+
+void Informer::mergeStates()
+{
+    for (const State state : {State::Loading, State::Stale, State::Failed, State::Live}) {
+        if (const auto part = std::ranges::find(m_parts, state, &Informer::m_state);
+            part != m_parts.end()) {
+            m_failures = (*part)->m_failures;
+            return setState(state, (*part)->m_error);
+        }
+    }
+}
+
 void Informer::list()
 {
+    if (m_query.ns.contains(u',') && m_type.has(kube::Resource::Namespaced))
+        return startParts();
     fetch().spawn(this, [this](const Result<Listing> &listing) {
         listing ? takeListing(*listing) : retry(listing.error());
     });

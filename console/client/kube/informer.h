@@ -14,6 +14,7 @@ QString keyOf(const QJsonObject &object);
 
 /// Mirrors a collection: lists it, then watches it. It resumes an interrupted watch, lists again
 /// if its version has expired, and retries with back-off. It may be destroyed in its signals.
+/// The query's namespace may be a comma-separated list; the state is then the worst of them.
 class Informer : public QObject {
     Q_OBJECT
 public:
@@ -60,6 +61,8 @@ protected:
 
 private:
     void list();
+    void startParts();
+    void mergeStates();
     void takePage(const QList<QJsonObject> &items);
     void takeListing(const Listing &listing);
     void watch();
@@ -70,6 +73,7 @@ private:
 
     kube::Resource m_type;
     ObjectStore m_objects;
+    std::vector<std::unique_ptr<Informer>> m_parts; ///< one for each of several namespaces
     QJsonArray m_columns;
     QSet<QString> m_unlisted; ///< known keys that the listing in flight has not had yet
     std::unique_ptr<Stream> m_watch;

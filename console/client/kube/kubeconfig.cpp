@@ -220,6 +220,18 @@ QString Kubeconfig::Context::server() const
     return cluster.value("server").toString();
 }
 
+bool Kubeconfig::Context::isInvitation() const
+{
+    const QByteArray claims = user.value("token").toString().section(u'.', 1, 1).toLatin1();
+    return QByteArray::fromBase64(claims, QByteArray::Base64UrlEncoding)
+        .contains("\"system:serviceaccount:quarterdeck-users:");
+}
+
+QStringList Kubeconfig::Context::invited(const char *list) const
+{
+    return kube::stringsAt(namedEntry(cluster, "extension", "quarterdeck"), list);
+}
+
 QString Kubeconfig::Context::pluginCommand() const
 {
     const QJsonObject exec = user.value("exec").toObject();

@@ -21,6 +21,10 @@ struct Kubeconfig {
         /// The credential plug-in with its environment and arguments, for the user to confirm.
         /// Empty if the context has none.
         QString pluginCommand() const;
+        /// The token is that of a user whom a Quarterdeck cluster has confined to namespaces.
+        bool isInvitation() const;
+        /// An invitation's "hosts" or "namespaces". Earlier releases wrote neither.
+        QStringList invited(const char *list) const;
     };
     QList<Context> contexts;
     QString currentContext;

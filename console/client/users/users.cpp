@@ -53,9 +53,10 @@ Result<void> checkConfined(const Request &request)
     return require(request.namespaces.size() <= kMaxNamespaces, "More than 100 namespaces");
 }
 
-/// The controllers of an older voter would create pods without Pod Security.
-Task<> requireCurrentVoters(session::Client &client)
+/// The controllers of an older voter would create pods without Pod Security. Returns their hosts.
+Task<QJsonArray> requireCurrentVoters(session::Client &client)
 {
+    QJsonArray hosts;
     QD_CO_TRY_ASSIGN(nodes, co_await fromFuture(session::call(client, api::kNodeList)));
     for (const Node &node : nodes->items) {
         if (node.worker || node.role == Node::Role::Proxy)
@@ -65,8 +66,10 @@ Task<> requireCurrentVoters(session::Client &client)
         if (!reply && reply.error().code != code::denied)
             co_return fail(reply.error().during(node.name + " must be running and up to date"));
         QD_CO_TRY(reply);
+        QD_CO_TRY_ASSIGN(address, parseHostPort(node.address, rpc::kControlPort));
+        hosts.append(address->host);
     }
-    co_return {};
+    co_return hosts;
 }
 
 /// Creates the namespace if it is missing. `enforces`: its pods must not get root on the nodes.
@@ -127,7 +130,7 @@ Task<Invitation> inviteConfined(session::Client &client, Request request, QStrin
     request.ttl = request.ttl == 0 ? 90 * kDaySeconds : request.ttl;
     request.namespaces.removeDuplicates();
     QD_CO_TRY(checkConfined(request));
-    QD_CO_TRY(co_await requireCurrentVoters(client));
+    QD_CO_TRY_ASSIGN(hosts, co_await requireCurrentVoters(client));
     QD_CO_TRY_ASSIGN(endpoint, co_await fromFuture(session::call(client, api::kKubeEndpoint)));
     QD_CO_TRY_ASSIGN(ca, co_await fromFuture(session::call(client, api::kAccessRotation)));
     const Kube server(kubeclient::sessionTransport(client));
@@ -151,7 +154,10 @@ Task<Invitation> inviteConfined(session::Client &client, Request request, QStrin
         const auto undone = co_await revokeConfined(client, request.name);
         co_return fail(undone ? token.error() : token.error().during("Revoke the incomplete user"));
     }
+    const Object lists{
+        {"hosts", *hosts}, {"namespaces", QJsonArray::fromStringList(request.namespaces)}};
     const Object cluster{
+        {"extensions", QJsonArray{Object{{"name", "quarterdeck"}, {"extension", lists}}}},
         {"server", "https://" + formatHostPort(host, quint16(endpoint->port))},
         {"tls-server-name", endpoint->serverName},
         {"certificate-authority-data", QString(endpoint->authority.toLatin1().toBase64())}};

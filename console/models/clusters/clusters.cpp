@@ -23,6 +23,18 @@ QString sessionOwner(const QString &name, bool isCapture)
     return (isCapture ? QStringLiteral("capture/") : QStringLiteral("profile/")) + name;
 }
 
+kubeclient::ContextLink linkOf(const kubeclient::Kubeconfig::Context &context, bool isNarrowed)
+{
+    if (!context.isInvitation())
+        return {.checksReadiness = true};
+    const auto transportTo = [context](const QString &server) {
+        auto other = context;
+        other.cluster.insert("server", server);
+        return kubeclient::contextTransport(other);
+    };
+    return {true, true, !isNarrowed, context.invited("hosts"), transportTo};
+}
+
 } // namespace
 
 Clusters::Clusters(Connector &connector, const Clock &clock)
@@ -233,11 +245,12 @@ QVariantMap Clusters::readKubeconfig(const QString &pathOrUrl) const
             {"name", context.name},
             {"server", context.server()},
             {"ns", context.ns},
+            {"namespaces", context.invited("namespaces").join(", ")},
             {"plugin", context.pluginCommand()},
             {"insecure", context.cluster.value("insecure-skip-tls-verify").toBool() ||
                              context.server().startsWith("http:")}});
     return {
-        {"path", path},
+        {"path", config ? QFileInfo(path).absoluteFilePath() : path},
         {"error", config ? QString() : config.error().text()},
         {"current", file.currentContext},
         {"contexts", contexts}};
@@ -251,13 +264,20 @@ QString Clusters::openKubeconfig(
     const auto *const found = config ? config->find(context) : nullptr;
     if (!found || found->name.isEmpty())
         return config ? tr("Unknown context \"%1\"").arg(context) : config.error().text();
-    const kubeclient::OpenContext opened{
-        QFileInfo(path).absoluteFilePath(), found->name, found->server(),
-        ns.isEmpty() ? found->ns : ns};
-    if (!opened.ns.isEmpty() && !kube::isDnsLabel(opened.ns))
-        return tr("Invalid namespace \"%1\"").arg(opened.ns);
+    const QStringList typed = QString(ns).remove(u' ').split(u',', Qt::SkipEmptyParts);
+    kubeclient::OpenContext opened{
+        QFileInfo(path).absoluteFilePath(), found->name, found->server(), typed.value(0, found->ns),
+        typed.isEmpty() ? found->invited("namespaces") : typed};
+    if (typed.size() == 1 && !found->isInvitation())
+        opened.namespaces.clear(); // only the first to show
+    opened.namespaces.sort();
+    for (const QString &each : opened.namespaces + QStringList(opened.ns)) {
+        if (!each.isEmpty() && !kube::isDnsLabel(each))
+            return tr("Invalid namespace \"%1\"").arg(each);
+    }
     const QString owner =
-        QStringList{opened.path, opened.name, opened.server, opened.ns}.join(u'\n');
+        (QStringList{opened.path, opened.name, opened.server, opened.ns} + opened.namespaces)
+            .join(u'\n');
     const auto own = std::ranges::find(m_open, m_owners.key(owner));
     const auto tab = own == m_open.end() ? idleSession(owner) : *own;
     if (!tab)
@@ -272,7 +292,9 @@ QString Clusters::openKubeconfig(
         return transport.error().text();
     m_owners.insert(*tab, owner);
     if ((*tab)->link() != ConsoleSession::Live)
-        (*tab)->openContext(opened.name, kubeclient::contextClient(opened, *transport));
+        (*tab)->openContext(
+            opened.name,
+            kubeclient::contextClient(opened, *transport, linkOf(*found, !typed.isEmpty())));
     if (m_current->client() && m_current->isReadOnly() && !m_current->isRecorded())
         (*tab)->setReadOnly(true);
     setCurrent(*tab);

@@ -173,6 +173,14 @@ void ConsoleSession::openContext(const QString &name, std::unique_ptr<session::C
     disconnectFrom();
     Q_EMIT aboutToConnect({});
     adopt(name + QLatin1String(" (kubeconfig)"), std::move(client));
+    const auto followNamespaces = [this, known = kubeclient::namespacesOf(*m_client)]() mutable {
+        const QStringList current = kubeclient::namespacesOf(*m_client);
+        if (std::exchange(known, current) == current)
+            return;
+        Q_EMIT clientChanged(nullptr);
+        Q_EMIT clientChanged(m_client.get());
+    };
+    connect(m_client.get(), &session::Client::stateChanged, this, followNamespaces);
 }
 
 bool ConsoleSession::isKubernetesOnly() const

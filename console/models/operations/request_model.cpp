@@ -11,6 +11,7 @@
 #include <QDir>
 #include <QJSEngine>
 #include <QJsonDocument>
+#include <QSslCertificate>
 
 namespace qd::models {
 namespace {
@@ -81,6 +82,27 @@ void RequestModel::send(
     stream->setParent(m_streams.get());
     stream->onLine = [toScript, onLine](const QCborMap &line) { onLine.call({toScript(line)}); };
     stream->onEnd = finish;
+}
+
+QVariantMap RequestModel::describeCertificate(const QString &pem)
+{
+    const QSslCertificate certificate(pem.toLatin1());
+    if (certificate.isNull())
+        return {};
+    return {
+        {"subject", certificate.subjectDisplayName()},
+        {"names", certificate.subjectAlternativeNames().values().join(", ")},
+        {"expires", certificate.expiryDate().toMSecsSinceEpoch()},
+        {"fingerprint", QString(certificate.digest(QCryptographicHash::Sha256).toHex())}};
+}
+
+QVariantMap RequestModel::describeCertificateFile(const QString &path)
+{
+    const QFileInfo file(expandHome(path));
+    if (!file.isFile()) // a half-typed path may name a pipe or a device
+        return {};
+    return describeCertificate(
+        readTextFile(file.filePath(), kMaxPemFileBytes).value_or(QByteArray()));
 }
 
 QString RequestModel::saveFiles(const QString &directory, const QVariantMap &files)

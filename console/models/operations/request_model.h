@@ -20,6 +20,10 @@ public:
     /// Writes files that only the user can read, by name, into a directory, which it creates.
     /// Returns the error, or the empty string.
     Q_INVOKABLE static QString saveFiles(const QString &directory, const QVariantMap &files);
+    /// {subject, names, expires, fingerprint} of the first certificate in a PEM text or file. Empty
+    /// if there is none.
+    Q_INVOKABLE static QVariantMap describeCertificate(const QString &pem);
+    Q_INVOKABLE static QVariantMap describeCertificateFile(const QString &path);
 
 Q_SIGNALS:
     /// The client has changed, so the pending requests will not end.

@@ -52,6 +52,15 @@ ListedRow ListedRow::of(const ObjectRow &row)
          {}}};
 }
 
+ListedRow ListedRow::withUsage(RowUsage usage) const
+{
+    const auto data = std::make_shared<Data>(*m_data);
+    data->usage = usage;
+    ListedRow row;
+    row.m_data = data;
+    return row;
+}
+
 void ListedRow::appendSearchText(std::string &text) const
 {
     const auto &[beforeName, afterName, afterAddress] = shared().searched;

@@ -19,6 +19,14 @@ struct SharedRow : ObjectRow {
     void fillSearched();
 };
 
+/// Negative: unknown.
+struct RowUsage {
+    qint32 millicores = -1;
+    qint32 memoryMiB = -1;
+
+    bool operator==(const RowUsage &) const = default;
+};
+
 /// An immutable ObjectRow in less memory. Copies share it. Texts are UTF-8.
 class ListedRow {
     Q_GADGET
@@ -48,6 +56,8 @@ public:
     const QDateTime &created() const { return m_data->created; }
     qint64 restarts() const { return m_data->restarts; }
     QUuid uid() const { return m_data->uid; }
+    RowUsage usage() const { return m_data->usage; }
+    ListedRow withUsage(RowUsage usage) const;
 
     /// In the form of RowFilter::searchText().
     void appendSearchText(std::string &text) const;
@@ -64,6 +74,7 @@ private:
         quint32 nameAt = 0;
         quint32 nodeAt = 0;
         quint32 addressAt = 0;
+        RowUsage usage = {};
     };
 
     std::string_view part(size_t from, size_t to) const

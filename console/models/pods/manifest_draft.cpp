@@ -54,7 +54,7 @@ void ManifestDraft::open(const QString &key)
     if (!m_model || (m_stage != Closed && isModified()))
         return;
     m_original = m_model->find(key);
-    m_namespace = m_model->ns().isEmpty() ? QStringLiteral("default") : m_model->ns();
+    m_namespace = m_model->scope().split(u',', Qt::SkipEmptyParts).value(0, "default");
     m_title = m_original.isEmpty() ? tr("New manifest (default namespace: %1)").arg(m_namespace)
                                    : tr("Edit %1").arg(manifestName(m_original));
     m_initialText = m_original.isEmpty() ? QString() : kube::toYaml(editablePart(m_original));

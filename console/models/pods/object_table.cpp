@@ -42,6 +42,19 @@ Column<ListedRow> serverColumn()
         }};
 }
 
+template <auto Field>
+Column<ListedRow> usageColumn()
+{
+    return {
+        [](const ListedRow &row) {
+            const QString format = Field == &RowUsage::millicores ? "%1m" : "%1 MiB";
+            return row.usage().*Field < 0 ? QString() : format.arg(row.usage().*Field);
+        },
+        [](const ListedRow &a, const ListedRow &b) {
+            return compareBy<Field>(a.usage(), b.usage());
+        }};
+}
+
 /// ListedRow::appendSearchText() decides which of them a filter searches.
 template <int... Cells>
 std::vector<Column<ListedRow>> objectColumns(std::integer_sequence<int, Cells...> /*cells*/)
@@ -65,7 +78,9 @@ std::vector<Column<ListedRow>> objectColumns(std::integer_sequence<int, Cells...
          [](const ListedRow &a, const ListedRow &b) {
              return compareValues(b.created(), a.created());
          }},
-        serverColumn<Cells>()...};
+        serverColumn<Cells>()...,
+        usageColumn<&RowUsage::millicores>(),
+        usageColumn<&RowUsage::memoryMiB>()};
 }
 
 } // namespace
@@ -103,6 +118,20 @@ void ObjectTable::removeKey(const QString &key)
         scheduleFrame();
 }
 
+void ObjectTable::setUsage(const QHash<QString, RowUsage> &byKey)
+{
+    if (std::exchange(m_usage, byKey) == byKey)
+        return;
+    QSet<QString> staged;
+    for (const ListedRow &row : m_staged)
+        staged.insert(row.key());
+    forEach([&](const ListedRow &row) {
+        const QString key = row.key();
+        if (row.usage() != byKey.value(key) && !staged.contains(key) && !m_removed.contains(key))
+            setRow(row);
+    });
+}
+
 void ObjectTable::showFirstRows(bool evenIfEmpty)
 {
     if (!m_loading || (m_staged.empty() && !evenIfEmpty))
@@ -124,6 +153,9 @@ LiveTable::Staged ObjectTable::takeStaged(int sortColumn)
             continue;
         if (removal != removed.end())
             removed.erase(removal);
+        const RowUsage usage = m_usage.isEmpty() ? RowUsage() : m_usage.value(rows[index].key());
+        if (usage != rows[index].usage())
+            rows[index] = rows[index].withUsage(usage);
         const Put done = putRow(std::move(rows[index]), sortColumn);
         if (!isStored[size_t(done.slot)])
             changes.stored.push_back(done);

@@ -15,6 +15,7 @@ class ObjectTable : public QD_LIVE_TABLE(ListedRow) {
     /// The server's columns other than the name and age: {title, column, numeric, wide}.
     Q_PROPERTY(QVariantList serverColumns MEMBER m_serverColumns NOTIFY serverColumnsChanged)
 public:
+    static constexpr int kMaxCells = 16;
     enum Columns {
         State,
         Name,
@@ -26,10 +27,11 @@ public:
         Address,
         Contents,
         Created,
-        FirstCell
+        FirstCell,
+        Cpu = FirstCell + kMaxCells,
+        Memory
     };
     Q_ENUM(Columns)
-    static constexpr int kMaxCells = 16;
 
     explicit ObjectTable(QObject *parent = nullptr);
 
@@ -38,6 +40,7 @@ public:
     /// These take effect with the next frame.
     void setRow(const ListedRow &row);
     void removeKey(const QString &key);
+    void setUsage(const QHash<QString, RowUsage> &byKey);
     void showFirstRows(bool evenIfEmpty);
     ObjectRow expanded(const ListedRow &row) const;
     /// Pods on these nodes are not ready, whatever their containers last reported.
@@ -70,6 +73,7 @@ private:
     mutable ObjectRow m_record;
     QSet<QString> m_unreadyNodes;
     QHash<QString, QString> m_nodeIds;
+    QHash<QString, RowUsage> m_usage;
     QVariantList m_serverColumns;
     QList<int> m_repeatedColumns; ///< the server's name and age
 };

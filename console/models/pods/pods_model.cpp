@@ -81,8 +81,10 @@ void PodsModel::connectToSession()
     m_chosenId.clear();
     m_context = context.name;
     m_server = context.server;
-    m_namespace = context.ns;
-    m_namespaces = QStringList{context.ns.isEmpty() ? "default" : context.ns};
+    m_granted = context.namespaces;
+    m_namespace = m_granted.size() > 1 ? QString() : m_granted.value(0, context.ns);
+    m_namespaces = m_granted.isEmpty() ? QStringList{context.ns.isEmpty() ? "default" : context.ns}
+                                       : m_granted;
     m_table.setCurrentKey({});
     Q_EMIT connectionChanged();
     Q_EMIT namespacesChanged();
@@ -175,8 +177,8 @@ void PodsModel::startInformers()
                               sectionKinds().value("workloads") + sectionKinds().value(m_section);
     for (const QString &kind : kinds) {
         if (m_client && !m_informers.contains(kind) && kind != kTableInformer &&
-            !(m_podRows && kind == u"Pod"))
-            startInformer(kind, {.ns = m_namespace});
+            !(m_podRows && kind == u"Pod") && (m_granted.isEmpty() || kind != u"Namespace"))
+            startInformer(kind, {.ns = scope()});
     }
 }
 
@@ -188,8 +190,8 @@ void PodsModel::startInformer(const QString &kind, const kubeclient::Query &quer
     connect(
         informer, &Informer::changed, this,
         [this, kind, informer](const auto &added, const auto &modified, const auto &removed) {
-            if (kind == u"Pod" && m_mayUsePodRows && !m_podRows && m_podLabels.isEmpty() &&
-                informer->state() != Informer::State::Live &&
+            if (kind == u"Pod" && m_mayUsePodRows && !scope().contains(u',') && !m_podRows &&
+                m_podLabels.isEmpty() && informer->state() != Informer::State::Live &&
                 added.size() == kubeclient::kListPageSize)
                 return startPodRows();
             takeChanges(kind, removed, true);
@@ -200,9 +202,10 @@ void PodsModel::startInformer(const QString &kind, const kubeclient::Query &quer
 /// A Table shows the pods of a dead node as ready, so it is used only if the nodes can be read.
 void PodsModel::startPodRows()
 {
-    auto rows = std::make_unique<PodRows>(
-        *m_client, m_namespace,
-        [this](const ListedRow &row, bool isRemoved) { sendPodRow(row, isRemoved); });
+    auto rows =
+        std::make_unique<PodRows>(*m_client, scope(), [this](const ListedRow &row, bool isRemoved) {
+            sendPodRow(row, isRemoved);
+        });
     auto nodes = std::make_unique<Informer>(
         *m_client, kube::resourceOf(kube::Kind::Node),
         kubeclient::Query{.asTable = true, .metadataOnly = true});
@@ -275,7 +278,7 @@ void PodsModel::startTableInformer()
         return;
     auto &slot = m_informers[kTableInformer];
     slot = std::make_unique<Informer>(
-        *m_client, m_chosen.type, kubeclient::Query{.ns = m_namespace, .asTable = true});
+        *m_client, m_chosen.type, kubeclient::Query{.ns = scope(), .asTable = true});
     Informer *const informer = slot.get();
     if (!m_chosen.verbs.contains("watch"))
         informer->startPolling();
@@ -300,7 +303,7 @@ void PodsModel::takeChanges(const QString &kind, const QList<QJsonObject> &objec
     if (objects.isEmpty())
         return;
     if (kind == QLatin1String("Namespace")) {
-        m_namespaces = m_namespace.isEmpty() ? QStringList() : QStringList{m_namespace};
+        m_namespaces = m_namespace.split(u',', Qt::SkipEmptyParts);
         for (const QJsonObject &object : objectsOf(kind))
             m_namespaces.append(kube::stringAt(object, "metadata.name"));
         m_namespaces.sort();
@@ -421,7 +424,7 @@ void PodsModel::updateStatus()
         m_failures.append(
             kube::hasReason(error, "NotFound")
                 ? tr("The server has no %1.").arg(informer->type().plural)
-                : error.text());
+                : kubeclient::plainRefusal(error).text());
     }
     m_failures.removeDuplicates();
     session::Staleness staleness;

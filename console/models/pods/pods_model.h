@@ -29,7 +29,7 @@ class PodsModel : public qd::models::FeatureModel {
     Q_PROPERTY(QVariantMap kind READ describeKind NOTIFY viewChanged)
     /// How often that kind is listed if it cannot be watched; otherwise 0.
     Q_PROPERTY(int pollSeconds MEMBER m_pollSeconds NOTIFY statusChanged)
-    /// Empty: all namespaces.
+    /// One or several, comma-separated. Empty: all of the user's.
     Q_PROPERTY(QString ns READ ns WRITE setNamespace NOTIFY viewChanged)
     Q_PROPERTY(QString selector MEMBER m_selectorText WRITE setSelector NOTIFY viewChanged)
     Q_PROPERTY(QString selectorError MEMBER m_selectorError NOTIFY viewChanged)
@@ -53,6 +53,12 @@ public:
     void setActive(bool active);
     void setSection(const QString &section);
     QString ns() const { return m_namespace; }
+    /// As ns(), but lists the namespaces of a confined user.
+    QString scope() const { return m_namespace.isEmpty() ? m_granted.join(u',') : m_namespace; }
+    qsizetype podCount() const
+    {
+        return m_podRows ? std::ssize(m_podRows->pods()) : m_podLabels.size();
+    }
     void setNamespace(const QString &ns);
     void setSelector(const QString &text);
     ObjectTable *table() { return &m_table; }
@@ -149,6 +155,7 @@ private:
     QString m_server;
     QString m_interruption;
     QStringList m_namespaces;
+    QStringList m_granted; ///< empty unless the user is confined to these namespaces
     QStringList m_failures;
     int m_pollSeconds = 0;
     bool m_active = false;

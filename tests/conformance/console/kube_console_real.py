@@ -93,7 +93,7 @@ class RealCluster(ConsoleCase):
             "click button Connect", "await text: Forbidden", "picture forbidden",
             "key O", "await Open a kubeconfig", f"type {untrusted}", "key Return", "picture again",
             "click button Connect", "await Cannot read the cluster", "picture untrusted"])
-        self.assertIn('User "guest" cannot list', console.await_text("forbidden"))
+        self.assertIn("you may not list", console.await_text("forbidden"))
         self.assertIn("certificate", console.await_text("untrusted"))
         console.finish()
 
