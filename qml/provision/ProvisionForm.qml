@@ -186,7 +186,7 @@ Flow {
 
         key: "identity"
         label: qsTr("SSH key for the machines (optional)")
-        example: qsTr("Default: your keys, or else a password")
+        example: qsTr("Default: your keys or a password")
         width: via.width - browse.width - form.spacing
     }
     Browse {
