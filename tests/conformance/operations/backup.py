@@ -322,6 +322,9 @@ class TargetsOnExternalEtcd(BackupCase):
         self.backup("target", *target, right)
         self.backup("schedule", "yearly")
         self.ctl("automation", "create", "report", self.file("report.js", "print(1)"), "--schedule", "yearly")
+        self.api.create({"apiVersion": "v1", "kind": "PersistentVolume", "metadata": {"name": "nas"}, "spec": {
+            "capacity": {"storage": "1Gi"}, "accessModes": ["ReadWriteOnce"], "persistentVolumeReclaimPolicy": "Delete",
+            "storageClassName": "nas", "csi": {"driver": "nas.example.com", "volumeHandle": "one"}}})
         self.ctl("access", "rotate-ca")
         self.start_unit()
         self.ctl("release", "publish", build_release(self.cluster, "1.0.0"))
@@ -332,6 +335,7 @@ class TargetsOnExternalEtcd(BackupCase):
         self.assertNotRegex(shown, f"{PASSWORD}|s3-secret-value")
 
         self.replace_cluster(*target, right, "--hold")
+        self.assertIn("Retain", self.kubectl("get", "pv", "nas").stdout)
         self.assertIn("idle.service", self.ctl("store", "ls", "/_coreos.com/fleet/held").stdout)
         self.assertEqual(self.backup("status")["schedule"], "")
         self.assertEqual([each["state"] for each in self.cluster.items("automation", "list")], ["paused"])

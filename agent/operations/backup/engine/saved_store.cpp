@@ -7,6 +7,7 @@
 #include "agent/fleet/engine/documents.h"
 #include "agent/kube/core/static_pod.h"
 #include "agent/kube/core/storage.h"
+#include "agent/kube/kinds/csi.h"
 #include "agent/kube/kinds/volume_place.h"
 #include "agent/network/overlay/engine/network_config.h"
 #include "agent/operations/automations/engine/keys.h"
@@ -163,6 +164,19 @@ Result<void> unbindPods(OfflineStore &offline, const kube::State &objects)
     return {};
 }
 
+/// The original cluster still uses the data of a rehearsal's CSI volumes.
+Result<void> retainDriverVolumes(OfflineStore &offline, const kube::State &objects)
+{
+    for (const auto &[key, volume] : objects.all(kube::kinds::kVolume)) {
+        if (!kube::kinds::CsiVolumeId::of(*volume))
+            continue;
+        QJsonObject json = volume->json;
+        kube::setAt(json, "spec.persistentVolumeReclaimPolicy", "Retain");
+        QD_TRY(offline.put(kube::storage::pathOf(key), kube::storage::encode(json)));
+    }
+    return {};
+}
+
 PendingVolume pendingVolumeOf(const kube::State &objects, const kube::Object &volume)
 {
     QJsonObject constraints;
@@ -244,6 +258,8 @@ Result<RebuiltStore> rebuildStore(
         QD_TRY(pauseAutomations(offline, nowMs));
     const kube::State objects = placedObjects(offline);
     QD_TRY(unbindPods(offline, objects));
+    if (options.holds)
+        QD_TRY(retainDriverVolumes(offline, objects));
     QD_TRY_ASSIGN(before, decode<State>(offline.value(kStateKey)));
     State state{
         .target = options.target.target,
