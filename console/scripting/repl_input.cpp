@@ -32,6 +32,7 @@ public:
     }
     /// Identifiers and keywords outside of literals and comments, without property names.
     const QSet<QString> &words() const { return m_words; }
+    const QString &outline() const { return m_outline; }
 
 private:
     enum class Last { Boundary, Operator, Value };
@@ -63,6 +64,8 @@ private:
             const qsizetype start = m_position;
             m_last = isWordCharacter(m_text[start]) ? readWord() : readPunctuation();
             m_previous = m_text.sliced(start, m_position - start);
+            const bool isWhole = isWordCharacter(m_text[start]) || m_previous == u"...";
+            m_outline.append(isWhole ? m_previous : m_previous.first(1)).append(u' ');
         }
     }
 
@@ -138,6 +141,7 @@ private:
     qsizetype m_position = 0;
     QList<Bracket> m_brackets;
     QSet<QString> m_words;
+    QString m_outline = " ";
     Last m_last = Last::Boundary;
     bool m_isHead = false;
     bool m_isCutOff = false;
@@ -156,6 +160,11 @@ bool containsWord(const QString &text, const QString &word)
     return InputScanner(text).words().contains(word);
 }
 
+QString outline(const QString &text)
+{
+    return InputScanner(text).outline();
+}
+
 QString declarationPrefix(const QString &text)
 {
     constexpr QStringView kReserved =
@@ -164,7 +173,7 @@ QString declarationPrefix(const QString &text)
         u"eval export extends false finally for function if import in instanceof let new null "
         u"return static super switch this throw true try typeof var void while with yield";
     const InputScanner scanner(text);
-    if (!scanner.words().intersects({"let", "const", "class"}))
+    if (!scanner.words().intersects({"let", "const", "class", "var", "function"}))
         return {};
     QStringList candidates;
     for (const QString &word : scanner.words()) {

@@ -15,7 +15,11 @@ bool isCompleteInput(const QString &text);
 /// Whether the text has this identifier or keyword outside of literals and comments.
 bool containsWord(const QString &text, const QString &word);
 
-/// The engine forgets top-level `let`, `const` and `class` declarations after each evaluation.
+/// The tokens, each between spaces. Comments are left out, and a literal is only its first
+/// character.
+QString outline(const QString &text);
+
+/// Each input has a scope of its own, so that it can redeclare a name.
 /// Returns a one-line statement to put before `text`. It passes accessors for every identifier to
 /// repl_support.js, which keeps those that `text` declares.
 QString declarationPrefix(const QString &text);

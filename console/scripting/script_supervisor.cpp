@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/scripting/script_supervisor.h"
 
-#include "console/scripting/fall.h"
 #include "shared/base/json_text.h"
 
+#include <QFileInfo>
 #include <QJsonObject>
 #include <QTimer>
 
@@ -18,6 +18,18 @@ QString withoutName(const QString &complaint)
 {
     const QString name = QStringLiteral("qdctl: ");
     return complaint.startsWith(name) ? complaint.mid(name.size()) : complaint;
+}
+
+QString explainSignal(int number, int memoryMiB)
+{
+    if (number == kMemorySignal)
+        return QStringLiteral("the script was stopped: it needed more than %1 MiB of memory")
+            .arg(memoryMiB);
+    if (number == SIGKILL)
+        return QStringLiteral("the script's process was killed");
+    return QStringLiteral("the script's process crashed (signal %1); this is a bug in the script "
+                          "engine, unless ulimit -v or -d is set")
+        .arg(number);
 }
 
 const QString kText = QStringLiteral("text");
@@ -38,29 +50,16 @@ QByteArray encodePrompt(const QString &kind, const QString &subject)
     return compactJson(QJsonObject{{kPermission, kind}, {kText, subject}}) + '\n';
 }
 
-QString textOfCommand(const QByteArray &line)
+QString hostProgram(const QString &qdctl)
 {
-    return QJsonDocument::fromJson(line).object().value(kText).toString();
-}
-
-void dispatchReplCommand(ScriptHost &host, const QByteArray &line)
-{
-    const QJsonObject command = QJsonDocument::fromJson(line).object();
-    if (line == "interrupt")
-        host.interrupt();
-    else if (line == "end")
-        host.endInput();
-    else if (command.contains(kPermission))
-        host.answerPermission(
-            command[kPermission].toString(), command[kText].toString(), command[kGranted].toBool());
-    else
-        host.evaluate(command[kText].toString());
+    const QFileInfo file(qdctl);
+    return (file.exists() ? file.canonicalPath() : file.path()) + "/quarterdeck-script";
 }
 
 ScriptSupervisor::ScriptSupervisor(
     const QString &program, const QStringList &session, const ScriptLimits &limits, QObject *parent)
     : QObject(parent)
-    , m_program(program)
+    , m_program(hostProgram(program))
     , m_session(session)
     , m_limits(limits)
 {
@@ -199,7 +198,7 @@ void ScriptSupervisor::ended(int exitCode, QProcess::ExitStatus how)
         return;
     }
     if (how == QProcess::CrashExit) {
-        Q_EMIT output(fall::explain(exitCode, m_limits.memoryMiB), OutputKind::Error);
+        Q_EMIT output(explainSignal(exitCode, m_limits.memoryMiB), OutputKind::Error);
         Q_EMIT finished(137);
         return;
     }

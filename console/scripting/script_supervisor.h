@@ -1,13 +1,29 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "console/scripting/script_host.h"
+#include "console/scripting/permissions.h"
 
 #include <QProcess>
+#include <QTimer>
+#include <csignal>
 
 namespace qd::scripting {
 
-/// Starts the script host process (`qdctl script-host`) for one script, passes on what it prints,
+/// Trace: one stack frame of the preceding Error. Message: JSON from an extension to the window.
+enum class OutputKind { Print, Alert, Error, Trace, Message };
+
+struct ScriptLimits {
+    int turnMs = 30'000; ///< of the script's own work without waiting: beyond it is an endless loop
+    int memoryMiB = 512; ///< resident memory beyond what the host itself needs
+};
+
+/// A host that exceeds its memory limit ends with this signal. The engine uses SIGUSR1.
+inline constexpr int kMemorySignal = SIGUSR2;
+
+/// The path of quarterdeck-script, which is installed next to qdctl.
+QString hostProgram(const QString &qdctl);
+
+/// Starts the script host process for one script, passes on what it prints,
 /// and says in a sentence why it died when it did. The window and `qdctl run` both use it, so that
 /// a script behaves the same in both and cannot harm either.
 class ScriptSupervisor : public QObject {
@@ -86,9 +102,5 @@ QByteArray encodeOutput(const QString &line, OutputKind kind);
 QByteArray encodePrompt(const QString &kind, const QString &subject);
 /// The line with which a REPL's host requests the next input.
 inline constexpr char kReadyLine[] = "{\"ready\":true}\n";
-/// The text in a line of the supervisor: a REPL input or, with prompts, the script. Host side.
-QString textOfCommand(const QByteArray &line);
-/// Executes a line that the supervisor of a REPL, or one that prompts, has written. Host side.
-void dispatchReplCommand(ScriptHost &host, const QByteArray &line);
 
 } // namespace qd::scripting

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-// Typings for the scripting API, which console/scripting/prelude.js defines.
+// Typings for the scripting API, which console/scripting/host/prelude.js defines.
 // See docs/guide/scripts.md. Do not edit the generated part at the end of this file.
 /// <reference lib="es2022" />
 

@@ -17,7 +17,7 @@ public:
     AlertRelay(session::Client &client, QString source, Log log);
 
     void start();
-    /// Takes a status message of console/scripting/extensions.js.
+    /// Takes a status message of console/scripting/host/extensions.js.
     void take(const QJsonObject &status);
 
 private:

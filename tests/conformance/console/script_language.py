@@ -131,7 +131,7 @@ class ScriptLanguage(unittest.TestCase):
                 later = async () => ({...this}).x;
                 constructor(n) {
                     const early = () => this.x;
-                    super(n);
+                    if (n) super(); else super();
                     for (const each of [2]) { this.sum = [each].map(v => v + this.x + early())[0]; }
                     this.other = { x: 7, get() { return this.x; }, old: function () { return this.x; } };
                     this.inner = new (class extends Base { y = () => this.x + 8; })();
@@ -145,7 +145,7 @@ class ScriptLanguage(unittest.TestCase):
 
     @proves()
     def test_returned_expressions_keep_their_meaning(self) -> None:
-        """In strict mode, the engine miscompiles tail calls. Sloppy mode has none, and is the reference."""
+        """A bundle, which is strict, gives the results of the plain script."""
         generator = random.Random(SEED)
         forms = ["x = @", "f(@)", "f(@) + x", "@ ? @ : @", "(@, @)", "[@, @].length", "({a: @}).a", "(() => @)()",
                  "(x ? () => @ : () => @)()", "[() => @, 1][0]()", "(() => () => @)()()", "f(@) / 2 / 1", "x++ / f(1)",
@@ -158,7 +158,7 @@ class ScriptLanguage(unittest.TestCase):
 
         code = "let x = 0; function f(n) { return n % 97 + 1; } function* g() { yield 3; }\n" + "".join(
             f"print((() => {expression(3)})(), x);\n" for _ in range(300))
-        self.assertEqual(self.lines("await 0;" + code), self.lines(code), f"seed {SEED}")
+        self.assertEqual(self.lines("export {};" + code), self.lines(code), f"seed {SEED}")
         done = self.qdctl("run", "-e", "await 0; exit(3);")
         self.assertEqual((done.returncode, done.stderr), (3, ""))
 
@@ -221,12 +221,46 @@ class ScriptLanguage(unittest.TestCase):
             print(URL, fetch, setTimeout(), new Headers().get, files, env, node.name);"""
         for path in (os.environ["PATH"], self.dir):
             self.assertEqual(self.lines(old, PATH=path), ["1 2 3 undefined undefined 5 node-1"])
-            self.assertEqual(self.qdctl("run", "old.mjs", PATH=path).stdout, "3\n")
-        self.write("n.mjs", "export const n = await 3;")
-        for words in (["-e", "await delay(1)"], ["old.mjs"]):
-            done = self.qdctl("run", *words, PATH=self.dir)
-            self.assertEqual(done.returncode, 1)
-            self.assertIn("install esbuild", done.stderr)
+            self.assertEqual(self.lines("await delay(1); print(2n ** 64n)", PATH=path), ["18446744073709551616"])
+        self.assertEqual(self.qdctl("run", "old.mjs").stdout, "3\n")
+        done = self.qdctl("run", "old.mjs", PATH=self.dir)
+        self.assertEqual(done.returncode, 1)
+        self.assertIn("install esbuild", done.stderr)
+        self.assertEqual(self.lines("""const Map = 1, JSON = 2, nodes = cluster.nodes(); nodes.push({});
+            print(nodes.length, "%2 %1 %1".arg("$&").arg(2), new Error().lineNumber, new Error().fileName, {Map});
+            if (typeof require !== "undefined") require("fs");"""), ['2 2 $& $& 2 [stdin] {"Map":1}'])
+
+    @proves()
+    def test_results_follow_the_standard(self) -> None:
+        cases = {
+            "(m => { for (const [k] of m) m.delete(k); return m.size; })(new Map(Object.entries('abcd')))": "0",
+            "(() => { 'use strict'; let x; (() => x = String(1))(); return x; })()": "1",
+            "JSON.stringify({name: 'n', token: 't'}, ['name'])": '{"name":"n"}',
+            r"'key=é1'.replace(/(?<==)(?<first>\p{L})./su, '$<first>')": "key=é",
+            "'aBC'.split(/(?=[A-Z])/)": '["a","B","C"]',
+            "new Date(0).toLocaleTimeString('de', {timeZone: 'Asia/Kolkata'})": "05:30:00",
+            "['a10', 'a9'].sort((a, b) => a.localeCompare(b, 'en', {numeric: true}))": '["a9","a10"]',
+            "await Array.fromAsync((async function* () { yield 1n; })())": '["1"]',
+            "(class A { static n = 1; static { A.n++; } }).n + new Error('', {cause: 1}).cause": "3",
+            "new Map(Array.from({length: 200000}, (_, i) => ['k' + i, i])).get('k199999')": "199999",
+            r"'\ufeff\0a'": "\ufeff\0a"}
+        code = "".join(f"print('=', {case});\n" for case in cases)
+        expected = ["= " + result for result in cases.values()]
+        self.assertEqual(self.lines(code), expected)
+        self.assertEqual(self.lines("export {};" + code), expected)
+
+    @proves()
+    def test_only_the_host_links_an_engine(self) -> None:
+        for name in ("qdctl", "quarterdeckd", "quarterdeck-script"):
+            libraries = subprocess.check_output(["ldd", program(name)], text=True)
+            self.assertEqual("javascriptcore" in libraries, name == "quarterdeck-script", name)
+
+    @proves()
+    def test_the_repl_survives_endless_reactions(self) -> None:
+        done = self.qdctl("repl", "--seconds", "1", PATH=self.dir, stdin="\n".join([
+            "let n = await 1; function* g() { yield n; }", "for (;;) await 1", "await 1; for (;;);",
+            "await 0; [...g()]; // one", ""]))
+        self.assertEqual((done.stdout.splitlines(), done.stderr.count("endless loop")), (["[1]"], 2), done.stderr)
 
     @proves()
     def test_the_repl_awaits_and_keeps_declarations(self) -> None:

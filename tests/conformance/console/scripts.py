@@ -113,11 +113,10 @@ class Scripts(ConsoleCase):
             print(cluster.unit("plain").name);
             cluster.unit("plain").destroy();
             print(Array.isArray(cluster.events()), Array.isArray(cluster.usageHistory()), cluster.usage().length > 0);
-            print(/(?<=a)b/.test("ab"));
-            try { new RegExp("(?<=a)b"); } catch (error) { print(error.name); }""")
+            print(/(?<=a)b/.test("ab"));""")
         self.assertEqual(done.stdout.splitlines(), ['{"a":[1]} [[1,2]]', "SINCE                 NEXT",
                                                     "2023-11-14T22:13:20Z  5", "plain.service", "true true true",
-                                                    "false", "SyntaxError"], done.stderr)
+                                                    "true"], done.stderr)
 
     @proves()
     def test_a_canary_is_promoted_or_rolled_back(self):

@@ -140,8 +140,8 @@ Applet runApplet()
     applet.details =
         "The script runs in a separate process. Its globals are `cluster`, `args` (its\n"
         "arguments), `print`, `table`, `sleep`, `waitUntil`, `task`, `alert` and `exit`.\n"
-        "`fetch`, `files` and `env` need the --allow options. TypeScript and syntax newer\n"
-        "than ES2016 need esbuild.";
+        "`fetch`, `files` and `env` need the --allow options. TypeScript and imports\n"
+        "need esbuild.";
     applet.arguments = {
         {"FILE", "script (.js, .mjs or .ts) to run; - or none: standard input",
          Argument::Count::Optional},

@@ -8,6 +8,9 @@
 /// What `qdctl run` and `qdctl repl` share.
 namespace qd::cli {
 
+/// The command line of quarterdeck-script.
+Applet scriptHostApplet();
+
 /// --allow-net, --allow-read, --allow-write and --allow-env.
 QList<Option> permissionOptions();
 /// What those options grant. Relative directories become absolute; none has to exist.

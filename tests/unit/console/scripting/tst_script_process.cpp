@@ -103,6 +103,8 @@ private Q_SLOTS:
         QTest::addColumn<QByteArray>("script");
         QTest::newRow("doubling text") << QByteArray("let t = 'x'; for (;;) t += t;");
         QTest::newRow("a chain of objects") << QByteArray("let a = []; for (;;) a = [a];");
+        QTest::newRow("one buffer")
+            << QByteArray("for (const b = new Uint8Array(1e9);;) b.fill(1);");
         QTest::newRow("an array") << QByteArray("const a = []; for (;;) a.push({ n: a.length });");
     }
     void aMemoryHogIsStoppedWithASentence()
@@ -118,15 +120,13 @@ private Q_SLOTS:
         QCOMPARE(ran.status, 137);
     }
 
-    void anEndlessRecursionOfTheEngineIsToldApart()
+    void anEndlessRecursionOfTheEngineIsAnError()
     {
         const Ran ran = run("let p = new Proxy({}, {});\n"
                             "for (let i = 0; i < 200000; i++) p = new Proxy(p, {});\nprint(p.x);");
-        QCOMPARE(
-            ran.errors,
-            QStringList({s("the script was stopped: its calls went too deep (an endless "
-                           "recursion?)")}));
-        QCOMPARE(ran.status, 137);
+        QVERIFY2(
+            ran.all().startsWith("test.js:3: RangeError: Maximum call"), qPrintable(ran.all()));
+        QCOMPARE(ran.status, 1);
     }
 
     void anEndlessLoopIsStopped()
@@ -199,7 +199,7 @@ private Q_SLOTS:
         follow(script, ran);
         script.startText(s("print(1);"), s("test.js"), {});
         QTRY_COMPARE_WITH_TIMEOUT(ran.status, 1, 20'000);
-        QVERIFY(ran.all().startsWith(s("Cannot start /nonexistent/qdctl")));
+        QVERIFY(ran.all().startsWith(s("Cannot start /nonexistent/quarterdeck-script")));
     }
 };
 

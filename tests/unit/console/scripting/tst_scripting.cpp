@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/scripting/bundle.h"
+#include "console/scripting/host/script_bridge.h"
+#include "console/scripting/host/script_host.h"
 #include "console/scripting/repl_input.h"
-#include "console/scripting/script_bridge.h"
-#include "console/scripting/script_host.h"
 #include "shared/formats/codec/codec.h"
 #include "shared/os/files.h"
 #include "shared/protocol/model/raft_status.h"
@@ -188,7 +188,7 @@ private Q_SLOTS:
         const QStringList expected{
             "    at inner (test.js:1)", "    at outer (test.js:2)", "    at test.js:3"};
         QCOMPARE(ran.trace, expected);
-        QCOMPARE(run("\nthrow 5;").errors, QStringList{"test.js:2: 5"});
+        QCOMPARE(run("\nthrow 5;").errors, QStringList{"test.js: 5"});
     }
     void standardFunctionsExist()
     {
@@ -243,10 +243,11 @@ private Q_SLOTS:
             ran.errors.value(0).startsWith(QStringLiteral("test.js:2: SyntaxError")),
             qPrintable(ran.errors.value(0)));
     }
-    void withoutEsbuildNewSyntaxSaysWhatToInstall()
+    void withoutEsbuildAnImportSaysWhatToInstall()
     {
         const auto hidden = hideEsbuild();
-        const Ran ran = run(QStringLiteral("async function f() { await cluster.nodes(); }"));
+        QCOMPARE(run("print(await {import: 1}.import); // import a").printed, QStringList{"1"});
+        const Ran ran = run("import {a} from './a.js';");
         QCOMPARE(ran.status, 1);
         QVERIFY(ran.errors.join(QLatin1Char('\n')).contains(QStringLiteral("install esbuild")));
     }
@@ -357,6 +358,8 @@ private Q_SLOTS:
     {
         const Ran ran = run(QStringLiteral("exit(4); print('never');"));
         QCOMPARE(ran.status, 4);
+        QCOMPARE(run("for (;;) try { exit(5); } catch { cluster.call('late'); }").status, 5);
+        QVERIFY(!m_cluster.asked.contains("late"));
         QCOMPARE(ran.printed, QStringList());
     }
     void exitTakesAStatusOfAProcess()
