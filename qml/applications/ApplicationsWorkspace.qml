@@ -6,53 +6,64 @@ import Quarterdeck.Models
 Workspace {
     id: workspace
 
-    readonly property var app: apps.current
-    readonly property string source: workspace.app.source ?? ""
-    readonly property bool isKube: table.shownKey !== "" && workspace.source !== "units"
-                                   && table.targetKeys.length === 1
+    // The application whose page is open, or was last.
+    property string pageKey
+    property bool wantsPage: false
+    readonly property bool showsPage: workspace.wantsPage && table.shownKey === workspace.pageKey
 
     function focusFilter(): bool {
+        workspace.wantsPage = false;
         filter.forceActiveFocus();
         return true;
     }
-    function reveal(kind: string, key: string, node: string): void {
-        if (kind === "deploy")
-            return dialog.get().begin("deploy", "", key || "form");
+    function openPage(key: string, tab: string): void {
+        if (key === "")
+            return;
         apps.table.filter = "";
-        apps.table.currentKey = key;
+        apps.table.clearSelection();
+        apps.table.currentKey = workspace.pageKey = key;
+        workspace.wantsPage = true;
+        page.get().openTab(tab);
+    }
+    function reveal(kind: string, key: string, node: string): void {
+        const parts = key.split("/");
+        if (kind === "deploy")
+            verbs.deployer().begin("deploy", "", key || "form");
+        else
+            workspace.openPage(parts.slice(0, 2).join("/"), parts[2] ?? "");
     }
 
     title: qsTr("Applications")
     mainTable: table
+    keyHelp: [
+        { "keys": "Enter", "what": qsTr("Open the application's page") },
+        { "keys": "1 … 6", "what": qsTr("Overview, logs, shell, files, variables, history") }
+    ]
     commands: [
         Command {
-            objectName: "edit"
-            text: qsTr("Edit…")
-            enabled: workspace.isKube && workspace.source !== "" && workspace.session.mayOperate
-            onTriggered: dialog.get().begin("edit", table.shownKey, workspace.source)
-        },
-        Command {
-            objectName: "revisions"
-            text: qsTr("Revisions…")
-            enabled: workspace.isKube && workspace.app.historyKey !== undefined
-            onTriggered: dialog.get().begin("history", workspace.app.historyKey,
-                                            workspace.source || "deployment")
-        },
-        Command {
-            objectName: "remove"
-            text: qsTr("Remove…")
-            enabled: workspace.isKube && workspace.session.mayOperate
-            onTriggered: dialog.get().begin("remove", table.shownKey, "keep")
-        },
-        Command {
+            id: deploy
+
             objectName: "deploy"
             text: qsTr("Deploy…")
             shortcut: "N"
-            enabled: workspace.session.mayOperate
-            onTriggered: dialog.get().begin("deploy", "", "form")
+            enabled: mayDeploy.allowed
+            onTriggered: workspace.reveal("deploy", "", "")
+        },
+        Command {
+            id: undelete
+
+            objectName: "undelete"
+            text: qsTr("Restore deleted…")
+            enabled: mayDeploy.allowed
+            onTriggered: verbs.dialogs().choose("undelete")
         }
     ]
-    Keys.onEscapePressed: apps.table.currentKey = ""
+    onShowsPageChanged: (workspace.showsPage ? page : table).focus = true
+    Keys.onEscapePressed: {
+        if (!workspace.showsPage)
+            apps.table.currentKey = "";
+        workspace.wantsPage = false;
+    }
 
     ApplicationsModel {
         id: apps
@@ -60,18 +71,44 @@ Workspace {
         session: workspace.session
         active: workspace.visible
     }
-    OnDemand {
-        id: dialog
+    Permission {
+        id: mayDeploy
 
-        sourceComponent: DeployDialog {
-            session: workspace.session
-            applications: apps
-        }
+        session: workspace.session
+    }
+    ApplicationActions {
+        id: verbs
+
+        session: workspace.session
+        applications: apps
+        key: table.targetKeys.length === 1 ? table.shownKey : ""
+    }
+    RowAction {
+        id: logs
+
+        objectName: "logs"
+        text: qsTr("Show logs")
+        glyph: "journal"
+        bulk: false
+        enabled: verbs.isKube
+        onTriggered: workspace.openPage(verbs.key, "logs")
+    }
+    RowAction {
+        id: openShell
+
+        objectName: "shell"
+        text: qsTr("Open shell")
+        glyph: "terminal"
+        bulk: false
+        permitted: workspace.session.mayOperate
+        enabled: verbs.restart.enabled
+        onTriggered: workspace.openPage(verbs.key, "shell")
     }
     WorkspaceBar {
         id: bar
 
         width: parent.width
+        visible: !workspace.showsPage
         title: workspace.title
 
         TableFilter {
@@ -84,18 +121,18 @@ Workspace {
             placeholderText: label
             onDismissed: table.forceActiveFocus()
         }
-        Repeater {
-            model: Array.from(workspace.commands)
-
-            UiButton {
-                required property var modelData
-
-                objectName: "applications." + modelData.objectName
-                text: modelData.text
-                enabled: modelData.enabled
-                primary: modelData.objectName === "deploy"
-                onClicked: modelData.triggered()
-            }
+        UiButton {
+            objectName: "applications.undelete"
+            text: undelete.text
+            refusal: mayDeploy.reason
+            onClicked: undelete.triggered()
+        }
+        UiButton {
+            objectName: "applications.deploy"
+            primary: true
+            text: deploy.text
+            refusal: mayDeploy.reason
+            onClicked: deploy.triggered()
         }
     }
     NoticeStrip {
@@ -103,61 +140,117 @@ Workspace {
 
         y: bar.height
         width: parent.width
-        lines: apps.failures
+        lines: workspace.showsPage ? [] : apps.failures
     }
+    // It stays behind the page, because menus and the palette act on its current row.
     DataTable {
         id: table
 
         objectName: "applications.table"
         anchors.fill: parent
         anchors.topMargin: bar.height + notice.height
-        anchors.rightMargin: table.shownKey ? workspace.width * 0.4 : 0
+        anchors.bottomMargin: preview.visible ? preview.height : 0
+        enabled: !workspace.showsPage
+        opacity: enabled ? 1 : 0
         focus: true
         model: apps.table
         label: workspace.title
         columns: Array.from([
-            [qsTr("Health"), 115, "state"], [qsTr("Name"), 130], [qsTr("Namespace"), 100],
-            [qsTr("Source"), 90], [qsTr("URL"), 190], [qsTr("Details"), 0]]).map(
+            [qsTr("Health"), 115, "state"], [qsTr("Name"), 150], [qsTr("Namespace"), 100],
+            [qsTr("Source"), 90], [qsTr("URL"), 190], [qsTr("Details"), 0],
+            [qsTr("CPU"), 70, "number"], [qsTr("Memory"), 100, "number"]]).map(
             ([title, width, kind], column) => ({title, column, width, "kind": kind ?? "text"}))
-            .filter(entry => entry.column !== 4 || !pane.visible)
+        rowActions: [logs, openShell, verbs.restart, verbs.stop, verbs.start, verbs.edit,
+                     verbs.upgrade, verbs.backup, verbs.restore, verbs.follow, verbs.revisions,
+                     verbs.remove]
+        activatesOnClick: true
+        onActivated: key => workspace.openPage(key, "")
+        onShownKeyChanged: {
+            if (table.shownKey !== "" && table.shownKey !== workspace.pageKey)
+                workspace.wantsPage = false;
+        }
     }
     CollectionState {
+        id: empty
+
         anchors.fill: table
         model: apps.table
+        glyph: "container"
         emptyTitle: qsTr("No applications")
-        emptyText: qsTr("Deploy an image, a Compose file, manifests or a Helm chart.")
-    }
-    DetailPane {
-        id: pane
+        emptyText: qsTr("Deploy your first one. You see the plan before anything changes.")
 
-        readonly property var row: apps.table.current
+        Row {
+            anchors.centerIn: parent
+            anchors.verticalCenterOffset: 96
+            visible: empty.kind === "empty" && !empty.filtered
+            spacing: Theme.sm
+
+            Repeater {
+                model: Object.entries({
+                    "compose": qsTr("Paste a Compose file"), "form": qsTr("Run an image"),
+                    "helm": qsTr("Install a Helm chart"), "catalogue": qsTr("Browse a catalogue")
+                })
+
+                UiButton {
+                    required property var modelData
+
+                    objectName: "applications.first." + modelData[0]
+                    text: modelData[1]
+                    refusal: mayDeploy.reason
+                    onClicked: workspace.reveal("deploy", modelData[0], "")
+                }
+            }
+        }
+    }
+    // For the row that the keyboard has reached.
+    Panel {
+        id: preview
+
+        anchors.bottom: parent.bottom
+        width: parent.width
+        height: 104
+        radius: 0
+        visible: table.shownKey !== "" && !workspace.showsPage
+        title: apps.table.current.name ?? ""
+        note: qsTr("Enter opens its page")
+        Accessible.role: Accessible.Pane
+        Accessible.name: qsTr("Details of %1").arg(title)
+        tools: Repeater {
+            model: [verbs.edit, verbs.revisions, verbs.remove]
+
+            ApplicationButton {
+                required property var modelData
+
+                y: 5
+                height: 26
+                visible: true
+                enabled: offer.enabled
+                offer: modelData
+            }
+        }
+
+        UiFlickable {
+            anchors.fill: parent
+            contentHeight: parts.height
+
+            ApplicationParts {
+                id: parts
+
+                width: parent.width
+                actions: verbs
+            }
+        }
+    }
+    OnDemand {
+        id: page
 
         anchors.fill: parent
-        anchors.topMargin: table.y
-        anchors.leftMargin: table.width
-        visible: table.shownKey !== ""
-        title: pane.row.name ?? ""
-        subtitle: workspace.app.summary ?? ""
-        stateText: pane.row.state ?? ""
-        tone: apps.table.currentTone
-        ageText: apps.table.currentAge
-        onClosed: apps.table.currentKey = ""
-
-        StepList {
-            anchors.fill: parent
-            anchors.margins: Theme.md
-            anchors.topMargin: pane.headHeight
-            steps: workspace.app.parts ?? []
-            onChosen: index => {
-                const path = steps[index].path;
-                const pages = {"ingresses": "route", "persistentvolumeclaims": "volume"};
-                const page = !workspace.session.kubernetesOnly && pages[path.split("/")[0]];
-                if (/^https?:\/\//.test(path))
-                    Qt.openUrlExternally(path);
-                else if (path)
-                    workspace.session.showObject(
-                        workspace.source !== "units" ? page || "kube" : "unit", path, "");
-            }
+        visible: workspace.showsPage
+        sourceComponent: ApplicationPage {
+            focus: true
+            actions: verbs
+            key: workspace.pageKey
+            onClosed: workspace.wantsPage = false
         }
     }
 }

@@ -89,7 +89,7 @@ DetailPane {
     ContainerActions {
         id: actions
 
-        x: Theme.lg
+        x: Theme.lg + (details.compact ? tabBar.width + Theme.lg : 0)
         y: details.headHeight
         model: details.model
     }
@@ -98,8 +98,7 @@ DetailPane {
 
         objectName: "containerTabs"
         x: Theme.lg
-        anchors.top: actions.bottom
-        anchors.topMargin: Theme.md
+        y: actions.y + (details.compact ? 2 : actions.height + Theme.md)
         label: qsTr("Container details")
         choices: details.tabs
         value: details.tab

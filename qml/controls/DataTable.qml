@@ -46,6 +46,8 @@ FocusScope {
     // a view's details and buttons refer to it.
     property string cursorKey
     property int cursorRow: -1
+    // A plain click activates a row, as Return does.
+    property bool activatesOnClick: false
     // Where a range selection starts.
     property string anchorKey
     readonly property bool isTyping: {
@@ -152,6 +154,8 @@ FocusScope {
         } else {
             table.model.clearSelection();
             table.choose(row);
+            if (table.activatesOnClick && row >= 0)
+                table.activated(table.model.currentKey);
         }
     }
     function allows(action: RowAction): bool {

@@ -18,6 +18,8 @@ FocusScope {
     // If it is expandable, the view hides its list while the pane is expanded.
     property bool expandable: false
     property bool expanded: false
+    // Wide enough for the tabs to share a row with the actions.
+    readonly property bool compact: pane.expanded && pane.width >= 900
     // On a large screen, an overview shares the pane with the log.
     readonly property bool tall: pane.height >= 1100
 
@@ -55,7 +57,7 @@ FocusScope {
                 Accessible.role: Accessible.Heading
             }
             MutedParagraph {
-                visible: text !== ""
+                visible: text !== "" && !pane.compact
                 text: pane.subtitle
                 font.pixelSize: Theme.small
                 maximumLineCount: 2

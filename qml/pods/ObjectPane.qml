@@ -73,9 +73,9 @@ DetailPane {
     ObjectActions {
         id: objectActions
 
-        x: Theme.lg
+        x: Theme.lg + (pane.compact ? tabBar.width + Theme.lg : 0)
         y: pane.headHeight
-        width: parent.width - Theme.lg * 2
+        width: (pane.compact ? extras.x : parent.width) - x - Theme.lg
         details: pane.details
         forwards: pane.forwards
         clusterName: pane.clusterName
@@ -85,14 +85,15 @@ DetailPane {
         id: tabBar
 
         x: Theme.lg
-        anchors.top: objectActions.bottom
-        anchors.topMargin: Theme.md
+        y: objectActions.y + (pane.compact ? 2 : objectActions.height + Theme.md)
         label: qsTr("Object details")
         choices: pane.tabs
         value: pane.tab
         onChosen: value => pane.openTab(value)
     }
     Row {
+        id: extras
+
         anchors.right: parent.right
         anchors.rightMargin: Theme.lg
         anchors.verticalCenter: tabBar.verticalCenter

@@ -8,6 +8,8 @@ ContainerLogPane {
     id: pane
 
     required property ObjectDetails details
+    property alias subject: logs.subject
+    property alias pods: logs.pods
 
     log: PodLogs {
         id: logs

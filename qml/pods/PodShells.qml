@@ -11,6 +11,9 @@ Item {
     readonly property var object: shells.details.object
     // False: only the choice of the container is shown.
     property bool showsShell: true
+    property bool offersDebug: false
+    // Why the user may not run commands, if so.
+    property string refusal
     readonly property var ownContainers: Array.from(shells.object.containers ?? [])
     readonly property var containers: shells.ownContainers.concat(Array.from(debugging.running))
     readonly property bool mayDebug: shells.obstacle === "" && debugging.starting === ""
@@ -20,6 +23,8 @@ Item {
     readonly property string current: [shells.object.ns, shells.object.shellPod,
         shells.container].join("/")
     readonly property string obstacle: {
+        if (shells.refusal)
+            return shells.refusal;
         if (!shells.details.model.mayChange)
             return qsTr("A shell requires write access and a live connection.");
         return shells.object.shellPod ? "" : qsTr("No pod is running.");
@@ -47,11 +52,20 @@ Item {
                 choice.chosen(name);
         }
     }
+    UiButton {
+        id: debugButton
+
+        x: parent.width - width - Theme.lg
+        visible: shells.offersDebug && choice.visible
+        enabled: shells.mayDebug
+        text: qsTr("Debug")
+        onClicked: shells.debug()
+    }
     UiField {
         id: image
 
         objectName: "pod.debugImage"
-        x: parent.width - width - Theme.lg
+        x: (debugButton.visible ? debugButton.x - Theme.sm : parent.width - Theme.lg) - width
         width: Math.max(170, parent.width / 4)
         visible: choice.visible
         label: qsTr("Debug image")

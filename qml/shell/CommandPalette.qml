@@ -66,11 +66,19 @@ UiDialog {
         active: dialog.visible && dialog.stack.online
         onChanged: throttle.start()
     }
+    ApplicationsModel {
+        id: apps
+
+        session: objects.session
+        active: objects.active
+        onChanged: throttle.start()
+    }
     PaletteSearch {
         id: search
 
         catalog: dialog.catalog
         index: objects
+        applications: apps
         onActionRequested: (object, action) => pending.start(object, action)
     }
     PendingAction {

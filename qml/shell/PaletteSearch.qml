@@ -10,11 +10,13 @@ QtObject {
 
     required property ActionCatalog catalog
     required property ObjectIndex index
+    required property ApplicationsModel applications
     readonly property WorkspaceStack stack: search.catalog.stack
     readonly property int maxResults: 50
     readonly property int maxRecents: 8
     readonly property string recentsKey: "palette/recent/" + search.stack.session.profile
     readonly property var typeNames: ({
+            "application": qsTr("Application"),
             "node": qsTr("Node"),
             "unit": qsTr("Unit"),
             "container": qsTr("Container"),
@@ -29,6 +31,18 @@ QtObject {
 
     function typeName(type: string): string {
         return search.typeNames[type] ?? type;
+    }
+    // Like ObjectIndex.search(). An application ranks above its parts.
+    function findObjects(query: string, kinds: var, limit: int): var {
+        const keys = kinds.length === 0 || kinds.includes("application")
+                   ? Array.from(search.applications.keys()).filter(key => key[0] !== "/") : [];
+        const found = keys.map(key => {
+            const [detail, name] = key.split("/");
+            const score = search.index.score(query, query.includes("/") ? key : name);
+            return {"kind": "application", "type": "application", key, "rowKey": key, "node": "",
+                    name, detail, "score": score < 0 ? score : score + 1};
+        }).filter(object => object.score >= 0).sort((a, b) => b.score - a.score);
+        return found.slice(0, limit).concat(search.index.search(query, kinds, limit));
     }
     function verbOf(text: string): string {
         return text.replace(/\s*…$/, "");
@@ -125,7 +139,7 @@ QtObject {
                 if (count === 0 || (words[0].length < 2 && verb.length > 3))
                     continue;
                 const rest = words.slice(count).join(" ");
-                found[rest] = found[rest] ?? search.index.search(rest, entry.kinds, 30);
+                found[rest] = found[rest] ?? search.findObjects(rest, entry.kinds, 30);
                 const applies = one => action.types.length === 0 || action.types.includes(one.type);
                 for (const object of found[rest].filter(applies).slice(0, 10)) {
                     const result = search.ofObject(object);
@@ -196,8 +210,8 @@ QtObject {
         results = results.filter(result => result.score >= 0);
         if (search.stack.online) {
             const words = query.split(/\s+/);
-            const objects = search.index.search(query.replace(/^open\s+/i, ""), [],
-                                                search.maxResults);
+            const objects = search.findObjects(query.replace(/^open\s+/i, ""), [],
+                                               search.maxResults);
             results = results.concat(objects.map(search.ofObject), search.objectActions(words),
                                      search.filters(words), search.typedKey(query, objects));
         }

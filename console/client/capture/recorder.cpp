@@ -20,15 +20,48 @@ constexpr auto kMaxSnapshotWait = 10s;
 constexpr qsizetype kLargeSnapshotRows = 10'000;
 constexpr qsizetype kMaxNodeHistories = 50;
 
-// An allow list: the store, the audit log, certificates, ConfigMaps and Secrets are not on it.
+// An allow list: the store, the audit log, access, ConfigMaps and Secrets are not on it.
 constexpr const char *kRecordedCollections[] = {
-    "nodes",        "units",          "raft",           "quorum",       "events",
-    "fleetTasks",   "containers",     "images",         "overlayNodes", "subnetLeases",
-    "nodeUpdates",  "releases",       "updateChannels", "updateGroups", "updateInstances",
-    "rebootQueues", "versionHistory", "nodeUsage",      "podGroups",    "health"};
+    "nodes",           "units",          "raft",           "quorum",       "events",
+    "fleetTasks",      "containers",     "images",         "overlayNodes", "subnetLeases",
+    "nodeUpdates",     "releases",       "updateChannels", "updateGroups", "updateInstances",
+    "rebootQueues",    "versionHistory", "nodeUsage",      "podGroups",    "health",
+    "ingressSettings", "ingressRoutes",  "tlsCertificates"};
 constexpr const char *kRecordedKinds[] = {
-    "Namespace", "Pod",         "Service", "Deployment", "ReplicaSet", "ReplicationController",
-    "DaemonSet", "StatefulSet", "Job",     "Event"};
+    "Namespace",
+    "Pod",
+    "Service",
+    "Deployment",
+    "ReplicaSet",
+    "ReplicationController",
+    "DaemonSet",
+    "StatefulSet",
+    "Job",
+    "Event",
+    "CronJob/batch",
+    "Ingress/networking.k8s.io",
+    "PersistentVolumeClaim"};
+// They tell which application an object belongs to, and its state. Others may hold secrets.
+constexpr const char *kRecordedAnnotations[] = {"deployment.kubernetes.io/revision",
+                                                "app.quarterdeck/owner",
+                                                "app.quarterdeck/source",
+                                                "app.quarterdeck/stopped",
+                                                "meta.helm.sh/release-name",
+                                                "meta.helm.sh/release-namespace"};
+
+kube::Resource recordedType(const QString &kind)
+{
+    if (const kube::Resource *const builtIn = kubeclient::findBuiltIn(kind))
+        return *builtIn;
+    const QString name = kind.section(u'/', 0, 0);
+    return {
+        {},
+        name,
+        kind.section(u'/', 1),
+        name.toLower() + (name.endsWith(u's') ? "es" : "s"),
+        {},
+        kube::Resource::Namespaced};
+}
 
 QString sourceOf(const kube::Resource &type)
 {
@@ -96,15 +129,16 @@ encodeRows(const QString &source, const QList<QCborMap> &rows, const QStringList
 QCborMap redact(QCborMap row)
 {
     const QLatin1String annotations("annotations");
-    const QLatin1String revision("deployment.kubernetes.io/revision");
-    const QCborValue number = row.take(annotations).toMap().value(revision);
+    const QCborMap all = row.take(annotations).toMap();
     for (const char *field : {"env", "command", "args", "httpHeaders", "managedFields"})
         row.remove(QLatin1String(field));
     QCborMap kept;
     for (const auto &field : std::as_const(row))
         kept.insert(QCborValue(field.first), redactValue(field.second));
-    if (number.isString())
-        kept.insert(annotations, QCborMap{{revision, number}});
+    for (const char *name : kRecordedAnnotations) {
+        if (const QCborValue value = all.value(QLatin1String(name)); value.isString())
+            kept[annotations][QLatin1String(name)] = value;
+    }
     return kept;
 }
 
@@ -162,7 +196,7 @@ void Recorder::startKube()
 {
     m_usesKube = true;
     for (const char *kind : kRecordedKinds)
-        probe(*kubeclient::findBuiltIn(kind));
+        probe(recordedType(kind));
 }
 
 void Recorder::tap(const QString &collection, session::Subscription &subscription)
@@ -309,7 +343,7 @@ Task<Capture> Recorder::snapshot()
     }
     const kubeclient::Query everything;
     for (const char *kind : kRecordedKinds) {
-        const kube::Resource type = *kubeclient::findBuiltIn(kind);
+        const kube::Resource type = recordedType(kind);
         if (!m_usesKube || m_informers.contains(type.plural) || !isConnected())
             continue;
         const auto listing = co_await m_kube.list(type, everything);

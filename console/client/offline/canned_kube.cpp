@@ -28,6 +28,8 @@ public:
         : m_selection(request)
         , m_isChannel(!request.protocols.isEmpty())
     {
+        if (request.path.startsWith("/apis/metrics.k8s.io/"))
+            m_selection.plural += ".metrics";
         if (request.wantsTable)
             m_columns = client.dataSet().rows("kube.columns." + m_selection.plural).toJsonArray();
         if (request.path.startsWith("/openapi/"))

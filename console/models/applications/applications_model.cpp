@@ -1,7 +1,12 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/models/applications/applications_model.h"
 
+#include "console/client/applications/workloads.h"
 #include "console/client/kube/open_context.h"
+#include "console/models/applications/links.h"
+#include "shared/base/string_utils.h"
+#include "shared/formats/kube/labels.h"
+#include "shared/formats/kube/quantity.h"
 #include "shared/formats/kube/status.h"
 #include "shared/protocol/api/methods/certificates.h"
 #include "shared/protocol/api/methods/ingress.h"
@@ -15,9 +20,12 @@ using kubeclient::Informer;
 
 constexpr qsizetype kMaxDiagnosed = 20;
 
-struct ApplicationTable final : LiveTableModel<ObjectRow> {
+struct ApplicationTable final : LiveTableModel<ApplicationRow> {
     using LiveTableModel::LiveTableModel;
-    Tone::Value toneOfRow(const ObjectRow &row) const override { return Tone::Value(row.tone); }
+    Tone::Value toneOfRow(const ApplicationRow &row) const override
+    {
+        return Tone::Value(row.tone);
+    }
 };
 
 } // namespace
@@ -25,12 +33,23 @@ struct ApplicationTable final : LiveTableModel<ObjectRow> {
 ApplicationsModel::ApplicationsModel(QObject *parent)
     : VisibleModel(parent)
 {
-    const std::vector<Column<ObjectRow>> columns{
-        {fieldText<&ObjectRow::state>},   {fieldText<&ObjectRow::name>},
-        {fieldText<&ObjectRow::ns>},      {fieldText<&ObjectRow::kind>},
-        {fieldText<&ObjectRow::address>}, {fieldText<&ObjectRow::contents>}};
-    m_table =
-        std::make_unique<ApplicationTable>(&ObjectRow::key, QLatin1String("key"), columns, this);
+    const std::vector<Column<ApplicationRow>> columns{
+        {fieldText<&ApplicationRow::state>},
+        {fieldText<&ApplicationRow::name>},
+        {fieldText<&ApplicationRow::ns>},
+        {fieldText<&ApplicationRow::kind>},
+        {fieldText<&ApplicationRow::address>},
+        {fieldText<&ApplicationRow::contents>},
+        {[](const ApplicationRow &row) {
+             return row.cpu < 0 ? QString() : QString::number(row.cpu) + u'm';
+         },
+         compareBy<&ApplicationRow::cpu>, false},
+        {[](const ApplicationRow &row) {
+             return row.memory < 0 ? QString() : formatSize(row.memory);
+         },
+         compareBy<&ApplicationRow::memory>, false}};
+    m_table = std::make_unique<ApplicationTable>(
+        &ApplicationRow::key, QLatin1String("key"), columns, this);
     m_table->sortBy(1, false);
     m_throttleMs = 500;
     connect(table(), &LiveTable::currentChanged, this, &ApplicationsModel::describeCurrent);
@@ -39,6 +58,8 @@ ApplicationsModel::ApplicationsModel(QObject *parent)
 void ApplicationsModel::follow(session::Client *client)
 {
     m_informers.clear();
+    m_usage.clear();
+    m_nodeUsage.follow(client, api::kNodeUsage, invalidator());
     m_pods.follow(client, api::kPodGroups, invalidator());
     m_ingress.follow(client, api::kIngressSettings, invalidator());
     m_routes.follow(client, api::kIngressRoutes, invalidator());
@@ -66,7 +87,7 @@ void ApplicationsModel::watchKubernetes()
     if (!m_rows || !m_informers.empty())
         return;
     const kubeclient::Client client(kubeclient::sessionTransport(*session()->client()));
-    const auto context = kubeclient::openContextOf(*session()->client());
+    const QString namespaces = kubeclient::namespacesOf(*session()->client()).join(u',');
     for (const QString name :
          {"Deployment/apps", "StatefulSet/apps", "DaemonSet/apps", "Job/batch", "CronJob/batch",
           "ReplicationController", "Service", "Ingress/networking.k8s.io", "PersistentVolumeClaim",
@@ -74,7 +95,7 @@ void ApplicationsModel::watchKubernetes()
         kube::Resource type{.kindName = name.section(u'/', 0, 0), .group = name.section(u'/', 1)};
         type.plural = type.kindName.toLower() + (type.kindName.endsWith(u's') ? "es" : "s");
         type.traits = kube::Resource::Namespaced;
-        kubeclient::Query query{.ns = context ? context->ns : QString()};
+        kubeclient::Query query{.ns = namespaces};
         if (name == u"Secret")
             query.labelSelector = "owner in (helm,quarterdeck),status!=superseded";
         m_informers.push_back(std::make_unique<Informer>(client, type, query));
@@ -82,6 +103,43 @@ void ApplicationsModel::watchKubernetes()
         connect(m_informers.back().get(), &Informer::stateChanged, this, invalidator());
     }
     diagnose(client).spawn(m_rows, ignore); // it never ends
+    measure(client, {.ns = namespaces}).spawn(m_rows, ignore);
+}
+
+/// It never ends. Without the metrics API, the usage is unknown.
+Task<> ApplicationsModel::measure(kubeclient::Client client, kubeclient::Query query)
+{
+    kube::Resource type{.kindName = "PodMetrics", .group = "metrics.k8s.io", .plural = "pods"};
+    type.traits = kube::Resource::Namespaced;
+    type.version = "v1beta1";
+    for (int pauseMs = 300;; pauseMs = std::min(pauseMs * 4, 15'000)) {
+        co_await sleepFor(std::chrono::milliseconds(pauseMs));
+        const auto listing = (co_await client.list(type, query)).value_or(kubeclient::Listing());
+        QHash<QString, QList<std::pair<kube::Selector, QString>>> owners; // by namespace
+        for (const auto &[key, group] : m_groups.asKeyValueRange()) {
+            for (const QJsonObject &object : std::as_const(group.objects)) {
+                if (const auto selector = kube::podSelectorOf(object);
+                    selector && ObjectSummary::isWorkload(object))
+                    owners[kube::stringAt(object, "metadata.namespace")].append({*selector, key});
+            }
+        }
+        m_usage.clear();
+        for (const QJsonObject &pod : listing.items) {
+            const auto labels = kube::stringMapAt(pod, "metadata.labels");
+            const auto near = owners.value(kube::stringAt(pod, "metadata.namespace"));
+            const auto owner = std::ranges::find_if(
+                near, [&](const auto &each) { return each.first.matches(labels); });
+            for (const QJsonObject &each : kube::objectsAt(pod, "containers")) {
+                if (owner != near.end())
+                    m_usage[owner->second] += WorkloadUsage{
+                        {},
+                        {},
+                        kube::milliOf(each["usage"]["cpu"]),
+                        kube::unitsOf(each["usage"]["memory"])};
+            }
+        }
+        invalidate();
+    }
 }
 
 /// A workload does not change when its pods fail in another way, so this polls.
@@ -99,6 +157,18 @@ Task<> ApplicationsModel::diagnose(kubeclient::Client client)
         if (std::exchange(m_diagnoses, found) != found)
             invalidate();
     }
+}
+
+QHash<QString, QList<WorkloadUsage>> ApplicationsModel::usageWithUnits() const
+{
+    auto usage = m_usage;
+    for (const NodeUsage &node : m_nodeUsage.rows) {
+        for (const WorkloadUsage &used : node.workloads) {
+            if (used.kind == u"unit" && !node.stale)
+                usage[u'/' + used.name.section(u'.', 0, -2).section(u'@', 0, 0)] += used;
+        }
+    }
+    return usage;
 }
 
 void ApplicationsModel::regroup()
@@ -153,7 +223,9 @@ void ApplicationsModel::refresh()
             return;
         // A viewer cannot read Secrets, and an old server lacks some kinds.
         const char *const harmless = informer == m_informers.back() ? "Forbidden" : "NotFound";
-        if (informer->state() != Informer::State::Live &&
+        const bool isUnrecorded =
+            session()->isRecorded() && informer->error().code == code::unsupported;
+        if (informer->state() != Informer::State::Live && !isUnrecorded &&
             !kube::hasReason(informer->error(), harmless))
             m_failures.append(informer->error().text());
     }
@@ -167,6 +239,7 @@ void ApplicationsModel::refresh()
         tr("Idle"), tr("Healthy"), tr("Progressing"), tr("Degraded"), tr("Failing")};
     const kube::StringMap sources{
         {"form", tr("Form")}, {"compose", "Compose"}, {"helm", "Helm"}, {"units", tr("Units")}};
+    const auto usage = usageWithUnits();
     QList<QCborMap> rows;
     for (const auto &[key, group] : m_groups.asKeyValueRange()) {
         const bool isKnown = m_failures.isEmpty() || group.source == u"units";
@@ -174,11 +247,19 @@ void ApplicationsModel::refresh()
         if (group.summary.isEmpty())
             group.summary = deploy::imagesOf(group.objects);
         const QString source = sources.value(group.source, tr("Manifests"));
-        ObjectRow row{key, source, key.section(u'/', 0, 0), key.section(u'/', 1)};
+        ApplicationRow row{key, source, key.section(u'/', 0, 0), key.section(u'/', 1)};
         row.state = isKnown ? states[group.tone] : tr("Unknown");
         row.tone = isKnown ? Tone::Value(group.tone) : Tone::Neutral;
+        if (isKnown && group.isStopped && row.tone == Tone::Neutral)
+            row.state = tr("Stopped");
+        for (const WorkloadUsage &used : usage.value(key)) {
+            row.cpu = std::max(row.cpu, 0LL) + used.cpuMillicores;
+            row.memory = std::max(row.memory, 0LL) + used.memoryBytes;
+        }
         row.address = group.urls.value(0);
         row.contents = group.cause.isEmpty() ? group.summary : group.cause;
+        if (group.hasNewerImage && group.cause.isEmpty())
+            row.contents = tr("A newer image is available");
         rows += codec::toCbor(row);
     }
     m_table->setStaleness(session()->staleness()->value());
@@ -190,10 +271,22 @@ void ApplicationsModel::refresh()
 void ApplicationsModel::describeCurrent()
 {
     const ApplicationGroup group = m_groups.value(m_table->currentKey());
-    QVariantList parts = group.parts.values();
-    for (const QString &url : group.urls)
-        parts.prepend(QVariantMap{{"name", url}, {"note", tr("Open")}, {"tone", 0}, {"path", url}});
-    m_current = {{"source", group.source}, {"summary", group.summary}, {"parts", parts}};
+    m_current = {
+        {"source", group.source},
+        {"summary", group.summary},
+        {"cause", group.cause},
+        {"parts", group.parts.values()},
+        {"links", linksOf(group)}};
+    for (const QJsonObject &object : group.objects + group.shared) {
+        if (object["kind"] == "PersistentVolumeClaim")
+            m_current["hasVolumes"] = true;
+        else if (applications::isStopped(object))
+            m_current["hasStopped"] = true;
+        else if (
+            object["kind"] == "CronJob" ||
+            (ObjectSummary::isWorkload(object) && object["kind"] != "Job"))
+            m_current["runs"] = true;
+    }
     if (!group.source.isEmpty())
         m_current["historyKey"] = m_table->currentKey();
     else if (deploy::nameOf(group.objects.value(0)).startsWith(u"Deployment/"))

@@ -11,6 +11,43 @@
 #include "shared/protocol/api/methods/worker_membership.h"
 
 namespace qd::models {
+namespace {
+
+constexpr qsizetype kMaxSummedPods = 20;
+
+/// Aligns the series at their ends, which are at most one sample apart.
+void addHistory(api::UsageHistory &sum, const api::UsageHistory &part)
+{
+    for (api::UsageSeries &series : sum.series) {
+        const auto other = std::ranges::find(part.series, series.name, &api::UsageSeries::name);
+        if (other == part.series.end())
+            continue;
+        auto to = series.values.rbegin();
+        for (auto from = other->values.rbegin();
+             from != other->values.rend() && to != series.values.rend(); ++from, ++to)
+            *to = *to < 0 ? *from : *to + std::max(*from, 0LL);
+    }
+}
+
+Task<api::UsageHistory>
+sumOfHistories(QList<QFuture<Result<api::UsageHistory>>> replies, qsizetype wanted)
+{
+    Result<api::UsageHistory> sum = co_await fromFuture(replies.takeFirst());
+    int count = sum ? 1 : 0;
+    for (const auto &reply : std::as_const(replies)) {
+        const auto part = co_await fromFuture(reply);
+        if (part && count++ > 0)
+            addHistory(*sum, *part);
+        else if (part)
+            sum = part;
+    }
+    if (sum && count < wanted)
+        sum->warnings +=
+            UsageHistoryModel::tr("The charts cover %1 of %2 pods").arg(count).arg(wanted);
+    co_return sum;
+}
+
+} // namespace
 
 UsageHistoryModel::UsageHistoryModel(QObject *parent)
     : VisibleModel(parent)
@@ -38,13 +75,17 @@ void UsageHistoryModel::refresh()
 {
     if (!m_client || m_client->state() != session::Client::State::Connected)
         return;
-    const api::UsageQuery query{
-        .node = m_node, .kind = m_kind, .name = m_name, .rangeSeconds = m_rangeSeconds};
-    auto reply = m_kind == u"cluster"
-                     ? session::call(*m_client, api::kMetricsCluster, {m_rangeSeconds})
-                     : session::call(*m_client, api::kMetricsHistory, query);
-    fromFuture(reply).spawn(
-        this, [this, request = ++m_request](const Result<api::UsageHistory> &history) {
+    const QStringList names = m_kind == u"pod" ? m_name.split(u',') : QStringList{m_name};
+    QList<QFuture<Result<api::UsageHistory>>> replies;
+    for (const QString &name : names.mid(0, kMaxSummedPods)) {
+        const api::UsageQuery query{
+            .node = m_node, .kind = m_kind, .name = name, .rangeSeconds = m_rangeSeconds};
+        replies += m_kind == u"cluster"
+                       ? session::call(*m_client, api::kMetricsCluster, {m_rangeSeconds})
+                       : session::call(*m_client, api::kMetricsHistory, query);
+    }
+    sumOfHistories(replies, names.size())
+        .spawn(this, [this, request = ++m_request](const Result<api::UsageHistory> &history) {
             if (request != m_request)
                 return;
             m_error = history ? QString() : history.error().text();

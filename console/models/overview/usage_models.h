@@ -15,6 +15,7 @@ class UsageHistoryModel : public qd::models::VisibleModel {
     /// "cluster", or as in api::UsageQuery.
     Q_PROPERTY(QString kind MEMBER m_kind NOTIFY scopeChanged)
     Q_PROPERTY(QString node MEMBER m_node NOTIFY scopeChanged)
+    /// Several pods, separated by commas, are summed.
     Q_PROPERTY(QString name MEMBER m_name NOTIFY scopeChanged)
     Q_PROPERTY(int rangeSeconds MEMBER m_rangeSeconds NOTIFY scopeChanged)
     /// The fields of api::UsageHistory, with each series under its name. Empty while loading.

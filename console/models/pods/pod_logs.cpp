@@ -20,6 +20,7 @@ PodLogs::PodLogs(QObject *parent)
     : QObject(parent)
     , m_mergeTimer([this] { flush(); }, kMergeWindowMs)
 {
+    connect(this, &PodLogs::subjectChanged, this, &PodLogs::update, Qt::QueuedConnection);
 }
 
 PodLogs::~PodLogs() = default;
@@ -30,10 +31,30 @@ void PodLogs::setDetails(ObjectDetails *details)
         m_details->disconnect(this);
     m_details = details;
     if (details)
-        connect(details, &ObjectDetails::updated, this, [this] {
-            m_uid == m_details->uid() ? follow() : reload();
-        });
+        connect(details, &ObjectDetails::updated, this, &PodLogs::update);
     reload();
+}
+
+QString PodLogs::wantedId() const
+{
+    if (!m_details || !m_details->model() || !m_details->model()->client())
+        return {};
+    return m_subject.isEmpty() ? m_details->uid() : m_subject;
+}
+
+void PodLogs::update()
+{
+    m_uid == wantedId() ? follow() : reload();
+}
+
+QList<QJsonObject> PodLogs::wantedPods() const
+{
+    if (!m_details || !m_pods)
+        return m_details ? m_details->pods() : QList<QJsonObject>();
+    QList<QJsonObject> pods;
+    for (const QString &key : m_labels.keys())
+        pods += m_pods->objects().value(key);
+    return pods;
 }
 
 void PodLogs::setPrevious(bool previous)
@@ -46,10 +67,19 @@ void PodLogs::reload()
 {
     m_sources.clear();
     m_unsorted.clear();
-    m_uid = m_details ? m_details->uid() : QString();
+    m_uid = wantedId();
+    m_pods.reset();
+    if (!m_uid.isEmpty() && m_uid == m_subject) {
+        m_pods = std::make_unique<kubeclient::Informer>(
+            *m_details->model()->client(), kube::resourceOf(kube::Kind::Pod),
+            kubeclient::Query{m_subject.section(u'/', 0, 0)});
+        connect(m_pods.get(), &kubeclient::Informer::changed, this, &PodLogs::follow);
+        connect(m_pods.get(), &kubeclient::Informer::stateChanged, this, &PodLogs::changed);
+    }
     m_lines.setUnit({});
     if (!m_uid.isEmpty()) // only a label: this window has no client
-        m_lines.setUnit(m_details->model()->table()->currentKey().section(u'/', -1));
+        m_lines.setUnit(
+            m_pods ? m_subject : m_details->model()->table()->currentKey().section(u'/', -1));
     m_waitedMs = 0;
     m_loading = true;
     m_mergeTimer.start();
@@ -59,8 +89,8 @@ void PodLogs::reload()
 
 void PodLogs::follow()
 {
-    const QList<QJsonObject> pods = m_details ? m_details->pods() : QList<QJsonObject>();
-    m_isTruncated = m_details && m_details->podCount() > pods.size();
+    const QList<QJsonObject> pods = wantedPods();
+    m_isTruncated = m_details && !m_pods && m_details->podCount() > pods.size();
     QSet<QString> wanted;
     for (const QJsonObject &pod : pods) {
         const QList<QJsonObject> statuses = kube::objectsAt(pod, "status.initContainerStatuses") +
@@ -87,7 +117,7 @@ void PodLogs::follow()
             source.container = container;
             QStringList label;
             if (kube::stringAt(pod, "metadata.uid") != m_uid)
-                label << podSuffix(pod);
+                label << m_labels.value(kubeclient::keyOf(pod), podSuffix(pod)).toString();
             if (statuses.size() > 1)
                 label << container;
             source.label = label.join(u'/');
@@ -157,6 +187,7 @@ void PodLogs::append(Source &source, const QByteArray &bytes)
 void PodLogs::flush()
 {
     const bool isWaiting =
+        (m_pods && m_sources.empty()) ||
         std::ranges::any_of(m_sources, [](const auto &each) { return !each.second.hasResponded; });
     if (m_loading && isWaiting && (m_waitedMs += kMergeWindowMs) < kMaxBacklogWaitMs)
         return m_mergeTimer.start();
@@ -175,6 +206,8 @@ QStringList PodLogs::problems() const
             lines.append(
                 (source.label.isEmpty() ? source.container : source.label) + ": " + source.error);
     }
+    if (m_pods && !m_pods->error().code.isEmpty())
+        lines.append(m_pods->error().text());
     if (m_isTruncated)
         lines.append(tr("Too many containers: only some are followed."));
     return lines;

@@ -14,6 +14,10 @@ class PodLogs : public QObject {
     QML_ELEMENT
     /// Null while nothing is to be followed.
     Q_PROPERTY(qd::models::ObjectDetails *details READ details WRITE setDetails NOTIFY changed)
+    /// If set, `pods` are followed instead of the selection. It starts with "NAMESPACE/".
+    Q_PROPERTY(QString subject MEMBER m_subject NOTIFY subjectChanged)
+    /// The label of each pod, by "NAMESPACE/NAME".
+    Q_PROPERTY(QVariantMap pods MEMBER m_labels NOTIFY subjectChanged)
     /// The previous run of each container, instead of the current one.
     Q_PROPERTY(bool previous MEMBER m_previous WRITE setPrevious NOTIFY changed)
     Q_PROPERTY(qd::models::LogWindow *lines READ lines CONSTANT)
@@ -40,6 +44,7 @@ public:
 Q_SIGNALS:
     void changed();
     void cleared();
+    void subjectChanged();
 
 private:
     /// One run of one container.
@@ -53,6 +58,9 @@ private:
         bool hasResponded = false;
     };
 
+    QString wantedId() const;
+    void update();
+    QList<QJsonObject> wantedPods() const;
     void follow();
     void open(Source &source, const QJsonObject &pod);
     void append(Source &source, const QByteArray &bytes);
@@ -63,6 +71,9 @@ private:
     std::map<QString, Source> m_sources;
     QList<JournalLine> m_unsorted;
     SingleShotTimer m_mergeTimer;
+    QString m_subject;
+    QVariantMap m_labels;
+    std::unique_ptr<kubeclient::Informer> m_pods; ///< of the subject's namespace
     QString m_uid;
     int m_waitedMs = 0;
     bool m_previous = false;

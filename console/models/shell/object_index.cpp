@@ -9,6 +9,8 @@
 #include "shared/protocol/api/methods/images.h"
 #include "shared/protocol/api/methods/releases.h"
 
+#include <QRegularExpression>
+
 namespace qd::models {
 namespace {
 
@@ -47,6 +49,14 @@ private:
     QList<int> m_scores;
     QVariantList m_results;
 };
+
+/// The keys and containers behind Kubernetes objects, which are found only by their prefix.
+bool isInternalName(const QString &name)
+{
+    static const QRegularExpression uuid("[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}");
+    return name.startsWith(u"/registry/") ||
+           (name.size() > 36 && name[0] != u'/' && name.contains(uuid));
+}
 
 QVariantMap describeTableRow(const QString &kind, const QString &key, const QString &detail)
 {
@@ -212,6 +222,9 @@ QVariantList ObjectIndex::search(const QString &query, const QStringList &kinds,
         if (!wanted(source.kind))
             continue;
         for (auto object = source.objects.cbegin(); object != source.objects.cend(); ++object) {
+            if (isInternalName(object->name) &&
+                !(query.size() > 3 && object->name.startsWith(query.left(4))))
+                continue;
             best.offer(object->name, [&] {
                 return QVariantMap{{"kind", source.kind},    {"type", entry.first},
                                    {"key", object->key},     {"node", object->node},

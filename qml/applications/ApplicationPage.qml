@@ -1,0 +1,287 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+import QtQuick
+import Quarterdeck
+import Quarterdeck.Models
+
+// Everything about one application.
+FocusScope {
+    id: page
+
+    required property ApplicationActions actions
+    // NAMESPACE/NAME. It stays while the page is hidden, and so do shells and port-forwards.
+    required property string key
+    readonly property ConsoleSession session: page.actions.session
+    readonly property string ns: page.key.split("/")[0]
+    readonly property alias model: details
+    readonly property var info: details.info
+    readonly property var services: page.info.services ?? []
+    readonly property var tabs: Object.entries({
+        "overview": qsTr("Overview"), "logs": qsTr("Logs"), "shell": qsTr("Shell"),
+        "files": qsTr("Files"), "variables": qsTr("Variables"), "history": qsTr("History")
+    }).slice(0, page.ns ? 6 : 1).map(([value, text]) => ({value, text}))
+    property string tab: "overview"
+    readonly property bool isInside: page.tab === "shell" || page.tab === "files"
+    // On a large screen, the overview shares the page with the log.
+    readonly property bool stacked: page.height >= 1100 && page.tab === "overview" && page.ns !== ""
+    property string wantedService
+    readonly property var chosen: page.services.find(one => one.name === page.wantedService)
+    // The service of the shell and the files, or else the one whose failure is explained.
+    readonly property string workload: page.keyOf(page.isInside
+        ? page.chosen ?? page.services.find(one => one.ready > 0) ?? page.services[0]
+        : page.services.find(one => (page.actions.app.cause ?? "").startsWith(one.workload + ":")))
+    property bool wantsShell: false
+    readonly property bool isShellDue: page.wantsShell && shells.visible && shells.obstacle === ""
+
+    signal closed
+
+    // As PodsModel names it.
+    function keyOf(service: var): string {
+        return service ? service.workload.replace("/", `/${service.namespace}/`) : "";
+    }
+    function openTab(tab: string): void {
+        if (!tabBar.activeFocus)
+            body.focus = true; // a hidden shell must not keep the keyboard
+        details.revealed = false;
+        page.tab = page.tabs.some(one => one.value === tab) ? tab : "overview";
+        page.wantsShell = page.tab === "shell";
+        scroller.contentY = 0;
+    }
+    function scopePods(): void {
+        if (page.ns !== "")
+            podsModel.ns = page.ns;
+        podsModel.table.currentKey = page.workload;
+    }
+    function openShell(): void {
+        if (page.isShellDue)
+            shells.open();
+        page.wantsShell = false;
+    }
+
+    objectName: "application.page"
+    Accessible.role: Accessible.Pane
+    Accessible.name: qsTr("Details of %1").arg(page.key.split("/")[1])
+    onKeyChanged: page.wantedService = ""
+    onNsChanged: page.scopePods()
+    onWorkloadChanged: page.scopePods()
+    onIsShellDueChanged: {
+        if (page.isShellDue)
+            Qt.callLater(page.openShell);
+    }
+    Keys.onUpPressed: scroller.flick(0, 700)
+    Keys.onDownPressed: scroller.flick(0, -700)
+    Keys.onPressed: event => {
+        const tab = page.tabs[event.key - Qt.Key_1];
+        event.accepted = tab !== undefined && event.modifiers === Qt.NoModifier;
+        if (event.accepted)
+            page.openTab(tab.value);
+    }
+
+    ApplicationDetails {
+        id: details
+
+        session: page.session
+        active: page.visible && page.ns !== ""
+        key: page.key
+    }
+    Connections {
+        target: page.actions
+
+        function onFinished(): void { details.reload(); }
+    }
+    PodsModel {
+        id: podsModel
+
+        session: page.session
+        active: details.active
+        onConnectionChanged: page.scopePods()
+        onObjectsChanged: details.reload()
+    }
+    ObjectDetails {
+        id: workloadDetails
+
+        model: podsModel
+    }
+    Permission {
+        id: mayExec
+
+        session: page.session
+        ns: page.ns
+        verb: "create"
+        resource: "pods/exec"
+    }
+    Permission {
+        id: mayReveal
+
+        session: page.session
+        ns: page.ns
+        verb: "get"
+        resource: "secrets"
+    }
+    ApplicationHeader {
+        x: Theme.sm
+        width: parent.width - x - Theme.lg
+        height: Theme.barHeight
+        actions: page.actions
+        addresses: overview.addresses
+        onClosed: page.closed()
+    }
+    Segmented {
+        id: tabBar
+
+        objectName: "application"
+        x: Theme.lg
+        y: Theme.barHeight
+        visible: page.tabs.length > 1
+        label: qsTr("Application details")
+        choices: page.tabs
+        value: page.tab
+        onChosen: value => page.openTab(value)
+    }
+    FormChoice {
+        objectName: "application.service"
+        x: parent.width - width - Theme.lg
+        anchors.verticalCenter: tabBar.verticalCenter
+        width: 220
+        visible: page.services.length > 1 && (page.isInside || page.tab === "logs" || page.stacked)
+        label: qsTr("Service")
+        showsLabel: false
+        setsValue: false
+        choices: (page.isInside ? [] : [{"id": "", "name": qsTr("All services")}]).concat(
+                     page.services.map(one => ({"id": one.name, "name": one.name})))
+        value: (page.isInside ? page.services.find(one => page.keyOf(one) === page.workload)
+                              : page.chosen)?.name ?? ""
+        onChosen: value => {
+            page.wantedService = value;
+            page.openTab(page.tab);
+        }
+    }
+    NoticeStrip {
+        id: warnings
+
+        y: tabBar.y + (tabBar.visible ? tabBar.height + Theme.sm : 0)
+        width: parent.width
+        lines: [details.error && qsTr("This page may be out of date: %1").arg(details.error),
+                ...page.actions.applications.failures, ...(page.info.warnings ?? [])]
+    }
+    Divider { y: warnings.y }
+    Item {
+        id: body
+
+        anchors.fill: parent
+        anchors.topMargin: warnings.y + warnings.height + Theme.sm
+
+        UiFlickable {
+            id: scroller
+
+            width: body.width
+            height: page.stacked ? Math.min(contentHeight, body.height * 0.7) : body.height
+            visible: !page.isInside && page.tab !== "logs"
+            contentHeight: column.height + Theme.xl
+
+            Column {
+                id: column
+
+                x: Theme.lg
+                y: Theme.sm
+                width: body.width - Theme.lg * 2
+                spacing: Theme.md
+
+                ApplicationNotices {
+                    width: column.width
+                    actions: page.actions
+                    details: page.model
+                    worst: workloadDetails
+                    onLogsWanted: page.ns ? page.openTab("logs") : page.session.showObject(
+                                                "journal", page.actions.app.cause.split(":")[0], "")
+                }
+                ApplicationOverview {
+                    id: overview
+
+                    width: column.width
+                    visible: page.tab === "overview"
+                    actions: page.actions
+                    pods: podsModel
+                    info: page.info
+                }
+                Repeater {
+                    model: page.tab === "variables" ? page.services.length : 0
+
+                    ApplicationVariables {
+                        required property int index
+
+                        title: page.services[index]?.name ?? ""
+                        actions: page.actions
+                        details: page.model
+                        revealRefusal: mayReveal.reason
+                    }
+                }
+                ApplicationPanel {
+                    visible: page.tab === "history"
+                    title: qsTr("History")
+                    count: page.info.history?.length ?? 0
+                    emptyText: mayReveal.reason || qsTr("No revisions are recorded.")
+                    tools: ApplicationButton { y: 5; height: 26; offer: page.actions.revisions }
+                    delegate: ApplicationRow {
+                        id: row
+
+                        required property int index
+                        readonly property var item: page.info.history?.[index] ?? ({})
+
+                        tone: item.state === "rolledback" ? Tone.Warn : Tone.Neutral
+                        title: (tone === Tone.Warn ? qsTr("Revision %1, rolled back")
+                                                   : qsTr("Revision %1")).arg(item.revision)
+                        notes: [item.note, item.images !== item.note && item.images,
+                                item.backup && qsTr("A backup was taken first")]
+
+                        NoteText { text: Format.moment(row.item.time) }
+                        UiButton {
+                            objectName: "application.rollBack." + row.item.revision
+                            text: qsTr("Roll back…")
+                            refusal: row.index > 0 ? page.actions.refusal
+                                                   : qsTr("This is the newest revision.")
+                            onClicked: page.actions.deployer().rollBackTo(
+                                           page.actions.app.historyKey,
+                                           page.actions.source || "deployment", row.item.revision)
+                        }
+                    }
+                }
+            }
+        }
+        PodLogPane {
+            anchors.fill: parent
+            anchors.topMargin: page.stacked ? scroller.height : 0
+            visible: page.tab === "logs" || page.stacked
+            details: workloadDetails
+            subject: page.key + (page.chosen ? "/" + page.chosen.name : "")
+            pods: {
+                const labels = {};
+                for (const service of page.chosen ? [page.chosen] : page.services) {
+                    service.pods.forEach(pod => labels[page.ns + "/" + pod.name] = service.name
+                        + (service.replicas > 1 ? "-" + pod.name.split("-").pop() : ""));
+                }
+                return labels;
+            }
+        }
+        PodShells {
+            id: shells
+
+            anchors.fill: parent
+            visible: page.isInside
+            showsShell: page.tab === "shell"
+            details: workloadDetails
+            refusal: mayExec.reason
+            offersDebug: true
+            onFocusReleased: tabBar.forceActiveFocus()
+        }
+        ContainerFilesPane {
+            anchors.fill: parent
+            anchors.topMargin: Theme.controlHeight + Theme.sm
+            visible: page.tab === "files"
+            session: page.session
+            pods: podsModel
+            target: shells.current
+            obstacle: shells.obstacle
+            advice: qsTr("Click Debug, and open /proc/1/root in the debug container.")
+        }
+    }
+}

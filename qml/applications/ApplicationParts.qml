@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+import QtQuick
+import Quarterdeck
+
+// The objects or units of the current application. Each leads to its own workspace.
+Grid {
+    id: grid
+
+    required property ApplicationActions actions
+    readonly property var parts: grid.actions.app.parts ?? []
+
+    function show(path: string): void {
+        const pages = {"ingresses": "route", "persistentvolumeclaims": "volume"};
+        const page = !grid.actions.session.kubernetesOnly && pages[path.split("/")[0]];
+        if (path)
+            grid.actions.session.showObject(path.includes("/") ? page || "kube" : "unit", path, "");
+    }
+
+    columns: Math.max(1, Math.floor(grid.width / 320))
+    columnSpacing: Theme.xl
+
+    Repeater {
+        model: grid.parts.length
+
+        LinkRow {
+            required property int index
+            readonly property var part: grid.parts[index] ?? {"name": "", "note": "", "tone": 0}
+
+            width: Math.floor((grid.width + Theme.xl) / grid.columns) - Theme.xl
+            text: part.name
+            tone: part.tone
+            note: Format.oneLine(part.note.length > 24 ? part.note.slice(0, 23) + "…" : part.note)
+            Accessible.name: part.name + ", " + part.note
+            onClicked: grid.show(part.path)
+        }
+    }
+}

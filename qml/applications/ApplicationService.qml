@@ -1,0 +1,115 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+import QtQuick
+import Quarterdeck
+import Quarterdeck.Models
+
+// One service of an application: its state, its usage and its pods.
+Rectangle {
+    id: card
+
+    required property ApplicationActions actions
+    // One of the `services` of ApplicationDetails.info.
+    required property var service
+    required property int rangeSeconds
+    readonly property var pods: card.service.pods ?? []
+    readonly property string measured: card.pods.filter(pod => pod.status === "Running")
+        .map(pod => card.service.namespace + "/" + pod.name).sort().join(",")
+    readonly property int maxPods: 6
+    readonly property bool isJob: /Job$/.test(card.service.kind)
+
+    height: column.height + Theme.md
+    radius: Theme.radius
+    color: Theme.surface
+    border.color: Theme.line
+
+    UsageHistoryModel {
+        id: usage
+
+        session: card.actions.session
+        active: card.visible && card.measured !== ""
+        kind: "pod"
+        name: card.measured
+        rangeSeconds: card.rangeSeconds
+    }
+    Column {
+        id: column
+
+        x: Theme.lg
+        y: Theme.xs
+        width: card.width - Theme.lg * 2
+
+        ApplicationRow {
+            ruled: false
+            font.pixelSize: Theme.heading
+            font.weight: Font.DemiBold
+            tone: ["healthy", "progressing", "degraded", "failing"].indexOf(card.service.health) + 1
+            title: card.service.name ?? ""
+            notes: [card.service.image, card.service.status]
+
+            UiButton {
+                objectName: "application.scale." + card.service.name
+                visible: !card.isJob && card.service.kind !== "DaemonSet"
+                text: qsTr("Scale…")
+                refusal: card.actions.refusal
+                onClicked: card.actions.dialogs().scaleService(card.service)
+            }
+            UiButton {
+                objectName: "application.restart." + card.service.name
+                visible: !card.isJob && card.pods.length > 0
+                glyph: "refresh"
+                hint: qsTr("Restart %1").arg(card.service.name)
+                refusal: card.actions.refusal
+                onClicked: card.actions.dialogs().confirm("restart", card.service.name)
+            }
+        }
+        Row {
+            z: 1
+            visible: usage.name !== "" && (usage.error === "" || usage.history.end !== undefined)
+            topPadding: Theme.xs
+            bottomPadding: Theme.sm
+            spacing: Theme.xl
+
+            Repeater {
+                model: ["cpu", "memory"]
+
+                UsageChart {
+                    required property string modelData
+
+                    width: Math.floor((column.width - Theme.xl) / 2)
+                    height: 104
+                    resource: modelData
+                    model: usage
+                    withCapacity: false
+                    stale: Theme.stale
+                }
+            }
+        }
+        NoteText {
+            width: column.width
+            visible: text !== ""
+            bottomPadding: Theme.xs
+            text: usage.error ? qsTr("No usage history: %1").arg(usage.error)
+                              : usage.history.warnings?.[0] ?? ""
+        }
+        Repeater {
+            model: Math.min(card.pods.length, card.maxPods)
+
+            LinkRow {
+                required property int index
+                readonly property var pod: card.pods[index] ?? ({})
+
+                width: column.width
+                text: pod.name ?? ""
+                tone: pod.ready ? Tone.Good : pod.status === "Completed" ? Tone.Neutral : Tone.Warn
+                note: Array.from([pod.restarts && qsTr("Restarts: %1").arg(pod.restarts),
+                                  pod.status, pod.node]).filter(Boolean).join(" · ")
+                onClicked: card.actions.session.showObject(
+                               "kube", `pods/${card.service.namespace}/${pod.name}`, "")
+            }
+        }
+        NoteText {
+            visible: card.pods.length > card.maxPods
+            text: qsTr("%1 of %2 pods").arg(card.maxPods).arg(card.pods.length)
+        }
+    }
+}

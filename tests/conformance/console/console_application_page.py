@@ -1,0 +1,154 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""An application's page, on the demo's data and against a real agent."""
+import json
+import re
+import urllib.request
+from pathlib import Path
+
+from console import Console, ConsoleCase
+from kube_case import IMAGE, KubeCase, container, service, workload
+from qdtest import main, proves
+
+SERVE = "echo $0 started; echo $0 >/tmp/index.html; trap exit TERM; httpd -f -p 8080 -h /tmp & wait"
+
+
+def palette(query: str, result: str) -> list[str]:
+    return ["key Ctrl+K", f"type {query}", f"await {result}", "picture palette", "key Return"]
+
+
+def page(key: str) -> list[str]:
+    ns, name = key.split("/")
+    return [*palette(key, f"{name}, Application · {ns}"), "await #application.page"]
+
+
+def shell(command: str, output: str) -> list[str]:
+    return ["click #application.tab.shell", "await / #", f"type {command}", "key Return", f"await {output}"]
+
+
+class PageCase(ConsoleCase):
+    def finish(self, console: Console) -> Console:
+        console.finish()
+        self.assertNotIn("qrc:", console.said())
+        return console
+
+
+class Demo(PageCase):
+    @proves()
+    def test_the_list_the_page_and_the_palette(self) -> None:
+        self.finish(self.console([
+            "await text: live", "go applications", "await Failing, billing", "await 360m, 1.5 GiB",
+            *page("shop/web"), "await Certificate valid until", "await of 2Gi", "await Backed up 14 May 2024",
+            "await CPU: 540m", "gone may be out of date",
+            "click #applications.restore", "await 13 May 2024", "gone 12 May 2024", "key Escape", "gone 13 May 2024",
+            "key 2", "await [web-2xk9p] GET /cart", "await [web-8hq4z] POST /cart",
+            "key Escape", "gone #application.page", "key Return", "await #application.page",
+            *palette("restart billing", "Restart billing, Application"), "await Restart its containers?",
+            "await shop/billing", "key Escape", "await #failureSummary",
+        ], "--demo", "--profile", "harbour"))
+
+
+class Live(KubeCase, PageCase):
+    NETWORK = "own"
+
+    @classmethod
+    def setUpClass(cls) -> None:
+        super().setUpClass()
+        server = {"image": IMAGE, "restart": "always", "expose": [8080]}
+        command = ["sh", "-c", 'test -z "$$CRASH" || { echo bad setting; exit 3; }; ' + SERVE.replace("$", "$$")]
+        path = Path(cls.cluster.dir, "compose.yaml")
+        path.write_text(json.dumps({"name": "blog", "volumes": {"data": {}}, "services": {
+            "front": {**server, "command": [*command, "front"], "environment": {"WORD": "one"}},
+            "store": {**server, "command": [*command, "store"], "volumes": ["data:/data"]}}}))
+        cls.cluster.ctl("compose", "-f", str(path), "up", timeout=120)
+
+    def start(self, *acts: str, role: str = "admin") -> Console:
+        return self.console(["await text: live", *acts], "--config", self.config_directory(role), "--profile", "local")
+
+    def play(self, *acts: str, role: str = "admin") -> Console:
+        return self.finish(self.start(*page("blog/blog"), *acts, role=role))
+
+    def in_store(self, script: str) -> str:
+        return self.kubectl("-n", "blog", "exec", "deployment/store", "--", "sh", "-c", script).stdout
+
+    @proves()
+    def test_1_logs_shell_files_usage_and_the_palette(self) -> None:
+        console = self.play(
+            "await Healthy, blog", "key 2", "await [front] front started", "await [store] store started",
+            "picture logs", *shell("touch /made-$((6*7)); echo $WORD-$WORD", "one-one"),
+            "click #application.tab.files", "await made-42", "click #application.tab.overview",
+            "await One copy, on node-1", "gone Memory: No data", "await iB [", "picture overview",
+            "key Ctrl+K", "type front", "await front, Deployment", "gone Searching", "picture found")
+        self.assertNotRegex(console.text("found"), r"/registry|[0-9a-f]{8}-[0-9a-f]{4}-")
+
+    @proves()
+    def test_2_scale_restart_stop_and_start(self) -> None:
+        self.play("click #application.scale.front", "await Replicas", "type 2", "key Return", "await 2 of 2 ready",
+                  "click #application.restart.front", "click button Restart", "await Restarted",
+                  "click #applications.stop", "click button Stop", "await Stopped, blog", "picture stopped",
+                  "click #applications.edit", "await Show plan", "key Escape",
+                  "click #applications.start", "await 2 of 2 ready", "await Healthy, blog")
+        self.play("await Stop… [disabled]", "await Scale… [disabled]", "key 3", "await needs the operator role",
+                  role="viewer")
+
+    @proves()
+    def test_3_a_secret_is_masked_and_a_bad_variable_rolls_back(self) -> None:
+        add = ["click #application.addVariable.front", "await Variable in front"]
+        self.play("key 5", "await WORD", *add, "type KEY", "key Return", "type sesame", "click #tab.secrets",
+                  "click button Save", "await #application.variable.KEY", "gone Working…", "gone sesame",
+                  "click #application.reveal", "await sesame", "key 1", "key 5", "gone sesame", "picture variables",
+                  *add, "type CRASH", "key Return", "type yes", "key Return", "await #application.abort",
+                  "key 6", "await The last deployment was rolled back", "await bad setting", "picture history",
+                  "click #application.dismiss", "gone #application.deployment",
+                  "click #application.rollBack.1", "await Review the plan")
+
+    @proves()
+    def test_4_a_capture_has_the_state_and_the_source(self) -> None:
+        path = f"{self.cluster.dir}/blog.qdcapture"
+        self.cluster.ctl("capture", path)
+        self.finish(self.console(
+            ["go applications", "await Healthy, blog, blog, Compose", *page("blog/blog"), "await Scale… [disabled]",
+             "gone may be out of date", "picture capture"], "--config", self.config_directory(), "--open", path))
+
+    @proves()
+    def test_5_a_confined_user_opens_a_private_port(self) -> None:
+        path = Path(self.cluster.dir, "maria")
+        path.write_text(self.cluster.ctl("access", "invite", "maria", "--role", "operator", "--namespace", "blog,lab",
+                                         "--address", self.cluster.addresses[0]).stdout)
+        self.api.create(workload("Deployment", "hidden", replicas=0))
+        self.api.create(workload("Deployment", "inner", container(script=SERVE), namespace="lab"))
+        self.api.create(service("inner", namespace="lab"))
+        console = self.console([
+            "click #start.kubeconfig", "await Open a kubeconfig", f"type {path}", "key Return", "await Context: ",
+            "click #submitButton", "await text: live", "go applications", "await Healthy, blog",
+            "await Healthy, inner", "gone hidden", *page("blog/blog"), "await One copy", "picture confined",
+            *page("lab/inner"), "key 2", "await sh started", *shell("echo $((6*7))x", "42x"),
+            "click #application.tab.overview", "click #application.open", "await Forwarded by this console",
+            "picture forwarded", "await 2 of 2 ready", "click #applications.stop", "click button Stop",
+            "await Stopped, inner"], "--config", f"{path}.console")
+        address = re.findall(r"(127\.0\.0\.1:\d+), Forwarded", console.await_text("forwarded"))[0]
+        with urllib.request.urlopen(f"http://{address}", timeout=30) as reply:
+            self.assertEqual(reply.read(), b"sh\n")
+        self.api.patch("Deployment", "inner", {"spec": {"replicas": 2}}, "lab")
+        self.finish(console)
+
+    @proves()
+    def test_6_data_returns_from_a_backup_and_from_the_trash(self) -> None:
+        password = Path(self.cluster.dir, "password")
+        password.write_text("secret")
+        self.cluster.ctl("backup", "target", f"{self.cluster.dir}/backups", "--password-file", str(password))
+        self.in_store("echo saved >/data/word")
+        self.play("await No known backup", "click #applications.backup", "await Backed up")
+        self.in_store("echo later >/data/word")
+        self.play("click #applications.restore", "await complete · data", "picture backups", "click #submitButton",
+                  "await Restored blog/blog")
+        self.assertEqual(self.in_store("cat /data/word"), "saved\n")
+        self.play("click #applications.remove", "click button Delete volumes and their data",
+                  "await PersistentVolumeClaim/data, Delete", "click button Remove", "await in the trash for 7 days",
+                  "type blog", "key Return", "await All steps are complete", "click button Close",
+                  "click #applications.undelete", "await kept until", "picture deleted", "click #submitButton",
+                  "await Healthy, blog")
+        self.assertEqual(self.in_store("cat /data/word"), "saved\n")
+
+
+if __name__ == "__main__":
+    main()
