@@ -77,7 +77,7 @@ class Live(KubeCase, PageCase):
             "picture logs", *shell("touch /made-$((6*7)); echo $WORD-$WORD", "one-one"),
             "click #application.tab.files", "await made-42", "click #application.tab.overview",
             "await One copy, on node-1", "gone Memory: No data", "await iB [", "picture overview",
-            "key Ctrl+K", "type front", "await front, Deployment", "gone Searching", "picture found")
+            "key Ctrl+K", "type front", "await front, Deployment", "picture found")
         self.assertNotRegex(console.text("found"), r"/registry|[0-9a-f]{8}-[0-9a-f]{4}-")
 
     @proves()

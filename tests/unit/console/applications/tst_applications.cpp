@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/client/deploy/sources.h"
-#include "console/models/applications/grouping.h"
+#include "console/models/applications/links.h"
 #include "shared/os/text_file.h"
 
 #include <QRandomGenerator>
@@ -186,6 +186,31 @@ private Q_SLOTS:
             "Deployment/web PersistentVolumeClaim/shared Secret/login Service/front");
         QCOMPARE(web.objects.size(), 2);
         QCOMPARE(grouping.groups["shop/api"].cause, "Deployment/api: no image");
+    }
+
+    void eachLinkKnowsThePortBehindIt()
+    {
+        models::ApplicationGrouping grouping;
+        grouping.nodeAddress = "10.0.0.1";
+        grouping.addObject(deployment("web", kReady));
+        grouping.addObject(object(
+            "Service", "front",
+            "spec: {selector: {run: web}, ports: [{port: 80, name: site}, {port: 5432}, "
+            "{port: 81, nodePort: 30080}, {port: 53, protocol: UDP}]}"));
+        grouping.addObject(object(
+            "Ingress", "front",
+            "spec: {rules: [{host: a.test, http: {paths: ["
+            "{path: /, backend: {service: {name: front, port: {name: site}}}}, "
+            "{path: /api, backend: {service: {name: front, port: {number: 81}}}}]}}]}"));
+        QStringList found;
+        for (const QVariant &each : models::linksOf(grouping.groups["shop/web"])) {
+            QCOMPARE(each.toMap()["service"].toString(), "Service/shop/front");
+            for (const char *field : {"name", "port", "scheme"})
+                found += each.toMap()[field].toString();
+        }
+        QCOMPARE(
+            found.join(u' '),
+            "http://a.test 80 http http://10.0.0.1:30080 81 http front:5432 5432 ");
     }
 
     void aUnitOnASilentNodeIsNotHealthy()
