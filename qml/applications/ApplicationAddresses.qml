@@ -53,7 +53,7 @@ ApplicationPanel {
     }
 
     title: qsTr("Addresses")
-    emptyText: qsTr("It has no domain and no port.")
+    emptyText: qsTr("It has no domain, and publishes no port.")
     count: panel.links.length
     onIsDueChanged: {
         if (panel.isDue)

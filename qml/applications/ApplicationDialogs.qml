@@ -211,7 +211,7 @@ Item {
             if (!choice.items?.length)
                 return choice.errorText ? "" : choice.items ? qsTr("There is nothing to restore.")
                                                             : qsTr("Loading…");
-            return isBackup ? qsTr("It restarts with this data. Its current data goes to the trash.")
+            return isBackup ? qsTr("It restarts with this data. The old data goes to the trash.")
                             : qsTr("It returns with its volumes and its configuration.");
         }
         actText: qsTr("Restore")

@@ -110,7 +110,7 @@ Grid {
             }
         }
         ApplicationPanel {
-            visible: overview.services.length > 0
+            visible: overview.services.length > 0 && !overview.actions.session.recorded
             title: qsTr("Updates")
             tools: UiButton {
                 objectName: "application.check"

@@ -18,11 +18,11 @@ FocusScope {
     readonly property var tabs: Object.entries({
         "overview": qsTr("Overview"), "logs": qsTr("Logs"), "shell": qsTr("Shell"),
         "files": qsTr("Files"), "variables": qsTr("Variables"), "history": qsTr("History")
-    }).slice(0, page.ns ? 6 : 1).map(([value, text]) => ({value, text}))
+    }).slice(0, page.ns && !page.session.recorded ? 6 : 1).map(([value, text]) => ({value, text}))
     property string tab: "overview"
     readonly property bool isInside: page.tab === "shell" || page.tab === "files"
     // On a large screen, the overview shares the page with the log.
-    readonly property bool stacked: page.height >= 1100 && page.tab === "overview" && page.ns !== ""
+    readonly property bool stacked: page.height >= 1100 && page.tab === "overview" && tabBar.visible
     property string wantedService
     readonly property var chosen: page.services.find(one => one.name === page.wantedService)
     // The service of the shell and the files, or else the one whose failure is explained.

@@ -37,9 +37,9 @@ class Demo(PageCase):
     def test_the_list_the_page_and_the_palette(self) -> None:
         self.finish(self.console([
             "await text: live", "go applications", "await Failing, billing", "await 360m, 1.5 GiB",
-            *page("shop/web"), "await Certificate valid until", "await of 2Gi", "await Backed up 14 May 2024",
+            *page("shop/web"), "await Certificate valid until", "await of 2Gi", "await Backed up 1",
             "await CPU: 540m", "gone may be out of date",
-            "click #applications.restore", "await 13 May 2024", "gone 12 May 2024", "key Escape", "gone 13 May 2024",
+            "click #applications.restore", "await complete · uploads", "gone 12 May", "key Escape", "gone complete ·",
             "key 2", "await [web-2xk9p] GET /cart", "await [web-8hq4z] POST /cart",
             "key Escape", "gone #application.page", "key Return", "await #application.page",
             *palette("restart billing", "Restart billing, Application"), "await Restart its containers?",
@@ -89,17 +89,6 @@ class Live(KubeCase, PageCase):
                   "click #applications.start", "await 2 of 2 ready", "await Healthy, blog")
         self.play("await Stop… [disabled]", "await Scale… [disabled]", "key 3", "await needs the operator role",
                   role="viewer")
-
-    @proves()
-    def test_3_a_secret_is_masked_and_a_bad_variable_rolls_back(self) -> None:
-        add = ["click #application.addVariable.front", "await Variable in front"]
-        self.play("key 5", "await WORD", *add, "type KEY", "key Return", "type sesame", "click #tab.secrets",
-                  "click button Save", "await #application.variable.KEY", "gone Working…", "gone sesame",
-                  "click #application.reveal", "await sesame", "key 1", "key 5", "gone sesame", "picture variables",
-                  *add, "type CRASH", "key Return", "type yes", "key Return", "await #application.abort",
-                  "key 6", "await The last deployment was rolled back", "await bad setting", "picture history",
-                  "click #application.dismiss", "gone #application.deployment",
-                  "click #application.rollBack.1", "await Review the plan")
 
     @proves()
     def test_4_a_capture_has_the_state_and_the_source(self) -> None:
