@@ -85,11 +85,24 @@ Workspace {
         RequestAction {
             id: invite
 
+            function rightsOf(values: var): string {
+                return (values.namespaces ? {
+                    "viewer": qsTr("Sees the applications and logs there, but no Secrets."),
+                    "operator": qsTr("Deploys, changes and deletes applications there, and reads "
+                                     + "their Secrets. These namespaces refuse privileged pods."),
+                    "admin": qsTr("An admin cannot be confined. Choose viewer or operator.")
+                } : {
+                    "viewer": qsTr("Sees the whole cluster, except Secrets, and changes nothing."),
+                    "operator": qsTr("Runs anything anywhere, and so is root on every node."),
+                    "admin": qsTr("Is root on every node, and manages nodes, backups and users.")
+                })[values.role] ?? "";
+            }
+
             text: qsTr("Invite user")
             method: "console.invite"
             enabled: workspace.session.mayAdminister
-            description: qsTr("A viewer reads. An operator or admin of the whole cluster is root "
-                              + "on every node. An operator's namespaces refuse privileged pods.")
+            description: qsTr("You get an invitation to pass on. Choose namespaces to confine the "
+                              + "user to them; a new name creates one.")
             doneText: qsTr("The invitation is ready")
             check: values => /^[\s,]+$/.test(values.namespaces) ? qsTr("Enter a namespace.") : ""
             fields: [
@@ -97,13 +110,23 @@ Workspace {
                 {"name": "role", "label": qsTr("Role"), "choices": Array.from(
                     ["viewer", "operator", "admin"], id => ({id, "name": Format.role(id)}))},
                 {"name": "namespaces", "label": qsTr("Namespaces (empty: whole cluster)"),
-                 "type": "list"},
-                {"name": "address", "label": qsTr("Node address (empty: as yours)")}
+                 "type": "list", "wide": true, "note": values => invite.rightsOf(values),
+                 "offer": () => Object.keys(namespaces.rows).map(id => ({id, "name": id}))},
+                {"name": "address", "label": qsTr("Node address (empty: as yours)"),
+                 "advanced": true}
             ]
             onTriggered: request.begin(invite, {}, "")
         }
     ]
 
+    CollectionModel {
+        id: namespaces
+
+        session: workspace.session
+        active: request.visible && request.action === invite
+        poll: ({"method": "console.namespaces", "list": "items", "key": "name"})
+        present: () => ({})
+    }
     AccessModel {
         id: access
 
@@ -161,7 +184,9 @@ Workspace {
             objectName: "access.invite"
             text: invite.text
             primary: true
-            enabled: invite.enabled
+            refusal: invite.enabled ? "" : workspace.session.readOnly
+                     ? qsTr("This cluster is in read-only mode.")
+                     : qsTr("This needs the admin role.")
             onClicked: invite.triggered()
         }
     }

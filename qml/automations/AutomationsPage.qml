@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 import Quarterdeck
+import Quarterdeck.Models
 
 // The scripts that run in the cluster, and their runs.
 OperationsPage {
@@ -15,7 +16,17 @@ OperationsPage {
     function secondsOf(run: var): string {
         return run.finished ? ((run.finished - run.started) / 1000).toFixed(1) : "";
     }
+    function editable(stored: var): var {
+        const quote = word => /^[^\s'"]+$/.test(word)
+                    ? word : "'" + word.split("'").join(`'"'"'`) + "'";
+        const isDefault = !stored.always && stored.timeoutSeconds === 3600;
+        return Object.assign({}, stored, {
+            "replace": true, "file": "", "storedFile": stored.file,
+            "timeoutSeconds": isDefault ? 0 : stored.timeoutSeconds,
+            "arguments": Array.from(stored.arguments, quote).join(" ")});
+    }
 
+    RequestModel { id: requests; session: page.session }
     CollectionPanel {
         id: automations
 
@@ -40,6 +51,8 @@ OperationsPage {
         ]
         actions: [
             RequestAction {
+                id: create
+
                 text: qsTr("New automation")
                 method: "console.createAutomation"
                 description: qsTr("The cluster keeps a copy of the script, and runs it on a voter. "
@@ -52,33 +65,58 @@ OperationsPage {
                     {"name": "name", "label": qsTr("Name"), "required": true},
                     {"name": "replace", "label": qsTr("If it exists"), "type": "flag", "choices": [
                         {"id": "false", "name": qsTr("Keep it")},
-                        {"id": "true", "name": qsTr("Replace it")}]},
-                    {"name": "file", "label": qsTr("Script file"), "required": true},
-                    {"name": "arguments", "label": qsTr("Arguments")},
+                        {"id": "true", "name": qsTr("Replace it")}], "advanced": true},
+                    {"name": "file", "label": qsTr("Script file"), "required": true,
+                     "type": "path"},
+                    {"name": "arguments", "label": qsTr("Arguments"), "advanced": true},
                     {"name": "always", "label": qsTr("Runs"), "type": "flag", "choices": [
                         {"id": "false", "name": qsTr("When triggered")},
                         {"id": "true", "name": qsTr("Always")}]},
                     {"name": "role", "label": qsTr("Role"), "choices": [
                         {"id": "operator", "name": "operator"}, {"id": "viewer", "name": "viewer"},
-                        {"id": "admin", "name": "admin"}]},
+                        {"id": "admin", "name": "admin"}], "advanced": true},
                     {"name": "schedule", "label": qsTr("Schedule in UTC (empty: none)"),
-                     "example": "03:00", "when": values => values.always !== "true"},
+                     "example": "0 3 * * mon", "when": values => values.always !== "true",
+                     "type": "schedule"},
                     {"name": "events", "label": qsTr("Events"), "type": "list",
-                     "example": "unit.failed", "when": values => values.always !== "true"},
+                     "example": "unit.failed", "when": values => values.always !== "true",
+                     "advanced": true},
                     {"name": "allowNet", "label": qsTr("Allowed hosts"), "type": "list",
-                     "example": "hooks.example.org"},
+                     "example": "hooks.example.org", "advanced": true},
                     {"name": "secrets", "label": qsTr("Secrets"), "type": "list",
-                     "example": "default/webhook"},
-                    {"name": "allowRead", "label": qsTr("Readable directories"), "type": "list"},
-                    {"name": "allowWrite", "label": qsTr("Writable directories"), "type": "list"},
-                    {"name": "git", "label": qsTr("Git repository to clone")},
-                    {"name": "gitRef", "label": qsTr("Branch or tag")},
+                     "example": "default/webhook", "advanced": true},
+                    {"name": "allowRead", "label": qsTr("Readable directories"), "type": "list",
+                     "advanced": true},
+                    {"name": "allowWrite", "label": qsTr("Writable directories"), "type": "list",
+                     "advanced": true},
+                    {"name": "git", "label": qsTr("Git repository to clone"), "advanced": true},
+                    {"name": "gitRef", "label": qsTr("Branch or tag"), "advanced": true},
                     {"name": "timeoutSeconds", "label": qsTr("Timeout in seconds (0: default)"),
-                     "type": "number"},
-                    {"name": "memoryMiB", "label": qsTr("Memory in MiB"), "type": "number"},
+                     "type": "number", "advanced": true},
+                    {"name": "memoryMiB", "label": qsTr("Memory in MiB"), "type": "number",
+                     "advanced": true},
                     {"name": "retries", "label": qsTr("Retries"), "type": "number",
-                     "when": values => values.always !== "true"}
+                     "when": values => values.always !== "true", "advanced": true}
                 ]
+            },
+            RequestAction {
+                id: edit
+
+                text: qsTr("Edit")
+                actText: qsTr("Save")
+                method: "console.editAutomation"
+                description: qsTr("It keeps its history, and its script unless you choose a file.")
+                doneText: create.doneText
+                forOperators: true
+                needsRow: true
+                applies: row => row.file !== "(follow Git)" // its application's page changes it
+                open: row => requests.send("automation.get", {"name": row.name}, {}, null,
+                    (error, stored) => error
+                        ? requests.failed(qsTr("Cannot edit %1").arg(row.name), error)
+                        : page?.dialog.begin(edit, stored, row.name))
+                initial: stored => page.editable(stored)
+                fields: create.fields.filter(field => !["name", "replace"].includes(field.name))
+                    .map(field => Object.assign({}, field, {"required": false}))
             },
             RequestAction {
                 text: qsTr("Run now")

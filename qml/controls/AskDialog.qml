@@ -28,9 +28,7 @@ UiDialog {
         ask.confirmed(ask.subject);
     }
 
-    contentItem: Column {
-        spacing: Theme.md
-
+    contentItem: DialogBody {
         ClusterBadge {
             visible: name !== "" && ask.namesCluster
         }

@@ -52,9 +52,7 @@ UiDialog {
             confirm.confirmed(confirm.subject);
     }
 
-    contentItem: Column {
-        spacing: Theme.md
-
+    contentItem: DialogBody {
         ClusterBadge {}
         DialogTitle {
             text: confirm.isMany && confirm.manyTitle || confirm.title

@@ -82,7 +82,7 @@ Column {
             required property int index
             readonly property string key: choice.choices[item.index]?.id ?? ""
 
-            width: box.width - Theme.xs * 2
+            width: box.popup.width - Theme.xs * 2
             height: Theme.rowHeight
             padding: 6
             leftPadding: choice.multiple ? 30 : 6
@@ -118,7 +118,7 @@ Column {
         }
         popup: Popup {
             y: box.height + Theme.xs
-            width: box.width
+            width: Math.max(box.width, choice.multiple ? 240 : 0)
             padding: Theme.xs
             margins: Theme.sm
 

@@ -27,9 +27,7 @@ UiDialog {
 
     width: 560
 
-    contentItem: Column {
-        spacing: Theme.md
-
+    contentItem: DialogBody {
         DialogTitle {
             text: dialog.title
         }

@@ -12,5 +12,6 @@ TextEdit {
     selectionColor: Theme.accent
     selectedTextColor: Theme.textOnAccent
     font.family: Theme.monoFamily
+    font.preferShaping: false
     font.pixelSize: Theme.small
 }

@@ -14,6 +14,7 @@ Popup {
 
     anchors.centerIn: T.Overlay.overlay
     width: 460
+    height: Math.min(dialog.implicitHeight, (T.Overlay.overlay?.height || Infinity) - Theme.lg)
     padding: Theme.xl
     modal: true
     focus: true

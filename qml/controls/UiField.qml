@@ -21,6 +21,7 @@ TextField {
     selectionColor: Theme.accent
     selectedTextColor: Theme.textOnAccent
     font.family: field.mono ? Theme.monoFamily : Theme.fontFamily
+    font.preferShaping: false
     font.pixelSize: field.mono ? Theme.small : Theme.body
     verticalAlignment: TextInput.AlignVCenter
     selectByMouse: true

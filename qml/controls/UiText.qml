@@ -11,6 +11,9 @@ TextBase {
 
     color: Theme.text
     font.family: mono ? Theme.monoFamily : Theme.fontFamily
+    // With shaping, the font draws an x between digits as a multiplication sign. Scripts that
+    // cannot do without it are still shaped.
+    font.preferShaping: false
     font.pixelSize: mono ? Theme.small : Theme.body
     shownText: PlainText.visible(text)
     elide: Text.ElideRight

@@ -3,8 +3,7 @@ import QtQuick
 import Quarterdeck
 import Quarterdeck.Models
 
-// A drain, a rollout or a rebalance, before it begins: who would go where, and who could not. What
-// is begun is followed in the workspace Fleet.
+// A drain, a rollout or a rebalance, before it begins: who would go where, and who could not.
 UiDialog {
     id: dialog
 
@@ -15,8 +14,8 @@ UiDialog {
     readonly property bool rollsOut: dialog.plan.kind === "rollout"
     readonly property bool losesPods: Array.from(dialog.plan.moves).some(move => move.isLost)
     readonly property var words: ({
-            "drain": qsTr("Moves the units to other nodes and cordons the node. Global units and "
-                          + "units that cannot run elsewhere stay."),
+            "drain": qsTr("Moves pods, volumes and units to other nodes and cordons the node. "
+                          + "DaemonSets, global units and units that cannot run elsewhere stay."),
             "rollout": qsTr("Restarts the instances with the current version of the template. If "
                             + "one fails, all are rolled back. With canaries, the rollout waits "
                             + "for you to promote them."),
@@ -58,9 +57,7 @@ UiDialog {
         }
     }
 
-    contentItem: Column {
-        spacing: Theme.md
-
+    contentItem: DialogBody {
         ClusterBadge {}
         DialogTitle {
             text: Format.oneLine(dialog.title)

@@ -13,6 +13,12 @@ DetailPane {
     readonly property bool running: pane.task.running === true
     readonly property bool ofNode: pane.task.keepsAway === true
     readonly property bool may: pane.session.mayOperate && pane.session.link === ConsoleSession.Live
+    readonly property string movedKinds: {
+        const names = {"pod": qsTr("Pods"), "volume": qsTr("Volumes"), "unit": qsTr("Units")};
+        const kinds = pane.visible ? Array.from(pane.tasks.moves, move => move.kind) : [];
+        return Object.keys(names).filter(kind => kinds.includes(kind)).map(kind => names[kind])
+            .join(" · ");
+    }
 
     function askRollBack(): void {
         question.begin(pane.task.id);
@@ -108,7 +114,7 @@ DetailPane {
         SectionTitle {
             width: parent.width
             visible: pane.task.all > 0
-            text: pane.task.ofCopies ? qsTr("Nodes") : qsTr("Units")
+            text: pane.task.ofCopies ? qsTr("Nodes") : pane.movedKinds
             note: qsTr("%1 of %2 done").arg(pane.task.done ?? 0).arg(pane.task.all ?? 0)
         }
     }
@@ -121,7 +127,7 @@ DetailPane {
         anchors.bottom: parent.bottom
         width: parent.width
         model: pane.visible ? pane.tasks.moves : []
-        Accessible.name: qsTr("Units of the task")
+        Accessible.name: qsTr("%1 of the task").arg(pane.movedKinds)
 
         delegate: RemarkRow {
             id: move

@@ -23,9 +23,7 @@ UiDialog {
     title: qsTr("Go to a time")
     width: 420
 
-    contentItem: Column {
-        spacing: Theme.md
-
+    contentItem: DialogBody {
         DialogTitle {
             text: dialog.title
         }

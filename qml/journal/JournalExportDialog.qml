@@ -26,9 +26,7 @@ UiDialog {
     title: qsTr("Export the journal")
     width: 560
 
-    contentItem: Column {
-        spacing: Theme.md
-
+    contentItem: DialogBody {
         DialogTitle {
             text: dialog.title
         }

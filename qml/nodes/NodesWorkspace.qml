@@ -10,6 +10,7 @@ Workspace {
 
     readonly property NodesModel nodes: place.session.nodes
     readonly property bool detailed: place.nodes.currentCells.length > 0
+    property bool followsDrain: false
     // `from`: the table's width from which on there is room for the column.
     readonly property var allColumns: [
         {"title": qsTr("State"), "column": NodesModel.State, "width": 140, "kind": "state"},
@@ -191,6 +192,15 @@ Workspace {
                ? [qsTr("The cluster has %1 voters. More than seven slow down every write. Demote "
                        + "some to workers.").arg(place.nodes.voterCount)] : []
     }
+    Connections {
+        target: place.session.fleet.plan
+
+        function onBegun(id: string): void {
+            place.followsDrain = place.visible;
+            if (place.visible)
+                place.nodes.currentKey = id;
+        }
+    }
     UiSplit {
         anchors.top: voterWarning.bottom
         anchors.bottom: parent.bottom
@@ -224,9 +234,19 @@ Workspace {
                 emptyText: qsTr("No node has joined this cluster yet.")
             }
         }
+        TaskPane {
+            id: drain
+
+            objectName: "taskPane"
+            visible: place.followsDrain && drain.task.id === place.nodes.currentKey
+            SplitView.preferredWidth: Math.max(380, place.width * 0.4)
+            SplitView.minimumWidth: 300
+            session: place.session
+            onClosed: place.followsDrain = false
+        }
         NodeDetails {
             objectName: "nodeDetails"
-            visible: place.detailed
+            visible: place.detailed && !drain.visible
             SplitView.preferredWidth: Math.max(380, place.width * 0.4)
             SplitView.minimumWidth: 300
             session: place.session

@@ -111,17 +111,17 @@ OperationsPage {
                                  {"id": "info", "name": qsTr("info")}]},
                     {"name": "sendResolved", "label": qsTr("Resolution notices"), "type": "flag",
                      "choices": [{"id": "true", "name": qsTr("on")},
-                                 {"id": "false", "name": qsTr("off")}]},
+                                 {"id": "false", "name": qsTr("off")}], "advanced": true},
                     {"name": "groupWaitSeconds", "label": qsTr("Group wait (seconds)"),
-                     "type": "number"},
+                     "type": "number", "advanced": true},
                     {"name": "repeatSeconds", "label": qsTr("Reminder (seconds; 0: none)"),
-                     "type": "number"},
+                     "type": "number", "advanced": true},
                     {"name": "ca", "label": qsTr("The server's CA file (optional)"),
-                     "type": "file"},
+                     "type": "file", "advanced": true},
                     {"name": "allowPlaintext", "label": "STARTTLS", "type": "flag",
                      "when": page.isMail,
                      "choices": [{"id": "false", "name": qsTr("on")},
-                                 {"id": "true", "name": qsTr("off")}]}
+                                 {"id": "true", "name": qsTr("off")}], "advanced": true}
                 ]
             },
             RequestAction {

@@ -78,7 +78,7 @@ OperationsPage {
                     (all, field) => Object.assign(all, {[field.name]: row[field.name]}), {})
                 fields: [
                     {"name": "schedule", "label": qsTr("Schedule in UTC (empty: none)"),
-                     "example": "03:00"},
+                     "example": "03:00", "type": "schedule"},
                     {"name": "volumes", "label": qsTr("Volumes"), "choices": page.volumeChoices},
                     {"name": "keepLast", "label": qsTr("Keep last"), "type": "number"},
                     {"name": "keepDaily", "label": qsTr("Keep daily"), "type": "number"},
@@ -92,6 +92,7 @@ OperationsPage {
                 description: qsTr("The cluster forgets the target and its password. The backups "
                                   + "stay at the target.")
                 doneText: qsTr("Backups are off")
+                subject: row => row.target
                 danger: true
                 applies: row => row.target
             }

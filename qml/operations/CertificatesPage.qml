@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 import Quarterdeck
+import Quarterdeck.Items
+import Quarterdeck.Models
 
 OperationsPage {
     id: page
@@ -11,18 +13,25 @@ OperationsPage {
     ]
     readonly property var isAcme: values => values.kind === "acme"
     readonly property var usesDns: values => values.kind === "acme" && values.dnsProvider !== ""
+    readonly property string caPem: issuer.row?.kind === "cluster" ? issuer.row.caCertificate : ""
+    readonly property var ca: files.describeCertificate(page.caPem)
 
+    RequestModel { id: files; session: page.session }
     CollectionPanel {
+        id: issuer
+
         title: qsTr("Issuer")
         collection: "certificateIssuer"
         details: [
             {"title": qsTr("Issuer"),
-             "value": row => page.issuers.find(issuer => issuer.id === row.kind)?.name ?? row.kind},
+             "value": row => page.issuers.find(each => each.id === row.kind)?.name ?? row.kind},
             {"title": qsTr("Server"), "field": "server", "kind": "mono"},
             {"title": qsTr("Email"), "field": "email"},
             {"title": qsTr("DNS provider"), "field": "dnsProvider"},
-            {"title": qsTr("CA certificate"), "kind": "mono",
-             "value": row => row.kind === "cluster" ? row.caCertificate.trim() : ""}
+            {"title": qsTr("CA certificate"), "value": () => page.ca.subject},
+            {"title": qsTr("Names"), "value": () => page.ca.names},
+            {"title": qsTr("Expires"), "value": () => page.ca.expires, "kind": "time"},
+            {"title": "SHA-256", "value": () => page.ca.fingerprint, "kind": "mono"}
         ]
         actions: RequestAction {
             text: qsTr("Set issuer")
@@ -43,12 +52,31 @@ OperationsPage {
                  "choices": [{"id": "false", "name": qsTr("Not accepted")},
                              {"id": "true", "name": qsTr("Accepted")}]},
                 {"name": "serverCa", "label": qsTr("The server's CA file (optional)"),
-                 "type": "file", "when": page.isAcme},
+                 "type": "file", "when": page.isAcme, "advanced": true},
                 {"name": "dnsProvider", "label": qsTr("DNS provider (empty: HTTP challenges)"),
                  "when": page.isAcme},
                 {"name": "dnsCredentials", "label": qsTr("The provider's variables"),
                  "example": "NAME=VALUE NAME=VALUE", "type": "variables", "when": page.usesDns}
             ]
+        }
+    }
+    UiButton {
+        objectName: "certificate.saveCa"
+        visible: page.caPem !== ""
+        text: qsTr("Save CA certificate…")
+        hint: qsTr("Browsers that import it trust the cluster's certificates")
+        onClicked: picker.open()
+
+        FilePicker {
+            id: picker
+
+            title: qsTr("Save CA certificate")
+            defaultName: "ca.crt"
+            saving: true
+            onChosen: file => {
+                const [, directory, name] = /(.*\/)(.*)/.exec(LocalFiles.path(file));
+                issuer.problem = files.saveFiles(directory, {[name]: page.caPem});
+            }
         }
     }
     CollectionPanel {

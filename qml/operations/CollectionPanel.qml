@@ -58,8 +58,9 @@ Panel {
         if (action.open)
             action.open.call(action, panel.row);
         else
-            panel.page.dialog.begin(action, panel.row ?? {},
-                                    action.needsRow ? panel.nameOf.call(panel, panel.row) : "");
+            panel.page.dialog.begin(action, panel.row ?? {}, action.needsRow
+                                    ? panel.nameOf.call(panel, panel.row)
+                                    : action.subject.call(action, panel.row ?? {}));
     }
     function allows(action: RequestAction): bool {
         const session = panel.page?.session;
@@ -92,6 +93,10 @@ Panel {
             height: 26
             text: request?.text ?? ""
             enabled: request?.enabled ?? false
+            refusal: panel.page?.session.readOnly ? qsTr("This cluster is in read-only mode.")
+                   : panel.page?.session.mayAdminister ? ""
+                   : !request?.forOperators ? qsTr("This needs the admin role.")
+                   : panel.page?.session.mayOperate ? "" : qsTr("This needs the operator role.")
             onClicked: request.triggered()
         }
     }

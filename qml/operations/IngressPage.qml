@@ -1,7 +1,19 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 import Quarterdeck
+import Quarterdeck.Models
 
 OperationsPage {
+    id: page
+
+    readonly property var status: statusModel.reply
+
+    CollectionModel {
+        id: statusModel
+
+        session: page.session
+        active: page.visible && settings.ready
+        poll: ({"method": "ingress.status"})
+    }
     CollectionPanel {
         id: settings
 
@@ -11,7 +23,9 @@ OperationsPage {
             {"title": qsTr("State"), "value": row => row.enabled ? "on" : "off", "kind": "word"},
             {"title": qsTr("Addresses"), "field": "addresses", "kind": "mono"},
             {"title": qsTr("Ports"), "kind": "mono",
-             "value": row => row.enabled ? `HTTP ${row.httpPort}, HTTPS ${row.httpsPort}` : ""}
+             "value": row => row.enabled ? `HTTP ${row.httpPort}, HTTPS ${row.httpsPort}` : ""},
+            {"title": qsTr("Further classes"), "value": () => page.status.classes},
+            {"title": qsTr("Trusted proxies"), "value": () => page.status.trustedProxies}
         ]
         actions: [
             RequestAction {
@@ -20,14 +34,25 @@ OperationsPage {
                 description: qsTr("Each of the nodes needs the package haproxy.")
                 doneText: qsTr("The ingress is ready")
                 initial: row => ({"nodes": row.allVoters ? [] : row.nodeNames,
-                                  "address": row.addressRequest,
+                                  "address": row.addressRequest, "classes": page.status.classes,
+                                  "trustedProxies": page.status.trustedProxies,
+                                  "proxyProtocol": page.status.proxyProtocol,
                                   "httpPort": row.httpPort, "httpsPort": row.httpsPort})
                 shortfall: reply => reply.ready ? "" : qsTr("The ingress is on, but not ready yet.")
                 fields: [
-                    {"name": "nodes", "label": qsTr("Nodes (empty: all voters)"), "type": "list"},
+                    {"name": "nodes", "label": qsTr("Nodes (empty: all voters)"), "type": "list",
+                     "offer": () => page.dialog.nodeChoices()},
                     {"name": "address", "label": qsTr("Floating address or pool (optional)")},
                     {"name": "httpPort", "label": qsTr("HTTP port"), "type": "number"},
-                    {"name": "httpsPort", "label": qsTr("HTTPS port"), "type": "number"}
+                    {"name": "httpsPort", "label": qsTr("HTTPS port"), "type": "number"},
+                    {"name": "classes", "label": qsTr("Also serve these ingress classes"),
+                     "type": "list", "example": "nginx, traefik", "advanced": true, "sparse": true},
+                    {"name": "trustedProxies", "label": qsTr("Trusted proxies in front of it"),
+                     "type": "list", "example": "10.0.0.0/24", "advanced": true, "sparse": true},
+                    {"name": "proxyProtocol", "label": qsTr("They pass the client's address by"),
+                     "type": "flag", "advanced": true, "sparse": true,
+                     "choices": [{"id": "false", "name": "X-Forwarded-For"},
+                                 {"id": "true", "name": qsTr("PROXY protocol")}]}
                 ]
             },
             RequestAction {
@@ -35,6 +60,7 @@ OperationsPage {
                 method: "ingress.disable"
                 description: qsTr("Every route stops responding. Ingresses and Secrets are kept.")
                 doneText: qsTr("The ingress is off")
+                subject: row => Array.from(row.addresses ?? []).join(", ")
                 danger: true
                 applies: row => row.enabled
             }

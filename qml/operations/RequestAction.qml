@@ -3,6 +3,8 @@ import Quarterdeck
 
 // A command that opens a form and calls a control method with its values.
 Command {
+    // Of the form's button.
+    property string actText: text
     required property string method
     required property string description
     required property string doneText
@@ -12,6 +14,8 @@ Command {
     property var open: null
     // Whether it acts on the selected row, whose name it shows.
     property bool needsRow: false
+    // Otherwise, returns the name of what it acts on.
+    property var subject: row => ""
     // Whether the action applies to the panel's row.
     property var applies: row => true
     // The parameters, and the first values of the fields, for the panel's row.
@@ -19,7 +23,9 @@ Command {
     // {name, label, example, required, wide, when(values), choices: [{id, name}], type}. A type is
     // "secret", "number", "flag", "list", "variables" (NAME=VALUE...), "file" (its text is sent)
     // or "output" (a directory for the reply's `files`). The default is text. A field with `local`
-    // is only checked, not sent.
+    // is only checked, not sent. "path" is a local file's name; "schedule" also takes cron syntax.
+    // `advanced` puts a field behind More options, and `sparse` sends it only if it was changed.
+    // `offer()` returns [{id, name}] to choose from, and `note(values)` a line below the field.
     property var fields: []
     // Returns what is wrong with the values, or the empty string.
     property var check: values => ""

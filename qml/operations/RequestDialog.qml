@@ -17,6 +17,8 @@ FormDialog {
     // Identifies the request that the dialog waits for.
     property var pending: null
     property string progress
+    property bool expanded: false
+    readonly property CronSyntax cron: CronSyntax {}
     readonly property var shown: dialog.entries.filter(entry => entry.when?.(dialog.values) ?? true)
 
     signal succeeded(string method, var reply)
@@ -26,12 +28,30 @@ FormDialog {
         dialog.subject = subject;
         dialog.parameters = action.initial.call(action, row);
         dialog.errorText = "";
-        for (const field of action.fields)
-            dialog.setValue(field.name, String(dialog.parameters[field.name]
-                                               ?? field.choices?.[0].id ?? ""));
+        dialog.expanded = Preferences.value("dialogs/expanded", false);
+        action.fields.forEach(field => dialog.setValue(field.name, dialog.initialText(field)));
         dialog.entries = action.fields;
         dialog.open();
         dialog.contentItem.nextItemInFocusChain().forceActiveFocus(Qt.TabFocusReason);
+    }
+    function initialText(field: var): string {
+        return String(dialog.parameters[field.name] ?? field.choices?.[0].id ?? "");
+    }
+    function nodeChoices(): var {
+        return Object.values(nodes.rows).filter(node => node.state === "Ready")
+            .map(node => node.name).sort().map(name => ({"id": name, "name": name}));
+    }
+    function noteOf(field: var, text: string): string {
+        if (field.type === "schedule") {
+            const event = dialog.cron.toCalendar(text);
+            return event === undefined
+                    ? qsTr("Cron takes minute, hour, day, month and weekday; day or weekday is *.")
+                    : event === text ? "" : qsTr("Saved as %1").arg(event);
+        }
+        const found = field.type === "file" ? requests.describeCertificateFile(text) : {};
+        return !found.expires ? field.note?.(dialog.values) ?? ""
+             : qsTr("%1, valid until %2").arg(`${found.subject} ${found.names}`.trim())
+                   .arg(Format.moment(found.expires));
     }
     function setValue(name: string, text: string): void {
         dialog.values = Object.assign({}, dialog.values, {[name]: text});
@@ -42,6 +62,8 @@ FormDialog {
         switch (type) {
         case "secret":
             return text;
+        case "schedule":
+            return dialog.cron.toCalendar(text.trim());
         case "flag":
             return text === "true";
         case "number":
@@ -62,7 +84,13 @@ FormDialog {
         let output = "";
         dialog.entries.forEach(field => delete parameters[field.name]);
         for (const field of dialog.shown) {
-            const value = dialog.parse(field.type, dialog.values[field.name]);
+            const isUnchanged = dialog.values[field.name] === dialog.initialText(field);
+            if (isUnchanged && field.sparse)
+                continue;
+            // A stored item may contain a separator.
+            const stored = isUnchanged && field.type === "list" && dialog.parameters[field.name];
+            const value = Array.isArray(stored)
+                        ? stored : dialog.parse(field.type, dialog.values[field.name]);
             if (value === undefined || (field.required && value === ""))
                 return qsTr("Enter a valid value for: %1").arg(field.label);
             if (field.type === "output")
@@ -108,7 +136,7 @@ FormDialog {
 
     title: dialog.action?.text ?? ""
     text: dialog.action?.description ?? ""
-    actText: dialog.title
+    actText: dialog.action?.actText ?? ""
     danger: dialog.action?.danger ?? false
     closeText: dialog.pending ? qsTr("Close") : qsTr("Cancel")
     allowed: !dialog.pending && dialog.action !== null && dialog.session.mayOperate
@@ -129,6 +157,14 @@ FormDialog {
             session: dialog.session
             onAbandoned: dialog.close()
         },
+        CollectionModel {
+            id: nodes
+
+            session: dialog.session
+            active: dialog.entries.some(entry => entry.offer)
+            collection: "nodes"
+            present: () => ({})
+        },
         ClusterBadge {},
         UiText {
             width: dialog.availableWidth
@@ -143,38 +179,30 @@ FormDialog {
         Repeater {
             model: dialog.entries.length
 
-            Column {
-                id: slot
-
+            RequestField {
                 required property int index
-                readonly property var field: dialog.entries[slot.index] ?? {"name": "", "label": ""}
 
-                width: slot.field.wide ? dialog.availableWidth
-                                       : Math.floor((dialog.availableWidth - Theme.md) / 2)
-                visible: dialog.shown.includes(slot.field)
+                field: dialog.entries[index] ?? {"name": "", "label": ""}
+                value: dialog.values[field.name] ?? ""
+                offered: field.offer?.() ?? []
+                note: dialog.noteOf(field, value.trim())
+                width: field.wide ? dialog.availableWidth
+                                  : Math.floor((dialog.availableWidth - Theme.md) / 2)
+                visible: dialog.shown.includes(field) && (dialog.expanded || !field.advanced)
+                onEdited: text => dialog.setValue(field.name, text)
+                onAccepted: dialog.submit()
+            }
+        },
+        Column {
+            width: dialog.availableWidth
+            visible: !dialog.expanded && dialog.shown.some(entry => entry.advanced)
 
-                FormChoice {
-                    objectName: "request." + slot.field.name
-                    width: parent.width
-                    visible: slot.field.choices !== undefined
-                    label: slot.field.label
-                    choices: slot.field.choices ?? []
-                    value: dialog.values[slot.field.name] ?? ""
-                    setsValue: false
-                    onChosen: value => dialog.setValue(slot.field.name, value)
-                }
-                FormField {
-                    objectName: "request." + slot.field.name
-                    width: parent.width
-                    visible: slot.field.choices === undefined
-                    label: slot.field.label
-                    // An example must not look like a value.
-                    example: slot.field.example ? qsTr("such as %1").arg(slot.field.example) : ""
-                    secret: slot.field.type === "secret" || slot.field.type === "variables"
-                    onTextChanged: dialog.setValue(slot.field.name, text)
-                    onAccepted: dialog.submit()
-                    Component.onCompleted: text = dialog.values[slot.field.name] ?? ""
-                }
+            UiButton {
+                objectName: "request.more"
+                ghost: true
+                glyph: "down"
+                text: qsTr("More options")
+                onClicked: dialog.expanded = true
             }
         },
         NoteText {

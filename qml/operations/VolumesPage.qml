@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 import Quarterdeck
+import Quarterdeck.Models
 
 OperationsPage {
     id: page
@@ -14,7 +15,20 @@ OperationsPage {
         default: return "";
         }
     }
+    function backupsOf(claim: string): var {
+        return Object.values(backups.rows).filter(row => row.volumes?.includes(claim)).reverse()
+            .map(row => ({"id": row.id, "name": Format.moment(row.created)
+                          + (row.state === "complete" ? "" : `, ${row.state}`)}));
+    }
 
+    CollectionModel {
+        id: backups
+
+        session: page.session
+        active: page.dialog.visible
+        collection: "backups"
+        present: () => ({})
+    }
     CollectionPanel {
         title: qsTr("Volumes")
         collection: "volumes"
@@ -50,7 +64,8 @@ OperationsPage {
                 needsRow: true
                 applies: row => row.state === "Ready"
                 initial: row => ({"name": row.name})
-                fields: [{"name": "node", "label": qsTr("To node (empty: any)")}]
+                fields: [{"name": "node", "label": qsTr("To node (empty: any)"),
+                          "offer": () => page.dialog.nodeChoices()}]
             },
             RequestAction {
                 text: qsTr("Cancel move")
@@ -107,8 +122,10 @@ OperationsPage {
                 needsRow: true
                 initial: row => ({"name": row.name, "replace": row.state !== "Unavailable"})
                 fields: [
-                    {"name": "id", "label": qsTr("Backup ID (empty: the newest)")},
-                    {"name": "node", "label": qsTr("To node (empty: any)")}
+                    {"name": "id", "label": qsTr("Backup ID (empty: the newest)"),
+                     "offer": () => page.backupsOf(page.dialog.subject)},
+                    {"name": "node", "label": qsTr("To node (empty: any)"),
+                     "offer": () => page.dialog.nodeChoices()}
                 ]
             },
             RequestAction {

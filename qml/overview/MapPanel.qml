@@ -52,7 +52,7 @@ Panel {
     implicitHeight: 300
     title: qsTr("Cluster map")
     note: map.activeFocus ? qsTr("Arrows move · Space enters a node · Enter opens")
-                          : qsTr("Workloads by share of capacity")
+                          : qsTr("Workloads by usage")
     tools: [
         Segmented {
             objectName: "mapResource"

@@ -125,9 +125,17 @@ Workspace {
             width: flick.width - workspace.gap * 2
             height: Math.max(500, flick.height - workspace.gap * 2)
 
+            NextSteps {
+                id: steps
+
+                width: parent.width
+                session: workspace.session
+                summary: workspace.summary
+            }
             HealthStrip {
                 id: health
 
+                y: steps.visible ? steps.height + workspace.gap : 0
                 width: parent.width
                 session: workspace.session
                 summary: workspace.summary

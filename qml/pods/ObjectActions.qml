@@ -44,7 +44,8 @@ Row {
     readonly property var permissions: ({"scale": scaling, "delete": deleting,
                                          "forward": forwarding, "shell": executing})
     // Empty under All kinds, where `object.denied` applies.
-    readonly property string reviewedKind: actions.model.kind.id ? "" : actions.object.kind ?? ""
+    readonly property string reviewedKind: actions.model.section === "kinds"
+                                           ? "" : actions.object.kind ?? ""
 
     signal editWanted(string key)
 
@@ -114,7 +115,7 @@ Row {
     component Right: Permission {
         session: actions.model.session
         ns: actions.object.ns ?? ""
-        name: verb === "create" ? "" : actions.object.name ?? ""
+        name: actions.object.name ?? ""
         resource: actions.reviewedKind
     }
     Right { id: changing }
@@ -158,7 +159,8 @@ Row {
 
         width: 460
         title: qsTr("Scale this workload")
-        text: actions.targetText
+        text: actions.targetText + (danger ? " " + qsTr("With 0, it stops serving.") : "")
+        danger: /^0+$/.test(replicas.text)
         actText: qsTr("Scale")
         allowed: actions.model.mayChange && /^\d{1,6}$/.test(replicas.text)
         fields: FormField {

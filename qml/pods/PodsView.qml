@@ -97,7 +97,7 @@ FocusScope {
     }
     ListUsage {
         model: view.visible && !pods.loading && view.session.link === ConsoleSession.Live
-               && ["pods", "workloads"].includes(pods.section) ? pods : null
+               && (pods.section === "pods" || pods.section === "workloads") ? pods : null
     }
     Permission {
         id: creation
@@ -136,7 +136,8 @@ FocusScope {
             const total = pods.table.total;
             const problems = pods.table.problemCount;
             const parts = [
-                pods.context && qsTr("Context %1 at %2").arg(pods.context).arg(pods.server),
+                pods.context && qsTr("Context %1 at %2").arg(pods.context)
+                                    .arg(view.session.nodeName || pods.server),
                 total > 0 && qsTr("%1 listed").arg(Format.grouped(total)),
                 total > 0 && problems > 0 && qsTr("%1 with problems").arg(Format.grouped(problems))
             ];

@@ -87,9 +87,7 @@ UiDialog {
         describe: () => dialog.applying ? dialog.title : ""
     }
 
-    contentItem: Column {
-        spacing: Theme.md
-
+    contentItem: DialogBody {
         ClusterBadge { visible: name !== "" && !dialog.founds }
         DialogTitle { text: dialog.title }
         MutedParagraph { text: dialog.finished ? qsTr("All steps are complete.") : dialog.texts[2] }

@@ -31,9 +31,7 @@ UiDialog {
     width: 620
     onClosed: dialog.invitation.forget()
 
-    contentItem: Column {
-        spacing: Theme.md
-
+    contentItem: DialogBody {
         DialogTitle {
             text: dialog.title
         }

@@ -129,9 +129,7 @@ Item {
 
         width: 560
         title: qsTr("The file has changed on disk")
-        contentItem: Column {
-            spacing: Theme.md
-
+        contentItem: DialogBody {
             UiText {
                 text: conflict.title
                 font.pixelSize: Theme.heading

@@ -158,9 +158,10 @@ FocusScope {
     Connections {
         target: shell.session.fleet.plan
 
-        // Fleet shows the task's progress.
+        // Fleet shows the task's progress, and Nodes that of a drain.
         function onBegun(): void {
-            shell.go("fleet");
+            if (workspaces.current !== "nodes")
+                shell.go("fleet");
         }
     }
     Repeater {

@@ -51,9 +51,7 @@ UiDialog {
             transfer.model.forget();
     }
 
-    contentItem: Column {
-        spacing: Theme.md
-
+    contentItem: DialogBody {
         DialogTitle {
             text: transfer.title
         }

@@ -17,9 +17,7 @@ UiDialog {
             dialog.shell.refuse();
     }
 
-    contentItem: Column {
-        spacing: Theme.md
-
+    contentItem: DialogBody {
         DialogTitle {
             text: dialog.title
         }

@@ -39,9 +39,7 @@ UiDialog {
     title: qsTr("New shell")
     width: 460
 
-    contentItem: Column {
-        spacing: Theme.sm
-
+    contentItem: DialogBody {
         DialogTitle {
             bottomPadding: Theme.xs
             text: dialog.title

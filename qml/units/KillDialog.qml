@@ -38,9 +38,7 @@ UiDialog {
 
     title: qsTr("Send a signal")
 
-    contentItem: Column {
-        spacing: Theme.md
-
+    contentItem: DialogBody {
         DialogTitle {
             text: dialog.title
         }

@@ -2374,6 +2374,8 @@ interface Api {
         repository(request?: {ns?: string, name?: string}, node?: string): {ns: string, name: string, repository: string, ref: string, path: string, schedule: string, secret: string, error: string};
     };
     readonly automation: {
+        /** Get an automation's settings and script. Role: operator. */
+        get(request?: {name?: string}, node?: string): {name: string, script: string, file: string, arguments: string[], schedule: string, events: string[], always: boolean, role: string, allowNet: string[], allowRead: string[], allowWrite: string[], secrets: string[], git: string, gitRef: string, timeoutSeconds: number, turnSeconds: number, memoryMiB: number, retries: number, replace: boolean};
         /** Run a script in the cluster. Role: operator. */
         create(request?: {name?: string, script?: string, file?: string, arguments?: string[], schedule?: string, events?: string[], always?: boolean, role?: string, allowNet?: string[], allowRead?: string[], allowWrite?: string[], secrets?: string[], git?: string, gitRef?: string, timeoutSeconds?: number, turnSeconds?: number, memoryMiB?: number, retries?: number, replace?: boolean}, node?: string): Automation;
         /** List the automations. Role: viewer. */

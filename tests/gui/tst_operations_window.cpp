@@ -119,6 +119,70 @@ private Q_SLOTS:
         QTRY_COMPARE(password->property("text").toString(), "");
     }
 
+    void nodesAndBackupsAreChosen()
+    {
+        Desk desk;
+        QVERIFY(open(desk, 1, "ingress.enable"));
+        desk.press(Qt::Key_A, Qt::ControlModifier);
+        desk.type("node-3");
+        desk.click("choose.nodes");
+        desk.press(Qt::Key_Down);
+        desk.press(Qt::Key_Return);
+        desk.click("request.more");
+        desk.item("request.classes")->setProperty("text", "nginx");
+        desk.click("submitButton");
+        QTRY_VERIFY(sent(desk, "ingress.enable").endsWith("'nodes':['node-3','node-1']}"));
+        QVERIFY(sent(desk, "ingress.enable").contains("'classes':['nginx']"));
+        QVERIFY(desk.says("The ingress is ready"));
+        desk.press(Qt::Key_5);
+        desk.item("volumes")->forceActiveFocus();
+        desk.press(Qt::Key_End);
+        desk.click("backup.restore");
+        desk.click("choose.id");
+        desk.press(Qt::Key_Down);
+        desk.press(Qt::Key_Return);
+        QTRY_COMPARE(desk.textOf("request.id"), "20240514-030000");
+    }
+
+    void aLongFormKeepsItsButtonsAndReadsCron()
+    {
+        Desk desk("normal", {960, 600});
+        QVERIFY(desk.connected("automations"));
+        desk.click("console.createAutomation");
+        for (const auto &[cron, note] : QList<std::pair<QString, QString>>{
+                 {"*/20 9-10 * * 5-7", "Saved as Fri,Sat,Sun 09,10:00,20,40"},
+                 {"0 3 1 * 1", "Cron takes"},
+                 {"5 0 1 JAN *", "Saved as *-01-01 00:05"},
+                 {"60 * * * *", "Cron takes"},
+                 {"@weekly", "Saved as Sun 00:00"}}) {
+            desk.item("request.schedule")->setProperty("text", cron);
+            QVERIFY2(desk.says(note), qPrintable(cron));
+        }
+        QVERIFY(!desk.isShown("request.retries"));
+        desk.click("request.more");
+        QVERIFY(desk.item("request.retries"));
+        desk.click("submitButton");
+        QVERIFY(desk.says("Enter a valid value for: Name"));
+        QVERIFY(desk.item("submitButton")->mapToScene({0, 30}).y() < 600);
+    }
+
+    void aRefusedButtonGivesItsReason()
+    {
+        Desk desk;
+        QVERIFY(open(desk, 1));
+        desk.session().setReadOnly(true);
+        const QQuickItem *const button = desk.item("ingress.enable");
+        QVERIFY(!button->isEnabled());
+        (void)desk.window()->grabWindow();
+        QTest::mouseMove(desk.window(), button->mapToScene({9, 9}).toPoint());
+        QTRY_VERIFY(button->findChild<QObject *>("buttonTip"));
+        QCOMPARE(
+            button->findChild<QObject *>("buttonTip")->property("text"),
+            "This cluster is in read-only mode.");
+        desk.session().setReadOnly(false);
+        QTRY_VERIFY(button->isEnabled());
+    }
+
     void aRefusedFormKeepsItsValues()
     {
         Desk desk;

@@ -106,22 +106,23 @@ private Q_SLOTS:
         QTRY_COMPARE(desk.client().lastRequest("node.uncordon").value("nodeId").toString(), "b");
     }
 
-    void aWorkloadFillsOnlyItsShareOfTheNode()
+    void workloadsShareTheNodeAndTheSmallestIsLegible()
     {
         const auto share = [](qint64 used) {
             models::ClusterState state;
             state.nodes = {{.id = "a", .state = Node::State::Ready}};
-            state.units = {{.name = "u", .machineId = "a"}};
+            state.units = {{.name = "u", .machineId = "a"}, {.name = "v", .machineId = "a"}};
             state.usage["a"].memoryCapacityBytes = 24'000;
-            state.usage["a"].workloads = {{.name = "u", .memoryBytes = used}};
+            state.usage["a"].workloads = {
+                {.name = "u", .memoryBytes = used}, {.name = "v", .memoryBytes = 2000}};
             charts::ClusterMap map;
             map.setSize({1000, 1000});
             map.setMap(QVariant::fromValue(models::buildClusterMap(state, true)));
-            const QRectF tile = map.cell(1).value("rect").toRectF();
+            const QRectF tile = map.cell(2).value("rect").toRectF();
             return tile.width() * tile.height() / 1e6;
         };
-        QVERIFY(share(10) > 0 && share(10) < 0.01);
-        QVERIFY(share(12'000) > 0.45 && share(12'000) < 0.5);
+        QVERIFY(share(1) > 0.3 && share(1) < 0.34);
+        QVERIFY(share(2000) > 0.45 && share(2000) < 0.5);
     }
 
     void staleOrUncheckedStateIsNotHealthy()

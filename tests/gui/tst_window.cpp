@@ -4,6 +4,9 @@
 
 #include <QTemporaryDir>
 
+#include <QTemporaryDir>
+#include <QTextLayout>
+
 using namespace qd;
 using namespace qd::models;
 using qd::test::Desk;
@@ -94,6 +97,30 @@ private Q_SLOTS:
         QVERIFY(desk.says(QStringLiteral("2 of 3 ready")));
     }
 
+    void anXBetweenDigitsStaysAnX()
+    {
+        Desk desk;
+        QVERIFY(desk.connected());
+        QTextLayout layout("kn7x8", desk.item("nodeFilter")->property("font").value<QFont>());
+        layout.beginLayout();
+        layout.createLine();
+        layout.endLayout();
+        const QGlyphRun run = layout.glyphRuns().value(0);
+        QCOMPARE(run.glyphIndexes(), run.rawFont().glyphIndexesForString("kn7x8"));
+    }
+
+    void aKubeconfigIsOfferedAtTheNextStart()
+    {
+        const QTemporaryDir directory;
+        qd::models::Preferences::instance().setDirectory(directory.path());
+        qd::models::Preferences::instance().setValue(
+            "kubeconfigs", directory.filePath("moved") + "\nmaria\nshop,staging");
+        Desk desk("normal", {1280, 800}, directory.path());
+        QVERIFY(desk.says("button: maria: shop,staging"));
+        desk.click("start.recent");
+        QVERIFY(desk.says("No such file"));
+    }
+
     void aNodeIsCordonedAndDrained()
     {
         Desk desk;
@@ -107,7 +134,8 @@ private Q_SLOTS:
         QVERIFY(desk.says(QStringLiteral("Drain of node-2")));
         desk.click("planBegin");
         QTRY_VERIFY(desk.isShown("taskPane")); // where it is followed
-        desk.press(Qt::Key_1, Qt::ControlModifier);
+        QVERIFY(desk.isShown("nodeTable"));
+        QMetaObject::invokeMethod(desk.item("taskPane"), "closed");
         QVERIFY(desk.says(QStringLiteral("ready, draining")));
         QVERIFY(!desk.isShown("nodeDrain"));
         desk.click("nodeUncordon");

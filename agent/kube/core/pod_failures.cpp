@@ -38,6 +38,8 @@ std::optional<ClusterEvent> PodFailures::eventFor(
     });
     if (pod.key.kind != Kind::Pod || pod.deleting || rule == kPodFailureRules.end())
         return std::nullopt;
+    if (reason == u"FailedScheduling" && message.contains(u"is moving to another node"))
+        return std::nullopt; // a drain or a move of its volume is meant to make it wait
     const QString series = rule->kind + (pod.controllerUid.isEmpty() ? pod.uid : pod.controllerUid);
     if (nowMs - m_reportedMs.value(series, nowMs - kRepeatMs) < kRepeatMs)
         return std::nullopt;

@@ -101,7 +101,7 @@ Server::Server(
     , m_pods(pods)
     , m_authenticator(
           m_context, m_setup.access, {m_setup.address, context.nodeIp, context.nodeName})
-    , m_gateway{context.cache, agent.methods, agent.membership, agent.machineId, m_setup.credentials}
+    , m_gateway({context.cache, agent.methods, m_membership, agent.machineId, m_setup.credentials})
     , m_apiServices(
           context.cache, m_setup.leadership,
           std::bind_front(concernsApiServices, std::cref(context.state())),

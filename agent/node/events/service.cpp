@@ -53,6 +53,38 @@ void recordQuorumChanges(const rpc::CollectionPtr &rows, const QString &machineI
         });
 }
 
+/// Without a quorum no presence key expires, so node.lost comes after the outage, if at all.
+void recordSilentVoters(
+    const rpc::CollectionPtr &rows, const QString &machineId, Service &service,
+    const NodeNames &names)
+{
+    QObject::connect(
+        rows.get(), &rpc::LiveCollection::advanced, &service,
+        [=, &service, reported = QSet<QString>(), hadQuorum = false]() mutable {
+            const auto status = codec::fromCbor<QuorumStatus>(decodedRow(rows, machineId));
+            if (!status)
+                return;
+            hadQuorum = hadQuorum || status->quorum;
+            QSet<QString> silent;
+            for (const SilentNode &node : status->silentNodes) {
+                if (reported.contains(node.nodeId) || (hadQuorum && !status->quorum))
+                    silent.insert(node.nodeId);
+            }
+            for (const QString &id : (silent - reported) + (reported - silent)) {
+                const bool isBack = reported.contains(id);
+                ClusterEvent event;
+                event.severity =
+                    isBack ? ClusterEvent::Severity::Info : ClusterEvent::Severity::Warning;
+                event.kind = isBack ? "quorum.reachable" : "quorum.unreachable";
+                event.subject = event.node = names(id);
+                event.message =
+                    status->nodeName + (isBack ? " can" : " cannot") + " reach " + event.node;
+                service.record(event);
+            }
+            reported = silent;
+        });
+}
+
 } // namespace
 
 Service::Service(
@@ -85,8 +117,10 @@ void Service::start()
     if (m_raft && !m_isWorker)
         connect(m_raft.get(), &rpc::LiveCollection::advanced, this, &Service::readRaftStatus);
     m_methods.askCollection(api::kQuorum.name, {}, [this](const Result<rpc::CollectionPtr> &rows) {
-        if (rows && !m_isWorker)
-            recordQuorumChanges(*rows, m_machineId, *this);
+        if (!rows || m_isWorker)
+            return;
+        recordQuorumChanges(*rows, m_machineId, *this);
+        recordSilentVoters(*rows, m_machineId, *this, std::bind_front(&Service::machineName, this));
     });
     m_events.start();
     m_audit.start();

@@ -8,6 +8,7 @@
 #include "shared/base/invalid.h"
 #include "shared/base/string_utils.h"
 #include "shared/net/rpc/serve.h"
+#include "shared/protocol/api/methods/automation_source.h"
 
 namespace qd::automations {
 namespace {
@@ -23,6 +24,17 @@ Result<void> requireRole(const rpc::Caller &caller, const Definition &definition
     return fail(
         code::denied, QStringLiteral("Only an %1 can manage an automation with the role %1")
                           .arg(definition.role));
+}
+
+Task<Definition> storedDefinition(Catalog *catalog, rpc::Caller caller, QString name)
+{
+    QD_CO_TRY(co_await catalog->records.sync());
+    QD_CO_TRY_ASSIGN(record, catalog->find(name));
+    QD_CO_TRY(requireRole(caller, record->definition));
+    QD_CO_TRY_ASSIGN(payload, co_await catalog->payload(name, record->revision));
+    Definition definition = record->definition;
+    definition.script = payload->script;
+    co_return definition;
 }
 
 /// Serves the methods and rows.
@@ -87,6 +99,9 @@ void Service::serveMethods()
     rpc::serve(methods, api::kAutomationRuns, m_runs);
     rpc::serve(methods, api::kAutomationCreate, [this](const auto &call) {
         create(call.caller(), call.request()).spawn(&m_tasks, call);
+    });
+    rpc::serve(methods, api::kAutomationGet, [this](const auto &call) {
+        storedDefinition(&m_catalog, call.caller(), call->name).spawn(&m_tasks, call);
     });
     rpc::serve(methods, api::kAutomationList, [this](const auto &call) {
         m_catalog.records.sync().spawn(&m_tasks, [this, call](const Result<void> &synced) {

@@ -196,8 +196,9 @@ QString NodesModel::addressOf(const QString &machine) const
 
 Tone::Value NodesModel::toneOfRow(const NodeRow &row) const
 {
-    const bool isOpen = row.cordon == Node::Cordon::None;
-    return row.state == Node::State::Ready && !isOpen ? Tone::Warn : toneOf(row.state);
+    if (row.state != Node::State::Ready || row.cordon == Node::Cordon::None)
+        return toneOf(row.state);
+    return row.cordon == Node::Cordon::Draining ? Tone::Busy : Tone::Neutral;
 }
 
 UnitsModel::UnitsModel(QObject *parent)

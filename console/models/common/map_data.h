@@ -24,7 +24,6 @@ struct MapTile {
 
 struct MapNode : MapTile {
     QList<MapTile> children;
-    double filled = 1; ///< the share of the capacity that the children use
 
     bool operator==(const MapNode &) const = default;
 };

@@ -15,13 +15,22 @@ int worstToneOf(std::span<const EventMark> marks)
     return marks.empty() ? -1 : std::ranges::max(marks, {}, &EventMark::tone).tone;
 }
 
-void trackOutage(std::vector<Outage> &outages, const ClusterEvent &event)
+/// `silentMs` is since when a node without a quorum has missed this one, or 0. That node may be
+/// the one that was cut off, so it counts only once this one is lost or has no quorum either.
+void trackOutage(std::vector<Outage> &outages, qint64 &silentMs, const ClusterEvent &event)
 {
+    const qint64 timeMs = event.time.toMSecsSinceEpoch();
     const bool isDown = !outages.empty() && outages.back().toMs == 0;
-    if (event.kind == u"node.lost" && !isDown)
-        outages.push_back({event.time.toMSecsSinceEpoch(), 0});
+    if (event.kind == u"quorum.unreachable" && silentMs == 0 && !isDown)
+        silentMs = timeMs;
+    else if (event.kind == u"quorum.reachable")
+        silentMs = 0;
+    else if (event.kind == u"quorum.lost" && silentMs != 0)
+        outages.push_back({std::exchange(silentMs, 0), timeMs});
+    else if (event.kind == u"node.lost" && !isDown)
+        outages.push_back({silentMs != 0 ? std::exchange(silentMs, 0) : timeMs, 0});
     else if (isDown && (event.kind == u"node.back" || event.kind == u"node.joined"))
-        outages.back().toMs = event.time.toMSecsSinceEpoch();
+        outages.back().toMs = timeMs;
 }
 
 } // namespace
@@ -42,9 +51,10 @@ std::vector<EventLane> buildEventLanes(
             byNode[event->node].marks.push_back(
                 {event->time.toMSecsSinceEpoch(), logTone(*event), event->id});
     }
+    QHash<QString, qint64> silentMs;
     for (const ClusterEvent *event : events) {
         if (const auto lane = byNode.find(event->node); lane != byNode.end())
-            trackOutage(lane->second.outages, *event);
+            trackOutage(lane->second.outages, silentMs[event->node], *event);
     }
     std::vector<EventLane> lanes;
     for (auto &[node, lane] : byNode) {

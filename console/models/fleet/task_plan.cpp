@@ -122,9 +122,10 @@ QString TaskPlan::summary() const
         parts.append(tr("Pods to evict: %1").arg(pods - lost));
     if (volumes > 0)
         parts.append(tr("Volumes to move: %1").arg(volumes));
-    parts.append(
-        blocked > 0 ? tr("Units to move: %1. Cannot move: %2").arg(others).arg(blocked)
-                    : tr("Units to move: %1").arg(others));
+    if (parts.isEmpty() || others + blocked > 0)
+        parts.append(
+            blocked > 0 ? tr("Units to move: %1. Cannot move: %2").arg(others).arg(blocked)
+                        : tr("Units to move: %1").arg(others));
     return parts.join(QLatin1String(". "));
 }
 

@@ -206,6 +206,9 @@ QVariantList movesOf(const FleetTask &task, const NodesModel &nodes)
             {QStringLiteral("says"), words},
             {QStringLiteral("isLost"), isLost},
             {QStringLiteral("note"), isCopy ? QString() : way},
+            {QStringLiteral("kind"), isPodMove(move)      ? "pod"
+                                     : isVolumeMove(move) ? "volume"
+                                                          : "unit"},
             {QStringLiteral("unit"), isPodMove(move) || isVolumeMove(move) ? QString() : move.unit},
             {QStringLiteral("tag"), task.kind == Kind::Rollout ? versionOf(move, task) : QString()},
             {QStringLiteral("tone"), int(isLost ? Tone::Bad : toneOfMove(move.state))}});

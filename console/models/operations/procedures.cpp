@@ -3,10 +3,12 @@
 
 #include "console/client/doctor/bundle.h"
 #include "console/client/doctor/examine.h"
+#include "console/client/kube/client.h"
 #include "console/client/users/users.h"
 #include "console/models/common/guarded_client.h"
 #include "console/models/common/script_arguments.h"
 #include "shared/base/invalid.h"
+#include "shared/formats/kube/json.h"
 #include "shared/os/home_directory.h"
 #include "shared/os/process.h"
 
@@ -36,6 +38,25 @@ Task<QCborMap> listUsers(session::Client &client)
     co_return api::toMap(*listing);
 }
 
+/// Those that a user can be invited to. Listing them must not start an unused Kubernetes API.
+Task<QCborMap> listNamespaces(session::Client &client)
+{
+    QD_CO_TRY_ASSIGN(endpoint, co_await fromFuture(client.call("kube.endpoint", QCborMap())));
+    if (!endpoint->value("active").toBool())
+        co_return QCborMap();
+    auto listing = kubeclient::Client(kubeclient::sessionTransport(client))
+                       .list(kube::resourceOf(kube::Kind::Namespace), {});
+    QD_CO_TRY_ASSIGN(namespaces, co_await listing);
+    QCborArray items;
+    for (const QJsonObject &each : namespaces->items) {
+        const QString name = kube::stringAt(each, "metadata.name");
+        if (!name.startsWith(u"kube-") && !name.startsWith(u"quarterdeck-"))
+            items.append(QCborMap{{"name", name}});
+    }
+    const QCborMap reply{{"items", items}};
+    co_return reply;
+}
+
 Task<QCborMap> revokeUser(session::Client &client, QString name)
 {
     QD_CO_TRY(co_await users::revokeConfined(client, name));
@@ -54,9 +75,17 @@ Task<QCborMap> runDoctor(session::Client &client, QString bundle)
 }
 
 /// `arguments` is one line, and `file` a path on this machine, which qdctl turns into the script.
+/// Without one, `script` and `storedFile` are kept.
 Task<QCborMap> createAutomation(session::Client &client, QCborMap parameters)
 {
     const QString file = expandHome(parameters.value("file").toString());
+    const auto arguments = splitScriptArguments(parameters.value("arguments").toString());
+    if (!arguments)
+        co_return invalid("Invalid arguments: a quotation mark is not closed.");
+    parameters[QLatin1String("arguments")] = QCborArray::fromStringList(*arguments);
+    parameters.insert(QLatin1String("file"), parameters.take(QLatin1String("storedFile")));
+    if (file.isEmpty())
+        co_return co_await fromFuture(client.call("automation.create", parameters));
     const os::Command bundle{
         {QCoreApplication::applicationDirPath() + "/qdctl", "script-bundle", "--", file},
         kBundleTimeoutMs};
@@ -64,10 +93,6 @@ Task<QCborMap> createAutomation(session::Client &client, QCborMap parameters)
     if (script->exitCode != 0)
         co_return fail(
             code::badInput, QString::fromUtf8(script->errors).section(": ", 1).trimmed());
-    const auto arguments = splitScriptArguments(parameters.value("arguments").toString());
-    if (!arguments)
-        co_return invalid("Invalid arguments: a quotation mark is not closed.");
-    parameters[QLatin1String("arguments")] = QCborArray::fromStringList(*arguments);
     parameters[QLatin1String("file")] = QFileInfo(file).fileName();
     parameters[QLatin1String("script")] = QString::fromUtf8(script->output);
     co_return co_await fromFuture(client.call("automation.create", parameters));
@@ -83,9 +108,11 @@ Task<QCborMap> callProcedure(
         return inviteUser(client, parameters);
     if (name == u"console.users")
         return listUsers(client);
+    if (name == u"console.namespaces")
+        return listNamespaces(client);
     if (name == u"console.revokeUser")
         return revokeUser(client, parameters.value("name").toString());
-    if (name == u"console.createAutomation")
+    if (name == u"console.createAutomation" || name == u"console.editAutomation")
         return createAutomation(client, parameters);
     if (name == u"console.doctor")
         return runDoctor(client, parameters.value("bundle").toString());

@@ -30,7 +30,7 @@ public:
                        : isCordoned         ? stateOf(node)
                                             : nameOf(node.role);
         m_tile.tone =
-            isReady && isCordoned ? Tone::Warn : unlessStale(toneOf(node.state), m_isStale);
+            isReady && isCordoned ? Tone::Neutral : unlessStale(toneOf(node.state), m_isStale);
         if (m_isStale && isReady && !state.staleness.isTotal()) {
             m_tile.state = tr("not responding");
             m_tile.tone = Tone::Bad;
@@ -83,7 +83,6 @@ public:
         double mean = 0;
         for (const MapTile &tile : std::as_const(tiles))
             mean += tile.weight / double(tiles.size());
-        double used = mean * double(tiles.size());
         mean = std::max(mean, 100.0);
         // An idle workload stays visible, and a failed one, which uses nothing, stands out.
         for (MapTile &tile : tiles)
@@ -92,8 +91,6 @@ public:
             const int count = m_unlisted[size_t(tone)];
             if (count <= 0)
                 continue;
-            if (tone == Tone::Good) // only the node's total includes unlisted workloads
-                used = std::max(used, double(m_tile.used));
             const std::array states{
                 tr("inactive"), tr("running"), tr("starting or stopping"), tr("pending"),
                 tr("failing")};
@@ -102,8 +99,6 @@ public:
                  lastKnownIf(m_isStale, states[size_t(tone)]),
                  unlessStale(Tone::Value(tone), m_isStale), mean * count, count});
         }
-        if (m_tile.capacity > 0)
-            m_tile.filled = std::min(1.0, used / double(m_tile.capacity));
         std::ranges::sort(tiles, [](const MapTile &a, const MapTile &b) {
             return std::tie(b.weight, a.label) < std::tie(a.weight, b.label);
         });

@@ -20,6 +20,7 @@ QColor ChartBase::colorOf(qsizetype which) const
 QFont ChartBase::font() const
 {
     QFont out(m_fontFamily);
+    out.setStyleStrategy(QFont::PreferNoShaping); // as in UiText.qml
     out.setPixelSize(qMax(1, m_fontSize));
     return out;
 }

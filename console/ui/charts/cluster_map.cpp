@@ -7,6 +7,7 @@
 
 #include <QLocale>
 #include <QPainter>
+#include <numeric>
 
 namespace qd::charts {
 namespace {
@@ -29,22 +30,22 @@ QRectF withGap(const QRectF &rect, double gap)
         QPointF(rect.bottomRight().toPoint()) - QPointF(gap, gap)};
 }
 
-/// The rest stays empty, as free capacity. Tiny workloads get the space for a label.
-QRectF usedPart(const QRectF &body, const MapNode &node)
-{
-    const double whole = body.width() * body.height();
-    const double legible = std::min(whole / 5, 1600.0 * double(node.children.size()));
-    const double area = std::max(whole * node.filled, legible);
-    const double height = std::min(body.height(), std::max(area / body.width(), 20.0));
-    return body.isEmpty() ? body : QRectF(body.topLeft(), QSizeF(area / height, height));
-}
-
 template <class Tile>
 QList<double> mapWeights(const QList<Tile> &tiles)
 {
     QList<double> weights;
     for (const MapTile &tile : tiles)
         weights.append(std::max(tile.weight, 1.0));
+    return weights;
+}
+
+/// Half of the area is shared equally, so that a small workload has the space for its name.
+QList<double> legibleWeights(const QList<MapTile> &tiles)
+{
+    QList<double> weights = mapWeights(tiles);
+    const double total = std::accumulate(weights.begin(), weights.end(), 0.0);
+    for (double &weight : weights)
+        weight += total / double(weights.size());
     return weights;
 }
 
@@ -94,9 +95,9 @@ void ClusterMap::layOut(MapData map)
         if (header == 0)
             continue;
         const QList<MapTile> &children = nodes[index].children;
-        const QRectF body = usedPart(rect.adjusted(6, header, -4, -4), nodes[index]);
+        const QRectF body = rect.adjusted(6, header, -4, -4);
         const double inner = body.width() * body.height() > 400.0 * double(children.size()) ? 2 : 1;
-        const QList<QRectF> parts = layOutTreemap(mapWeights(children), body, 2);
+        const QList<QRectF> parts = layOutTreemap(legibleWeights(children), body, 3);
         for (qsizetype child = 0; child < children.size(); ++child)
             m_cells.push_back({&children[child], withGap(parts[child], inner), parent});
     }
@@ -262,10 +263,22 @@ void ClusterMap::paintWorkload(QPainter &painter, const Cell &cell) const
         painter, hasLabel ? QPointF(rect.left() + 10, top + 8) : rect.center(), tile.tone, color);
     if (!hasLabel)
         return;
-    const QRectF line(rect.left() + 18, top, rect.width() - 21, 16);
+    QRectF line(rect.left() + 18, top, rect.width() - 21, 16);
     const bool isService = tile.label.endsWith(u".service");
-    drawMapText(painter, line, isService ? tile.label.chopped(8) : tile.label, m_labelColor);
-    if (hasAmount)
+    QString name = (isService ? tile.label.chopped(8) : tile.label).left(200);
+    while (line.bottom() + 14 <= rect.bottom()) {
+        const QString fitting =
+            painter.fontMetrics().elidedText(name, Qt::ElideRight, int(line.width()));
+        if (fitting == name || fitting.size() < 2)
+            break;
+        const qsizetype dash = fitting.lastIndexOf(u'-');
+        const qsizetype length = dash > fitting.size() / 2 ? dash + 1 : fitting.size() - 1;
+        drawMapText(painter, line, name.left(length), m_labelColor);
+        name.remove(0, length);
+        line.translate(0, 14);
+    }
+    drawMapText(painter, line, name, m_labelColor);
+    if (hasAmount && line.bottom() + 14 <= rect.bottom())
         drawMapText(painter, line.adjusted(-12, 14, 0, 14), amountText(tile.used), m_textColor);
 }
 

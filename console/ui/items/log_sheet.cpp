@@ -24,6 +24,7 @@ void LogSheet::setLook(const QVariantMap &look)
     };
     const auto font = [&look](const char *family) {
         QFont out(look.value(QLatin1String(family)).toString());
+        out.setStyleStrategy(QFont::PreferNoShaping); // as in UiText.qml
         out.setPixelSize(qMax(1, look.value(QStringLiteral("fontSize")).toInt()));
         return out;
     };

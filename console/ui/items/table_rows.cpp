@@ -52,6 +52,7 @@ void TableRows::setLook(const QVariantMap &look)
     };
     const auto font = [&look, &size](const char *family, const char *pixels) {
         QFont out(look.value(QLatin1String(family)).toString());
+        out.setStyleStrategy(QFont::PreferNoShaping); // as in UiText.qml
         out.setPixelSize(qMax(1, int(size(pixels))));
         return out;
     };

@@ -84,6 +84,18 @@ private:
         }
     }
 
+    /// A drained node is a problem only once it may have been forgotten, or if no other is left.
+    bool wasJustDrained(const Node &node) const
+    {
+        constexpr qint64 kMaintenanceSeconds = 3600;
+        const auto task = std::ranges::find(m_facts.tasks, node.id, &FleetTask::id);
+        return task != m_facts.tasks.end() && task->ended.isValid() &&
+               qAbs(task->ended.secsTo(m_facts.now)) < kMaintenanceSeconds &&
+               std::ranges::any_of(m_facts.nodes, [](const Node &other) {
+                   return other.state == Node::State::Ready && other.cordon == Node::Cordon::None;
+               });
+    }
+
     void checkNodes()
     {
         QSet<QString> silent;
@@ -105,7 +117,7 @@ private:
                     QT_TRANSLATE_NOOP("Health", "Its agent has stopped sending heartbeats"));
             else if (cordon == Node::Cordon::Cordoned)
                 add("node.cordoned", Severity::Warning, subject, cordonCause);
-            else if (cordon == Node::Cordon::Drained)
+            else if (cordon == Node::Cordon::Drained && !wasJustDrained(node))
                 add("node.drained", Severity::Warning, subject, cordonCause);
         }
     }

@@ -22,15 +22,18 @@ class Automations(ConsoleCase):
         broken.write_text("\nprint(")
         console = self.console([
             "await text: live", "go automations", "await No automations", "click button New automation",
+            "await More options", "gone Allowed hosts", "click #request.more",
             *fill(name="count", file=broken, arguments="'nodes in all:'", schedule="03:00"), "click #submitButton",
             "await broken.js:2", *fill(file=script), "click #submitButton", "await schedule 03:00",
-            "click #automations.automations", "key Home", "await count nodes.ts", "click button Run now",
+            "click #automations.automations", "key Home", "await count nodes.ts",
+            "click #console.editAutomation", *fill(schedule="0 3 * * mon-wed"), "picture edit", "click #submitButton",
+            "await schedule Mon,Tue,Wed 03:00", "click button Run now",
             "click #submitButton", "await succeeded", "click #automationRuns", "key Home", "await nodes in all: 1",
             "picture ran", "click #automationLog", "await Run 1 succeeded", "go automations",
-            "await schedule 03:00", "click #automations.automations", "key Home", "click button Remove",
+            "await schedule Mon", "click #automations.automations", "key Home", "click button Remove",
             "click #submitButton", "await No automations",
             "go script", "click #automateScript", "key Ctrl+A", "type From Editor.js", "key Return", "gone untitled.js",
-            "click #automateScript", "await Allowed hosts", "click #submitButton", "await idle, from-editor, manual",
+            "click #automateScript", "await More options", "click #submitButton", "await idle, from-editor, manual",
         ], "--config", os.path.join(cluster.dir, "console"), "--profile", "local")
         console.finish()
         self.assertNotIn("qrc:", console.said())

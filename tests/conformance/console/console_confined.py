@@ -6,7 +6,7 @@ import subprocess
 from pathlib import Path
 
 from console import Console, ConsoleCase
-from kube_case import KUBECTL
+from kube_case import KUBECTL, KubeCase, container, manifest, service, workload
 from local_cluster import LocalCluster
 from qdtest import main, proves, wait_for
 
@@ -93,6 +93,56 @@ class Confined(ConsoleCase):
         console.await_text("third")
         self.cluster.start_node(1)
         console.finish()
+        wait_for(lambda: "node-3 cannot reach node-2" in self.cluster.ctl("events").stdout, 30, "the outage's start")
+
+    @proves()
+    def test_0_the_overview_leads_on_and_an_invitation_offers_the_namespaces(self) -> None:
+        self.cluster.ctl("certificate", "issuer", "cluster")
+        self.console(
+            ["await Nothing runs here yet", "picture overview", "click #next.backup", "await Set a backup target",
+             "key 2", "await SHA-256", "gone BEGIN CERTIFICATE", "picture issuer", "go access", "click #access.invite",
+             "await Sees the whole cluster", "type kn7x8", "click #choose.namespaces", "click menu item staging",
+             "await Sees the applications", "picture invite", "click #submitButton", "await Save kubeconfig"],
+            "--config", f"{self.cluster.dir}/console", "--profile", "local").finish()
+        self.assertRegex(self.cluster.ctl("access", "users").stdout, "kn7x8 +viewer +staging")
+
+
+class WithPods(KubeCase, ConsoleCase):
+    NODES = 2
+    NETWORK = "own"
+
+    @proves()
+    def test_usage_own_volumes_and_a_quiet_drain(self) -> None:
+        invitation = self.cluster.ctl("access", "invite", "maria", "--namespace", "shop").stdout
+        path = Path(self.cluster.dir, "maria")
+        path.write_text(invitation, encoding="utf-8")
+        self.cluster.ctl("node", "cordon", "node-1")
+        self.wait_object("Node", "node-1", lambda node: node["spec"].get("unschedulable"))
+        for ns in ("shop", "default"):
+            self.api.create(manifest("PersistentVolumeClaim", "data", namespace=ns, spec={
+                "accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Mi"}}}))
+            self.api.create(workload(
+                "Deployment", "web", container(volumeMounts=[{"name": "data", "mountPath": "/data"}]), namespace=ns,
+                pod_spec={"volumes": [{"name": "data", "persistentVolumeClaim": {"claimName": "data"}}]}))
+            self.api.create(service("web", namespace=ns))
+            self.wait_pods("app=web", 1, namespace=ns)
+        self.cluster.ctl("node", "uncordon", "node-1")
+
+        command = self.kubectl_command("create", "--raw", "/quarterdeck/v1/volume.list", "-f", "-",
+                                       kubeconfig=str(path))
+        volumes = base64.b64decode(subprocess.run(command, input=b"{}", stdout=subprocess.PIPE, check=True).stdout)
+        self.assertIn(b"shop/data", volumes)
+        self.assertNotIn(b"default/data", volumes)
+
+        known = {event["id"] for event in self.cluster.items("events")}
+        self.console(
+            ["await text: live", "go pods", "await Available", "await MiB", "click button Pods", "await Running",
+             "await MiB", "picture usage", "go overview", "await No backups are scheduled", "picture map",
+             "go nodes", "click row ready, node-2", "click #nodeDrain", "await Volumes to move", "gone Units to move",
+             "click #planBegin", "await Pods · Volumes", "await ready, drained", "await #nodeTable", "picture drained"],
+            "--config", self.config_directory(), "--profile", "local").finish()
+        self.assertEqual([event["message"] for event in self.cluster.items("events")
+                          if event["id"] not in known and event["severity"] != "Info"], [])
 
 
 if __name__ == "__main__":

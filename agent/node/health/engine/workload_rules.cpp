@@ -63,8 +63,9 @@ Replicas replicasOf(const Object &workload)
 /// Whether the pod has met an error, as opposed to merely being slow to start.
 bool hasFailedToStart(const QJsonObject &pod)
 {
-    if (stringAt(findCondition(pod, QStringLiteral("PodScheduled")), "reason") == u"Unschedulable")
-        return true;
+    const QJsonObject scheduled = findCondition(pod, QStringLiteral("PodScheduled"));
+    if (stringAt(scheduled, "reason") == u"Unschedulable")
+        return !stringAt(scheduled, "message").contains(u"is moving to another node");
     const auto statuses =
         objectsAt(pod, "status.initContainerStatuses") + objectsAt(pod, "status.containerStatuses");
     return std::ranges::any_of(statuses, [](const QJsonObject &container) {
@@ -321,6 +322,9 @@ private:
         const EmptyWorkload *workload = findEmptyWorkload(service.key.ns, labels);
         if (workload && workload->replicas.desired == 0) // scaled down on purpose
             return;
+        // The replacement of a pod that a drain has evicted gets the time to start.
+        if (workload && !workload->isOverdue && m_hasCordonedNode)
+            return;
         const bool isStarting = workload &&
                                 (workload->replicas.isRollingOut ||
                                  workload->object->key.kind == kinds::kStatefulSet) &&
@@ -337,6 +341,9 @@ private:
 
     const State &m_state;
     qint64 m_nowMs;
+    bool m_hasCordonedNode = std::ranges::any_of(m_state.all(Kind::Node), [](const auto &entry) {
+        return boolAt(entry.second->json, "spec.unschedulable");
+    });
     int m_examined = 0;
     QMultiHash<QString, EmptyWorkload> m_empty; ///< by each label of their pods
     Problems m_problems;

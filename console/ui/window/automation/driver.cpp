@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/ui/window/automation/driver.h"
 
+#include "console/models/common/preferences.h"
 #include "console/ui/window/automation/accessible_text.h"
 #include "console/ui/window/automation/former_labels.h"
 #include "console/ui/window/automation/hands.h"
@@ -111,6 +112,8 @@ Result<QStringList> Driver::read(const QString &file)
 void Driver::play(Done done)
 {
     m_done = std::move(done);
+    // Earlier releases showed every field of a dialog.
+    models::Preferences::instance().setValue("dialogs/expanded", true);
     m_turn.start();
 }
 
@@ -186,6 +189,7 @@ Result<bool> Driver::tryAct(const QString &verb, const QString &rest)
 {
     if (verb == u"exact") {
         m_isExact = true;
+        models::Preferences::instance().setValue("dialogs/expanded", false);
         return true;
     }
     const bool isLate = m_waitedMs >= kFormerAfterMs;

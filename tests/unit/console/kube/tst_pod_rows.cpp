@@ -312,11 +312,13 @@ private Q_SLOTS:
         const Error down = fail(code::unreachable, "refused").value();
         Q_EMIT cluster.list()->ended(down);
         QCOMPARE(cluster.session.link(), ConsoleSession::Live);
-        Q_EMIT cluster.next("/version")->ended(down);
+        Q_EMIT cluster.next("/readyz")->ended(down);
         QTRY_COMPARE(cluster.session.link(), ConsoleSession::Lost);
         QVERIFY(cluster.session.staleness()->isStale());
-        Q_EMIT cluster.next("/pods")->opened();
-        QCOMPARE(cluster.session.link(), ConsoleSession::Live);
+        Q_EMIT cluster.next("/pods")->opened(); // as a node without a quorum may
+        QCOMPARE(cluster.session.link(), ConsoleSession::Lost);
+        Q_EMIT cluster.next("/readyz")->ended({});
+        QTRY_COMPARE(cluster.session.link(), ConsoleSession::Live);
         QTRY_VERIFY(cluster.model.mayChange());
     }
 };

@@ -109,6 +109,22 @@ private Q_SLOTS:
         QCOMPARE(large[1].node, "n10");
     }
 
+    void anOutageWithoutAQuorumStartsWhenTheNodeFellSilent()
+    {
+        const QList<ClusterEvent> events{
+            eventAt(10, "quorum.unreachable", "a"), eventAt(90, "node.lost", "a"),
+            eventAt(11, "quorum.unreachable", "b"), eventAt(80, "quorum.lost", "b"),
+            eventAt(12, "quorum.unreachable", "c"), eventAt(20, "quorum.reachable", "c"),
+            eventAt(70, "node.lost", "c")};
+        std::vector<const ClusterEvent *> all;
+        for (const ClusterEvent &event : events)
+            all.push_back(&event);
+        const auto lanes = buildEventLanes(all, {}, {"a", "b", "c"});
+        QVERIFY((lanes[1].outages == std::vector<Outage>{{10, 0}}));
+        QVERIFY((lanes[2].outages == std::vector<Outage>{{11, 80}}));
+        QVERIFY((lanes[3].outages == std::vector<Outage>{{70, 0}}));
+    }
+
     void clustersKeepEveryMarkAndTheWorstTone()
     {
         QRandomGenerator random(20);

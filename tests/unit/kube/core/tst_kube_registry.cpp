@@ -396,6 +396,7 @@ private Q_SLOTS:
         PodFailures failures;
         Object replica = *pod;
         replica.controllerUid = "set";
+        QVERIFY(!failures.eventFor(replica, "FailedScheduling", "a is moving to another node", 0));
         QVERIFY(failures.eventFor(replica, "Error", {}, 0));
         replica.uid = "another";
         QVERIFY(!failures.eventFor(replica, "Error", {}, PodFailures::kRepeatMs - 1));

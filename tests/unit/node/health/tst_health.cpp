@@ -107,6 +107,19 @@ QStringList runTicks(Liveness &liveness, qint64 fromMs, qint64 toMs, const QStri
 class TestHealth : public QObject {
     Q_OBJECT
 private Q_SLOTS:
+    void aDrainedNodeIsReportedAfterAnHourOrIfItIsTheLast()
+    {
+        ClusterFacts facts{.now = QDateTime::fromSecsSinceEpoch(1'000'000)};
+        facts.nodes = {{.id = "a", .state = Node::State::Ready}};
+        facts.nodes[0].cordon = Node::Cordon::Drained;
+        facts.tasks = {{.id = "a", .stage = FleetTask::Stage::Done, .ended = facts.now}};
+        QCOMPARE(clusterProblems(facts).size(), 1);
+        facts.nodes.append({.id = "b", .state = Node::State::Ready});
+        QCOMPARE(clusterProblems(facts).size(), 0);
+        facts.now = facts.now.addSecs(3600);
+        QCOMPARE(clusterProblems(facts).size(), 1);
+    }
+
     void failedProbesAreAttributedToTheBlockedNodes()
     {
         QCOMPARE(linesOf(Ring(3, {}).problems()), QStringList());
