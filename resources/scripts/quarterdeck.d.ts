@@ -531,6 +531,167 @@ interface Cluster {
 
     /** The Kubernetes API. */
     readonly kube: Kube;
+    /** The operations of `qdctl app`, also for Compose projects and Helm releases. */
+    readonly apps: Apps;
+    /** Deploys Compose projects. */
+    readonly compose: Compose;
+    /** Deploys Helm charts. */
+    readonly helm: Helm;
+    /** Changes machines over SSH. */
+    readonly provision: Provision;
+    /** Tests the cluster end to end. `bundle` names a tar file to write. A failed check does not throw. */
+    doctor(request?: {nodes?: string[], all?: boolean, bundle?: string}): DoctorReport;
+}
+
+interface DoctorReport {
+    status: "skipped" | "passed" | "warning" | "unknown" | "failed";
+    nodes: number;
+    checkedNodes: number;
+    checks: {id: string, status: string, summary: string, passed: number,
+        findings: {status: string, node: string, message: string, fix: string}[]}[];
+}
+
+interface AppChange {
+    /** NAMESPACE/NAME, or a name that only one application has. */
+    name: string;
+    /** Whether to wait until it is healthy or has rolled back; true by default. */
+    wait?: boolean;
+    /** In seconds. */
+    timeout?: number;
+}
+
+interface AppReply {
+    message: string;
+    warnings: string[];
+    dryRun?: boolean;
+}
+
+interface AppSummary {
+    key: string;
+    namespace: string;
+    name: string;
+    source: string;
+    health: "idle" | "stopped" | "healthy" | "progressing" | "degraded" | "failing";
+    cause: string;
+    summary: string;
+    urls: string[];
+    hasNewerImage: boolean;
+}
+
+/** The replies are what `qdctl app --json` prints, with times in RFC 3339. */
+interface Apps {
+    list(request?: {namespace?: string}): {items: AppSummary[]};
+    /** Also has services, variables, domains, volumes, history, git and deployment. */
+    show(request: {name: string, service?: string, reveal?: boolean}): AppSummary & Record<string, any>;
+    history(request: {name: string}): {items: {revision: number, time: string, note: string, images: any}[]};
+    /** Deploys Kubernetes objects as one application, and removes those that it no longer has. */
+    deploy(request: DeployRequest & {name: string, objects: object[]}): DeployReply;
+    restart(request: AppChange & {services?: string[]}): AppReply;
+    stop(request: AppChange & {services?: string[]}): AppReply;
+    start(request: AppChange & {services?: string[]}): AppReply;
+    scale(request: AppChange & {service?: string, replicas: number}): AppReply;
+    /** Changes environment variables. */
+    env(request: AppChange & {service?: string, set?: Record<string, string>, secrets?: Record<string, string>,
+        unset?: string[]}): AppReply;
+    /** Looks for newer images. */
+    check(request: {name: string}): {items: {service: string, image: string, newer: boolean, error: string}[]};
+    /** Whether the cluster looks for newer images by itself. */
+    watch(request: {name: string, enabled: boolean}): AppReply;
+    update(request: AppChange & {services?: string[], image?: string, backup?: boolean}): AppReply;
+    /** By default to the previous revision. `restore` also restores its data. */
+    rollback(request: AppChange & {revision?: number, restore?: boolean}): AppReply;
+    backup(request: {name: string}): AppReply & {id: string};
+    backups(request: {name: string}): {items: {id: string, created: string, state: string}[]};
+    /** By default from the newest backup. */
+    restore(request: AppChange & {id?: string}): AppReply;
+    /** `data` is what else to delete; "all" includes a Compose project's directories. */
+    remove(request: AppChange & {data?: "keep" | "volumes" | "all"}): AppReply;
+    deleted(request?: {namespace?: string}): {items: {id: string, name: string, deleted: string, expires: string}[]};
+    undelete(request: {name: string}): AppReply;
+    /** Deploys from a Git repository whenever it changes. */
+    follow(request: {name: string, repository: string, ref?: string, path?: string, schedule?: string,
+        secret?: string}): AppReply;
+    unfollow(request: {name: string}): AppReply;
+}
+
+interface DeployRequest {
+    name?: string;
+    /** By default a Compose project's name, and otherwise "default". */
+    namespace?: string;
+    /** Only returns the changes. */
+    plan?: boolean;
+    /** If it does not become healthy; true by default. The call throws in either case. */
+    rollBack?: boolean;
+    /** Backs up its volumes first. */
+    backUp?: boolean;
+    /** A rollback restores that backup. */
+    restoreData?: boolean;
+    /** Asks the registries whether tags have moved. */
+    pull?: boolean;
+    /** The seconds in which it must become healthy; 600 by default. */
+    timeout?: number;
+}
+
+interface DeployReply {
+    /** NAMESPACE/NAME */
+    key: string;
+    changes: {object: string, action: "create" | "update" | "replace" | "unchanged" | "delete" | "keep"}[];
+    revision?: number;
+    warnings: string[];
+    dryRun?: boolean;
+}
+
+type DeployLogin = {registry: string, user: string, password: string};
+
+interface Compose {
+    /** Deploys `file`, which may be a directory, or the text `compose`. Omitted domains and logins stay as they are. */
+    up(request: DeployRequest & {file?: string, compose?: string, profiles?: string[],
+        variables?: Record<string, string | number | boolean>, domains?: {domain: string, service?: string}[],
+        logins?: DeployLogin[]}): DeployReply;
+}
+
+interface Helm {
+    /** Installs or upgrades a release with the helm in PATH. `values` is an object or YAML, and replaces earlier ones. */
+    upgrade(request: DeployRequest & {name: string, chart: string, version?: string, values?: object | string,
+        logins?: DeployLogin[]}): DeployReply;
+}
+
+interface ProvisionRequest {
+    /** Voters, as [USER@]HOST[:PORT][=ADDRESS]. `upgrade` and `reset` also take the names of nodes. */
+    machines?: string[];
+    workers?: string[];
+    /** Of the new cluster and its profile, or of the node to replace. */
+    name?: string;
+    /** A directory or an apt repository; by default the machine's sources. */
+    packages?: string;
+    /** The public key of that repository. */
+    keyFile?: string;
+    version?: string;
+    user?: string;
+    /** An SSH jump host. */
+    via?: string;
+    identityFile?: string;
+    sudoPassword?: string;
+    acceptNewHostKeys?: boolean;
+    minimal?: boolean;
+    /** Accepts the loss of data, or upgrades a degraded cluster. */
+    force?: boolean;
+    /** Only logs in and checks the machines. */
+    plan?: boolean;
+}
+
+type ProvisionReply = {machines: string[], warnings: string[], dryRun?: boolean};
+
+interface Provision {
+    /** Creates another cluster, and saves a profile for it. */
+    create(request: ProvisionRequest): ProvisionReply;
+    add(request: ProvisionRequest): ProvisionReply;
+    replace(request: ProvisionRequest): ProvisionReply;
+    upgrade(request: ProvisionRequest): ProvisionReply;
+    /** Removes nodes and deletes their data, without a confirmation. */
+    reset(request: ProvisionRequest): ProvisionReply;
+    /** `backupTarget` is as for `cluster.api.backup.setTarget`. With `holds`, no workload starts. */
+    restore(request: ProvisionRequest & {backupTarget: object, backupId?: string, holds?: boolean}): ProvisionReply;
 }
 
 /** An object whose methods return promises. Of a method with overloads, only the last is kept. */
@@ -542,12 +703,16 @@ type PromisedResult<T> = 0 extends 1 & T ? any
     : T extends (ClusterUnit | ClusterContainer)[] ? PromisedResult<T[number]>[] : T;
 type PromisedOverloads<T> = T extends ClusterUnit ? {journal(lines?: number): Promise<JournalEntry[]>}
     : T extends ClusterContainer ? {logs(lines?: number): Promise<ContainerOutput>} : unknown;
-type ClusterGroup = "api" | "kube" | "kv" | "rebootLock" | "store";
+type ClusterGroup = "api" | "apps" | "compose" | "helm" | "kube" | "kv" | "provision" | "rebootLock" | "store";
 
 type ClusterPromises = {
     readonly api: {readonly [Group in keyof Api]: Promised<Api[Group]>};
     readonly kube: KubePromises & Promised<Kube>;
     readonly kv: Promised<Kv>;
+    readonly apps: Promised<Apps>;
+    readonly compose: Promised<Compose>;
+    readonly helm: Promised<Helm>;
+    readonly provision: Promised<Provision>;
     readonly rebootLock: Promised<RebootLock>;
     readonly store: Promised<Store>;
     journal(what?: string | JournalOptions, lines?: number): Promise<JournalEntry[]>;

@@ -102,6 +102,8 @@ Result<scripting::ScriptOptions> hostOptions(const Values &values)
     options.readOnly = values.has(QStringLiteral("read-only"));
     options.extension = values.text(QStringLiteral("extension"));
     options.directory = values.text(QStringLiteral("directory"));
+    options.config = values.text(QStringLiteral("config"));
+    options.profile = values.text(QStringLiteral("profile"));
     options.permissions = *permissions;
     options.prompts = values.has(QStringLiteral("prompt"));
     if (values.has(QStringLiteral("module")))

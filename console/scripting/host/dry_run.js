@@ -106,7 +106,8 @@
         }
     };
     ("print alert methods snapshot subscribe unsubscribe exportStore startup why checkEdit " +
-        "endStream sleep delay hold release fail exit post runConcurrently"
+        "endStream sleep delay hold release fail exit post runConcurrently " +
+        "workflow applicationOperations"
     ).split(" ").forEach(function (name) {
         wrapper[name] = function (...values) { return host[name](...values); };
     });

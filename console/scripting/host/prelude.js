@@ -697,6 +697,8 @@
     delete global.__fleetCalls;
     Object.assign(cluster, global.__adminCalls(cluster, checks, freeze)); // admin_calls.js
     delete global.__adminCalls;
+    Object.assign(cluster, global.__workflowCalls(checks, freeze)); // workflow_calls.js
+    delete global.__workflowCalls;
 
     guardCluster();
     guardRebootLock();

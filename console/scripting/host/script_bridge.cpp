@@ -11,12 +11,14 @@
 #include "console/client/api/unit_edit.h"
 #include "console/client/api/unit_web.h"
 #include "console/client/api/workload_streams.h"
+#include "console/client/applications/applications.h"
 #include "console/client/logs/log_lines.h"
 #include "console/client/session/calls.h"
 #include "console/client/session/error_text.h"
 #include "console/scripting/host/container_text.h"
 #include "console/scripting/host/handover.h"
 #include "console/scripting/host/kube_stream.h"
+#include "console/scripting/host/workflows.h"
 #include "shared/base/json_text.h"
 #include "shared/formats/codec/codec.h"
 #include "shared/protocol/api/catalog.h"
@@ -611,6 +613,52 @@ ScriptBridge::checkEdit(const QString &node, const QString &unit, const QString 
         return {};
     const auto problems = session::checkEdit(unit, text, full, now->files);
     return toScriptJson({{QStringLiteral("items"), codec::listToCbor(problems)}});
+}
+
+QString ScriptBridge::workflow(const QString &name, const QString &params)
+{
+    const QJsonObject request = parsed(params).toJsonObject();
+    const bool isChange = isChangingWorkflow(name, request);
+    if (isChange && refuseChange("cluster." + name))
+        return {};
+    const auto work = isRepeating()
+                          ? Result<Workflow>()
+                          : prepareWorkflow(name, request, *m_engine.m_system, m_engine.m_options);
+    if (!work) {
+        raise(work.error());
+        return {};
+    }
+    if (isChange && m_engine.m_options.dryRun) {
+        QJsonObject shown = request;
+        for (const QString &secret : QStringList{
+                 "backupTarget", "compose", "logins", "objects", "secrets", "sudoPassword",
+                 "values", "variables"}) {
+            if (shown.contains(secret))
+                shown[secret] = "***";
+        }
+        print("dry-run: " + name + u' ' + textOf(shown));
+        return QStringLiteral(R"({"dryRun":true})");
+    }
+    const auto reply = halt<QJsonObject>([this, work, owner = m_readings] {
+        const auto promise = std::make_shared<QPromise<Result<QJsonObject>>>();
+        auto *const scope = new QObject(owner.get());
+        promise->start();
+        (*work)(m_client).spawn(scope, [promise, scope](const Result<QJsonObject> &result) {
+            promise->addResult(result);
+            promise->finish();
+            scope->deleteLater();
+        });
+        return promise->future();
+    });
+    return textOf(reply.value_or(QJsonObject()));
+}
+
+QStringList ScriptBridge::applicationOperations()
+{
+    QStringList names;
+    for (const applications::Operation &operation : applications::operations())
+        names.append(QLatin1String(operation.name));
+    return names;
 }
 
 void ScriptBridge::endStream(int id)

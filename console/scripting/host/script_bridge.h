@@ -67,6 +67,9 @@ public:
     /// What is wrong with a text as a unit's drop-in, or its whole file: {items: [UnitDiagnostic]}.
     Q_INVOKABLE QString
     checkEdit(const QString &node, const QString &unit, const QString &text, bool full);
+    /// Blocks until an operation of workflows.h ends. A dry run only checks its permissions.
+    Q_INVOKABLE QString workflow(const QString &name, const QString &params);
+    Q_INVOKABLE static QStringList applicationOperations();
     Q_INVOKABLE void endStream(int id);
     Q_INVOKABLE void sleep(double milliseconds);
     /// Without blocking: calls `done` after that time.
@@ -107,7 +110,7 @@ private:
     session::Client &m_client;
     QHash<int, JsValue> m_callbacks;
     QHash<int, QSharedPointer<Remote>> m_remotes;
-    QSharedPointer<QObject> m_readings; ///< in the client's thread: owns what collectLines() reads
+    QSharedPointer<QObject> m_readings; ///< in the client's thread: owns streams and workflows
     Attempt *m_attempt = nullptr;       ///< while one runs
     QList<std::function<void()>> m_queuedOperations; ///< of suspended attempts
     int m_startedOperations = 0;

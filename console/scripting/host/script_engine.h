@@ -28,6 +28,8 @@ struct ScriptOptions {
     bool readOnly = false; ///< refuse changes
     QString extension;     ///< the JSON request for extensions.js; empty outside the window
     QString directory;     ///< where imports start; empty: the directory in the script's name
+    QString config;        ///< as given to --config
+    QString profile;       ///< as given to --profile
     Permissions permissions;
     bool prompts = false; ///< emit permissionWanted() instead of denying
 };

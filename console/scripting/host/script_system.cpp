@@ -117,8 +117,16 @@ Result<void> ScriptSystem::permitUrl(const QUrl &url)
         url.isValid() && (url.scheme() == u"http" || url.scheme() == u"https") &&
             !url.host().isEmpty() && url.userInfo().isEmpty(),
         QStringLiteral("Invalid URL; expected http or https, without a user or password")));
-    const int port = url.port(url.scheme() == u"https" ? 443 : 80);
-    return permit(kNet, authorityOf(url), allowsHost(m_permissions.net, url.host(), port));
+    return permitHost(url, url.scheme() == u"https" ? 443 : 80);
+}
+
+Result<void> ScriptSystem::permitHost(const QUrl &url, int defaultPort)
+{
+    QD_TRY(require(url.isValid() && !url.host().isEmpty(), "Invalid host"));
+    const auto port = quint16(url.port(defaultPort));
+    return permit(
+        kNet, formatHostPort(url.host(QUrl::FullyEncoded), port),
+        allowsHost(m_permissions.net, url.host(), port));
 }
 
 QStringList ScriptSystem::variable(const QString &name)

@@ -28,6 +28,8 @@ public:
 
     bool isIdle() const { return m_requests.isEmpty(); }
     void cancelAll();
+    Result<QString> permitPath(const PermissionKind &kind, const Result<QString> &resolved);
+    Result<void> permitHost(const QUrl &url, int defaultPort);
 
     /// The value, or an empty list if it is not set.
     Q_INVOKABLE QStringList variable(const QString &name);
@@ -46,7 +48,6 @@ public:
 private:
     /// Prompts for a missing permission, if the script runs in the console.
     Result<void> permit(const PermissionKind &kind, const QString &subject, bool isAllowed);
-    Result<QString> permitPath(const PermissionKind &kind, const Result<QString> &resolved);
     Result<void> permitUrl(const QUrl &url);
     Result<void> change(const QString &verb, const QString &path, const QByteArray &bytes);
     void follow(int id, QNetworkReply *reply, const JsValue &done);

@@ -141,6 +141,16 @@ class JumpHost(ClientCase):
         self.assertIn(f"jump host {VIA}: Connection refused", self.qdctl("node", "list", status=3).stderr)
 
     @proves()
+    def test_a_script_logs_in_to_provision_and_never_prompts(self):
+        self.stop_sshd()
+        self.start_sshd("-o", "ForceCommand=echo reached >&2; exit 1")
+        self.known_hosts.write_text("")
+        for accepts, expected in (("false", "cannot prompt"), ("true", "reached")):
+            code = f'cluster.provision.add({{workers: ["{VIA}"], plan: true, acceptNewHostKeys: {accepts}}})'
+            self.assertIn(expected, self.qdctl("--config", f"{self.cluster.dir}/console", "run", "--allow-net", HOST,
+                                               "-e", code, status=1).stderr)
+
+    @proves()
     def test_the_ssh_configuration_and_the_agent_are_used(self):
         (self.home / ".ssh/extra").write_text(f"Host bastion\n HostName {HOST}\n Port {PORT}\n User {USER}\n")
         (self.home / ".ssh/own key").write_bytes((self.keys / "user").read_bytes())

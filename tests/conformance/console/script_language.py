@@ -254,6 +254,7 @@ class ScriptLanguage(unittest.TestCase):
         for name in ("qdctl", "quarterdeckd", "quarterdeck-script"):
             libraries = subprocess.check_output(["ldd", program(name)], text=True)
             self.assertEqual("javascriptcore" in libraries, name == "quarterdeck-script", name)
+            self.assertNotIn("Qt6Qml", libraries)
 
     @proves()
     def test_the_repl_survives_endless_reactions(self) -> None:

@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+// Builds the calls of workflows.h for prelude.js.
+this.__workflowCalls = function (checks, freeze) {
+    "use strict";
+
+    const is = checks.types;
+    const [text, texts, flag, list] =
+        [is.string, is.strings, is.boolean, is.list].map(is.optional);
+
+    /** Without `fields`, the host checks them. `convert` returns those that it needs otherwise. */
+    function workflow(name, fields, convert) {
+        return checks.guard({ [name](given) {
+            const request = checks.encode(name, { ...given, ...convert?.(given ?? {}) });
+            const reply = JSON.parse(__host.workflow(name, request));
+            reply.warnings?.forEach(warning => __host.alert(warning));
+            return freeze(reply);
+        } }, "cluster.", { [name]: { request: is.options(fields) } })[name];
+    }
+
+    function group(prefix, verbs, fields) {
+        return Object.fromEntries(verbs.map(verb => [verb, workflow(prefix + verb, fields)]));
+    }
+
+    function variableLine([name, value]) {
+        checks.checkValue("cluster.compose.up", "variables." + name, is.scalar, value);
+        if (/[\r\n]/.test(name + value))
+            checks.reject(`cluster.compose.up: variables.${name} cannot have a line break`);
+        return name + "=" + value;
+    }
+
+    const deployment = {
+        name: text, namespace: text, plan: flag, rollBack: flag, backUp: flag, restoreData: flag,
+        pull: flag, timeout: is.optional(is.number)
+    };
+    return freeze({
+        apps: {
+            ...group("apps.", __host.applicationOperations()),
+            deploy: workflow("apps.deploy", { ...deployment, objects: is.list })
+        },
+        compose: {
+            up: workflow("compose.up", {
+                ...deployment, file: text, compose: text, profiles: texts, domains: list,
+                logins: list, variables: is.optional(is.object)
+            }, ({ profiles, variables }) => ({
+                profiles: profiles?.join(" "),
+                variables: Object.entries(variables ?? {}).map(variableLine).join("\n")
+            }))
+        },
+        helm: {
+            upgrade: workflow("helm.upgrade", {
+                ...deployment, chart: text, version: text, logins: list,
+                values: is.optional(is.either(is.string, is.object))
+            }, ({ values }) => typeof values === "string" ? {}
+                : { values: checks.encode("helm.upgrade", values) })
+        },
+        provision: group("provision.", "create add replace upgrade reset restore".split(" "), {
+            machines: texts, workers: texts, name: text, packages: text, keyFile: text,
+            version: text, user: text, via: text, identityFile: text, sudoPassword: text,
+            acceptNewHostKeys: flag, minimal: flag, force: flag, plan: flag, holds: flag,
+            backupTarget: is.optional(is.object), backupId: text
+        }),
+        doctor: workflow("doctor", { nodes: texts, all: flag, bundle: text })
+    });
+};
