@@ -3,6 +3,7 @@
 
 #include "agent/localcluster/ports.h"
 #include "shared/base/clock.h"
+#include "shared/base/relay_address.h"
 
 #include "shared/os/files.h"
 #include <QHostAddress>
@@ -156,6 +157,10 @@ void NodeRelay::updateRules()
     std::vector<TcpAddress> listeners;
     appendListeners(m_socketQueries.get(), AF_INET, listeners);
     appendListeners(m_socketQueries.get(), AF_INET6, listeners);
+    for (TcpAddress &listener : listeners) {
+        if (listener.port == kRelayPort && listener.ip >> 16 == kRelayNetwork >> 16)
+            listener = {m_ip, quint16(listener.ip)};
+    }
     std::ranges::sort(listeners);
     std::set<quint16> ports(kAgentPorts.begin(), kAgentPorts.end());
     for (const TcpAddress &listener : listeners) {

@@ -210,7 +210,7 @@ Result<void> createBundle(const Layout &layout, const Record &record, const Sand
     Launch launch = record.launch;
     launch.mounts = *mounts;
     containers::dropUnenforceable(launch.limits); // the kubelet and container.run warn
-    const QJsonDocument config(ociConfig(
+    const QByteArray config = ociText(ociConfig(
         launch, *user, sandbox, QLatin1String(monitor::kCgroupPrefix) + record.id,
         {launch.limits.memoryBytes > 0 && containers::canLimitSwap(),
          launch.privileged ? nodeDevices(QStringLiteral("/dev")) : QJsonArray()}));
@@ -224,7 +224,7 @@ Result<void> createBundle(const Layout &layout, const Record &record, const Sand
             return launch.input ? makeFifo(bundle + QLatin1String(monitor::kInputFifo))
                                 : Result<void>();
         })
-        .and_then([&] { return writeFile(bundle + "config.json", config.toJson()); });
+        .and_then([&] { return writeFile(bundle + "config.json", config); });
 }
 
 Result<void> removeBundle(const Layout &layout, const QString &id)

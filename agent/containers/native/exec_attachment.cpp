@@ -44,7 +44,7 @@ Result<QByteArray> execProcessJson(const Record &record, int pid, const api::Con
         json.insert(
             u"consoleSize", QJsonObject{{"width", request.columns}, {"height", request.rows}});
     }
-    return compactJson(json);
+    return ociText(json);
 }
 
 Result<std::shared_ptr<ExecDescriptors>>

@@ -21,6 +21,13 @@ struct Mount {
     QD_FIELDS(source, target, readOnly, receivesMounts, sharesMounts)
 };
 
+struct Ulimit {
+    QString type;    ///< such as RLIMIT_NOFILE
+    qint64 soft = 0; ///< negative: unlimited
+    qint64 hard = 0;
+    QD_FIELDS(type, soft, hard)
+};
+
 struct Process {
     QStringList arguments;
     QStringList environment; ///< NAME=VALUE, each name once
@@ -30,9 +37,10 @@ struct Process {
     QList<qint64> groups; ///< in addition to those of `user`
     bool noNewPrivileges = false;
     int oomScoreAdjust = 0;
+    QList<Ulimit> ulimits = {};
     QD_FIELDS(
         arguments, environment, workingDirectory, user, capabilities, groups, noNewPrivileges,
-        oomScoreAdjust)
+        oomScoreAdjust, ulimits)
 };
 
 /// Zero means no limit.

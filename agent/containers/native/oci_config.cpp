@@ -2,6 +2,7 @@
 #include "agent/containers/native/oci_config.h"
 
 #include <QJsonArray>
+#include <QJsonDocument>
 #include <QSysInfo>
 #include <algorithm>
 #include <cerrno>
@@ -162,7 +163,7 @@ QJsonObject ociProcess(const Process &process, const Credentials &user)
     }
     const QStringList environment =
         mergeEnvironment({QStringLiteral("HOME=") + user.home}, process.environment);
-    return {
+    QJsonObject described{
         {"args", QJsonArray::fromStringList(process.arguments)},
         {"env", QJsonArray::fromStringList(environment)},
         {"cwd", process.workingDirectory},
@@ -170,6 +171,20 @@ QJsonObject ociProcess(const Process &process, const Credentials &user)
         {"capabilities", sets},
         {"noNewPrivileges", process.noNewPrivileges},
         {"oomScoreAdj", process.oomScoreAdjust}};
+    for (const Ulimit &limit : process.ulimits) {
+        const QJsonObject entry{{"type", limit.type}, {"soft", limit.soft}, {"hard", limit.hard}};
+        described.insert(u"rlimits", described.value(u"rlimits").toArray() << entry);
+    }
+    return described;
+}
+
+QByteArray ociText(const QJsonObject &object)
+{
+    // QJsonValue cannot hold RLIM_INFINITY. Within a string, the quotes would be escaped.
+    QByteArray text = QJsonDocument(object).toJson(QJsonDocument::Compact);
+    for (const QByteArray key : {"\"soft\":", "\"hard\":"})
+        text.replace(QByteArray(key + "-1"), QByteArray(key + "18446744073709551615"));
+    return text;
 }
 
 QJsonObject ociConfig(

@@ -23,4 +23,7 @@ QJsonObject ociConfig(
     const Launch &launch, const Credentials &user, const SandboxAccess &sandbox,
     const QString &cgroup, const NodeFeatures &node = {});
 
+/// The file for runc, from a configuration or a process.
+QByteArray ociText(const QJsonObject &object);
+
 } // namespace qd::nativeruntime

@@ -20,7 +20,8 @@ struct PodMember {
     SandboxAccess access;
     /// False for a run of version 0.2, whose probes follow no redirect and make no gRPC call.
     bool hasFullProbes = false;
-    QD_FIELDS(uid, container, attempt, failures, sandbox, access, hasFullProbes)
+    QString imageProbes = {}; ///< a container's probes as JSON, from its image's HEALTHCHECK
+    QD_FIELDS(uid, container, attempt, failures, sandbox, access, hasFullProbes, imageProbes)
 };
 
 struct Record {

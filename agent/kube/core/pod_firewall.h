@@ -16,6 +16,8 @@ public:
     /// Ends once the rules for an attached pod are in place. No container may start before.
     virtual Task<> admit(QString uid) = 0;
     virtual void detach(const QString &uid) = 0;
+    /// The namespace and name of the attached pod with this IPv4 address; otherwise empty.
+    virtual std::pair<QString, QString> podAt(quint32 address) const = 0;
 };
 
 } // namespace qd::kube

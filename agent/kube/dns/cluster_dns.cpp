@@ -2,11 +2,13 @@
 #include "agent/kube/dns/cluster_dns.h"
 
 #include "agent/cluster/control/event_sink.h"
+#include "agent/kube/core/pod_firewall.h"
 #include "agent/kube/dns/server.h"
 #include "agent/kube/proxy/engine/rules.h"
 #include "agent/network/overlay/node_status.h"
 #include "agent/store/client/key_mirror.h"
 #include "shared/base/log.h"
+#include "shared/formats/kube/compose_pod.h"
 
 namespace qd::kube::dns {
 namespace {
@@ -42,8 +44,9 @@ private:
         const network::Subnet services = m_view.state().serviceRange();
         m_zone.setServiceRange(services);
         m_server = std::make_unique<Server>(
-            [this](const Request &request, const std::optional<QByteArray> &upstream) {
+            [this](Request request, const std::optional<QByteArray> &upstream) {
                 updateZone();
+                identify(request.client);
                 return respond(m_zone, m_context.clock.wallUs(), request, upstream);
             },
             m_context.clock, services);
@@ -51,6 +54,16 @@ private:
             followSkyDns();
             listen();
         });
+    }
+
+    /// A pod's status may get its address only after its first query.
+    void identify(Client &client) const
+    {
+        const auto [ns, name] = m_context.firewall->podAt(client.address);
+        if (const ObjectPtr pod = m_view.state().find({Kind::Pod, ns, name}))
+            client.service = composepod::serviceOf(pod->json);
+        if (!client.service.isEmpty())
+            client.ns = ns;
     }
 
     void followSkyDns()

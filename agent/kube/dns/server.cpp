@@ -158,9 +158,11 @@ void Server::readDatagrams()
             return;
         if (!isLocalClient(datagram.senderAddress()))
             continue;
-        handle(datagram.data(), false, [this, datagram](const QByteArray &response) {
-            sendReply(int(m_udp.socketDescriptor()), datagram, response);
-        });
+        handle(
+            datagram.data(), false, datagram.senderAddress(),
+            [this, datagram](const QByteArray &response) {
+                sendReply(int(m_udp.socketDescriptor()), datagram, response);
+            });
     }
 }
 
@@ -193,13 +195,15 @@ void Server::readQueries(QTcpSocket *connection, QTimer *idle)
         if (connection->bytesToWrite() > kMaxUnsentBytes)
             return connection->abort();
         idle->start();
-        handle(*message, true, send);
+        handle(*message, true, connection->peerAddress(), send);
     }
 }
 
-void Server::handle(const QByteArray &message, bool isTcp, const Send &send)
+void Server::handle(
+    const QByteArray &message, bool isTcp, const QHostAddress &client, const Send &send)
 {
-    const Request request{message, isTcp, QRandomGenerator::system()->generate64()};
+    const Request request{
+        message, isTcp, QRandomGenerator::system()->generate64(), {client.toIPv4Address()}};
     const Action action = m_responder(request, std::nullopt);
     if (!action.response.isEmpty())
         send(action.response);

@@ -33,7 +33,8 @@ private:
     void readDatagrams();
     void acceptConnections();
     void readQueries(QTcpSocket *connection, QTimer *idle);
-    void handle(const QByteArray &message, bool isTcp, const Send &send);
+    void
+    handle(const QByteArray &message, bool isTcp, const QHostAddress &client, const Send &send);
     Task<QByteArray> forward(QByteArray query, bool isTcp);
     /// Empty unless the response is usable.
     Task<QByteArray> ask(QString resolver, QByteArray query, bool isTcp);

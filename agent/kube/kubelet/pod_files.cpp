@@ -7,6 +7,7 @@
 #include "agent/containers/service/syntax.h"
 #include "agent/kube/core/settings.h"
 #include "agent/kube/kubelet/engine/csi_plan.h"
+#include "shared/formats/kube/compose_options.h"
 #include "shared/formats/kube/labels.h"
 #include "shared/formats/kube/quantity.h"
 #include "shared/os/files.h"
@@ -210,6 +211,9 @@ createPodVolume(const PodPaths &paths, const QJsonObject &pod, const QJsonObject
     const QString path = volumePath(paths, volume);
     if (!isDnsLabel(stringAt(volume, "name")))
         return fail(code::badInput, "invalid name");
+    if (volume.contains(u"hostPath") &&
+        stringAt(volume, "name").startsWith(composepod::kDeviceVolumePrefix))
+        return {}; // a directory must not take the place of an unplugged device
     if (volume.contains(u"hostPath"))
         return prepareHostPath(path, stringAt(volume, "hostPath.type"));
     if (isMountedLater(volume))

@@ -8,6 +8,7 @@
 #include "agent/kube/core/pod_firewall.h"
 #include "agent/kube/core/static_pod.h"
 #include "agent/kube/kubelet/device_manager.h"
+#include "agent/kube/kubelet/engine/compose_plan.h"
 #include "agent/kube/kubelet/engine/node_admission.h"
 #include "agent/kube/kubelet/handlers.h"
 #include "agent/kube/kubelet/nfs_volumes.h"
@@ -16,7 +17,7 @@
 #include "shared/base/log.h"
 #include "shared/base/random.h"
 #include "shared/base/string_utils.h"
-#include "shared/formats/kube/compose_pod.h"
+#include "shared/formats/kube/compose_options.h"
 #include "shared/formats/kube/labels.h"
 #include "shared/formats/kube/pod.h"
 #include "shared/formats/kube/status.h"
@@ -49,6 +50,8 @@ Run toRun(const nativeruntime::Instance &instance)
     Run run{record.id,      member.container, record.image,   record.imageDigest,
             member.sandbox, member.attempt,   member.failures};
     run.startedMs = status.startedMs;
+    if (!member.imageProbes.isEmpty())
+        run.imageProbes = parseJsonObject(member.imageProbes.toUtf8()).value_or(QJsonObject());
     if (status.state != MonitorState::Exited) {
         run.state =
             status.state == MonitorState::Created ? Run::State::Starting : Run::State::Running;
@@ -188,6 +191,7 @@ void PodWorker::advance()
     for (const PodEvent &event : step.events)
         record(event);
     reportFailedRuns(*observation);
+    followSharedNetwork();
     for (const Action &action : step.actions) {
         perform(action).spawn(&m_tasks, [this, action](const Result<void> &outcome) {
             m_machine.complete(action, outcome, m_node.context.nowMs());
@@ -367,6 +371,8 @@ Task<> PodWorker::createSandbox()
     if (done)
         done = co_await m_node.context.firewall->admit(m_uid);
     if (done)
+        done = co_await addDockerResolver();
+    if (done)
         done = co_await createSlice();
     const QString id = randomHex(16);
     done = done.and_then([&] { return nativeruntime::writeFile(m_paths.marker(), id.toLatin1()); });
@@ -414,6 +420,10 @@ Task<> PodWorker::start(Action action)
     const images::UnpackedImage image = m_pulled.take(name);
     if (!isDnsLabel(name) || !isDnsSubdomain(m_key.name))
         co_return fail(configError, "invalid name");
+    auto access = networkAccess();
+    if (!access)
+        co_return failWithReason("ContainerCreating", access.error());
+    action.container = withoutNetworkGuard(pod, action.container);
     const bool hasObjects = m_node.context.cache.isReady() || usesCheckpoint();
     if (!hasObjects && !referencedByVariables(pod, action.container).isEmpty())
         co_return fail(configError, "the ConfigMaps and Secrets have not been loaded yet");
@@ -430,6 +440,8 @@ Task<> PodWorker::start(Action action)
     if (!equipped)
         co_return failWithReason("CreateContainerError", equipped.error());
     plan->launch = *equipped;
+    if (const auto applied = applyComposeOptions(*plan); !applied)
+        co_return failWithReason(configError, applied.error());
     const QString imageRoot = QFileInfo(image.rootDirectory).absoluteFilePath();
     const auto filled = co_await prepareImageVolumes(imageRoot, action, &*plan);
     if (!filled)
@@ -455,15 +467,17 @@ Task<> PodWorker::start(Action action)
     run.launch = plan->launch;
     run.launch.mounts = *mounts;
     run.sandbox.network = QLatin1String(m_usesHostNetwork ? "host" : "pod");
-    nativeruntime::SandboxAccess access = m_sandbox->access();
-    access.readyHook.clear();
-    access.ipcNamespacePath = m_paths.ipcNamespace();
-    access.usesHostIpc = boolAt(pod, "spec.hostIPC");
-    access.usesHostPids = boolAt(pod, "spec.hostPID");
-    access.pidNamespacePath = *pids;
-    run.pod =
-        nativeruntime::PodMember{m_uid, name, action.attempt, action.failures, m_sandboxId, access};
+    access->readyHook.clear();
+    access->ipcNamespacePath = m_paths.ipcNamespace();
+    access->usesHostIpc = boolAt(pod, "spec.hostIPC");
+    access->usesHostPids = boolAt(pod, "spec.hostPID");
+    access->pidNamespacePath = *pids;
+    run.pod = nativeruntime::PodMember{m_uid,           name,        action.attempt,
+                                       action.failures, m_sandboxId, *access};
     run.pod->hasFullProbes = true;
+    if (const QJsonObject probes = planImageProbes(composepod::optionsOf(pod), image.config);
+        !probes.isEmpty() && name == composepod::serviceOf(pod))
+        run.pod->imageProbes = QString::fromUtf8(toCompactJson(probes));
     if (const auto started = co_await m_node.runtime.runInPod(run); !started) {
         QFile::remove(m_paths.message(run.id));
         co_return failWithReason("CreateContainerError", started.error());

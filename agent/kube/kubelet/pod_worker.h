@@ -113,6 +113,12 @@ private:
     Task<> report();
     Task<> removeAll();
 
+    // pod_compose.cpp
+    Task<> addDockerResolver();
+    Result<void> applyComposeOptions(ContainerPlan &plan) const;
+    Result<nativeruntime::SandboxAccess> networkAccess() const;
+    void followSharedNetwork();
+
     const nativeruntime::Instance *runningInstance(const QString &container) const;
     bool usesCheckpoint() const;
     const State &objects() const;
@@ -150,6 +156,9 @@ private:
     bool m_needsClaim = false;
     bool m_hasTriedSavedAddress = false;
     bool m_isDeletionSent = false;
+    bool m_hasSharedNetwork = true;
+    QString m_disconnectedRun;
+    SingleShotTimer m_networkTimer{[this] { followSharedNetwork(); }};
     SingleShotTimer m_timer{[this] { advance(); }};
     SingleShotTimer m_renewalTimer{[this] { advance(); }};
     SharedTasks<void> m_pauseStarts;

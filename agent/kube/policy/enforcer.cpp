@@ -74,6 +74,15 @@ void Enforcer::detach(const QString &uid)
         schedule();
 }
 
+std::pair<QString, QString> Enforcer::podAt(quint32 address) const
+{
+    for (const Pod &pod : m_localPods) {
+        if (pod.address == address)
+            return {pod.ns, pod.name};
+    }
+    return {};
+}
+
 Task<> Enforcer::admit(QString uid)
 {
     if (!m_localPods.contains(uid) || (!m_isMarked && !hasPolicy()))

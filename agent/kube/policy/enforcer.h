@@ -27,6 +27,7 @@ public:
     void attach(const QJsonObject &pod, const QString &address) override;
     Task<> admit(QString uid) override;
     void detach(const QString &uid) override;
+    std::pair<QString, QString> podAt(quint32 address) const override;
 
     /// Ends after a pass that includes this change of Calico's keys, with that pass's outcome.
     Task<> settle(quint64 calicoIndex);

@@ -4,6 +4,7 @@
 #include "agent/cluster/control/event_sink.h"
 #include "agent/kube/proxy/conntrack.h"
 #include "agent/kube/proxy/engine/table.h"
+#include "agent/kube/proxy/localhost_ports.h"
 #include "agent/kube/proxy/range_guard.h"
 #include "agent/network/firewall/chain.h"
 #include "agent/network/firewall/iptables.h"
@@ -65,6 +66,11 @@ public:
         , m_events(agent.events)
         , m_nodeIp(network::parseIpv4(context.nodeIp).value_or(0))
         , m_nftables([this] { repair(); }, kTableName)
+        , m_localhost(
+              agent.workloads.runDirectory,
+              [this](const Error &error) {
+                  report(Severity::Warning, "services.failed", error.text());
+              })
         , m_guard(context, agent, view, [this] {
             m_tracker.noteAll(m_view.state());
             m_timer.start(0);
@@ -139,6 +145,7 @@ private:
                 co_await sleepFor(nextRepairDelay());
             for (const Service &service : m_tracker.takeChanges(m_view.state())) {
                 const bool isServed = !m_guard.isNodeAddress(service.clusterIp);
+                m_localhost.set(isServed ? service : Service{service.key});
                 m_table.set(
                     service.key, isServed ? rulesFor(service, m_context.nodeName) : ServiceRules());
             }
@@ -236,6 +243,7 @@ private:
     ServiceTracker m_tracker;
     Table m_table;
     network::Nftables m_nftables;
+    LocalhostPorts m_localhost;
     RangeGuard m_guard;
     std::map<NodePort, FileDescriptor> m_reserved; ///< invalid while the port is taken
     QThreadPool m_conntrackWorker;

@@ -2,7 +2,7 @@
 #include "agent/kube/controllers/engine/compose_services.h"
 
 #include "agent/kube/kinds/replication.h"
-#include "shared/formats/kube/compose_pod.h"
+#include "shared/formats/kube/compose_options.h"
 #include "shared/formats/kube/pod.h"
 
 namespace qd::kube::controllers {
@@ -152,6 +152,24 @@ void markSpareClaims(const State &state, Plan &plan)
     }
 }
 
+/// Adds the project's claim, unless the pod's volumes may be on another node than that one.
+QJsonObject onProjectNode(const State &state, const QString &ns, const QJsonObject &pod)
+{
+    const ObjectPtr anchor = state.find({kinds::kClaim, ns, "project-directories"});
+    if (!anchor || anchor->deleting || !boolAt(composepod::optionsOf(pod), "projectNode"))
+        return pod;
+    const auto placeOf = [&state](const ObjectPtr &claim) {
+        const ObjectPtr volume = claim ? kinds::boundVolumeOf(state, *claim) : nullptr;
+        return volume ? objectAt(volume->json, "spec.nodeAffinity") : QJsonObject();
+    };
+    for (const Key &key : kinds::claimsOf(pod)) {
+        const QJsonObject place = placeOf(state.find(key));
+        if (key == anchor->key || (!place.isEmpty() && place != placeOf(anchor)))
+            return pod;
+    }
+    return withClaimVolume(pod, anchor->key.name, anchor->key.name);
+}
+
 } // namespace
 
 qint64 succeededReplicas(const Input &input, const Object &set)
@@ -177,7 +195,8 @@ QJsonObject withServiceState(const State &state, const Plan &plan, QJsonObject p
     });
     for (const ObjectPtr &claim : claims) {
         if (claim->key.name.startsWith(ownClaimPrefix(pod)) && isClaimFree(state, plan, *claim))
-            return withClaimVolume(pod, composepod::kOwnVolume, claim->key.name);
+            return onProjectNode(
+                state, ns, withClaimVolume(pod, composepod::kOwnVolume, claim->key.name));
     }
     // A reader of a node's path joins the project's writers, unless its volumes already have a
     // node.
@@ -189,7 +208,7 @@ QJsonObject withServiceState(const State &state, const Plan &plan, QJsonObject p
     if (anchor && !anchor->deleting && !isPlaced && !composepod::nodeDataOf(pod).isEmpty() &&
         objectAt(pod, "spec.nodeSelector").isEmpty())
         return withClaimVolume(pod, anchor->key.name, anchor->key.name);
-    return pod;
+    return onProjectNode(state, ns, pod);
 }
 
 void maintainServicePods(const Input &input, Plan &plan)

@@ -212,7 +212,8 @@ Action respond(
         (type >= LDNS_RR_TYPE_IXFR && type <= LDNS_RR_TYPE_ANY)) {
         ldns_pkt_set_rcode(response.get(), LDNS_RCODE_REFUSED);
     } else {
-        const Resolution found = zone.resolve(nameOf(questionOf(query)), Type(type), nowUs);
+        const Resolution found =
+            zone.resolve(nameOf(questionOf(query)), Type(type), nowUs, request.client);
         const bool isForwarded = found.outcome == Resolution::Outcome::Forward;
         if (isForwarded && !upstream)
             return {{}, forwardedQuery(found.name, type, quint16(request.random >> 32))};

@@ -15,6 +15,7 @@ struct Request {
     QByteArray message;
     bool isTcp = false;
     quint64 random = 0; ///< for the order of records and the ID of a forwarded query
+    Client client = {};
 };
 
 /// At most one is set. If neither is, the request gets no response.

@@ -114,6 +114,15 @@ void Zone::set(const proxy::Service &service)
         owned.push_back(m_records.emplace(record.name, record));
     if (owned.empty())
         m_byService.erase(service.key);
+    std::erase_if(m_stable, [&](const auto &each) { return each.second.owner == service.key; });
+    if (service.addressOf.isEmpty())
+        return;
+    for (const QString &alias : service.aliases + QStringList{service.addressOf}) {
+        if (const Name name = below(alias, service.key.ns + ".svc." + kClusterDomain);
+            !name.isEmpty())
+            m_stable.emplace(
+                name, StableAddress{service.key, service.addressOf, service.clusterIp});
+    }
 }
 
 Record Zone::startOfAuthority(const Name &apex)
@@ -176,12 +185,44 @@ std::optional<Records> Zone::find(const Name &name, Type type, qint64 nowUs) con
     return !stored && isApex ? Records() : stored;
 }
 
-Resolution Zone::resolve(const Name &name, Type type, qint64 nowUs) const
+std::optional<Records>
+Zone::findFor(const Client &client, const Name &name, Type type, qint64 nowUs) const
+{
+    // Clients of Docker's resolver, such as nginx, use no search list.
+    Name full = client.ns.isEmpty() ? name : domains().services + Name{client.ns.toLatin1()} + name;
+    if (!m_stable.contains(full) && !m_records.contains(full))
+        full = name;
+    auto records = find(full, type, nowUs);
+    std::set<Ipv4> addresses;
+    bool isOwn = false;
+    for (auto [each, last] = m_stable.equal_range(full); each != last; ++each) {
+        addresses.insert(each->second.address);
+        isOwn |= each->second.owner.ns == client.ns && each->second.service == client.service;
+    }
+    if (!addresses.empty() && (!records || !isOwn))
+        records.emplace();
+    if (!records)
+        return records;
+    // A service may bind to its own name, even before its endpoint is known.
+    if (isOwn && std::ranges::count(*records, packAddress(client.address), &Record::data) == 0) {
+        records->clear();
+        addresses = {client.address};
+    }
+    if (type == Type::A && records->empty()) {
+        for (const Ipv4 address : addresses)
+            records->push_back({name, type, kTtl, packAddress(address), {}});
+    }
+    for (Record &record : *records)
+        record.name = name;
+    return records;
+}
+
+Resolution Zone::resolve(const Name &name, Type type, qint64 nowUs, const Client &client) const
 {
     using Outcome = Resolution::Outcome;
     Resolution result{.name = name};
     while (result.answers.size() <= kMaxAliases) {
-        const auto records = find(result.name, type, nowUs);
+        const auto records = findFor(client, result.name, type, nowUs);
         if (!records || records->empty()) {
             result.apex = apexOf(result.name);
             if (!records)

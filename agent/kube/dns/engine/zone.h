@@ -14,6 +14,12 @@ struct Resolution {
     Name apex; ///< of that name's zone, if the response is negative
 };
 
+struct Client {
+    network::Ipv4 address = 0;
+    QString ns = {}; ///< empty unless it is a pod of a Compose service
+    QString service = {};
+};
+
 /// The names for which the cluster is authoritative.
 class Zone {
 public:
@@ -26,7 +32,7 @@ public:
     void setServiceRange(const network::Subnet &range) { m_serviceRange = range; }
     SkyRecords &sky() { return m_sky; }
 
-    Resolution resolve(const Name &name, Type type, qint64 nowUs) const;
+    Resolution resolve(const Name &name, Type type, qint64 nowUs, const Client &client = {}) const;
 
     /// The SOA record of a zone.
     static Record startOfAuthority(const Name &apex);
@@ -36,6 +42,9 @@ private:
 
     /// Empty if the name does not exist.
     std::optional<Records> find(const Name &name, Type type, qint64 nowUs) const;
+    /// As find(), with the stable addresses and bare names of Compose services.
+    std::optional<Records>
+    findFor(const Client &client, const Name &name, Type type, qint64 nowUs) const;
     /// Empty for a name that the node's resolvers are responsible for.
     Name apexOf(const Name &name) const;
     bool hasRecordsAtOrBelow(const Name &name) const;
@@ -44,6 +53,12 @@ private:
     network::Subnet m_serviceRange = network::kDefaultServiceRange;
     Index m_records;
     std::map<Key, std::vector<Index::iterator>> m_byService;
+    struct StableAddress {
+        Key owner;
+        QString service;
+        network::Ipv4 address = 0;
+    };
+    std::multimap<Name, StableAddress> m_stable;
     SkyRecords m_sky;
 };
 

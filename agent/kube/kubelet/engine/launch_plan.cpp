@@ -5,6 +5,7 @@
 #include "agent/kube/core/settings.h"
 #include "agent/kube/kubelet/engine/pod_machine.h"
 #include "shared/base/string_utils.h"
+#include "shared/formats/kube/compose_options.h"
 #include "shared/formats/kube/quantity.h"
 
 #include <algorithm>
@@ -244,6 +245,8 @@ nativeruntime::SandboxSpec planPodSandbox(const QJsonObject &pod, const NodeFact
                 .arg(spec.hostname, subdomain, stringAt(pod, "metadata.namespace"), kClusterDomain);
     if (boolAt(pod, "spec.setHostnameAsFQDN") && !spec.fullName.isEmpty())
         std::swap(spec.hostname, spec.fullName);
+    if (spec.fullName.isEmpty())
+        spec.fullName = asWord(stringAt(composepod::optionsOf(pod), "fullName"));
     for (const QJsonObject &container : allContainers(pod)) {
         for (const QJsonObject &port : objectsAt(container, "ports")) {
             if (integerAt(port, "hostPort") > 0)

@@ -174,9 +174,9 @@ void PodMachine::adopt(Slot &slot, const Run &run)
     if (isKnown || objectAt(slot.spec, "lifecycle.postStart").isEmpty())
         supervision.postStart = Progress::Done;
     supervision.hasStarted =
-        !slot.spec.contains(u"startupProbe") || (isKnown && boolAt(last, "started"));
+        slot.probe("startupProbe").isEmpty() || (isKnown && boolAt(last, "started"));
     supervision.isReady =
-        !slot.spec.contains(u"readinessProbe") || (isKnown && boolAt(last, "ready"));
+        slot.probe("readinessProbe").isEmpty() || (isKnown && boolAt(last, "ready"));
     for (size_t i = 0; i < supervision.probes.size(); ++i)
         supervision.probes[i].atMs =
             std::min(run.startedMs, m_seen.nowMs) +
@@ -320,7 +320,7 @@ void PodMachine::supervise(Slot &slot)
 
 void PodMachine::advanceProbe(Slot &slot, Action::Type type)
 {
-    const QJsonObject spec = objectAt(slot.spec, kProbeKinds[size_t(type)].field);
+    const QJsonObject spec = slot.probe(kProbeKinds[size_t(type)].field);
     Probe &probe = slot.supervision.probes[size_t(type)];
     if (spec.isEmpty() || probe.isInFlight || !isDue(probe.atMs))
         return;

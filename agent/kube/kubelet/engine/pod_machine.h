@@ -27,7 +27,8 @@ struct Run {
     int exitCode = 0;
     QString reason; ///< "Completed", "Error", "OOMKilled", "StartError", ...
     QString message;
-    bool wasInterrupted = false; ///< stopped or lost, as in a reboot
+    bool wasInterrupted = false;  ///< stopped or lost, as in a reboot
+    QJsonObject imageProbes = {}; ///< for the probes that the container's spec lacks
 };
 
 /// What exists of a pod on the node.
@@ -165,6 +166,11 @@ private:
 
         QString name() const { return spec.value(u"name").toString(); }
         QString image() const { return spec.value(u"image").toString(); }
+        QJsonObject probe(const char *field) const
+        {
+            const bool isOwn = !current || spec.contains(QLatin1String(field));
+            return (isOwn ? spec : current->imageProbes).value(QLatin1String(field)).toObject();
+        }
         bool isRunning() const { return current && current->state == Run::State::Running; }
         bool hasExited() const { return current && current->state == Run::State::Exited; }
         bool isActive() const { return isRunning() || isStartInFlight || hasStartingRun; }

@@ -104,7 +104,7 @@ private:
     QByteArray addExternalChain()
     {
         const QByteArray toAll = " goto " + addBalancer(false);
-        if (!m_service.isExternalLocal)
+        if (!m_service.isExternalLocal && !(m_service.isPublished && m_local == m_all))
             return addChain("-external", {kMarkForMasquerade + toAll});
         return addChain(
             "-external",
@@ -178,6 +178,27 @@ private:
     Backends m_local;
 };
 
+/// Without an endpoint, the base rules refuse the client.
+void forwardAllPorts(ServiceRules &rules, const Service &service)
+{
+    ServicePort all;
+    for (Endpoint endpoint : service.endpoints) {
+        endpoint.isReady &= !endpoint.isDraining;
+        all.backends.push_back({endpoint, 0});
+    }
+    const Backends usable = usableBackends(all, std::nullopt);
+    const auto &backends = rules.udpRoutes[{service.clusterIp, 0}] = {usable.begin(), usable.end()};
+    QByteArrayList parts;
+    for (const Target &backend : backends)
+        parts +=
+            oneIn(std::ssize(backends) - parts.size()) + "dnat to " + addressText(backend.first);
+    if (parts.isEmpty())
+        return;
+    const QByteArray address = addressText(service.clusterIp);
+    rules.items[{Item::Type::Chain, "all-" + address, {}}] = parts.join('\n');
+    rules.items[{Item::Type::Element, "all-ports", address}] = "goto all-" + address;
+}
+
 } // namespace
 
 ServiceRules rulesFor(const Service &service, const QString &nodeName)
@@ -186,8 +207,12 @@ ServiceRules rulesFor(const Service &service, const QString &nodeName)
     if (service.clusterIp == 0)
         return rules;
     rules.items[{Item::Type::Element, "cluster-ips", addressText(service.clusterIp)}] = {};
-    for (const ServicePort &port : service.ports)
-        PortWriter(rules, service, port, nodeName).write();
+    if (service.addressOf.isEmpty()) {
+        for (const ServicePort &port : service.ports)
+            PortWriter(rules, service, port, nodeName).write();
+    } else {
+        forwardAllPorts(rules, service);
+    }
     for (const Endpoint &endpoint : service.endpoints) {
         const QByteArray address = addressText(endpoint.address);
         if (endpoint.nodeName.isEmpty() || endpoint.nodeName == nodeName)
@@ -205,12 +230,14 @@ QByteArray baseRules(const network::Subnet &services)
     return QStringLiteral(R"(table ip %1 {
     map frontends { type ipv4_addr . inet_proto . inet_service : verdict; }
     map node-ports { type inet_proto . inet_service : verdict; }
+    map all-ports { type ipv4_addr : verdict; }
     set cluster-ips { type ipv4_addr; }
     set hairpins { type ipv4_addr . ipv4_addr; }
     set bridges { type ifname; elements = { "qd0", "docker0" }; }
     chain services {
         ip daddr . meta l4proto . th dport vmap @frontends
         ip daddr %2 meta l4proto { tcp, udp } th dport 53 redirect to :%3
+        ip daddr vmap @all-ports
         ip daddr @cluster-ips meta l4proto tcp reject with tcp reset
         ip daddr @cluster-ips reject
         ip daddr != 127.0.0.0/8 fib daddr type local meta l4proto . th dport vmap @node-ports
@@ -241,6 +268,8 @@ QByteArray baseRules(const network::Subnet &services)
 bool isStale(
     const UdpFlow &flow, const UdpRoutes &routes, Ipv4 nodeIp, const network::Subnet &services)
 {
+    if (const auto all = routes.find({flow.destination.first, 0}); all != routes.end())
+        return !all->second.contains({flow.backend.first, 0});
     auto route = routes.find(flow.destination);
     const bool mayBeNodePort = flow.destination == flow.backend
                                    ? flow.destination.first == nodeIp

@@ -24,7 +24,7 @@ struct Item {
     }
 };
 
-/// An address and a port. The address 0 stands for a NodePort.
+/// An address and a port. The address 0 stands for a NodePort, and the port 0 for all ports.
 using Target = std::pair<Ipv4, quint16>;
 /// The backends of each UDP frontend.
 using UdpRoutes = std::map<Target, std::set<Target>>;

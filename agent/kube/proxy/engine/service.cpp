@@ -2,6 +2,7 @@
 #include "agent/kube/proxy/engine/service.h"
 
 #include "agent/kube/core/settings.h"
+#include "shared/formats/kube/compose_options.h"
 
 #include <algorithm>
 
@@ -173,6 +174,9 @@ std::vector<Service> ServiceTracker::takeChanges(const State &state)
         readBalancerAddresses(service, object->json, state.serviceRange());
         const QString aliases = annotationOf(object->json, "quarterdeck/dns-aliases");
         service.aliases = aliases.split(u',', Qt::SkipEmptyParts).mid(0, kMaxServiceAliases);
+        if (service.clusterIp != 0 && !service.hasDnsAddress)
+            service.addressOf = annotationOf(object->json, composepod::kAddressOf);
+        service.isPublished = annotationOf(object->json, composepod::kPublished) == u"true";
         const auto slices = m_slices.find(key);
         if (slices == m_slices.end())
             continue;

@@ -49,6 +49,8 @@ struct Service {
     std::vector<Endpoint> endpoints; ///< of all slices, also those without ports
     bool hasDnsAddress = false;      ///< its cluster IP is the name server of pods
     QStringList aliases = {};        ///< further DNS names in its namespace
+    QString addressOf = {};          ///< see composepod::kAddressOf
+    bool isPublished = false;        ///< see composepod::kPublished
 };
 
 /// Indexes EndpointSlices by Service, and collects the Services that have changed.

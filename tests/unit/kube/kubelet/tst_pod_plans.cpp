@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/containers/native/root_directory.h"
+#include "agent/kube/kubelet/engine/compose_plan.h"
 #include "agent/kube/kubelet/engine/log_layout.h"
 #include "agent/kube/kubelet/engine/pod_machine.h"
 #include "agent/kube/kubelet/engine/pressure.h"
@@ -51,6 +52,18 @@ class TestPodPlans : public QObject {
     }
 
 private Q_SLOTS:
+    void noUlimitExceedsItsCeiling()
+    {
+        for (const int wanted : {-2, -1, 65}) {
+            const QJsonObject limit{{"soft", wanted}, {"hard", wanted}};
+            const QJsonObject options{{"ulimits", QJsonObject{{"memlock", limit}, {"odd", limit}}}};
+            nativeruntime::Process process;
+            QCOMPARE(planUlimits(process, options, {{"memlock", 64}}), QStringList{"memlock=64"});
+            QCOMPARE(process.ulimits.size(), 1);
+            QVERIFY(process.ulimits[0].soft == 64 && process.ulimits[0].hard == 64);
+        }
+    }
+
     void initTestCase()
     {
         const auto put = [this](Kind kind, const QByteArray &name, const QByteArray &fields) {

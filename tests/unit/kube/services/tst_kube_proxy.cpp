@@ -161,6 +161,9 @@ private Q_SLOTS:
         }
         QVERIFY(!isStale({foreign, foreign}, routes, node));
         QVERIFY(!isStale({{service.first, 30053}, gone}, routes, node));
+        const UdpRoutes allPorts{{{service.first, 0}, {{current.first, 0}}}};
+        QVERIFY(!isStale({service, current}, allPorts, node));
+        QVERIFY(isStale({service, gone}, allPorts, node));
     }
 
     void changesAddUpToTheWholeTable()

@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/kube/kubelet/engine/compose_plan.h"
+
+#include "shared/formats/kube/compose_options.h"
+
+namespace qd::kube::kubelet {
+
+QJsonObject planImageProbes(const QJsonObject &options, const QJsonObject &image)
+{
+    constexpr qint64 kSecondNs = 1'000'000'000;
+    if (!options.contains(u"healthcheck"))
+        return {};
+    const QJsonObject check = objectAt(image, "Healthcheck");
+    QJsonObject timing = objectAt(options, "healthcheck");
+    const auto inherit = [&](const char *key, const char *field, qint64 unit) {
+        if (const qint64 value = integerAt(check, field); value > 0 && integerAt(timing, key) <= 0)
+            setAt(timing, key, (value - 1) / unit + 1);
+    };
+    inherit("interval", "Interval", kSecondNs);
+    inherit("timeout", "Timeout", kSecondNs);
+    inherit("start_interval", "StartInterval", kSecondNs);
+    inherit("retries", "Retries", 1);
+    return composepod::probesFor(stringsAt(check, "Test"), timing);
+}
+
+QStringList planUlimits(
+    nativeruntime::Process &process, const QJsonObject &options,
+    const QMap<QString, qint64> &ceilings)
+{
+    const auto least = [](qint64 a, qint64 b) {
+        return std::max<qint64>(qint64(std::min(quint64(a), quint64(b))), -1);
+    };
+    QStringList lowered;
+    for (auto ceiling = ceilings.begin(); ceiling != ceilings.end(); ++ceiling) {
+        const QJsonObject wanted = objectAt(options, "ulimits").value(ceiling.key()).toObject();
+        if (wanted.isEmpty())
+            continue;
+        const qint64 hard = least(integerAt(wanted, "hard"), *ceiling);
+        Q_ASSERT(*ceiling < 0 || (hard >= 0 && hard <= *ceiling));
+        if (hard != integerAt(wanted, "hard"))
+            lowered += ceiling.key() + u'=' + QString::number(hard);
+        process.ulimits.append(
+            {"RLIMIT_" + ceiling.key().toUpper(), least(integerAt(wanted, "soft"), hard), hard});
+    }
+    return lowered;
+}
+
+QList<DeviceRequest> takeDevices(ContainerPlan &plan)
+{
+    QList<DeviceRequest> devices;
+    for (const VolumeMount &mount : std::exchange(plan.mounts, {})) {
+        const QString name = stringAt(mount.volume, "name");
+        const QString path = stringAt(mount.volume, "hostPath.path");
+        const QString access = mount.readOnly ? "r" : name.section(u'-', -1);
+        if (name.startsWith(composepod::kDeviceVolumePrefix) && path.startsWith(u"/dev/"))
+            devices.append({{.path = mount.target, .access = access, .mode = -1}, path, true});
+        else
+            plan.mounts += mount;
+    }
+    return devices;
+}
+
+QJsonObject withoutNetworkGuard(const QJsonObject &pod, QJsonObject container)
+{
+    if (stringAt(composepod::optionsOf(pod), "networkOf").isEmpty())
+        return container;
+    QJsonArray sources;
+    for (const QJsonObject &source : objectsAt(container, "envFrom")) {
+        if (stringAt(source, "configMapRef.name") != QLatin1String(composepod::kSharedNetworkGuard))
+            sources += source;
+    }
+    container["envFrom"] = sources;
+    return container;
+}
+
+} // namespace qd::kube::kubelet

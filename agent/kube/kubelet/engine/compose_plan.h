@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "agent/kube/kubelet/engine/device_edits.h"
+#include "agent/kube/kubelet/engine/launch_plan.h"
+
+/// What the options of a Compose service change in a container's plan.
+namespace qd::kube::kubelet {
+
+/// The probes for the HEALTHCHECK in an image's "config" object, if the options enable it.
+QJsonObject planImageProbes(const QJsonObject &options, const QJsonObject &image);
+
+/// `ceilings` has the maximum of each ulimit by name, or -1 for none. Returns those it has lowered.
+QStringList planUlimits(
+    nativeruntime::Process &process, const QJsonObject &options,
+    const QMap<QString, qint64> &ceilings);
+
+/// Removes the mounts that stand for devices.
+QList<DeviceRequest> takeDevices(ContainerPlan &plan);
+
+/// The container without its reference to composepod::kSharedNetworkGuard, if the pod shares one.
+QJsonObject withoutNetworkGuard(const QJsonObject &pod, QJsonObject container);
+
+} // namespace qd::kube::kubelet

@@ -1,0 +1,149 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/containers/native/blocking.h"
+#include "agent/kube/core/settings.h"
+#include "agent/kube/kubelet/device_files.h"
+#include "agent/kube/kubelet/engine/compose_plan.h"
+#include "agent/kube/kubelet/pod_worker.h"
+#include "shared/async/async.h"
+#include "shared/formats/kube/compose_options.h"
+#include "shared/os/files.h"
+
+#include <QFile>
+#include <linux/capability.h>
+#include <sched.h>
+#include <sys/resource.h>
+#include <thread>
+
+namespace qd::kube::kubelet {
+namespace {
+
+/// Moves the calling thread to the namespace. The first chain keeps route_localnet from exposing
+/// the pod's loopback addresses to its neighbours.
+Result<void> redirectResolverIn(const QString &namespacePath, const QString &server)
+{
+    const QString script = QStringLiteral(R"(table ip quarterdeck-resolver {
+    chain guard {
+        type filter hook prerouting priority -300
+        iifname != "lo" ip daddr 127.0.0.0/8 drop
+        iifname != "lo" ip saddr 127.0.0.0/8 drop
+    }
+    chain output {
+        type nat hook output priority -110
+        ip daddr 127.0.0.11 meta l4proto { tcp, udp } th dport 53 dnat to %1
+    }
+    chain postrouting {
+        type nat hook postrouting priority 90
+        ip saddr 127.0.0.0/8 ip daddr %1 masquerade
+    }
+}
+)")
+                               .arg(server);
+    if (setns(openFile(namespacePath).get(), CLONE_NEWNET) != 0)
+        return systemError(u"Cannot enter", namespacePath);
+    QD_TRY(nativeruntime::runProgram({{"nft", "-f", "-"}, script.toLatin1()}));
+    if (!writeKernelFile("/proc/sys/net/ipv4/conf/eth0/route_localnet", "1"))
+        return errnoFailure("Cannot set route_localnet");
+    return {};
+}
+
+Result<void> redirectResolver(const QString &namespacePath, const QString &server)
+{
+    Result<void> done;
+    std::thread([&] { done = redirectResolverIn(namespacePath, server); }).join();
+    return done;
+}
+
+QMap<QString, qint64> ulimitCeilings(bool mayRaise)
+{
+    static_assert(RLIMIT_NOFILE == 7 && RLIMIT_AS == 9);
+    QMap<QString, qint64> ceilings;
+    for (const QString &name : composepod::ulimitNames()) {
+        rlimit own{};
+        getrlimit(__rlimit_resource_t(ceilings.size()), &own);
+        ceilings.insert(name, mayRaise ? -1 : qint64(own.rlim_max));
+    }
+    if (mayRaise)
+        ceilings["nofile"] = readOrEmpty("/proc/sys/fs/nr_open").trimmed().toLongLong();
+    return ceilings;
+}
+
+} // namespace
+
+/// Few services use Docker's resolver, so a failure does not stop the pod.
+Task<> PodWorker::addDockerResolver()
+{
+    if (m_usesHostNetwork || composepod::serviceOf(m_machine.pod()).isEmpty())
+        co_return {};
+    const QString path = m_sandbox->access().namespacePath;
+    const QString server = dnsAddress(objects().serviceRange());
+    const auto done = co_await inWorker(m_services.workers, redirectResolver, path, server);
+    if (!done)
+        record({true, "DNSConfigForming", "Cannot serve 127.0.0.11: " + done.error().text()});
+    co_return {};
+}
+
+Result<void> PodWorker::applyComposeOptions(ContainerPlan &plan) const
+{
+    if (const QList<DeviceRequest> devices = takeDevices(plan); !devices.isEmpty()) {
+        QD_TRY_ASSIGN(equipped, applyDeviceEdits({}, {.devices = devices}));
+        plan.launch.hardware.nodes += equipped->hardware.nodes;
+    }
+    const QJsonObject options = composepod::optionsOf(m_machine.pod());
+    if (const qint64 count = integerAt(options, "pidsLimit"); count > 0)
+        plan.launch.limits.maxProcesses = count;
+    if (options.contains(u"stopSignal")) {
+        QD_TRY_ASSIGN(number, nativeruntime::parseSignal(stringAt(options, "stopSignal")));
+        plan.launch.stopSignal = *number;
+    }
+    if (!options.contains(u"ulimits"))
+        return {};
+    // Raising a hard limit takes CAP_SYS_RESOURCE, which the other levels of pod security forbid.
+    const ObjectPtr ns = objects().find({Kind::Namespace, {}, m_key.ns});
+    const bool mayRaise =
+        ns &&
+        ns->labels.value("pod-security.kubernetes.io/enforce", "privileged") == u"privileged" &&
+        (readNodeFacts(m_usesHostNetwork).capabilities >> CAP_SYS_RESOURCE & 1) != 0;
+    const QStringList lowered = planUlimits(plan.launch.process, options, ulimitCeilings(mayRaise));
+    if (!lowered.isEmpty())
+        record(
+            {true, "UlimitLowered", "The node or pod security allows only " + lowered.join(u", ")});
+    return {};
+}
+
+/// The pod's own sandbox, or that of the service whose network it shares. Never the node's network.
+Result<nativeruntime::SandboxAccess> PodWorker::networkAccess() const
+{
+    const QString service = stringAt(composepod::optionsOf(m_machine.pod()), "networkOf");
+    if (service.isEmpty())
+        return m_sandbox->access();
+    for (const ObjectPtr &pod : objects().inNamespace(Kind::Pod, m_key.ns)) {
+        if (pod->deleting || composepod::serviceOf(pod->json) != service)
+            continue;
+        for (const nativeruntime::Instance *instance : m_node.runtime.podContainers(pod->uid)) {
+            const auto &member = instance->record().pod;
+            if (instance->status().pid != 0 && !member->access.namespacePath.isEmpty())
+                return member->access;
+        }
+    }
+    return fail(
+        code::notFound, "it uses the network of " + service + ", which does not run on this node");
+}
+
+/// Restarts a container whose network has ended with the pod that owned it.
+void PodWorker::followSharedNetwork()
+{
+    constexpr int kCheckIntervalMs = 1000;
+    const QJsonObject &pod = m_machine.pod();
+    if (m_machine.isEnding() || !composepod::optionsOf(pod).contains(u"networkOf"))
+        return;
+    m_networkTimer.start(kCheckIntervalMs);
+    const bool hasNetwork = networkAccess().has_value();
+    if (!std::exchange(m_hasSharedNetwork, hasNetwork) && hasNetwork)
+        noteInputChange();
+    const nativeruntime::Instance *run = runningInstance(composepod::serviceOf(pod));
+    if (run && !QFile::exists(run->record().pod->access.namespacePath) &&
+        std::exchange(m_disconnectedRun, run->record().id) != run->record().id)
+        run->requestStop(int(integerAt(pod, "spec.terminationGracePeriodSeconds", 10)));
+}
+
+} // namespace qd::kube::kubelet
