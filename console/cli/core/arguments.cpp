@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/cli/core/arguments.h"
 
-#include "console/cli/core/suggest.h"
 #include "shared/options/gnu_parser.h"
+#include "shared/options/suggest.h"
 
 namespace qd::cli {
 namespace {
+
+using options::didYouMean;
 
 const QString kHelp = QStringLiteral("help");
 const QString kVersion = QStringLiteral("version");

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/client/compose/workload.h"
 #include "shared/base/string_utils.h"
-#include "shared/formats/kube/compose_pod.h"
+#include "shared/formats/kube/compose_options.h"
 #include "shared/os/text_file.h"
 
 #include <QDateTime>
@@ -16,12 +16,16 @@ Survey surveyOf(Context &context, const Value &model)
 {
     Survey survey;
     QMap<QString, size_t> members; // by network
+    size_t withNetwork = 0;
     for (const auto &[key, service] : model["services"].map()) {
-        members["default"] += service["networks"] ? 0 : 1;
+        withNetwork += service["network_mode"] ? 0 : 1;
+        members["default"] += service["networks"] || service["network_mode"] ? 0 : 1;
         for (const auto &network : service["networks"].map())
             ++members[network.first];
         for (const auto &[name, how] : service["depends_on"].map()) {
             survey.needed.insert(name);
+            if (how["condition"].accept("service_healthy"))
+                survey.checked.insert(name);
             if (how["condition"].accept("service_completed_successfully"))
                 survey.awaited.insert(name);
         }
@@ -39,7 +43,7 @@ Survey surveyOf(Context &context, const Value &model)
                 survey.writablePaths.insert(path);
         }
     }
-    if (model["networks"] && !members.values().contains(model["services"].map().size()))
+    if (model["networks"] && !members.values().contains(withNetwork))
         context.warn(model["networks"], "Networks are not isolated: all services reach each other");
     return survey;
 }
@@ -78,6 +82,13 @@ QString addController(Workload &w, QJsonObject object)
             object, "metadata.annotations", kube::composepod::kRestart,
             restarts ? "always" : "on-failure");
     }
+    if (isJob && !w.survey.checked.contains(w.key))
+        w.options.remove(u"healthcheck");
+    // Even if it is empty, it replaces the pods of an earlier release, which may have resolved
+    // names to pods' addresses. A Job would run again.
+    if (!isJob || !w.options.isEmpty())
+        w.annotations[kube::composepod::kOptions] =
+            QString::fromUtf8(kube::toCompactJson(w.options));
     append(w.pod, "containers", w.container);
     const QJsonObject metadata{{"labels", w.labels()}, {"annotations", w.annotations}};
     spec["template"] = QJsonObject{{"metadata", metadata}, {"spec", w.pod}};
@@ -97,13 +108,10 @@ QString convertService(Context &context, Survey &survey, const Value &model, con
         const Value &other = model["services"][name];
         if (context.flag(how["required"], true) && !other)
             context.reject(how, name + " is undefined or in an inactive profile");
-        const bool mustBeHealthy = how["condition"].accept("service_healthy");
         const bool mustStart = !how["condition"] || how["condition"].accept("service_started");
         how["restart"].accept("false");
         if (!other)
             continue;
-        if (mustBeHealthy && !other["healthcheck"]["test"])
-            context.warn(how, name + " has no healthcheck here, and its image's is not run");
         // Without a health check or an end to wait for, a started service is ready.
         const bool isEarly = mustStart && (other["healthcheck"] || survey.awaited.contains(name));
         conditions +=
@@ -114,6 +122,7 @@ QString convertService(Context &context, Survey &survey, const Value &model, con
     if (context.error)
         return {};
     convertContainer(workload);
+    convertNodeAccess(workload);
     convertStorage(workload);
     convertNetwork(workload);
     QJsonObject object;
@@ -134,7 +143,9 @@ void Workload::addObject(const QString &kind, const QString &id, QJsonObject obj
     if (!survey.taken.insert(kind + u'/' + id).second)
         context.reject(service, "Two services would share the name " + id + "; rename one");
     object["apiVersion"] =
-        Variables{{"Deployment", "apps/v1"}, {"Job", "batch/v1"}}.value(kind, "v1");
+        Variables{
+            {"Deployment", "apps/v1"}, {"Job", "batch/v1"}, {"Ingress", "networking.k8s.io/v1"}}
+            .value(kind, "v1");
     object["kind"] = kind;
     kube::setAt(object, "metadata.name", id);
     kube::setAt(object, "metadata.namespace", context.project.ns);
@@ -228,6 +239,7 @@ Result<Project> convert(const Options &options, const Files &files)
     Survey survey = surveyOf(context, model);
     for (const auto &service : model["services"].map())
         convertService(context, survey, model, service.first);
+    convertRoutes(context, survey, model);
     model["name"].text();
     for (const char *section : {"networks", "volumes", "secrets", "configs"}) {
         for (const auto &[name, defined] : model[section].map()) {

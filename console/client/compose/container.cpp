@@ -1,19 +1,13 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/client/compose/workload.h"
 #include "shared/base/string_utils.h"
+#include "shared/formats/kube/compose_options.h"
 #include "shared/formats/kube/labels.h"
-
-#include <QRegularExpression>
 
 namespace qd::compose {
 namespace {
 
-/// Kubernetes expands $(NAME) and $$ in commands and variables.
-QJsonArray escaped(QStringList words)
-{
-    static const QRegularExpression special(R"(\$(?=[$(]))");
-    return QJsonArray::fromStringList(words.replaceInStrings(special, "$$"));
-}
+using kube::composepod::escaped;
 
 void convertProcess(Workload &w)
 {
@@ -40,6 +34,8 @@ void convertProcess(Workload &w)
         w.context.reject(service["entrypoint"], "An empty entrypoint needs a command");
     if (service["working_dir"])
         w.container["workingDir"] = service["working_dir"].text();
+    if (service["stop_signal"].accept(R"([\w+-]{1,16})"))
+        w.options["stopSignal"] = service["stop_signal"].text();
     w.pod["terminationGracePeriodSeconds"] = w.context.seconds(service["stop_grace_period"], 10);
 }
 
@@ -60,8 +56,6 @@ void convertEnvironment(Workload &w)
 void convertLabels(Workload &w, const Value &labels)
 {
     for (const auto &[name, value] : labels.map()) {
-        if (name.startsWith(u"traefik."))
-            w.context.warn(labels, "Traefik does not read the labels of pods; use an Ingress");
         if (kube::isQualifiedName(name))
             w.annotations[name] = value.text();
     }
@@ -129,27 +123,27 @@ void convertLimits(Workload &w)
 void convertHealthCheck(Workload &w)
 {
     const Value &check = w.service["healthcheck"];
-    QStringList test = check["test"].texts();
+    const QStringList test = check["test"].texts();
     if (w.context.flag(check["disable"]) || test.value(0) == u"NONE") {
         check.isHandled = true;
         return;
     }
-    const bool isValid = test.size() > 1 && matchesWhole(test[0], "CMD|CMD-SHELL");
-    if (!w.context.expect(check["test"], isValid, "CMD or CMD-SHELL, and a command"))
-        return;
-    if (test.takeFirst() == u"CMD-SHELL")
-        test = QStringList{"/bin/sh", "-c"} + test;
-    QJsonObject probe{
-        {"exec", QJsonObject{{"command", escaped(test)}}},
-        {"periodSeconds", w.context.seconds(check["interval"], 30)},
-        {"timeoutSeconds", w.context.seconds(check["timeout"], 30)},
-        {"failureThreshold", w.context.number(check["retries"], 3)}};
-    w.container["readinessProbe"] = probe;
-    // Docker never restarts an unhealthy container, so the start period lasts until a success.
+    QJsonObject timing;
+    for (const char *key : {"interval", "timeout", "start_interval"}) {
+        if (check[key])
+            timing[key] = w.context.seconds(check[key], 0);
+    }
+    if (check["retries"])
+        timing["retries"] = w.context.number(check["retries"], 0);
     w.context.seconds(check["start_period"], 0);
-    probe["periodSeconds"] = w.context.seconds(check["start_interval"], 2);
-    probe["failureThreshold"] = std::numeric_limits<int>::max();
-    w.container["startupProbe"] = probe;
+    const QJsonObject probes = kube::composepod::probesFor(test, timing);
+    w.context.expect(check["test"], !probes.isEmpty(), "CMD or CMD-SHELL, and a command");
+    for (const QString &field : probes.keys())
+        w.container[field] = probes[field];
+    // A worker that runs a web server's image would never pass that image's check.
+    const bool runsImage = !w.service["command"] && !w.service["entrypoint"];
+    if (!check["test"] && (runsImage || check || w.survey.checked.contains(w.key)))
+        w.options["healthcheck"] = timing;
 }
 
 } // namespace

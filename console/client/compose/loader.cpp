@@ -188,6 +188,19 @@ QStringList defaultFiles(const Context &context, const QString &directory)
     return found;
 }
 
+/// Fills the entries of `environment` that have only a name, and returns it.
+Value &inheritVariables(Context &context, Value &service)
+{
+    Value &environment = service.fields["environment"];
+    environment = environment.otherwise(service.makeMap({}));
+    for (auto &[name, value] : environment.fields) {
+        if (!value && context.variables.contains(name))
+            value = value.make(context.variables.value(name));
+        context.spend(value, value.scalar.size());
+    }
+    return environment;
+}
+
 void resolveEnvironment(Context &context, Value &service)
 {
     Variables variables;
@@ -197,15 +210,55 @@ void resolveEnvironment(Context &context, Value &service)
     }
     context.audit(service["env_file"], "env_file");
     service.fields.erase("env_file");
-    Value &environment = service.fields["environment"];
-    environment = environment.otherwise(service.makeMap({}));
-    for (auto &[name, value] : environment.fields) {
-        if (!value && context.variables.contains(name))
-            value = value.make(context.variables.value(name));
-        context.spend(value, value.scalar.size());
-    }
+    Value &environment = inheritVariables(context, service);
     for (auto entry = variables.cbegin(); entry != variables.cend(); ++entry)
         environment.fields.try_emplace(entry.key(), service.make(*entry));
+}
+
+/// An included project has its own directory and env files.
+Value included(Context &context, const Value &entry, const QString &directory, int depth)
+{
+    const auto pathsOf = [&](const Value &value) {
+        QStringList paths =
+            value.kind == Value::Kind::Text ? QStringList{value.text()} : value.texts();
+        for (QString &path : paths) {
+            if (const QString given = std::exchange(path, context.resolve(directory, path));
+                !context.files.info(path).isFile)
+                context.reject(value, "Cannot include " + given + ": it is not a local file");
+        }
+        return paths;
+    };
+    const Value settings =
+        entry.kind == Value::Kind::Text ? entry.makeMap({{"path", entry.scalar}}) : entry;
+    const QStringList paths = pathsOf(settings["path"]);
+    const QStringList envFiles = pathsOf(settings["env_file"]);
+    const Value &given = settings["project_directory"];
+    const QString base =
+        given ? context.resolve(directory, given.text()) : QFileInfo(paths.value(0)).path();
+    context.audit(settings, "include");
+    context.expect(entry, !paths.isEmpty(), "a path");
+    if (depth >= kMaxNesting)
+        context.reject(entry, "include is circular or nested too deeply");
+    if (!context.spend(entry, kValueCost * context.variables.size()))
+        return {};
+    const Variables outer = context.variables;
+    addVariables(context, envFiles, base);
+    Value model = mergeFiles(context, paths, base, depth + 1);
+    for (auto &service : model.fields["services"].fields)
+        inheritVariables(context, service.second);
+    context.variables = outer;
+    return model;
+}
+
+/// As in Docker, a service depends on the one whose network it uses.
+void addNetworkDependency(Value &service)
+{
+    const Value &mode = service["network_mode"];
+    if (!mode.scalar.startsWith(u"service:"))
+        return;
+    Value &needs = service.fields["depends_on"];
+    needs = needs.otherwise(mode.makeMap({}));
+    needs.fields.try_emplace(mode.scalar.section(u':', 1), mode.makeMap({}));
 }
 
 } // namespace
@@ -256,15 +309,21 @@ QStringList locateProject(Context &context)
     return paths;
 }
 
-Value mergeFiles(Context &context, const QStringList &paths)
+Value mergeFiles(Context &context, const QStringList &paths, QString directory, int depth)
 {
+    if (directory.isEmpty())
+        directory = context.directory;
     Value model;
     for (const QString &path : paths) {
-        const Value written = readModel(context, Value().make(path), context.directory);
+        const Value written = readModel(context, Value().make(path), directory);
         Value own = written;
         for (const auto &[name, service] : written["services"].map())
-            own.fields["services"].fields[name] =
-                extended(context, written, service, context.directory, 0);
+            own.fields["services"].fields[name] = extended(context, written, service, directory, 0);
+        const Value &includes = written["include"];
+        context.expect(includes, includes.kind == Value::Kind::List, "a list of files");
+        for (const Value &entry : includes.items)
+            merge(model, included(context, entry, directory, depth));
+        own.fields.erase("include");
         merge(model, own);
     }
     return model;
@@ -273,6 +332,7 @@ Value mergeFiles(Context &context, const QStringList &paths)
 Value loadProject(Context &context, const QStringList &paths)
 {
     Value model = mergeFiles(context, paths);
+    rejectUnknownKeys(context, model);
     QStringList active = context.options.profiles;
     if (active.isEmpty())
         active = context.variables.value("COMPOSE_PROFILES").remove(u' ').split(u',');
@@ -286,8 +346,10 @@ Value loadProject(Context &context, const QStringList &paths)
     });
     if (services.empty() || std::ssize(services) > kMaxServices)
         context.reject(model, QStringLiteral("Expected 1 to %1 active services").arg(kMaxServices));
-    for (auto &service : services)
+    for (auto &service : services) {
         resolveEnvironment(context, service.second);
+        addNetworkDependency(service.second);
+    }
     model.fields["name"] = model.make(context.project.name);
     model.fields.erase("version");
     return model;

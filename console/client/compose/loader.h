@@ -19,7 +19,10 @@ QStringList locateProject(Context &context);
 /// The merged files, with only the services of the active profiles.
 Value loadProject(Context &context, const QStringList &paths);
 /// The merged files, with all services and without the content of their env files.
-Value mergeFiles(Context &context, const QStringList &paths);
+/// Relative paths in them start at `directory`, by default the project's.
+Value mergeFiles(Context &context, const QStringList &paths, QString directory = {}, int depth = 0);
+/// Fails on a key that Docker would reject too.
+void rejectUnknownKeys(Context &context, const Value &model);
 /// A valid name for a Service, with room for a suffix.
 QString objectName(const QString &name);
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/client/compose/workload.h"
 #include "shared/base/string_utils.h"
+#include "shared/formats/kube/compose_options.h"
 #include "shared/formats/kube/labels.h"
 
 #include <QRegularExpression>
@@ -48,10 +49,13 @@ void convertPorts(Workload &w)
         }
     }
     for (const auto &[type, ports] : byType) {
-        const QJsonObject spec{{"type", type}, {"selector", w.labels()}, {"ports", ports}};
+        QJsonObject object{
+            {"spec", QJsonObject{{"type", type}, {"selector", w.labels()}, {"ports", ports}}}};
+        kube::setEntry(object, "metadata.annotations", kube::composepod::kPublished, "true");
+        if (w.options.contains(u"healthcheck")) // the image's check may not suit this service
+            kube::setAt(object, "spec.publishNotReadyAddresses", true);
         w.addObject(
-            "Service", w.name + (type == u"NodePort" ? "-node-ports" : "-published"),
-            {{"spec", spec}});
+            "Service", w.name + (type == u"NodePort" ? "-node-ports" : "-published"), object);
     }
 }
 
@@ -69,16 +73,54 @@ void convertResolver(Workload &w)
         append(w.pod, "hostAliases", QJsonObject{{"ip", host.key()}, {"hostnames", *host}});
 }
 
+void joinNetwork(Workload &w, const Value &mode, const QString &owner)
+{
+    for (const char *key : {"ports", "networks", "hostname", "extra_hosts"}) {
+        if (w.service[key])
+            w.context.reject(
+                w.service[key], key + (" conflicts with network_mode; set it on " + owner));
+    }
+    w.context.expect(
+        mode, !w.model["services"][owner]["network_mode"].accept("service:.*"),
+        "a service that has a network");
+    w.options["networkOf"] = objectName(owner);
+    const QJsonObject guard{{"name", kube::composepod::kSharedNetworkGuard}};
+    append(w.container, "envFrom", QJsonObject{{"configMapRef", guard}});
+}
+
+/// The headless Service cannot get an address later, and other clusters and older nodes need it.
+void addStableAddress(Workload &w, QJsonObject object)
+{
+    kube::removeAt(object, "spec.clusterIP");
+    append(object, "spec.ports", QJsonObject{{"name", "all"}, {"port", 9}, {"protocol", "UDP"}});
+    kube::setEntry(object, "metadata.annotations", kube::composepod::kAddressOf, w.name);
+    w.addObject("Service", w.name + "-address", object);
+}
+
 } // namespace
+
+QString networkOwnerOf(const Value &model, QString key)
+{
+    for (int depth = 0; depth < kMaxNesting; ++depth) {
+        if (const Value &mode = model["services"][key]["network_mode"]; mode.accept("service:.+"))
+            key = mode.text().section(u':', 1);
+    }
+    return key;
+}
 
 void convertNetwork(Workload &w)
 {
     const Value &mode = w.service["network_mode"];
     const Value &hostname = w.service["hostname"];
-    w.context.expect(mode, mode.accept("|bridge|default|host"), "the network mode bridge or host");
-    if (mode.text() == u"host") {
+    w.context.expect(
+        mode, mode.accept("|bridge|default|host|service:.+"),
+        "the network mode bridge, host or service:NAME");
+    const QString owner = networkOwnerOf(w.model, w.key);
+    if (w.model["services"][owner]["network_mode"].text() == u"host") {
         w.pod["hostNetwork"] = true;
         w.pod["dnsPolicy"] = "ClusterFirstWithHostNet";
+    } else if (owner != w.key) {
+        joinNetwork(w, mode, owner);
     } else {
         convertPorts(w);
         const QString label =
@@ -86,7 +128,9 @@ void convertNetwork(Workload &w)
         if (!hostname.text().isEmpty())
             w.pod["hostname"] = label;
         if (!hostname.text().isEmpty() && label != hostname.text().toLower())
-            w.context.warn(hostname, "This name resolves, but the host name is " + label);
+            w.context.warn(hostname, "This name resolves, but the short host name is " + label);
+        if (hostname.accept(R"((?=.*\.)[\w.-]{1,253})"))
+            w.options["fullName"] = hostname.text();
     }
     convertResolver(w);
     w.service["expose"].texts(); // a headless Service leads to every port
@@ -101,13 +145,20 @@ void convertNetwork(Workload &w)
     aliases.removeDuplicates();
     if (aliases.size() > 32)
         w.context.reject(w.service, "A service can have at most 32 aliases");
+    QJsonObject selector = w.labels();
+    selector[kServiceLabel] = objectName(owner);
     const QJsonObject spec{
-        {"clusterIP", "None"}, {"selector", w.labels()}, {"publishNotReadyAddresses", true}};
+        {"clusterIP", "None"}, {"selector", selector}, {"publishNotReadyAddresses", true}};
     QJsonObject headless{{"spec", spec}};
     if (!aliases.isEmpty())
         kube::setEntry(
             headless, "metadata.annotations", "quarterdeck/dns-aliases", aliases.join(u','));
     w.addObject("Service", w.name, headless);
+    const Value &endpoints = w.service["deploy"]["endpoint_mode"];
+    endpoints.accept("vip");
+    if (!endpoints.accept("dnsrr") && !w.pod.contains(u"hostNetwork") &&
+        !w.survey.awaited.contains(w.key))
+        addStableAddress(w, headless);
 }
 
 } // namespace qd::compose

@@ -305,6 +305,11 @@ QString projectPath(const Context &context, const Value &source)
     return QDir::cleanPath(QString(path + u'/').replace("../", "_parent/"));
 }
 
+QString addProjectClaim(Workload &w)
+{
+    return claim(w, kProjectClaim);
+}
+
 void convertStorage(Workload &w)
 {
     for (const Value &entry : w.service["volumes"].list())

@@ -13,6 +13,7 @@ namespace qd::compose {
 struct Survey {
     QSet<QString> awaited; ///< services that another one waits for to complete
     QSet<QString> needed;  ///< services that another one depends on in any way
+    QSet<QString> checked; ///< services that another one waits for to be healthy
     QMap<QString, QStringList> linkAliases;
     QMap<QString, int> volumeMounts;
     QSet<QString> writablePaths;
@@ -40,6 +41,7 @@ struct Workload {
     QJsonObject uploads;
     QJsonArray uploadItems;
     qsizetype uploadedBytes = 0;
+    QJsonObject options = {}; ///< see composepod::kOptions
 
     QJsonObject labels() const
     {
@@ -58,6 +60,14 @@ void convertContainer(Workload &workload);
 /// Returns the name of the image.
 QString convertBuild(Workload &workload);
 void convertNetwork(Workload &workload);
+/// Devices, limits and placement. It precedes convertStorage().
+void convertNodeAccess(Workload &workload);
+/// Turns the Traefik labels of all services into Ingresses.
+void convertRoutes(Context &context, Survey &survey, const Value &model);
+/// The service whose network this one uses: itself, unless `network_mode` names another.
+QString networkOwnerOf(const Value &model, QString key);
+/// Returns the name of the pod's volume.
+QString addProjectClaim(Workload &workload);
 void convertStorage(Workload &workload);
 /// The place of a local path in the project's claim; empty for a path on the node.
 QString projectPath(const Context &context, const Value &source);

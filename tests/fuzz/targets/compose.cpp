@@ -36,6 +36,10 @@ Finding convertCompose(const QByteArray &input)
 QByteArrayList composeSeeds()
 {
     return {
+        "include: [{path: compose.override.yaml, env_file: .env}]\nservices:\n  a:\n    image: a\n"
+        "    expose: [1]\n    labels:\n    - traefik.http.routers.a.rule=Host(`a`) && Path(`/`)\n"
+        "    - traefik.http.routers.a.tls=true\n    ulimits: {core: -1}\n\f\f"
+        "services: {b: {image: b, network_mode: 'service:a', devices: ['/dev/a:/b:r']}}\n",
         "x-a: &a {image: 'a:${T:-${U-1}}'}\nservices:\n  a:\n    <<: *a\n    env_file: .env\n"
         "    command: sh -c 'a \"$$(b)\"'\n    ports: ['127.0.0.1:80-81:90-91/udp', 5]\n"
         "  b: {extends: a, depends_on: {a: {condition: service_healthy}}}\n"

@@ -2,9 +2,9 @@
 #include "console/cli/core/completion.h"
 #include "console/cli/core/health.h"
 #include "console/cli/core/help.h"
-#include "console/cli/core/suggest.h"
 #include "console/cli/core/table.h"
 #include "console/cli/core/unit_progress.h"
+#include "shared/options/suggest.h"
 #include "tests/support/proof.h"
 #include "tests/unit/console/cli/fake_client.h"
 
@@ -317,6 +317,7 @@ private Q_SLOTS:
 
     void distanceCountsLetters()
     {
+        using qd::options::didYouMean, qd::options::distance;
         QCOMPARE(distance(s("node"), s("node")), 0);
         QCOMPARE(distance(s("ndoe"), s("node")), 1); // neighbours swapped
         QCOMPARE(distance(s("nodes"), s("node")), 1);

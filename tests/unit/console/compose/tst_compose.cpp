@@ -47,6 +47,17 @@ QString modelAt(const Converted &project, const char *path)
     return value.toString(brief(value.toObject()));
 }
 
+/// The Ingresses, and then the problems. The labels follow "traefik.http.".
+QString routesOf(const QByteArrayList &labels)
+{
+    const auto project = convertService(
+        "expose: [81]\n    labels: ['traefik.http." + labels.join("', 'traefik.http.") + "']");
+    QString routes;
+    for (const QJsonObject &object : project.value_or(compose::Project()).objects)
+        routes += kube::stringAt(object, "kind") == u"Ingress" ? brief(object) : "";
+    return routes + problemsOf(project);
+}
+
 QString randomText(QRandomGenerator &random)
 {
     const QString alphabet = QString::fromUtf8("$$${}()'\"\\ #=:-\n\tab\xc3\xa9");
@@ -145,11 +156,94 @@ private Q_SLOTS:
         QCOMPARE(modelAt(named, "services.p.image"), "p");
     }
 
+    void anIncludedFileHasItsOwnDirectoryAndVariables()
+    {
+        test::ComposeTree tree{
+            {"compose.yaml",
+             "include: [lib/b.yml]\nservices: {a: {image: 'a${B-}'}, b: {user: u}}"},
+            {"lib/b.yml", "services: {b: {image: $A$B, environment: [B], volumes: ['./d:/d']}}"},
+            {".env", "A=outer"},
+            {"lib/.env", "A=inner\nB=b"}};
+        QCOMPARE(
+            modelAt(convertTree(tree), "services"),
+            "{a:{environment:{},image:a},b:{environment:{B:b},image:outerb,user:u,"
+            "volumes:[{source:/shop/lib/d,target:/d,type:bind}]}}");
+        tree["lib/b.yml"] = "include: [b.yml, b.yml]";
+        QVERIFY(problemsOf(convertTree(tree)).contains("circular"));
+        tree.remove("lib/b.yml");
+        QVERIFY(problemsOf(convertTree(tree)).startsWith("error compose.yaml:1: Cannot include"));
+    }
+
+    void convertsPastedTextAndListsItsVariables()
+    {
+        const QString text = serviceWith("env_file: .env\n    ports: ['${A:?a port}:${B:-80}']");
+        compose::Options options{.name = "shop", .ns = "team"};
+        compose::Files files = compose::pastedFiles(text, options);
+        const auto variables = compose::variablesOf(options, files);
+        QVERIFY(variables && variables->size() == 2 && variables->first().isRequired);
+        QCOMPARE(variables->first().message, "a port");
+        QCOMPARE(variables->last().defaultValue, "80");
+        options.environment["A"] = "81";
+        files = compose::pastedFiles(text, options);
+        const auto project = compose::convert(options, files);
+        QCOMPARE(modelAt(project, "services.a.environment"), "{A:81}");
+        QCOMPARE(kube::stringAt(project->objects.last(), "metadata.namespace"), "team");
+    }
+
+    void traefikLabelsBecomeRoutes()
+    {
+        const QString routes = routesOf(
+            {"routers.s.rule=(Host(`a.test`) || Host(`B.test`)) && PathPrefix(`/x`)",
+             "routers.s.tls.certResolver=le", "routers.p.rule=Host(`a.test`) && PathPrefix(`/x`)",
+             "routers.p.middlewares=up@docker", "middlewares.up.redirectScheme.scheme=https"});
+        QVERIFY2(
+            routes.count("kind:Ingress") == 1 && !routes.contains("No route"), qPrintable(routes));
+        QVERIFY(routes.contains("{number:81}}},path:/x,pathType:Prefix"));
+        QVERIFY(routes.contains("tls:[{hosts:[a.test,b.test]"));
+    }
+
+    void noRouteBypassesARestriction()
+    {
+        const QByteArrayList rules{
+            "Host(`a.test`)",
+            "Host(`A.test`) && Path(`/admin`)",
+            "PathPrefix(`/admin`)",
+            "Host(`b.test`,`a.test`)",
+            "HostRegexp(`.+`)",
+            "!Host(`b.test`)",
+            "Host(`a.test`) && ClientIP(`10.0.0.1`)"};
+        const QByteArrayList guards{
+            "Middlewares=auth", "middlewares=up,auth", "middlewares=up@file", "tls.options=mutual",
+            "entrypoints=lan"};
+        for (quint32 seed = 0; seed < 200; ++seed) {
+            QRandomGenerator random(seed);
+            const auto pick = [&](const QByteArrayList &list) {
+                return list[random.bounded(int(list.size()))];
+            };
+            const QByteArray router = pick({"routers.a.", "routers.z."});
+            const QByteArray other =
+                pick({"", "Host(`c.test`) || ", "Host(`c.test`) && Path(`/`) || "});
+            const QString routes = routesOf(
+                {"routers.open.rule=Host(`a.test`)", "middlewares.up.redirectscheme.scheme=https",
+                 router + "rule=" + other + pick(rules), router + pick(guards)});
+            QVERIFY2(
+                !routes.contains("kind:Ingress") && routes.count("No route") == 2,
+                qPrintable(routes));
+        }
+    }
+
     void mapsSettings()
     {
         const QMap<QByteArray, QString> cases{
             {"command: a '' 'b $$(c)' d\\ e", "args:[a,,b $$(c),d e]"},
             {"command: a", "kind:Job"},
+            {"logging: {options: {max-size: 1m}}", "address-of:a"},
+            {"healthcheck: {interval: 5s}", R"(compose:{\healthcheck\:{\interval\:5}})"},
+            {"healthcheck: {disable: true}", "compose:{}"},
+            {"command: worker\n    restart: always", "compose:{}"},
+            {"ulimits: {memlock: -1}", R"(memlock\:{\hard\:-1,\soft\:-1})"},
+            {"devices: ['/dev/x:r']", "{hostPath:{path:/dev/x},name:0-device-0-r}"},
+            {"network_mode: service:b\n  b: {image: i}", "needs-a-newer-quarterdeck-node"},
             {"command: a\n    volumes: [/data]", "kind:Deployment"},
             {"restart: 'no'\n    volumes: [/data]", "kind:Job"},
             {"depends_on: [b]\n  b: {image: i, command: a}", "depends-on:Deployment/b=ready"},
@@ -199,10 +293,10 @@ private Q_SLOTS:
     void warnsWithTheLine()
     {
         for (const char *setting :
-             {"ulimits: {nofile: 1}", "build: .", "restart: sometimes", "ports: ['22:22']",
-              "user: $U", "deploy: {mode: global}", "volumes: ['./conf:/c']",
-              "volumes: ['./none.conf:/c']", "command: a && b", "extra_hosts: ['h:host-gateway']",
-              "security_opt: ['seccomp:x']"}) {
+             {"logging: {driver: gelf}", "devices: [vendor/gpu=all]", "build: .",
+              "restart: sometimes", "ports: ['22:22']", "user: $U", "deploy: {mode: global}",
+              "volumes: ['./conf:/c']", "volumes: ['./none.conf:/c']", "command: a && b",
+              "extra_hosts: ['h:host-gateway']", "security_opt: ['seccomp:x']"}) {
             const QString problems = problemsOf(convertService(setting));
             QVERIFY2(problems.startsWith("compose.yaml:4: "), qPrintable(setting + problems));
         }
@@ -212,6 +306,12 @@ private Q_SLOTS:
     {
         const QMap<QByteArray, QString> cases{
             {"image: j", "Duplicate key"},
+            {"volume: [/data]", "Did you mean \"volumes\"?"},
+            {"ulimits: {nofile: {soft: -1, hard: 1}}", "exceeds"},
+            {"ulimits: {files: 1}", "Unknown"},
+            {"network_mode: service:a", "Circular"},
+            {"ports: [1]\n    network_mode: service:b\n  b: {image: i}", "set it on b"},
+            {"volumes: ['/var/run/docker.sock:/s']", "needs docker.sock"},
             {"user:\t@", "replace tabs"},
             {"ports: 80", "must be a list"},
             {"ports: [70000]", "65535"},
@@ -276,12 +376,12 @@ private Q_SLOTS:
             std::shuffle(lines.begin(), lines.end(), random);
             lines.resize(random.bounded(1, 6));
             const int odd = random.bounded(int(lines.size()));
-            lines[odd].replace("@", "odd: 1, ");
             const auto project = convertService(lines.join("\n    ").replace("@", ""));
-            QVERIFY2(
-                problemsOf(project).endsWith(".odd is not supported"),
-                qPrintable(problemsOf(project)));
-            QCOMPARE(project->warnings.first().line, 4 + odd);
+            QCOMPARE(problemsOf(project), "");
+            lines[odd].replace("@", "odd: 1, ");
+            QCOMPARE(
+                problemsOf(convertService(lines.join("\n    ").replace("@", ""))),
+                QStringLiteral("error compose.yaml:%1: Unknown key \"odd\".").arg(4 + odd));
             const QByteArray printed = kube::toYaml(project->model).toUtf8();
             const auto again =
                 convertTree({{"compose.yaml", printed}, {"compose.override.yaml", printed}});

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/cli/core/suggest.h"
+#include "shared/options/suggest.h"
 
 #include <algorithm>
 #include <vector>
 
-namespace qd::cli {
+namespace qd::options {
 
 int distance(const QString &a, const QString &b)
 {
@@ -43,4 +43,4 @@ QString didYouMean(const QString &word, const QStringList &candidates)
     return best.isEmpty() ? QString() : QStringLiteral(" Did you mean \"%1\"?").arg(best);
 }
 
-} // namespace qd::cli
+} // namespace qd::options

@@ -1,0 +1,221 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/client/compose/workload.h"
+#include "shared/base/string_utils.h"
+#include "shared/formats/kube/labels.h"
+
+#include <QRegularExpression>
+
+namespace qd::compose {
+namespace {
+
+constexpr qsizetype kMaxRuleLength = 4096;
+
+/// The labels traefik.http.KIND.NAME.OPTION of one name, by option in lower case.
+struct Section {
+    QString service;
+    Value at;
+    Variables options;
+};
+using Sections = QMap<QString, Section>; ///< by name
+
+struct Router {
+    QString name;
+    Section labels;
+    QStringList hosts = {}; ///< empty: it may match any
+    QString path = "/";
+    bool isExact = false;
+    bool hasTls = false;
+    bool onlyRedirects = false;
+    QString backend = {};
+    QString scheme = {};
+    int port = 0;
+    QString obstacle = {}; ///< why it cannot become a route
+};
+
+/// By kind.
+QMap<QString, Sections> readSections(Context &context, const Value &model)
+{
+    QMap<QString, Sections> kinds;
+    for (const auto &[key, service] : model["services"].map()) {
+        const bool isDisabled = service["labels"]["traefik.enable"].accept("(?i)false|f|0");
+        for (const auto &[label, value] : service["labels"].map()) {
+            const QString name = label.toLower();
+            value.isHandled |= name.startsWith(u"traefik.");
+            if (isDisabled || !matchesWhole(name, R"(traefik\.(?!enable$|docker\.network$).*)"))
+                continue;
+            if (!name.startsWith(u"traefik.http.") || !context.spend(value, 4 * kFileCost)) {
+                context.warn(value, label + " is not supported");
+                continue;
+            }
+            Section &section = kinds[name.section(u'.', 2, 2)][name.section(u'.', 3, 3)];
+            if (section.service.isEmpty())
+                section = {key, value.make(QString())};
+            section.options[section.service == key ? name.section(u'.', 4) : "also on " + key] =
+                value.text();
+        }
+    }
+    return kinds;
+}
+
+/// Understands alternatives of hosts, optionally with one path for all of them.
+void readRule(Router &router)
+{
+    static const QString host = R"(Host\(`[\w.-]+`(?:,`[\w.-]+`)*\))";
+    static const QRegularExpression syntax(
+        QStringLiteral(
+            R"(^(%1(?:\|\|%1)+$|%1|\(%1(?:\|\|%1)*\))(?:&&Path(Prefix)?\(`(/[\w./~-]*)`\)|(&&[^|]+))?$)")
+            .arg(host));
+    QString rule =
+        router.labels.options.value("rule").simplified().remove(u' ').replace(u'"', u'`');
+    const auto match = syntax.match(rule.size() > kMaxRuleLength ? QString() : rule);
+    const QStringList parts = match.captured(1).toLower().split(u'`');
+    for (qsizetype i = 1; i < parts.size(); i += 2)
+        router.hosts += parts[i];
+    if (match.hasCaptured(3)) {
+        router.path = match.captured(3);
+        router.isExact = !match.hasCaptured(2);
+    }
+    if (!match.hasMatch() || match.hasCaptured(4) ||
+        !std::ranges::all_of(router.hosts, kube::isDnsSubdomain))
+        router.obstacle = "its rule is not Host(), with at most one Path() or PathPrefix()";
+}
+
+void readBackend(Context &context, Router &router, const Value &model, const Sections &backends)
+{
+    const QString named = router.labels.options.value("service").toLower().remove("@docker");
+    QList<Section> found;
+    for (auto each = backends.begin(); each != backends.end(); ++each) {
+        if (named.isEmpty() ? each->service == router.labels.service : each.key() == named)
+            found += *each;
+    }
+    Section backend = found.value(0, {router.labels.service});
+    const Value &service = model["services"][backend.service];
+    std::set<int> declared; // Traefik takes the lowest
+    for (const QString &port : service["expose"].texts())
+        declared.insert(port.section(u'/', 0, 0).toUShort());
+    for (const Value &port : service["ports"].items)
+        declared.insert(port["target"].scalar.toUShort());
+    const QString port = backend.options.take("loadbalancer.server.port");
+    router.port = port.isEmpty() && !declared.empty() ? *declared.begin() : port.toUShort();
+    router.scheme = backend.options.take("loadbalancer.server.scheme");
+    router.backend = networkOwnerOf(model, backend.service);
+    for (const QString &option : backend.options.keys())
+        context.warn(backend.at, "Traefik's option " + option + " is not supported");
+    if (found.size() > 1 || (found.isEmpty() && !named.isEmpty()))
+        router.obstacle = "it does not name one service of these labels";
+    else if (router.port == 0)
+        router.obstacle = "it needs the label traefik.http.services.NAME.loadbalancer.server.port";
+}
+
+/// Any option that the ingress lacks may restrict access.
+void readOptions(Router &router, const Sections &middlewares)
+{
+    const Variables &options = router.labels.options;
+    const auto listed = [&](const char *key) {
+        return options.value(key).toLower().remove(u' ').remove("@docker").split(
+            u',', Qt::SkipEmptyParts);
+    };
+    for (const QString &option : options.keys()) {
+        if (matchesWhole(option, R"(tls(\.certresolver|\.domains\[.*)?)"))
+            router.hasTls |= options[option].toLower() != u"false";
+        else if (!matchesWhole(option, "rule|service|entrypoints|middlewares"))
+            router.obstacle = "its option \"" + option + "\" is not supported";
+    }
+    for (const QString &name : listed("entrypoints")) {
+        if (matchesWhole(name, "web-?secure|https"))
+            router.hasTls = true;
+        else if (!matchesWhole(name, "web|http"))
+            router.obstacle = "its entry point " + name + " may not be public";
+    }
+    for (const QString &name : listed("middlewares")) {
+        Variables middleware = middlewares.value(name).options;
+        middleware.remove("redirectscheme.permanent");
+        if (middleware == Variables{{"redirectscheme.scheme", "https"}})
+            router.onlyRedirects = !router.hasTls;
+        else
+            router.obstacle = "the ingress lacks its middleware " + name;
+    }
+}
+
+void addRoute(Workload &w, const Router &router)
+{
+    const QString name = objectName(w.name + "-route-" + router.name);
+    const QJsonObject spec{
+        {"selector", w.labels()}, {"ports", QJsonArray{QJsonObject{{"port", router.port}}}}};
+    w.addObject("Service", name, {{"spec", spec}});
+    QJsonObject path{{"path", router.path}, {"pathType", router.isExact ? "Exact" : "Prefix"}};
+    kube::setAt(path, "backend.service.name", name);
+    kube::setAt(path, "backend.service.port.number", router.port);
+    QJsonObject ingress;
+    for (const QString &host : router.hosts)
+        append(
+            ingress, "spec.rules",
+            QJsonObject{{"host", host}, {"http", QJsonObject{{"paths", QJsonArray{path}}}}});
+    if (router.hasTls)
+        append(
+            ingress, "spec.tls",
+            QJsonObject{{"hosts", QJsonArray::fromStringList(router.hosts)}, {"secretName", name}});
+    if (!router.scheme.isEmpty())
+        kube::setEntry(
+            ingress, "metadata.annotations", "quarterdeck/backend-protocol", router.scheme);
+    w.addObject("Ingress", name, ingress);
+}
+
+} // namespace
+
+void convertRoutes(Context &context, Survey &survey, const Value &model)
+{
+    const QMap<QString, Sections> kinds = readSections(context, model);
+    const Sections sections = kinds["routers"];
+    std::vector<Router> routers;
+    // Another router of the same host would serve the paths that a refused one protects.
+    Variables refused; // the router by host
+    for (auto each = sections.begin(); each != sections.end() && !context.error; ++each) {
+        Router &router = routers.emplace_back(Router{each.key(), *each});
+        readOptions(router, kinds["middlewares"]);
+        readRule(router);
+        if (!router.onlyRedirects && router.obstacle.isEmpty())
+            readBackend(context, router, model, kinds["services"]);
+        for (const QString &host : router.hosts.isEmpty() ? QStringList{"*"} : router.hosts) {
+            if (context.spend(each->at, kFileCost) && !router.obstacle.isEmpty())
+                refused[host] = router.name;
+        }
+    }
+    // The ingress redirects HTTP for a host with TLS, so a second router for that adds nothing.
+    std::stable_partition(routers.begin(), routers.end(), std::mem_fn(&Router::hasTls));
+    Variables served; // the backend by host and path
+    for (Router &router : routers) {
+        const QString target = router.backend + u':' + QString::number(router.port);
+        const QString path = router.path + (router.isExact ? "$" : "");
+        const auto refuse = [&router](const QString &why) {
+            router.obstacle = router.obstacle.isEmpty() ? why : router.obstacle;
+        };
+        for (const QString &host : std::exchange(router.hosts, {})) {
+            if (const QString other = refused.value(host, refused.value("*")); !other.isEmpty())
+                refuse("it could receive the requests of the router " + other);
+            else if (!served.contains(host + path) && router.onlyRedirects)
+                refuse("it redirects to HTTPS, which no router serves");
+            else if (!served.contains(host + path))
+                router.hosts += host;
+            else if (!router.onlyRedirects && served[host + path] != target)
+                refuse("another router has the same rule");
+        }
+        if (!router.obstacle.isEmpty())
+            context.warn(
+                router.labels.at,
+                "No route for the router " + router.name + ": " + router.obstacle);
+        if (!router.obstacle.isEmpty() || router.hosts.isEmpty() || context.error)
+            continue;
+        for (const QString &host : std::as_const(router.hosts))
+            served[host + path] = target;
+        Workload owner{context,          survey,         model,
+                       router.labels.at, router.backend, objectName(router.backend)};
+        addRoute(owner, router);
+        context.warn(
+            router.labels.at,
+            router.hosts.join(u", ") + " is served once the ingress is enabled; Traefik's own "
+                                       "configuration does not apply");
+    }
+}
+
+} // namespace qd::compose
