@@ -475,9 +475,8 @@ Task<> PodWorker::start(Action action)
     run.pod = nativeruntime::PodMember{m_uid,           name,        action.attempt,
                                        action.failures, m_sandboxId, *access};
     run.pod->hasFullProbes = true;
-    if (const QJsonObject probes = planImageProbes(composepod::optionsOf(pod), image.config);
-        !probes.isEmpty() && name == composepod::serviceOf(pod))
-        run.pod->imageProbes = QString::fromUtf8(toCompactJson(probes));
+    if (name == composepod::serviceOf(pod))
+        run.pod->imageProbes = planImageProbes(composepod::optionsOf(pod), image.config);
     if (const auto started = co_await m_node.runtime.runInPod(run); !started) {
         QFile::remove(m_paths.message(run.id));
         co_return failWithReason("CreateContainerError", started.error());

@@ -21,6 +21,8 @@ void convertPorts(Workload &w)
             !port["protocol"].accept("tcp|udp"))
             return w.context.reject(port, "Expected a TCP or UDP port from 1 to 65535");
         port["mode"].accept("ingress|host");
+        port["name"].text(); // these two only describe the port
+        port["app_protocol"].text();
         const QString protocol = port["protocol"].text().toUpper();
         const QString address =
             port["host_ip"].accept(R"(0\.0\.0\.0)") ? "" : port["host_ip"].text();

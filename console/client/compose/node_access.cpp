@@ -106,6 +106,7 @@ void convertNodeAccess(Workload &w)
         w.service["deploy"]["resources"]["limits"]["pids"].otherwise(w.service["pids_limit"]);
     if (pids && !pids.accept("-1"))
         w.options["pidsLimit"] = w.context.number(pids, 0);
+    w.context.flag(w.service["attach"]); // `up` never attaches
     // These drivers keep the output on the node, as its journal does.
     if (const Value &log = w.service["logging"];
         !log["driver"] || log["driver"].accept("json-file|local|journald"))

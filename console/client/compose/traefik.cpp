@@ -62,8 +62,8 @@ void readRule(Router &router)
 {
     static const QString host = R"(Host\(`[\w.-]+`(?:,`[\w.-]+`)*\))";
     static const QRegularExpression syntax(
-        QStringLiteral(
-            R"(^(%1(?:\|\|%1)+$|%1|\(%1(?:\|\|%1)*\))(?:&&Path(Prefix)?\(`(/[\w./~-]*)`\)|(&&[^|]+))?$)")
+        QStringLiteral(R"(^(%1(?:\|\|%1)+$|%1|\(%1(?:\|\|%1)*\)))"
+                       R"((?:&&Path(Prefix)?\(`(/[\w./~-]*)`\)|(&&[^|]+))?$)")
             .arg(host));
     QString rule =
         router.labels.options.value("rule").simplified().remove(u' ').replace(u'"', u'`');
@@ -212,9 +212,9 @@ void convertRoutes(Context &context, Survey &survey, const Value &model)
                        router.labels.at, router.backend, objectName(router.backend)};
         addRoute(owner, router);
         context.warn(
-            router.labels.at,
-            router.hosts.join(u", ") + " is served once the ingress is enabled; Traefik's own "
-                                       "configuration does not apply");
+            router.labels.at, router.hosts.join(u", ") +
+                                  " is served once the ingress is enabled; Traefik's own "
+                                  "configuration does not apply");
     }
 }
 

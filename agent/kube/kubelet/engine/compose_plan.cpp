@@ -5,7 +5,7 @@
 
 namespace qd::kube::kubelet {
 
-QJsonObject planImageProbes(const QJsonObject &options, const QJsonObject &image)
+QString planImageProbes(const QJsonObject &options, const QJsonObject &image)
 {
     constexpr qint64 kSecondNs = 1'000'000'000;
     if (!options.contains(u"healthcheck"))
@@ -20,7 +20,8 @@ QJsonObject planImageProbes(const QJsonObject &options, const QJsonObject &image
     inherit("timeout", "Timeout", kSecondNs);
     inherit("start_interval", "StartInterval", kSecondNs);
     inherit("retries", "Retries", 1);
-    return composepod::probesFor(stringsAt(check, "Test"), timing);
+    return QString::fromUtf8(
+        toCompactJson(composepod::probesFor(stringsAt(check, "Test"), timing)));
 }
 
 QStringList planUlimits(

@@ -7,8 +7,8 @@
 /// What the options of a Compose service change in a container's plan.
 namespace qd::kube::kubelet {
 
-/// The probes for the HEALTHCHECK in an image's "config" object, if the options enable it.
-QJsonObject planImageProbes(const QJsonObject &options, const QJsonObject &image);
+/// As JSON, the probes for the HEALTHCHECK in an image's "config", if the options enable it.
+QString planImageProbes(const QJsonObject &options, const QJsonObject &image);
 
 /// `ceilings` has the maximum of each ulimit by name, or -1 for none. Returns those it has lowered.
 QStringList planUlimits(
