@@ -27,7 +27,7 @@ Item {
             return shells.refusal;
         if (!shells.details.model.mayChange)
             return qsTr("A shell requires write access and a live connection.");
-        return shells.object.shellPod ? "" : qsTr("No pod is running.");
+        return execution.reason || (shells.object.shellPod ? "" : qsTr("No pod is running."));
     }
 
     // The shell that had the keyboard is gone.
@@ -43,6 +43,15 @@ Item {
                         image.text.trim() || "busybox");
     }
 
+    Permission {
+        id: execution
+
+        session: shells.details.model.session
+        ns: shells.object.ns ?? ""
+        name: shells.object.shellPod ?? ""
+        verb: "create"
+        resource: "pods/exec"
+    }
     PodDebugger {
         id: debugging
 

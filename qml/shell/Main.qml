@@ -25,7 +25,7 @@ Window {
     width: 1280
     height: 800
     minimumWidth: 960
-    minimumHeight: 600
+    minimumHeight: Math.min(600, Screen.height - 60) // 1080 pixels at scale 2 are only 540
     visible: true
     color: Theme.ground
     title: (window.clusterTitle ? window.clusterTitle + " – " : "") + "Quarterdeck"
