@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 import QtQuick
+import QtQuick.Layouts
 import Quarterdeck
 import Quarterdeck.Models
 
 // Leads from the fields, a revision or a removal through the plan to its progress.
-FormDialog {
+UiDialog {
     id: dialog
 
     property alias session: flow.session
@@ -12,81 +13,133 @@ FormDialog {
     // "deploy", "edit" (while it loads the fields), "history" or "remove"
     property string mode
     property string key
+    property bool searchesCharts: false
     readonly property bool isCompose: dialog.applications?.current.source === "compose"
     readonly property int stage: flow.stage
+    readonly property bool danger: mode === "remove"
     readonly property bool showsFields: mode === "deploy" && stage <= DeployFlow.Loading
+    readonly property bool browses: showsFields && (form.source === "catalogue" || searchesCharts)
+    readonly property bool hasFailed: stage === DeployFlow.Finished && flow.error !== ""
+    readonly property bool isDemo: Array.from(Qt.application.arguments).includes("--demo")
+    readonly property size space: Qt.size(dialog.parent?.Window.width ?? 0,
+                                          dialog.parent?.Window.height ?? 0)
 
     // For a removal, `source` is the `data` of DeployFlow.planRemoval().
     function begin(mode: string, key: string, source: string): void {
-        form.values = {};
+        if (flow.needsWindow)
+            return dialog.open();
+        form.load({});
+        rollsBack.checked = true;
+        backsUp.checked = restores.checked = false;
         dialog.switchTo(mode, key, source);
+    }
+    function rollBackTo(key: string, source: string, revision: int): void {
+        dialog.begin("history", key, source);
+        if (!flow.needsWindow)
+            flow.loadHistory(key, source, revision);
     }
     // Like begin(), but keeps the fields.
     function switchTo(mode: string, key: string, source: string): void {
         flow.reset();
         dialog.mode = mode;
         dialog.key = key;
+        dialog.searchesCharts = false;
         form.source = source;
         dialog.open();
         if (mode === "remove")
             flow.planRemoval(dialog.applications, key, source);
-        else if (mode !== "deploy")
-            flow.loadHistory(key, source);
+        else if (mode === "edit")
+            flow.loadFields(key, source);
+        else if (mode === "history")
+            flow.loadHistory(key, source, 0);
+        else if (source === "catalogue")
+            browser.begin();
+        else
+            form.focusFirst();
     }
-    function proceed(): void {
-        if (consent.step) {
-            consent.ask(flow.key);
-        } else {
-            dialog.applications.watchKubernetes();
-            flow.apply();
-        }
-    }
-
-    width: 900
-    title: ({"history": qsTr("Revisions of %1"), "remove": qsTr("Remove %1")}[mode]
-            ?? qsTr("Deploy %1")).arg(dialog.key)
-    text: ["", qsTr("Working…"), qsTr("Select a revision to compare it with the current one."),
-           qsTr("Review the plan. Nothing has changed yet."),
-           qsTr("Applying the plan. If you cancel, the finished steps remain."),
-           flow.error ? "" : qsTr("All steps are complete.")][stage]
-    errorText: flow.error
-    actText: showsFields ? qsTr("Show plan")
-             : ["", "", qsTr("Roll back"), danger ? qsTr("Remove") : qsTr("Apply"), "", ""][stage]
-    closeText: stage === DeployFlow.Finished ? qsTr("Close") : qsTr("Cancel")
-    danger: mode === "remove"
-    allowed: !!flow.session?.mayOperate && (stage !== DeployFlow.History || list.selected > 0)
-    onClosed: {
-        flow.reset();
-        form.values = {};
-    }
-    onStageChanged: {
-        list.selected = stage === DeployFlow.History ? Math.min(1, flow.steps.length - 1) : -1;
-        if (stage === DeployFlow.History && mode === "edit") {
-            const [namespace, name] = dialog.key.split("/");
-            form.values = Object.assign({}, flow.lastFields(), {namespace, name});
-            Qt.callLater(dialog.switchTo, "deploy", "", form.source);
-        } else if (stage === DeployFlow.Finished && !flow.error) {
-            flow.session.showObject("application", flow.key, "");
-        }
-    }
-    onSubmitted: {
-        if (showsFields) {
-            const fields = {};
-            form.entries.forEach(([name]) => fields[name] = form.values[name] ?? "");
-            flow.plan(form.source, fields);
-        } else if (stage === DeployFlow.Review && flow.deletedVolumes.length > 0) {
-            deletion.ask(flow.key.split("/")[1]);
-        } else if (stage === DeployFlow.Review) {
-            dialog.proceed();
-        } else {
+    function submit(): void {
+        if (!act.enabled)
+            return;
+        if (dialog.showsFields) {
+            form.commit();
+            helper.error = "";
+            flow.plan(form.source, form.collect(), dialog.key);
+        } else if (stage !== DeployFlow.Review) {
             flow.rollBack(list.selected);
             if (form.source === "deployment")
                 dialog.close();
+        } else if (flow.deletedVolumes.length > 0 || (flow.backup && restores.checked)) {
+            deletion.ask(flow.key.split("/")[1]);
+        } else {
+            dialog.proceed();
         }
     }
+    function proceed(): void {
+        if (consent.step)
+            consent.ask(flow.key);
+        else
+            dialog.apply();
+    }
+    function apply(): void {
+        dialog.applications?.watchKubernetes();
+        flow.apply(rollsBack.checked, backsUp.visible && backsUp.checked,
+                   restores.visible && restores.checked);
+    }
+    function showPage(tab: string): void {
+        flow.session.showObject("application", flow.key + tab, "");
+    }
 
-    fields: [
-        DeployFlow { id: flow },
+    width: Math.min(space.width - Theme.xl, Math.max(1040, space.width * 0.7))
+    height: Math.min(space.height - Theme.xl, Math.max(700, space.height * 0.8))
+    title: ({"history": qsTr("Revisions of %1"), "remove": qsTr("Remove %1")}[mode]
+            ?? qsTr("Deploy %1")).arg(stage >= DeployFlow.Review ? flow.key : dialog.key)
+    onClosed: {
+        if (stage !== DeployFlow.Running) {
+            flow.reset();
+            form.load({});
+        } else if (!dialog.danger) {
+            dialog.showPage("");
+        }
+    }
+    onStageChanged: {
+        list.selected = stage === DeployFlow.History ? flow.proposedStep() : -1;
+        if (stage === DeployFlow.Finished && !dialog.visible && flow.error)
+            flow.failed(dialog.title, flow.error);
+        else if (stage === DeployFlow.Finished && !dialog.visible)
+            flow.done(qsTr("%1: all steps are complete").arg(dialog.title));
+        else if (stage === DeployFlow.Finished && !flow.error && !dialog.danger)
+            dialog.showPage("");
+        const proceeds = stage < DeployFlow.Running && !dialog.danger;
+        if (stage >= DeployFlow.History && dialog.visible)
+            Qt.callLater(() => (back.visible && (hasFailed || flow.notices.length > 0) ? back
+                                : proceeds && act.enabled ? act : cancel).forceActiveFocus());
+    }
+
+    contentItem: ColumnLayout {
+        spacing: Theme.md
+
+        DeployFlow {
+            id: flow
+
+            onFieldsLoaded: fields => {
+                form.load(fields);
+                Qt.callLater(dialog.switchTo, "deploy", dialog.key, form.source);
+            }
+        }
+        DeploySources {
+            id: helper
+
+            onValuesLoaded: text => form.values.values?.trim() || form.put("values", text)
+            onTemplateLoaded: fields => Qt.callLater(() => {
+                form.load(fields);
+                dialog.switchTo("deploy", "", "compose");
+            })
+        }
+        Permission {
+            id: mayDeploy
+
+            session: flow.session
+        }
         ConfirmDialog {
             id: consent
 
@@ -96,68 +149,227 @@ FormDialog {
             text: qsTr("Any operator of the namespace can rewrite this revision. It affects: %1")
                   .arg(consent.step?.note ?? "")
             actText: qsTr("Apply")
-            onConfirmed: flow.apply()
-        },
+            onConfirmed: dialog.apply()
+        }
         ConfirmDialog {
             id: deletion
 
-            title: qsTr("Delete volumes")
-            text: (flow.session?.kubernetesOnly ? qsTr("This deletes the data in: %1.")
-                   : qsTr("This deletes the data in: %1. It stays in the trash for 7 days."))
-                  .arg(Array.from(flow.deletedVolumes).join(", "))
-            actText: qsTr("Delete")
+            readonly property string volumes: Array.from(flow.deletedVolumes).join(", ")
+
+            title: volumes ? qsTr("Delete volumes") : qsTr("Restore the data")
+            text: !volumes ? qsTr("This replaces the data with backup %1.").arg(flow.backup)
+                  : (flow.session?.kubernetesOnly ? qsTr("This deletes the data in: %1.")
+                     : qsTr("This deletes the data in: %1. It stays in the trash for 7 days."))
+                    .arg(volumes)
+            actText: volumes ? qsTr("Delete") : qsTr("Restore")
             onConfirmed: dialog.proceed()
-        },
-        UnfinishedWork { describe: () => dialog.stage === DeployFlow.Running ? dialog.title : "" },
-        Segmented {
-            objectName: "deploy.choice"
-            visible: dialog.showsFields || (dialog.danger && dialog.stage < DeployFlow.Running)
-            label: dialog.danger ? qsTr("Volumes") : qsTr("Source")
-            value: form.source
-            choices: Object.entries(dialog.danger
-                ? {"keep": qsTr("Keep volumes"), "delete": qsTr("Delete volumes and their data"),
-                   "all": qsTr("Also delete the project's directories")}
-                : {"form": qsTr("Form"), "compose": "Compose", "manifests": qsTr("Manifests"),
-                   "helm": "Helm"}).map(([value, text]) => ({value, text}))
-                .filter(choice => choice.value !== "all" || dialog.isCompose)
-            onChosen: value => dialog.switchTo(dialog.mode, dialog.key, value)
-        },
-        UiButton {
-            objectName: "deploy.back"
-            visible: dialog.mode === "deploy" && !dialog.showsFields
-                     && (flow.error !== "" || dialog.stage < DeployFlow.Finished)
-            height: 26
-            text: qsTr("Back to the fields")
-            onClicked: flow.reset()
-        },
-        ClusterBadge { height: 26 },
+        }
+        UnfinishedWork {
+            parent: dialog.parent // also while the dialog is closed
+            describe: () => flow.needsWindow ? dialog.title : ""
+        }
+        RowLayout {
+            spacing: Theme.md
+
+            DialogTitle {
+                Layout.fillWidth: true
+                text: dialog.title
+            }
+            Segmented {
+                objectName: "deploy.choice"
+                visible: dialog.showsFields || (dialog.danger && dialog.stage < DeployFlow.Running)
+                label: dialog.danger ? qsTr("Volumes") : qsTr("Source")
+                value: form.source
+                choices: Object.entries(dialog.danger
+                    ? {"keep": qsTr("Keep volumes"),
+                       "delete": qsTr("Delete volumes and their data"),
+                       "all": qsTr("Also delete the project's directories")}
+                    : {"form": qsTr("Form"), "compose": "Compose", "manifests": qsTr("Manifests"),
+                       "helm": "Helm", "catalogue": qsTr("Catalogue")})
+                    .map(([value, text]) => ({value, text}))
+                    .filter(choice => choice.value !== "all" || dialog.isCompose)
+                onChosen: value => {
+                    const isByKey = activeFocus;
+                    helper.reset();
+                    dialog.switchTo(dialog.mode, dialog.key, value);
+                    if (isByKey)
+                        forceActiveFocus();
+                }
+            }
+            ClusterBadge {}
+        }
+        MutedParagraph {
+            Layout.fillWidth: true
+            visible: text !== ""
+            maximumLineCount: 4
+            text: dialog.showsFields ? form.values.note ?? "" : [
+                "", "", qsTr("Select a revision to compare it with the current one."),
+                qsTr("Review the plan. Nothing has changed yet."),
+                flow.needsWindow ? qsTr("Applying the plan. Keep the main window open.")
+                                 : qsTr("Applying the plan. It finishes even if you quit."),
+                flow.error ? "" : qsTr("All steps are complete.")][dialog.stage]
+        }
+        NoticeStrip {
+            Layout.fillWidth: true
+            Layout.preferredHeight: children[1].height + Theme.lg
+            lines: local.visible ? [qsTr("The demo runs nothing. Start a local cluster to deploy.")]
+                   : dialog.stage === DeployFlow.Review ? flow.notices : []
+        }
         DeployFields {
             id: form
 
-            width: dialog.availableWidth
-            visible: dialog.showsFields
-        },
-        Row {
+            visible: dialog.showsFields && !dialog.browses
+            sources: helper
+            namespaces: Array.from(mayDeploy.namespaces)
+            onAccepted: dialog.submit()
+            onSearchRequested: {
+                dialog.searchesCharts = true;
+                browser.begin();
+            }
+        }
+        DeployBrowser {
+            id: browser
+
+            visible: dialog.browses
+            sources: helper
+            isHelm: form.isHelm
+            onChosen: id => {
+                if (!form.isHelm)
+                    return helper.loadTemplate(Number(id));
+                const name = form.values.name || id.split("/")[1];
+                form.load(Object.assign({}, form.values, {name, "chart": id, "version": ""}));
+                dialog.switchTo("deploy", dialog.key, "helm");
+            }
+        }
+        RowLayout {
             visible: !dialog.showsFields
             spacing: Theme.md
 
             StepList {
                 id: list
 
-                width: diff.visible ? 350 : dialog.availableWidth
-                height: 380
+                Layout.preferredWidth: Math.min(400, dialog.width * 0.36)
+                Layout.fillWidth: !diff.visible && !log.visible
+                Layout.fillHeight: true
                 steps: flow.steps
                 onChosen: index => list.selected = index
             }
             DiffView {
                 id: diff
 
-                width: dialog.availableWidth - list.width - Theme.md
-                height: list.height
+                Layout.fillWidth: true
+                Layout.fillHeight: true
                 visible: dialog.stage === DeployFlow.History || dialog.stage === DeployFlow.Review
                 label: qsTr("Changes")
                 rows: visible && dialog.stage ? flow.diffOf(list.selected) : []
             }
+            CodeEditor {
+                id: log
+
+                Layout.fillWidth: true
+                Layout.fillHeight: true
+                visible: flow.log !== ""
+                label: qsTr("Log of the failed container")
+                readOnly: true
+                text: flow.log
+            }
         }
-    ]
+        Flow {
+            Layout.fillWidth: true
+            visible: dialog.stage === DeployFlow.Review && flow.isUpdate
+            spacing: Theme.xl
+
+            UiCheck {
+                id: rollsBack
+
+                objectName: "deploy.rollsBack"
+                text: qsTr("Roll back if it does not become healthy")
+            }
+            UiCheck {
+                id: backsUp
+
+                objectName: "deploy.backsUp"
+                text: qsTr("Back up first")
+            }
+            UiCheck {
+                id: restores
+
+                objectName: "deploy.restores"
+                visible: flow.backup !== "" || (backsUp.checked && rollsBack.checked)
+                text: flow.backup ? qsTr("Restore the data that this revision had")
+                                  : qsTr("Restore that backup in a rollback")
+            }
+        }
+        ErrorText {
+            Layout.fillWidth: true
+            text: [dialog.showsFields && helper.error, flow.error].filter(Boolean).join("\n")
+            maximumLineCount: 4
+            Accessible.role: Accessible.AlertMessage
+        }
+        RowLayout {
+            spacing: Theme.sm
+
+            UiButton {
+                id: back
+
+                objectName: "deploy.back"
+                visible: dialog.mode === "deploy" && (dialog.searchesCharts || dialog.hasFailed
+                                                      || dialog.stage === DeployFlow.Review)
+                text: qsTr("Back to the fields")
+                onClicked: dialog.switchTo("deploy", dialog.hasFailed ? flow.key : dialog.key,
+                                           form.source)
+            }
+            UiButton {
+                id: local
+
+                visible: dialog.isDemo && dialog.mode === "deploy"
+                text: qsTr("Start local cluster")
+                onClicked: Launcher.open(flow.session, true)
+            }
+            UiButton {
+                objectName: "deploy.logs"
+                visible: !dialog.danger && (dialog.hasFailed || dialog.stage === DeployFlow.Running)
+                text: qsTr("Show logs")
+                onClicked: {
+                    dialog.close();
+                    dialog.showPage("/logs");
+                }
+            }
+            UiButton {
+                objectName: "deploy.abort"
+                visible: dialog.stage === DeployFlow.Running || (dialog.hasFailed && flow.canUndo)
+                text: flow.canUndo ? qsTr("Roll back now") : qsTr("Stop")
+                onClicked: !dialog.hasFailed ? flow.abort()
+                           : dialog.rollBackTo(flow.key, form.source, flow.baseRevision())
+            }
+            NoteText {
+                Layout.fillWidth: true
+                text: flow.activity || (helper.busy || dialog.stage === DeployFlow.Loading
+                                        ? qsTr("Working…") : "")
+            }
+            UiButton {
+                id: cancel
+
+                objectName: "cancelButton"
+                primary: dialog.stage === DeployFlow.Finished && !flow.error
+                text: dialog.stage >= DeployFlow.Running ? qsTr("Close") : qsTr("Cancel")
+                onClicked: dialog.close()
+            }
+            UiButton {
+                id: act
+
+                objectName: "submitButton"
+                visible: text !== "" && !dialog.browses
+                primary: !dialog.danger
+                danger: dialog.danger
+                text: dialog.showsFields ? qsTr("Show plan") : ["", "", qsTr("Roll back"),
+                    dialog.danger ? qsTr("Remove") : qsTr("Apply"), "", ""][dialog.stage]
+                enabled: mayDeploy.allowed
+                         && (dialog.stage !== DeployFlow.History || list.selected > 0)
+                onClicked: dialog.submit()
+                // A Return that is held down must not also apply the plan.
+                Keys.forwardTo: Item { Keys.onPressed: key => key.accepted = key.isAutoRepeat }
+            }
+        }
+    }
 }

@@ -1,101 +1,319 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 import QtQuick
+import QtQuick.Layouts
 import Quarterdeck
 import Quarterdeck.Items
+import Quarterdeck.Models
 
-// The fields of one source. `values` has their texts by name.
-Flow {
+// The fields of one source, beside its editor. `values` has their contents by name.
+RowLayout {
     id: form
 
+    required property DeploySources sources
+    // The only ones that the user may deploy to. Empty: any.
+    required property var namespaces
     property string source
     property var values: ({})
-    readonly property var defaults: ["namespace", "size", "replicas"]
-    // [name, width in quarters, label, example or the height of an editor, sources]
+    // From DeploySources.inspectCompose(). The variables outlast a syntax error.
+    property var compose: ({})
+    readonly property bool isForm: form.source === "form"
+    readonly property bool isCompose: form.source === "compose"
+    readonly property bool isHelm: form.source === "helm"
+    readonly property string textKey: isHelm ? "values"
+                                             : isCompose && values.file ? "edited" : source
+    readonly property string projectName: form.isCompose && form.compose.name || ""
+    readonly property string defaultNamespace: form.namespaces[0]
+                                               ?? (isCompose ? projectName : "default")
+    // [name, width in sixths, label, example, sources]
     readonly property var entries: Array.from([
-        ["file", 4, qsTr("File"), "", "compose manifests"],
-        ["name", 1, qsTr("Name"), "", "form compose manifests helm"],
-        ["namespace", 1, qsTr("Namespace"), "default", "form manifests helm"],
-        ["profiles", 3, qsTr("Profiles (optional)"), "", "compose"],
-        ["image", 2, qsTr("Image"), "nginx:1.27", "form"],
-        ["version", 2, qsTr("Chart version (empty: the latest)"), "", "helm"],
-        ["chart", 4, qsTr("Chart: REPOSITORY/NAME, a URL or a path"), "", "helm"],
-        ["ports", 2, qsTr("Ports (a domain uses the first; 8080:80 publishes 80 as 8080)"),
+        ["chart", 6, qsTr("Chart: REPOSITORY/NAME, a URL or a path"), "", "helm"],
+        ["version", 6, qsTr("Chart version (empty: the latest)"), "", "helm"],
+        ["name", isForm ? 2 : 3, qsTr("Name"), "", "form compose manifests helm"],
+        ["namespace", isForm ? 1 : 3, qsTr("Namespace"), "", "form compose manifests helm"],
+        ["file", 6, qsTr("File"), "", "compose manifests"],
+        ["image", 3, qsTr("Image"), "nginx:1.27", "form"],
+        ["ports", 3, qsTr("Ports (a domain uses the first; 8080:80 publishes 80 as 8080)"),
          "80", "form"],
-        ["domain", 2, qsTr("Domain for HTTPS (optional)"), "shop.example.com", "form compose"],
-        ["service", 2, qsTr("Its service (empty: the one with a port)"), "web:80", "compose"],
-        ["volume", 1, qsTr("Volume path (optional)"), "/data", "form"],
-        ["size", 1, qsTr("Volume size"), "1Gi", "form"],
+        ["domain", 3, qsTr("Domain for HTTPS (optional)"), "example.com", "form compose"],
+        ["service", 3, qsTr("Its service (optional)"), "web:80", "compose"],
+        ["profiles", 6, qsTr("Profiles (optional)"), "", "compose"],
+        ["volume", 3, qsTr("Volume path (optional)"), "/data", "form"],
+        ["size", 1, qsTr("Volume size"), "", "form"],
         ["copies", 1, qsTr("Volume copies (1 or 2)"), "", "form"],
-        ["replicas", 1, qsTr("Replicas"), "1", "form"],
-        ["command", 4, qsTr("Command (optional)"), "", "form"],
-        ["variables", 2, qsTr("Variables: NAME=VALUE on each line"), 120, "form"],
-        ["secrets", 2, qsTr("Secrets: NAME=VALUE, shown only while you edit them"), 120, "form"],
-        ["manifests", 4, qsTr("Manifests, with or without a file"), 220, "manifests"],
-        ["values", 4, qsTr("Values (YAML)"), 220, "helm"]
+        ["replicas", 1, qsTr("Replicas"), "", "form"],
+        ["command", 3, qsTr("Command (optional)"), "", "form"],
+        ["health", 1, qsTr("Health path"), "/healthz", "form"],
+        ["cpu", 1, qsTr("CPU limit"), "0.5", "form"],
+        ["memory", 1, qsTr("Memory limit"), "512Mi", "form"]
     ]).filter(entry => entry[4].includes(form.source))
+    // [name, button, columns, sources]
+    readonly property var lists: Array.from([
+        ["domains", qsTr("Add a domain"), [["domain", qsTr("Domain")],
+            ["service", qsTr("Service or port (optional)")]], "form compose"],
+        ["volumes", qsTr("Add a volume"), [["name", qsTr("Volume name"), "uploads"],
+            ["volume", qsTr("Path"), "/uploads"], ["size", qsTr("Size"), "1Gi"],
+            ["copies", qsTr("Copies")]], "form"],
+        ["logins", qsTr("Add a registry login"), [["registry", qsTr("Registry"), "ghcr.io"],
+            ["user", qsTr("User")], ["password", qsTr("Password")]], "form compose manifests helm"]
+    ]).filter(entry => entry[3].includes(form.source))
 
-    spacing: Theme.md
+    signal accepted
+    signal searchRequested
 
-    Repeater {
-        model: form.entries
+    function load(values: var): void {
+        variables.discard();
+        secrets.discard();
+        rebuild.checked = false;
+        form.compose = {};
+        form.values = Object.assign({"edited": values.file && values.compose || undefined}, values);
+        form.sources.reset();
+        form.sources.listVersions(values.chart ?? "");
+    }
+    function put(name: string, value: var): void {
+        const outdated = name === "file" ? {"edited": undefined} : {};
+        form.values = Object.assign({}, form.values, outdated, {[name]: value});
+    }
+    // The input of DeployFlow.plan().
+    function collect(): var {
+        const {files, envFiles} = form.values;
+        const fields = files ? {files, envFiles} : {};
+        for (const [name] of form.entries)
+            fields[name] = (form.values[name] ?? "").trim();
+        for (const [name] of form.lists)
+            fields[name] = Array.from(form.values[name] ?? [])
+                .filter(row => Object.values(row).join(""));
+        if (fields.domain === "")
+            Object.assign(fields, fields.domains.shift());
+        for (const name of isForm ? ["variables", "secrets"] : isCompose ? ["variables"] : [])
+            fields[name] = form.values[name] ?? "";
+        if (form.isHelm)
+            fields.values = form.sources.changedValues(form.values.values ?? "");
+        else if (!form.isForm)
+            fields[form.source] = form.values[form.textKey] ?? "";
+        // The project's name may be newer than the last inspection.
+        if (!fields.namespace && (!form.isCompose || form.namespaces.length > 0))
+            fields.namespace = form.defaultNamespace;
+        fields.rebuild = rebuild.checked;
+        return fields;
+    }
+    function commit(): void {
+        variables.commit();
+        secrets.commit();
+        if (!form.values.name && !form.projectName)
+            (slots.itemAt(form.isHelm ? 2 : 0) as DeployField).edit();
+    }
+    function focusFirst(): void {
+        scroller.contentY = 0;
+        if (form.isCompose)
+            editor.area.forceActiveFocus();
+        else
+            (slots.itemAt(0) as DeployField)?.edit();
+    }
+    function choicesOf(name: string): var {
+        const all = {"namespace": form.namespaces, "version": form.sources.versions}[name] ?? [];
+        const first = name === "version" ? [form.values.version ?? ""] : [];
+        return all.length === 0 ? [] : first.filter(id => !Array.from(all).includes(id))
+            .concat(Array.from(all)).map(id => ({id, "name": id || qsTr("Latest")}));
+    }
+    function scrollTo(item: Item): void {
+        let ancestor = item;
+        while (ancestor && ancestor !== grid)
+            ancestor = ancestor.parent;
+        if (ancestor) {
+            const top = item.mapToItem(grid, 0, 0).y;
+            scroller.contentY = Math.max(0, top + item.height - scroller.height,
+                                         Math.min(scroller.contentY, top - Theme.xl));
+        }
+    }
 
-        Column {
-            id: slot
+    spacing: Theme.sm
+    onValuesChanged: inspection.restart()
+    onSourceChanged: inspection.restart()
+    Window.onActiveFocusItemChanged: form.scrollTo(form.Window.activeFocusItem)
 
-            required property var modelData
-            readonly property string name: slot.modelData[0]
-            readonly property bool isEditor: typeof slot.modelData[3] === "number"
+    Timer {
+        id: inspection
 
-            objectName: "deploy." + slot.name
-            width: Math.floor((form.width + Theme.md) * slot.modelData[1] / 4) - Theme.md
-            spacing: Theme.xs
+        interval: 250
+        onTriggered: form.compose = !form.isCompose || !(form.values.file || form.values.compose)
+            ? {} : Object.assign({"variables": form.compose.variables},
+                                 form.sources.inspectCompose(form.collect()))
+    }
+    UiFlickable {
+        id: scroller
 
-            FormLabel { text: slot.modelData[2] }
-            UiField {
-                width: slot.width
-                visible: !slot.isEditor
-                label: slot.modelData[2]
-                // An example must not look like a default.
-                placeholderText: !slot.modelData[3] || form.defaults.includes(slot.modelData[0])
-                                 ? slot.modelData[3] : qsTr("such as %1").arg(slot.modelData[3])
-                text: form.values[slot.name] ?? ""
-                onTextEdited: form.values[slot.name] = text.trim()
+        Layout.fillHeight: true
+        Layout.fillWidth: form.isForm
+        Layout.preferredWidth: Math.min(410, form.Window.width * 0.4)
+        contentHeight: grid.height
 
-                UiButton {
-                    objectName: "deploy.browse"
-                    x: slot.width - width
-                    visible: slot.name === "file"
-                    text: qsTr("Browse…")
-                    onClicked: picker.open()
+        FilePicker {
+            id: picker
+
+            onChosen: url => form.put("file", LocalFiles.path(url))
+        }
+        Flow {
+            id: grid
+
+            width: scroller.width - Theme.md // clear of the scroll bar
+            spacing: Theme.md
+
+            Repeater {
+                id: slots
+
+                model: form.entries
+
+                DeployField {
+                    id: slot
+
+                    required property var modelData
+                    readonly property string name: slot.modelData[0]
+
+                    objectName: "deploy." + slot.name
+                    width: Math.floor((grid.width + Theme.md) * slot.modelData[1] / 6) - Theme.md
+                    label: slot.modelData[2]
+                    example: slot.modelData[3]
+                    fallback: ({"name": form.projectName, "namespace": form.defaultNamespace,
+                                "size": "1Gi", "replicas": "1"})[slot.name] ?? ""
+                    choices: form.choicesOf(slot.name)
+                    value: form.values[slot.name] || (choices.length > 0 ? fallback : "")
+                    onEdited: text => form.put(slot.name, text)
+                    onAccepted: form.accepted()
+                    onFinished: slot.name === "chart" && !form.sources.busy
+                                && form.sources.listVersions(slot.value)
+                    buttons: UiButton {
+                        objectName: "deploy.browse"
+                        visible: slot.name === "file" || slot.name === "chart"
+                        text: form.isHelm ? qsTr("Search…") : qsTr("Browse…")
+                        onClicked: form.isHelm ? form.searchRequested() : picker.open()
+                    }
                 }
             }
-            CodeEditor {
-                id: editor
+            UiCheck {
+                id: rebuild
 
-                width: slot.width
-                height: Number(slot.modelData[3]) || 0
-                visible: slot.isEditor
-                label: slot.modelData[2]
-                text: form.values[slot.name] ?? ""
-                area.color: slot.name !== "secrets" || area.activeFocus ? Theme.text : "transparent"
-                onKeyed: event => {
-                    event.accepted = event.key === Qt.Key_Tab;
-                    if (event.accepted)
-                        area.nextItemInFocusChain().forceActiveFocus(Qt.TabFocusReason);
-                }
-                onEdited: text => area.activeFocus && (form.values[slot.name] = text)
+                visible: !!form.compose.hasBuilds
+                text: qsTr("Rebuild images that the cluster already has")
+            }
+            DeployVariables {
+                id: variables
 
-                NoteText {
-                    anchors.centerIn: parent
-                    visible: editor.area.color.a === 0 && editor.text.trim() !== ""
-                    text: qsTr("Has hidden values. Click to show them.")
+                width: form.isForm ? Math.floor((grid.width - Theme.md) / 2) : grid.width
+                visible: form.isForm || form.isCompose
+                sources: form.sources
+                name: "variables"
+                masksByName: form.isCompose // the form's are not stored as secrets
+                addLabel: qsTr("New variable, or pasted lines")
+                text: form.values.variables ?? ""
+                used: form.compose.variables ?? ({})
+                hints: form.values.hints ?? ({})
+                onEdited: text => form.put(name, text)
+                onAccepted: form.accepted()
+            }
+            DeployVariables {
+                id: secrets
+
+                width: variables.width
+                visible: form.isForm
+                sources: form.sources
+                name: "secrets"
+                addLabel: qsTr("New secret, or pasted lines")
+                text: form.values.secrets ?? ""
+                onEdited: text => form.put(name, text)
+                onAccepted: form.accepted()
+            }
+            Repeater {
+                model: form.lists
+
+                DeployRows {
+                    required property var modelData
+
+                    objectName: "deploy." + modelData[0]
+                    rowWidth: grid.width
+                    addText: modelData[1]
+                    columns: modelData[2]
+                    rows: form.values[modelData[0]] ?? []
+                    onEdited: rows => form.put(modelData[0], rows)
+                    onAccepted: form.accepted()
                 }
             }
         }
     }
-    FilePicker {
-        id: picker
+    ColumnLayout {
+        visible: !form.isForm
 
-        onChosen: url => form.values = Object.assign({}, form.values, {file: LocalFiles.path(url)})
+        RowLayout {
+            FormLabel {
+                Layout.fillWidth: true
+                text: editor.label
+            }
+            UiButton {
+                objectName: "deploy.defaults"
+                visible: form.isHelm
+                enabled: !!form.values.chart && !editor.text.trim()
+                text: qsTr("Start from default values")
+                onClicked: form.sources.loadValues(form.values.chart, form.values.version ?? "")
+            }
+            UiButton {
+                objectName: "deploy.paste"
+                text: qsTr("Paste")
+                onClicked: {
+                    editor.area.forceActiveFocus();
+                    editor.area.paste();
+                }
+            }
+        }
+        CodeEditor {
+            id: editor
+
+            readonly property string content: form.values[form.textKey]
+                ?? (form.textKey === "edited" && form.compose.text || "")
+            property bool isLoading: false
+
+            objectName: "deploy." + (form.isHelm ? "values" : form.source)
+            Layout.fillWidth: true
+            Layout.fillHeight: true
+            label: ({"values": qsTr("Values (YAML)"), "compose": qsTr("Compose text"),
+                     "edited": qsTr("Compose text (edits are deployed, but not saved to the file)")
+                    })[form.textKey] ?? qsTr("Manifests, with or without a file")
+            marks: form.compose.marks ?? []
+            area.placeholderText: form.isCompose ? qsTr("Paste a Compose file here") : ""
+            onContentChanged: {
+                editor.isLoading = true;
+                if (editor.text !== editor.content)
+                    editor.text = editor.content;
+                editor.isLoading = false;
+            }
+            onEdited: text => !isLoading && text !== content && form.put(form.textKey, text)
+            onKeyed: event => {
+                const submits = event.key === Qt.Key_Return && event.modifiers & Qt.ControlModifier;
+                event.accepted = !!submits || event.key === Qt.Key_Tab;
+                if (submits)
+                    form.accepted();
+                else if (event.accepted)
+                    area.nextItemInFocusChain().forceActiveFocus(Qt.TabFocusReason);
+            }
+
+            YamlColors {
+                textDocument: editor.area.textDocument
+                sectionColor: Theme.accent
+                nameColor: Theme.green
+                remarkColor: Theme.textMuted
+                specifierColor: Theme.warn
+            }
+        }
+        StepList {
+            Layout.fillWidth: true
+            Layout.preferredHeight: Math.min(count, 3) * 28
+            visible: count > 0
+            steps: Array.from(editor.marks, mark => ({
+                "name": qsTr("Line %1: %2").arg(mark.line).arg(mark.message), "note": "",
+                "tone": mark.severity === "Error" ? Tone.Bad : Tone.Warn}))
+            onChosen: index => editor.goToLine(editor.marks[index].line)
+        }
+        ErrorText {
+            Layout.fillWidth: true
+            text: editor.marks.length === 0 && form.compose.error || ""
+        }
     }
 }

@@ -2,7 +2,7 @@
 import QtQuick
 import Quarterdeck
 
-// steps: {name, note, tone}. A long note goes below its name.
+// steps: {name, note, tone}. A long note goes below its name, as does one with a `detail`.
 UiList {
     id: list
 
@@ -17,15 +17,15 @@ UiList {
 
         required property int index
         readonly property var step: list.steps[row.index] ?? {"name": "", "note": "", "tone": 0}
-        readonly property bool isLong: row.step.note.length > 15
+        readonly property bool isLong: row.step.note.length > 15 || "detail" in row.step
 
         width: list.width - Theme.md // clear of the scroll bar
 
         LinkRow {
             width: row.width
             text: row.step.name
-            tone: row.step.tone
-            note: row.isLong ? "" : row.step.note
+            tone: row.step.tone ?? 0
+            note: row.isLong ? row.step.detail ?? "" : row.step.note
             checked: row.index === list.selected
             onClicked: list.chosen(row.index)
         }

@@ -41,6 +41,11 @@ Result<ComposeSource> composeSource(const QJsonObject &input)
             if (options.files.size() == 1 && QFileInfo::exists(other))
                 options.files += other;
         }
+        if (kube::stringsAt(input, "files").value(0) ==
+            file.filePath()) { // as qdctl was given them
+            options.files = kube::stringsAt(input, "files");
+            options.envFiles = kube::stringsAt(input, "envFiles");
+        }
         const auto system = QProcessEnvironment::systemEnvironment();
         for (const QString &name : system.keys())
             options.environment.insert(name, options.environment.value(name, system.value(name)));
@@ -84,8 +89,23 @@ Task<QJsonObject> inputToEdit(kubeclient::Client client, Application app)
     co_return input;
 }
 
-QString whyNoNodeRunsPods(const QList<QJsonObject> &nodes)
+Task<QString> whyNoNodeRunsPods(kubeclient::Client client)
 {
+    QList<QJsonObject> nodes;
+    const auto isNew = [](const auto &node) {
+        return kube::findCondition(node, "Ready").isEmpty();
+    };
+    // A cluster's first plan activates Kubernetes, and only then do its nodes register.
+    for (int attempt = 0; attempt < 25; ++attempt) {
+        auto listing = client.list(kube::resourceOf(kube::Kind::Node), {});
+        const auto listed = co_await listing;
+        if (!listed)
+            co_return QString();
+        nodes = listed->items;
+        if (!nodes.isEmpty() && std::ranges::none_of(nodes, isNew))
+            break;
+        co_await sleepFor(std::chrono::milliseconds(200));
+    }
     QStringList causes;
     for (const QJsonObject &node : nodes) {
         const QJsonObject ready = kube::findCondition(node, "Ready");
@@ -95,10 +115,10 @@ QString whyNoNodeRunsPods(const QList<QJsonObject> &nodes)
         else if (kube::boolAt(node, "spec.unschedulable"))
             cause = "cordoned";
         else
-            return {};
+            co_return QString();
         causes += stringAt(node, "metadata.name") + ": " + cause;
     }
-    return causes.mid(0, 3).join("; ");
+    co_return causes.mid(0, 3).join("; ");
 }
 
 } // namespace qd::deploy

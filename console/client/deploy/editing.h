@@ -19,7 +19,7 @@ Result<ComposeSource> composeSource(const QJsonObject &input);
 /// The input of the newest revision, with the current replicas. Without a revision, the form's
 /// claims that a removal has kept.
 Task<QJsonObject> inputToEdit(kubeclient::Client client, Application app);
-/// Why none of these nodes can run pods. Empty if one can, or if that is not known yet.
-QString whyNoNodeRunsPods(const QList<QJsonObject> &nodes);
+/// Why no node can run pods. Empty if one can, or if that is unknown, as it is to a confined user.
+Task<QString> whyNoNodeRunsPods(kubeclient::Client client);
 
 } // namespace qd::deploy

@@ -83,10 +83,10 @@ Result<void> addLoginToValues(Application &release)
 
 } // namespace
 
-Task<QByteArray> runLocalHelm(QStringList arguments, QByteArray input)
+Task<QByteArray> runLocalHelm(QStringList arguments)
 {
     arguments.prepend("helm");
-    return helmOutput({arguments, 120'000, std::move(input)});
+    return helmOutput({arguments, 120'000});
 }
 
 Task<> prepareHelm(kubeclient::Client client, Application release)
@@ -130,7 +130,8 @@ Task<QByteArray> runHelm(session::Client &session, Application release, QStringL
     const FileDescriptor file(
         memfd_create("kubeconfig", MFD_CLOEXEC)); // keeps the key off the disk
     if (const auto context = kubeclient::openContextOf(session)) {
-        command.arguments << "--kubeconfig=" + context->path << "--kube-context=" + context->name;
+        command.arguments << "--kubeconfig=" + context->path << "--kube-context=" + context->name
+                          << "--kube-apiserver=" + context->server; // it may have failed over
     } else {
         QD_CO_TRY_ASSIGN(access, co_await fromFuture(session::kubeAccess(session)));
         QD_CO_TRY(require(!access->tunnel, "helm cannot use this profile's jump host"));

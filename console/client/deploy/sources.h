@@ -40,7 +40,7 @@ Result<QStringList> addDomain(Application &app);
 /// Returns the standard output. Standard input has the `values` of the application's input.
 Task<QByteArray> runHelm(session::Client &session, Application release, QStringList arguments);
 /// Runs a command of helm that needs no cluster.
-Task<QByteArray> runLocalHelm(QStringList arguments, QByteArray input = {});
+Task<QByteArray> runLocalHelm(QStringList arguments);
 /// Writes what helmUpgrade() needs first: the namespace, and the Secret of the registry logins.
 Task<> prepareHelm(kubeclient::Client client, Application release);
 /// The arguments that install or upgrade the `chart` and `version` of the input.

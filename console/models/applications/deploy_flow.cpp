@@ -1,21 +1,21 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/models/applications/deploy_flow.h"
 
-#include "console/client/compose/compose.h"
+#include "console/client/deploy/editing.h"
+#include "console/client/deploy/logins.h"
 #include "console/client/deploy/project_origin.h"
 #include "console/client/deploy/sources.h"
 #include "console/client/kube/discovery.h"
-#include "console/client/kube/open_context.h"
+#include "console/client/project/project.h"
 #include "console/models/common/guarded_client.h"
 #include "console/models/common/manifest_text.h"
 #include "shared/base/invalid.h"
+#include "shared/base/string_utils.h"
+#include "shared/base/visible.h"
 #include "shared/formats/kube/yaml.h"
 #include "shared/os/text_file.h"
 #include "shared/protocol/api/methods/certificates.h"
 #include "shared/protocol/api/methods/ingress.h"
-
-#include <QFileInfo>
-#include <QProcessEnvironment>
 
 namespace qd::models {
 namespace {
@@ -31,24 +31,6 @@ QVariant stepOf(const QString &name, Tone::Value tone, const QString &note)
 auto callAgent(session::Client &client, const auto &method)
 {
     return fromFuture(session::call(client, method, {}, {.deadlineMs = 60'000}));
-}
-
-Result<compose::Project> composeProject(const QJsonObject &input)
-{
-    const QFileInfo file(stringAt(input, "file"));
-    QD_TRY(require(file.exists(), DeployFlow::tr("Choose an existing Compose file.")));
-    compose::Options options{.directory = file.absoluteFilePath(), .name = stringAt(input, "name")};
-    if (!file.isDir())
-        options.files += std::exchange(options.directory, file.absolutePath());
-    for (const char *suffix : {".override.yaml", ".override.yml"}) {
-        const QString other = file.absolutePath() + u'/' + file.completeBaseName() + suffix;
-        if (options.files.size() == 1 && QFileInfo::exists(other))
-            options.files += other;
-    }
-    options.profiles = stringAt(input, "profiles").replace(",", " ").split(" ", Qt::SkipEmptyParts);
-    for (const QString &variable : QProcessEnvironment::systemEnvironment().toStringList())
-        options.environment.insert(variable.section(u'=', 0, 0), variable.section(u'=', 1));
-    return compose::convert(options, compose::localFiles());
 }
 
 /// The steps that name the hooks of a rollback or uninstallation, and what it touches outside the
@@ -125,6 +107,9 @@ void DeployFlow::setClient(session::Client *client)
     const auto *const guard = qobject_cast<GuardedClient *>(client);
     m_direct = guard ? &guard->inner() : client;
     m_kube = kubeclient::Client(client ? kubeclient::sessionTransport(*client) : nullptr);
+    m_canUpload = true;
+    if (needsWindow())
+        Q_EMIT failed(tr("The change of %1 was interrupted").arg(key()), tr("Disconnected"));
     reset();
 }
 
@@ -132,9 +117,12 @@ void DeployFlow::reset()
 {
     m_task.cancel();
     m_stage = Editing;
-    m_error.clear();
-    m_warnings = m_helm = QStringList();
-    m_needsIngress = m_needsIssuer = false;
+    m_error = m_activity = m_backup = QString();
+    m_warnings = m_notices = m_helm = QStringList();
+    m_needsIngress = m_needsIssuer = m_wantsAbort = false;
+    m_project = {};
+    m_deployment = {};
+    m_domains.clear();
     m_steps.clear();
     Q_EMIT changed();
 }
@@ -151,6 +139,7 @@ void DeployFlow::run(Task<> task, Stage during, Stage after)
         m_stage = result || after == Finished ? after : Editing;
         for (const QString &warning : m_stage == Review ? m_warnings : QStringList())
             m_steps.prepend(stepOf(tr("Note"), Tone::Warn, warning));
+        m_activity.clear();
         m_error = result ? QString() : result.error().text();
         Q_EMIT changed();
     });
@@ -165,8 +154,43 @@ void DeployFlow::setStep(const QString &name, Tone::Value tone, const QString &n
     Q_EMIT changed();
 }
 
-void DeployFlow::plan(const QString &source, const QVariantMap &fields)
+void DeployFlow::showTransfer(const QString &step, qint64 doneBytes, qint64 totalBytes)
 {
+    m_activity = totalBytes == 0
+                     ? step
+                     : tr("%1: %2 of %3").arg(step, formatSize(doneBytes), formatSize(totalBytes));
+    Q_EMIT changed();
+}
+
+Task<deploy::Application> DeployFlow::convertCompose(deploy::Application app, bool rebuilds)
+{
+    QD_CO_TRY_ASSIGN(source, deploy::composeSource(app.input));
+    compose::Options options = source->options;
+    options.transfers = m_canUpload && !stringAt(app.input, "file").isEmpty();
+    QD_CO_TRY_ASSIGN(converted, compose::convert(options, source->files));
+    if (!converted->builds.isEmpty() && stringAt(app.input, "file").isEmpty())
+        co_return invalid(tr("Pasted text cannot build images. Choose the project's file."));
+    QD_CO_TRY_ASSIGN(doubts, co_await deploy::checkOrigin(m_kube, *converted));
+    m_notices += *doubts;
+    auto building = project::build(
+        session()->client(), *converted, {.always = rebuilds},
+        std::bind_front(&DeployFlow::showTransfer, this));
+    QD_CO_TRY_ASSIGN(built, co_await building);
+    m_project = *built;
+    app.name = built->name;
+    app.ns = built->ns;
+    app.objects = deploy::objectsWithOrigin(*built);
+    for (const compose::Warning &warning : built->warnings)
+        m_warnings += warning.text();
+    for (const compose::Upload &upload : built->uploads)
+        m_warnings += tr("%1 gets its files from %2").arg(upload.service, upload.source);
+    co_return app;
+}
+
+void DeployFlow::plan(const QString &source, const QVariantMap &fields, const QString &editedKey)
+{
+    m_editedKey = editedKey;
+    m_isRemoval = false;
     deploy::Application app{fields["namespace"].toString(), fields["name"].toString(), source};
     app.input = QJsonObject::fromVariantMap(fields);
     run(review(planSource(app)), Loading, Review);
@@ -174,9 +198,8 @@ void DeployFlow::plan(const QString &source, const QVariantMap &fields)
 
 Task<deploy::Plan> DeployFlow::planSource(deploy::Application app)
 {
-    const auto context = kubeclient::openContextOf(*session()->client());
-    if (app.ns.isEmpty())
-        app.ns = context && !context->ns.isEmpty() ? context->ns : "default";
+    const bool rebuilds = app.input.take("rebuild").toBool();
+    QD_CO_TRY(require(!app.name.isEmpty() || app.source == u"compose", tr("Enter a name.")));
     if (app.source == u"helm") {
         QD_CO_TRY_ASSIGN(planned, co_await deploy::planHelm(*m_direct, app));
         m_helm = deploy::helmUpgrade(planned->application);
@@ -190,13 +213,8 @@ Task<deploy::Plan> DeployFlow::planSource(deploy::Application app)
                               .arg(reused->join(", "));
         QD_CO_TRY(deploy::addFormObjects(app));
     } else if (app.source == u"compose") {
-        QD_CO_TRY_ASSIGN(project, composeProject(app.input));
-        app.ns = app.name = project->name;
-        QD_CO_TRY_ASSIGN(doubts, co_await deploy::checkOrigin(m_kube, *project));
-        m_warnings += *doubts;
-        app.objects = deploy::objectsWithOrigin(*project);
-        for (const compose::Warning &warning : project->warnings)
-            m_warnings += warning.text();
+        QD_CO_TRY_ASSIGN(converted, co_await convertCompose(app, rebuilds));
+        app = *converted;
     } else {
         const QString path = stringAt(app.input, "file");
         auto text = path.isEmpty() ? QByteArray() : readTextFile(path, kube::kMaxManifestBytes);
@@ -204,7 +222,8 @@ Task<deploy::Plan> DeployFlow::planSource(deploy::Application app)
         QD_CO_TRY_ASSIGN(typed, deploy::parseManifests(stringAt(app.input, "manifests").toUtf8()));
         app.objects = *read + *typed;
     }
-    if (!stringAt(app.input, "domain").isEmpty()) {
+    QD_CO_TRY(deploy::addLogins(app));
+    if (!deploy::domainsOf(app).isEmpty()) {
         QD_CO_TRY_ASSIGN(warnings, deploy::addDomain(app));
         m_warnings += *warnings;
     }
@@ -219,6 +238,7 @@ void DeployFlow::planRemoval(ApplicationsModel *list, const QString &key, const 
     deploy::Removal removal{data != u"keep"};
     if (group.source == u"compose" && data != u"all")
         removal.keptClaims += compose::kProjectClaim;
+    m_isRemoval = true;
     run(review(deploy::planRemoval(m_kube, app, removal)), Loading, Review);
 }
 
@@ -235,7 +255,7 @@ Task<> DeployFlow::review(Task<deploy::Plan> planning)
         m_steps += stepOf(deploy::nameOf(object), tones[action], verbs[action]);
         keepsOwned |= action == Change::Keep && deploy::ownerOf(object) == key();
     }
-    if (m_plan.application.source == u"helm" && m_helm.isEmpty()) { // a removal
+    if (m_plan.application.source == u"helm" && m_isRemoval) {
         if (keepsOwned)
             m_warnings += tr("To keep its data, the release is removed without helm's hooks.");
         else
@@ -245,14 +265,30 @@ Task<> DeployFlow::review(Task<deploy::Plan> planning)
         QD_CO_TRY_ASSIGN(audit, co_await auditRevision(m_kube, m_plan));
         m_steps += *audit;
     }
-    session::Client &client = *session()->client();
-    if (stringAt(m_plan.application.input, "domain").isEmpty())
+    if (m_isRemoval)
         co_return {};
-    if (kubeclient::openContextOf(client)) {
+    if (key() != m_editedKey && (isUpdate() || !m_plan.replaces.isEmpty()))
+        m_notices += tr("The name is taken: this replaces the application %1. To keep that, go "
+                        "back and choose another name.")
+                         .arg(key());
+    QD_CO_TRY_ASSIGN(cause, co_await deploy::whyNoNodeRunsPods(m_kube));
+    if (!cause->isEmpty())
+        m_notices += tr("No node can run pods, so this will not start. %1").arg(*cause);
+    co_return co_await reviewDomains();
+}
+
+Task<> DeployFlow::reviewDomains()
+{
+    session::Client &client = *session()->client();
+    const QList<deploy::Domain> domains = deploy::domainsOf(m_plan.application);
+    if (domains.isEmpty())
+        co_return {};
+    const auto ingress = co_await callAgent(client, api::kIngressStatus);
+    if (!ingress && ingress.error().code == code::unsupported) {
         m_warnings += tr("The domain needs this cluster's ingress controller and a certificate.");
         co_return {};
     }
-    QD_CO_TRY_ASSIGN(ingress, co_await callAgent(client, api::kIngressStatus));
+    QD_CO_TRY(ingress);
     QD_CO_TRY_ASSIGN(issuer, co_await callAgent(client, api::kCertificateGetIssuer));
     m_needsIngress = !ingress->settings.enabled;
     m_needsIssuer = issuer->kind == u"none";
@@ -262,7 +298,11 @@ Task<> DeployFlow::review(Task<deploy::Plan> planning)
         m_steps += stepOf(tr("Ingress"), Tone::Busy, tr("Enable on all voters"));
     if (m_needsIssuer)
         m_steps += stepOf(tr("Issuer"), Tone::Busy, tr("Use the cluster's own"));
-    m_steps += stepOf("HTTPS", Tone::Busy, stringAt(m_plan.application.input, "domain"));
+    for (const deploy::Domain &domain : domains) {
+        const QString step = domains.size() == 1 ? QString("HTTPS") : "HTTPS: " + domain.host;
+        m_steps += stepOf(step, Tone::Busy, domain.host);
+        m_domains.emplace_back(step, m_plan.application.ns + u'/' + domain.objectName);
+    }
     if (issuer->kind != u"acme")
         m_warnings += tr("The cluster signs the certificate. Browsers need its CA to trust it.");
     co_return {};
@@ -279,17 +319,79 @@ QStringList DeployFlow::deletedVolumes() const
     return names;
 }
 
-void DeployFlow::apply()
+QString DeployFlow::log() const
 {
-    if (m_stage == Review)
-        run(execute(), Running, Finished);
+    QStringList lines;
+    for (const QString &line : m_deployment.log)
+        lines += visible(line);
+    return lines.join(u'\n');
 }
 
-Task<> DeployFlow::execute()
+bool DeployFlow::canUndo() const
+{
+    return isUpdate() && (m_deployment.isRunning() || m_deployment.phase == deploy::phase::kFailed);
+}
+
+bool DeployFlow::needsWindow() const
+{
+    return m_stage == Running && !m_deployment.isInCluster && !m_deployment.hasSucceeded();
+}
+
+void DeployFlow::apply(bool rollsBack, bool backsUp, bool restoresData)
+{
+    deploy::Options options{.rollsBack = rollsBack, .backsUp = backsUp};
+    options.restoresData = restoresData && backsUp && rollsBack;
+    options.restoreFrom = restoresData ? m_backup : QString();
+    if (m_stage == Review)
+        run(execute(options), Running, Finished);
+}
+
+void DeployFlow::abort()
+{
+    m_wantsAbort = true;
+    if (m_stage != Running || m_deployment.isRunning())
+        return;
+    m_task.cancel();
+    m_stage = Finished;
+    m_activity.clear();
+    m_error = tr("Stopped. The finished steps remain.");
+    Q_EMIT changed();
+}
+
+Task<> DeployFlow::rollOut(deploy::Options options, deploy::Progress progress)
+{
+    const project::Progress transfer = std::bind_front(&DeployFlow::showTransfer, this);
+    const auto plan = co_await project::upload(m_kube, m_project, m_plan, transfer);
+    if (!plan && plan.error().code == code::unsupported) {
+        m_canUpload = false;
+        co_return invalid(tr("This cluster cannot receive files. Go back and plan again, to use "
+                             "small read-only copies."));
+    }
+    QD_CO_TRY(plan);
+    if (m_helm.value(0) == u"upgrade")
+        QD_CO_TRY(co_await deploy::prepareHelm(m_kube, m_plan.application));
+    const auto follow = [this, warnings = plan->warnings](const deploy::Deployment &deployment) {
+        m_deployment = deployment;
+        m_activity = deployment.summary();
+        for (const QString &note : warnings + deployment.notes) {
+            if (const QVariant step = stepOf(tr("Note"), Tone::Warn, note); !m_steps.contains(step))
+                m_steps.prepend(step);
+        }
+        Q_EMIT changed();
+    };
+    const deploy::Observer observer{std::move(progress), follow, [this] { return m_wantsAbort; }};
+    auto running = m_helm.isEmpty()
+                       ? deploy::runDeployment(m_kube, *plan, options, observer)
+                       : deploy::runHelmDeployment(*m_direct, *plan, m_helm, options, observer);
+    QD_CO_TRY_ASSIGN(ended, co_await running);
+    follow(*ended);
+    co_return require(ended->hasSucceeded(), ended->summary());
+}
+
+Task<> DeployFlow::execute(deploy::Options options)
 {
     QD_CO_TRY(require(session()->mayOperate(), tr("Your role or read-only mode forbids changes.")));
     session::Client &client = *session()->client();
-    const QDeadlineTimer deadline(std::chrono::minutes(15));
     const deploy::Progress progress = [this](const QString &name, const deploy::Status &status) {
         setStep(name, QList{Tone::Good, Tone::Busy}.value(status.state, Tone::Bad), status.text);
     };
@@ -302,26 +404,61 @@ Task<> DeployFlow::execute()
         QD_CO_TRY(co_await fromFuture(setting));
         setStep(tr("Issuer"), Tone::Good, tr("Ready"));
     }
-    if (m_helm.value(0) == u"upgrade")
-        QD_CO_TRY(co_await deploy::prepareHelm(m_kube, m_plan.application));
-    if (!m_helm.isEmpty())
-        QD_CO_TRY(co_await deploy::runHelm(*m_direct, m_plan.application, m_helm));
-    if (m_helm.isEmpty() || m_helm.first() == u"uninstall")
+    if (!m_isRemoval)
+        QD_CO_TRY(co_await rollOut(options, progress));
+    const QDeadlineTimer deadline(std::chrono::minutes(15));
+    if (m_isRemoval) {
+        if (!m_helm.isEmpty())
+            QD_CO_TRY(co_await deploy::runHelm(*m_direct, m_plan.application, m_helm));
         QD_CO_TRY(co_await deploy::apply(m_kube, m_plan, progress, deadline));
-    QD_CO_TRY(co_await deploy::waitUntilReady(m_kube, m_plan, progress, deadline));
-    while (m_steps.value(m_steps.size() - 1).toMap().value("name").toString() == u"HTTPS") {
-        QD_CO_TRY_ASSIGN(status, co_await httpsStatus(client, key() + "-https"));
-        progress("HTTPS", *status);
+        QD_CO_TRY(co_await deploy::waitUntilReady(m_kube, m_plan, progress, deadline));
+    }
+    m_activity.clear();
+    while (!m_domains.isEmpty()) {
+        const auto domain = m_domains.takeFirst();
+        QD_CO_TRY_ASSIGN(status, co_await httpsStatus(client, domain.second));
+        progress(domain.first, *status);
         if (status->state == deploy::Status::Done)
-            break;
+            continue;
+        m_domains += domain;
         QD_CO_TRY(require(!deadline.hasExpired(), status->text));
         co_await sleepFor(std::chrono::milliseconds(500));
     }
     co_return {};
 }
 
-void DeployFlow::loadHistory(const QString &key, const QString &source)
+void DeployFlow::loadFields(const QString &key, const QString &source)
 {
+    run(readFields({key.section(u'/', 0, 0), key.section(u'/', 1), source}), Loading, Editing);
+}
+
+Task<> DeployFlow::readFields(deploy::Application application)
+{
+    QD_CO_TRY_ASSIGN(input, co_await deploy::inputToEdit(m_kube, application));
+    QVariantMap fields = input->toVariantMap();
+    const auto isSet = [&](const QString &name) {
+        return !fields.value(name).toString().isEmpty();
+    };
+    if (std::ranges::none_of(QStringList{"image", "file", "compose", "manifests", "chart"}, isSet))
+        fields["note"] = tr("Its source is not stored. Enter it again to use the same volumes.");
+    else if (isSet("file") && isSet("compose"))
+        fields["note"] = tr("This text replaces the file's, and can read files on this computer. "
+                            "Review it: any operator of the namespace can change it.");
+    Q_EMIT fieldsLoaded(fields);
+    co_return {};
+}
+
+int DeployFlow::proposedStep() const
+{
+    const auto found = std::ranges::find(m_history, m_proposedRevision, &deploy::Revision::number);
+    return found == m_history.end() ? int(m_history.size() > 1) : int(found - m_history.begin());
+}
+
+void DeployFlow::loadHistory(const QString &key, const QString &source, int revision)
+{
+    m_proposedRevision = revision;
+    m_editedKey = key;
+    m_isRemoval = false;
     run(readHistory({key.section(u'/', 0, 0), key.section(u'/', 1), source}), Loading, History);
 }
 
@@ -365,10 +502,13 @@ Task<deploy::Plan> DeployFlow::planRollback(deploy::Revision revision, deploy::R
 {
     deploy::Application &app = revision.application;
     app.note = "Rollback to " + QString::number(revision.number);
+    const auto next = std::ranges::find(m_history, revision.number + 1, &deploy::Revision::number);
+    m_backup = next == m_history.end() ? QString() : next->backup;
     if (app.source != u"helm")
         co_return co_await deploy::plan(m_kube, app);
     m_helm << "rollback" << app.name << QString::number(revision.number);
-    co_return deploy::Plan{app, deploy::compare(newest.application.objects, app.objects)};
+    co_return deploy::Plan{
+        app, deploy::compare(newest.application.objects, app.objects), {}, newest.number};
 }
 
 QVariantList DeployFlow::diffOf(int step) const

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "console/client/compose/compose.h"
+#include "console/client/deploy/deployment.h"
+#include "console/client/deploy/revisions.h"
 #include "console/models/applications/applications_model.h"
 
 namespace qd::models {
@@ -15,31 +18,52 @@ class DeployFlow : public qd::models::FeatureModel {
     /// {name, note, tone}: the warnings and the plan, then its progress; or the revisions.
     Q_PROPERTY(QVariantList steps MEMBER m_steps NOTIFY changed)
     Q_PROPERTY(QStringList deletedVolumes READ deletedVolumes NOTIFY changed)
+    /// What must not be overlooked before Apply.
+    Q_PROPERTY(QStringList notices MEMBER m_notices NOTIFY changed)
+    /// The build, upload or phase that is in progress.
+    Q_PROPERTY(QString activity MEMBER m_activity NOTIFY changed)
+    Q_PROPERTY(QString log READ log NOTIFY changed)
+    /// In a rollback: the backup with the last data of that revision, if there is one.
+    Q_PROPERTY(QString backup MEMBER m_backup NOTIFY changed)
+    Q_PROPERTY(bool isUpdate READ isUpdate NOTIFY changed)
+    Q_PROPERTY(bool canUndo READ canUndo NOTIFY changed)
+    /// Quitting or reset() would interrupt the change.
+    Q_PROPERTY(bool needsWindow READ needsWindow NOTIFY changed)
 public:
     enum Stage { Editing, Loading, History, Review, Running, Finished };
     Q_ENUM(Stage)
 
     QString key() const { return m_plan.application.ns + u'/' + m_plan.application.name; }
     QStringList deletedVolumes() const;
+    QString log() const;
+    bool isUpdate() const { return !m_isRemoval && m_plan.baseRevision > 0; }
+    bool canUndo() const;
+    bool needsWindow() const;
+    Q_INVOKABLE int baseRevision() const { return m_plan.baseRevision; }
     /// Abandons what is in progress.
     Q_INVOKABLE void reset();
-    Q_INVOKABLE void plan(const QString &source, const QVariantMap &fields);
+    /// `editedKey` is the application that the user means to change, if any.
+    Q_INVOKABLE void
+    plan(const QString &source, const QVariantMap &fields, const QString &editedKey);
     /// `data` is "keep", "delete" for the volumes, or "all" for a Compose project's directories
     /// too.
     Q_INVOKABLE void
     planRemoval(qd::models::ApplicationsModel *list, const QString &key, const QString &data);
-    Q_INVOKABLE void apply();
-    /// See deploy::revisions().
-    Q_INVOKABLE void loadHistory(const QString &key, const QString &source);
+    Q_INVOKABLE void apply(bool rollsBack, bool backsUp, bool restoresData);
+    /// Rolls back a running deployment. Any other step stops where it is.
+    Q_INVOKABLE void abort();
+    /// See deploy::revisions(). `revision` is the one to propose; 0 for the previous one.
+    Q_INVOKABLE void loadHistory(const QString &key, const QString &source, int revision);
+    Q_INVOKABLE int proposedStep() const;
     /// Plans it. A Deployment's template is restored at once.
     Q_INVOKABLE void rollBack(int step);
     /// The rows of a DiffView.
     Q_INVOKABLE QVariantList diffOf(int step) const;
-    /// The fields of the newest loaded revision.
-    Q_INVOKABLE QJsonObject lastFields() const { return m_history.value(0).application.input; }
+    Q_INVOKABLE void loadFields(const QString &key, const QString &source);
 
 Q_SIGNALS:
     void changed();
+    void fieldsLoaded(const QVariantMap &fields);
 
 private:
     void setClient(session::Client *client) override;
@@ -49,7 +73,12 @@ private:
     Task<deploy::Plan> planSource(deploy::Application app);
     Task<deploy::Plan> planRollback(deploy::Revision revision, deploy::Revision newest);
     Task<> review(Task<deploy::Plan> planning);
-    Task<> execute();
+    Task<> reviewDomains();
+    Task<> readFields(deploy::Application application);
+    Task<deploy::Application> convertCompose(deploy::Application app, bool rebuilds);
+    void showTransfer(const QString &step, qint64 doneBytes, qint64 totalBytes);
+    Task<> execute(deploy::Options options);
+    Task<> rollOut(deploy::Options options, deploy::Progress progress);
 
     kubeclient::Client m_kube{std::shared_ptr<kubeclient::Transport>()};
     session::Client *m_direct = nullptr; ///< has the credentials for helm
@@ -62,6 +91,17 @@ private:
     QStringList m_helm; ///< the arguments, if helm executes the plan
     bool m_needsIngress = false;
     bool m_needsIssuer = false;
+    bool m_isRemoval = false;
+    bool m_wantsAbort = false;
+    bool m_canUpload = true;
+    int m_proposedRevision = 0;
+    QString m_editedKey;
+    QStringList m_notices;
+    QString m_activity;
+    QString m_backup;
+    QList<std::pair<QString, QString>> m_domains; ///< the step, and NAMESPACE/NAME of the Ingress
+    compose::Project m_project;
+    deploy::Deployment m_deployment;
     TaskHandle m_task;
 };
 

@@ -27,7 +27,7 @@ def fill(**fields: object) -> list[str]:
 
 
 def deploy(source: str, **fields: object) -> list[str]:
-    return ["click button Deploy…", f"click button {source}", *fill(**fields)]
+    return ["key N", f"click button {source}", *fill(**fields)]
 
 
 def select(name: str) -> list[str]:
@@ -120,7 +120,7 @@ class Live(IngressCase, ApplicationsCase):
     @proves()
     def test_the_form_forgets_a_cancelled_edit(self) -> None:
         self.play(*deploy("Form", name="first", image=IMAGE, replicas=0, secrets="KEY=sesame"), *PLAN, *APPLY,
-                  "await Details of first", "click button Edit…", "await Has hidden values", "picture hidden",
+                  "await Details of first", "click button Edit…", "await Reveal", "gone sesame", "picture hidden",
                   "click button Cancel", *deploy("Form", name="second", image=IMAGE, replicas=0), *PLAN, *APPLY)
         self.assertIsNotNone(self.api.get("Deployment", "second"))
         self.assertIsNone(self.api.get("Secret", "second"))
@@ -137,7 +137,7 @@ class Live(IngressCase, ApplicationsCase):
                   "await for the domain: my-web:22, my-web:8080", *fill(service="my_web:8080"),
                   *PLAN, "click button Apply", "await Point the domain at", *DONE, "await Healthy, blog",
                   *deploy("Form", name="late", image=IMAGE, ports=80, replicas=0, domain="blog.test"), *PLAN,
-                  "click button Apply", "await namespace blog", "gone All steps are complete", "click button Cancel")
+                  "click button Apply", "await namespace blog", "gone All steps are complete", "click button Close")
         self.serves("blog.test", "web-")
         files = ("-f", str(path), "-f", str(path.with_name("compose.override.yaml")))
         self.assertIn("Ingress/blog-https: unchanged", self.cluster.ctl("compose", *files, "up").stdout)
@@ -183,7 +183,7 @@ class Live(IngressCase, ApplicationsCase):
         consent = ["await Helm hook", "await It affects: ClusterRole/greeter", "type charts/hello", "key Return", *DONE]
         self.play(*deploy("Helm", name="hello", namespace="charts", chart=chart, values="word: one"), *PLAN, *APPLY,
                   "await Healthy, hello", "await greeter 1.2.3", "click button Edit…",
-                  *fill(chart=chart, values="word: two"), *PLAN, "await added: word: two", *APPLY)
+                  *fill(values="word: two"), *PLAN, "await added: word: two", *APPLY)
         self.assertEqual(self.api.get("ConfigMap", "word", "charts")["data"], {"word": "two"})
         self.play(*select("hello"), *ROLL_BACK, *consent)
         self.assertEqual(self.api.get("ConfigMap", "word", "charts")["data"], {"word": "one"})
