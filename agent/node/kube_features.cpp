@@ -30,6 +30,7 @@
 #include "agent/operations/core/context.h"
 #include "agent/operations/core/feature.h"
 #include "agent/operations/core/leader.h"
+#include "agent/operations/deployments/service.h"
 #include "agent/operations/trash/engine/records.h"
 #include "agent/store/etcd_api/service.h"
 #include "shared/base/log.h"
@@ -184,6 +185,9 @@ void startOperations(
         if (const auto *start = std::get_if<OperationsStarter>(&starter))
             all.operations.add((*start)(context));
     }
+    all.operations.add(deployments::start(
+        context, all.server ? &all.server->authenticator() : nullptr,
+        all.server ? &all.server->deployments : nullptr));
 }
 
 } // namespace

@@ -492,9 +492,15 @@ Task<UnpackedImage> ImageService::prepare(QString name, PullPolicy policy)
     return prepareWith(std::move(name), policy, {});
 }
 
-Task<UnpackedImage> ImageService::prepareWith(QString name, PullPolicy policy, RegistryAuths auths)
+Task<UnpackedImage>
+ImageService::prepareWith(QString name, PullPolicy policy, RegistryAuths auths, QString pin)
 {
-    return d->native().prepare(std::move(name), policy, std::move(auths));
+    return d->native().prepare(std::move(name), policy, std::move(auths), std::move(pin));
+}
+
+Task<api::PinReply> ImageService::resolve(api::PinRequest request)
+{
+    return d->native().resolve(std::move(request));
 }
 
 Result<UnpackedImage> ImageService::findUnpacked(const QString &digest)

@@ -3,6 +3,7 @@
 
 #include "agent/cluster/control/feature.h"
 #include "agent/containers/images/interfaces.h"
+#include "shared/protocol/api/methods/node_deployments.h"
 
 namespace qd::images {
 
@@ -15,8 +16,12 @@ public:
     ~ImageService() override;
 
     Task<UnpackedImage> prepare(QString name, PullPolicy policy) override;
-    /// A pull tries the matching `auths` in turn, and then the cluster's credentials.
-    Task<UnpackedImage> prepareWith(QString name, PullPolicy policy, RegistryAuths auths);
+    /// A pull tries the matching `auths` in turn, and then the cluster's credentials. With a
+    /// `pin`, it is that image or code::notFound.
+    Task<UnpackedImage>
+    prepareWith(QString name, PullPolicy policy, RegistryAuths auths, QString pin = QString());
+    /// Gets an image for a deployment, and tells its pin.
+    Task<api::PinReply> resolve(api::PinRequest request);
     /// The image with this digest, if it is on this node. It needs no store.
     Result<UnpackedImage> findUnpacked(const QString &digest);
     /// Lets Docker finish its start with the images that it has, although the catalog is unknown.

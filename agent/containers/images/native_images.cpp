@@ -50,9 +50,12 @@ NativeLibrary::NativeLibrary(
     });
 }
 
-Task<UnpackedImage> NativeLibrary::prepare(QString name, PullPolicy policy, RegistryAuths auths)
+Task<UnpackedImage>
+NativeLibrary::prepare(QString name, PullPolicy policy, RegistryAuths auths, QString pin)
 {
-    QD_CO_TRY_ASSIGN(digest, co_await obtain(name, policy, std::move(auths)));
+    auto obtaining =
+        pin.isEmpty() ? obtain(name, policy, auths) : obtainPinned(name, pin, policy, auths);
+    QD_CO_TRY_ASSIGN(digest, co_await obtaining);
     // As with Docker, it may still run: a cross-compiled image often has its builder's label.
     if (const auto runnable = m_store.checkRunnable(*digest, name); !runnable)
         qCWarning(lcNode).noquote() << "images:" << runnable.error().text();

@@ -7,6 +7,7 @@
 #include "agent/containers/images/replicator.h"
 #include "shared/async/shared_tasks.h"
 #include "shared/base/single_shot_timer.h"
+#include "shared/protocol/api/methods/node_deployments.h"
 
 namespace qd::images {
 
@@ -19,12 +20,14 @@ public:
         Replicator &replicator, Transfers &transfers);
 
     /// These three are as in NativeImages.
-    Task<UnpackedImage> prepare(QString name, PullPolicy policy, RegistryAuths auths);
+    Task<UnpackedImage>
+    prepare(QString name, PullPolicy policy, RegistryAuths auths, QString pin = QString());
     void setUsage(std::function<QMap<QString, int>()> usage);
     void usageChanged();
 
     /// As prepare(), for a caller that starts no container. Gives the image's digest.
     Task<QString> obtain(QString name, PullPolicy policy, RegistryAuths auths = RegistryAuths());
+    Task<api::PinReply> resolve(api::PinRequest request);
     /// `name` is normalized, or a digest. Gives a warning if files have to stay; code::conflict if
     /// the name does.
     Task<QString> remove(QString name, QString importedDigest);
@@ -41,6 +44,8 @@ private:
         qint64 untilMs = 0;
     };
 
+    Task<QString> obtainPinned(QString name, QString pin, PullPolicy policy, RegistryAuths auths);
+    QString pinOf(const QString &name, const QString &digest) const;
     Task<QString> unpackImported(ImportedImage image);
     Task<QString> pull(Reference reference, RegistryAuths auths);
     std::optional<PulledImage> findPulled(const QString &name) const;

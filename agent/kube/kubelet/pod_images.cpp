@@ -3,6 +3,7 @@
 #include "agent/containers/images/engine/reference.h"
 #include "agent/kube/kubelet/pod_worker.h"
 #include "shared/async/async.h"
+#include "shared/formats/kube/image_pins.h"
 #include "shared/formats/tree/tool.h"
 #include "shared/os/files.h"
 
@@ -39,7 +40,15 @@ Task<> PodWorker::pull(QJsonObject container)
     if ((usesCheckpoint() || m_node.autonomy.isAlone) && useSavedImage(name, image))
         co_return {};
     Result<images::UnpackedImage> unpacked = fail(code::notFound, {});
-    if (policy != u"Always")
+    if (const QString pin = imagePinsOf(inputs().pod).value(image).toString(); !pin.isEmpty()) {
+        const auto allowed =
+            policy == u"Never" ? images::PullPolicy::Never : images::PullPolicy::Missing;
+        const images::RegistryAuths credentials = pullCredentials(inputs());
+        unpacked = co_await m_node.images.prepareWith(image, allowed, credentials, pin);
+        if (!unpacked && unpacked.error().code == code::notFound)
+            record({true, "FailedPull", "Using the tag's image: " + unpacked.error().text(), name});
+    }
+    if (policy != u"Always" && !unpacked && unpacked.error().code == code::notFound)
         unpacked = co_await m_node.images.prepare(image, images::PullPolicy::Never);
     if (unpacked) {
         record(

@@ -215,7 +215,7 @@ void Server::accept(const http::Request &request, const http::Answer &answer)
 
 Task<> Server::serve(CallPtr call, Credentials credentials)
 {
-    QD_CO_TRY_ASSIGN(peer, co_await authenticate(call, std::move(credentials)));
+    QD_CO_TRY_ASSIGN(peer, co_await authenticate(call, credentials));
     QD_CO_TRY_ASSIGN(path, splitPath(call->path));
     if (const rbac::Action get{.verb = "get", .path = u'/' + path->join(u'/')};
         !isAllowedPath(call->user.privilege, get.path) &&
@@ -230,6 +230,8 @@ Task<> Server::serve(CallPtr call, Credentials credentials)
     }
     if (path->size() == 3 && path->at(0) == u"quarterdeck" && path->at(1) == u"v1")
         co_return co_await m_gateway.serve(call, path->last());
+    if (deployments && path->value(0) == u"quarterdeck-deployments")
+        co_return co_await serveDeployments(call, *path, credentials.certificate);
     const auto send = [&call](const http::Response &response) { call->answer.send(response); };
     if (!isResourcePath(*path)) {
         const auto response = co_await serveNonResource(call, *path);
@@ -355,6 +357,23 @@ Task<http::Response> Server::serveRestricted(CallPtr call, QString path)
     m_metrics.addTo(page, m_context.state());
     co_return http::Response{
         200, "Content-Type: " + QByteArray(Exposition::kContentType) + "\r\n", page.text()};
+}
+
+Task<> Server::serveDeployments(CallPtr call, QStringList path, QByteArray certificate)
+{
+    if (path.value(1) != u"v1" || path.size() > 4)
+        co_return fail(unknownPathError());
+    call->route.ns = path.value(2);
+    call->route.name = path.value(3);
+    if (!http::onlyReads(call->method)) {
+        const QString verb = call->method == http::Method::Post    ? "start"
+                             : call->method == http::Method::Patch ? "abort"
+                                                                   : "forget";
+        auditResponse(call, {verb, {}, "deployment"});
+    }
+    QD_CO_TRY_ASSIGN(response, co_await deployments(call, certificate));
+    call->answer.send(*response);
+    co_return {};
 }
 
 /// Reaches only the kubelet: the agent connects as root, which a node's other ports trust.

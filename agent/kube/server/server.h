@@ -40,6 +40,9 @@ public:
     void noteAuthorityChange();
     Authenticator &authenticator() { return m_authenticator; }
 
+    /// Serves and authorizes /quarterdeck-deployments/v1, given the caller's certificate, if any.
+    std::function<Task<http::Response>(CallPtr, QByteArray)> deployments;
+
 private:
     struct Credentials {
         QByteArray certificate;
@@ -58,6 +61,7 @@ private:
     Task<> authorize(CallPtr call, rbac::Action action);
     Task<http::Response> serveNonResource(CallPtr call, QStringList path);
     Task<http::Response> serveRestricted(CallPtr call, QString path);
+    Task<> serveDeployments(CallPtr call, QStringList path, QByteArray certificate);
     Task<> serveNodeProxy(CallPtr call);
     Task<> forward(CallPtr call, QStringList path, ObjectPtr apiService);
     Result<void> trackStream(const Call &call, const std::optional<security::Peer> &peer);

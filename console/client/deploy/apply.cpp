@@ -53,6 +53,12 @@ Task<QByteArray> ClientTarget::readLog(QJsonObject pod, QString container, bool 
 
 Task<Deployment> ClientTarget::execute(Order order, Execution run, Observer observer)
 {
+    for (const Change &change : std::as_const(order.plan.changes)) {
+        if (isWrite(change) && kube::stringAt(change.object, "type").contains(u"/docker"))
+            m_pullObstacle = "the plan changes a registry login";
+    }
+    if (order.options.pullsNewest)
+        m_pullObstacle = "This cluster cannot deploy a moved tag; name another tag or a digest";
     notify(observer, {}, run.deployment);
     while (run.deployment.isRunning()) {
         if (observer.wantsAbort && observer.wantsAbort())

@@ -18,6 +18,7 @@ public:
     qint64 nowMs() const override;
     Task<QJsonObject> send(Request request) override;
     Task<QByteArray> readLog(QJsonObject pod, QString container, bool previous) override;
+    Task<ImagePins> pull(ImageNeed need) override;
     /// Runs all steps.
     Task<Deployment> execute(Order order, Execution run, Observer observer);
 
@@ -25,6 +26,9 @@ public:
 
 protected:
     kubeclient::Client m_client;
+
+private:
+    QString m_pullObstacle;
 };
 
 /// Fails if the application was deployed after the plan.

@@ -324,8 +324,7 @@ Task<Plan> plan(Client client, Application application)
         const auto known = co_await deployments(client, last.ns, last.name); // it only saves work
         const Deployment run = known.value_or(QList<Deployment>()).value(0);
         for (const QJsonObject &object : last.objects) {
-            if (run.hasSucceeded() && !run.options.onlyPrepares &&
-                run.revision == result.baseRevision)
+            if (run.hasSucceeded() && !run.isPartial && run.revision == result.baseRevision)
                 cluster.applied.insert(identityOf(object), object);
         }
     }

@@ -52,7 +52,7 @@ Result<Order> Order::decode(const QJsonObject &json, const QString &ns, const QS
     order.plan.application.name = order.previous.name = name;
     constexpr qsizetype maxNameBytes = 256 << 10; // an Execution lists them
     constexpr qsizetype pinBytes = 150;
-    qsizetype nameBytes = 0;
+    qsizetype nameBytes = chosen->pullsOnly.join(", ").size();
     for (const QJsonObject &entry : kube::objectsAt(json, "changes")) {
         const int action = entry[u"action"].toInt(-1);
         QD_TRY(require(action >= Change::Create && action <= Change::Keep, "Invalid action"));

@@ -45,12 +45,13 @@ needOf(const Order &order, const Execution &run, const Change &change, const QJs
     ImageNeed need{change.object, {}, image, stringAt(container, "imagePullPolicy")};
     need.restarts = restartsPods(change);
     need.previous = run.oldImages.value(key);
-    need.isExact = order.plan.application.images.contains(key) && !order.options.pullsNewest;
+    need.isExact =
+        order.plan.application.images.contains(key) && !order.options.renews(nameOf(change.object));
     need.pin = order.plan.application.images.value(key, run.pulled.value(key, need.previous));
     const bool isLatest = image.endsWith(u":latest") || !image.section(u'/', -1).contains(u':');
     if (need.policy == u"Never")
         return need;
-    const bool asks = order.options.pullsNewest || need.policy == u"Always" ||
+    const bool asks = order.options.renews(nameOf(change.object)) || need.policy == u"Always" ||
                       (need.policy.isEmpty() && isLatest && need.restarts);
     need.policy = asks && !need.isExact ? "Always" : "IfNotPresent";
     return need;
@@ -108,7 +109,7 @@ Task<> pullImages(Target *target, Order order, Execution *run)
             need.nodes = nodes;
             if (!need.previous.isEmpty())
                 run->images.insert(imageKey(change.object, need.image), need.previous);
-            if (need.restarts || !need.pin.isEmpty() || order.options.pullsNewest)
+            if (need.restarts || !need.pin.isEmpty() || order.options.renews(nameOf(change.object)))
                 needs += need;
         }
     }

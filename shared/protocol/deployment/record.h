@@ -10,15 +10,22 @@ namespace qd::deploy {
 inline constexpr QLatin1String kDeploymentsPath("/quarterdeck-deployments/v1");
 
 struct Options {
-    bool rollsBack = true;     ///< if the new revision does not become healthy
-    bool pullsNewest = false;  ///< asks the registries whether tags have moved
-    bool onlyPrepares = false; ///< pulls and backs up; the next deployment uses those images
-    bool backsUp = false;      ///< before anything changes, and only its volumes
-    bool restoresData = false; ///< a rollback restores that backup
-    QString restoreFrom = {};  ///< a backup whose data the new revision starts with
-    int timeoutSeconds = 600;  ///< to become healthy, without pulls and backups
+    bool rollsBack = true;      ///< if the new revision does not become healthy
+    bool pullsNewest = false;   ///< asks the registries whether tags have moved
+    bool onlyPrepares = false;  ///< pulls and backs up; the next deployment uses those images
+    bool backsUp = false;       ///< before anything changes, and only its volumes
+    bool restoresData = false;  ///< a rollback restores that backup
+    QString restoreFrom = {};   ///< a backup whose data the new revision starts with
+    int timeoutSeconds = 600;   ///< to become healthy, without pulls and backups
+    QStringList pullsOnly = {}; ///< limits pullsNewest to these workloads, by nameOf()
     QD_FIELDS(
-        rollsBack, pullsNewest, onlyPrepares, backsUp, restoresData, restoreFrom, timeoutSeconds)
+        rollsBack, pullsNewest, onlyPrepares, backsUp, restoresData, restoreFrom, timeoutSeconds,
+        pullsOnly)
+
+    bool renews(const QString &workload) const
+    {
+        return pullsNewest && (pullsOnly.isEmpty() || pullsOnly.contains(workload));
+    }
 };
 
 struct ObjectProgress {
@@ -50,6 +57,7 @@ struct Deployment {
     QString phase;
     Options options;
     bool isInCluster = false; ///< otherwise the client runs it, and must stay open
+    bool isPartial = false;   ///< it applies only some of the revision's objects
     int revision = 0;
     qint64 startedMs = 0;
     qint64 finishedMs = 0;
@@ -60,8 +68,8 @@ struct Deployment {
     QString backup; ///< the ID of the one that it has taken
     QList<ObjectProgress> objects;
     QD_FIELDS(
-        id, ns, name, author, phase, options, isInCluster, revision, startedMs, finishedMs, cause,
-        code, log, notes, backup, objects)
+        id, ns, name, author, phase, options, isInCluster, isPartial, revision, startedMs,
+        finishedMs, cause, code, log, notes, backup, objects)
 
     bool isRunning() const { return !id.isEmpty() && finishedMs == 0; }
     bool hasSucceeded() const { return phase == deploy::phase::kSucceeded; }

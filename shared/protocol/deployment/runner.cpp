@@ -129,8 +129,10 @@ struct Attempt {
     {
         const int base = order.plan.baseRevision;
         Application app = run.isRollingBack() ? order.previous : order.plan.application;
-        if (order.mode == Order::Whole)
-            app.images = run.isRollingBack() ? run.oldImages : run.images;
+        if (order.mode == Order::Whole) {
+            app.images = record.isPartial ? order.previous.images : kube::StringMap();
+            app.images.insert(run.isRollingBack() ? run.oldImages : run.images);
+        }
         if (run.isRollingBack()) {
             app.note = "Automatic rollback to " + QString::number(base);
         } else if (base > 0 && order.previous.images.isEmpty() && !run.oldImages.isEmpty()) {

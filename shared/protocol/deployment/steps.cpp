@@ -4,6 +4,8 @@
 #include "shared/formats/kube/image_pins.h"
 #include "shared/formats/kube/status.h"
 
+#include <QSet>
+
 namespace qd::deploy {
 namespace {
 
@@ -207,6 +209,13 @@ Execution Execution::begin(const Order &order, const QString &id, qint64 nowMs)
         .options = order.options,
         .revision = order.plan.baseRevision,
         .startedMs = nowMs};
+    QSet<QString> planned;
+    for (const Change &change : order.plan.changes)
+        planned += identityOf(change.object, app.ns);
+    run.deployment.isPartial = order.options.onlyPrepares ||
+                               std::ranges::any_of(app.objects, [&](const QJsonObject &object) {
+                                   return !planned.contains(identityOf(object, app.ns));
+                               });
     run.deadlineMs = nowMs + order.options.timeoutSeconds * 1000LL;
     return run;
 }

@@ -26,11 +26,6 @@ QJsonObject referenceTo(const QString &kind, const QString &ns, const QString &n
     return {{"apiVersion", "v1"}, {"kind", kind}, {"metadata", metadata}};
 }
 
-Task<ImagePins> Target::pull(ImageNeed)
-{
-    co_return fail(code::unsupported, "this cluster does not run the deployment");
-}
-
 Task<QString> Target::copyData(QStringList, QString)
 {
     co_return fail(code::unsupported, "This cluster cannot back up or restore in a deployment");

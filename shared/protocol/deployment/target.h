@@ -50,8 +50,8 @@ public:
     virtual qint64 nowMs() const = 0;
     virtual Task<QJsonObject> send(Request request) = 0;
     virtual Task<QByteArray> readLog(QJsonObject pod, QString container, bool previous) = 0;
-    /// By default, these fail with code::unsupported.
-    virtual Task<ImagePins> pull(ImageNeed need);
+    /// These three fail with code::unsupported if this target cannot do it.
+    virtual Task<ImagePins> pull(ImageNeed need) = 0;
     /// Takes a backup and produces its ID, or with `backup`, restores that one.
     virtual Task<QString> copyData(QStringList claims, QString backup);
     virtual Task<> runHelm(bool rollsBack);

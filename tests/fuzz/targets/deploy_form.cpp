@@ -4,14 +4,32 @@
 #include "console/client/deploy/revisions.h"
 #include "console/client/deploy/sources.h"
 #include "shared/formats/kube/json.h"
+#include "shared/protocol/deployment/steps.h"
 #include "tests/fuzz/target.h"
 
 namespace qd::fuzz {
 namespace {
 
-/// The input is read as a catalogue; or else as a stored revision, and its `input` as the form.
+/// Any order ends, also if one of its steps fails.
+Finding runOrder(const deploy::Order &order, qsizetype failing)
+{
+    auto run = deploy::Execution::begin(order, "id", 1);
+    for (qsizetype count = 0; run.deployment.isRunning(); ++count) {
+        if (count > 20 + 8 * order.plan.changes.size())
+            return {"the deployment does not end", {}};
+        deploy::conclude(
+            order, run, count == failing ? fail(deploy::kUnhealthy, {}) : Result<bool>(true), 1);
+    }
+    return {{}, run.deployment.phase.toUtf8()};
+}
+
+/// The input is read as a deployment's order or a catalogue; or else as a stored revision, and its
+/// `input` as the form.
 Finding readDeployForm(const QByteArray &input)
 {
+    const QJsonObject json = kube::parseJsonObject(input).value_or(QJsonObject());
+    if (const auto order = deploy::Order::decode(json, "shop", "web"))
+        return runOrder(*order, input.size() % 10);
     if (const auto templates = deploy::parseCatalogue(input)) {
         const auto fields = deploy::templateInput(templates->value(0));
         const bool isUsable = !fields || deploy::parseVariables(*fields, "variables");
@@ -37,6 +55,8 @@ Finding readDeployForm(const QByteArray &input)
 QByteArrayList deployFormSeeds()
 {
     return {
+        R"({"baseRevision":1,"application":{"objects":[{}]},"options":{"restoreFrom":"b"},)"
+        R"("changes":[{"action":1,"object":{"spec":{"template":{"spec":{}}}}},{"action":4}]})",
         R"({"version":1,"input":{"image":"a","ports":"80:81,53/udp","domain":"a.test",)"
         R"("variables":"A=1\nB=2","secrets":"C=3","volume":"/d","service":"web:81"}})",
         R"({"version":1,"input":{"image":"a","ports":"80","domains":[{"domain":"b.test"}],)"

@@ -3,7 +3,7 @@ file(GLOB_RECURSE sources CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}
 add_library(qd_operations_simulator OBJECT ${sources})
 set_target_properties(qd_operations_simulator PROPERTIES AUTOMOC OFF)
 target_link_libraries(qd_operations_simulator PUBLIC
-    qd_addresses qd_alerts qd_automations qd_backup qd_encryption qd_ingress qd_trash qd_volumes
+    qd_addresses qd_alerts qd_automations qd_backup qd_deployments qd_encryption qd_ingress qd_trash qd_volumes
     qd_fleet_methods qd_kube_controllers qd_kube_nodes qd_kube_registry qd_kube_scheduling)
 qd_fast_build(qd_operations_simulator)
 

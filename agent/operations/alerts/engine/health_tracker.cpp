@@ -19,8 +19,9 @@ bool startsWithAny(const QString &rule, const QStringList &prefixes)
 /// Whichever node leads reports these as its own, but they concern the cluster.
 bool isReportedByLeader(const HealthProblem &problem)
 {
-    static const QStringList prefixes{"address.", "alert.",      "automation.", "backup.", "trash.",
-                                      "ingress.", "encryption.", "tls.",        "volume."};
+    static const QStringList prefixes{"address.", "alert.",     "automation.", "backup.",
+                                      "trash.",   "ingress.",   "encryption.", "tls.",
+                                      "volume.",  "deployment."};
     return startsWithAny(problem.rule, prefixes) && problem.object != problem.node;
 }
 

@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+// The part of NativeLibrary that finds images by the pins of shared/formats/kube/image_pins.h.
+#include "agent/containers/images/native_images.h"
+
+namespace qd::images {
+namespace {
+
+QString nameWithDigest(const Reference &reference, const QString &digest)
+{
+    return Reference{reference.registry, reference.repository, {}, digest}.shortName();
+}
+
+} // namespace
+
+QString NativeLibrary::pinOf(const QString &name, const QString &digest) const
+{
+    const auto pulled = findPulled(name);
+    const bool isKnown = pulled && pulled->digest == digest && !pulled->manifest.isEmpty();
+    return isKnown ? digest + u' ' + pulled->manifest : digest;
+}
+
+Task<QString>
+NativeLibrary::obtainPinned(QString name, QString pin, PullPolicy policy, RegistryAuths auths)
+{
+    QD_CO_TRY_ASSIGN(reference, parseReference(name));
+    const QString digest = pin.section(u' ', 0, 0);
+    if (m_store.roots().contains(digest))
+        co_return digest;
+    if (const QString manifest = pin.section(u' ', 1); isDigest(manifest))
+        co_return co_await obtain(nameWithDigest(*reference, manifest), policy, auths);
+    const PullPolicy renewal = policy == PullPolicy::Never ? policy : PullPolicy::Always;
+    QD_CO_TRY_ASSIGN(current, co_await obtain(name, renewal, auths));
+    if (*current != digest)
+        co_return fail(
+            code::notFound,
+            "The image that " + name + " was when it was deployed is no longer available");
+    co_return digest;
+}
+
+Task<api::PinReply> NativeLibrary::resolve(api::PinRequest request)
+{
+    QD_CO_TRY_ASSIGN(reference, parseReference(request.image));
+    const QString name = reference->shortName();
+    RegistryAuths auths;
+    for (const api::RegistryAuth &each : std::as_const(request.auths))
+        auths.emplace_back(each.registry, each.auth);
+    const PullPolicy policy = request.policy == u"Always"  ? PullPolicy::Always
+                              : request.policy == u"Never" ? PullPolicy::Never
+                                                           : PullPolicy::Missing;
+    const QString old = request.previous.section(u' ', 0, 0);
+    const ImageStore::Pin held = m_store.pin(old);
+    api::PinReply reply{request.pin, request.previous == old ? pinOf(name, old) : request.previous};
+    PulledImage kept = findPulled(name).value_or(PulledImage());
+    QD_CO_TRY(co_await m_catalog.refresh());
+    Result<QString> digest = fail(code::notFound, {});
+    if (request.isExact ||
+        (!request.pin.isEmpty() && policy != PullPolicy::Always && !m_catalog.find(name)))
+        digest = co_await obtainPinned(name, request.pin, policy, auths);
+    if (!digest && digest.error().code == code::notFound && !request.isExact) {
+        digest = co_await obtain(name, policy, auths);
+        reply.pin = pinOf(name, digest.value_or(QString()));
+    }
+    QD_CO_TRY(digest);
+    touch(*digest);
+    // Without a name, it would be deleted with its last container. With one, it ages like any
+    // other.
+    if (m_store.roots().contains(old) && !namedDigests().contains(old)) {
+        if (kept.digest != old)
+            kept = {.digest = old};
+        kept.name = nameWithDigest(*reference, kept.manifest.isEmpty() ? old : kept.manifest);
+        kept.usedSeconds = nowSeconds();
+        m_store.record().pulled.append(kept);
+        m_evictionTimer.start();
+        Q_EMIT changed();
+        QD_CO_TRY(co_await m_store.saveRecord());
+    }
+    co_return reply;
+}
+
+} // namespace qd::images

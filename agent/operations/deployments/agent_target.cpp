@@ -1,0 +1,229 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/operations/deployments/agent_target.h"
+
+#include "agent/cluster/control/peers.h"
+#include "agent/kube/kinds/storage.h"
+#include "agent/kube/kubelet/engine/pod_inputs.h"
+#include "agent/kube/scheduling/engine/fit.h"
+#include "agent/kube/server/handlers.h"
+#include "agent/operations/volumes/engine/target_choice.h"
+#include "shared/async/run_all.h"
+#include "shared/formats/kube/image_pins.h"
+#include "shared/protocol/api/methods/applications.h"
+
+namespace qd::deployments {
+
+using namespace kube;
+
+namespace {
+
+constexpr int kPullDeadlineMs = 1'800'000;
+constexpr int kLogDeadlineMs = 5'000;
+/// For a pod that can run anywhere. Elsewhere it pulls an image that is known to exist.
+constexpr qsizetype kMinPullNodes = 3;
+
+/// The nodes that the new pods are likely to get, those of the old pods first.
+QList<ObjectPtr> nodesFor(const State &state, const QJsonObject &pod, const deploy::ImageNeed &need)
+{
+    QString home;
+    for (const Key &key : kinds::claimsOf(pod)) {
+        const ObjectPtr claim = state.find(key);
+        const ObjectPtr volume = claim ? kinds::boundVolumeOf(state, *claim) : nullptr;
+        if (volume && home.isEmpty())
+            home = kinds::managingNodeOf(*volume);
+    }
+    const auto constraints = scheduling::NodeConstraints::of(objectAt(pod, "spec"));
+    QList<ObjectPtr> used;
+    QList<ObjectPtr> others;
+    for (const auto &[key, node] : state.all(Kind::Node)) {
+        const auto traits = scheduling::NodeTraits::of(node->json);
+        if (!volumes::reachableNode(state, key.name) || !constraints.selects(traits))
+            continue;
+        if (need.nodes.contains(key.name) || key.name == home)
+            used += node;
+        else if (home.isEmpty() && constraints.canSchedule(traits))
+            others += node;
+    }
+    if (stringAt(need.workload, "kind") == u"DaemonSet")
+        return used + others;
+    return (used + others).mid(0, used.isEmpty() ? 1 : std::max(used.size(), kMinPullNodes));
+}
+
+/// The node has retried what was worth it, unless it was lost itself.
+Error finalUnlessLost(Error error)
+{
+    const bool isLost =
+        QList{
+            code::unreachable, code::nodeUnreachable, code::noLeader, code::unknownOutcome,
+            code::cancelled}
+            .contains(error.code);
+    return isLost ? error : deploy::withoutRetry(std::move(error));
+}
+
+} // namespace
+
+Task<server::User> AgentTarget::authorize(rbac::Action action)
+{
+    QD_CO_TRY_ASSIGN(user, co_await m_setup.authors.verify(m_setup.author));
+    if (!server::isAllowed(state(), *user, action))
+        co_return fail(rbac::refusalOf(user->name, action));
+    co_return user;
+}
+
+Task<server::User> AgentTarget::authorize(const char *verb, const char *resource, const QString &ns)
+{
+    return authorize({verb, {}, resource, {}, ns});
+}
+
+Task<QJsonObject> AgentTarget::send(Request request)
+{
+    using http::Method;
+    static const QHash<QByteArray, Method> methods{
+        {"GET", Method::Get},
+        {"POST", Method::Post},
+        {"PUT", Method::Put},
+        {"PATCH", Method::Patch},
+        {"DELETE", Method::Delete}};
+    const Context &context = m_setup.context.kubernetes;
+    const auto call = std::make_shared<server::Call>(http::Request(), http::Answer());
+    call->method = methods.value(request.method);
+    call->body = toCompactJson(request.body);
+    call->headers.emplace_back("Content-Type", request.contentType);
+    const bool reads = call->method == Method::Get;
+    if (reads) // what is decided from it is confirmed
+        request.query.emplaceBack("resourceVersion", "0");
+    else
+        QD_CO_TRY(co_await m_setup.confirm());
+    for (const auto &[name, value] : std::as_const(request.query))
+        QD_CO_TRY(call->query.add(name.toUtf8() + '=' + value.toUtf8().toPercentEncoding()));
+    const QStringList path = request.path.mid(1).split(u'/');
+    if (!server::isResourcePath(path)) {
+        QD_CO_TRY_ASSIGN(document, co_await server::serveDocument(context, call, path));
+        co_return parseJsonObject(document->body);
+    }
+    QD_CO_TRY_ASSIGN(route, server::parseRoute(call->method, path, false, &state()));
+    if (route->resource->endpoint != server::Endpoint::Object &&
+        route->resource->endpoint != server::Endpoint::Alias)
+        co_return fail(server::methodNotAllowedError());
+    const rbac::Action action = server::actionOf(*route, {});
+    QD_CO_TRY_ASSIGN(user, co_await authorize(action));
+    call->route = *route;
+    call->user = *user;
+    const auto handler = reads                            ? server::serveRead
+                         : call->method == Method::Delete ? server::serveDelete
+                                                          : server::serveWrite;
+    QD_CO_TRY_ASSIGN(response, co_await handler(context, call));
+    co_return parseJsonObject(response->body);
+}
+
+Task<QByteArray> AgentTarget::readLog(QJsonObject pod, QString container, bool previous)
+{
+    // Whoever may read the logs of the application's namespace sees the record.
+    if (namespaceOf(pod) != m_setup.plan.application.ns)
+        co_return fail(code::denied, "The pod is in another namespace");
+    QD_CO_TRY(co_await authorize("get", "pods/log", namespaceOf(pod)));
+    const ObjectPtr node = volumes::reachableNode(state(), stringAt(pod, "spec.nodeName"));
+    if (!node)
+        co_return fail(code::nodeUnreachable, "Its node is down");
+    const api::LogTailRequest request{stringAt(pod, "metadata.uid"), container, previous};
+    auto reading = control::callPeer(
+        control::NodeLookup(m_setup.context.agent), scheduling::machineIdOf(node->json),
+        api::kNodeDeploymentLog, request, kLogDeadlineMs);
+    QD_CO_TRY_ASSIGN(tail, co_await reading);
+    co_return tail->text;
+}
+
+Task<QJsonObject> AgentTarget::planned(QJsonObject reference)
+{
+    for (const deploy::Change &change : std::as_const(m_setup.plan.changes)) {
+        if (deploy::isWrite(change) &&
+            deploy::identityOf(change.object, m_setup.plan.application.ns) ==
+                deploy::identityOf(reference))
+            co_return change.action == deploy::Change::Delete ? QJsonObject() : change.object;
+    }
+    co_return co_await find(reference);
+}
+
+Task<QList<api::RegistryAuth>> AgentTarget::credentialsOf(QJsonObject pod)
+{
+    const QString ns = namespaceOf(pod);
+    if (arrayAt(pod, "spec.imagePullSecrets").isEmpty()) {
+        const QString name = valueAt(pod, "spec.serviceAccountName").toString("default");
+        QD_CO_TRY_ASSIGN(
+            account, co_await planned(deploy::referenceTo("ServiceAccount", ns, name)));
+        setAt(pod, "spec.imagePullSecrets", arrayAt(*account, "imagePullSecrets"));
+    }
+    State secrets;
+    const QList<QJsonObject> names = objectsAt(pod, "spec.imagePullSecrets");
+    for (const QJsonObject &name : names) {
+        QJsonObject secret = deploy::referenceTo("Secret", ns, stringAt(name, "name"));
+        QD_CO_TRY_ASSIGN(source, co_await planned(secret));
+        secret.insert(u"data", objectAt(*source, "data"));
+        const StringMap texts = stringMapAt(*source, "stringData");
+        for (auto text = texts.begin(); text != texts.end(); ++text)
+            setEntry(secret, "data", text.key(), QString::fromLatin1(text->toUtf8().toBase64()));
+        secrets.put(makeObject(Kind::Secret, secret, 0));
+    }
+    QList<api::RegistryAuth> auths;
+    for (const auto &[registry, auth] : kubelet::pullCredentials({secrets, pod, {}, {}}))
+        auths.append({registry, auth});
+    co_return auths;
+}
+
+Task<deploy::ImagePins> AgentTarget::pull(deploy::ImageNeed need)
+{
+    QJsonObject pod = deploy::podOf(need.workload);
+    setAt(pod, "metadata.namespace", namespaceOf(need.workload));
+    QD_CO_TRY(co_await authorize("create", "pods", namespaceOf(pod)));
+    QD_CO_TRY_ASSIGN(auths, co_await credentialsOf(pod));
+    api::PinRequest request{need.image, need.policy, need.pin, need.isExact, need.previous, *auths};
+    const auto pullOn = [&](const ObjectPtr &node) {
+        return control::callPeer(
+            control::NodeLookup(m_setup.context.agent), scheduling::machineIdOf(node->json),
+            api::kNodeDeploymentPull, request, kPullDeadlineMs);
+    };
+    QList<ObjectPtr> nodes = nodesFor(state(), pod, need);
+    if (nodes.isEmpty())
+        co_return fail(code::unsupported, "no node can run " + deploy::nameOf(need.workload));
+    const ObjectPtr firstNode = nodes.takeFirst();
+    const auto first = co_await pullOn(firstNode);
+    if (!first && first.error().code == code::unsupported)
+        co_return fail(code::unsupported, "the agent of " + firstNode->key.name + " is too old");
+    if (!first)
+        co_return fail(finalUnlessLost(first.error()));
+    if (need.restarts || !isSameImage(first->pin, need.previous)) {
+        request.pin = first->pin; // the tag may move meanwhile
+        request.isExact = first->pin.contains(u' ');
+        request.policy.replace("Always", "IfNotPresent");
+        std::vector<Task<api::PinReply>> pulls;
+        std::ranges::transform(nodes, std::back_inserter(pulls), pullOn);
+        auto all = runAll(std::move(pulls));
+        const auto results = co_await all;
+        for (qsizetype index = 0; index < nodes.size(); ++index) {
+            if (const auto &each = results->at(index);
+                !each && each.error().code != code::unsupported)
+                co_return fail(finalUnlessLost(each.error().during(nodes[index]->key.name)));
+        }
+    }
+    co_return deploy::ImagePins{first->pin, first->previous};
+}
+
+Task<QString> AgentTarget::copyData(QStringList claims, QString backup)
+{
+    const api::AppVolumes request{m_setup.plan.application.ns, claims, backup};
+    QD_CO_TRY(co_await m_setup.confirm());
+    QD_CO_TRY(co_await authorize("create", "pods", request.ns));
+    QD_CO_TRY(co_await authorize("create", "secrets", request.ns));
+    const control::NodeLookup nodes(m_setup.context.agent);
+    auto copying = control::callPeer(
+        nodes, nodes.self(), backup.isEmpty() ? api::kNodeAppBackup : api::kNodeAppRestore, request,
+        control::kNoDeadline);
+    const auto copied = co_await copying;
+    if (copied)
+        co_return copied->id;
+    const bool isBusy = copied.error().text().contains(u"Another operation is in progress");
+    co_return fail(
+        isBusy ? Error(copied.error()).as(code::unreachable) : finalUnlessLost(copied.error()));
+}
+
+} // namespace qd::deployments

@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "agent/operations/core/context.h"
+#include "agent/operations/deployments/author.h"
+#include "shared/protocol/api/methods/node_deployments.h"
+#include "shared/protocol/deployment/runner.h"
+
+namespace qd::deployments {
+
+/// Passes each request to the API server's handlers, authenticated and authorized as the author.
+class AgentTarget final : public deploy::Target {
+public:
+    struct Setup {
+        operations::Context context;
+        Authors authors;
+        Author author;
+        deploy::Plan plan;
+        /// Precedes each change. It fails if another leader has continued the deployment.
+        std::function<Task<>()> confirm;
+    };
+    explicit AgentTarget(Setup setup)
+        : Target(setup.plan.application.ns)
+        , m_setup(std::move(setup))
+    {
+    }
+
+    qint64 nowMs() const override { return m_setup.context.kubernetes.nowMs(); }
+    Task<QJsonObject> send(Request request) override;
+    Task<QByteArray> readLog(QJsonObject pod, QString container, bool previous) override;
+    Task<deploy::ImagePins> pull(deploy::ImageNeed need) override;
+    Task<QString> copyData(QStringList claims, QString backup) override;
+
+private:
+    const kube::State &state() const { return m_setup.context.kubernetes.state(); }
+    Task<kube::server::User> authorize(kube::rbac::Action action);
+    Task<kube::server::User> authorize(const char *verb, const char *resource, const QString &ns);
+    /// As it will be when the plan has been applied.
+    Task<QJsonObject> planned(QJsonObject reference);
+    Task<QList<api::RegistryAuth>> credentialsOf(QJsonObject pod);
+
+    Setup m_setup;
+};
+
+} // namespace qd::deployments

@@ -1,0 +1,302 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Deployments with real containers: they pull first, outlast their client and the agent, and undo themselves."""
+import json
+import os
+import signal
+import subprocess
+from pathlib import Path
+from typing import Any
+
+import sample_images
+from kube_case import IDLE, KubeCase, container, manifest, workload
+from qdtest import SOURCE, main, program, proves, wait_for
+
+Json = dict[str, Any]
+SERVE = f"httpd -p 8080 -h /data; echo ok >/data/index.html; {IDLE}"
+NEVER_READY = {"readinessProbe": {"exec": {"command": ["false"]}}}
+HELM = Path(SOURCE, "build/kube-tools/bin")
+
+
+def web(script: str = SERVE, pull_secrets: tuple[Json, ...] = (), **fields: Any) -> list[Json]:
+    """A workload with a volume, whose pod stops before the next one starts."""
+    claim = manifest("PersistentVolumeClaim", "data",
+                     spec={"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Mi"}}})
+    spec = {"volumes": [{"name": "data", "persistentVolumeClaim": {"claimName": "data"}}],
+            "imagePullSecrets": pull_secrets, "terminationGracePeriodSeconds": 1}
+    server = container("web", script, volumeMounts=[{"name": "data", "mountPath": "/data"}], **fields)
+    return [claim, workload("Deployment", "web", server, pod_spec=spec, strategy={"type": "Recreate"})]
+
+
+class Deployments(KubeCase):
+    NETWORK = "own"
+    FLAGS = ("--host-ports", "5000")
+
+    def setUp(self) -> None:
+        self.ns = self._testMethodName[5:45].replace("_", "-").strip("-")
+        self.path = f"/quarterdeck-deployments/v1/{self.ns}/web"
+        self.config = self.kubeconfig()
+        self.addCleanup(lambda: self.api.request("DELETE", f"/api/v1/namespaces/{self.ns}"))
+
+    def plan(self, what: list[Json] | Json, **options: Any) -> subprocess.Popen:
+        task = {"kubeconfig": self.config, "ns": self.ns, "name": "web", "source": "manifests", "options": options,
+                **({"objects": what} if isinstance(what, list) else what)}
+        client = self.enterContext(subprocess.Popen(
+            [program("qd-deploy-driver"), json.dumps(task)], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True,
+            env={**os.environ, "PATH": f"{HELM}:{os.environ['PATH']}", "HOME": self.cluster.dir}))
+        self.addCleanup(client.kill)
+        self.planned = json.loads(client.stdout.readline())
+        self.assertIn("requests", self.planned)
+        return client
+
+    def follow(self, client: subprocess.Popen, phase: str) -> Json:
+        client.stdin.close()
+        state = None
+        for line in client.stdout:
+            state = json.loads(line)
+            if state["phase"] == phase:
+                return state
+        self.fail(f"not {phase}: {state}")
+
+    def deploy(self, what: list[Json] | Json, phase: str = "Succeeded", **options: Any) -> Json:
+        """The client is killed at that phase. By default, what should succeed is not observed for long."""
+        client = self.plan(what, **{"rollsBack": phase != "Succeeded", "timeoutSeconds": 120, **options})
+        state = self.follow(client, phase)
+        client.kill()
+        return state
+
+    def outcome(self, phase: str) -> Json:
+        [end] = wait_for(lambda: [each for each in self.api.call("GET", self.path)["items"] if each["finishedMs"]],
+                         180, "the deployment ends")
+        self.assertEqual(end["phase"], phase, end)
+        return end
+
+    def shell(self, script: str) -> str:
+        return self.kubectl("-n", self.ns, "exec", self.pod()["metadata"]["name"], "--", "sh", "-ec", script).stdout
+
+    def pod(self) -> Json:
+        return self.wait_pods("app=web", 1, namespace=self.ns)[0]
+
+    def await_health(self, has_failed: bool) -> None:
+        def matches() -> bool:
+            health = json.loads(self.cluster.ctl("cluster", "health", "--json", check=False).stdout)
+            return has_failed == any(each["rule"] == "deployment.failed" and self.ns in each["object"]
+                                     for each in health["problems"])
+        wait_for(matches, 60, "health follows")
+
+    def confine(self) -> None:
+        self.config = os.path.join(self.cluster.dir, self.ns)
+        Path(self.config).write_text(
+            self.cluster.ctl("access", "invite", self.ns, "--role", "operator", "--namespace", self.ns).stdout)
+
+    def registry(self, **settings: str) -> sample_images.Registry:
+        registry = self.enterContext(sample_images.Registry(port=5000, **settings))
+        file = Path(self.cluster.dir, "registries.conf")
+        file.write_text(f'[[registry]]\nlocation = "{registry.host}"\ninsecure = true\n')
+        self.cluster.in_node(1, "mount", "--bind", str(file), "/etc/containers/registries.conf")
+        return registry
+
+    @proves()
+    def test_a_wrong_image_fails_no_request(self) -> None:
+        registry = self.registry()
+        self.deploy(web())
+        before = self.pod()
+        loop = f"while :; do wget -qO- http://{before['status']['podIP']}:8080/ || echo failed; sleep 0.05; done"
+        self.api.create(manifest("Pod", "visitor", None, self.ns, spec={"containers": [container(script=loop)]}))
+        self.wait_ready("visitor", self.ns)
+
+        def responses() -> list[str]:
+            return self.kubectl("-n", self.ns, "logs", "visitor").stdout.split()
+        wait_for(responses, 30, "the first response")
+        self.assertRegex(self.deploy(web(image=f"{registry.host}/tpyo:1"), "Refused")["cause"], "Deployment/web.*tpyo")
+        count = len(responses())
+        wait_for(lambda: len(responses()) > count + 20, 30, "more responses")
+        self.assertEqual(set(responses()), {"ok"})
+        self.assertEqual(self.pod()["metadata"]["uid"], before["metadata"]["uid"])
+        self.assertIsNone(self.api.get("Secret", "quarterdeck.web.v2", self.ns))
+
+    @proves()
+    def test_a_crash_rolls_back_without_the_client(self) -> None:
+        self.confine()
+        self.deploy([*web(env=[{"name": "OLD", "value": "1"}]), manifest("ConfigMap", "old", data={"a": "b"})])
+        secret = manifest("Secret", "new", stringData={"PASSWORD": "hunter2!"})
+        crashing = web("echo cannot use $PASSWORD; sleep 3; exit 7", envFrom=[{"secretRef": {"name": "new"}}])
+        self.assertTrue(self.deploy([*crashing, secret], "Verifying")["isInCluster"])
+        self.assertIn("is deploying", self.deploy(web(), "Error")["cause"])
+        tampered = self.api.get("Secret", "quarterdeck.web.v2", self.ns)["data"]
+        self.api.patch("Secret", "quarterdeck.web.v1", {"data": tampered}, self.ns)
+        end = self.outcome("RolledBack")
+        print("Seconds until rolled back:", (end["finishedMs"] - end["startedMs"]) / 1000)
+        self.assertIn("web exited with code 7", end["cause"])
+        self.assertEqual(end["log"], ["cannot use ***"])
+        self.assertEqual(self.shell("echo $OLD"), "1\n")
+        self.assertEqual(self.api.get("ConfigMap", "old", self.ns)["data"], {"a": "b"})
+        self.assertIsNone(self.api.get("Secret", "new", self.ns))
+        self.await_health(True)
+        wait_for(lambda: "deployment.rolledBack" in self.cluster.ctl("events", "--json").stdout, 30, "the event")
+        self.deploy(web())
+        self.assertEqual(self.shell("echo $OLD"), "\n")  # the application owns the restored fields
+        self.await_health(False)
+
+    @proves()
+    def test_it_outlasts_the_agent(self) -> None:
+        self.deploy(web())
+        client = self.plan(web(env=[{"name": "NEW", "value": "1"}]))
+        self.follow(client, "Verifying")
+        os.kill(self.cluster.agent_pid(1), signal.SIGKILL)
+        self.follow(client, "Succeeded")
+        self.assertEqual(self.shell("echo $NEW"), "1\n")
+
+    @proves()
+    def test_it_has_only_its_authors_rights(self) -> None:
+        self.confine()
+        self.deploy(web())
+        outside = manifest("ConfigMap", "outside", namespace="default")
+        order = {"baseRevision": 1, "changes": [{"action": 0, "object": outside}], "options": {"rollsBack": False}}
+        token = self.kubectl("config", "view", "--raw", "-ojsonpath={.users[0].user.token}", kubeconfig=self.config)
+        confined = self.client(role=None, headers={"Authorization": f"Bearer {token.stdout}"})
+        confined.call("POST", self.path, order)
+        self.assertIn("forbidden", self.outcome("Failed")["cause"])
+        self.assertIsNone(self.api.get("ConfigMap", "outside"))
+        for method in ("POST", "PATCH", "DELETE"):
+            self.assertEqual(self.client(role="viewer").request(method, self.path, order).code, 403)
+        for path in ("/quarterdeck-deployments/v1", "/quarterdeck-deployments/v1/default"):
+            self.assertEqual(confined.request("GET", path).code, 403)
+        self.deploy(web(**NEVER_READY), "Verifying")
+        self.api.call("DELETE", f"/api/v1/namespaces/quarterdeck-users/serviceaccounts/{self.ns}")
+        self.assertIn("lost access", self.outcome("Failed")["cause"])
+
+        known = {each["id"] for each in self.cluster.items("access", "list")}
+        self.config = self.kubeconfig(role="operator")
+        self.deploy(web(IDLE, **NEVER_READY), "Verifying")
+        [added] = {each["id"] for each in self.cluster.items("access", "list")} - known
+        self.cluster.ctl("access", "revoke", added, "--yes")
+        self.assertEqual(self.client(role="operator").request("GET", self.path).code, 401)
+        self.assertIn("lost access", self.outcome("Failed")["cause"])
+
+    @proves()
+    def test_a_stale_plan_is_refused(self) -> None:
+        maps = [manifest("ConfigMap", f"map-{number}", data={"a": "1"}) for number in range(20)]
+        self.deploy(maps)
+        self.assertEqual(self.planned["replaces"], "")
+        self.assertEqual(self.deploy(maps)["revision"], 1)
+        self.assertLessEqual(self.planned["requests"], 5)
+        client = self.plan([*maps, manifest("ConfigMap", "more")])
+        self.assertIn("replaces the existing application", self.planned["replaces"])
+        self.api.patch("ConfigMap", "map-7", {"data": {"a": "2"}}, self.ns)
+        self.assertIn("ConfigMap/map-7 was changed", self.follow(client, "Refused")["cause"])
+        self.assertIsNone(self.api.get("ConfigMap", "more", self.ns))
+
+    @proves()
+    def test_a_moved_tag_is_deployed_and_undone(self) -> None:
+        registry = self.registry(htpasswd=sample_images.HTPASSWD)
+
+        def push(text: str) -> str:
+            return registry.push(sample_images.image("private:1", {"/text": text}),
+                                 options=["--dest-creds", f"deploy:{sample_images.PASSWORD}"])
+        login = {"auths": {registry.host: {"username": "deploy", "password": sample_images.PASSWORD}}}
+        objects = [*web(pull_secrets=({"name": "login"},), image=push("one")),
+                   manifest("Secret", "login", type="kubernetes.io/dockerconfigjson",
+                            stringData={".dockerconfigjson": json.dumps(login)})]
+        self.deploy(objects)
+        before = self.pod()["metadata"]["uid"]
+        push("two")
+        self.deploy(objects)
+        self.deploy(objects, pullsNewest=True, onlyPrepares=True)
+        self.assertEqual(self.pod()["metadata"]["uid"], before)
+        self.assertEqual(self.deploy(objects)["revision"], 2)
+        self.assertEqual(self.shell("cat /text"), "two")
+        self.cluster.ctl("image", "prune")
+        self.deploy({"revision": 1})
+        self.assertEqual(self.shell("cat /text"), "one")
+
+    @proves()
+    def test_pods_without_pins_stay_and_come_back(self) -> None:
+        """The cluster does not act for a user who cannot read service accounts, so the client runs the first ones."""
+        self.import_images(sample_images.image("built:1", {"/text": "one"}))
+        self.confine()
+        for words in ("delete rolebindings --all",
+                      "create role few --verb=* --resource=secrets,pods,pods/log,deployments,persistentvolumeclaims",
+                      f"create rolebinding few --role=few --serviceaccount=quarterdeck-users:{self.ns}"):
+            self.kubectl("-n", self.ns, *words.split())
+        self.assertIn("must stay open", str(self.deploy(web(image="built:1"))["notes"]))
+        self.assertIn("tpyo", self.deploy(web(image=f"{self.registry().host}/tpyo:1"), "Refused")["cause"])
+        self.assertFalse(self.deploy(web(**NEVER_READY), "RolledBack", timeoutSeconds=1)["isInCluster"])
+        self.config = self.kubeconfig()
+        before = self.pod()["metadata"]["uid"]
+        self.assertEqual(self.deploy(web(image="built:1"))["revision"], 3)
+        self.assertEqual(self.pod()["metadata"]["uid"], before)
+        self.import_images(sample_images.image("built:1", {"/text": "two"}))
+        self.deploy(web(image="built:1", **NEVER_READY), "Verifying")
+        self.wait_pods("app=web", 1, lambda pod: pod["metadata"]["uid"] != before, self.ns)
+        self.api.call("PATCH", self.path)
+        self.assertIn("Aborted by", self.outcome("RolledBack")["cause"])
+        self.assertEqual(self.shell("cat /text"), "one")
+        self.deploy(web(image="built:1"))
+        self.assertEqual(self.shell("cat /text"), "two")
+        self.deploy({"revision": 3})
+        self.assertEqual(self.shell("cat /text"), "one")
+
+    @proves()
+    def test_going_back_restores_the_data(self) -> None:
+        self.confine()
+        self.deploy(web())
+        self.shell("echo old >/data/schema")
+        migration = f"echo new >/data/schema; {IDLE}"
+        self.assertIn("ackups", self.deploy(web(migration), "Refused", backsUp=True)["cause"])
+        password = Path(self.cluster.dir, "password")
+        password.write_text("a long password")
+        self.cluster.ctl("backup", "target", f"{self.cluster.dir}/backups", "--password-file", str(password))
+        self.deploy(web(migration, **NEVER_READY), "Verifying", restoresData=True)
+        wait_for(lambda: self.kubectl("-n", self.ns, "exec", "deploy/web", "--", "cat", "/data/schema",
+                                      check=False).stdout == "new\n", 60, "the migration")
+        self.api.call("PATCH", self.path)
+        backup = self.outcome("RolledBack")["backup"]
+        self.assertEqual(self.shell("cat /data/schema; echo later >/data/schema"), "old\n")
+        wait_for(lambda: f"{self.ns}/data" in self.cluster.ctl("trash", "list").stdout, 60, "the displaced data")
+        self.deploy({"revision": 1}, restoreFrom=backup)
+        self.assertEqual(self.shell("cat /data/schema"), "old\n")
+
+    @proves()
+    def test_jobs_and_stateful_sets_roll_back(self) -> None:
+        def objects(script: str, **fields: Any) -> list[Json]:
+            job = workload("Job", "job", container(script=script))
+            job["metadata"]["annotations"] = {"quarterdeck/may-keep-running": "true"}
+            return [workload("StatefulSet", "web", container(**fields), serviceName="web"), job]
+        self.deploy(objects(IDLE))
+        self.deploy(objects(f"true; {IDLE}", **NEVER_READY), "RolledBack", timeoutSeconds=5)
+        self.assertNotIn("readinessProbe", self.pod()["spec"]["containers"][0])
+        [again] = self.wait_pods("app=job", 1, namespace=self.ns)
+        self.assertEqual(again["spec"]["containers"][0]["command"][2], IDLE)
+
+    @proves()
+    def test_a_definition_precedes_its_objects(self) -> None:
+        for field in ("size", "colour"):
+            schema = {"openAPIV3Schema": {"type": "object", "properties": {field: {"type": "string"}}}}
+            self.deploy([
+                {"apiVersion": "shop.test/v1", "kind": "Hat", "metadata": {"name": "hat"}, field: "a"},
+                {"apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition",
+                 "metadata": {"name": "hats.shop.test"},
+                 "spec": {"group": "shop.test", "scope": "Namespaced", "names": {"kind": "Hat", "plural": "hats"},
+                          "versions": [{"name": "v1", "served": True, "storage": True, "schema": schema}]}}])
+            self.assertEqual(self.api.call("GET", f"/apis/shop.test/v1/namespaces/{self.ns}/hats/hat")[field], "a")
+
+    @proves()
+    def test_a_helm_release_rolls_back(self) -> None:
+        if not (HELM / "helm").exists():
+            self.skipTest("helm is not installed")
+        chart = Path(self.cluster.dir, "chart")
+        (chart / "templates").mkdir(parents=True)
+        (chart / "Chart.yaml").write_text("{apiVersion: v2, name: web, version: 1.0.0}")
+        self.api.create(manifest("Namespace", self.ns))
+        for fields, phase, seconds in (({}, "Succeeded", 60),
+                                       ({"image": f"{self.registry().host}/tpyo"}, "Refused", 60),
+                                       (NEVER_READY, "RolledBack", 2)):
+            (chart / "templates/all.yaml").write_text("\n---\n".join(map(json.dumps, web(**fields))))
+            self.deploy({"source": "helm", "input": {"chart": str(chart)}}, phase, timeoutSeconds=seconds)
+            self.assertNotIn("readinessProbe", self.pod()["spec"]["containers"][0])
+        self.assertEqual(self.api.get("Secret", "sh.helm.release.v1.web.v3", self.ns)["metadata"]["labels"]["status"],
+                         "deployed")
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,138 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/client/deploy/revisions.h"
+#include "shared/protocol/deployment/steps.h"
+
+#include <QRandomGenerator>
+#include <QTest>
+
+using namespace qd;
+using namespace qd::deploy;
+
+namespace {
+
+QJsonObject parsed(const QByteArray &fields)
+{
+    return parseManifests("x: {" + fields + "}").value().value(0)["x"].toObject();
+}
+
+QJsonObject with(QJsonObject object, const char *path, const QJsonValue &value)
+{
+    kube::setAt(object, path, value);
+    return object;
+}
+
+QJsonObject web()
+{
+    return parsed("apiVersion: apps/v1, kind: Deployment, metadata: {name: web}, "
+                  "spec: {template: {spec: {containers: [{image: a}]}}}");
+}
+
+Order randomOrder(QRandomGenerator &random)
+{
+    Order order{
+        {{"shop", "web", "form", {web()}}, {}, {}, 1},
+        {.backsUp = true, .restoresData = random.bounded(2) == 1}};
+    for (int index = random.bounded(1, 8); index > 0; --index) {
+        const bool isClaim = random.bounded(4) == 0;
+        const QJsonObject object = with(
+            isClaim ? parsed("kind: PersistentVolumeClaim") : with(web(), "spec.replicas", 1),
+            "metadata.name", QString::number(index));
+        const auto action = Change::Action(random.bounded(5));
+        order.plan.changes.append(
+            {action, object, action == Change::Create ? QJsonObject() : object});
+    }
+    return order;
+}
+
+} // namespace
+
+class TestDeployment : public QObject {
+    Q_OBJECT
+private Q_SLOTS:
+    void anOomKillNamesTheLimit()
+    {
+        const auto textWith = [](const QByteArray &limits) {
+            return statusOf(parsed(
+                                "kind: Pod, spec: {containers: [{name: web, resources: {limits: {" +
+                                limits +
+                                "}}}]}, status: {containerStatuses: [{name: web, state: "
+                                "{terminated: {exitCode: 137, reason: OOMKilled}}}]}"))
+                .text;
+        };
+        QCOMPARE(textWith("memory: 64Mi"), "web ran out of memory; its limit is 64Mi");
+        QVERIFY(textWith("memory: '67108864'").endsWith(" MiB"));
+        QVERIFY(textWith("").contains("its node ran out of memory"));
+    }
+
+    void onlyAChangeByHandMakesAPlanStale()
+    {
+        const QJsonObject stored = with(web(), "spec.replicas", 1);
+        const Change change{Change::Update, web(), stored};
+        for (const char *path :
+             {"status.replicas", "metadata.resourceVersion", "metadata.annotations.a",
+              "spec.replicas"})
+            QVERIFY2(!isStale(change, with(stored, path, 2)), path);
+        for (const char *path : {"spec.template.spec.hostname", "metadata.uid"})
+            QVERIFY2(isStale(change, with(stored, path, "b")), path);
+        QVERIFY(isStale({Change::Unchanged, stored, stored}, with(stored, "spec.replicas", 2)));
+        QVERIFY(isStale(change, {}));
+        QVERIFY(isStale({Change::Create, web()}, stored));
+        QVERIFY(!isStale({Change::Delete, stored, stored}, {}));
+    }
+
+    void crashesCountOnlyAfterTheOthersHaveStarted()
+    {
+        Execution run{.deadlineMs = 1'000'000};
+        const auto verdict = [&run](int crashes, Status::State database) {
+            QList<Observation> seen{
+                {"db", {database, {}}, 0, {}, web()},
+                {"web", {Status::Failing, "exited"}, crashes}};
+            return judge(run, seen, 0, 1);
+        };
+        QVERIFY(!verdict(4, Status::Waiting).value());
+        QVERIFY(!verdict(6, Status::Done).value());
+        QCOMPARE(verdict(7, Status::Done).error().text(), "web: exited");
+    }
+
+    void anUnseenCrashRestartsTheSettling()
+    {
+        Execution run{.deadlineMs = 1'000'000};
+        const auto isHealthy = [&run](int crashes, qint64 nowMs) {
+            QList<Observation> seen{{"web", {}, crashes}};
+            return judge(run, seen, 10, nowMs).value();
+        };
+        QVERIFY(!isHealthy(0, 1) && !isHealthy(1, 11) && !isHealthy(1, 12) && isHealthy(1, 22));
+    }
+
+    void aRollbackUndoesEveryWriteButKeepsClaims()
+    {
+        QRandomGenerator random(1);
+        for (int round = 0; round < 300; ++round) {
+            const Order order = Order::decode(randomOrder(random).encode(), "shop", "web").value();
+            Execution run = Execution::begin(order, "id", 1);
+            run.deployment.backup = "b";
+            const auto failing = random.bounded(stepsOf(order, run).size());
+            QSet<QString> changed;
+            while (run.deployment.isRunning()) {
+                const auto [kind, change] = stepsOf(order, run).at(run.next);
+                const QString name = nameOf(change.object);
+                QVERIFY(!run.isRollingBack() || !name.startsWith("Persistent"));
+                if ((kind == Step::Apply || kind == Step::Erase) && name.startsWith("Deployment"))
+                    changed += name;
+                for (const Change &each : order.plan.changes) {
+                    if (kind == Step::Stop && isScalable(each.before))
+                        changed += nameOf(each.before);
+                }
+                if (kind == (change.action == Change::Create ? Step::Discard : Step::Revert))
+                    changed -= name;
+                const bool fails = !run.isRollingBack() && run.next == failing;
+                conclude(order, run, fails ? fail(kUnhealthy, "no") : Result<bool>(true), 1);
+            }
+            QVERIFY2(
+                changed.isEmpty() && !run.deployment.hasSucceeded(), QByteArray::number(round));
+        }
+    }
+};
+
+QTEST_GUILESS_MAIN(TestDeployment)
+#include "tst_deployment.moc"
