@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/models/script/extension_view.h"
-#include "console/models/script/recorded_script.h"
+#include "console/models/script/recorded_workflow.h"
 #include "console/models/script/script_documents.h"
 #include "console/models/script/script_extensions.h"
 #include "console/models/script/script_repl.h"
@@ -121,6 +121,39 @@ private Q_SLOTS:
             recorded("POST", "/api/v1/namespaces/n/pods/a/eviction", "", "{}"),
             "cluster.kube.request(\"POST\", \"/api/v1/namespaces/n/pods/a/eviction\", {body: "
             "{}});");
+    }
+
+    void aWorkflowIsRecordedWithoutItsStepsOrSecrets()
+    {
+        const auto statementsOf = [](const ScriptCall &call) {
+            RecordedScript script;
+            script.addCall(RecordedScript::kWorkflowBegins, {}, call.ns);
+            script.addKube(
+                {.method = "DELETE", .path = "/api/v1/namespaces/" + call.ns + "/pods/a"});
+            script.addCall(
+                RecordedScript::kWorkflowEnds + call.name, QCborMap::fromJsonObject(call.request),
+                call.ns);
+            return script.text().section(u"\n\n"_qs, -1).simplified().remove(u' ').remove(u'"');
+        };
+        qd::deploy::Plan plan{
+            {"n", "a", "form", {{{"kind", "Secret"}, {"data", QJsonObject{{"w", "x"}}}}}}};
+        QCOMPARE(
+            statementsOf(deploymentCall(plan, {}, false)),
+            "cluster.apps.deploy({name:a,namespace:n,objects:[{data:{w:secret(SECRET_1)},kind:"
+            "Secret}],rollBack:true});");
+        QCOMPARE(
+            statementsOf(deploymentCall(plan, {}, true)),
+            "cluster.apps.remove({data:keep,name:n/a});");
+        plan.application = {"n", "a", "helm", {}, {{"chart", "c"}, {"values", "token: x"}}};
+        QCOMPARE(
+            statementsOf(deploymentCall(plan, {}, false)),
+            "cluster.helm.upgrade({chart:c,name:a,namespace:n,rollBack:true,values:token:+secret("
+            "SECRET_1)});");
+        const qd::provision::Plan machines{{qd::provision::Action::Add}, {{"h", "10.0.0.1", true}}};
+        QCOMPARE(
+            statementsOf(provisioningCall(machines, {})),
+            "cluster.provision.add({workers:[h=10.0.0.1]});");
+        QCOMPARE(applicationCall("show", {}).name, "");
     }
 
     void aRecordingHasNoSecrets()

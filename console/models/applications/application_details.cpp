@@ -4,6 +4,7 @@
 #include "console/client/applications/applications.h"
 #include "console/client/deploy/deployment.h"
 #include "console/models/common/guarded_client.h"
+#include "console/models/script/recorded_workflow.h"
 
 #include <QJSEngine>
 #include <QTcpSocket>
@@ -26,7 +27,10 @@ Task<QJsonObject> operate(session::Client *client, QString operation, QJsonObjec
     }
     const auto *const guard = qobject_cast<GuardedClient *>(client);
     const applications::Context context{*client, {}, guard ? &guard->inner() : nullptr};
-    co_return co_await applications::call(context, operation, request);
+    auto running = recorded(
+        client, applicationCall(operation, request),
+        applications::call(context, operation, request));
+    co_return co_await running;
 }
 
 } // namespace

@@ -9,6 +9,7 @@
 #include "console/client/project/project.h"
 #include "console/models/common/guarded_client.h"
 #include "console/models/common/manifest_text.h"
+#include "console/models/script/recorded_workflow.h"
 #include "shared/base/invalid.h"
 #include "shared/base/string_utils.h"
 #include "shared/base/visible.h"
@@ -342,8 +343,9 @@ void DeployFlow::apply(bool rollsBack, bool backsUp, bool restoresData)
     deploy::Options options{.rollsBack = rollsBack, .backsUp = backsUp};
     options.restoresData = restoresData && backsUp && rollsBack;
     options.restoreFrom = restoresData ? m_backup : QString();
+    const ScriptCall call = deploymentCall(m_plan, options, m_isRemoval);
     if (m_stage == Review)
-        run(execute(options), Running, Finished);
+        run(recorded(session()->client(), call, execute(options)), Running, Finished);
 }
 
 void DeployFlow::abort()

@@ -3,6 +3,7 @@
 
 #include "console/client/session/user_profiles.h"
 #include "console/models/clusters/clusters.h"
+#include "console/models/script/recorded_workflow.h"
 #include "shared/os/home_directory.h"
 #include "shared/os/text_file.h"
 #include "shared/protocol/api/backup_target.h"
@@ -148,6 +149,7 @@ void ProvisionModel::begin(const QVariantMap &form)
             provision::sshLogin(environment.prompter, {.identityFile = text("identity")});
     if (!environment.profiles && !request.joins())
         return setPhase(Editing, tr("The demo changes no machine."));
+    m_identityFile = text("identity");
     m_run = std::make_unique<provision::Run>(request, environment, client);
     connect(m_run.get(), &provision::Run::changed, this, &ProvisionModel::changed);
     connect(session(), &ClusterSession::readOnlyChanged, m_run.get(), [this] { edit(); });
@@ -175,8 +177,10 @@ void ProvisionModel::proceed()
     if (!m_run || m_task.isRunning())
         return;
     setPhase(m_phase == Checked || m_phase == Stopped ? Applying : Checking);
-    m_task = (m_phase == Applying ? m_run->apply() : m_run->check())
-                 .spawn(this, std::bind_front(&ProvisionModel::finish, this));
+    const ScriptCall call = provisioningCall(m_run->plan(), m_identityFile);
+    m_task =
+        (m_phase == Applying ? recorded(session()->client(), call, m_run->apply()) : m_run->check())
+            .spawn(this, std::bind_front(&ProvisionModel::finish, this));
 }
 
 void ProvisionModel::finish(const Result<void> &result)

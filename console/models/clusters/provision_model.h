@@ -52,6 +52,7 @@ private:
     QString m_error;
     int m_selected = 0;
     std::unique_ptr<provision::Run> m_run;
+    QString m_identityFile;
     TaskHandle m_task;
 };
 

@@ -7,6 +7,7 @@
 #include "console/client/users/users.h"
 #include "console/models/common/guarded_client.h"
 #include "console/models/common/script_arguments.h"
+#include "console/models/script/recorded_workflow.h"
 #include "shared/base/invalid.h"
 #include "shared/formats/kube/json.h"
 #include "shared/os/home_directory.h"
@@ -68,7 +69,7 @@ Task<QCborMap> runDoctor(session::Client &client, QString bundle)
     QD_CO_TRY_ASSIGN(report, co_await doctor::examineCluster(client, doctor::Scope()));
     QCborMap reply = QCborMap::fromJsonObject(report->toJson());
     if (!bundle.isEmpty()) {
-        QD_CO_TRY_ASSIGN(gaps, co_await doctor::writeBundle(client, *report, expandHome(bundle)));
+        QD_CO_TRY_ASSIGN(gaps, co_await doctor::writeBundle(client, *report, bundle));
         reply.insert(QLatin1String("missing"), gaps->join("; "));
     }
     co_return reply;
@@ -114,8 +115,10 @@ Task<QCborMap> callProcedure(
         return revokeUser(client, parameters.value("name").toString());
     if (name == u"console.createAutomation" || name == u"console.editAutomation")
         return createAutomation(client, parameters);
-    if (name == u"console.doctor")
-        return runDoctor(client, parameters.value("bundle").toString());
+    if (name == u"console.doctor") {
+        const QString bundle = expandHome(parameters.value("bundle").toString());
+        return recorded(&client, {"doctor", {{"bundle", bundle}}}, runDoctor(client, bundle));
+    }
     return fromFuture(client.call(name, parameters, options));
 }
 

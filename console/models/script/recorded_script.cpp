@@ -34,6 +34,8 @@ bool holdsSecret(const QJsonObject &object, const QString &name)
 {
     if (name == u"value") // of an environment variable, a header or a store key
         return namesSecret(object[u"name"].toString()) || namesSecret(object[u"key"].toString());
+    if (object[u"kind"] == "Secret" && (name == u"data" || name == u"stringData"))
+        return true;
     if (name == u"url") // a webhook's address is its credential
         return true;
     return namesSecret(name) || name == u"kubectl.kubernetes.io/last-applied-configuration" ||
@@ -151,9 +153,24 @@ void RecordedScript::add(const QString &statement)
         m_statements += statement + u'\n';
 }
 
+bool RecordedScript::isStep(const QString &method) const
+{
+    static const QRegularExpression ofMachines(R"(^(cluster\.token|(fleet|node|raft|token)\.))");
+    return method.startsWith(u"app.")
+               ? !m_workflows.isEmpty()
+               : m_workflows.contains(kMachines) && method.contains(ofMachines);
+}
+
 void RecordedScript::addCall(const QString &method, const QCborMap &params, const QString &node)
 {
-    if (!isBoundMethod(method) || method.startsWith(u"doctor."))
+    if (method == kWorkflowBegins && !node.isEmpty())
+        m_workflows.append(node);
+    if (method.startsWith(kWorkflowEnds)) {
+        m_workflows.removeOne(node);
+        if (const QString name = method.mid(kWorkflowEnds.size()); !name.isEmpty())
+            add(QStringLiteral("cluster.%1(%2);").arg(name, literal(params.toJsonObject())));
+    }
+    if (!isBoundMethod(method) || method.startsWith(u"doctor.") || isStep(method))
         return;
     const auto request = requestOf(params);
     if (!request)
@@ -165,6 +182,8 @@ void RecordedScript::addCall(const QString &method, const QCborMap &params, cons
 
 void RecordedScript::addStream(const QString &method, const QCborMap &params, const QString &node)
 {
+    if (method.startsWith(u"doctor.") || isStep(method))
+        return;
     if (method != u"image.pull")
         return add(QStringLiteral("// Not recorded: ") + method);
     QJsonObject options;
@@ -208,6 +227,12 @@ void RecordedScript::addKube(const kubeclient::Request &request)
     if (!request.value("dryRun").isEmpty() || plural.endsWith(u"reviews"))
         return;
     const QJsonValue body = bodyOf(request);
+    const bool isNamespace = plural == u"namespaces" && request.method != "DELETE";
+    if (m_workflows.contains(
+            isNamespace ? body[u"metadata"][u"name"].toString() : path.captured(u"namespace")))
+        return;
+    if (!path.hasMatch()) // it starts or aborts a deployment, which is recorded as a workflow
+        return;
     const bool isApply = request.contentType == kube::contentTypeOf(kube::PatchType::Apply);
     if (part.isEmpty() && (isApply || request.method == "PUT" || request.method == "POST"))
         return addKubeObject(isApply ? "apply" : isNamed ? "replace" : "create", request);

@@ -84,7 +84,7 @@
                 return value;
             if (Date.now() > end)
                 throw timeout;
-            global.sleep(100);
+            __host.sleep(100);
         }
     };
 

@@ -19,6 +19,8 @@
             return copies.get(value) ?? value;
         if (value instanceof Date || value instanceof RegExp)
             return new value.constructor(value instanceof Date ? value.getTime() : value);
+        if (value instanceof DataView)
+            return new DataView(value.buffer.slice(0), value.byteOffset, value.byteLength);
         if (value instanceof ArrayBuffer || ArrayBuffer.isView(value))
             return value.slice(0);
         const Type = [Array, Map, Set].find(type => value instanceof type) ?? Object;

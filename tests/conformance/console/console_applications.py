@@ -118,6 +118,14 @@ class Live(IngressCase, ApplicationsCase):
         self.assertIsNone(self.api.get("Secret", "site"))
 
     @proves()
+    def test_a_recorded_deployment_runs_as_a_script(self) -> None:
+        project = {"services": {"web": {"image": IMAGE, "command": ["sh", "-c", HTTPD], "restart": "always"}}}
+        self.play("key Ctrl+5", "click #recordScript", "go applications", "await Filter applications",
+                  *deploy("Compose", file=self.file("again/compose.yaml", project)), *PLAN, *APPLY,
+                  "key Ctrl+5", "await Stop recording (1)", "click #recordScript", "await cluster.compose.up",
+                  "click #runScript", "click #askButton", "await text: Done", "picture recorded")
+
+    @proves()
     def test_the_form_forgets_a_cancelled_edit(self) -> None:
         self.play(*deploy("Form", name="first", image=IMAGE, replicas=0, secrets="KEY=sesame"), *PLAN, *APPLY,
                   "await Details of first", "click button Edit…", "await Reveal", "gone sesame", "picture hidden",

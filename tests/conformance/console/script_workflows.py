@@ -46,8 +46,8 @@ class Workflows(WorkflowCase):
             print(apps.show({name}).health);
             apps.remove({name});
             print(kube.list("deploy", {namespace: name}).length, kube.list("pvc", {namespace: name}).length);
-            """, "--allow-read=shop", PRIVATE="hidden"),
-            ["create not_found", "shop/shop 1 healthy", "1 unset hello", "stopped", "0 1"])
+            """, "--allow-read=shop", PRIVATE="hidden"), [
+                "create not_found", "shop/shop 1 healthy", "1 unset hello", "stopped", "0 1"])
 
     @proves()
     def test_a_failed_deployment_throws_and_is_rolled_back(self) -> None:
