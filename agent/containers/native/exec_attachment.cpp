@@ -31,13 +31,36 @@ struct ExecDescriptors {
     FileDescriptor errors;
 };
 
+/// The right to exec gives no more than the container's user has, so only root can become another.
+Result<void> takeExecOptions(Process &process, const RootDirectory &root)
+{
+    const QStringList words = process.arguments;
+    const qsizetype end = words.indexOf(u"--", 3);
+    if (end < 0 || end + 1 == words.size())
+        return fail(code::badInput, "Expected USER DIRECTORY NAME=VALUE... -- COMMAND...");
+    if (words[1] != u"-") {
+        QD_TRY_ASSIGN(own, root.lookUpUser(process.user));
+        QD_TRY_ASSIGN(other, root.lookUpUser(words[1]));
+        if (own->uid != 0 && *own != *other)
+            return fail(code::denied, "Only a container that runs as root can change its user");
+        process.user = words[1];
+    }
+    if (words[2].startsWith(u'/'))
+        process.workingDirectory = words[2];
+    else if (words[2] != u"-")
+        return fail(code::badInput, "The working directory must be absolute");
+    process.environment = mergeEnvironment(process.environment, words.mid(3, end - 3));
+    process.arguments = words.mid(end + 1);
+    return {};
+}
+
 Result<QByteArray> execProcessJson(const Record &record, int pid, const api::ContainerExec &request)
 {
-    const Process process = planExec(record.launch.process, request);
-    const auto user =
-        RootDirectory::open(QStringLiteral("/proc/%1/root").arg(pid))
-            .and_then([&](const auto &root) { return root.lookUpUser(process.user); });
-    QD_TRY(user);
+    Process process = planExec(record.launch.process, request);
+    QD_TRY_ASSIGN(root, RootDirectory::open(QStringLiteral("/proc/%1/root").arg(pid)));
+    if (request.command.value(0) == QLatin1String(tree::kExecCommand))
+        QD_TRY(takeExecOptions(process, *root));
+    QD_TRY_ASSIGN(user, root->lookUpUser(process.user));
     QJsonObject json = ociProcess(process, *user);
     if (request.terminal) {
         json.insert(u"terminal", true);

@@ -4,6 +4,8 @@
 #include "console/cli/core/help.h"
 #include "console/cli/core/list_view.h"
 #include "console/cli/core/stale_output.h"
+#include "console/client/kube/kubeconfig.h"
+#include "console/client/kube/open_context.h"
 #include "console/client/session/renewal.h"
 #include "shared/net/security/verify.h"
 
@@ -12,6 +14,21 @@ namespace {
 
 const QString kConfig = QStringLiteral("config");
 const QString kProfile = QStringLiteral("profile");
+
+/// For a user who is confined to namespaces, and so has no profile.
+Result<Opened> openKubeconfig(const QString &path)
+{
+    QD_TRY_ASSIGN(file, kubeclient::Kubeconfig::read(path));
+    const auto *context = file->find({});
+    if (!context)
+        return fail(code::notFound, path + " has no current context");
+    QD_TRY_ASSIGN(transport, kubeclient::contextTransport(*context));
+    return Opened{
+        kubeclient::contextClient(
+            {path, context->name, context->server(), context->ns, context->invited("namespaces")},
+            *transport, {.isInvited = context->isInvitation()}),
+        context->name};
+}
 
 } // namespace
 
@@ -33,7 +50,9 @@ void Program::run(const QStringList &words)
         begin();
         return;
     }
-    const auto opened = m_open(m_line.values.text(kConfig), m_line.values.text(kProfile));
+    const auto opened = m_line.values.has("kubeconfig")
+                            ? openKubeconfig(m_line.values.text("kubeconfig"))
+                            : m_open(m_line.values.text(kConfig), m_line.values.text(kProfile));
     if (!opened) {
         m_out.error(explain(opened.error()));
         // Of several profiles one must be named: that is a matter of the command line.
@@ -65,7 +84,7 @@ void Program::useClient()
         });
     }
     const bool there = m_opened.client->state() == session::Client::State::Connected;
-    if (there || m_line.values.has(m_line.applet->patientWith))
+    if (there || m_line.values.has("kubeconfig") || m_line.values.has(m_line.applet->patientWith))
         begin();
     else
         awaitConnection();

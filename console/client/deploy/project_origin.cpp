@@ -48,7 +48,7 @@ Task<QStringList> checkOrigin(kubeclient::Client client, compose::Project projec
 {
     if (!project.isNamedByDirectory)
         co_return QStringList();
-    const Application app{project.name, project.name, "compose"};
+    const Application app{project.ns, project.name, "compose"};
     auto stored = co_await ownedObjects(client, app, kube::resourceOf(kube::Kind::Service));
     Deployed deployed{.isDown = stored && stored->isEmpty()};
     if (deployed.isDown)

@@ -30,6 +30,7 @@ Task<> runTool(FileTool tool, files::RemoteCommand command)
 
 Task<> awaitToolPod(FileTool tool)
 {
+    const QDeadlineTimer placing(std::chrono::seconds(30));
     for (const QDeadlineTimer deadline(std::chrono::minutes(3));;) {
         QD_CO_TRY_ASSIGN(
             pod, co_await tool.client.get(kube::resourceOf(kube::Kind::Pod), tool.ns, tool.pod));
@@ -38,6 +39,10 @@ Task<> awaitToolPod(FileTool tool)
             co_return {};
         if (state == u"ErrImageNeverPull")
             co_return fail(code::unsupported, kNoTool);
+        const QString obstacle =
+            kube::stringAt(kube::findCondition(*pod, "PodScheduled"), "message");
+        if (placing.hasExpired() && !obstacle.isEmpty())
+            co_return fail(code::conflict, "No node can transfer the files: " + obstacle);
         if (deadline.hasExpired() || kube::isPodTerminal(*pod))
             co_return fail(
                 code::io, "The pod for the transfer did not start: " + deploy::statusOf(*pod).text);

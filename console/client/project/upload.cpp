@@ -18,6 +18,8 @@ using kube::stringAt;
 constexpr const char *kUploadedMark = "quarterdeck/uploaded";
 constexpr const char *kLedgerPath = "./uploads";
 constexpr qint64 kMaxHashedBytes = 256 << 10;
+const QString kOneNode = "Those that mount uploaded files must share a node with their volumes; "
+                         "small files with :ro need no upload";
 const QStringList kWriteClaim{"/claim", ".", "upload"};
 
 struct Scan {
@@ -138,6 +140,7 @@ Task<> synchronize(Scan *local, Progress progress, FileTool tool)
 }
 
 /// The first pod decides the node of a new claim, so it goes where the claim's services can run.
+/// If there is no such node, the upload fails before any of them is stopped.
 Task<QJsonObject> placementOf(kubeclient::Client client, deploy::Application application)
 {
     QJsonObject spec;
@@ -150,20 +153,24 @@ Task<QJsonObject> placementOf(kubeclient::Client client, deploy::Application app
         if (!names.contains(compose::kProjectClaim))
             continue;
         related += names;
-        if (pod.contains(u"nodeSelector"))
-            spec["nodeSelector"] = pod["nodeSelector"];
+        if (!pod.contains(u"nodeSelector"))
+            continue;
+        if (!spec.isEmpty() && spec.value(u"nodeSelector") != pod["nodeSelector"])
+            co_return fail(code::conflict, "The services name different nodes. " + kOneNode);
+        spec["nodeSelector"] = pod["nodeSelector"];
     }
     auto listing = client.list(deploy::claimResource(), {application.ns});
     QD_CO_TRY_ASSIGN(claims, co_await listing);
     QStringList listed{compose::kProjectClaim};
     for (const QJsonObject &claim : claims->items) {
         const QString name = stringAt(claim, "metadata.name");
-        if (related.contains(name) && !stringAt(claim, "spec.volumeName").isEmpty())
+        if (related.contains(name) && !stringAt(claim, "spec.volumeName").isEmpty() &&
+            !kube::arrayAt(claim, "spec.accessModes").contains("ReadWriteOncePod"))
             listed += name;
     }
-    const bool isPlaced = listed.removeDuplicates() > 0;
+    listed.removeDuplicates();
     QJsonArray volumes;
-    for (const QString &name : listed.mid(0, isPlaced ? 1 : -1))
+    for (const QString &name : std::as_const(listed))
         volumes += QJsonObject{
             {"name", QString::number(volumes.size())},
             {"persistentVolumeClaim", QJsonObject{{"claimName", name}}}};
@@ -221,6 +228,8 @@ upload(kubeclient::Client client, compose::Project project, deploy::Plan plan, P
         auto sending =
             withToolPod(client, ns, *spec, mounts, std::bind_front(synchronize, &*local, progress));
         const auto sent = co_await sending;
+        if (!sent && sent.error().code == code::conflict)
+            co_return fail(code::conflict, sent.error().text() + ' ' + kOneNode);
         if (!sent)
             co_return fail(sent.error().during("Cannot upload the project's files"));
     }

@@ -8,6 +8,7 @@
 #include "shared/base/string_utils.h"
 #include "shared/formats/kube/json.h"
 #include "shared/formats/kube/yaml.h"
+#include "shared/formats/tree/tool.h"
 
 #include <unistd.h>
 
@@ -24,21 +25,15 @@ Task<> composeConfig(Invocation *run, compose::Project project)
     co_return {};
 }
 
-/// The other command's end is that of `run`.
-Task<> continueAs(Invocation *run, const CommandLine &line)
-{
-    auto *other = run->keep(std::make_unique<Invocation>(line, run->out(), &run->client()));
-    QObject::connect(other, &Invocation::finished, run, &Invocation::finish);
-    return fromCallback<void>([other](const auto &) { other->applet().run(*other); });
-}
-
 Task<> composePs(Invocation *run, compose::Project project)
 {
     const QString selector = compose::kProjectLabel + u'=' + project.name;
     CommandLine line = parse({"pod", "list", "-n", project.ns, "-l", selector}, applets());
     if (run->json())
         line.values.add("json", {});
-    return continueAs(run, line);
+    auto *list = run->keep(std::make_unique<Invocation>(line, run->out(), &run->client()));
+    QObject::connect(list, &Invocation::finished, run, &Invocation::finish);
+    return fromCallback<void>([list](const auto &) { list->applet().run(*list); });
 }
 
 int replicaIndex(const Values &values, int fallback)
@@ -57,30 +52,16 @@ Task<> composeExec(Invocation *run, compose::Project project)
     kubeclient::ExecOptions options{service, values.all("COMMAND") + values.all("ARGS"), true};
     options.terminal =
         !values.has("no-tty") && isatty(STDIN_FILENO) != 0 && isatty(STDOUT_FILENO) != 0;
-    if (values.has("workdir"))
-        options.command =
-            QStringList{"sh", "-c", R"(cd -- "$0" && exec "$@")", values.text("workdir")} +
-            options.command;
-    if (!values.has("user") && !values.has("env")) {
-        QD_CO_TRY_ASSIGN(exitCode, co_await execInPod(run, project.ns, pods->first(), options));
-        finishWithExitCode(*run, std::optional(*exitCode));
-        co_return {};
+    QD_CO_TRY_ASSIGN(environment, environmentOf(values));
+    if (values.has("user") || values.has("workdir") || values.has("env")) {
+        QStringList words(tree::kExecCommand);
+        for (const char *option : {"user", "workdir"})
+            words += values.has(option) ? values.text(option) : "-";
+        options.command = words << *environment << "--" << options.command;
     }
-    // Kubernetes' exec has neither.
-    QD_CO_TRY_ASSIGN(
-        pod, co_await client.get(kube::resourceOf(kube::Kind::Pod), project.ns, pods->first()));
-    const QJsonObject status = kube::objectsAt(*pod, "status.containerStatuses").value(0);
-    const QString id = kube::stringAt(status, "containerID").section(u'/', -1);
-    CommandLine line = parse(
-        QStringList{"container", "exec", options.terminal ? "-it" : "-i", "--", id} +
-            options.command,
-        applets());
-    line.values.add("node", kube::stringAt(*pod, "spec.nodeName"));
-    for (const char *option : {"user", "env"}) {
-        for (const QString &value : values.all(option))
-            line.values.add(option, value);
-    }
-    co_return co_await continueAs(run, line);
+    QD_CO_TRY_ASSIGN(exitCode, co_await execInPod(run, project.ns, pods->first(), options));
+    finishWithExitCode(*run, std::optional(*exitCode));
+    co_return {};
 }
 
 Task<> composeCopy(Invocation *run, compose::Project project)
@@ -158,6 +139,7 @@ Applet composeApplet(
         {"file", "FILE", "a Compose file; may be repeated", verb == u"logs" ? u'\0' : u'f'},
         singleOption("project-name", "NAME", "the project's name and namespace", u'p'),
         singleOption("namespace", "NAME", "another namespace than the project's name"),
+        singleOption("kubeconfig", "FILE", "connect with this file, in place of a profile"),
         {"env-file", "FILE", "read variables from this file instead of .env"},
         {"with-profile", "NAME", "activate a Compose profile; may be repeated"}};
     applet.examples = QStringList{"qdctl compose " + verb, "qdctl compose -f shop.yaml " + verb};
@@ -180,13 +162,13 @@ QList<Applet> composeContainerApplets()
 {
     const Option index{"index", "N", "the replica, counted from 1", {}, {}, true};
     Applet exec = composeApplet("exec", composeExec, "Run a command in a service's container.");
-    exec.details = "Options must precede COMMAND. --user and --env need the operator role.";
+    exec.details = "Options must precede COMMAND.";
     exec.arguments = {
         {"SERVICE", "the service"},
         {"COMMAND", "program to run"},
         {"ARGS", "arguments passed to the program", Argument::Count::Rest}};
     exec.options << index << environmentOption() << containerUserOption()
-                 << singleOption("workdir", "DIR", "the working directory; needs sh", u'w')
+                 << singleOption("workdir", "DIR", "the working directory", u'w')
                  << Option{"no-tty", {}, "do not use a pseudo-terminal", u'T'}
                  << Option{"interactive", {}, "has no effect: input is always connected", u'i'}
                  << Option{"tty", {}, "has no effect: it is the default on a terminal", u't'};
@@ -218,11 +200,23 @@ QList<Applet> composeApplets()
                << Option{"no-build", {}, "do not build missing images"}
                << Option{"remove-orphans", {}, "has no effect: it is the default without SERVICE"}
                << Option{"wait", {}, "has no effect: it always waits"};
+    up.options
+        << Option{"pull", "POLICY", "with always, look for moved tags", {}, {"always", "missing", "policy"}}
+        << Option{"rollback", {}, "return to the last revision if this one is not healthy"}
+        << Option{"backup", {}, "back up the project first"};
     Applet build = composeApplet("build", composeBuild, "Build images here, and import them.");
     build.options << Option{"no-cache", {}, "do not use the builder's cache"}
                   << Option{"pull", {}, "pull newer base images"}
                   << Option{"build-arg", "NAME=VALUE", "set a build argument; may be repeated"};
-    QList<Applet> all{up, build};
+    QList<Applet> all{
+        up, build, composeApplet("pull", composePull, "Pull the newest images for the next up.")};
+    for (const auto &[verb, summary] :
+         {std::pair("restart", "Restart services as they are deployed."),
+          {"stop", "Stop services, and keep them deployed."},
+          {"start", "Start stopped services."}}) {
+        all += composeApplet(verb, composeControl, summary);
+        all.last().options += changing.last();
+    }
     for (Applet &applet : all)
         applet.arguments = {{"SERVICE", "only these services", Argument::Count::Any}};
     Applet down = composeApplet("down", composeDown, "Remove a project, but keep its volumes.");

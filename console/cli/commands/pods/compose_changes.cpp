@@ -3,7 +3,10 @@
 
 #include "console/cli/core/confirm.h"
 #include "console/cli/core/workload_output.h"
+#include "console/client/applications/applications.h"
 #include "console/client/compose/loader.h"
+#include "console/client/deploy/deployment.h"
+#include "console/client/deploy/logins.h"
 #include "console/client/deploy/project_origin.h"
 #include "console/client/deploy/revisions.h"
 #include "console/client/deploy/sources.h"
@@ -58,6 +61,8 @@ struct ProjectChange {
     compose::Project project;
     kubeclient::Client client{kubeclient::sessionTransport(run->client())};
     QStringList services = {}; ///< empty: all
+    compose::Options source = composeOptions(*run);
+    deploy::Application last = {};
 
     bool has(const char *option) const { return run->values().has(option); }
     int timeoutSeconds() const
@@ -72,15 +77,40 @@ struct ProjectChange {
         };
     }
 
+    Task<> confirmOrigin() const
+    {
+        QD_CO_TRY_ASSIGN(doubts, co_await deploy::checkOrigin(client, project));
+        if (!confirmLosses(*run, *doubts, "Is it the same project?"))
+            co_return fail(code::cancelled, "Cancelled");
+        co_return {};
+    }
+
+    Result<void> convertAgain()
+    {
+        QD_TRY_ASSIGN(converted, compose::convert(source, compose::localFiles()));
+        project = *converted;
+        return {};
+    }
+
     Task<> begin(bool withDependencies)
     {
         QD_CO_TRY_ASSIGN(
             selected,
             project::selectServices(project, run->values().all("SERVICE"), withDependencies));
         services = *selected;
-        QD_CO_TRY_ASSIGN(doubts, co_await deploy::checkOrigin(client, project));
-        if (!confirmLosses(*run, *doubts, "Is it the same project?"))
-            co_return fail(code::cancelled, "Cancelled");
+        QD_CO_TRY(co_await confirmOrigin());
+        const deploy::Application application{project.ns, project.name, "compose"};
+        QD_CO_TRY_ASSIGN(history, co_await deploy::revisions(client, application));
+        last = history->value(0).application;
+        QD_CO_TRY_ASSIGN(typed, deploy::parseVariables(last.input, "variables"));
+        if (!typed->isEmpty()) {
+            run->out().note(visible(
+                "Using the console's values of " + typed->keys().join(u", ") +
+                ", unless they are in the environment"));
+            const compose::Variables own = std::exchange(source.environment, *typed);
+            source.environment.insert(own);
+            QD_CO_TRY(convertAgain());
+        }
         co_return {};
     }
 
@@ -100,18 +130,23 @@ struct ProjectChange {
     Task<deploy::Plan> plan(QStringList only) const
     {
         deploy::Application application{project.ns, project.name, "compose"};
-        QD_CO_TRY_ASSIGN(history, co_await deploy::revisions(client, application));
-        const deploy::Application last = history->value(0).application;
         application.objects = deploy::objectsWithOrigin(project);
         application.input = last.input;
         application.input.remove(u"compose");
         application.input["file"] = project.files.value(0);
+        application.input["files"] = QJsonArray::fromStringList(project.files);
+        application.input["profiles"] = source.profiles.join(u' ');
+        QJsonArray envFiles;
+        for (const QString &file : source.envFiles)
+            envFiles += QDir(source.directory).absoluteFilePath(file);
+        application.input["envFiles"] = envFiles;
         const QString domain = kube::stringAt(application.input, "domain");
         const auto warnings =
             domain.isEmpty() ? Result<QStringList>() : deploy::addDomain(application);
         if (!warnings)
             co_return fail(
                 warnings.error().during("Cannot keep " + domain + "; edit it in the console"));
+        QD_CO_TRY(deploy::addLogins(application));
         auto planned = co_await project::planServices(client, application, last.objects, only);
         if (planned)
             planned->warnings += *warnings;
@@ -129,29 +164,86 @@ struct ProjectChange {
 
     Task<deploy::Plan> upload(deploy::Plan planned)
     {
-        project.uploads.removeIf([this](const compose::Upload &each) {
-            return !services.isEmpty() && !services.contains(each.service);
-        });
+        project.uploads.removeIf(
+            [this](const compose::Upload &each) { return !isSelected(each.service); });
         auto uploading = project::upload(client, project, planned, transferProgress(run));
         const auto rest = co_await uploading;
         if (rest || rest.error().code != code::unsupported)
             co_return rest;
         run->out().error("Warning: " + rest.error().text());
-        compose::Options options = composeOptions(*run);
-        options.transfers = false;
-        QD_CO_TRY_ASSIGN(converted, compose::convert(options, compose::localFiles()));
-        project = *converted;
+        source.transfers = false;
+        QD_CO_TRY(convertAgain());
         for (const compose::Warning &warning : std::as_const(project.warnings))
             run->out().error("Warning: " + warning.text());
         co_return co_await plan(services);
     }
 
-    Task<> apply(deploy::Plan planned) const
+    Task<> execute(deploy::Plan planned, deploy::Options options) const
     {
-        const QDeadlineTimer deadline(timeoutSeconds() * 1000LL);
-        const deploy::Progress report = progress();
-        QD_CO_TRY(co_await deploy::apply(client, planned, report, deadline));
-        co_return co_await deploy::waitUntilReady(client, planned, report, deadline);
+        options.timeoutSeconds = timeoutSeconds();
+        const deploy::Observer observer{progress()};
+        QD_CO_TRY_ASSIGN(ended, co_await deploy::runDeployment(client, planned, options, observer));
+        printWarnings(run->out(), ended->notes);
+        if (!ended->backup.isEmpty())
+            run->out().line("Backup: " + visible(ended->backup));
+        co_return deploy::outcomeOf(*ended);
+    }
+
+    Task<> pull(QStringList only, bool wantsNewest) const
+    {
+        if (only.isEmpty())
+            co_return {};
+        QD_CO_TRY_ASSIGN(planned, co_await plan(only));
+        const deploy::Options options{.pullsNewest = wantsNewest, .onlyPrepares = true};
+        co_return co_await execute(*planned, options);
+    }
+
+    bool isSelected(const QString &service) const
+    {
+        return services.isEmpty() || services.contains(service);
+    }
+
+    /// The selected services whose image comes from a registry, with a matching pull policy.
+    QStringList pulledServices(const char *policies) const
+    {
+        QStringList names;
+        for (const QJsonObject &object : project.objects) {
+            const QJsonObject container =
+                kube::objectsAt(object, "spec.template.spec.containers").value(0);
+            if (isSelected(project::serviceOf(object)) &&
+                matchesWhole(container["imagePullPolicy"].toString(), policies))
+                names += project::serviceOf(object);
+        }
+        for (const compose::Build &each : project.builds) {
+            if (each.image == each.repository)
+                names.removeAll(each.service);
+        }
+        return names;
+    }
+
+    /// As Docker, builds a service that also names an image only if that cannot be pulled.
+    Task<> provideImages()
+    {
+        project::BuildOptions options{has("build"), has("dry-run") || has("no-build"), services};
+        QD_CO_TRY(co_await build(options));
+        if (has("dry-run"))
+            co_return {};
+        const QList<compose::Build> unbuilt = project.builds;
+        for (const compose::Build &each : unbuilt) {
+            if (!isSelected(each.service))
+                continue;
+            if (each.image == each.repository)
+                co_return fail(code::notFound, each.service + " has not been built");
+            options = {true, false, QStringList(each.service)};
+            const auto pulled = co_await pull(options.services, false);
+            if (!pulled && !has("no-build")) {
+                run->out().note(visible(pulled.error().text()));
+                QD_CO_TRY(co_await build(options));
+            }
+        }
+        const bool pullsAll = run->values().text("pull") == u"always";
+        const QStringList refreshed = pulledServices(pullsAll ? "Always|IfNotPresent" : "Always");
+        co_return co_await pull(refreshed, true);
     }
 };
 
@@ -195,16 +287,15 @@ Task<> composeUp(Invocation *run, compose::Project project)
     if (up.has("build") && up.has("no-build"))
         co_return fail(code::badInput, "--build and --no-build cannot be combined");
     QD_CO_TRY(co_await up.begin(!up.has("no-deps")));
-    const project::BuildOptions building{
-        up.has("build"), up.has("dry-run") || up.has("no-build"), up.services};
-    QD_CO_TRY(co_await up.build(building));
+    QD_CO_TRY(co_await up.provideImages());
     QD_CO_TRY_ASSIGN(planned, co_await up.plan(up.services));
     up.print(*planned);
     if (up.has("dry-run"))
         co_return {};
     QD_CO_TRY_ASSIGN(plan, co_await up.upload(*planned));
     printWarnings(run->out(), plan->warnings);
-    const auto done = co_await up.apply(*plan);
+    const deploy::Options options{.rollsBack = up.has("rollback"), .backsUp = up.has("backup")};
+    const auto done = co_await up.execute(*plan, options);
     if (!done)
         co_return co_await failWithEvents(up.client, project.ns, done.error().text());
     const auto warnings = co_await volumeWarnings(up.client, project.ns);
@@ -224,17 +315,53 @@ Task<> composeDown(Invocation *run, compose::Project project)
         removal.keptClaims += compose::kProjectClaim;
     else if (!removal.deletesVolumes)
         co_return fail(code::badInput, "--directories needs --volumes");
-    QD_CO_TRY(co_await down.begin(false));
+    QD_CO_TRY(co_await down.confirmOrigin());
     const deploy::Application application{project.ns, project.name, "compose"};
     QD_CO_TRY_ASSIGN(plan, co_await deploy::planRemoval(down.client, application, removal));
     down.print(*plan);
     if (down.has("dry-run"))
         co_return {};
     QD_CO_TRY(co_await project::removeToolPods(down.client, project.ns));
-    const auto done = co_await down.apply(*plan);
+    const QDeadlineTimer deadline(down.timeoutSeconds() * 1000LL);
+    const deploy::Progress progress = down.progress();
+    auto done = co_await deploy::apply(down.client, *plan, progress, deadline);
+    if (done)
+        done = co_await deploy::waitUntilReady(down.client, *plan, progress, deadline);
     if (!done)
         co_return co_await failWithEvents(down.client, project.ns, done.error().text());
     run->out().line("Project " + project.name + " is down.");
+    co_return {};
+}
+
+Task<> composeControl(Invocation *run, compose::Project project)
+{
+    const ProjectChange change{run, project};
+    QD_CO_TRY(co_await change.confirmOrigin());
+    QJsonArray services;
+    for (const QString &key : run->values().all("SERVICE"))
+        services += compose::objectName(key);
+    const QJsonObject request{
+        {"name", project.ns + u'/' + project.name},
+        {"services", services},
+        {"timeout", change.timeoutSeconds()}};
+    const applications::Context context{run->client(), change.progress()};
+    QD_CO_TRY_ASSIGN(
+        reply, co_await applications::call(context, run->applet().words.last(), request));
+    run->out().line(visible(kube::stringAt(*reply, "message")));
+    co_return {};
+}
+
+Task<> composePull(Invocation *run, compose::Project project)
+{
+    ProjectChange change{run, project};
+    QD_CO_TRY(co_await change.begin(false));
+    const project::BuildOptions existing{.dryRun = true};
+    QD_CO_TRY(co_await change.build(existing));
+    const QStringList services = change.pulledServices("Always|IfNotPresent");
+    QD_CO_TRY(co_await change.pull(services, true));
+    run->out().line(
+        services.isEmpty() ? "Nothing to pull."
+                           : "Pulled. The next `qdctl compose up` uses the images.");
     co_return {};
 }
 
@@ -251,7 +378,7 @@ Task<> composeBuild(Invocation *run, compose::Project project)
         options.arguments += "--build-arg=" + value;
     QD_CO_TRY(co_await change.build(options));
     const bool hasBuilt = std::ranges::any_of(project.builds, [&](const compose::Build &each) {
-        return options.services.isEmpty() || options.services.contains(each.service);
+        return change.isSelected(each.service);
     });
     run->out().line(
         hasBuilt ? "Built. The next `qdctl compose up` uses the images." : "Nothing to build.");

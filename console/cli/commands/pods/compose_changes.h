@@ -13,6 +13,9 @@ project::Progress transferProgress(Invocation *run);
 
 Task<> composeUp(Invocation *run, compose::Project project);
 Task<> composeDown(Invocation *run, compose::Project project);
+/// restart, stop and start.
+Task<> composeControl(Invocation *run, compose::Project project);
+Task<> composePull(Invocation *run, compose::Project project);
 Task<> composeBuild(Invocation *run, compose::Project project);
 
 } // namespace qd::cli
