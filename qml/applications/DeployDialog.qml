@@ -295,14 +295,15 @@ UiDialog {
                 id: restores
 
                 objectName: "deploy.restores"
-                visible: flow.backup !== "" || (backsUp.checked && rollsBack.checked)
+                visible: flow.backup !== "" || (backsUp.checked && rollsBack.checked
+                                                && !form.isHelm)
                 text: flow.backup ? qsTr("Restore the data that this revision had")
                                   : qsTr("Restore that backup in a rollback")
             }
         }
         ErrorText {
             Layout.fillWidth: true
-            text: [dialog.showsFields && helper.error, flow.error].filter(Boolean).join("\n")
+            text: Array.of(dialog.showsFields ? helper.error : "", flow.error).join("\n").trim()
             maximumLineCount: 4
             Accessible.role: Accessible.AlertMessage
         }

@@ -382,6 +382,7 @@ Task<> DeployFlow::rollOut(deploy::Options options, deploy::Progress progress)
         Q_EMIT changed();
     };
     const deploy::Observer observer{std::move(progress), follow, [this] { return m_wantsAbort; }};
+    m_deployment.id = "starting"; // from here on, cancelling the task may not stop it
     auto running = m_helm.isEmpty()
                        ? deploy::runDeployment(m_kube, *plan, options, observer)
                        : deploy::runHelmDeployment(*m_direct, *plan, m_helm, options, observer);

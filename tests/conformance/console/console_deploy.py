@@ -151,7 +151,11 @@ class Deploying(KubeCase, DeployCase):
                   "key Return", "await Review the plan", "key Return", *DONE,
                   *EDIT, *fill(command='sh -c "echo broken$((6*7)); exit 3"'), *PLAN, "picture update",
                   "click button Apply", "await Rolled back", "await #deploy.back", "await broken42", "picture failed",
-                  "click #deploy.back", *fill(command=server, memory="96Mi"), *PLAN, "click button Apply",
+                  "click #deploy.back", *PLAN, "click #deploy.rollsBack", "click button Apply",
+                  "await exited with code 3", "picture running", "click button Roll back now", "await Rolled back",
+                  "click #deploy.back", *fill(image="localhost/typo"), *PLAN, "click button Apply",
+                  "await #deploy.back", "picture refused", "click #deploy.logs",
+                  *EDIT, f"await Image = {IMAGE}", *fill(memory="96Mi"), *PLAN, "click button Apply",
                   "await It finishes even if you quit", "click button Close")
         pod = wait_for(lambda: [each["spec"] for each in self.api.list("Pod") if "96Mi" in json.dumps(each)],
                        60, "a pod")[0]
