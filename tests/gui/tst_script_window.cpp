@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/models/common/recorded_workflow.h"
 #include "console/models/script/extension_view.h"
-#include "console/models/script/recorded_workflow.h"
 #include "console/models/script/script_documents.h"
 #include "console/models/script/script_extensions.h"
 #include "console/models/script/script_repl.h"

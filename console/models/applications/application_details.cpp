@@ -4,7 +4,7 @@
 #include "console/client/applications/applications.h"
 #include "console/client/deploy/deployment.h"
 #include "console/models/common/guarded_client.h"
-#include "console/models/script/recorded_workflow.h"
+#include "console/models/common/recorded_workflow.h"
 
 #include <QJSEngine>
 #include <QTcpSocket>

@@ -9,7 +9,7 @@
 #include "console/client/project/project.h"
 #include "console/models/common/guarded_client.h"
 #include "console/models/common/manifest_text.h"
-#include "console/models/script/recorded_workflow.h"
+#include "console/models/common/recorded_workflow.h"
 #include "shared/base/invalid.h"
 #include "shared/base/string_utils.h"
 #include "shared/base/visible.h"

@@ -3,7 +3,7 @@
 
 #include "console/client/session/user_profiles.h"
 #include "console/models/clusters/clusters.h"
-#include "console/models/script/recorded_workflow.h"
+#include "console/models/common/recorded_workflow.h"
 #include "shared/os/home_directory.h"
 #include "shared/os/text_file.h"
 #include "shared/protocol/api/backup_target.h"

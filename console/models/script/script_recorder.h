@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "recorded_script.h"
+#include "console/models/common/recorded_script.h"
 
 #include <QtQml/qqmlregistration.h>
 

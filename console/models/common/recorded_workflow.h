@@ -4,7 +4,7 @@
 #include "console/client/deploy/deployment.h"
 #include "console/client/provision/plan.h"
 #include "console/models/common/guarded_client.h"
-#include "console/models/script/recorded_script.h"
+#include "console/models/common/recorded_script.h"
 
 #include <QPointer>
 #include <QScopeGuard>

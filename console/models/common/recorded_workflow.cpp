@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/models/script/recorded_workflow.h"
+#include "console/models/common/recorded_workflow.h"
 
 #include "console/client/applications/applications.h"
 #include "console/client/compose/compose.h"
