@@ -117,7 +117,10 @@ UploadPlan planUpload(const LocalFiles &local, const RemoteFiles &remote, Ledger
         const tree::Header there = lookUp(remote, path);
         const Uploaded last = lookUp(ledger, path);
         const Verdict verdict = judge(file, there, last);
-        if (conflicts.contains(file.root) && verdict != Verdict::FillMountPoint)
+        // Beside a conflict, an empty file may be a database's log. runc 1.1's are executable.
+        const bool isHarmless =
+            verdict == Verdict::FillMountPoint && (there.access.mode & 0100) != 0;
+        if (conflicts.contains(file.root) && !isHarmless)
             continue;
         if (verdict != Verdict::Unchanged && verdict != Verdict::Adopt)
             planSending(plan, file, there, verdict);

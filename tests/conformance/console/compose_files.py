@@ -6,6 +6,7 @@ import os
 import shutil
 import subprocess
 import sys
+import tempfile
 from pathlib import Path
 
 import sample_images
@@ -80,14 +81,39 @@ class Files(ComposeCase):
     @proves()
     def test_a_project_of_the_last_release_keeps_its_data(self) -> None:
         self.project("released", "./data:/data", "./one.conf:/one.conf", "./state:/state")
-        self.write({"data/sub/conf": "conf", "one.conf": "one"})
+        self.write({"data/sub/conf": "conf", "one.conf": "one", "state/ini": "ini"})
         subprocess.run([released_builds.require("d7ef3b7e") / "bin/qdctl", "--config", self.config_directory(),
                         "compose", "up"], cwd=self.root, check=True, capture_output=True, timeout=180)
-        self.shell("printf row | tee /data/db /state/db")
+        self.shell("printf row | tee /data/db /state/db; touch /state/db-wal")
         self.write({"state/db": "stale", "state/db-wal": "stale"})
         self.assertIn("its own version of ./state/db", self.compose("up"))
         self.assertEqual(self.shell("printf + | tee -a /data/sub/conf >>/one.conf; "
-                                    "cat /data/db /state/* /data/sub/conf /one.conf"), "rowrowconf+one+")
+                                    "cat /data/db /state/* /data/sub/conf /one.conf"), "rowrowiniconf+one+")
+
+    @proves()
+    def test_a_confined_user_uploads_and_copies(self) -> None:
+        self.project("notes", "./data:/data", user="nobody")
+        invited = self.cluster.ctl("access", "invite", "maria", "--role", "operator", "--namespace", "team")
+        self.write({"data/a": "a", "kubeconfig": invited.stdout})
+        maria = ("--kubeconfig", "kubeconfig", "--namespace", "team")
+        self.compose(*maria[:2], "up", status=1)
+        self.compose(*maria, "up")
+        self.compose(*maria, "cp", "web:/data/a", "back")
+        self.assertEqual((self.root / "back").read_text(), "a")
+        self.assertIn("runs as root", self.compose(*maria, "exec", "-u", "root", "web", "id", status=1))
+        self.compose(*maria, "restart")
+        self.compose(*maria, "down")
+
+    @proves()
+    def test_up_backs_up_and_rolls_back_on_request(self) -> None:
+        self.project("undo", "./data:/data", command="${COMMAND:-sleep 1000}", stop_grace_period="1s")
+        self.write({"data/a": "a", "password": "correct horse"})
+        self.compose("up")
+        self.cluster.ctl("backup", "target", self.enterContext(tempfile.TemporaryDirectory()),
+                         "--password-file", str(self.root / "password"))
+        self.assertIn("Rolled back", self.compose("up", "--backup", "--rollback", COMMAND="false", status=1))
+        self.assertEqual(self.shell("cat /data/a"), "a")
+        self.assertIn("undo/project-directories", self.cluster.items("backup", "list")[0]["volumes"])
 
     @proves()
     def test_cp_needs_no_program_in_the_image(self) -> None:

@@ -201,7 +201,7 @@ QList<Applet> composeApplets()
                << Option{"remove-orphans", {}, "has no effect: it is the default without SERVICE"}
                << Option{"wait", {}, "has no effect: it always waits"};
     up.options
-        << Option{"pull", "POLICY", "with always, look for moved tags", {}, {"always", "missing", "policy"}}
+        << Option{"pull", "POLICY", "always: follow tags", {}, {"always", "missing", "policy"}}
         << Option{"rollback", {}, "return to the last revision if this one is not healthy"}
         << Option{"backup", {}, "back up the project first"};
     Applet build = composeApplet("build", composeBuild, "Build images here, and import them.");
