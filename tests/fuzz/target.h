@@ -89,6 +89,7 @@ Target notificationTarget();
 Target busCallTarget();
 Target commandLineTarget();
 Target composeTarget();
+Target fileTreeTarget();
 Target userTextTarget();
 Target dockerApiTarget();
 

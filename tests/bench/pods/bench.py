@@ -17,6 +17,7 @@ sys.path[:0] = [os.path.dirname(HERE), os.path.join(HERE, "..", "..", "support")
 os.environ.setdefault("QD_BUILD_DIR", os.path.join(HERE, "..", "..", "..", "build", "release"))
 
 import applications  # noqa: E402
+import compose_up  # noqa: E402
 import memory  # noqa: E402
 import running  # noqa: E402
 import sample_images  # noqa: E402
@@ -42,11 +43,12 @@ CHARTS_MEMORY = "memory with the charts, MiB"
 SERVICES = "CPU per Service, 10 times as many"
 CUSTOM = "CPU per custom object, 10 times as many"
 RESIDENT = "a voter with running pods, PSS MiB"
+COMPOSE = "unchanged compose up, client CPU ms"
 TARGETS = {READY: Target(times=10), IDLE: Target(times=10), BIND: Target(times=5), LIST_CPU: Target(times=2),
            LIST_WALL: Target(times=2), GROWTH: Target(most=1.5), START: Target(most=500), ENDPOINT: Target(most=200),
            FAILOVER: Target(most=15), CHARTS_CPU: Target(times=5), CHARTS_MEMORY: Target(times=10),
            SERVICES: Target(most=1.5), CUSTOM: Target(most=1.5), RESIDENT: Target(most=60),
-           IDLE_LIMIT: Target(most=25)}
+           IDLE_LIMIT: Target(most=25), COMPOSE: Target(times=0.5)}
 SETTLE_SECONDS = 5
 
 
@@ -151,6 +153,7 @@ def main():
     parser.add_argument("--starts", type=int, default=20, help="pod starts and endpoint changes (default: 20)")
     parser.add_argument("--running", type=int, default=50, help="pods for a voter's memory (default: 50)")
     parser.add_argument("--only-memory", action="store_true", help="measure only a voter with running pods")
+    parser.add_argument("--only-compose", action="store_true", help="measure only qdctl compose up beside kubectl")
     parser.add_argument("--alone", action="store_true", help="do not run the real control plane")
     parser.add_argument("--json", metavar="FILE", help="also write the figures to this file")
     options = parser.parse_args()
@@ -158,6 +161,12 @@ def main():
         parser.error("--pods, --growth, --starts and --running must be at least 1")
     targets = {name: target for name, target in TARGETS.items() if not (options.alone and target.times)}
     report = Report("Kubernetes", targets)
+    if not options.only_memory:
+        with local_cluster(1) as (fixture, _):
+            fixture.import_images(sample_images.image(IMAGE))
+            report.tell(Figure(COMPOSE, *compose_up.unchanged_cpu_ms(fixture)))
+    if options.only_compose:
+        return report.end(options.json)
     measure_resident(options.running, report)
     if options.only_memory:
         return report.end(options.json)

@@ -14,6 +14,7 @@ std::vector<Target> targets()
         clusterDnsTarget(),
         commandLineTarget(),
         composeTarget(),
+        fileTreeTarget(),
         containerRequestTarget(),
         deployFormTarget(),
         devicePluginTarget(),

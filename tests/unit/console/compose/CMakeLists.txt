@@ -1,1 +1,2 @@
 qd_test(tst_compose AREA cli SOURCES tst_compose.cpp LINKS qd_compose)
+qd_test(tst_uploads AREA cli SOURCES tst_uploads.cpp LINKS qd_project)

@@ -11,6 +11,8 @@
 
 #include <QElapsedTimer>
 #include <QRandomGenerator>
+#include <QTcpServer>
+#include <QTcpSocket>
 #include <QTemporaryDir>
 
 using namespace qd;
@@ -175,6 +177,37 @@ private Q_SLOTS:
         const auto failing = contextOf(cluster, plugin.arg("x", "echo no login >&2; exit 3"));
         const Client refused(contextTransport(failing, Plugin::Confirmed).value());
         QVERIFY(finished(refused.get(podType(), "n", "a")).error().text().endsWith("3: no login"));
+    }
+
+    void aConnectionIsReusedButNoWriteIsRepeated()
+    {
+        QTcpServer server;
+        QVERIFY(server.listen(QHostAddress::LocalHost));
+        QByteArrayList seen; // the method of each request, and the number of its connection
+        int connections = 0;
+        bool drops = false;
+        connect(&server, &QTcpServer::newConnection, [&] {
+            QTcpSocket *const socket = server.nextPendingConnection();
+            connect(socket, &QTcpSocket::readyRead, [&, socket, number = ++connections] {
+                const QByteArrayList words = socket->readAll().split(' ');
+                seen += words[0] + QByteArray::number(number);
+                if (std::exchange(drops, false))
+                    return socket->close();
+                socket->write(
+                    "HTTP/1.1 200 OK\r\nConnection: " + words[1].mid(1) +
+                    "\r\nContent-Length: 2\r\n\r\n{}");
+            });
+        });
+        const QString cluster =
+            QStringLiteral("server: 'http://127.0.0.1:%1'").arg(server.serverPort());
+        const Client client(contextTransport(contextOf(cluster, {})).value());
+        QVERIFY(finished(client.send({"GET", "/close"})));
+        QVERIFY(finished(client.send({"POST", "/keep-alive"})));
+        drops = true;
+        QVERIFY(finished(client.send({"GET", "/keep-alive"})));
+        drops = true;
+        QCOMPARE(finished(client.send({"POST", "/keep-alive"})).error().code, code::unknownOutcome);
+        QCOMPARE(seen.join(' '), "GET1 POST2 GET2 GET3 POST3");
     }
 
     void aThrottledRequestIsRetriedTenTimes()

@@ -1,0 +1,130 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/client/project/upload_plan.h"
+#include "shared/os/files.h"
+#include "tests/support/compose_files.h"
+#include "tests/support/proof.h"
+
+#include <QRandomGenerator>
+#include <QTemporaryDir>
+
+using namespace qd;
+using tree::Type;
+
+namespace {
+
+std::string record(
+    Type type, const std::string &path, const std::string &content = {},
+    tree::Stamp replaces = tree::kAnyStamp)
+{
+    return tree::encode({{type, {0755}, {std::ssize(content), 5'000'000'000}, replaces}, path}) +
+           content;
+}
+
+QString unpack(const QString &directory, const std::string &stream)
+{
+    tree::Unpacker unpacker({directory.toStdString(), "."});
+    for (const char &byte : stream) {
+        if (const auto failure = unpacker.feed({&byte, 1}))
+            return QString::fromStdString(failure.message);
+    }
+    return {};
+}
+
+} // namespace
+
+class TestUploads : public QObject {
+    Q_OBJECT
+private Q_SLOTS:
+    void onlySmallReadOnlyFilesBecomeSecrets()
+    {
+        const auto project = test::convertTree(
+            {{"compose.yaml", "services: {a: {build: ./app, volumes: ['./conf:/a:ro', "
+                              "'./big:/b:ro', './data:/c']}}"},
+             {"conf/x", "1"},
+             {"data/x", "1"},
+             {"big", QByteArray(2 << 20, 'x')}},
+            {.transfers = true});
+        QVERIFY(project && project->warnings.isEmpty());
+        QStringList uploads;
+        for (const compose::Upload &each : project->uploads)
+            uploads += each.path + (each.isWritable ? "" : ":ro");
+        QCOMPARE(uploads.join(u' '), "project/big:ro project/data");
+        QCOMPARE(project->builds.value(0).arguments, QStringList("/shop/app"));
+    }
+
+    void aCutStreamLeavesTheOldFile()
+    {
+        const QTemporaryDir root;
+        QCOMPARE(unpack(root.path(), record(Type::File, "./a", "old")), "");
+        const std::string stream = record(Type::File, "./a", "newer", {3, 5'000'000'000});
+        for (size_t size = 0; size <= stream.size(); ++size) {
+            QCOMPARE(unpack(root.path(), stream.substr(0, size)), "");
+            QCOMPARE(readOrEmpty(root.filePath("a")), size < stream.size() ? "old" : "newer");
+            QCOMPARE(QDir(root.path()).entryList(QDir::Files | QDir::Hidden), QStringList("a"));
+        }
+        QVERIFY(unpack(root.path(), stream).contains("was changed"));
+    }
+
+    void aDownloadStaysInItsDestination()
+    {
+        const QTemporaryDir root;
+        QVERIFY(makeDirectory(root.filePath("in")));
+        for (const std::string &stream :
+             {record(Type::File, "./../x"), record(Type::File, "../x"),
+              record(Type::File, root.filePath("x").toStdString()),
+              record(Type::Link, "./up", "..") + record(Type::File, "./up/x"),
+              record(Type::Removal, "./up")})
+            QVERIFY(!unpack(root.filePath("in"), stream).isEmpty());
+        QVERIFY(!QFile::exists(root.filePath("x")));
+    }
+
+    /// Files that the application has written have the size 2.
+    void noHistoryReplacesTheApplicationsFiles()
+    {
+        for (quint32 seed = 0; seed < 200; ++seed) {
+            QRandomGenerator random(seed);
+            const bool applicationWrites = seed % 2 == 0;
+            project::LocalFiles local;
+            project::RemoteFiles remote;
+            project::Ledger ledger;
+            for (int64_t now = 1; now < 30; ++now) {
+                const std::string path = "./project/" + std::to_string(random.bounded(6));
+                if (applicationWrites && random.bounded(8) == 0)
+                    remote[path] = {Type::File, {}, {2, now}};
+                else
+                    local[path] = {{{Type::File, {}, {1, now}}, path}, "./project"};
+                const auto plan = project::planUpload(local, remote, ledger);
+                QVERIFY(applicationWrites || !plan.hasConflicts);
+                int stepsUntilCrash = random.bounded(4);
+                for (const tree::Entry &entry : plan.entries) {
+                    if (stepsUntilCrash-- <= 0)
+                        break;
+                    QVERIFY(remote[entry.path].stamp == entry.replaces && entry.replaces.size != 2);
+                    remote[entry.path] = entry;
+                }
+                const project::Ledger &stored = stepsUntilCrash > 0 ? plan.after : plan.before;
+                ledger = project::decodeLedger(project::encodeLedger(stored)).value();
+                QVERIFY(ledger == stored);
+                if (stepsUntilCrash <= 0 || plan.hasConflicts)
+                    continue;
+                for (const auto &[name, file] : local)
+                    QVERIFY(remote.at(name).stamp == file.stamp || remote.at(name).stamp.size == 2);
+                QVERIFY(project::planUpload(local, remote, ledger).entries.empty());
+            }
+        }
+    }
+
+    void theLedgerKeepsItsFormat()
+    {
+        QByteArray stored = QByteArray::fromHex("00000001 00000003 2e2f61 00000001 68");
+        for (char number = 1; number <= 7; ++number)
+            stored += QByteArray(7, '\0') + number;
+        const project::Ledger expected{{"./a", {{1, 2}, {3, 4}, {5, 6, 7}, "h"}}};
+        QVERIFY(project::decodeLedger(stored).value() == expected);
+        QVERIFY(!project::decodeLedger(stored.chopped(1)));
+        QVERIFY(!project::decodeLedger(stored.replace(3, 1, "\2")));
+    }
+};
+
+QD_TEST_MAIN(TestUploads)
+#include "tst_uploads.moc"
