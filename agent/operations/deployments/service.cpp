@@ -28,12 +28,14 @@ constexpr qint64 kKeptSeconds = 30 * 86'400;
 constexpr qint64 kReportedMs = 86'400'000;
 constexpr qsizetype kMaxRecordsPerNamespace = 200;
 constexpr qsizetype kMaxRunningPerNamespace = 20;
+constexpr qint64 kResumeGraceMs = 120'000;
 constexpr int kProbeMs = 2'000;
 
 struct Record {
     deploy::Execution run;
     Author author;
-    QD_FIELDS(run, author)
+    std::optional<QString> namespaceUid = {}; ///< at its end
+    QD_FIELDS(run, author, namespaceUid)
 };
 
 class NodeService : public operations::Feature {
@@ -106,7 +108,7 @@ public:
             const Deployment &each = record.run.deployment;
             if (!each.isRunning() && !each.hasSucceeded() && each.options.rollsBack &&
                 each.revision > 0 && m_context.kubernetes.nowMs() - each.finishedMs < kReportedMs &&
-                namespaceAgeOf(each) > 0)
+                !isOrphan(record) && !uidOf(each.ns).isEmpty())
                 add(key, each.summary());
         }
         return found;
@@ -131,7 +133,7 @@ public:
             Deployment each = record.run.deployment;
             const bool isAsked =
                 call->route.name.isEmpty() ? ns.isEmpty() || each.ns == ns : name == key;
-            if (!isAsked || (!each.isRunning() && namespaceAgeOf(each) < 0))
+            if (!isAsked || isOrphan(record))
                 continue;
             if (!permit(*call, "get", "pods/log"))
                 each.log.clear();
@@ -150,13 +152,16 @@ private:
         return {};
     }
 
-    /// At the deployment's end: 0 without a namespace, and negative for a later one of its name.
-    qint64 namespaceAgeOf(const Deployment &each) const
+    QString uidOf(const QString &ns) const
     {
-        const auto home = m_context.kubernetes.state().find({kube::Kind::Namespace, {}, each.ns});
-        const auto createdMs = kube::parseTime(
-            home ? kube::stringAt(home->json, "metadata.creationTimestamp") : QString());
-        return each.finishedMs - createdMs.value_or(each.finishedMs);
+        const auto home = m_context.kubernetes.state().find({kube::Kind::Namespace, {}, ns});
+        return home ? home->uid : QString();
+    }
+
+    /// A later namespace of the same name may have other users.
+    bool isOrphan(const Record &record) const
+    {
+        return record.namespaceUid && *record.namespaceUid != uidOf(record.run.deployment.ns);
     }
 
     Task<> change(CallPtr call, QString key, QByteArray certificate)
@@ -219,7 +224,14 @@ private:
     {
         QD_CO_TRY_ASSIGN(json, kube::parseJsonObject(call->body));
         QD_CO_TRY_ASSIGN(order, deploy::Order::decode(*json, call->route.ns, call->route.name));
-        const auto isReplaceable = [&key, &order](const Deployment &last) -> Result<void> {
+        const kube::Key nextRevision = kube::keyOf(
+            kube::Kind::Secret,
+            deploy::encodeRevision(
+                {call->route.ns, call->route.name}, order->plan.baseRevision + 1));
+        const auto isReplaceable = [&](const Deployment &last) -> Result<void> {
+            // A request that arrives late must not displace the record of a newer deployment.
+            if (!order->options.onlyPrepares && m_context.kubernetes.state().find(nextRevision))
+                return fail(code::conflict, key + " was deployed after this plan; plan again");
             if (last.isRunning() &&
                 (last.options.rollsBack || order->options.onlyPrepares ||
                  last.phase == deploy::phase::kRollingBack || !last.options.restoreFrom.isEmpty()))
@@ -240,7 +252,7 @@ private:
         auto recording = m_records.edit(
             [&](Record &record) -> Result<void> {
                 QD_TRY(isReplaceable(record.run.deployment));
-                const auto pulled = record.run.pulled;
+                const auto pulled = isOrphan(record) ? kube::StringMap() : record.run.pulled;
                 record = {
                     deploy::Execution::begin(*order, id, m_context.kubernetes.nowMs()), *author};
                 record.run.pulled = pulled;
@@ -298,6 +310,10 @@ private:
             co_return co_await m_records.put(key, record, index, kKeptSeconds);
         }
         QD_CO_TRY(order);
+        // The time without a leader must not make a healthy revision time out.
+        const qint64 graceMs = std::min(order->options.timeoutSeconds * 1000LL, kResumeGraceMs);
+        record.run.deadlineMs =
+            std::max(record.run.deadlineMs, m_context.kubernetes.nowMs() + graceMs);
         AgentTarget target(
             {m_context, m_authors, record.author, order->plan,
              std::bind_front(&VoterService::confirm, this, key, &index)});
@@ -317,6 +333,7 @@ private:
     {
         const Deployment &end = record.run.deployment;
         record.author = {};
+        record.namespaceUid = uidOf(end.ns);
         QD_CO_TRY(co_await m_records.put(key, record, index, kKeptSeconds));
         if (!end.options.onlyPrepares || !end.hasSucceeded())
             m_context.agent.events.record(

@@ -4,6 +4,7 @@
 #include "agent/containers/images/image_service.h"
 #include "agent/kube/kubelet/engine/pod_inputs.h"
 #include "agent/operations/volumes/engine/drbd_state.h"
+#include "shared/formats/kube/image_pins.h"
 
 namespace qd::volumes {
 
@@ -71,7 +72,11 @@ Task<> StandbyImages::prepare(QString image, Use use)
     constexpr qint64 recheckMs = 3'600'000;
     const QJsonObject pod = use.pod ? use.pod->json : QJsonObject();
     const auto credentials = kubelet::pullCredentials({m_context.kubernetes.state(), pod, {}, {}});
-    QD_CO_TRY(co_await m_context.images->prepareWith(image, use.policy, credentials));
+    const QString pin = imagePinsOf(pod).value(image).toString();
+    auto prepared = co_await m_context.images->prepareWith(image, use.policy, credentials, pin);
+    if (!prepared && !pin.isEmpty() && prepared.error().code == code::notFound) // as the kubelet
+        prepared = co_await m_context.images->prepareWith(image, use.policy, credentials);
+    QD_CO_TRY(prepared);
     m_dueMs[image] = m_context.agent.clock.monotonicMs() + recheckMs;
     co_return {};
 }

@@ -3,6 +3,7 @@
 #include "console/client/deploy/revisions.h"
 #include "console/client/deploy/sources.h"
 #include "shared/base/invalid.h"
+#include "shared/formats/kube/compose_options.h"
 #include "shared/formats/kube/image_pins.h"
 #include "shared/formats/kube/labels.h"
 #include "shared/formats/kube/quantity.h"
@@ -140,6 +141,29 @@ void keepPins(QJsonObject &object, const QJsonObject &stored, const kube::String
         images.insert(key, kube::isSameImage(pin, recorded.value(key, pin)) ? pin : recorded[key]);
     }
     pinImages(object, images);
+}
+
+/// Compose's default options would replace the pods of an earlier release. That can wait until one
+/// of them is replaced anyway, whose address the others may have cached. Returns warnings.
+QStringList postponeRestarts(Application &app, const Application &last)
+{
+    static const QStringList defaults{"{}", R"({"healthcheck":{}})"};
+    QList<QJsonObject> objects = app.objects;
+    for (QJsonObject &object : objects) {
+        if (podOf(object).isEmpty())
+            continue;
+        if (defaults.contains(kube::annotationOf(podOf(object), kube::composepod::kOptions)))
+            kube::setEntry(
+                object, "spec.template.metadata.annotations", kube::composepod::kOptions,
+                QJsonValue::Undefined);
+        const auto old = std::ranges::find(last.objects, nameOf(object), nameOf);
+        if (old == last.objects.end() || podOf(*old) != podOf(object))
+            return {};
+    }
+    if (std::exchange(app.objects, objects) == objects)
+        return {};
+    return {"The pods of an earlier release keep running, without their images' health checks. "
+            "The next change to a service replaces them all"};
 }
 
 Task<Change> planObject(Survey *cluster, Plan &plan, QJsonObject object)
@@ -308,7 +332,8 @@ Task<Plan> plan(Client client, Application application)
 {
     QD_CO_TRY(prepare(application));
     QD_CO_TRY_ASSIGN(history, co_await revisions(client, application));
-    Plan result{application, {}, {}, history->value(0).number};
+    const QStringList postponed = postponeRestarts(application, history->value(0).application);
+    Plan result{application, {}, postponed, history->value(0).number};
     Survey cluster(client, application.ns);
     if (history->isEmpty()) {
         QD_CO_TRY_ASSIGN(kept, co_await keptSecrets(client, application));

@@ -214,13 +214,12 @@ struct Attempt {
         co_return true;
     }
 
-    Task<bool> discard(Change change)
+    Task<bool> discard(Change change) const
     {
         QD_CO_TRY_ASSIGN(stored, co_await target.find(change.object));
         if (!stored->isEmpty() && uidOf(*stored) != uidOf(change.before) &&
             ownerOf(*stored) == ownerOf(change.object))
             QD_CO_TRY(co_await target.erase(*stored));
-        report(change.object, {Status::Done, "Removed again"});
         co_return true;
     }
 
@@ -265,7 +264,7 @@ struct Attempt {
         const QString name = nameOf(change.object);
         QD_CO_TRY_ASSIGN(stored, co_await target.find(change.object));
         const bool isGone = stored->isEmpty();
-        if (change.action == Change::Delete && !run.isRollingBack())
+        if (change.action == (run.isRollingBack() ? Change::Create : Change::Delete))
             co_return Observation{
                 name, {isGone ? Status::Done : Status::Waiting, isGone ? "Gone" : "Deleting"}};
         const bool mayEnd =
@@ -348,6 +347,10 @@ struct Attempt {
                 (isWrite(change) || before.state != Status::Done))
                 settleMs = std::max(
                     settleMs, isStrict && restartsPods(change) ? kSettleMs : kBriefSettleMs);
+        }
+        for (const Step &step : stepsOf(order, run)) { // the next plan must not find them
+            if (step.kind == Step::Discard && step.change.action == Change::Create)
+                awaited += step.change;
         }
         record.notes.removeDuplicates();
         return await(awaited, settleMs);

@@ -176,7 +176,9 @@ QString handleFailure(const Order &order, Execution &run, const Error &error)
                          std::ranges::any_of(order.plan.changes, [](const Change &change) {
                              return !podOf(change.before).isEmpty();
                          });
-    if ((!order.options.rollsBack && run.abortedBy.isEmpty()) || error.code == kInterrupted)
+    const bool hasOnlyStopped = kind == Step::Stop || kind == Step::Restore;
+    if ((!order.options.rollsBack && run.abortedBy.isEmpty() && !hasOnlyStopped) ||
+        error.code == kInterrupted)
         return phase::kFailed;
     if (!hasChanged || !existed) {
         record.notes += "There is nothing to roll back to";

@@ -4,16 +4,24 @@ import json
 import os
 import signal
 import subprocess
+import sys
+import unittest.mock
 from pathlib import Path
 from typing import Any
 
 import sample_images
-from kube_case import IDLE, KubeCase, container, manifest, workload
+from kube_case import IDLE, KubeCase, container, manifest, wait_for_api, workload
 from qdtest import SOURCE, main, program, proves, wait_for
+from real_kubernetes import RealKubernetes
+
+sys.path.insert(0, os.path.join(SOURCE, "tools"))
+import released_builds  # noqa: E402
 
 Json = dict[str, Any]
 SERVE = f"httpd -p 8080 -h /data; echo ok >/data/index.html; {IDLE}"
 NEVER_READY = {"readinessProbe": {"exec": {"command": ["false"]}}}
+MIGRATE = f"echo new >/data/schema; {IDLE}"
+DRIVER = program("qd-deploy-driver")
 HELM = Path(SOURCE, "build/kube-tools/bin")
 
 
@@ -27,7 +35,7 @@ def web(script: str = SERVE, pull_secrets: tuple[Json, ...] = (), **fields: Any)
     return [claim, workload("Deployment", "web", server, pod_spec=spec, strategy={"type": "Recreate"})]
 
 
-class Deployments(KubeCase):
+class DeploymentCase(KubeCase):
     NETWORK = "own"
     FLAGS = ("--host-ports", "5000")
 
@@ -41,7 +49,7 @@ class Deployments(KubeCase):
         task = {"kubeconfig": self.config, "ns": self.ns, "name": "web", "source": "manifests", "options": options,
                 **({"objects": what} if isinstance(what, list) else what)}
         client = self.enterContext(subprocess.Popen(
-            [program("qd-deploy-driver"), json.dumps(task)], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True,
+            [DRIVER, json.dumps(task)], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True,
             env={**os.environ, "PATH": f"{HELM}:{os.environ['PATH']}", "HOME": self.cluster.dir}))
         self.addCleanup(client.kill)
         self.planned = json.loads(client.stdout.readline())
@@ -65,8 +73,8 @@ class Deployments(KubeCase):
         return state
 
     def outcome(self, phase: str) -> Json:
-        [end] = wait_for(lambda: [each for each in self.api.call("GET", self.path)["items"] if each["finishedMs"]],
-                         180, "the deployment ends")
+        [end] = wait_for_api(lambda: [each for each in self.api.call("GET", self.path)["items"] if each["finishedMs"]],
+                             180, "the deployment ends")
         self.assertEqual(end["phase"], phase, end)
         return end
 
@@ -95,6 +103,17 @@ class Deployments(KubeCase):
         self.cluster.in_node(1, "mount", "--bind", str(file), "/etc/containers/registries.conf")
         return registry
 
+    def enable_backups(self) -> None:
+        password = Path(self.cluster.dir, "password")
+        password.write_text("a long password")
+        self.cluster.ctl("backup", "target", f"{self.cluster.dir}/backups", "--password-file", str(password))
+
+    def await_migration(self) -> None:
+        wait_for(lambda: self.kubectl("-n", self.ns, "exec", "deploy/web", "--", "cat", "/data/schema",
+                                      check=False).stdout == "new\n", 180, "the migration")
+
+
+class Deployments(DeploymentCase):
     @proves()
     def test_a_wrong_image_fails_no_request(self) -> None:
         registry = self.registry()
@@ -241,18 +260,16 @@ class Deployments(KubeCase):
         self.confine()
         self.deploy(web())
         self.shell("echo old >/data/schema")
-        migration = f"echo new >/data/schema; {IDLE}"
-        self.assertIn("ackups", self.deploy(web(migration), "Refused", backsUp=True)["cause"])
-        password = Path(self.cluster.dir, "password")
-        password.write_text("a long password")
-        self.cluster.ctl("backup", "target", f"{self.cluster.dir}/backups", "--password-file", str(password))
-        self.deploy(web(migration, **NEVER_READY), "Verifying", restoresData=True)
-        wait_for(lambda: self.kubectl("-n", self.ns, "exec", "deploy/web", "--", "cat", "/data/schema",
-                                      check=False).stdout == "new\n", 60, "the migration")
+        self.assertIn("ackups", self.deploy(web(MIGRATE), "Refused", backsUp=True)["cause"])
+        self.enable_backups()
+        self.deploy(web(MIGRATE, **NEVER_READY), "Verifying", restoresData=True)
+        self.await_migration()
         self.api.call("PATCH", self.path)
         backup = self.outcome("RolledBack")["backup"]
         self.assertEqual(self.shell("cat /data/schema; echo later >/data/schema"), "old\n")
         wait_for(lambda: f"{self.ns}/data" in self.cluster.ctl("trash", "list").stdout, 60, "the displaced data")
+        self.deploy({"revision": 1}, "RolledBack", restoreFrom="19990101-000000", rollsBack=False)
+        self.assertEqual(self.shell("cat /data/schema"), "later\n")
         self.deploy({"revision": 1}, restoreFrom=backup)
         self.assertEqual(self.shell("cat /data/schema"), "old\n")
 
@@ -296,6 +313,73 @@ class Deployments(KubeCase):
             self.assertNotIn("readinessProbe", self.pod()["spec"]["containers"][0])
         self.assertEqual(self.api.get("Secret", "sh.helm.release.v1.web.v3", self.ns)["metadata"]["labels"]["status"],
                          "deployed")
+
+    @proves()
+    def test_another_kubernetes_rolls_back(self) -> None:
+        """It has no nodes, so no workload becomes ready."""
+        real = self.enterContext(RealKubernetes(controllers=True))
+        self.config = real.kubeconfig
+        path = f"/api/v1/namespaces/{self.ns}/configmaps/map"
+        self.deploy([manifest("ConfigMap", "map", data={"a": "1"})])
+        end = self.deploy([manifest("ConfigMap", "map", data={"a": "2"}), *web()], "RolledBack", timeoutSeconds=1)
+        self.assertIn("must stay open", str(end["notes"]))
+        self.assertEqual(real.request("GET", path)[1]["data"], {"a": "1"})
+        self.deploy([manifest("ConfigMap", "map", data={"b": "1"})])
+        self.assertEqual(real.request("GET", path)[1]["data"], {"b": "1"})
+
+    @proves()
+    def test_a_released_project_keeps_its_pods(self) -> None:
+        file = Path(self.cluster.dir, "compose.yaml")
+        base = {"image": "busybox", "command": "sleep 1000", "restart": "always"}
+        file.write_text(json.dumps({"volumes": {"data": None}, "services": {
+            "db": {**base, "volumes": ["data:/data"], "healthcheck": {"test": "true", "interval": "1s"}},
+            "web": {**base, "ports": ["8099:80"], "environment": {"A": "b"}, "depends_on": ["db"]}}}))
+        pods = []
+        for qdctl in (released_builds.require("d7ef3b7e") / "bin/qdctl", program("qdctl")):
+            subprocess.run([qdctl, "--config", self.config_directory(), "compose", "-p", self.ns, "-f", file, "up"],
+                           check=True, capture_output=True, timeout=180)
+            pods.append([each["metadata"]["uid"] for each in self.api.list("Pod", self.ns)])
+        self.assertEqual(*pods)
+        self.path = self.path.removesuffix("/web")
+        self.outcome("Succeeded")
+
+
+class Failover(DeploymentCase):
+    NODES = 3
+    WORKERS = 1
+
+    @proves()
+    def test_the_next_leader_restores_the_data(self) -> None:
+        def on_worker(objects: list[Json]) -> list[Json]:
+            objects[1]["spec"]["template"]["spec"]["nodeSelector"] = {"kubernetes.io/hostname": "node-4"}
+            return objects
+        self.enable_backups()
+        self.deploy(on_worker(web()))
+        self.shell("echo old >/data/schema")
+        self.deploy(on_worker(web("echo new | tee /data/schema; exit 1")), "BackingUp", restoresData=True)
+        leader = self.cluster.await_leader()
+        self.cluster.crash(leader)
+        self.api = self.client(node=leader % 3 + 1)
+        self.assertEqual(self.outcome("RolledBack")["log"], ["new"])
+        self.assertEqual(self.kubectl("-n", self.ns, "exec", "deploy/web", "--", "cat", "/data/schema",
+                                      node=leader % 3 + 1).stdout, "old\n")
+
+
+class OlderAgent(DeploymentCase):
+    @classmethod
+    def setUpClass(cls) -> None:
+        cls.enterClassContext(unittest.mock.patch("qdtest.BUILD", str(released_builds.require("d7ef3b7e"))))
+        super().setUpClass()
+
+    @proves()
+    def test_the_client_runs_the_steps(self) -> None:
+        self.assertIn("must stay open", str(self.deploy(web())["notes"]))
+        before = self.pod()["metadata"]["uid"]
+        self.assertIn("tpyo", self.deploy(web(image=f"{self.registry().host}/tpyo:1"), "Refused")["cause"])
+        self.assertEqual(self.pod()["metadata"]["uid"], before)
+        self.import_images(sample_images.image("next:1"))
+        self.assertEqual(self.deploy(web("echo oops; exit 1", image="next:1"), "RolledBack")["log"], ["oops"])
+        self.assertEqual(self.pod()["spec"]["containers"][0]["image"], "busybox:latest")
 
 
 if __name__ == "__main__":

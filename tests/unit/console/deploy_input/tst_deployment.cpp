@@ -104,6 +104,30 @@ private Q_SLOTS:
         QVERIFY(!isHealthy(0, 1) && !isHealthy(1, 11) && !isHealthy(1, 12) && isHealthy(1, 22));
     }
 
+    /// An agent continues what an earlier one has stored, by its position among the steps.
+    void aStoredDeploymentKeepsItsSteps()
+    {
+        const auto order = Order::decode(
+            parsed("baseRevision: 1, application: {objects: [{}]}, expired: [{}], "
+                   "options: {backsUp: true, restoresData: true}, "
+                   "changes: [{action: 2, object: {kind: Pod}}, {action: 4}]"),
+            "shop", "web");
+        const auto kindsOf = [&order](const QByteArray &stored) {
+            QList<int> kinds;
+            const auto run = api::fromCbor<Execution>(QCborMap::fromJsonObject(parsed(stored)));
+            for (const Step &step : stepsOf(order.value(), run.value()))
+                kinds += step.kind;
+            return kinds;
+        };
+        using enum Step::Kind;
+        QCOMPARE(
+            kindsOf("failedAt: -1"),
+            (QList<int>{Pull, BackUp, Check, Record, Erase, Apply, Erase, Verify, Prune}));
+        QCOMPARE(
+            kindsOf("failedAt: 7, deployment: {revision: 2, backup: b}"),
+            (QList<int>{Discard, Stop, Restore, Revert, Revert, RecordRollback, Verify}));
+    }
+
     void aRollbackUndoesEveryWriteButKeepsClaims()
     {
         QRandomGenerator random(1);
