@@ -207,12 +207,15 @@ UiDialog {
                 qsTr("Review the plan. Nothing has changed yet."),
                 flow.needsWindow ? qsTr("Applying the plan. Keep the main window open.")
                                  : qsTr("Applying the plan. It finishes even if you quit."),
-                flow.error ? "" : qsTr("All steps are complete.")][dialog.stage]
+                flow.log ? qsTr("The current state, and the failed container's last lines.")
+                : flow.error ? "" : qsTr("All steps are complete.")][dialog.stage]
         }
         NoticeStrip {
             Layout.fillWidth: true
             Layout.preferredHeight: children[1].height + Theme.lg
-            lines: local.visible ? [qsTr("The demo runs nothing. Start a local cluster to deploy.")]
+            tone: dialog.hasFailed ? Tone.Bad : Tone.Warn
+            lines: dialog.hasFailed ? [flow.error]
+                   : local.visible ? [qsTr("The demo runs nothing. Start a local cluster to deploy.")]
                    : dialog.stage === DeployFlow.Review ? flow.notices : []
         }
         DeployFields {
@@ -303,8 +306,11 @@ UiDialog {
         }
         ErrorText {
             Layout.fillWidth: true
+            // The cause of a failed build is at the end of its log.
             text: Array.of(dialog.showsFields ? helper.error : "", flow.error).join("\n").trim()
-            maximumLineCount: 4
+                  .split("\n").filter((_, at, all) => at === 0 || at >= all.length - 5).join("\n")
+            visible: text !== "" && !dialog.hasFailed
+            maximumLineCount: 8
             Accessible.role: Accessible.AlertMessage
         }
         RowLayout {

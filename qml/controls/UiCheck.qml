@@ -11,6 +11,9 @@ CheckBox {
     padding: 0
     opacity: box.enabled ? 1 : 0.55
     focusPolicy: Qt.TabFocus
+    Accessible.role: Accessible.CheckBox
+    Accessible.name: box.text
+    Accessible.checked: box.checked
     contentItem: UiText {
         leftPadding: Theme.iconSize + Theme.sm
         text: box.text

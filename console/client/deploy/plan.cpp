@@ -229,6 +229,24 @@ Task<Change> planObject(Survey *cluster, Plan &plan, QJsonObject object)
     co_return change;
 }
 
+/// A confined user may not take a fixed port of the nodes, but may have one assigned. A port that
+/// an admin has published is never moved.
+Task<Change> planWithPermittedPorts(Survey *cluster, Plan *plan, QJsonObject *object)
+{
+    auto change = co_await planObject(cluster, *plan, *object);
+    const QString source = plan->application.source;
+    if (change || (source != u"compose" && source != u"form") ||
+        !change.error().text().contains("services/externalips"))
+        co_return change;
+    QD_CO_TRY_ASSIGN(stored, co_await cluster->find(*object));
+    if (stringAt(*stored, "spec.type") == u"LoadBalancer")
+        co_return change;
+    kube::setAt(*object, "spec.type", "NodePort");
+    plan->warnings += nameOf(*object) + " gets ports from 30000 to 32767 instead, because you may "
+                                        "not publish other ports on the nodes";
+    co_return co_await planObject(cluster, *plan, *object);
+}
+
 void addRemoval(Plan &plan, const QJsonObject &stored, bool withVolumes)
 {
     const QString kind = stringAt(stored, "kind");
@@ -359,9 +377,9 @@ Task<Plan> plan(Client client, Application application)
     if (stored && stored->isEmpty() &&
         std::ranges::count(application.objects, nameOf(home), nameOf) == 0)
         result.changes.append({Change::Create, home, {}, home});
-    for (const QJsonObject &object : std::as_const(application.objects)) {
+    for (QJsonObject &object : result.application.objects) {
         QD_CO_TRY(co_await checkReplication(client, object));
-        const auto change = co_await planObject(&cluster, result, object);
+        const auto change = co_await planWithPermittedPorts(&cluster, &result, &object);
         result.warnings += std::exchange(cluster.warnings, {});
         if (!change)
             co_return fail(change.error().during(nameOf(object)));

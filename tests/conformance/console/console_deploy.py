@@ -86,7 +86,9 @@ class Fields(DeployCase):
              "image": "localhost/wiki", "note": "<b>Log in</b> first", "volumes": [{"container": "/data"}]},
             {"type": 3, "title": "Ledger", "repository": {"url": self.files.as_uri(), "stackfile": "stack.yml"},
              "env": [{"name": "TAG", "label": "Release", "select": tags}]}]}), encoding="utf-8")
-        self.play(*deploy("Catalogue"), f"type {self.serve_files()}/all.json", "key Return", "await Shared pages",
+        self.play(*deploy("Compose"), "type A=1", "key Return", "type B=x=y", "key Ctrl+A", "key Ctrl+X",
+                  "click #deploy.variables", "key Ctrl+V", "key Return", "await B = x=y",
+                  "click button Catalogue", f"type {self.serve_files()}/all.json", "key Return", "await Shared pages",
                   "picture catalogue", "type ledg", "key Return", "await transport 'file' not allowed",
                   *fill(search="pages"), "key Return", "await Log in first", "key Ctrl+Return",
                   "await PersistentVolumeClaim/wiki-data, Create", "await No node can run pods", "key Return",
@@ -133,12 +135,19 @@ class Deploying(KubeCase, DeployCase):
         invited = self.cluster.ctl("access", "invite", "maria", "--role", "operator", "--namespace", "shop,staging",
                                    "--address", self.cluster.addresses[0])
         (self.files / "maria").write_text(invited.stdout, encoding="utf-8")
-        self.assert_opens(self.console([
+        acts = [
             "click #start.kubeconfig", "await Open a kubeconfig", f"type {self.files}/maria", "key Return",
-            "await Context: ", "key Return", "click button Applications", *PASTE, "await Namespace: shop",
-            "click #deploy.namespace", "key Down", "key Return", *PLAN, "await Deploy staging/hello", *APPLY, *BROWSE],
-            "--config", str(self.files / "config")))
-        self.assertIsNotNone(self.api.get("Deployment", "web", "staging"))
+            "await Context: ", "click #submitButton", "click button Applications",
+            "click #applications.first.compose", *PASTE[2:], "await Namespace: shop",
+            "click #deploy.namespace", "key Down", "key Return", *PLAN, "await Deploy staging/hello",
+            "await gets ports from 30000", *APPLY, *BROWSE]
+        # Choosing the second namespace is optional.
+        self.assertLessEqual(sum(act.startswith("click") and "namespace" not in act for act in acts), 10)
+        self.assert_opens(self.console(acts, "--config", str(self.files / "config")))
+        ports = self.api.get("Service", "web-published", "staging")["spec"]["ports"]
+        self.console([*acts[:7], *select("hello"), *EDIT, *fill(**{"variable.WORD": "bye"}), *PLAN,
+                      "await Service/web-published, Unchanged", *APPLY], "--config", f"{self.files}/other").finish()
+        self.assertEqual(self.api.get("Service", "web-published", "staging")["spec"]["ports"], ports)
 
     @proves()
     def test_a_form_is_rolled_back_with_its_log_and_edited_when_idle(self) -> None:
@@ -151,15 +160,16 @@ class Deploying(KubeCase, DeployCase):
                   "key Return", "await Review the plan", "key Return", *DONE,
                   *EDIT, *fill(command='sh -c "echo broken$((6*7)); exit 3"'), *PLAN, "picture update",
                   "click button Apply", "await Rolled back", "await #deploy.back", "await broken42", "picture failed",
-                  "click #deploy.back", *PLAN, "click #deploy.rollsBack", "click button Apply",
-                  "await exited with code 3", "picture running", "click button Roll back now", "await Rolled back",
+                  "click #deploy.back", *fill(command='sh -c "exit 4"'), *PLAN, "click #deploy.rollsBack",
+                  "click button Apply", "await exited with code 4", "click button Roll back now",
                   "click #deploy.back", *fill(image="localhost/typo"), *PLAN, "click button Apply",
-                  "await #deploy.back", "picture refused", "click #deploy.logs",
+                  "await Nothing was changed", "click #deploy.logs",
                   *EDIT, f"await Image = {IMAGE}", *fill(memory="96Mi"), *PLAN, "click button Apply",
                   "await It finishes even if you quit", "click button Close")
         pod = wait_for(lambda: [each["spec"] for each in self.api.list("Pod") if "96Mi" in json.dumps(each)],
                        60, "a pod")[0]
         self.assertEqual(pod["containers"][0]["readinessProbe"]["httpGet"]["path"], "/up")
+        self.assertIn("httpd", pod["containers"][0]["command"][-1])
         self.assertEqual(pod["imagePullSecrets"], [{"name": "site-registry-login"}])
         self.api.patch("Deployment", "site", {"spec": {"replicas": 0}})
         self.play(*select("site"), *EDIT, "await Replicas = 0", "click button Cancel", "click #applications.remove",
@@ -168,21 +178,29 @@ class Deploying(KubeCase, DeployCase):
                   "await PersistentVolumeClaim/site-files, Unchanged")
 
     @proves()
-    def test_a_directory_is_uploaded_and_going_back_restores_its_data(self) -> None:
-        (self.files / "data").mkdir()
+    def test_a_directory_is_built_and_uploaded_and_going_back_restores_its_data(self) -> None:
+        self.files = Path(self.cluster.dir, "notes")  # the node's Docker builds, and sees this directory
+        (self.files / "data").mkdir(parents=True)
+        shutil.copy(Path(sample_images.TOOLS, "bin", "busybox"), self.files)
+        (self.files / "Dockerfile").write_text('FROM scratch\nCOPY busybox /\nENTRYPOINT ["/busybox"]\n')
+        builder = self.files / "builder"
+        builder.write_text(f'#!/bin/sh\nexec {program("quarterdeckd")} local shell --dir {self.cluster.dir} --node 1 '
+                           '-- env -i DOCKER_HOST=unix:///run/docker.sock DOCKER_BUILDKIT=0 /usr/bin/docker "$@"')
+        builder.chmod(0o755)
+        self.enterContext(mock.patch.dict(os.environ, QD_BUILDER=str(builder), TMPDIR=self.cluster.dir))
         (self.files / "data/large").write_bytes(bytes(3 << 20))
         (self.files / "password").write_text("sesame")
-        self.cluster.ctl("backup", "target", str(self.files / "backups"),
+        self.cluster.ctl("backup", "target", self.enterContext(tempfile.TemporaryDirectory()),
                          "--password-file", str(self.files / "password"))
         (self.files / "compose.yaml").write_text(json.dumps({"name": "notes", "services": {"app": {
-            "image": IMAGE, "restart": "always", "volumes": ["./data:/data"],
+            "build": ".", "restart": "always", "volumes": ["./data:/data"],
             "command": "sh -c 'touch /data/${MARK:-first}; echo /data/*; trap exit TERM; sleep 999 & wait'"}}}))
 
         def has(text: str) -> None:
             wait_for(lambda: [self.api.logs(pod["metadata"]["name"], "notes").strip()
                               for pod in self.api.list("Pod", "notes")] == [text], 30, text)
         self.play(*deploy("Compose", file=self.files), *PLAN, *APPLY, *EDIT, *fill(**{"variable.MARK": "second"}),
-                  "picture directory", *PLAN, "click #deploy.backsUp", *APPLY)
+                  "await Rebuild images", *PLAN, "click #deploy.backsUp", *APPLY)
         has("/data/first /data/large /data/second")
         self.play(*select("notes"), "click #applications.revisions", "await Select a revision", "click #submitButton",
                   "click #deploy.restores", "click button Apply", "await This replaces the data", "type notes",
