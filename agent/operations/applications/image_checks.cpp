@@ -2,13 +2,17 @@
 #include "agent/operations/applications/image_checks.h"
 
 #include "agent/cluster/control/event_sink.h"
+#include "agent/cluster/control/peers.h"
 #include "agent/containers/images/registry_probe.h"
 #include "agent/containers/images/skopeo.h"
 #include "agent/kube/kinds/workloads.h"
 #include "agent/kube/kubelet/engine/pod_inputs.h"
 #include "shared/formats/kube/application.h"
+#include "shared/formats/kube/image_pins.h"
+#include "shared/formats/kube/labels.h"
 #include "shared/net/rpc/serve.h"
 #include "shared/protocol/api/methods/applications.h"
+#include "shared/protocol/api/methods/node_deployments.h"
 
 namespace qd::applications {
 
@@ -19,6 +23,7 @@ namespace {
 using Images = api::Items<api::AppImage>;
 
 constexpr qint64 kIntervalMs = 6 * 3'600'000;
+constexpr qint64 kRetryMs = 1'800'000;
 
 bool isWatched(const Object &workload)
 {
@@ -60,8 +65,10 @@ private:
 
     Task<> checkDue(ObjectPtr workload)
     {
-        m_dueMs[versionOf(*workload)] = nowMs() + kIntervalMs;
-        QD_CO_TRY(co_await check(workload));
+        m_dueMs[versionOf(*workload)] = nowMs() + kRetryMs;
+        QD_CO_TRY_ASSIGN(found, co_await check(workload));
+        if (std::ranges::all_of(found->items, &QString::isEmpty, &api::AppImage::error))
+            m_dueMs[versionOf(*workload)] = nowMs() + kIntervalMs;
         co_return {};
     }
 
@@ -75,6 +82,37 @@ private:
                 co_return co_await check(workload);
         }
         co_return fail(code::notFound, "Unknown workload " + request.name);
+    }
+
+    /// A pod's node also knows that of an image without a pin, and whether a later manifest has
+    /// turned out to have the same image. Empty if it is unknown.
+    Task<QString> runningDigest(QJsonObject model, QString image)
+    {
+        const QString pin = imagePinsOf(model).value(image).toString();
+        const auto selector = Selector::fromMap(stringMapAt(model, "metadata.labels"));
+        api::PinRequest request{image, "Never", {}, true};
+        ObjectPtr node;
+        for (const ObjectPtr &pod :
+             state().inNamespace(Kind::Pod, stringAt(model, "metadata.namespace"))) {
+            for (const QJsonObject &status :
+                 objectsAt(pod->json, "status.containerStatuses") +
+                     objectsAt(pod->json, "status.initContainerStatuses")) {
+                const QString id = stringAt(status, "imageID");
+                if (selector.matches(pod->labels) && status["image"] == image && !id.isEmpty() &&
+                    (pin.isEmpty() || pin.startsWith(id))) {
+                    request.pin = request.previous = id;
+                    node = state().find({Kind::Node, {}, pod->nodeName});
+                }
+            }
+        }
+        Result<api::PinReply> reply;
+        const control::NodeLookup nodes(m_context.agent);
+        if (node)
+            reply = co_await control::callPeer(
+                nodes, stringAt(node->json, "status.nodeInfo.machineID"), api::kNodeDeploymentPull,
+                request, control::kPeerDeadlineMs);
+        co_return (reply && reply->previous.contains(u' ') ? reply->previous : pin)
+            .section(u' ', 1);
     }
 
     /// Tries the credentials in the order of a pull.
@@ -115,7 +153,6 @@ private:
         if (const ObjectPtr account =
                 state().find({Kind::ServiceAccount, workload->key.ns, accountName}))
             setIfAbsent(pod, "spec.imagePullSecrets", valueAt(account->json, "imagePullSecrets"));
-        const auto pins = parseJsonObject(annotationOf(pod, "quarterdeck/images").toUtf8());
         Images found;
         const auto containers =
             objectsAt(pod, "spec.containers") + objectsAt(pod, "spec.initContainers");
@@ -125,10 +162,9 @@ private:
             if (!image || !image->digest.isEmpty() ||
                 stringAt(container, "imagePullPolicy") == u"Never")
                 continue;
-            item.current =
-                pins.value_or(QJsonObject()).value(item.image).toString().section(u' ', 1);
-            Result<QString> latest = fail(
-                code::notFound, "its digest in a registry is not recorded; an update records it");
+            QD_CO_TRY_ASSIGN(current, co_await runningDigest(pod, item.image));
+            item.current = *current;
+            Result<QString> latest = fail(code::notFound, "no pod has this image from a registry");
             if (!item.current.isEmpty())
                 latest = co_await latestDigest(*image, pod);
             item.latest = latest.value_or(QString());

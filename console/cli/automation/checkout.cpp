@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/cli/automation/checkout.h"
 
+#include "console/client/applications/git.h"
+#include "console/client/kube/http_transport.h"
+#include "console/client/session/kube_access.h"
+#include "shared/formats/kube/application.h"
 #include "shared/os/files.h"
 #include "shared/os/process.h"
 
@@ -17,6 +21,10 @@ QStringList gitEnvironment(const automations::Job &job)
     QStringList variables = QProcessEnvironment::systemEnvironment().toStringList();
     variables << "GIT_TERMINAL_PROMPT=0"
               << "GIT_ALLOW_PROTOCOL=http:https";
+    if (job.definition.file == applications::kFollowerFile) { // it must not get root's logins
+        variables.removeIf([](const QString &each) { return each.startsWith(u"HOME="); });
+        variables << "HOME=/nonexistent";
+    }
     if (!job.secrets.contains("SECRET_GIT_PASSWORD"))
         return variables;
     const QString login = job.secrets.value("SECRET_GIT_USERNAME", "git").trimmed() + u':' +
@@ -41,7 +49,38 @@ Task<QString> runGit(QStringList arguments, QStringList environment)
     co_return QString::fromUtf8(result->output).trimmed();
 }
 
+Task<kubeclient::Endpoint> tokenEndpoint(session::Client *client, QByteArray token)
+{
+    QD_CO_TRY_ASSIGN(access, co_await fromFuture(session::kubeAccess(*client)));
+    QSslConfiguration tls;
+    tls.setPeerVerifyMode(QSslSocket::VerifyPeer);
+    tls.setCaCertificates(QSslCertificate::fromData(access->authorityPem));
+    co_return kubeclient::Endpoint{
+        .host = access->host,
+        .port = access->port,
+        .tls = tls,
+        .serverName = access->serverName,
+        .token = token};
+}
+
 } // namespace
+
+Task<QStringList> deployCheckout(session::Client *client, automations::Job job, QString commit)
+{
+    const QStringList &words = job.definition.arguments;
+    applications::Checkout checkout{
+        words.value(0), words.value(1), words.value(2), QDir::cleanPath(job.checkout), commit};
+    for (const auto &[name, value] : job.secrets.asKeyValueRange()) {
+        if (name != u"SECRET_GIT_PASSWORD")
+            checkout.variables.insert(name.section(u'_', 1), value);
+    }
+    const QByteArray token = job.definition.script.section(u'\n', 1, 1).toLatin1();
+    const kubeclient::Client server(
+        token.isEmpty()
+            ? kubeclient::sessionTransport(*client)
+            : kubeclient::httpTransport([client, token] { return tokenEndpoint(client, token); }));
+    co_return co_await applications::deployCommit(server, checkout);
+}
 
 Task<QString> cloneRepository(automations::Job job)
 {
@@ -53,6 +92,9 @@ Task<QString> cloneRepository(automations::Job job)
     QStringList clone{"clone", "--quiet", "--depth=1"};
     if (!job.definition.gitRef.isEmpty())
         clone.append("--branch=" + job.definition.gitRef);
+    if (job.definition.file == applications::kFollowerFile)
+        clone << "--config=core.symlinks=false"
+              << "--config=http.followRedirects=false";
     clone << "--" << job.definition.git << job.checkout;
     QD_CO_TRY(co_await runGit(clone, gitEnvironment(job)));
     const QStringList commit{"-C", job.checkout, "rev-parse", "HEAD"};

@@ -138,7 +138,7 @@ struct HelpSection {
 QList<HelpSection> declaredSections()
 {
     return {
-        {"workloads",
+        {"workloads and monitoring",
          {{"app", "Inspect, restart, update, back up and restore applications."},
           {"compose", "Run the services of a Compose file as an application."},
           {"unit", "Submit, edit, start, stop and roll out cluster units."},
@@ -147,9 +147,8 @@ QList<HelpSection> declaredSections()
           {"container", "Run, inspect and stop containers."},
           {"image", "Pull, import and remove container images."},
           {"store", "Read, write and watch v2 keys."},
-          {"kv", "Read, export and import v3 keys, and list their leases."}}},
-        {"monitoring",
-         {{"logs", {}},
+          {"kv", "Read, export and import v3 keys, and list their leases."},
+          {"logs", {}},
           {"journal", {}},
           {"events", {}},
           {"trace", "Trace processes, live or from a file."},

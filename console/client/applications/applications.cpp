@@ -19,6 +19,9 @@ constexpr Operation kOperations[] = {
     {"scale", true, "name service replicas wait timeout", scale},
     {"check", true, "name", checkImages},
     {"watch", true, "name enabled", watchImages},
+    {"env", true, "name service set secrets unset wait timeout", setVariables},
+    {"update", true, "name services image backup wait timeout", update},
+    {"rollback", true, "name revision restore wait timeout", rollBack},
     {"backup", true, "name", backUp},
     {"backups", false, "name", backups},
     {"restore", true, "name id wait timeout", restore},
@@ -67,8 +70,8 @@ Task<> findApplication(Target *target)
 
 QStringList Target::namespaces() const
 {
-    const auto context = kubeclient::openContextOf(session);
-    return {ns.isEmpty() && context ? context->ns : ns};
+    const QStringList own = kubeclient::namespacesOf(session);
+    return ns.isEmpty() && !own.isEmpty() ? own : QStringList(ns);
 }
 
 Result<Objects> Target::services() const

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/client/applications/target.h"
+#include "console/client/deploy/deployment.h"
 #include "shared/formats/codec/codec.h"
 #include "shared/formats/kube/labels.h"
 #include "shared/formats/kube/pod.h"
@@ -273,6 +274,8 @@ Response history(Target *target)
             {"revision", each.number},
             {"time", each.time.toString(Qt::ISODate)},
             {"note", each.application.note},
+            {"backup", each.backup},
+            {"state", undoneTo(revisions->value(items.size() - 1)) > 0 ? "rolledback" : ""},
             {"images", deploy::imagesOf(each.application.objects)}};
     co_return QJsonObject{{"items", items}};
 }
@@ -300,6 +303,17 @@ Response show(Target *target)
     shown.insert("variables", target->orWarn(co_await variableRows(target, workloads)));
     shown.insert("volumes", target->orWarn(co_await volumeRows(target)));
     shown.insert("history", arrayAt(target->orWarn(co_await history(target)), "items"));
+    const auto last =
+        target->orWarn(co_await deploy::deployments(target->client, target->ns, target->name));
+    for (const deploy::Deployment &each : last)
+        shown.insert(
+            "deployment", QJsonObject{
+                              {"state", each.phase.toLower()},
+                              {"running", each.isRunning()},
+                              {"revision", each.revision},
+                              {"message", each.summary()},
+                              {"log", QJsonArray::fromStringList(each.log)},
+                              {"time", formatTime(std::max(each.startedMs, each.finishedMs))}});
     const api::AppName name{target->ns, target->name};
     const auto followed = target->orWarn(co_await target->call(api::kAppRepository, name));
     if (!followed.repository.isEmpty()) {

@@ -196,6 +196,7 @@ void Grouping::addRevision(const deploy::Revision &revision)
     const deploy::Application &app = revision.application;
     Group &group = groups[app.ns + u'/' + app.name];
     group.source = app.source;
+    group.revision = revision.number;
     if (app.source == u"helm") {
         const QString state = stringAt(revision.record, "metadata.labels.status");
         const auto tone = state.startsWith(u"pending") ? Progressing : Idle;

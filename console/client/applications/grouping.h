@@ -25,6 +25,7 @@ struct Group {
     QVariantMap parts;          ///< by KIND/NAME: {name, note, tone, path}
     QList<QJsonObject> objects; ///< those that no other application uses
     QList<QJsonObject> shared;
+    int revision = 0;
     bool isStopped = false;
     bool hasNewerImage = false;
 

@@ -60,6 +60,11 @@ inline QJsonObject messageOf(const QString &text)
 {
     return {{"message", text}};
 }
+/// The revision to which this one has returned automatically; otherwise 0.
+inline int undoneTo(const deploy::Revision &revision)
+{
+    return revision.application.note.section(QLatin1String("Automatic rollback to "), 1).toInt();
+}
 kube::Resource resourceNamed(const QString &kind);
 /// Fills `grouping`.
 Task<> readGroups(Target *target);

@@ -49,6 +49,15 @@ void editFormLine(
     }
 }
 
+void setMainContainer(QJsonObject &workload, const QJsonObject &container)
+{
+    const std::string path = templatePathOf(workload) + ".spec.containers";
+    QJsonArray containers = arrayAt(workload, path);
+    containers.removeFirst();
+    containers.prepend(container);
+    setAt(workload, path, containers);
+}
+
 } // namespace
 
 QString serviceNameOf(const QJsonObject &workload)
@@ -75,13 +84,11 @@ QJsonObject mainContainerOf(const QJsonObject &workload)
     return objectsAt(podTemplateOf(workload), "spec.containers").value(0);
 }
 
-void setMainContainer(QJsonObject &workload, const QJsonObject &container)
+void setImage(QJsonObject &workload, const QString &image)
 {
-    const std::string path = templatePathOf(workload) + ".spec.containers";
-    QJsonArray containers = arrayAt(workload, path);
-    containers.removeFirst();
-    containers.prepend(container);
-    setAt(workload, path, containers);
+    QJsonObject container = mainContainerOf(workload);
+    container["image"] = image;
+    setMainContainer(workload, container);
 }
 
 bool isStopped(const QJsonObject &workload)

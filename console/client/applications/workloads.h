@@ -13,7 +13,7 @@ QString serviceNameOf(const QJsonObject &workload);
 qint64 replicasOf(const QJsonObject &workload);
 qint64 readyOf(const QJsonObject &workload);
 QJsonObject mainContainerOf(const QJsonObject &workload);
-void setMainContainer(QJsonObject &workload, const QJsonObject &container);
+void setImage(QJsonObject &workload, const QString &image);
 
 bool isStopped(const QJsonObject &workload);
 /// The merge patch that stops or starts it; empty if there is nothing to do.

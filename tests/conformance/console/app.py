@@ -1,11 +1,18 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """`qdctl app`, with real containers, a registry and a Git repository."""
+import base64
 import json
+import os
+import subprocess
+from email.parser import BytesParser
 from pathlib import Path
 from typing import Any
 
-from kube_case import IDLE, IMAGE, KubeCase, container, workload
+import sample_images
+from automation_case import WebRequest, WebServer
+from kube_case import IDLE, IMAGE, KubeCase, container, manifest, workload
 from qdtest import main, proves, wait_for
+from registry_proxy import RegistryProxy
 
 SERVER = {"image": IMAGE, "command": ["sh", "-c", IDLE], "restart": "always"}
 
@@ -36,7 +43,7 @@ class AppCase(KubeCase):
         return {each["name"]: [pod["name"] for pod in each["pods"]] for each in self.app("show", name)["services"]}
 
     def sh(self, name: str, script: str) -> str:
-        return self.kubectl("exec", "-n", name, self.pods(name)["web"][0], "--", "sh", "-c", script).stdout.strip()
+        return self.cluster.ctl("app", "exec", name, "-s", "web", *self.user, "--", "sh", "-c", script).stdout.strip()
 
     def await_health(self, name: str, health: str) -> None:
         wait_for(lambda: any(name in (each["name"], each["key"]) and each["health"] == health
@@ -87,10 +94,172 @@ class Running(AppCase):
 class Changes(AppCase):
     @classmethod
     def setUpClass(cls) -> None:
+        cls.registry = cls.enterClassContext(sample_images.Registry())
+        cls.proxy = RegistryProxy(cls.registry.host)
+        cls.addClassCleanup(cls.proxy.close)
+        cls.web = WebServer()
+        cls.addClassCleanup(cls.web.shutdown)
+        cls.web.routes["git"] = cls.serve_git
+        cls.FLAGS = ("--host-ports", f"{cls.proxy.server_port},{cls.web.server_port}")
         super().setUpClass()
         password = Path(cls.cluster.dir, "password")
         password.write_text("correct horse battery")
         cls.cluster.ctl("backup", "target", f"{cls.cluster.dir}/backups", "--password-file", str(password), timeout=300)
+        settings = Path(cls.cluster.dir, "registries.conf")
+        settings.write_text(f'[[registry]]\nlocation = "{cls.proxy.host}"\ninsecure = true\n')
+        cls.cluster.in_node(1, "mount", "--bind", str(settings), "/etc/containers/registries.conf")
+
+    @classmethod
+    def serve_git(cls, request: WebRequest) -> tuple[dict, bytes]:
+        path, _, query = request.path.partition("?")
+        variables = {"GIT_PROJECT_ROOT": cls.cluster.dir, "GIT_HTTP_EXPORT_ALL": "1", "PATH_INFO": path,
+                     "QUERY_STRING": query, "REQUEST_METHOD": request.command, "PATH": os.environ["PATH"],
+                     "CONTENT_TYPE": request.headers.get("Content-Type", "")}
+        output = subprocess.check_output(["git", "http-backend"], input=request.body, env=variables)
+        head, _, body = output.partition(b"\r\n\r\n")
+        return dict(BytesParser().parsebytes(head)), body
+
+    def commit(self, name: str, file: str, *documents: dict) -> str:
+        text = "\ufeff" + "\r\n---\r\n".join(map(json.dumps, documents))
+        subprocess.run("git init -q && git add . && git -c user.name=t -c user.email=t@example.org commit -qm change",
+                       shell=True, cwd=os.path.dirname(self.file(f"git/{name}/{file}", text)), check=True)
+        return f"{self.web.url}/git/{name}"
+
+    def followers(self, name: str) -> list[str]:
+        return [each["name"] for each in self.cluster.items("automation", "list") if f"git-{name}-" in each["name"]]
+
+    def pull(self, name: str, starts: bool = True) -> str:
+        """The error of the follower's next run, or of its current one."""
+        follower, = self.followers(name)
+        if starts:
+            self.cluster.ctl("automation", "run", follower, check=False, timeout=300)
+        return wait_for(lambda: [run for run in self.cluster.items("automation", "history", follower)[-1:]
+                                 if run["state"] in ("succeeded", "failed")], 240, "the run ends")[0]["message"]
+
+    def push(self, name: str, text: str) -> str:
+        self.registry.push(sample_images.image(name, {"/version": text}))
+        return f"{self.proxy.host}/{name}"
+
+    @proves()
+    def test_variables_change_and_a_fatal_one_is_undone(self) -> None:
+        script = f"echo mode $$MODE; [ $$MODE != fatal ] || exit 3; {IDLE}"
+        self.up("vars", web={**SERVER, "command": ["sh", "-c", script], "environment": {"MODE": "a", "OLD": "x"}})
+        self.app("scale", "vars", 2)
+        self.refused("does not set TYPO", "env", "vars", "--unset", "TYPO")
+        self.app("env", "vars", "MODE=b", "--unset", "OLD", "--secret-file", "KEY=" + self.file("key", "\ufeff$k\r\n"))
+        self.refused("Rolled back.*code 3", "env", "vars", "MODE=fatal")
+        self.assertEqual(self.sh("vars", "echo $MODE,$OLD,$KEY"), "b,,$k")
+        self.assertEqual(self.cluster.ctl("app", "logs", "vars").stdout.count("| mode b"), 2)
+        self.assertEqual([each["state"] for each in self.app("history", "vars")["items"]], ["", "rolledback", "", ""])
+        self.app("rollback", "vars", "--no-wait")
+        wait_for(lambda: self.app("show", "vars")["deployment"]["state"] == "succeeded", 120, "the rollback ends")
+        self.assertEqual(self.sh("vars", "echo $MODE,$OLD,$KEY"), "a,x,")
+
+    @proves()
+    def test_a_moved_tag_is_noticed_deployed_and_rolled_back_with_the_data(self) -> None:
+        server = {**SERVER, "image": self.push("site:1", "first")}
+        self.up("site", web={**server, "volumes": ["one:/one"]}, other=server)
+        self.sh("site", "echo old >/one/f")
+        self.assertEqual([each["newer"] for each in self.app("check", "site")["items"]], [False, False])
+        self.push("site:1", "second")
+        self.proxy.requests.clear()
+        self.kubectl("annotate", "-n", "site", "deployment/web", "app.quarterdeck/watch-images=true")
+        wait_for(lambda: self.app("show", "site")["hasNewerImage"], 60, "the leader notices")
+        self.assertEqual(self.proxy.requests, [("HEAD", "/v2/site/manifests/1")])
+        self.assertIn("site/site can be updated", self.cluster.ctl("events").stdout)
+        before = self.pods("site")
+        self.refused("typo", "update", "site", "web", "--image", f"{self.proxy.host}/site:typo")
+        self.assertEqual(self.pods("site"), before)
+        self.app("update", "site", "web", "--backup")
+        self.assertEqual(self.sh("site", "echo new >/one/f; cat /version"), "second")
+        self.assertEqual({each["service"]: each["newer"] for each in self.app("check", "site")["items"]},
+                         {"other": True, "web": False})
+        self.app("rollback", "site", "--restore")
+        self.assertEqual(self.sh("site", "cat /one/f /version"), "old\nfirst")
+        self.app("watch", "site", "--off")
+
+    @proves()
+    def test_checks_use_pull_secrets_and_obey_a_rate_limit(self) -> None:
+        self.proxy.login = "robot:sesame"
+        self.addCleanup(setattr, self.proxy, "login", "")
+        login = json.dumps({"auths": {self.proxy.host: {"username": "robot", "password": "sesame"}}})
+        self.api.create(manifest("Secret", "login", type="kubernetes.io/dockerconfigjson",
+                                 data={".dockerconfigjson": base64.b64encode(login.encode()).decode()}))
+        self.api.create(workload("Deployment", "private", container(image=self.push("private:1", "first")),
+                                 pod_spec={"imagePullSecrets": [{"name": "login"}]}))
+        self.await_health("private", "healthy")
+        self.push("private:1", "second")
+        self.assertTrue(self.app("check", "private")["items"][0]["newer"])
+        self.proxy.requests.clear()
+        self.proxy.faults["HEAD"], self.proxy.retry_after = [429], "3600"
+        self.refused("429", "check", "private")
+        self.refused("limits requests", "check", "private")
+        self.assertEqual(len(self.proxy.requests), 1)
+
+    @proves()
+    def test_git_is_followed_and_a_failed_commit_is_tried_once(self) -> None:
+        def commit(**fields: object) -> str:
+            return self.commit("blog", "compose.yaml", {"services": {"web": {**SERVER, **fields}}})
+        self.api.create(manifest("Namespace", "blog"))
+        self.api.create(manifest("Secret", "values", namespace="blog", stringData={"WORD": "sesame"}))
+        self.app("follow", "blog/blog", commit(environment={"A": "${WORD}"}), "--secret=values",
+                 "--schedule=2099-01-01")
+        self.assertEqual(self.pull("blog", starts=False), "")
+        commit(command=["false"])
+        self.assertIn("Rolled back", self.pull("blog"))
+        before = self.pods("blog")
+        self.assertIn("not tried again", self.pull("blog"))
+        self.assertIn("not tried again", self.app("show", "blog")["git"]["error"])
+        outside = self.file("outside.env", "A=outside")
+        os.symlink(outside, f"{self.cluster.dir}/git/blog/link.env")
+        for path in (outside, "link.env"):
+            commit(env_file=path)
+            self.assertIn(os.path.basename(path), self.pull("blog"))
+        self.assertEqual((self.pods("blog"), self.sh("blog", "echo $A")), (before, "sesame"))
+        self.file("git/blog/site/page", "fixed")
+        commit(volumes=["./site:/site"])
+        self.app("stop", "blog")
+        self.assertIn("waits until", self.pull("blog"))
+        self.app("start", "blog")
+        self.assertEqual((self.pull("blog"), self.sh("blog", "cat /site/page")), ("", "fixed"))
+        self.app("remove", "blog")
+        wait_for(lambda: not self.followers("blog"), 60, "the automation is removed")
+
+    @proves()
+    def test_a_confined_user_works_in_two_namespaces_and_no_other(self) -> None:
+        invitation = self.cluster.ctl("access", "invite", "maria", "--role=operator", "--namespace=red",
+                                      "--namespace=blue").stdout
+        self.up("red", web={**SERVER, "volumes": ["one:/one"]})
+        self.user = ("--kubeconfig", self.file("maria", invitation))
+        deployment = workload("Deployment", "web")
+        url = self.commit("blue", "web.yaml", deployment)
+        self.app("follow", "blue/blue", url, "--schedule=2099-01-01")
+        self.assertEqual(self.pull("blue", starts=False), "")
+        self.assertEqual([each["key"] for each in self.app("list")["items"]], ["blue/blue", "red/red"])
+        self.app("env", "blue", "A=$(B)", "--secret-file", "B=" + self.file("b", "b"))
+        self.assertEqual(self.sh("blue", "echo $A $B"), "$(B) b")
+        self.app("backup", "red")
+        self.sh("red", "touch /one/later")
+        self.app("restore", "red")
+        self.assertEqual(self.sh("red", "ls /one"), "")
+        shown = self.app("show", "red")
+        self.assertEqual((shown["warnings"], shown["volumes"][0]["node"]), ([], "node-1"))
+        self.app("remove", "red", "--data=volumes")
+        self.app("undelete", "red")
+        self.await_health("red", "healthy")
+
+        for words in (["stop", "default/x"], ["deleted", "-n", "default"], ["follow", "default/x", url]):
+            self.refused("default", *words)
+        self.commit("blue", "web.yaml", deployment, manifest("ConfigMap", "foreign", namespace="default"))
+        self.assertIn("maria", self.pull("blue"))
+        self.assertIsNone(self.api.get("ConfigMap", "foreign"))
+        self.api.create(manifest("Role", "withdrawn", {"app.kubernetes.io/instance": "red"}, "red"))
+        self.app("remove", "red", "--no-wait")
+        self.api.delete("Role", "withdrawn", "red")
+        self.wait_gone("Deployment", "web", "red")
+        self.refused("Only an admin can restore its Role", "undelete", "red")
+        self.api.delete("ServiceAccount", "maria", "quarterdeck-users")
+        self.assertRegex(self.pull("blue"), "Unauthorized|token")
 
     @proves()
     def test_data_comes_back_from_a_backup_and_from_the_trash(self) -> None:
@@ -100,7 +269,7 @@ class Changes(AppCase):
         self.sh("wiki", "echo old | tee /one/f /two/f")
         saved = self.app("backup", "wiki")["id"]
         row = self.cluster.items("backup", "list")[-1]
-        self.assertEqual((row["id"], row["state"], sorted(row["volumes"])), (saved, "partial", ["wiki/one", "wiki/two"]))
+        self.assertEqual((row["id"], row["state"], *sorted(row["volumes"])), (saved, "partial", "wiki/one", "wiki/two"))
         self.assertTrue(self.app("show", "wiki")["volumes"][0]["lastBackup"])
         self.sh("wiki", "echo new | tee /one/f /two/f")
         self.app("restore", "wiki")

@@ -9,6 +9,7 @@
 #include "console/scripting/script_supervisor.h"
 #include "shared/async/retry.h"
 #include "shared/base/json_text.h"
+#include "shared/formats/kube/application.h"
 #include "shared/net/security/verify.h"
 #include "shared/os/text_file.h"
 
@@ -130,9 +131,18 @@ Task<> AutomationHost::runScript()
                          .arg(m_job.run.trigger));
     QD_CO_TRY(saveProfile());
     QObject owner;
-    const auto begin = [this](const Result<QString> &commit) {
+    const auto begin = [this, &owner](const Result<QString> &commit) {
         if (!commit)
             return end(automations::kFailed, "Cannot clone: " + commit.error().text());
+        if (m_job.definition.file == applications::kFollowerFile) {
+            deployCheckout(&m_client, m_job, *commit).spawn(&owner, [this](const auto &lines) {
+                if (!lines)
+                    return end(automations::kFailed, log(lines.error().text()));
+                log(lines->join(u'\n'));
+                end(automations::kSucceeded, {});
+            });
+            return;
+        }
         configure(*commit);
         const api::AutomationDefinition &definition = m_job.definition;
         m_script.startText(definition.script, definition.file, definition.arguments);

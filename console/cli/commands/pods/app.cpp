@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/cli/core/confirm.h"
+#include "console/cli/core/pod_streams.h"
 #include "console/cli/core/workload_output.h"
 #include "console/client/applications/applications.h"
+#include "shared/async/run_all.h"
 #include "shared/base/invalid.h"
 #include "shared/base/string_utils.h"
 #include "shared/formats/kube/json.h"
@@ -46,7 +48,7 @@ void printAppRows(Output &out, const QList<QJsonObject> &rows, const QString &co
 }
 
 constexpr const char *kVariableColumns = "service variable=name value from";
-constexpr const char *kHistoryColumns = "revision time images backup note";
+constexpr const char *kHistoryColumns = "revision time images state backup note";
 
 void printApp(Output &out, const QJsonObject &app)
 {
@@ -81,7 +83,7 @@ Result<QJsonObject> appRequest(const Invocation &run)
     QJsonObject request;
     for (const Option &option : run.applet().options) {
         const QString &name = option.name;
-        if (!values.has(name) || matchesWhole(name, "yes|secret-file|filter|watch"))
+        if (!values.has(name) || matchesWhole(name, "yes|kubeconfig|secret-file|filter|watch"))
             continue;
         if (name == u"no-wait" || name == u"off")
             request[name == u"off" ? "enabled" : "wait"] = false;
@@ -162,6 +164,45 @@ Task<> runApp(Invocation *run, QString columns)
     co_return {};
 }
 
+/// `logs` and `exec`.
+Task<> reachAppPods(Invocation *run, QString verb)
+{
+    const Values &values = run->values();
+    auto showing = applications::call(
+        {run->client()}, "show",
+        {{"name", values.text("APP")}, {"service", values.text("service")}});
+    QD_CO_TRY_ASSIGN(app, co_await showing);
+    const QString ns = kube::stringAt(*app, "namespace");
+    const auto services = kube::objectsAt(*app, "services");
+    QMap<QString, QStringList> pods; // by container
+    for (const QJsonObject &service : services) {
+        for (const QJsonObject &pod : kube::objectsAt(service, "pods")) {
+            if (verb == u"logs"
+                    ? !matchesWhole(pod["status"].toString(), "Pending|.*(Creating|Init|Pull).*")
+                    : pod["status"] == "Running")
+                pods[pod["containers"][0].toString()] += pod["name"].toString();
+        }
+    }
+    QD_CO_TRY(require(!pods.isEmpty(), "No pod is running"));
+    if (verb == u"exec") {
+        QD_CO_TRY(require(services.size() == 1, "Choose a service with --service"));
+        const kubeclient::ExecOptions options{
+            pods.firstKey(), values.all("COMMAND"), values.has("interactive"), values.has("tty")};
+        QD_CO_TRY_ASSIGN(status, co_await execInPod(run, ns, pods.first().first(), options));
+        run->finish(*status);
+        co_return {};
+    }
+    std::vector<Task<>> logs;
+    for (const auto &[container, names] : pods.asKeyValueRange())
+        logs.push_back(printPodLogs(
+            run, ns, names,
+            {.container = container,
+             .follow = values.has("follow"),
+             .tailLines = int(qMin<qint64>(values.number("tail", -1), INT_MAX))}));
+    const auto all = runAllOrFail(std::move(logs));
+    co_return co_await all;
+}
+
 /// `example` starts with the verb.
 Applet appApplet(
     const QString &example, const QString &summary, const QList<Argument> &arguments,
@@ -172,7 +213,9 @@ Applet appApplet(
         .words = {"app", example.section(u' ', 0, 0)},
         .summary = summary,
         .arguments = arguments,
-        .options = options,
+        .options =
+            options + QList{singleOption(
+                          "kubeconfig", "FILE", "connect with this file, such as an invitation")},
         .examples = {"qdctl app " + example},
         .json = action == runApp,
         .run = [columns, action](Invocation &run) {
@@ -182,11 +225,7 @@ Applet appApplet(
         }};
 }
 
-} // namespace
-
-QD_COMMAND(654)
-QList<Applet> appApplets()
-{
+struct AppCommands {
     using enum Argument::Count;
     const Argument app{"APP", "NAMESPACE/NAME, or a name that only one application has"};
     const Argument services{"SERVICE", "only these services", Any};
@@ -198,86 +237,121 @@ QList<Applet> appApplets()
     const Option noWait{"no-wait", {}, "do not wait for the result"};
     const Option timeout{"timeout", "SECONDS", "the time to become healthy (default: 600)",
                          {},        {},        true};
-    return {
-        appApplet(
-            "list", "List the applications.", {}, {ns}, "namespace name health source urls cause"),
-        appApplet(
-            "show shop", "Show an application's health, services, domains and volumes.", {app},
-            {reveal}),
-        appApplet(
-            "restart shop web", "Replace an application's pods.", {app, services},
-            {noWait, timeout}),
-        appApplet(
-            "stop shop", "Stop an application, and remember its replicas.", {app, services},
-            {noWait, timeout}),
-        appApplet("start shop", "Start a stopped application.", {app, services}, {noWait, timeout}),
-        appApplet(
-            "scale shop 3 -s web", "Set the number of a service's replicas.",
-            {app, {"REPLICAS", "the number"}}, {service, noWait, timeout}),
-        appApplet(
-            "env shop -s web MODE=fast --unset DEBUG", "List, set or unset variables.",
-            {app, {"VARIABLE", "NAME=VALUE", Any}},
-            {service,
-             {"secret-file", "NAME=FILE", "set a secret from a file; - for stdin"},
-             {"unset", "NAME", "remove a variable"},
-             reveal,
-             noWait,
-             timeout},
-            kVariableColumns),
-        appApplet(
-            "check shop", "Ask the registries whether tags have newer images.", {app}, {},
-            "service image current latest newer error"),
-        appApplet(
-            "watch shop", "Check for newer images every 6 hours.", {app},
-            {{"off", {}, "stop checking"}}),
-        appApplet(
-            "update shop --backup", "Deploy the newest images, and roll back if that fails.",
-            {app, services},
-            {singleOption("image", "IMAGE", "give one service another image"),
-             {"backup", {}, "back up the volumes first"},
-             noWait,
-             timeout}),
-        appApplet("history shop", "List an application's revisions.", {app}, {}, kHistoryColumns),
-        appApplet(
-            "rollback shop", "Deploy an earlier revision, with the images that it had.",
-            {app, {"REVISION", "default: the previous one that worked", Optional}},
-            {{"restore", {}, "also restore the backup from before the next update"},
-             yes,
-             noWait,
-             timeout}),
-        appApplet("backup shop", "Back up an application's volumes.", {app}),
-        appApplet(
-            "backups shop", "List the backups that have an application's volumes.", {app}, {},
-            "id created state volumes"),
-        appApplet(
-            "restore shop", "Replace an application's data with that of a backup.",
-            {app, {"ID", "the backup (default: the newest)", Optional}}, {yes, noWait, timeout}),
-        appApplet(
-            "remove shop", "Move an application to the trash.", {app},
-            {{"data",
-              "WHAT",
-              "the data to delete too (default: keep)",
-              {},
-              {"keep", "volumes", "all"}},
-             yes,
-             noWait,
-             timeout}),
-        appApplet(
-            "deleted", "List the applications in the trash.", {}, {ns},
-            "id name state deleted expires data=bytes"),
-        appApplet(
-            "undelete shop", "Bring an application back from the trash.",
-            {{"APP", "its name, or its ID in the trash"}}),
-        appApplet(
-            "follow shop/shop https://git.example.org/shop.git",
-            "Deploy each new commit of a Git repository.",
-            {app, {"REPOSITORY", "its http or https URL"}},
-            {singleOption("ref", "NAME", "a branch or tag"),
-             singleOption("path", "PATH", "a Compose file, a manifest or a directory"),
-             singleOption("schedule", "WHEN", "a calendar event (default: every 5 minutes)"),
-             singleOption(
-                 "secret", "NAME", "a Secret with the Git login and Compose's variables")}),
-        appApplet("unfollow shop", "Stop following a Git repository.", {app})};
+
+    QList<Applet> forRunning() const
+    {
+        return {
+            appApplet(
+                "list", "List the applications.", {}, {ns},
+                "namespace name health source urls cause"),
+            appApplet(
+                "show shop", "Show an application's health, services, domains and volumes.", {app},
+                {reveal}),
+            appApplet(
+                "logs shop -f", "Print the logs of an application's pods.", {app},
+                {service,
+                 {"follow", {}, "keep printing new lines", u'f'},
+                 {"tail", "N", "start with the last N lines", u'n', {}, true}},
+                "logs", reachAppPods),
+            appApplet(
+                "exec shop -s web -it -- sh", "Run a command in a service's first pod.",
+                {app, {"COMMAND", "with its arguments, after --", Many}},
+                {service,
+                 {"interactive", {}, "forward standard input", u'i'},
+                 {"tty", {}, "allocate a terminal", u't'}},
+                "exec", reachAppPods),
+            appApplet(
+                "restart shop web", "Replace an application's pods.", {app, services},
+                {noWait, timeout}),
+            appApplet(
+                "stop shop", "Stop an application, and remember its replicas.", {app, services},
+                {noWait, timeout}),
+            appApplet(
+                "start shop", "Start a stopped application.", {app, services}, {noWait, timeout}),
+            appApplet(
+                "scale shop 3 -s web", "Set the number of a service's replicas.",
+                {app, {"REPLICAS", "the number"}}, {service, noWait, timeout}),
+            appApplet(
+                "env shop -s web MODE=fast --unset DEBUG", "List, set or unset variables.",
+                {app, {"VARIABLE", "NAME=VALUE", Any}},
+                {service,
+                 {"secret-file", "NAME=FILE", "set a secret from a file; - for stdin"},
+                 {"unset", "NAME", "remove a variable"},
+                 reveal,
+                 noWait,
+                 timeout},
+                kVariableColumns),
+            appApplet(
+                "check shop", "Ask the registries whether tags have newer images.", {app}, {},
+                "service image current latest newer error"),
+            appApplet(
+                "watch shop", "Check for newer images every 6 hours.", {app},
+                {{"off", {}, "stop checking"}}),
+            appApplet(
+                "update shop --backup", "Deploy the newest images, and roll back if that fails.",
+                {app, services},
+                {singleOption("image", "IMAGE", "give one service another image"),
+                 {"backup", {}, "back up the volumes first"},
+                 noWait,
+                 timeout})};
+    }
+
+    QList<Applet> forHistory() const
+    {
+        return {
+            appApplet(
+                "history shop", "List an application's revisions.", {app}, {}, kHistoryColumns),
+            appApplet(
+                "rollback shop", "Deploy an earlier revision, with the images that it had.",
+                {app, {"REVISION", "default: the previous one that worked", Optional}},
+                {{"restore", {}, "also restore the backup from before the next update"},
+                 yes,
+                 noWait,
+                 timeout}),
+            appApplet("backup shop", "Back up an application's volumes.", {app}),
+            appApplet(
+                "backups shop", "List the backups that have an application's volumes.", {app}, {},
+                "id created state volumes"),
+            appApplet(
+                "restore shop", "Replace an application's data with that of a backup.",
+                {app, {"ID", "the backup (default: the newest)", Optional}},
+                {yes, noWait, timeout}),
+            appApplet(
+                "remove shop", "Move an application to the trash.", {app},
+                {{"data",
+                  "WHAT",
+                  "the data to delete too (default: keep)",
+                  {},
+                  {"keep", "volumes", "all"}},
+                 yes,
+                 noWait,
+                 timeout}),
+            appApplet(
+                "deleted", "List the applications in the trash.", {}, {ns},
+                "id name state deleted expires data=bytes"),
+            appApplet(
+                "undelete shop", "Bring an application back from the trash.",
+                {{"APP", "its name, or its ID in the trash"}}),
+            appApplet(
+                "follow shop/shop https://git.example.org/shop.git",
+                "Deploy each new commit of a Git repository.",
+                {app, {"REPOSITORY", "its http or https URL"}},
+                {singleOption("ref", "NAME", "a branch or tag"),
+                 singleOption("path", "PATH", "a Compose file, a manifest or a directory"),
+                 singleOption("schedule", "WHEN", "a calendar event (default: every 5 minutes)"),
+                 singleOption(
+                     "secret", "NAME", "a Secret with the Git login and Compose's variables")}),
+            appApplet("unfollow shop", "Stop following a Git repository.", {app})};
+    }
+};
+
+} // namespace
+
+QD_COMMAND(654)
+QList<Applet> appApplets()
+{
+    const AppCommands commands;
+    return commands.forRunning() + commands.forHistory();
 }
 
 } // namespace qd::cli

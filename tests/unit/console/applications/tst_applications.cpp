@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/client/applications/workloads.h"
 #include "console/client/deploy/sources.h"
 #include "console/models/applications/links.h"
 #include "shared/os/text_file.h"
@@ -55,6 +56,35 @@ class TestApplications : public QObject {
     Q_OBJECT
 
 private Q_SLOTS:
+    void editedVariablesAreThoseOfTheEditedForm()
+    {
+        const auto indexIn = [](const Application &app) {
+            return std::ranges::find(app.objects, QString("Deployment/web"), nameOf) -
+                   app.objects.begin();
+        };
+        const auto rowsOf = [&](const Application &app) {
+            return applications::variablesOf(app.objects[indexIn(app)], app.objects);
+        };
+        QRandomGenerator random(7);
+        Application app = fromForm({}).value();
+        for (int round = 0; round < 200; ++round) {
+            const QString name(QChar(u'A' + random.bounded(3)));
+            const QString value = "$(A)=$$" + QString::number(round);
+            const QString field = QStringList{"set", "secrets", "unset"}.at(random.bounded(3));
+            const QJsonObject old = rowsOf(app).value(name);
+            const bool sets = field != u"unset";
+            const QJsonValue content =
+                sets ? QJsonValue(QJsonObject{{name, value}}) : QJsonArray{name};
+            const auto edited = applications::editVariables(app, indexIn(app), {{field, content}});
+            QCOMPARE(edited.has_value(), sets || !old.isEmpty());
+            const QJsonObject row = rowsOf(app).value(name);
+            QCOMPARE(row["value"].toString(), sets ? value : QString());
+            QCOMPARE(
+                row["secret"].toBool(), field == u"secrets" || (sets && old["secret"].toBool()));
+            QCOMPARE(rowsOf(fromForm(app.input).value()), rowsOf(app));
+        }
+    }
+
     void theFormKeepsValuesLiteralAndSecretsApart()
     {
         const auto app =

@@ -1,0 +1,22 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "console/client/compose/compose.h"
+#include "console/client/kube/client.h"
+
+namespace qd::applications {
+
+struct Checkout {
+    QString ns;
+    QString name;
+    QString path;      ///< in the repository
+    QString directory; ///< it has no symbolic links; nothing outside it is read
+    QString commit;
+    compose::Variables variables;
+};
+
+/// One run of a follower. Deploys the commit, unless that has been done or has failed for good.
+/// Returns what to log.
+Task<QStringList> deployCommit(kubeclient::Client client, Checkout checkout);
+
+} // namespace qd::applications
