@@ -207,7 +207,7 @@ UiDialog {
                 qsTr("Review the plan. Nothing has changed yet."),
                 flow.needsWindow ? qsTr("Applying the plan. Keep the main window open.")
                                  : qsTr("Applying the plan. It finishes even if you quit."),
-                flow.log ? qsTr("The current state, and the failed container's last lines.")
+                flow.log ? qsTr("The current state, and the failed container's log.")
                 : flow.error ? "" : qsTr("All steps are complete.")][dialog.stage]
         }
         NoticeStrip {
@@ -215,7 +215,8 @@ UiDialog {
             Layout.preferredHeight: children[1].height + Theme.lg
             tone: dialog.hasFailed ? Tone.Bad : Tone.Warn
             lines: dialog.hasFailed ? [flow.error]
-                   : local.visible ? [qsTr("The demo runs nothing. Start a local cluster to deploy.")]
+                   : local.visible
+                     ? [qsTr("The demo runs nothing. Start a local cluster to deploy.")]
                    : dialog.stage === DeployFlow.Review ? flow.notices : []
         }
         DeployFields {

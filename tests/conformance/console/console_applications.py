@@ -157,8 +157,9 @@ class Live(IngressCase, ApplicationsCase):
         self.play(*deploy("Manifests", name="batch", file=first), *PLAN, *APPLY,
                   *deploy("Manifests", name="other", file=first), "click button Show plan", "await It belongs to",
                   *fill(name="batch", file=second), *PLAN, "await Job/once, Replace", "await ConfigMap/old, Delete",
-                  "click button Apply", "await Job/once: main exited with code 7", "click button Close",
-                  "await Failing, batch")
+                  "click #deploy.rollsBack", "click button Apply", "await Job/once: main exited with code 7",
+                  "await #deploy.back", "click button Roll back now", "await Select a revision", "click #submitButton",
+                  "await ConfigMap/old, Create", "click button Cancel", "await Failing, batch")
         self.assertIsNone(self.api.get("ConfigMap", "old"))
 
     @proves()
