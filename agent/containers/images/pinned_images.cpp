@@ -16,7 +16,14 @@ QString NativeLibrary::pinOf(const QString &name, const QString &digest) const
 {
     const auto pulled = findPulled(name);
     const bool isKnown = pulled && pulled->digest == digest && !pulled->manifest.isEmpty();
-    return isKnown ? digest + u' ' + pulled->manifest : digest;
+    if (isKnown)
+        return digest + u' ' + pulled->manifest;
+    const Reference reference = parseReference(name).value_or(Reference());
+    for (const PulledImage &kept : std::as_const(m_store.record().pulled)) { // the tag has moved
+        if (kept.digest == digest && kept.name == nameWithDigest(reference, kept.manifest))
+            return digest + u' ' + kept.manifest;
+    }
+    return digest;
 }
 
 Task<QString>

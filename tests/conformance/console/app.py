@@ -159,6 +159,8 @@ class Changes(AppCase):
     def test_a_moved_tag_is_noticed_deployed_and_rolled_back_with_the_data(self) -> None:
         server = {**SERVER, "image": self.push("site:1", "first")}
         self.up("site", web={**server, "volumes": ["one:/one"]}, other=server)
+        self.api.create(workload("Deployment", "unpinned", container(image=server["image"])))
+        self.await_health("unpinned", "healthy")
         self.sh("site", "echo old >/one/f")
         self.assertEqual([each["newer"] for each in self.app("check", "site")["items"]], [False, False])
         self.push("site:1", "second")
@@ -174,9 +176,20 @@ class Changes(AppCase):
         self.assertEqual(self.sh("site", "echo new >/one/f; cat /version"), "second")
         self.assertEqual({each["service"]: each["newer"] for each in self.app("check", "site")["items"]},
                          {"other": True, "web": False})
+        self.assertTrue(self.app("check", "unpinned")["items"][0]["newer"])
         self.app("rollback", "site", "--restore")
         self.assertEqual(self.sh("site", "cat /one/f /version"), "old\nfirst")
         self.app("watch", "site", "--off")
+
+    @proves()
+    def test_a_deployment_from_kubectl_rolls_back_but_is_not_edited(self) -> None:
+        self.api.create(workload("Deployment", "web", container(env=[{"name": "A", "value": "first"}])))
+        self.await_health("default/web", "healthy")
+        self.kubectl("set", "env", "deployment/web", "A=second")
+        self.kubectl("rollout", "status", "deployment/web")
+        self.refused("Another tool", "env", "default/web", "A=third")
+        self.app("rollback", "default/web")
+        self.assertEqual(self.sh("default/web", "echo $A"), "first")
 
     @proves()
     def test_checks_use_pull_secrets_and_obey_a_rate_limit(self) -> None:
@@ -281,6 +294,10 @@ class Changes(AppCase):
         self.app("undelete", "wiki")
         self.await_health("wiki", "healthy")
         self.assertEqual(self.sh("wiki", "cat /one/f"), "old")
+        self.api.delete("Namespace", "wiki")
+        self.wait_gone("Namespace", "wiki", seconds=120)
+        self.up("wiki", web={**SERVER, "volumes": ["one:/one"]})
+        self.refused("earlier namespace", "restore", "wiki", saved)
 
     @proves()
     def test_an_application_without_volumes_comes_back(self) -> None:
