@@ -80,7 +80,7 @@ Item {
         objectName: "follow"
         text: qsTr("Follow Git…")
         glyph: "link"
-        applies: actions.isKube && ["compose", "manifests"].includes(actions.source)
+        applies: actions.isKube && (actions.source === "compose" || actions.source === "manifests")
         refusal: actions.refusal
         onTriggered: actions.dialogs().followGit()
     }

@@ -19,7 +19,8 @@ ApplicationPanel {
     readonly property bool isDue: panel.wanted !== null && !panel.pods.loading
 
     function forwardOf(link: var): var {
-        return forwards.rows.find(row => row.key === link.service && row.remotePort === link.port);
+        return Array.from(forwards.rows).find(
+            row => row.key === link.service && row.remotePort === link.port);
     }
     function open(link: var): void {
         panel.actions.requests.probe(link.url, isReachable => {
@@ -53,6 +54,7 @@ ApplicationPanel {
     }
 
     title: qsTr("Addresses")
+    visible: panel.actions.isKube || panel.count > 0
     emptyText: qsTr("It has no domain, and publishes no port.")
     count: panel.links.length
     onIsDueChanged: {
@@ -67,14 +69,14 @@ ApplicationPanel {
         readonly property var domain: panel.domains.find(one => one.url === row.link.url)
         readonly property var forward: panel.forwardOf(row.link)
 
-        width: parent?.width ?? 0
+        width: panel.width - Theme.lg * 2
 
         ApplicationRow {
             tone: Math.max(words.tone(row.domain?.state ?? ""),
                            words.tone(row.domain?.certificate?.state ?? ""))
             title: row.link.name ?? ""
             notes: [row.domain?.message, panel.describe(row.domain?.certificate),
-                    !row.link.url && qsTr("Only inside the cluster")]
+                    !row.link.url && qsTr("Opens through a port-forward")]
 
             UiButton {
                 objectName: "application.forward." + row.index
@@ -117,7 +119,9 @@ ApplicationPanel {
         }
     }
 
-    StateWords { id: words }
+    StateWords {
+        id: words
+    }
     PortForwards {
         id: forwards
 

@@ -190,7 +190,7 @@ Item {
                 id: login
 
                 width: git.availableWidth
-                label: qsTr("Secret with the login, for a private repository")
+                label: qsTr("Secret with GIT_USERNAME, GIT_PASSWORD and variables (optional)")
                 onAccepted: git.submit()
             }
         ]

@@ -11,6 +11,7 @@ Column {
     required property ApplicationDetails details
     // Of the service that is doing worst.
     required property ObjectDetails worst
+    readonly property var diagnosis: notices.worst.diagnosis
     readonly property var deployment: notices.details.info.deployment ?? ({})
     readonly property bool isDeploying: !!notices.deployment.running
     readonly property var outdated: (notices.details.info.services ?? []).filter(
@@ -75,7 +76,7 @@ Column {
         visible: title !== "" && !(notices.isDeploying && tone === Tone.Busy)
         tone: notices.actions.applications.table.currentTone
         title: notices.actions.app.cause ?? ""
-        text: notices.worst.diagnosis.text ?? ""
+        text: notices.diagnosis.text ?? ""
         lines: notices.worst.lastLines.split("\n").filter(line => line !== "")
         onOpenLog: notices.logsWanted()
     }

@@ -19,8 +19,12 @@ Grid {
     columns: overview.width < 820 ? 1 : 2
     spacing: Theme.lg
 
-    StateWords { id: words }
-    UsageHistoryModel { id: range }
+    StateWords {
+        id: words
+    }
+    UsageHistoryModel {
+        id: range
+    }
     Column {
         width: overview.width - (overview.columns > 1 ? side.width + Theme.lg : 0)
         spacing: Theme.md

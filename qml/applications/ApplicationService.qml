@@ -12,8 +12,10 @@ Rectangle {
     required property var service
     required property int rangeSeconds
     readonly property var pods: card.service.pods ?? []
-    readonly property string measured: card.pods.filter(pod => pod.status === "Running")
+    readonly property string measured: card.pods
+        .filter(pod => pod.status === "Running" || pod.restarts > 0)
         .map(pod => card.service.namespace + "/" + pod.name).sort().join(",")
+    readonly property var history: usage.history
     readonly property int maxPods: 6
     readonly property bool isJob: /Job$/.test(card.service.kind)
 
@@ -64,7 +66,7 @@ Rectangle {
         }
         Row {
             z: 1
-            visible: usage.name !== "" && (usage.error === "" || usage.history.end !== undefined)
+            visible: usage.name !== "" && (usage.error === "" || "end" in usage.history)
             topPadding: Theme.xs
             bottomPadding: Theme.sm
             spacing: Theme.xl
@@ -89,7 +91,7 @@ Rectangle {
             visible: text !== ""
             bottomPadding: Theme.xs
             text: usage.error ? qsTr("No usage history: %1").arg(usage.error)
-                              : usage.history.warnings?.[0] ?? ""
+                              : card.history.warnings?.[0] ?? ""
         }
         Repeater {
             model: Math.min(card.pods.length, card.maxPods)

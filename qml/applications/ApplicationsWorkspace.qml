@@ -211,7 +211,7 @@ Workspace {
         height: 104
         radius: 0
         visible: table.shownKey !== "" && !workspace.showsPage
-        title: apps.table.current.name ?? ""
+        title: apps.table.currentCells[1] ?? ""
         note: qsTr("Enter opens its page")
         Accessible.role: Accessible.Pane
         Accessible.name: qsTr("Details of %1").arg(title)

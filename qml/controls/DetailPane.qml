@@ -57,7 +57,7 @@ FocusScope {
                 Accessible.role: Accessible.Heading
             }
             MutedParagraph {
-                visible: text !== "" && !pane.compact
+                visible: text !== ""
                 text: pane.subtitle
                 font.pixelSize: Theme.small
                 maximumLineCount: 2

@@ -16,11 +16,12 @@ class ApplicationDetails : public qd::models::VisibleModel {
     /// `info` has the values of secrets. Leaving the page resets it.
     Q_PROPERTY(bool revealed MEMBER m_revealed NOTIFY revealedChanged)
     /// The reply of the operation `show`; the last known one if there is an `error`.
-    Q_PROPERTY(QJsonObject info MEMBER m_info NOTIFY changed)
+    Q_PROPERTY(QVariant info READ info NOTIFY changed)
     Q_PROPERTY(QString error MEMBER m_error NOTIFY changed)
 public:
     explicit ApplicationDetails(QObject *parent = nullptr);
 
+    QVariant info() const { return m_info; }
     Q_INVOKABLE void reload() { invalidate(); }
 
 Q_SIGNALS:

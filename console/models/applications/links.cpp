@@ -40,6 +40,26 @@ QString schemeOfPort(int port)
     return others.contains(port) ? "" : port == 443 || port == 8443 ? "https" : "http";
 }
 
+/// They may be bound to a node's loopback address, so they are always forwarded.
+QList<QVariantMap> hostPortLinks(const QJsonObject &workload)
+{
+    QList<QVariantMap> links;
+    for (const QJsonObject &each : kube::objectsAt(workload, "spec.template.spec.containers")) {
+        for (const QJsonObject &port : kube::objectsAt(each, "ports")) {
+            const int number = port["containerPort"].toInt();
+            const QString name = each["name"].toString() + u':' + QString::number(number);
+            if (port["hostPort"].toInt() > 0 && port["protocol"].toString("TCP") == u"TCP")
+                links += QVariantMap{
+                    {"name", name},
+                    {"url", ""},
+                    {"port", number},
+                    {"service", ObjectSummary::keyOf(workload)},
+                    {"scheme", schemeOfPort(number)}};
+        }
+    }
+    return links;
+}
+
 } // namespace
 
 QVariantList linksOf(const ApplicationGroup &group)
@@ -51,6 +71,8 @@ QVariantList linksOf(const ApplicationGroup &group)
         links += QVariantMap{{"name", url}, {"url", url}, {"scheme", "http"}};
         backends += backendOfHost(objects, QUrl(url).host());
     }
+    for (const QJsonObject &workload : objects)
+        links += hostPortLinks(workload);
     for (const QJsonObject &service : objects) {
         for (const QJsonObject &port : kube::objectsAt(service, "spec.ports")) {
             if (port["protocol"].toString("TCP") != u"TCP")
@@ -70,7 +92,7 @@ QVariantList linksOf(const ApplicationGroup &group)
             const QString name =
                 kube::stringAt(service, "metadata.name") + u':' + QString::number(number);
             target.insert({{"name", name}, {"url", ""}});
-            if (!hasUrl && kube::annotationOf(service, "quarterdeck/address-of").isEmpty())
+            if (!hasUrl)
                 links += target;
         }
     }

@@ -5,8 +5,9 @@ import re
 import urllib.request
 from pathlib import Path
 
+import sample_images
 from console import Console, ConsoleCase
-from kube_case import IMAGE, KubeCase, container, service, workload
+from kube_case import IDLE, IMAGE, KubeCase, container, service, workload
 from qdtest import main, proves
 
 SERVE = "echo $0 started; echo $0 >/tmp/index.html; trap exit TERM; httpd -f -p 8080 -h /tmp & wait"
@@ -53,12 +54,13 @@ class Live(KubeCase, PageCase):
     @classmethod
     def setUpClass(cls) -> None:
         super().setUpClass()
-        server = {"image": IMAGE, "restart": "always", "expose": [8080]}
+        server = {"image": IMAGE, "restart": "always"}
         command = ["sh", "-c", 'test -z "$$CRASH" || { echo bad setting; exit 3; }; ' + SERVE.replace("$", "$$")]
         path = Path(cls.cluster.dir, "compose.yaml")
         path.write_text(json.dumps({"name": "blog", "volumes": {"data": {}}, "services": {
             "front": {**server, "command": [*command, "front"], "environment": {"WORD": "one"}},
-            "store": {**server, "command": [*command, "store"], "volumes": ["data:/data"]}}}))
+            "store": {**server, "command": [*command, "store"], "volumes": ["data:/data"],
+                      "ports": ["127.0.0.1:9000:8080"]}}}))
         cls.cluster.ctl("compose", "-f", str(path), "up", timeout=120)
 
     def start(self, *acts: str, role: str = "admin") -> Console:
@@ -77,6 +79,7 @@ class Live(KubeCase, PageCase):
             "picture logs", *shell("touch /made-$((6*7)); echo $WORD-$WORD", "one-one"),
             "click #application.tab.files", "await made-42", "click #application.tab.overview",
             "await One copy, on node-1", "gone Memory: No data", "await iB [", "picture overview",
+            "click #application.open", "await Forwarded by this console",
             "key Ctrl+K", "type front", "await front, Deployment", "picture found")
         self.assertNotRegex(console.text("found"), r"/registry|[0-9a-f]{8}-[0-9a-f]{4}-")
 
@@ -91,6 +94,17 @@ class Live(KubeCase, PageCase):
                   role="viewer")
 
     @proves()
+    def test_3_a_secret_is_masked_and_a_bad_variable_rolls_back(self) -> None:
+        add = ["click #application.addVariable.front", "await Variable in front"]
+        self.play("key 5", "await WORD", *add, "type KEY", "key Return", "type sesame", "click #tab.secrets",
+                  "click button Save", "await #application.variable.KEY", "gone Working…", "gone sesame",
+                  "click #application.reveal", "await sesame", "key 1", "key 5", "gone sesame", "picture variables",
+                  *add, "type CRASH", "key Return", "type yes", "key Return", "await #application.abort",
+                  "key 6", "await The last deployment was rolled back", "await bad setting", "picture history",
+                  "click #application.dismiss", "gone #application.deployment",
+                  "click #application.rollBack.1", "await Review the plan")
+
+    @proves()
     def test_4_a_capture_has_the_state_and_the_source(self) -> None:
         path = f"{self.cluster.dir}/blog.qdcapture"
         self.cluster.ctl("capture", path)
@@ -99,21 +113,24 @@ class Live(KubeCase, PageCase):
              "gone may be out of date", "picture capture"], "--config", self.config_directory(), "--open", path))
 
     @proves()
-    def test_5_a_confined_user_opens_a_private_port(self) -> None:
+    def test_5_a_confined_user_opens_an_address_without_a_route(self) -> None:
         path = Path(self.cluster.dir, "maria")
         path.write_text(self.cluster.ctl("access", "invite", "maria", "--role", "operator", "--namespace", "blog,lab",
                                          "--address", self.cluster.addresses[0]).stdout)
         self.api.create(workload("Deployment", "hidden", replicas=0))
         self.api.create(workload("Deployment", "inner", container(script=SERVE), namespace="lab"))
         self.api.create(service("inner", namespace="lab"))
+        route = {"path": "/", "pathType": "Prefix", "backend": {"service": {"name": "inner", "port": {"number": 80}}}}
+        self.api.call("POST", "/apis/networking.k8s.io/v1/namespaces/lab/ingresses", {  # no ingress serves it
+            "metadata": {"name": "inner"}, "spec": {"rules": [{"host": "localhost", "http": {"paths": [route]}}]}})
         console = self.console([
             "click #start.kubeconfig", "await Open a kubeconfig", f"type {path}", "key Return", "await Context: ",
             "click #submitButton", "await text: live", "go applications", "await Healthy, blog",
-            "await Healthy, inner", "gone hidden", *page("blog/blog"), "await One copy", "picture confined",
+            "await http://localhost", "gone hidden", *page("blog/blog"), "await One copy", "picture confined",
             *page("lab/inner"), "key 2", "await sh started", *shell("echo $((6*7))x", "42x"),
             "click #application.tab.overview", "click #application.open", "await Forwarded by this console",
             "picture forwarded", "await 2 of 2 ready", "click #applications.stop", "click button Stop",
-            "await Stopped, inner"], "--config", f"{path}.console")
+            "await #applications.start"], "--config", f"{path}.console")
         address = re.findall(r"(127\.0\.0\.1:\d+), Forwarded", console.await_text("forwarded"))[0]
         with urllib.request.urlopen(f"http://{address}", timeout=30) as reply:
             self.assertEqual(reply.read(), b"sh\n")
@@ -137,6 +154,25 @@ class Live(KubeCase, PageCase):
                   "click #applications.undelete", "await kept until", "picture deleted", "click #submitButton",
                   "await Healthy, blog")
         self.assertEqual(self.in_store("cat /data/word"), "saved\n")
+
+    @proves()
+    def test_7_a_newer_image_is_one_click_and_git_is_followed(self) -> None:
+        registry = self.enterContext(sample_images.Registry(port=5000))
+        settings = Path(self.cluster.dir, "registries.conf")
+        settings.write_text(f'[[registry]]\nlocation = "{registry.host}"\ninsecure = true\n')
+        self.cluster.in_node(1, "mount", "--bind", str(settings), "/etc/containers/registries.conf")
+        image = registry.push(sample_images.image("site:1", {"/version": "first edition\n"}))
+        path = Path(self.cluster.dir, "site.yaml")
+        path.write_text(json.dumps({"name": "site", "services": {
+            "web": {"image": image, "restart": "always", "command": ["sh", "-c", f"cat /version; {IDLE}"]}}}))
+        self.cluster.ctl("compose", "-f", str(path), "up", timeout=120)
+        registry.push(sample_images.image("site:1", {"/version": "second edition\n"}))
+        self.finish(self.start(
+            *page("site/site"), "click #application.watch", "await The cluster looks for them", "picture newer",
+            "click #applications.update", "key 2", "await second edition", "key 1", "gone Updating…",
+            "gone A newer image is available", "click #application.check", "await No newer image was found",
+            "click #applications.follow", "await Branch or tag", f"type http://{registry.host}/none.git",
+            "picture git", "key Return", "click #application.unfollow", "await Deploy each new commit"))
 
 
 if __name__ == "__main__":
