@@ -53,14 +53,15 @@ class Live(KubeCase, PageCase):
 
     @classmethod
     def setUpClass(cls) -> None:
+        cls.registry = cls.enterClassContext(sample_images.Registry())
+        cls.FLAGS = ("--host-ports", cls.registry.host.split(":")[1])
         super().setUpClass()
         server = {"image": IMAGE, "restart": "always"}
         command = ["sh", "-c", 'test -z "$$CRASH" || { echo bad setting; exit 3; }; ' + SERVE.replace("$", "$$")]
         path = Path(cls.cluster.dir, "compose.yaml")
         path.write_text(json.dumps({"name": "blog", "volumes": {"data": {}}, "services": {
             "front": {**server, "command": [*command, "front"], "environment": {"WORD": "one"}},
-            "store": {**server, "command": [*command, "store"], "volumes": ["data:/data"],
-                      "ports": ["127.0.0.1:9000:8080"]}}}))
+            "store": {**server, "command": [*command, "store"], "volumes": ["data:/data"]}}}))
         cls.cluster.ctl("compose", "-f", str(path), "up", timeout=120)
 
     def start(self, *acts: str, role: str = "admin") -> Console:
@@ -79,7 +80,6 @@ class Live(KubeCase, PageCase):
             "picture logs", *shell("touch /made-$((6*7)); echo $WORD-$WORD", "one-one"),
             "click #application.tab.files", "await made-42", "click #application.tab.overview",
             "await One copy, on node-1", "gone Memory: No data", "await iB [", "picture overview",
-            "click #application.open", "await Forwarded by this console",
             "key Ctrl+K", "type front", "await front, Deployment", "picture found")
         self.assertNotRegex(console.text("found"), r"/registry|[0-9a-f]{8}-[0-9a-f]{4}-")
 
@@ -99,10 +99,10 @@ class Live(KubeCase, PageCase):
         self.play("key 5", "await WORD", *add, "type KEY", "key Return", "type sesame", "click #tab.secrets",
                   "click button Save", "await #application.variable.KEY", "gone Working…", "gone sesame",
                   "click #application.reveal", "await sesame", "key 1", "key 5", "gone sesame", "picture variables",
-                  *add, "type CRASH", "key Return", "type yes", "key Return", "await #application.abort",
+                  *add, "type CRASH", "key Return", "type yes", "key Return",
                   "key 6", "await The last deployment was rolled back", "await bad setting", "picture history",
                   "click #application.dismiss", "gone #application.deployment",
-                  "click #application.rollBack.1", "await Review the plan")
+                  "click #application.rollBack.1", "await removed: KEY", "click #submitButton", "await Review the plan")
 
     @proves()
     def test_4_a_capture_has_the_state_and_the_source(self) -> None:
@@ -157,14 +157,15 @@ class Live(KubeCase, PageCase):
 
     @proves()
     def test_7_a_newer_image_is_one_click_and_git_is_followed(self) -> None:
-        registry = self.enterContext(sample_images.Registry(port=5000))
+        registry = self.registry
         settings = Path(self.cluster.dir, "registries.conf")
         settings.write_text(f'[[registry]]\nlocation = "{registry.host}"\ninsecure = true\n')
         self.cluster.in_node(1, "mount", "--bind", str(settings), "/etc/containers/registries.conf")
         image = registry.push(sample_images.image("site:1", {"/version": "first edition\n"}))
         path = Path(self.cluster.dir, "site.yaml")
         path.write_text(json.dumps({"name": "site", "services": {
-            "web": {"image": image, "restart": "always", "command": ["sh", "-c", f"cat /version; {IDLE}"]}}}))
+            "web": {"image": image, "restart": "always", "command": ["sh", "-c", f"cat /version; {IDLE}"],
+                    "ports": ["127.0.0.1:9000:8080"]}}}))
         self.cluster.ctl("compose", "-f", str(path), "up", timeout=120)
         registry.push(sample_images.image("site:1", {"/version": "second edition\n"}))
         self.finish(self.start(
@@ -172,7 +173,8 @@ class Live(KubeCase, PageCase):
             "click #applications.update", "key 2", "await second edition", "key 1", "gone Updating…",
             "gone A newer image is available", "click #application.check", "await No newer image was found",
             "click #applications.follow", "await Branch or tag", f"type http://{registry.host}/none.git",
-            "picture git", "key Return", "click #application.unfollow", "await Deploy each new commit"))
+            "picture git", "key Return", "click #application.unfollow", "await Deploy each new commit",
+            "click #application.open", "await Forwarded by this console"))
 
 
 if __name__ == "__main__":
