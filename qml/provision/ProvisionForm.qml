@@ -66,7 +66,6 @@ Flow {
         signal chosen(string path)
 
         width: button.width
-        height: via.height
 
         UiButton {
             id: button
@@ -113,6 +112,7 @@ Flow {
         id: browse
 
         visible: form.installs
+        height: via.height
         name: "provision.browse"
         title: qsTr("Choose one of the packages")
         onChosen: path => packages.text = path.replace(/[^\/]*$/, "")
@@ -190,6 +190,7 @@ Flow {
         width: via.width - browse.width - form.spacing
     }
     Browse {
+        height: via.height
         name: "provision.browseKey"
         title: qsTr("Choose an SSH key")
         onChosen: path => identity.text = path

@@ -22,6 +22,7 @@ if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64") # User-Mode Linux
     qd_hosts_test(replicated_faults 6000 ARGS Faults)
 endif()
 qd_hosts_test(docker28 400)
+qd_hosts_test(applications 900)
 qd_hosts_test(newer 900)
 qd_hosts_test(debian13 3600)
 qd_hosts_test(tour 900 ARGS Native)
