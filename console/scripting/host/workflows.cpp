@@ -18,7 +18,7 @@
 #include "shared/base/invalid.h"
 #include "shared/os/home_directory.h"
 
-#include <QFileInfo>
+#include <QDirIterator>
 #include <QUrl>
 
 namespace qd::scripting {
@@ -158,8 +158,14 @@ Result<Workflow> prepareChart(const QJsonObject &request, ScriptSystem &system)
         QD_TRY(system.permitHost(url, url.scheme() == u"http" ? 80 : 443));
     }
     // As helm decides. Any other name is in a repository that the user has added.
-    if (const QString path = chart.trimmed(); QFileInfo::exists(path))
+    if (const QString path = chart.trimmed(); QFileInfo::exists(path)) {
         QD_TRY(system.permitPath(kRead, resolvePath(path)));
+        QDirIterator entries(
+            path, QDir::AllEntries | QDir::Hidden | QDir::NoDotAndDotDot,
+            QDirIterator::Subdirectories | QDirIterator::FollowSymlinks); // as helm does
+        while (entries.hasNext())
+            QD_TRY(system.permitPath(kRead, resolvePath(entries.next())));
+    }
     return Workflow(std::bind_front(deployApplication, applicationOf("helm", request), request));
 }
 
@@ -258,7 +264,8 @@ bool isChangingWorkflow(const QString &name, const QJsonObject &request)
         if (name == QStringLiteral("apps.") + operation.name)
             return operation.isChange;
     }
-    return name == u"doctor" || !request["plan"].toBool(); // the doctor starts pods
+    // The doctor starts pods, and even a plan stores the host keys that it accepts.
+    return name == u"doctor" || !request["plan"].toBool() || request["acceptNewHostKeys"].toBool();
 }
 
 Result<Workflow> prepareWorkflow(
