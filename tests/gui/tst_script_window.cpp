@@ -171,6 +171,8 @@ private Q_SLOTS:
             {{"text", "Environment=DB_PASSWORD=a hidden\nExecStart=kept x://u:hidden@h"}});
         call("alert.setReceiver", {{"url", "https://h/hidden"}});
         call("cloudconfig.set", {{"text", "hidden"}});
+        for (const char *variable : {"KEY", "DBPASS", "MYSQL_PWD", "HASH_SALT", "KEY_BASE"})
+            call("store.set", {{"key", variable}, {"value", "hidden"}});
         const QString secrets = "/api/v1/namespaces/n/secrets";
         script.addKube(
             {.method = "POST",
@@ -188,7 +190,7 @@ private Q_SLOTS:
                      "\"secretName\":\"kept\"}}"});
         const QString text = script.text();
         QVERIFY2(!text.contains("hidden") && text.count("kept") == 5, qPrintable(text));
-        QCOMPARE(text.count("\ncluster."), 10);
+        QCOMPARE(text.count("\ncluster."), 15);
         QCOMPARE(QJSEngine().evaluate("throw 7;" + text).toInt(), 7); // it has no syntax error
     }
 

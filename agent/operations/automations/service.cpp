@@ -7,6 +7,7 @@
 #include "agent/operations/core/confined_caller.h"
 #include "shared/base/invalid.h"
 #include "shared/base/string_utils.h"
+#include "shared/formats/kube/application.h"
 #include "shared/net/rpc/serve.h"
 #include "shared/protocol/api/methods/automation_source.h"
 
@@ -31,6 +32,8 @@ Task<Definition> storedDefinition(Catalog *catalog, rpc::Caller caller, QString 
     QD_CO_TRY(co_await catalog->records.sync());
     QD_CO_TRY_ASSIGN(record, catalog->find(name));
     QD_CO_TRY(requireRole(caller, record->definition));
+    if (record->definition.file == applications::kFollowerFile) // it may hold its author's token
+        co_return fail(code::denied, name + " has no script; change it with qdctl app follow");
     QD_CO_TRY_ASSIGN(payload, co_await catalog->payload(name, record->revision));
     Definition definition = record->definition;
     definition.script = payload->script;

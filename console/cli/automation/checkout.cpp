@@ -63,6 +63,28 @@ Task<kubeclient::Endpoint> tokenEndpoint(session::Client *client, QByteArray tok
         .token = token};
 }
 
+kubeclient::Client authorsClient(session::Client *client, const automations::Job &follower)
+{
+    const QByteArray token = follower.definition.script.section(u'\n', 1, 1).toLatin1();
+    return kubeclient::Client(
+        token.isEmpty()
+            ? kubeclient::sessionTransport(*client)
+            : kubeclient::httpTransport([client, token] { return tokenEndpoint(client, token); }));
+}
+
+/// The clone sends a Secret's password to the author's URL, so the author must still have access.
+Task<> checkAuthor(session::Client *client, automations::Job follower)
+{
+    const kubeclient::Client server = authorsClient(client, follower);
+    for (const QString &secret : std::as_const(follower.definition.secrets)) {
+        auto reading = server.get(
+            kube::resourceOf(kube::Kind::Secret), secret.section(u'/', 0, 0),
+            secret.section(u'/', 1));
+        QD_CO_TRY(co_await reading);
+    }
+    co_return {};
+}
+
 } // namespace
 
 Task<QStringList> deployCheckout(session::Client *client, automations::Job job, QString commit)
@@ -74,16 +96,14 @@ Task<QStringList> deployCheckout(session::Client *client, automations::Job job, 
         if (name != u"SECRET_GIT_PASSWORD")
             checkout.variables.insert(name.section(u'_', 1), value);
     }
-    const QByteArray token = job.definition.script.section(u'\n', 1, 1).toLatin1();
-    const kubeclient::Client server(
-        token.isEmpty()
-            ? kubeclient::sessionTransport(*client)
-            : kubeclient::httpTransport([client, token] { return tokenEndpoint(client, token); }));
+    const kubeclient::Client server = authorsClient(client, job);
     co_return co_await applications::deployCommit(server, checkout);
 }
 
-Task<QString> cloneRepository(automations::Job job)
+Task<QString> cloneRepository(session::Client *client, automations::Job job)
 {
+    if (job.definition.file == applications::kFollowerFile)
+        QD_CO_TRY(co_await checkAuthor(client, job));
     if (os::findProgram("git").isEmpty())
         co_return fail(code::notFound, "Install the package git on " + job.run.nodeName);
     if (!QDir(job.checkout).removeRecursively())

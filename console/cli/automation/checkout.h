@@ -8,8 +8,8 @@
 namespace qd::cli {
 
 /// Clones the newest commit of the job's Git repository into its checkout directory, and returns
-/// the commit's ID.
-Task<QString> cloneRepository(automations::Job job);
+/// the commit's ID. `client` outlives the task.
+Task<QString> cloneRepository(session::Client *client, automations::Job job);
 /// The run of a follower, after the clone. `client` outlives the task. Returns what to log.
 Task<QStringList> deployCheckout(session::Client *client, automations::Job job, QString commit);
 

@@ -23,7 +23,8 @@ QString quoted(const QString &text)
 bool namesSecret(const QString &name)
 {
     static const QRegularExpression pattern(
-        "(?i)(passw|passphrase|secret|token|credential|private|authorization|[a-z_.-]key$|_pass$)"
+        "(?i)(passw|passphrase|secret|token|credential|private|authorization|[a-z_.-]key$|"
+        "(?:pass|pwd|salt|key_base|(?-i:KEY))$)"
         "(?!.*(name|ref|refs)$)");
     static const QStringList references{"secret", "imagePullSecrets", "topologyKey"};
     return name.contains(pattern) && !references.contains(name);

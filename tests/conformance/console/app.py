@@ -246,7 +246,10 @@ class Changes(AppCase):
         self.user = ("--kubeconfig", self.file("maria", invitation))
         deployment = workload("Deployment", "web")
         url = self.commit("blue", "web.yaml", deployment)
-        self.app("follow", "blue/blue", url, "--schedule=2099-01-01")
+        self.api.create(manifest("Secret", "git", namespace="blue", stringData={"GIT_PASSWORD": "sesame"}))
+        self.app("follow", "blue/blue", url, "--schedule=2099-01-01", "--secret=git")
+        read = self.file("read.js", f"await cluster.api.automation.get({{name: '{self.followers('blue')[0]}'}})")
+        self.assertIn("has no script", self.cluster.ctl("run", read, check=False).stderr)
         self.assertEqual(self.pull("blue", starts=False), "")
         self.assertEqual([each["key"] for each in self.app("list")["items"]], ["blue/blue", "red/red"])
         self.app("env", "blue", "A=$(B)", "--secret-file", "B=" + self.file("b", "b"))
@@ -272,7 +275,9 @@ class Changes(AppCase):
         self.wait_gone("Deployment", "web", "red")
         self.refused("Only an admin can restore its Role", "undelete", "red")
         self.api.delete("ServiceAccount", "maria", "quarterdeck-users")
+        self.web.requests.clear()
         self.assertRegex(self.pull("blue"), "Unauthorized|token")
+        self.assertEqual(self.web.requests, [])  # they would carry the password
 
     @proves()
     def test_data_comes_back_from_a_backup_and_from_the_trash(self) -> None:

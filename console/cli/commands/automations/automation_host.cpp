@@ -150,7 +150,7 @@ Task<> AutomationHost::runScript()
     if (m_job.definition.git.isEmpty())
         begin(QString());
     else
-        cloneRepository(m_job).spawn(&owner, begin);
+        cloneRepository(&m_client, m_job).spawn(&owner, begin);
     co_return co_await m_lease.keep();
 }
 
