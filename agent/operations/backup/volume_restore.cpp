@@ -195,6 +195,15 @@ Task<Backup> restoreClaims(Job job, QString ns, QStringList claims, QString id)
     claims.removeDuplicates();
     for (QString &claim : claims)
         claim.prepend(ns + u'/');
+    // A volume that backups exclude, such as a cache, must not keep the others from being restored.
+    QStringList included;
+    for (const kube::ObjectPtr &volume : chosenVolumes(job.objects(), open->state.volumes))
+        included += claimNameOf(*volume);
+    const auto isExcluded = [&](const QString &claim) {
+        return !included.contains(claim) && !manifest->findVolume(claim);
+    };
+    if (!std::ranges::all_of(claims, isExcluded))
+        claims.removeIf(isExcluded);
     FetchedCopies fetched;
     const auto downloaded = co_await fetchClaims(job, &*open, *manifest, claims, &fetched);
     for (const auto &each : std::as_const(fetched)) {

@@ -60,6 +60,18 @@ Error finalUnlessLost(Error error)
     return isLost ? error : deploy::withoutRetry(std::move(error));
 }
 
+deploy::DataCopy describeCopy(const api::AppVolumes &request, const Backup &backup)
+{
+    deploy::DataCopy copy{backup.id, {}};
+    for (const QString &claim : request.claims) {
+        if (!backup.volumes.contains(request.ns + u'/' + claim))
+            copy.warnings += "Backups exclude the volume " + claim;
+    }
+    if (backup.state == u"inconsistent")
+        copy.warnings += "The backup " + backup.id + " may be inconsistent";
+    return copy;
+}
+
 } // namespace
 
 Task<server::User> AgentTarget::authorize(rbac::Action action)
@@ -208,7 +220,7 @@ Task<deploy::ImagePins> AgentTarget::pull(deploy::ImageNeed need)
     co_return deploy::ImagePins{first->pin, first->previous};
 }
 
-Task<QString> AgentTarget::copyData(QStringList claims, QString backup)
+Task<deploy::DataCopy> AgentTarget::copyData(QStringList claims, QString backup)
 {
     const api::AppVolumes request{m_setup.plan.application.ns, claims, backup};
     QD_CO_TRY(co_await m_setup.confirm());
@@ -220,7 +232,7 @@ Task<QString> AgentTarget::copyData(QStringList claims, QString backup)
         control::kNoDeadline);
     const auto copied = co_await copying;
     if (copied)
-        co_return copied->id;
+        co_return describeCopy(request, *copied);
     const bool isBusy = copied.error().text().contains(u"Another operation is in progress");
     co_return fail(
         isBusy ? Error(copied.error()).as(code::unreachable) : finalUnlessLost(copied.error()));

@@ -29,7 +29,7 @@ public:
     Task<QJsonObject> send(Request request) override;
     Task<QByteArray> readLog(QJsonObject pod, QString container, bool previous) override;
     Task<deploy::ImagePins> pull(deploy::ImageNeed need) override;
-    Task<QString> copyData(QStringList claims, QString backup) override;
+    Task<deploy::DataCopy> copyData(QStringList claims, QString backup) override;
 
 private:
     const kube::State &state() const { return m_setup.context.kubernetes.state(); }

@@ -3,6 +3,7 @@
 #include "console/client/applications/target.h"
 #include "console/client/compose/compose.h"
 #include "shared/formats/kube/labels.h"
+#include "shared/protocol/deployment/claims.h"
 
 namespace qd::applications {
 
@@ -70,8 +71,11 @@ Response setRunning(Target *target, bool runs)
         co_return messageOf(
             runs ? QObject::tr("Nothing is stopped") : QObject::tr("Nothing is running"));
     QList<Objects> waves = wavesOf(changing);
-    if (!runs)
+    if (!runs) {
         std::ranges::reverse(waves);
+        for (const QJsonObject &each : std::as_const(changing))
+            QD_CO_TRY(deploy::checkStoppable(each));
+    }
     Result<void> settled;
     for (const Objects &wave : std::as_const(waves)) {
         for (const QJsonObject &each : wave)
@@ -142,6 +146,7 @@ Response restart(Target *target)
         } else if (canRoll(each, target->objectsOf(u"PersistentVolumeClaim"))) {
             QD_CO_TRY(co_await patchWorkload(target, each, stamp));
         } else {
+            QD_CO_TRY(deploy::checkStoppable(each));
             QD_CO_TRY_ASSIGN(stopped, co_await patchWorkload(target, each, stopping));
             if (const auto gone = co_await awaitNoPods(target, each); !gone)
                 co_return fail(gone.error().during(serviceNameOf(each) + " stays stopped"));

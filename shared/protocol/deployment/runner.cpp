@@ -3,6 +3,7 @@
 
 #include "shared/formats/kube/pod.h"
 #include "shared/formats/kube/status.h"
+#include "shared/protocol/deployment/claims.h"
 
 namespace qd::deploy {
 namespace {
@@ -106,6 +107,7 @@ struct Attempt {
     {
         if (!order.options.restoreFrom.isEmpty() && !record.isInCluster)
             co_return fail(code::unsupported, "This cluster cannot restore in a deployment");
+        QD_CO_TRY(co_await findClaims(&target, order, &run));
         QD_CO_TRY(co_await pullImages(&target, order, &run));
         co_return true;
     }
@@ -116,10 +118,11 @@ struct Attempt {
             record.notes += "It has no volumes to back up or restore";
             co_return true;
         }
-        QD_CO_TRY_ASSIGN(id, co_await target.copyData(run.claims, backup));
+        QD_CO_TRY_ASSIGN(copy, co_await target.copyData(run.claims, backup));
         if (backup.isEmpty())
-            record.backup = *id;
-        record.notes += backup.isEmpty() ? "Took the backup " + *id
+            record.backup = copy->backup;
+        record.notes += copy->warnings;
+        record.notes += backup.isEmpty() ? "Took the backup " + copy->backup
                                          : "Restored the backup " + backup +
                                                "; the displaced data goes to the trash";
         co_return true;

@@ -10,7 +10,7 @@ namespace qd::deploy {
 /// never fails. It may be cancelled at any point, and repeated with the same state.
 Task<Execution> advance(Target *target, Order order, Execution run, bool waits);
 
-/// Step::Pull. It also notes which pods, images and claims are in use.
+/// Step::Pull. It also notes which pods and images are in use.
 Task<> pullImages(Target *target, Order order, Execution *run);
 
 /// Short, because a record lists many.

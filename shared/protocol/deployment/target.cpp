@@ -26,7 +26,7 @@ QJsonObject referenceTo(const QString &kind, const QString &ns, const QString &n
     return {{"apiVersion", "v1"}, {"kind", kind}, {"metadata", metadata}};
 }
 
-Task<QString> Target::copyData(QStringList, QString)
+Task<DataCopy> Target::copyData(QStringList, QString)
 {
     co_return fail(code::unsupported, "This cluster cannot back up or restore in a deployment");
 }
@@ -89,7 +89,8 @@ Task<QJsonObject> Target::find(QJsonObject manifest)
 Task<QList<QJsonObject>> Target::list(QJsonObject manifest, QString labelSelector)
 {
     QD_CO_TRY_ASSIGN(path, co_await collectionOf(manifest));
-    const Request request{"GET", *path, {{"labelSelector", labelSelector}, {"limit", "500"}}};
+    const Request request{
+        "GET", *path, {{"labelSelector", labelSelector}, {"limit", QString::number(kMaxListed)}}};
     QD_CO_TRY_ASSIGN(page, co_await send(request));
     QList<QJsonObject> items = kube::objectsAt(*page, "items");
     for (QJsonObject &item : items) {

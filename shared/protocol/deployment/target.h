@@ -10,6 +10,7 @@ namespace qd::deploy {
 
 inline constexpr int kLogLines = 20;
 inline constexpr int kMaxLogBytes = 64 << 10;
+inline constexpr int kMaxListed = 500;
 
 /// One image of a workload.
 struct ImageNeed {
@@ -26,6 +27,11 @@ struct ImageNeed {
 struct ImagePins {
     QString pin;
     QString previous;
+};
+
+struct DataCopy {
+    QString backup;
+    QStringList warnings;
 };
 
 /// The cluster, with the rights of a deployment's author. It must outlive its tasks.
@@ -52,8 +58,8 @@ public:
     virtual Task<QByteArray> readLog(QJsonObject pod, QString container, bool previous) = 0;
     /// These three fail with code::unsupported if this target cannot do it.
     virtual Task<ImagePins> pull(ImageNeed need) = 0;
-    /// Takes a backup and produces its ID, or with `backup`, restores that one.
-    virtual Task<QString> copyData(QStringList claims, QString backup);
+    /// Takes a backup, or with `backup`, restores that one.
+    virtual Task<DataCopy> copyData(QStringList claims, QString backup);
     virtual Task<> runHelm(bool rollsBack);
 
     QString namespaceOf(const QJsonObject &manifest) const;
@@ -61,7 +67,7 @@ public:
     Task<QString> collectionOf(QJsonObject manifest);
     /// The stored object; empty if it, or its kind, does not exist.
     Task<QJsonObject> find(QJsonObject manifest);
-    /// At most 500 objects with the manifest's kind and namespace.
+    /// At most kMaxListed objects with the manifest's kind and namespace.
     Task<QList<QJsonObject>> list(QJsonObject manifest, QString labelSelector);
     Task<QList<QJsonObject>> podsOf(QJsonObject workload);
     Task<QJsonObject> write(Verb verb, QJsonObject object, bool isDryRun = false);

@@ -129,6 +129,24 @@ class FirstScreen(DeployCase):
 
 class Deploying(KubeCase, DeployCase):
     NETWORK = "own"
+    FLAGS = ("--host-ports", "5000")
+
+    @proves()
+    def test_a_login_from_the_form_pulls_a_private_image(self) -> None:
+        registry = self.enterContext(sample_images.Registry(port=5000, htpasswd=sample_images.HTPASSWD))
+        settings = Path(self.cluster.dir, "registries.conf")
+        settings.write_text(f'[[registry]]\nlocation = "{registry.host}"\ninsecure = true\n')
+        self.cluster.in_node(1, "mount", "--bind", str(settings), "/etc/containers/registries.conf")
+        image = registry.push(sample_images.image("private:1", {"/text": "private"}),
+                              options=["--dest-creds", f"deploy:{sample_images.PASSWORD}"])
+        self.play(*deploy("Form", name="private", namespace="private", image=image, command="sleep 999"), *PLAN,
+                  "click button Apply", "await Nothing was changed", "click #deploy.back", "click #deploy.logins.add",
+                  f"type {registry.host}", "key Tab", "type deploy", "key Tab", f"type {sample_images.PASSWORD}",
+                  *PLAN, *APPLY)
+        self.assertEqual(self.kubectl("-n", "private", "exec", "deploy/private", "--", "cat", "/text").stdout,
+                         "private")
+        for log in ("events", "audit"):
+            self.assertNotIn(sample_images.PASSWORD, self.cluster.ctl(log, "--json").stdout)
 
     @proves()
     def test_a_confined_user_chooses_a_namespace_and_opens_pasted_compose(self) -> None:

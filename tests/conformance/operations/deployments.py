@@ -100,7 +100,8 @@ class DeploymentCase(KubeCase):
         registry = self.enterContext(sample_images.Registry(port=5000, **settings))
         file = Path(self.cluster.dir, "registries.conf")
         file.write_text(f'[[registry]]\nlocation = "{registry.host}"\ninsecure = true\n')
-        self.cluster.in_node(1, "mount", "--bind", str(file), "/etc/containers/registries.conf")
+        for node in range(1, self.NODES + self.WORKERS + 1):
+            self.cluster.in_node(node, "mount", "--bind", str(file), "/etc/containers/registries.conf")
         return registry
 
     def enable_backups(self) -> None:
@@ -274,6 +275,12 @@ class Deployments(DeploymentCase):
         self.assertEqual(self.shell("cat /data/schema"), "old\n")
 
     @proves()
+    def test_running_out_of_memory_rolls_back(self) -> None:
+        self.deploy(web())
+        greedy = web("exec dd if=/dev/zero of=/dev/null bs=200M", resources={"limits": {"memory": "32Mi"}})
+        self.assertIn("web ran out of memory; its limit is 32Mi", self.deploy(greedy, "RolledBack")["cause"])
+
+    @proves()
     def test_jobs_and_stateful_sets_roll_back(self) -> None:
         def objects(script: str, **fields: Any) -> list[Json]:
             job = workload("Job", "job", container(script=script))
@@ -342,6 +349,44 @@ class Deployments(DeploymentCase):
         self.assertEqual(*pods)
         self.path = self.path.removesuffix("/web")
         self.outcome("Succeeded")
+
+
+class Claims(DeploymentCase):
+    def database(self, script: str = IDLE, **spec: Any) -> list[Json]:
+        claims = [{"metadata": {"name": name, "annotations": {"quarterdeck/backup": saved}}, "spec": web()[0]["spec"]}
+                  for name, saved in (("data", "true"), ("cache", "false"))]
+        mounts = [{"name": name, "mountPath": f"/{name}"} for name in ("data", "cache")]
+        return [workload("StatefulSet", "web", container("web", script, volumeMounts=mounts), serviceName="web",
+                         replicas=1, volumeClaimTemplates=claims, **spec)]
+
+    @proves()
+    def test_a_stopped_set_with_a_cache_is_saved_and_restored(self) -> None:
+        self.enable_backups()
+        self.deploy(self.database())
+        self.shell("echo old >/data/schema")
+        self.cluster.ctl("app", "stop", f"{self.ns}/web")
+        update = self.deploy(self.database(f"true; {IDLE}"), backsUp=True)
+        self.assertIn("Backups exclude the volume cache-web-0", update["notes"])
+        self.shell("echo new | tee /data/schema /cache/entry")
+        before = self.pod()["metadata"]["uid"]
+        self.api.create(manifest("Pod", "reader", None, self.ns, spec={
+            "containers": [container()], "terminationGracePeriodSeconds": 1,
+            "volumes": [{"name": "data", "persistentVolumeClaim": {"claimName": "data-web-0"}}]}))
+        self.assertIn("Pod/reader", self.deploy({"revision": 1}, "Refused", restoreFrom=update["backup"])["cause"])
+        self.assertEqual(self.pod()["metadata"]["uid"], before)
+        self.api.delete("Pod", "reader", self.ns)
+        self.deploy({"revision": 1}, restoreFrom=update["backup"])
+        self.assertEqual(self.shell("cat /data/schema /cache/entry"), "old\nnew\n")
+
+    @proves()
+    def test_nothing_stops_a_set_that_would_lose_its_claims(self) -> None:
+        self.deploy(self.database(persistentVolumeClaimRetentionPolicy={"whenScaled": "Delete"},
+                                  updateStrategy={"type": "OnDelete"}))
+        before = self.pod()["metadata"]["uid"]
+        for verb in ("stop", "restart"):
+            self.assertIn("would delete", self.cluster.ctl("app", verb, f"{self.ns}/web", check=False).stderr)
+        self.assertIn("would delete", self.deploy({"revision": 1}, "Refused", restoreFrom="19990101-000000")["cause"])
+        self.assertEqual(self.pod()["metadata"]["uid"], before)
 
 
 class Failover(DeploymentCase):
