@@ -40,7 +40,16 @@ Task<> PodWorker::pull(QJsonObject container)
     if ((usesCheckpoint() || m_node.autonomy.isAlone) && useSavedImage(name, image))
         co_return {};
     Result<images::UnpackedImage> unpacked = fail(code::notFound, {});
-    if (const QString pin = imagePinsOf(inputs().pod).value(image).toString(); !pin.isEmpty()) {
+    QString pin = imagePinsOf(inputs().pod).value(image).toString();
+    const bool isHeld = holdsImages(inputs().pod);
+    // The pin of an imported image has no manifest.
+    const bool isBinding = pin.contains(u' ') && policy != u"Always";
+    if (isBinding && !isHeld && restartStampOf(inputs().pod) != u"never") {
+        const api::PinRequest request{image, "Never", pin}; // the name may now be an imported one
+        const auto now = co_await m_node.images.resolve(request);
+        pin = now && !now->pin.contains(u' ') ? now->pin : pin;
+    }
+    if (!pin.isEmpty() && (isHeld || isBinding)) {
         const auto allowed =
             policy == u"Never" ? images::PullPolicy::Never : images::PullPolicy::Missing;
         const images::RegistryAuths credentials = pullCredentials(inputs());
@@ -76,6 +85,13 @@ Task<> PodWorker::pull(QJsonObject container)
     if (!unpacked && useSavedImage(name, image)) {
         record({true, "FailedPull", "Using the previous image: " + unpacked.error().text(), name});
         co_return {};
+    }
+    if (!unpacked && !pin.isEmpty()) {
+        if (const auto deployed = m_node.images.findUnpacked(pin.section(u' ', 0, 0))) {
+            record(
+                {true, "FailedPull", "Using the deployed image: " + unpacked.error().text(), name});
+            unpacked = deployed;
+        }
     }
     if (!unpacked)
         co_return fail("ErrImagePull", unpacked.error().text());

@@ -99,7 +99,7 @@ private:
                      objectsAt(pod->json, "status.initContainerStatuses")) {
                 const QString id = stringAt(status, "imageID");
                 if (selector.matches(pod->labels) && status["image"] == image && !id.isEmpty() &&
-                    (pin.isEmpty() || pin.startsWith(id))) {
+                    (pin.isEmpty() || imagePinsOf(pod->json).value(image) == pin)) {
                     request.pin = request.previous = id;
                     node = state().find({Kind::Node, {}, pod->nodeName});
                 }

@@ -141,6 +141,10 @@ void keepPins(QJsonObject &object, const QJsonObject &stored, const kube::String
         images.insert(key, kube::isSameImage(pin, recorded.value(key, pin)) ? pin : recorded[key]);
     }
     pinImages(object, images);
+    if (const QString held = kube::annotationOf(podOf(stored), kube::kImageHoldAnnotation);
+        !held.isEmpty())
+        kube::setEntry(
+            object, "spec.template.metadata.annotations", kube::kImageHoldAnnotation, held);
 }
 
 /// Compose's default options would replace the pods of an earlier release. That can wait until one
@@ -162,8 +166,8 @@ QStringList postponeRestarts(Application &app, const Application &last)
     }
     if (std::exchange(app.objects, objects) == objects)
         return {};
-    return {"The pods of an earlier release keep running, without their images' health checks. "
-            "The next change to a service replaces them all"};
+    return {"The pods of an earlier release keep running as they are. The next change to a service "
+            "replaces them all"};
 }
 
 Task<Change> planObject(Survey *cluster, Plan &plan, QJsonObject object)

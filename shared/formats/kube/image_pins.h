@@ -16,6 +16,22 @@ inline QJsonObject imagePinsOf(const QJsonObject &pod)
     return text.isEmpty() ? QJsonObject() : parseJsonObject(text.toUtf8()).value_or(QJsonObject());
 }
 
+/// Set by a rollback, to restartStampOf() at that time. It makes the pins prevail over the policy
+/// Always and over imports, until the next `rollout restart`.
+inline constexpr const char *kImageHoldAnnotation = "quarterdeck/images-held";
+
+inline QString restartStampOf(const QJsonObject &pod)
+{
+    const QString stamp = annotationOf(pod, "kubectl.kubernetes.io/restartedAt");
+    return stamp.isEmpty() ? "never" : stamp;
+}
+
+inline bool holdsImages(const QJsonObject &pod)
+{
+    const QString held = annotationOf(pod, kImageHoldAnnotation);
+    return !held.isEmpty() && (restartStampOf(pod) == held || restartStampOf(pod) == u"never");
+}
+
 /// The configurations differ between architectures.
 inline bool isSameImage(const QString &pin, const QString &other)
 {

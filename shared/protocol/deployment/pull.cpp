@@ -25,12 +25,17 @@ QStringList noteUse(Execution &run, const QJsonObject &workload, const QList<QJs
     for (const QJsonObject &container : containersOf(kube::objectAt(workload, "spec.template"))) {
         const QString image = stringAt(container, "image");
         QString pin = kube::imagePinsOf(podOf(workload)).value(image).toString();
+        QStringList running; // a restart may have followed the tag
         for (const QJsonObject &pod : pods) {
             for (const QJsonObject &status : containerStatusesOf(pod)) {
-                if (pin.isEmpty() && stringAt(status, "image") == image)
-                    pin = stringAt(status, "imageID");
+                if (stringAt(status, "image") == image &&
+                    (pin.isEmpty() || kube::imagePinsOf(pod).value(image) == pin))
+                    running += stringAt(status, "imageID");
             }
         }
+        running.removeAll(QString());
+        if (!running.contains(pin.section(u' ', 0, 0)))
+            pin = running.value(0, pin);
         if (pin.startsWith(u"sha256:"))
             run.oldImages.insert(imageKey(workload, image), pin);
     }

@@ -24,6 +24,12 @@ bool holdsData(const QJsonObject &object)
            kind == u"CustomResourceDefinition";
 }
 
+void setImageHold(QJsonObject &workload, const QJsonValue &stamp)
+{
+    kube::setEntry(
+        workload, "spec.template.metadata.annotations", kube::kImageHoldAnnotation, stamp);
+}
+
 void addWrites(QList<Step> &steps, const Change &change)
 {
     if (change.disowns)
@@ -266,6 +272,12 @@ QList<Change> changesOf(const Order &order, const Execution &run)
         if (!run.pinned.contains(identityOf(change.object)))
             continue;
         pinImages(change.object, run.images);
+        const QString stamp = kube::restartStampOf(podOf(change.before));
+        const QString own = kube::restartStampOf(podOf(change.object));
+        if (order.plan.application.images.isEmpty() || order.options.renews(nameOf(change.object)))
+            setImageHold(change.object, QJsonValue::Undefined);
+        else
+            setImageHold(change.object, own == u"never" ? stamp : own);
         change.after = change.object;
         if (change.action != Change::Create)
             change.action =
@@ -274,9 +286,10 @@ QList<Change> changesOf(const Order &order, const Execution &run)
             const QString key = imageKey(change.object, stringAt(container, "image"));
             return run.images.contains(key) && run.images[key] != run.oldImages.value(key);
         };
-        if (kube::imagePinsOf(podOf(change.before)).isEmpty() &&
-            std::ranges::any_of(containersOf(podOf(change.before)), hasMoved))
+        if (std::ranges::any_of(containersOf(podOf(change.before)), hasMoved)) {
             pinImages(change.before, run.oldImages);
+            setImageHold(change.before, stamp);
+        }
     }
     return changes;
 }
