@@ -12,7 +12,7 @@ from system import Base, write
 
 # Left out with everything that only they depend on.
 PACKAGES = {
-    "docker.io", "bpftrace", "esbuild",
+    "docker.io", "bpftrace",
     # Only the build or a package manager runs these.
     "grub-pc-bin", "grub-efi-amd64-bin", "tiny-initramfs", "busybox-static", "kexec-tools", "dpkg", "perl", "perl-base",
     # Libraries depend on these, for functions that no program here calls.

@@ -21,7 +21,7 @@ ENABLED = {
 EXCLUDED = re.compile("|".join((
     r"usr/s?bin/((dpkg|perl|grub-|update-grub).*|dnet|ovrouter)",
     r"usr/(lib|libexec|share)/(dpkg|perl5?|grub|debconf|lintian)(/.*)?",
-    LIBRARIES + r"/perl.*", r"usr/boot/(initrd|grub)(/.*)?", r"etc/(apt|dpkg|perl|grub\.d|kernel)(/.*)?",
+    LIBRARIES + r"/(perl|nodejs).*", r"usr/boot/(initrd|grub)(/.*)?", r"etc/(apt|dpkg|perl|grub\.d|kernel)(/.*)?",
     r"etc/(hostname|.*-|\.[^/]*)", r"var/(cache|log|lib/(apt|dpkg|ucf|systemd|dbus))/.*")))
 # For the modes of --broken that replace a file of /usr: its name and the new content.
 FAULTS = {
