@@ -28,6 +28,7 @@
 #include <QDeadlineTimer>
 #include <QJsonArray>
 #include <QJsonObject>
+#include <QRegularExpression>
 #include <QThread>
 #include <QTimer>
 
@@ -631,12 +632,13 @@ QString ScriptBridge::workflow(const QString &name, const QString &params)
     if (isChange && m_engine.m_options.dryRun) {
         QJsonObject shown = request;
         for (const QString &secret : QStringList{
-                 "backupTarget", "compose", "logins", "objects", "secrets", "sudoPassword",
+                 "backupTarget", "compose", "logins", "objects", "secrets", "set", "sudoPassword",
                  "values", "variables"}) {
             if (shown.contains(secret))
                 shown[secret] = "***";
         }
-        print("dry-run: " + name + u' ' + textOf(shown));
+        static const QRegularExpression login(R"(://[^/"]*@)");
+        print("dry-run: " + name + u' ' + textOf(shown).replace(login, "://***@"));
         return QStringLiteral(R"({"dryRun":true})");
     }
     const auto reply = halt<QJsonObject>([this, work, owner = m_readings] {

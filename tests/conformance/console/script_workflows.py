@@ -65,13 +65,15 @@ class Workflows(WorkflowCase):
         self.write("private/values", "A=1")
         for name, fields in {"env": {"env_file": "../private/values"}, "bind": {"volumes": ["../private:/a"]}}.items():
             self.write(f"open/{name}.yaml", {"services": {"web": {**SERVER, **fields}}})
+        Path(self.cluster.dir, "open/link").symlink_to("../private/values")
         self.assertEqual(self.lines("""
             for (const file of ["private", "open/env.yaml", "open/bind.yaml"]) print(failure(compose.up, {file}));
-            for (const chart of ["private", "oci://127.0.0.2/a"]) print(failure(helm.upgrade, {name: "a", chart}));
+            for (const chart of ["private", "open", "oci://127.0.0.2/a"])
+                print(failure(helm.upgrade, {name: "a", chart}));
             for (const more of [{workers: ["root@127.0.0.2"]}, {via: "127.0.0.2"}, {packages: "private"}])
                 print(failure(provision.add, {machines: ["127.0.0.1"], ...more}));
             print(failure(cluster.doctor, {bundle: "open/a.tar"}), failure(compose.up, {flie: "open"}));
-            """, "--dry-run", "--allow-read=open", "--allow-net=127.0.0.1"), ["denied"] * 8 + ["denied bad_input"])
+            """, "--dry-run", "--allow-read=open", "--allow-net=127.0.0.1"), ["denied"] * 9 + ["denied bad_input"])
 
     @proves()
     def test_a_dry_or_read_only_run_changes_nothing(self) -> None:
@@ -82,6 +84,23 @@ class Workflows(WorkflowCase):
         self.assertEqual(self.lines(code, "--dry-run"), [
             'dry-run: compose.up {"compose":"***","name":"dry","variables":"***"}', 'dry-run: apps.stop {"name":"dry"}',
             "dry-run: doctor {}", "undefined undefined undefined not_found"])
+
+    @proves()
+    def test_only_reading_calls_pass_a_read_only_run(self) -> None:
+        self.assertEqual(self.lines("""
+            print(Object.keys(apps).filter(verb => failure(apps[verb], {name: "none", objects: []}) !== "denied"));
+            const machines = ["127.0.0.1"];
+            print(new Set([...Object.values(provision).map(call => failure(call, {machines})),
+                failure(provision.add, {machines, plan: true, acceptNewHostKeys: true}),
+                failure(helm.upgrade, {name: "a", chart: "a/a"})]));""", "--read-only", "--allow-net=127.0.0.1"),
+                         ['["list","show","history","backups","deleted"]', '["denied"]'])
+
+    @proves()
+    def test_a_dry_run_prints_no_secret(self) -> None:
+        self.assertEqual(self.lines("""apps.env({name: "a", set: {A: "hidden"}, secrets: {B: "hidden"}});
+            apps.follow({name: "a", repository: "https://me:hidden@127.0.0.1/a"});""", "--dry-run"), [
+                'dry-run: apps.env {"name":"a","secrets":"***","set":"***"}',
+                'dry-run: apps.follow {"name":"a","repository":"https://***@127.0.0.1/a"}'])
 
     @proves()
     def test_the_doctor_reports_and_writes_its_bundle(self) -> None:
@@ -96,6 +115,23 @@ class Workflows(WorkflowCase):
         declared = typings.split("interface Apps {")[1].split("\n}")[0]
         names = self.lines("Object.keys(apps).forEach(name => print(name))")
         self.assertEqual([name for name in names if f" {name}(request" not in declared], [])
+
+
+class Revisions(WorkflowCase):
+    @proves()
+    def test_variables_updates_and_rollbacks_keep_the_uploaded_files(self) -> None:
+        self.write("blog/site/page", "hello")
+        self.write("blog/compose.yaml", {"services": {"web": {**SERVER, "volumes": ["./site:/site"]}}})
+        self.lines('compose.up({file: "blog"})', "--allow-read=blog")
+        self.write("blog/site/page", "unread")
+        self.assertEqual(self.lines("""const name = "blog", command = ["sh", "-c", "echo -n $A $B $(cat /site/page)"];
+            const pod = () => kube.list("pods", {namespace: name}).find(each => !each.metadata.deletionTimestamp);
+            const seen = () => kube.exec(pod().metadata.name, command, {namespace: name}).out;
+            print(apps.env({name, set: {A: "a"}, secrets: {B: "b"}}).revision, seen());
+            apps.update({name});
+            print(seen());
+            await cluster.promises.apps.rollback({name, revision: 1});
+            print(seen());"""), ["2 a b hello", "a b hello", "hello"])
 
 
 class Helm(WorkflowCase):
