@@ -178,17 +178,22 @@ Result<bool> runsOnOlderNodes(const Source &source)
 
 Bundling bundlingOf(const Source &source)
 {
-    static const QRegularExpression candidate(R"((?<![\w$])(import|export|require)\b)");
+    static const QRegularExpression candidate(R"((?<![\w$])(import|exports?|require)\b)");
     static const QRegularExpression imports(
         R"((?<! [.#]) ((import|export) [\w$*{"'.]|import \( ["'`]))");
     static const QRegularExpression loads(R"((?<! [.#]) require \( ["'] \))");
     static const QRegularExpression declared(" (function|var|let|const) require ");
+    static const QRegularExpression exports(
+        R"((?<! [.#]) (module \. exports|exports \. [\w$]+) [=.] )");
+    static const QRegularExpression guarded(
+        R"( (typeof|var|let|const|[(,]) (module|exports) (?!\.))");
     const QString tokens =
         source.text.contains(candidate) ? outline(withoutShebang(source.text)) : QString();
     if (isTypeScript(source.name) || tokens.contains(imports))
         return Bundling::Required;
-    return tokens.contains(loads) && !tokens.contains(declared) ? Bundling::Optional
-                                                                : Bundling::None;
+    const bool isCommonJs = (tokens.contains(loads) && !tokens.contains(declared)) ||
+                            (tokens.contains(exports) && !tokens.contains(guarded));
+    return isCommonJs ? Bundling::Optional : Bundling::None;
 }
 
 bool isBundle(const QString &text)

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // Builds the calls for events, usage, access and image import for prelude.js.
-this.__adminCalls = function (cluster, checks, freeze) {
+const adminCalls = function (cluster, checks, freeze) {
     "use strict";
 
     const is = checks.types;

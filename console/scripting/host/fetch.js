@@ -63,16 +63,12 @@
         arrayBuffer() { return Promise.resolve(this.content?.slice(0) ?? new ArrayBuffer(0)); }
         bytes() { return this.arrayBuffer().then(buffer => new Uint8Array(buffer)); }
         text() { return Promise.resolve(new TextDecoder().decode(this.content ?? undefined)); }
-        json() {
-            const failure =
-                new SyntaxError("The body is not valid JSON"); // made here for its stack
-            return this.text().then(function (text) {
-                try {
-                    return JSON.parse(text);
-                } catch (error) {
-                    throw failure;
-                }
-            });
+        async json() {
+            try {
+                return JSON.parse(new TextDecoder().decode(this.content ?? undefined));
+            } catch {
+                throw new SyntaxError("The body is not valid JSON");
+            }
         }
     }
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // Builds the calls for cordons, drains and rollouts for prelude.js.
-this.__fleetCalls = function (cluster, checks, freeze) {
+const fleetCalls = function (cluster, checks, freeze) {
     "use strict";
 
     const is = checks.types;

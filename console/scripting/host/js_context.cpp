@@ -3,23 +3,29 @@
 
 #include <JavaScriptCore/JavaScript.h>
 #include <QMetaMethod>
+#include <dlfcn.h>
 #include <jsc/jsc.h>
-
-// The library exports these, but their headers are not installed.
-// NOLINTBEGIN(readability-identifier-naming)
-extern "C" {
-void JSContextGroupSetExecutionTimeLimit(
-    JSContextGroupRef, double seconds, bool (*shouldTerminate)(JSContextRef, void *), void *);
-void JSGlobalContextSetUnhandledRejectionCallback(JSGlobalContextRef, JSObjectRef, JSValueRef *);
-void JSLock(JSContextRef);
-void JSUnlock(JSContextRef);
-/// JSC::VM::drainMicrotasks(). A context group is a VM.
-[[gnu::weak]] void drainMicrotasks(JSContextGroupRef) asm("_ZN3JSC2VM15drainMicrotasksEv");
-}
-// NOLINTEND(readability-identifier-naming)
 
 namespace qd::scripting {
 namespace {
+
+/// A function that the library exports without a header, or null if an update has dropped it.
+/// A weak declaration would not do, because mold links it as a required symbol.
+template <typename... Arguments>
+auto findPrivate(const char *name) noexcept
+{
+    return reinterpret_cast<void (*)(Arguments...)>(dlsym(RTLD_DEFAULT, name));
+}
+
+const auto kSetTimeLimit =
+    findPrivate<JSContextGroupRef, double, bool (*)(JSContextRef, void *), void *>(
+        "JSContextGroupSetExecutionTimeLimit");
+const auto kSetRejectionCallback = findPrivate<JSGlobalContextRef, JSObjectRef, JSValueRef *>(
+    "JSGlobalContextSetUnhandledRejectionCallback");
+const auto kLock = findPrivate<JSContextRef>("JSLock");
+const auto kUnlock = findPrivate<JSContextRef>("JSUnlock");
+/// A method of JSC::VM, which a context group is.
+const auto kDrainMicrotasks = findPrivate<JSContextGroupRef>("_ZN3JSC2VM15drainMicrotasksEv");
 
 constexpr double kPollSeconds = 0.02;
 constexpr unsigned kMaxListLength = 1 << 20;
@@ -29,6 +35,13 @@ using JsString = std::unique_ptr<OpaqueJSString, decltype(&JSStringRelease)>;
 JsString jsString(const QString &text)
 {
     return {JSStringCreateWithCharacters(text.utf16(), size_t(text.size())), JSStringRelease};
+}
+
+void runLocked(JSContextRef context, const std::function<void()> &work)
+{
+    kLock(context);
+    work();
+    kUnlock(context);
 }
 
 JSGlobalContextRef createContext(int memoryMiB)
@@ -52,14 +65,11 @@ JsContext::JsContext(int memoryMiB, std::function<bool()> mustStop)
 {
     schedulePoll();
     // The engine runs reactions itself when it is unlocked, but restarts the poll's timer for each
-    // one. Inside a call, an endless chain of them is polled too. If a later library lacks the
-    // function, ScriptHost ends such a chain with its process.
+    // one. Inside a call, an endless chain of them is polled too.
     m_runReactions = keep(makeFunction([this](const QList<Ref> &, Ref *) {
         const Ref nothing = JSValueMakeUndefined(m_context);
-        JSLock(m_context);
-        if (drainMicrotasks != nullptr)
-            drainMicrotasks(JSContextGetGroup(m_context));
-        JSUnlock(m_context);
+        if (kDrainMicrotasks != nullptr)
+            runLocked(m_context, [this] { kDrainMicrotasks(JSContextGetGroup(m_context)); });
         return nothing;
     }));
 }
@@ -72,12 +82,14 @@ JsContext::~JsContext()
 
 void JsContext::schedulePoll()
 {
+    if (kSetTimeLimit == nullptr)
+        return; // ScriptHost ends an endless loop with its process
     const auto poll = [](JSContextRef, void *data) {
         auto *const self = static_cast<JsContext *>(data);
         self->schedulePoll();
         return self->m_mustStop();
     };
-    JSContextGroupSetExecutionTimeLimit(JSContextGetGroup(m_context), kPollSeconds, poll, this);
+    kSetTimeLimit(JSContextGetGroup(m_context), kPollSeconds, poll, this);
 }
 
 JsValue JsContext::keep(Ref value)
@@ -217,18 +229,23 @@ void JsContext::expose(const QString &name, QObject &object)
         kJSPropertyAttributeDontEnum, nullptr);
 }
 
-void JsContext::onUnhandledRejection(const JsValue &handler)
+bool JsContext::onUnhandledRejection(const JsValue &handler)
 {
-    JSGlobalContextSetUnhandledRejectionCallback(
+    if (kSetRejectionCallback == nullptr)
+        return false;
+    kSetRejectionCallback(
         m_context, JSValueToObject(m_context, handler.handle.get(), nullptr), nullptr);
+    return true;
 }
 
 void JsContext::runTurn(const std::function<void()> &work)
 {
-    JSLock(m_context);
-    work();
-    call(m_runReactions);
-    JSUnlock(m_context);
+    if (kLock == nullptr || kUnlock == nullptr)
+        return work();
+    runLocked(m_context, [&] {
+        work();
+        call(m_runReactions);
+    });
 }
 
 Completion JsContext::evaluate(const QString &code, const QString &fileName)

@@ -38,8 +38,8 @@ public:
     void expose(const QString &name, QObject &object);
     /// Makes the exposed method that is running throw when it returns.
     void raise(const JsValue &error) { m_raised = error; }
-    /// `handler` takes the promise and its reason.
-    void onUnhandledRejection(const JsValue &handler);
+    /// `handler` takes the promise and its reason. Returns false if the library cannot call it.
+    bool onUnhandledRejection(const JsValue &handler);
 
     /// Runs `work`, and then all promise reactions.
     void runTurn(const std::function<void()> &work);

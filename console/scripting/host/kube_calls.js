@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // Builds `cluster.kube` for prelude.js. kube_stream.h describes the requests and their responses.
-this.__kubeCalls = function (checks, freeze) {
+const kubeCalls = function (checks, freeze) {
     "use strict";
 
     const is = checks.types;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // Builds `cluster.kv`, the v3 keys, for prelude.js.
-this.__kvCalls = function (cluster, checks, freeze) {
+const kvCalls = function (cluster, checks, freeze) {
     "use strict";
 
     const is = checks.types;

@@ -55,20 +55,14 @@
     };
 
     /** waitUntil() for a condition that returns a promise. */
-    function waitAsync(first, condition, end, timeout) {
-        return new Promise(function (resolve, reject) {
-            function check(promise) {
-                promise.then(function (value) {
-                    if (value)
-                        resolve(value);
-                    else if (Date.now() > end)
-                        reject(timeout);
-                    else
-                        __host.delay(100, () => check(Promise.resolve().then(() => condition())));
-                }, reject);
-            }
-            check(first);
-        });
+    async function waitAsync(first, condition, end, timeout) {
+        for (let value = await first; ; value = await condition()) {
+            if (value)
+                return value;
+            if (Date.now() > end)
+                throw timeout;
+            await delay(100);
+        }
     }
 
     /** Calls `condition` until it returns something true, for at most `seconds`. */
@@ -95,25 +89,14 @@
         const steps = body();
         if (!steps || typeof steps.next !== "function")
             throw new TypeError("task: expected a generator function; write function* with *");
-        const promise = new Promise(function (resolve, reject) {
-            function advance(how, value) {
-                let step;
-                try {
-                    step = steps[how](value);
-                } catch (error) {
-                    reject(error);
-                    return;
-                }
-                if (step.done) {
-                    resolve(step.value);
-                    return;
-                }
-                Promise.resolve(step.value).then(
-                    function (result) { advance("next", result); },
-                    function (error) { advance("throw", error); });
+        const promise = (async function () {
+            let step = steps.next();
+            while (!step.done) {
+                step = await Promise.resolve(step.value)
+                    .then(result => steps.next(result), error => steps.throw(error));
             }
-            advance("next", undefined);
-        });
+            return step.value;
+        })();
         __host.hold();
         promise.then(
             function () { __host.release(); },
@@ -689,16 +672,10 @@
         }));
     }
 
-    cluster.kv = global.__kvCalls(cluster, checks, freeze); // kv_calls.js
-    delete global.__kvCalls;
-    cluster.kube = global.__kubeCalls(checks, freeze); // kube_calls.js
-    delete global.__kubeCalls;
-    Object.assign(cluster, global.__fleetCalls(cluster, checks, freeze)); // fleet_calls.js
-    delete global.__fleetCalls;
-    Object.assign(cluster, global.__adminCalls(cluster, checks, freeze)); // admin_calls.js
-    delete global.__adminCalls;
-    Object.assign(cluster, global.__workflowCalls(checks, freeze)); // workflow_calls.js
-    delete global.__workflowCalls;
+    cluster.kv = kvCalls(cluster, checks, freeze);
+    cluster.kube = kubeCalls(checks, freeze);
+    Object.assign(cluster, fleetCalls(cluster, checks, freeze));
+    Object.assign(cluster, adminCalls(cluster, checks, freeze), workflowCalls(checks, freeze));
 
     guardCluster();
     guardRebootLock();

@@ -14,8 +14,10 @@ namespace qd::scripting {
 namespace {
 
 /// The built-in files keep their own references to these, because a script may redeclare them.
-constexpr QLatin1String kCapturedGlobals("const {Array, Boolean, Date, Error, JSON, Map, Math, "
-                                         "Number, Object, Promise, Set, String} = this;");
+constexpr QLatin1String kCapturedGlobals(
+    "const {Array, Boolean, Date, Error, JSON, Map, Math, Number, Object, Promise, RangeError, "
+    "Reflect, RegExp, Set, String, Symbol, SyntaxError, TypeError, Uint8Array, isNaN} = this;");
+constexpr QLatin1String kCapturedCalls("const {cluster, delay, formatTime, task} = this;");
 
 QStringList builtInFiles(const ScriptOptions &options)
 {
@@ -59,12 +61,15 @@ void ScriptEngine::loadBuiltIns()
         if (file.open(QIODevice::ReadOnly))
             code += QString::fromUtf8(file.readAll());
     }
+    code += kCapturedCalls;
     if (const Completion loaded = m_js.evaluate(code + u'}', "qrc:/built-in"); loaded.isThrown) {
         report(loaded.value);
         return finish(1);
     }
     callBuiltIn("__runtime.start", {m_arguments});
-    m_js.onUnhandledRejection(m_js.evaluate("__runtime.onUnhandledRejection").value);
+    if (!m_js.onUnhandledRejection(m_js.evaluate("__runtime.onUnhandledRejection").value))
+        say("This JavaScriptCore cannot report unhandled rejections; upgrade quarterdeck-cli",
+            OutputKind::Alert);
 }
 
 void ScriptEngine::run(const QString &text, const QString &fileName)
@@ -99,12 +104,14 @@ Completion ScriptEngine::runSource(const Source &source)
         }
     }
     const bool isModule = m_options.mode == ScriptMode::Module || source.name.endsWith(u".mjs");
-    const bool awaits =
-        source.text.contains(u"await") &&
-        (hasAmbiguousAwait(source.text) || m_js.checkSyntax(source.text, {}).isThrown);
-    if (isModule || awaits)
-        return callBuiltIn(
-            "__runtime.evaluate", {QString(kMainHead + source.text + "\n});"), source.name});
+    const QString wrapped = kMainHead + source.text + "\n});";
+    const auto parses = [this](const QString &code) {
+        return !m_js.checkSyntax(code, {}).isThrown;
+    };
+    // A top level with `await` or `return` parses only as the body of a function.
+    if (isModule || hasAmbiguousAwait(source.text) ||
+        (!parses(source.text) && (source.text.contains(u"await") || parses(wrapped))))
+        return callBuiltIn("__runtime.evaluate", {wrapped, source.name});
     callBuiltIn("__runtime.yieldNames", {source.text});
     return callBuiltIn("__runtime.evaluate", {source.text, source.name});
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // Builds the calls of workflows.h for prelude.js.
-this.__workflowCalls = function (checks, freeze) {
+const workflowCalls = function (checks, freeze) {
     "use strict";
 
     const is = checks.types;

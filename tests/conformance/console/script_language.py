@@ -11,6 +11,7 @@ import tempfile
 import threading
 import unittest
 import urllib.parse
+from pathlib import Path
 
 from local_cluster import LocalCluster
 from qdtest import SOURCE, main, program, proves
@@ -229,6 +230,35 @@ class ScriptLanguage(unittest.TestCase):
         self.assertEqual(self.lines("""const Map = 1, JSON = 2, nodes = cluster.nodes(); nodes.push({});
             print(nodes.length, "%2 %1 %1".arg("$&").arg(2), new Error().lineNumber, new Error().fileName, {Map});
             if (typeof require !== "undefined") require("fs");"""), ['2 2 $& $& 2 [stdin] {"Map":1}'])
+
+    @proves()
+    def test_scripts_that_were_translated_keep_working(self) -> None:
+        self.assertEqual(self.lines("print(1); if (!args.length) return; print(2);"), ["1"])
+        for export in ("module.exports = {f}", "exports.f = f"):
+            self.assertEqual(self.lines(f"async function f() {{}}\n{export}; print(1);"), ["1"])
+        self.assertEqual(self.lines('if (typeof module === "object") module.exports = 1; else n = 2; print(n)'), ["2"])
+        [restart] = self.lines("""async function formatTime() {} const delay = 1, Uint8Array = 2; let n = 0;
+            cluster.kube.restart("deploy", atob("YQ==")); waitUntil(async () => n++);""", "--dry-run")
+        self.assertRegex(restart, r"restartedAt\W+\d{4}-")
+        self.assertRegex(self.qdctl("run", "-e", "const TypeError = 1;\nnull.x").stderr, r"\[eval\]:2: TypeError")
+
+    @proves()
+    def test_scripts_run_without_the_private_functions_of_the_engine(self) -> None:
+        """A copy of the host looks up each function under a name that the library lacks."""
+        qdctl = shutil.copy(program("qdctl"), self.dir)
+        host = Path(shutil.copy(program("quarterdeck-script"), self.dir))
+        original = host.read_bytes()
+        for name in (b"JSContextGroupSetExecutionTimeLimit", b"JSGlobalContextSetUnhandledRejectionCallback",
+                     b"JSLock", b"JSUnlock", b"_ZN3JSC2VM15drainMicrotasksEv"):
+            self.assertTrue(name + b"\0" in original, name)
+            host.write_bytes(original.replace(name + b"\0", b"X" + name[1:] + b"\0"))
+            loops = b"TimeLimit" in name
+            code = "queueMicrotask(() => print(2)); print(1); await delay(1); print(3);" + "for (;;);" * loops
+            done = subprocess.run([qdctl, "--config", "console", "run", "--seconds", "2", "-e", code], text=True,
+                                  capture_output=True, timeout=120, cwd=self.cluster.dir)
+            self.assertEqual((done.returncode, done.stdout.split()[-3:]), (loops, ["1", "2", "3"]), (name, done.stderr))
+            self.assertEqual("endless loop" in done.stderr, loops)
+            self.assertEqual("unhandled rejections" in done.stdout + done.stderr, b"Rejection" in name)
 
     @proves()
     def test_results_follow_the_standard(self) -> None:
