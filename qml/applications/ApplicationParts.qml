@@ -7,12 +7,21 @@ Grid {
     id: grid
 
     required property ApplicationActions actions
-    readonly property var parts: grid.actions.app.parts ?? []
+    property var links: []
+    readonly property var parts: Array.from(grid.links).filter(link => grid.isUrl(link.url ?? ""))
+        .map(link => ({"name": link.url, "path": link.url, "tone": 0,
+                       "note": qsTranslate("ApplicationAddresses", "Open")}))
+        .concat(Array.from(grid.actions.app.parts ?? []))
 
+    function isUrl(path: string): bool {
+        return /^https?:\/\//.test(path);
+    }
     function show(path: string): void {
         const pages = {"ingresses": "route", "persistentvolumeclaims": "volume"};
         const page = !grid.actions.session.kubernetesOnly && pages[path.split("/")[0]];
-        if (path)
+        if (grid.isUrl(path))
+            Qt.openUrlExternally(path);
+        else if (path)
             grid.actions.session.showObject(path.includes("/") ? page || "kube" : "unit", path, "");
     }
 

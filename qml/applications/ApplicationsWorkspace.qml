@@ -31,6 +31,8 @@ Workspace {
             verbs.deployer().begin("deploy", "", key || "form");
         else
             workspace.openPage(parts.slice(0, 2).join("/"), parts[2] ?? "");
+        if (!parts[2] && Preferences.value("drive/former", false))
+            workspace.wantsPage = false;
     }
 
     title: qsTr("Applications")
@@ -163,7 +165,7 @@ Workspace {
         rowActions: [logs, openShell, verbs.restart, verbs.stop, verbs.start, verbs.edit,
                      verbs.upgrade, verbs.backup, verbs.restore, verbs.follow, verbs.revisions,
                      verbs.remove]
-        activatesOnClick: true
+        activatesOnClick: workspace.visible && !Preferences.value("drive/former", false)
         onActivated: key => workspace.openPage(key, "")
         onShownKeyChanged: {
             if (table.shownKey !== "" && table.shownKey !== workspace.pageKey)
@@ -238,6 +240,7 @@ Workspace {
 
                 width: parent.width
                 actions: verbs
+                links: apps.current.links ?? []
             }
         }
     }

@@ -14,6 +14,8 @@ UiDialog {
     property string mode
     property string key
     property bool searchesCharts: false
+    // For a --drive file of an earlier release.
+    property bool isFormer: false
     readonly property bool isCompose: dialog.applications?.current.source === "compose"
     readonly property int stage: flow.stage
     readonly property bool danger: mode === "remove"
@@ -29,7 +31,8 @@ UiDialog {
         if (flow.needsWindow)
             return dialog.open();
         form.load({});
-        rollsBack.checked = true;
+        dialog.isFormer = Preferences.value("drive/former", false);
+        rollsBack.checked = !dialog.isFormer;
         backsUp.checked = restores.checked = false;
         dialog.switchTo(mode, key, source);
     }
@@ -224,6 +227,7 @@ UiDialog {
 
             visible: dialog.showsFields && !dialog.browses
             sources: helper
+            editsLines: dialog.isFormer
             namespaces: Array.from(mayDeploy.namespaces)
             onAccepted: dialog.submit()
             onSearchRequested: {
@@ -360,7 +364,8 @@ UiDialog {
 
                 objectName: "cancelButton"
                 primary: dialog.stage === DeployFlow.Finished && !flow.error
-                text: dialog.stage >= DeployFlow.Running ? qsTr("Close") : qsTr("Cancel")
+                text: dialog.stage >= (dialog.isFormer ? DeployFlow.Finished : DeployFlow.Running)
+                      ? qsTr("Close") : qsTr("Cancel")
                 onClicked: dialog.close()
             }
             UiButton {

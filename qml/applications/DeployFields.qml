@@ -13,6 +13,7 @@ RowLayout {
     // The only ones that the user may deploy to. Empty: any.
     required property var namespaces
     property string source
+    property bool editsLines: false
     property var values: ({})
     // From DeploySources.inspectCompose(). The variables outlast a syntax error.
     property var compose: ({})
@@ -202,6 +203,7 @@ RowLayout {
                 visible: form.isForm || form.isCompose
                 sources: form.sources
                 name: "variables"
+                editsLines: form.editsLines
                 masksByName: form.isCompose // the form's are not stored as secrets
                 addLabel: qsTr("New variable, or pasted lines")
                 text: form.values.variables ?? ""
@@ -217,6 +219,7 @@ RowLayout {
                 visible: form.isForm
                 sources: form.sources
                 name: "secrets"
+                editsLines: form.editsLines
                 addLabel: qsTr("New secret, or pasted lines")
                 text: form.values.secrets ?? ""
                 onEdited: text => form.put(name, text)

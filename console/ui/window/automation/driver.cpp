@@ -112,8 +112,8 @@ Result<QStringList> Driver::read(const QString &file)
 void Driver::play(Done done)
 {
     m_done = std::move(done);
-    // Earlier releases showed every field of a dialog.
-    models::Preferences::instance().setValue("dialogs/expanded", true);
+    // Views that have changed more than their labels then behave as in earlier releases.
+    models::Preferences::instance().setValue("drive/former", true);
     m_turn.start();
 }
 
@@ -173,7 +173,8 @@ Result<bool> Driver::tryLine(const QString &line)
     };
     const auto lastPlace = m_lastPlace;
     auto acted = attempt(m_substitutes.value(0, line));
-    if (m_isExact || m_waitedMs < kFormerAfterMs || !m_substitutes.isEmpty())
+    if ((m_isExact && !line.startsWith(u"click #")) || m_waitedMs < kFormerAfterMs ||
+        !m_substitutes.isEmpty())
         return acted;
     for (const QStringList &acts : currentActs(line)) {
         if (!acted || *acted || m_lastPlace != lastPlace) // a click takes two turns
@@ -189,7 +190,7 @@ Result<bool> Driver::tryAct(const QString &verb, const QString &rest)
 {
     if (verb == u"exact") {
         m_isExact = true;
-        models::Preferences::instance().setValue("dialogs/expanded", false);
+        models::Preferences::instance().setValue("drive/former", false);
         return true;
     }
     const bool isLate = m_waitedMs >= kFormerAfterMs;
