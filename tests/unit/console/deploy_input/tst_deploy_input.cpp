@@ -5,6 +5,7 @@
 #include "console/client/deploy/revisions.h"
 #include "console/client/deploy/sources.h"
 
+#include <QFile>
 #include <QRandomGenerator>
 #include <QTemporaryDir>
 #include <QTest>
@@ -58,6 +59,26 @@ private Q_SLOTS:
             podOf(formOf("volume: /data, size: '', copies: '', domain: ''").value()),
             yaml("containers: [{name: web, image: nginx, volumeMounts: [{name: data, mountPath: "
                  "/data}]}], volumes: [{name: data, persistentVolumeClaim: {claimName: web}}]"));
+    }
+
+    /// addFormObjects(), addDomain() and encodeRevision() of d7ef3b7e wrote it.
+    void aReleasedFormGivesTheSameObjects()
+    {
+        QFile file(
+            qEnvironmentVariable("QD_SOURCE_DIR") +
+            "/tests/compatibility/form-revision-d7ef3b7e.json");
+        QVERIFY(file.open(QIODevice::ReadOnly));
+        const Revision old = decodeRevision(kube::parseJsonObject(file.readAll()).value()).value();
+        QVERIFY(old.backup.isEmpty() && old.application.images.isEmpty());
+        Application app{"shop", "site", "form", {}, old.application.input};
+        QVERIFY(addFormObjects(app) && addLogins(app) && addDomain(app));
+        QCOMPARE(app.objects.size(), old.application.objects.size());
+        for (QJsonObject &object : app.objects) {
+            if (nameOf(object) == u"PersistentVolumeClaim/site") // it now records its mount path
+                kube::removeAt(object, "metadata.annotations");
+        }
+        for (const QJsonObject &object : old.application.objects)
+            QCOMPARE(named(app, nameOf(object)), object);
     }
 
     void claimsFollowNamesAndRestoreTheirFields()

@@ -236,6 +236,21 @@ private Q_SLOTS:
             !decodeRecord(QByteArray(stored).replace("0123456789abcdef0", "../../../../../..")));
     }
 
+    /// The agent of d7ef3b7e wrote it for a Compose service.
+    void aReleasedRecordOpens()
+    {
+        QFile file(
+            qEnvironmentVariable("QD_SOURCE_DIR") + "/tests/compatibility/container-d7ef3b7e.json");
+        QVERIFY(file.open(QIODevice::ReadOnly));
+        const Record record = decodeRecord(file.readAll()).value();
+        QCOMPARE(record.launch.process.arguments.join(u' '), "sleep 1000");
+        QCOMPARE(record.launch.limits.memoryBytes, 64 << 20);
+        QVERIFY(record.launch.process.ulimits.isEmpty());
+        const PodMember member = record.pod.value_or(PodMember());
+        QCOMPARE(member.container, "web");
+        QVERIFY(member.imageProbes.isEmpty() && !member.hasFullProbes);
+    }
+
     void statusRoundTrips()
     {
         const monitor::Status status{ReportState::Exited, 3, 0, 137, 2, 10, 20, "two\nlines", true};
