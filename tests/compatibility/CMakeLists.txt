@@ -10,5 +10,7 @@ qd_python_test(compatibility_stored_v3 AREA compatibility SCRIPT stored_v3.py TI
 qd_python_test(compatibility_mixed_v3 AREA compatibility upgrade SCRIPT mixed_v3.py TIMEOUT 600 LABEL conformance FULL)
 qd_python_test(compatibility_stored_operations AREA compatibility operations SCRIPT stored_operations.py TIMEOUT 300
                LABEL conformance)
+qd_python_test(compatibility_released_applications AREA compatibility upgrade SCRIPT released_applications.py
+               TIMEOUT 400 LABEL gui FULL)
 qd_python_test(compatibility_released_scripts AREA compatibility upgrade SCRIPT released_scripts.py TIMEOUT 300
                LABEL conformance FULL)

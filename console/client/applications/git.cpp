@@ -4,6 +4,7 @@
 #include "console/client/applications/target.h"
 #include "console/client/deploy/deployment.h"
 #include "console/client/deploy/logins.h"
+#include "console/client/deploy/project_origin.h"
 #include "console/client/deploy/sources.h"
 #include "console/client/project/project.h"
 #include "shared/formats/kube/labels.h"
@@ -55,7 +56,7 @@ compose::Files filesWithin(const QString &root)
 }
 
 /// Manifests come as a project without `files`.
-Result<compose::Project> readCheckout(const Checkout &checkout)
+Result<compose::Project> readCheckout(const Checkout &checkout, bool hasDockerDefaults)
 {
     const compose::Files files = filesWithin(checkout.directory);
     const QFileInfo place(QDir::cleanPath(checkout.directory + u'/' + checkout.path));
@@ -67,7 +68,8 @@ Result<compose::Project> readCheckout(const Checkout &checkout)
         .name = checkout.name,
         .environment = checkout.variables,
         .ns = checkout.ns,
-        .transfers = true};
+        .transfers = true,
+        .hasDockerDefaults = hasDockerDefaults};
     for (const QString &name : *names) {
         if (matchesWhole(name, isFile ? ".*compose.*" : R"((docker-)?compose\.ya?ml)"))
             return compose::convert(options, files);
@@ -107,7 +109,8 @@ Task<bool> hasStoppedService(kubeclient::Client client, deploy::Application last
 Task<deploy::Deployment> deployFiles(
     kubeclient::Client client, Checkout checkout, deploy::Application last, QStringList *log)
 {
-    QD_CO_TRY_ASSIGN(read, readCheckout(checkout));
+    QD_CO_TRY_ASSIGN(isNew, co_await deploy::hasDockerDefaults(client, checkout.ns, checkout.name));
+    QD_CO_TRY_ASSIGN(read, readCheckout(checkout, *isNew));
     QD_CO_TRY(require(
         read->builds.isEmpty(), "The cluster builds no images; push them, and remove `build`"));
     for (const compose::Upload &upload : read->uploads)

@@ -2,6 +2,7 @@
 #include "console/client/compose/workload.h"
 #include "shared/base/string_utils.h"
 #include "shared/formats/kube/compose_options.h"
+#include "shared/formats/kube/compose_switch.h"
 #include "shared/os/text_file.h"
 
 #include <QDateTime>
@@ -150,6 +151,8 @@ void Workload::addObject(const QString &kind, const QString &id, QJsonObject obj
     kube::setAt(object, "metadata.name", id);
     kube::setAt(object, "metadata.namespace", context.project.ns);
     kube::setAt(object, "metadata.labels", labels());
+    if (context.hasDockerDefaults && (kind == u"Service" || kind == u"PersistentVolumeClaim"))
+        kube::setEntry(object, "metadata.annotations", kube::kDockerDefaultsSwitch, "on");
     context.project.objects += object;
 }
 
@@ -239,7 +242,8 @@ Result<Project> convert(const Options &options, const Files &files)
     Survey survey = surveyOf(context, model);
     for (const auto &service : model["services"].map())
         convertService(context, survey, model, service.first);
-    convertRoutes(context, survey, model);
+    if (context.hasDockerDefaults)
+        convertRoutes(context, survey, model);
     model["name"].text();
     for (const char *section : {"networks", "volumes", "secrets", "configs"}) {
         for (const auto &[name, defined] : model[section].map()) {
@@ -256,6 +260,10 @@ Result<Project> convert(const Options &options, const Files &files)
                 objectName(volume["name"] ? volume["name"].scalar : key);
     }
     context.audit(model, {});
+    if (!context.hasDockerDefaults && !context.project.warnings.isEmpty())
+        context.warn(
+            model, "The defaults of 0.2 apply. For uploads, devices and Traefik's routes, set "
+                   "\"x-quarterdeck-docker-defaults: true\" at the top level");
     if (context.error)
         return fail(*context.error);
     context.project.model = model.toJson().toObject();

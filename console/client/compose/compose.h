@@ -52,6 +52,8 @@ struct Options {
     QString ns = {};            ///< of the objects; empty: the project's name
     /// The caller performs Project::uploads and builds. Otherwise, files become read-only Secrets.
     bool transfers = false;
+    /// False: those of 0.2, where they differ. The file's x-quarterdeck-docker-defaults prevails.
+    bool hasDockerDefaults = true;
 };
 
 /// For text that was pasted: sets the directory and files of `options`, and returns files that have

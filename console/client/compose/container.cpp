@@ -56,6 +56,8 @@ void convertEnvironment(Workload &w)
 void convertLabels(Workload &w, const Value &labels)
 {
     for (const auto &[name, value] : labels.map()) {
+        if (!w.context.hasDockerDefaults && name.startsWith(u"traefik."))
+            w.context.warn(labels, "Traefik does not read the labels of pods; use an Ingress");
         if (kube::isQualifiedName(name))
             w.annotations[name] = value.text();
     }
@@ -141,8 +143,9 @@ void convertHealthCheck(Workload &w)
     for (const QString &field : probes.keys())
         w.container[field] = probes[field];
     // A worker that runs a web server's image would never pass that image's check.
-    const bool runsImage = !w.service["command"] && !w.service["entrypoint"];
-    if (!check["test"] && (runsImage || check || w.survey.checked.contains(w.key)))
+    const bool isImplied =
+        w.context.hasDockerDefaults && !w.service["command"] && !w.service["entrypoint"];
+    if (!check["test"] && (isImplied || check || w.survey.checked.contains(w.key)))
         w.options["healthcheck"] = timing;
 }
 

@@ -332,7 +332,10 @@ Value mergeFiles(Context &context, const QStringList &paths, QString directory, 
 Value loadProject(Context &context, const QStringList &paths)
 {
     Value model = mergeFiles(context, paths);
-    rejectUnknownKeys(context, model);
+    context.hasDockerDefaults =
+        context.flag(model["x-quarterdeck-docker-defaults"], context.options.hasDockerDefaults);
+    if (context.hasDockerDefaults)
+        rejectUnknownKeys(context, model);
     QStringList active = context.options.profiles;
     if (active.isEmpty())
         active = context.variables.value("COMPOSE_PROFILES").remove(u' ').split(u',');

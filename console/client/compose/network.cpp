@@ -53,7 +53,8 @@ void convertPorts(Workload &w)
     for (const auto &[type, ports] : byType) {
         QJsonObject object{
             {"spec", QJsonObject{{"type", type}, {"selector", w.labels()}, {"ports", ports}}}};
-        kube::setEntry(object, "metadata.annotations", kube::composepod::kPublished, "true");
+        if (w.context.hasDockerDefaults) // a network policy may admit only the nodes
+            kube::setEntry(object, "metadata.annotations", kube::composepod::kPublished, "true");
         if (w.options.contains(u"healthcheck")) // the image's check may not suit this service
             kube::setAt(object, "spec.publishNotReadyAddresses", true);
         w.addObject(

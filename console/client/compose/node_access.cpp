@@ -81,8 +81,9 @@ void keepTogether(Workload &w)
     if (sharesNetwork) {
         addProjectClaim(w);
     } else if (
-        sharesLoopback && usesLoopback(w.service) && !w.service["scale"] &&
-        !w.service["deploy"]["replicas"] && !w.service["x-quarterdeck-node"]) {
+        w.context.hasDockerDefaults && sharesLoopback && usesLoopback(w.service) &&
+        !w.service["scale"] && !w.service["deploy"]["replicas"] &&
+        !w.service["x-quarterdeck-node"]) {
         w.volumes.erase(addProjectClaim(w));
         w.options["projectNode"] = true;
     }
@@ -92,8 +93,10 @@ void keepTogether(Workload &w)
 
 void convertNodeAccess(Workload &w)
 {
-    rejectDockerSocket(w);
     keepTogether(w);
+    if (!w.context.hasDockerDefaults)
+        return; // the audit warns of these settings
+    rejectDockerSocket(w);
     for (const Value &entry : w.service["devices"].list())
         convertDevice(w, entry);
     for (const Value &group : w.service["group_add"].list()) {

@@ -79,7 +79,10 @@ void upload(
 {
     w.uploadedBytes += content.size();
     if (w.uploadedBytes > kMaxFileBytes)
-        return w.context.reject(at, "A service can upload only 1 MiB; use a path on the node");
+        return w.context.reject(
+            at, QStringLiteral("A service can upload only 1 MiB; use a path on the node") +
+                    (w.context.hasDockerDefaults ? ""
+                                                 : ", or set x-quarterdeck-docker-defaults: true"));
     w.context.spend(at, content.size());
     const QString key = QString::number(w.uploadItems.size());
     w.uploads[key] = QString::fromLatin1(content.toBase64());
@@ -219,7 +222,8 @@ void addLocalPath(Workload &w, const Value &entry, bool isReadOnly)
     const bool isWritten = std::ranges::any_of(w.survey.writablePaths, [&](const QString &path) {
         return isPathWithin(path, source.text()) || isPathWithin(source.text(), path);
     });
-    if (w.context.options.transfers && addTransfer(w, source, isWritten))
+    if (w.context.options.transfers && w.context.hasDockerDefaults &&
+        addTransfer(w, source, isWritten))
         return mountProjectPath(w, entry, isReadOnly, shown);
     const QString root = QString::number(w.uploadItems.size());
     const QStringList files = uploadTree(w, source, root);
@@ -252,7 +256,7 @@ void addShortTmpfs(Workload &w, const Value &entry)
 {
     qint64 bytes = 0;
     for (const QString &option : entry.text().section(u':', 1).split(u',', Qt::SkipEmptyParts)) {
-        if (matchesWhole(option, R"(size=\d+[kmgKMG]?)"))
+        if (w.context.hasDockerDefaults && matchesWhole(option, R"(size=\d+[kmgKMG]?)"))
             bytes = w.context.bytes(entry.make(option.mid(5)));
         else if (!matchesWhole(option, "rw|exec|mode=[01]?777"))
             w.context.warn(entry, "The tmpfs option " + option + " is not supported");

@@ -67,6 +67,7 @@ struct Context {
     QSet<QString> reported;
     /// Only for variablesOf(). Then an invalid or missing value is no error.
     std::optional<QMap<QString, Variable>> references;
+    bool hasDockerDefaults = true;
 
     void warn(const Value &at, const QString &message);
     void reject(const Value &at, const QString &message);

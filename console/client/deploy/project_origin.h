@@ -4,7 +4,7 @@
 #include "console/client/compose/compose.h"
 #include "console/client/deploy/deploy.h"
 
-/// Keeps apart two Compose projects that have the same name only because their directories do.
+/// Where a Compose project comes from: its directory, and the release that first deployed it.
 namespace qd::deploy {
 
 /// The project's objects, with its directory recorded on the Services and claims.
@@ -12,5 +12,8 @@ QList<QJsonObject> objectsWithOrigin(const compose::Project &project);
 /// Fails with code::conflict if what is deployed under the project's name is another project.
 /// Returns a warning if it may be.
 Task<QStringList> checkOrigin(kubeclient::Client client, compose::Project project);
+/// Whether the cluster is new, or the project already has them. For a user who cannot read the
+/// cluster's switch, a new project has them too.
+Task<bool> hasDockerDefaults(kubeclient::Client client, QString ns, QString name);
 
 } // namespace qd::deploy

@@ -168,6 +168,11 @@ Task<deploy::Application> DeployFlow::convertCompose(deploy::Application app, bo
     QD_CO_TRY_ASSIGN(source, deploy::composeSource(app.input));
     compose::Options options = source->options;
     options.transfers = m_canUpload && !stringAt(app.input, "file").isEmpty();
+    options.wantsOnlyName = true;
+    QD_CO_TRY_ASSIGN(named, compose::convert(options, source->files));
+    QD_CO_TRY_ASSIGN(isNew, co_await deploy::hasDockerDefaults(m_kube, named->ns, named->name));
+    options.wantsOnlyName = false;
+    options.hasDockerDefaults = *isNew;
     QD_CO_TRY_ASSIGN(converted, compose::convert(options, source->files));
     if (!converted->builds.isEmpty() && stringAt(app.input, "file").isEmpty())
         co_return invalid(tr("Pasted text cannot build images. Choose the project's file."));

@@ -86,13 +86,18 @@ deployApplication(deploy::Application app, QJsonObject request, session::Client 
     co_return co_await running;
 }
 
-Task<QJsonObject>
-deployProject(compose::Project converted, QJsonObject request, session::Client &session)
+/// The project with Docker's defaults and with those of 0.2. At least one is valid.
+Task<QJsonObject> deployProject(
+    Result<compose::Project> current, Result<compose::Project> former, QJsonObject request,
+    session::Client &session)
 {
     const kubeclient::Client client(kubeclient::sessionTransport(session));
-    QD_CO_TRY_ASSIGN(doubts, co_await deploy::checkOrigin(client, converted));
+    const compose::Project &named = current ? *current : *former;
+    QD_CO_TRY_ASSIGN(isNew, co_await deploy::hasDockerDefaults(client, named.ns, named.name));
+    QD_CO_TRY_ASSIGN(converted, *isNew ? current : former);
+    QD_CO_TRY_ASSIGN(doubts, co_await deploy::checkOrigin(client, *converted));
     // A Dockerfile would run programs on this machine, so only earlier builds are used.
-    auto building = project::build(&session, converted, {.dryRun = true}, {});
+    auto building = project::build(&session, *converted, {.dryRun = true}, {});
     QD_CO_TRY_ASSIGN(project, co_await building);
     for (const compose::Build &each : project->builds)
         QD_CO_TRY(require(
@@ -144,10 +149,15 @@ Result<Workflow> prepareCompose(QJsonObject request, ScriptSystem &system)
     }
     const auto project = compose::convert(source->options, source->files);
     QD_TRY(permitted);
-    QD_TRY(project);
-    for (const compose::Upload &upload : project->uploads)
+    source->options.hasDockerDefaults = false;
+    auto former = compose::convert(source->options, source->files);
+    if (!permitted)
+        former = fail(permitted.error());
+    if (!former)
+        QD_TRY(project);
+    for (const compose::Upload &upload : project.value_or(compose::Project()).uploads)
         QD_TRY(permit(upload.source));
-    return Workflow(std::bind_front(deployProject, *project, request));
+    return Workflow(std::bind_front(deployProject, project, former, request));
 }
 
 Result<Workflow> prepareChart(const QJsonObject &request, ScriptSystem &system)

@@ -5,6 +5,7 @@
 #include "agent/kube/core/service_ports.h"
 #include "agent/kube/core/settings.h"
 #include "agent/kube/kinds/runtime_class.h"
+#include "shared/formats/kube/compose_switch.h"
 #include "shared/formats/kube/quantity.h"
 
 #include <QUuid>
@@ -139,7 +140,7 @@ void initializeObject(const Inputs &in, QJsonObject &object)
     if (in.key == switchesKey()) { // it cannot be deleted, so the cluster has no workloads yet
         for (const QLatin1String name :
              {kPreemptionSwitch, kStorageLimitsSwitch, kNodeAdmissionSwitch, kKubeletPortSwitch,
-              kApplicationProblemsSwitch})
+              kApplicationProblemsSwitch, kDockerDefaultsSwitch})
             setEntry(object, "metadata.annotations", name, "on");
     }
     completeByKind(in.key, object, {});

@@ -17,6 +17,8 @@ namespace {
 
 Task<> composeConfig(Invocation *run, compose::Project project)
 {
+    for (const compose::Warning &warning : std::as_const(project.warnings))
+        run->out().error("Warning: " + warning.text());
     QJsonArray items;
     std::copy(project.objects.cbegin(), project.objects.cend(), std::back_inserter(items));
     const QJsonObject list{{"apiVersion", "v1"}, {"kind", "List"}, {"items", items}};
@@ -110,19 +112,19 @@ Task<> composeLogs(Invocation *run, compose::Project project)
 
 Result<compose::Project> loadFor(const QString &verb, compose::Options options)
 {
-    options.wantsOnlyName = !matchesWhole(verb, "up|down|config|build|pull");
-    if (verb == u"config") { // objects that need no upload can be given to kubectl
-        options.transfers = false;
+    options.wantsOnlyName = !matchesWhole(verb, "down|config");
+    if (!options.wantsOnlyName) { // objects that kubectl can apply to any cluster
+        options.transfers = options.hasDockerDefaults = false;
         if (auto complete = compose::convert(options, compose::localFiles()))
             return complete;
         options.transfers = true;
     }
     auto project = compose::convert(options, compose::localFiles());
+    if (!project && !std::exchange(options.hasDockerDefaults, true)) // it may need large uploads
+        project = compose::convert(options, compose::localFiles());
     if (!project && verb == u"down") { // it must also work with broken files, or none
         options.wantsOnlyName = true;
         project = compose::convert(options, compose::localFiles());
-    } else if (verb == u"down") {
-        project->warnings.clear();
     } else if (project && verb == u"config") {
         project->warnings += compose::Warning{
             project->files.value(0), 1,
@@ -149,8 +151,6 @@ Applet composeApplet(
         const auto project = loadFor(verb, composeOptions(run));
         if (!project)
             return run.fail(project.error());
-        for (const compose::Warning &warning : project->warnings)
-            run.out().error("Warning: " + warning.text());
         action(&run, *project).spawn(&run, [&run](const Result<void> &done) {
             done ? run.finish() : run.fail(done.error());
         });

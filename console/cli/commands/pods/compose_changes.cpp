@@ -85,20 +85,20 @@ struct ProjectChange {
         co_return {};
     }
 
-    Result<void> convertAgain()
+    Result<void> convert()
     {
         QD_TRY_ASSIGN(converted, compose::convert(source, compose::localFiles()));
         project = *converted;
+        for (const compose::Warning &warning : std::as_const(project.warnings))
+            run->out().error("Warning: " + warning.text());
         return {};
     }
 
     Task<> begin(bool withDependencies)
     {
         QD_CO_TRY_ASSIGN(
-            selected,
-            project::selectServices(project, run->values().all("SERVICE"), withDependencies));
-        services = *selected;
-        QD_CO_TRY(co_await confirmOrigin());
+            isNew, co_await deploy::hasDockerDefaults(client, project.ns, project.name));
+        source.hasDockerDefaults = *isNew;
         const deploy::Application application{project.ns, project.name, "compose"};
         QD_CO_TRY_ASSIGN(history, co_await deploy::revisions(client, application));
         last = history->value(0).application;
@@ -109,9 +109,13 @@ struct ProjectChange {
                 ", unless they are in the environment"));
             const compose::Variables own = std::exchange(source.environment, *typed);
             source.environment.insert(own);
-            QD_CO_TRY(convertAgain());
         }
-        co_return {};
+        QD_CO_TRY(convert());
+        QD_CO_TRY_ASSIGN(
+            selected,
+            project::selectServices(project, run->values().all("SERVICE"), withDependencies));
+        services = *selected;
+        co_return co_await confirmOrigin();
     }
 
     Task<> build(project::BuildOptions options)
@@ -172,9 +176,7 @@ struct ProjectChange {
             co_return rest;
         run->out().error("Warning: " + rest.error().text());
         source.transfers = false;
-        QD_CO_TRY(convertAgain());
-        for (const compose::Warning &warning : std::as_const(project.warnings))
-            run->out().error("Warning: " + warning.text());
+        QD_CO_TRY(convert());
         co_return co_await plan(services);
     }
 

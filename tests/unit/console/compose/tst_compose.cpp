@@ -269,7 +269,7 @@ private Q_SLOTS:
             {"volumes: ['../d:/d']", "subPath:project/_parent/d}"},
             {"volumes: ['/srv:/d:ro', /data]", "quarterdeck/pinned:true"},
             {"volumes: ['/etc/localtime:/t:ro', /data]",
-             "kind:PersistentVolumeClaim,metadata:{labels:"},
+             "kind:PersistentVolumeClaim,metadata:{annotations:{quarterdeck/docker-defaults:on},"},
             {"x-quarterdeck-node: n", "nodeSelector:{kubernetes.io/hostname:n}"},
             {"expose: [1]", "restart:on-failure"},
             {"ports: [1]", "restart:always"},
