@@ -88,7 +88,7 @@ Task<Ledger> loadLedger(FileTool tool)
     QByteArray bytes;
     tree::Decoder decoder{[](const tree::Entry &) { return tree::Failure(); }};
     decoder.onContent = [&bytes](std::string_view part, bool) {
-        bytes.append(part.data(), std::ssize(part));
+        bytes.append(QByteArrayView(part));
         return tree::Failure{bytes.size() > kMaxLedgerBytes ? "Too many files were uploaded" : ""};
     };
     auto reading =
