@@ -103,6 +103,13 @@ class ReleasedApplications(ComposeCase, ConsoleCase):
         self.console(["await text: live", "go applications", "await Failing, billing", "key Down", "key End",
                       "await button: https://shop.example.org"], "--demo", "--profile", "harbour", exact=False).finish()
 
+    def test_stable_names_work_from_the_page(self) -> None:
+        self.console(["await text: live", "go applications", "await Failing, billing", "key /", "type name=api shop",
+                      "key Return", "key Home", "await Service/api", "key Return", "await #application.page",
+                      "click #applications.revisions", "await Select a revision", "key Escape",
+                      "gone Select a revision", "click #applications.deploy", "await Show plan"],
+                     "--demo", "--profile", "harbour").finish()
+
     def test_a_stable_name_reaches_an_advanced_field(self) -> None:
         self.play("go automations", "click button New automation", "await More options", "click #request.arguments",
                   "gone More options", exact=True)

@@ -37,8 +37,16 @@ def has_label(label: str, texts: set[str]) -> bool:
             or (first + "." in texts and has_label(rest, texts)))
 
 
+def has_control(name: str, texts: set[str]) -> bool:
+    """An object name may follow that of its parent, or a prefix, after a dot."""
+    return name in texts or any((name[:at] in texts or name[:at + 1] in texts) and has_control(name[at + 1:], texts)
+                                for at, letter in enumerate(name) if letter == ".")
+
+
 def has_target(act: str, texts: set[str]) -> bool:
-    """An act names the start of a label, or a choice by its value."""
+    """An act names the start of a label, a choice by its value, or a control."""
+    if control := re.match(r"click #(?!tab\.)([\w.]+)", act):
+        return has_control(control[1], texts)
     name = re.sub(r"^(key|await|click (#tab\.|\w+)) ?", "", act).partition("%1")[0]
     return any(text.startswith(name) for text in texts)
 
