@@ -17,7 +17,7 @@ from qdtest import SOURCE, main, time_bound
 from stock_host import Host, log, on_each
 from workstation import PASSWORD, Workstation
 
-PROGRAMS = ("openssh-server", "sudo", "haproxy", "lego", "restic", "wireguard-tools")
+PROGRAMS = ("openssh-server", "sudo", "drbd-utils", "haproxy", "lego", "restic", "wireguard-tools")
 NEWER = "+next"
 DOMAIN = "ledger.example.com"
 NOTES = {"apiVersion": "apps/v1", "kind": "StatefulSet", "metadata": {"name": "notes"}, "spec": {
