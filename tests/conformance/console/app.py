@@ -286,6 +286,7 @@ class Changes(AppCase):
         self.refused("has no backup", "restore", "wiki")
         self.sh("wiki", "echo old | tee /one/f /two/f")
         saved = self.app("backup", "wiki")["id"]
+        self.assertRegex(self.cluster.ctl("app", "backups", "wiki").stdout, saved + r" +\d{4}-\d\d-\d\dT")
         row = self.cluster.items("backup", "list")[-1]
         self.assertEqual((row["id"], row["state"], *sorted(row["volumes"])), (saved, "partial", "wiki/one", "wiki/two"))
         self.assertTrue(self.app("show", "wiki")["volumes"][0]["lastBackup"])

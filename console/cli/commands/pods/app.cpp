@@ -25,6 +25,8 @@ Cell appCell(const QJsonObject &row, const QString &path)
                 .value(text)};
     if (path.endsWith(u"bytes", Qt::CaseInsensitive))
         return value.toInteger() > 0 ? formatSize(value.toInteger()) : QString();
+    if (value.isDouble() && matchesWhole(path, "created|deleted|.*expires"))
+        return QDateTime::fromMSecsSinceEpoch(value.toInteger()).toUTC().toString(Qt::ISODate);
     if (path == u"current" || path == u"latest")
         return shortId(text);
     return path == u"value" && text.isEmpty() && row["secret"].toBool() ? QString("********")
