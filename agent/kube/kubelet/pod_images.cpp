@@ -21,6 +21,22 @@ Result<void> createToolImage(const QString &root, const QString &monitor)
     return {};
 }
 
+/// Empty if the container follows its tag. The pin of an imported image has no manifest.
+Task<QString>
+bindingPin(images::ImageService *store, QJsonObject pod, QString image, QString policy)
+{
+    const QString pin = imagePinsOf(pod).value(image).toString();
+    if (holdsImages(pod))
+        co_return pin;
+    if (!pin.contains(u' ') || policy == u"Always")
+        co_return QString();
+    if (restartStampOf(pod) == u"never")
+        co_return pin;
+    const api::PinRequest request{image, "Never", pin}; // the name may now be an imported one
+    const auto now = co_await store->resolve(request);
+    co_return now && !now->pin.contains(u' ') ? now->pin : pin;
+}
+
 } // namespace
 
 Task<> PodWorker::pull(QJsonObject container)
@@ -40,20 +56,12 @@ Task<> PodWorker::pull(QJsonObject container)
     if ((usesCheckpoint() || m_node.autonomy.isAlone) && useSavedImage(name, image))
         co_return {};
     Result<images::UnpackedImage> unpacked = fail(code::notFound, {});
-    QString pin = imagePinsOf(inputs().pod).value(image).toString();
-    const bool isHeld = holdsImages(inputs().pod);
-    // The pin of an imported image has no manifest.
-    const bool isBinding = pin.contains(u' ') && policy != u"Always";
-    if (isBinding && !isHeld && restartStampOf(inputs().pod) != u"never") {
-        const api::PinRequest request{image, "Never", pin}; // the name may now be an imported one
-        const auto now = co_await m_node.images.resolve(request);
-        pin = now && !now->pin.contains(u' ') ? now->pin : pin;
-    }
-    if (!pin.isEmpty() && (isHeld || isBinding)) {
+    QD_CO_TRY_ASSIGN(binding, co_await bindingPin(&m_node.images, inputs().pod, image, policy));
+    if (!binding->isEmpty()) {
         const auto allowed =
             policy == u"Never" ? images::PullPolicy::Never : images::PullPolicy::Missing;
         const images::RegistryAuths credentials = pullCredentials(inputs());
-        unpacked = co_await m_node.images.prepareWith(image, allowed, credentials, pin);
+        unpacked = co_await m_node.images.prepareWith(image, allowed, credentials, *binding);
         if (!unpacked && unpacked.error().code == code::notFound)
             record({true, "FailedPull", "Using the tag's image: " + unpacked.error().text(), name});
     }
@@ -86,11 +94,15 @@ Task<> PodWorker::pull(QJsonObject container)
         record({true, "FailedPull", "Using the previous image: " + unpacked.error().text(), name});
         co_return {};
     }
-    if (!unpacked && !pin.isEmpty()) {
-        if (const auto deployed = m_node.images.findUnpacked(pin.section(u' ', 0, 0))) {
-            record(
-                {true, "FailedPull", "Using the deployed image: " + unpacked.error().text(), name});
-            unpacked = deployed;
+    const QString deployed = imagePinsOf(inputs().pod).value(image).toString().section(u' ', 0, 0);
+    if (!unpacked && !deployed.isEmpty()) { // a failover must not need the registry
+        auto local = m_node.images.findUnpacked(deployed);
+        const QString choice = local ? "Using the deployed image: " : "Using the tag's image: ";
+        if (!local && policy != u"Always")
+            local = co_await m_node.images.prepare(image, images::PullPolicy::Never);
+        if (local) {
+            record({true, "FailedPull", choice + unpacked.error().text(), name});
+            unpacked = local;
         }
     }
     if (!unpacked)

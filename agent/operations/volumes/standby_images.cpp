@@ -31,6 +31,12 @@ StandbyImages::StandbyImages(const operations::Context &context)
 struct StandbyImages::Use {
     ObjectPtr pod; ///< null on a worker
     images::PullPolicy policy = images::PullPolicy::Missing;
+
+    /// It changes when a deployment follows a moved tag.
+    QString versionOf(const QString &image) const
+    {
+        return image + (pod ? imagePinsOf(pod->json).value(image).toString() : QString());
+    }
 };
 
 void StandbyImages::decide(operations::Step &step)
@@ -59,11 +65,12 @@ void StandbyImages::decide(operations::Step &step)
         }
     }
     for (const auto &[image, use] : needed.asKeyValueRange()) {
-        m_dueMs[image] = dueMs.value(image);
-        if (m_dueMs[image] > step.monotonicMs)
-            step.repeatIn(m_dueMs[image] - step.monotonicMs);
+        const QString version = use.versionOf(image);
+        m_dueMs[version] = dueMs.value(version);
+        if (m_dueMs[version] > step.monotonicMs)
+            step.repeatIn(m_dueMs[version] - step.monotonicMs);
         else
-            step.sustain(image, prepare(image, use));
+            step.sustain(version, prepare(image, use));
     }
 }
 
@@ -77,7 +84,7 @@ Task<> StandbyImages::prepare(QString image, Use use)
     if (!prepared && !pin.isEmpty() && prepared.error().code == code::notFound) // as the kubelet
         prepared = co_await m_context.images->prepareWith(image, use.policy, credentials);
     QD_CO_TRY(prepared);
-    m_dueMs[image] = m_context.agent.clock.monotonicMs() + recheckMs;
+    m_dueMs[use.versionOf(image)] = m_context.agent.clock.monotonicMs() + recheckMs;
     co_return {};
 }
 

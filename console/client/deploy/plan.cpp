@@ -251,6 +251,37 @@ Task<Change> planWithPermittedPorts(Survey *cluster, Plan *plan, QJsonObject *ob
     co_return co_await planObject(cluster, *plan, *object);
 }
 
+/// A new Compose service would start on the image volumes that another project's service of the
+/// same name has left in the namespace.
+Task<> checkImageVolumes(Client client, Plan plan)
+{
+    const Application &app = plan.application;
+    QStringList prefixes;
+    for (const Change &change : std::as_const(plan.changes)) {
+        const QJsonObject pod = podOf(change.object);
+        if (change.action == Change::Create && !kube::composepod::serviceOf(pod).isEmpty())
+            prefixes += kube::composepod::ownClaimPrefix(pod);
+    }
+    if (prefixes.isEmpty())
+        co_return {};
+    auto listing = client.list(claimResource(), {.ns = app.ns});
+    const auto claims = co_await listing;
+    if (!claims &&
+        hasReason(claims.error(), "Forbidden")) // a project without volumes needs no such right
+        co_return {};
+    QD_CO_TRY(claims);
+    for (const QJsonObject &claim : claims->items) {
+        const QString name = stringAt(claim, "metadata.name");
+        const QString owner = ownerOf(claim);
+        if (prefixes.contains(name.left(name.lastIndexOf(u'-') + 1)) && !owner.isEmpty() &&
+            owner != app.ns + u'/' + app.name)
+            co_return fail(
+                code::conflict, "The volume " + name + " belongs to the application " + owner +
+                                    "; rename the service, or choose another namespace");
+    }
+    co_return {};
+}
+
 void addRemoval(Plan &plan, const QJsonObject &stored, bool withVolumes)
 {
     const QString kind = stringAt(stored, "kind");
@@ -395,6 +426,7 @@ Task<Plan> plan(Client client, Application application)
                                    " from every domain that is served at the nodes' addresses";
         }
     }
+    QD_CO_TRY(co_await checkImageVolumes(client, result));
     QD_CO_TRY(co_await planPruning(client, result, *history, false));
     keepClaims(result, {.externalClaims = externalClaimsOf(application.objects)});
     co_return result;

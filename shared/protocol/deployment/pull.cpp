@@ -17,10 +17,6 @@ QStringList noteUse(Execution &run, const QJsonObject &workload, const QList<QJs
     for (const QJsonObject &pod : pods) {
         run.oldPods += podIdOf(pod);
         nodes += stringAt(pod, "spec.nodeName");
-        for (const QJsonObject &volume : kube::objectsAt(pod, "spec.volumes")) {
-            if (stringAt(pod, "metadata.namespace") == run.deployment.ns && !nodes.last().isEmpty())
-                run.claims += stringAt(volume, "persistentVolumeClaim.claimName");
-        }
     }
     for (const QJsonObject &container : containersOf(kube::objectAt(workload, "spec.template"))) {
         const QString image = stringAt(container, "image");
@@ -95,13 +91,7 @@ Task<> pullEach(Target *target, QList<ImageNeed> *queue, Execution *run)
 Task<> pullImages(Target *target, Order order, Execution *run)
 {
     QList<ImageNeed> needs;
-    QStringList unused;
     for (const Change &change : std::as_const(order.plan.changes)) {
-        if (stringAt(change.before, "kind") == u"PersistentVolumeClaim" &&
-            stringAt(change.before, "status.phase") == u"Bound" &&
-            target->namespaceOf(change.before) == run->deployment.ns)
-            (change.action == Change::Keep ? unused : run->claims) +=
-                stringAt(change.before, "metadata.name");
         if (podOf(change.object).isEmpty())
             continue;
         QD_CO_TRY_ASSIGN(pods, co_await target->podsOf(change.before));
@@ -118,16 +108,12 @@ Task<> pullImages(Target *target, Order order, Execution *run)
                 needs += need;
         }
     }
-    // A backup from before a later revision lacks the claims that this has added.
-    run->claims.removeIf([&](const QString &claim) {
-        return claim.isEmpty() || (unused.contains(claim) && !order.options.restoreFrom.isEmpty());
-    });
     std::vector<Task<>> workers;
     while (std::ssize(workers) < kParallelPulls)
         workers.push_back(pullEach(target, &needs, run));
     auto all = runAllOrFail(std::move(workers));
     const auto pulled = co_await all;
-    for (QStringList *list : {&run->claims, &run->oldPods, &run->pinned, &run->deployment.notes})
+    for (QStringList *list : {&run->oldPods, &run->pinned, &run->deployment.notes})
         list->removeDuplicates();
     co_return pulled;
 }

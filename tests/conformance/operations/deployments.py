@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Any
 
 import sample_images
-from kube_case import IDLE, KubeCase, container, manifest, wait_for_api, workload
+from kube_case import IDLE, KubeCase, condition, container, manifest, wait_for_api, workload
 from qdtest import SOURCE, main, program, proves, wait_for
 from real_kubernetes import RealKubernetes
 
@@ -281,6 +281,20 @@ class Deployments(DeploymentCase):
         self.assertIn("web ran out of memory; its limit is 32Mi", self.deploy(greedy, "RolledBack")["cause"])
 
     @proves()
+    def test_a_service_takes_no_volume_of_another_project(self) -> None:
+        self.api.create(manifest("Namespace", self.ns))
+        kept = manifest("PersistentVolumeClaim", "db.volumes-0", None, self.ns, spec=web()[0]["spec"])
+        kept["metadata"]["annotations"] = {"app.quarterdeck/owner": f"{self.ns}/removed"}
+        self.api.create(kept)
+        file = Path(self.cluster.dir, "compose.yaml")
+        file.write_text(json.dumps({"services": {"db": {"image": "busybox", "scale": 0}}}))
+        up = ("compose", "-p", self.ns, "-f", str(file), "up")
+        self.assertIn(f"belongs to the application {self.ns}/removed", self.cluster.ctl(*up, check=False).stderr)
+        own = {"metadata": {"annotations": {"app.quarterdeck/owner": f"{self.ns}/{self.ns}"}}}
+        self.api.patch("PersistentVolumeClaim", "db.volumes-0", own, self.ns)
+        self.cluster.ctl(*up)
+
+    @proves()
     def test_jobs_and_stateful_sets_roll_back(self) -> None:
         def objects(script: str, **fields: Any) -> list[Json]:
             job = workload("Job", "job", container(script=script))
@@ -387,6 +401,34 @@ class Claims(DeploymentCase):
             self.assertIn("would delete", self.cluster.ctl("app", verb, f"{self.ns}/web", check=False).stderr)
         self.assertIn("would delete", self.deploy({"revision": 1}, "Refused", restoreFrom="19990101-000000")["cause"])
         self.assertEqual(self.pod()["metadata"]["uid"], before)
+
+
+class TwoNodes(DeploymentCase):
+    WORKERS = 1
+
+    @proves()
+    def test_both_pull_and_a_pod_moves_without_the_registry(self) -> None:
+        registry = self.registry()
+
+        def push(text: str) -> Json:
+            return container(image=registry.push(sample_images.image("moving:1", {"/text": text})))
+
+        def on(node: str) -> Json:
+            return {"nodeSelector": {"kubernetes.io/hostname": node}}
+        wait_for(lambda: sum(condition(node, "Ready").get("status") == "True" and not node["spec"].get("taints")
+                             for node in self.api.list("Node")) == 2, 60, "both nodes take pods")
+        self.deploy([workload("DaemonSet", "web", push("one"))], onlyPrepares=True)
+        pulled = {each["nodeName"]: each["digest"] for each in self.cluster.items("image", "list")
+                  if "/moving" in each["name"]}
+        self.assertEqual(pulled["node-1"], pulled["node-2"])
+        self.cluster.ctl("image", "pull", f"{registry.host}/moving:1", "--node", "node-2")  # so far only by digest
+        self.deploy([workload("Deployment", "web", push("two"), pod_spec=on("node-1"), strategy={"type": "Recreate"})],
+                    pullsNewest=True)
+        self.assertEqual(self.shell("cat /text"), "two")
+        registry.cleanup.close()
+        self.api.patch("Deployment", "web", {"spec": {"template": {"spec": on("node-2")}}}, self.ns)
+        wait_for(lambda: "Using the tag's image" in json.dumps(self.api.list("Event", self.ns)), 60, "the warning")
+        self.assertEqual(self.shell("cat /text"), "one")
 
 
 class Failover(DeploymentCase):
