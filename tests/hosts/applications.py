@@ -45,11 +45,13 @@ class Applications(lifecycle.Lifecycle):
         self.assert_same_data()
 
     def test_2_a_wrong_image_fails_no_request(self) -> None:
+        self.desk.run("echo new >site/page")
         with ThreadPoolExecutor() as pool:
             update = pool.submit(self.up, PROJECT.replace("ledger:1", "legder:1"), status=1)
             while not update.done():
                 self.assertEqual(self.fetch(), self.birth)
         self.assertIn("legder:1", update.result())
+        self.assertRaises(AssertionError, self.fetch, "site/page")
         self.assertEqual(self.fetch(), self.birth)
 
     def test_3_a_harmful_update_is_undone_with_its_data(self) -> None:
@@ -57,8 +59,13 @@ class Applications(lifecycle.Lifecycle):
         self.assertIn("The migration failed", output)
         eventually(lambda: self.assertIn("does not exist", self.fetch()), 60, "the old version runs")
         backup, = self.desk.items("app backups ledger")
+        self.desk.run("echo newest >site/page")
+        self.up(PROJECT)
         self.desk.run(f"qdctl app restore ledger {backup['id']} --yes")
         self.assert_same_data()
+        self.assertEqual(self.fetch("site/page"), "new\n")
+        self.up(PROJECT)
+        self.assertEqual(self.fetch("site/page"), "newest\n")
 
     def test_4_a_removed_application_comes_back(self) -> None:
         self.desk.run("qdctl app remove ledger --data all --yes")

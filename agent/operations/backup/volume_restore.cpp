@@ -10,6 +10,7 @@
 #include "agent/operations/backup/namespace_restore.h"
 #include "agent/operations/core/confined_caller.h"
 #include "agent/operations/volumes/assignment.h"
+#include "shared/formats/kube/upload_mark.h"
 
 namespace qd::backup {
 namespace {
@@ -103,6 +104,21 @@ Task<Backup> restoreTo(
     co_return finishRestore(job, source->manifest, claimNameOf(*volume), what, restored);
 }
 
+/// The restored data may lack the latest upload of a Compose project.
+Task<> forgetUpload(Job job, QString volumeName)
+{
+    const auto volume = job.objects().find({kube::kinds::kVolume, {}, volumeName});
+    const auto claim = volume ? job.objects().find(kube::kinds::claimKeyOf(*volume)) : nullptr;
+    if (!claim || kube::annotationOf(claim->json, kube::kUploadedMark).isEmpty())
+        co_return {};
+    const kube::Mutation unmark = [](QJsonObject &json) {
+        kube::setEntry(json, "metadata.annotations", kube::kUploadedMark, QString());
+        return Result<void>();
+    };
+    QD_CO_TRY(co_await job.context.kubernetes.api.mutate(claim->key, claim->uid, unmark));
+    co_return {};
+}
+
 using FetchedCopies = QList<std::pair<kube::ObjectPtr, kube::kinds::VolumeCopy>>;
 
 Task<> fetchClaims(
@@ -142,6 +158,7 @@ fetchCopy(Job job, OpenTarget *open, SavedVolume saved, QString name, kube::Obje
         node->key.name, kube::scheduling::machineIdOf(node->json), volumes::newCopyId()};
     const api::VolumeBackupStep step{own->location(), name, copy.id, {}, saved.data};
     QD_CO_TRY(co_await job.steps.fetchOn(copy.machineId, step));
+    QD_CO_TRY(co_await forgetUpload(job, name));
     co_return copy;
 }
 

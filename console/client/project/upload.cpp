@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/client/deploy/deployment.h"
+#include "console/client/deploy/revisions.h"
 #include "console/client/project/file_tool.h"
 #include "console/client/project/upload_plan.h"
 #include "shared/async/file_worker.h"
 #include "shared/formats/kube/json.h"
+#include "shared/formats/kube/upload_mark.h"
 #include "shared/os/files.h"
 
 #include <QCryptographicHash>
@@ -14,8 +17,7 @@ namespace {
 
 using kube::stringAt;
 
-/// On the claim: the digest of the local files, while all of them are known to have been uploaded.
-constexpr const char *kUploadedMark = "quarterdeck/uploaded";
+using kube::kUploadedMark;
 constexpr const char *kLedgerPath = "./uploads";
 constexpr qint64 kMaxHashedBytes = 256 << 10;
 const QString kOneNode = "Those that mount uploaded files must share a node with their volumes; "
@@ -188,6 +190,19 @@ markClaim(const kubeclient::Client &client, const QString &ns, const QString &di
         kube::toCompactJson(patch));
 }
 
+/// Running services see an upload at once, so an image that cannot be pulled must prevent it.
+Task<> pullChangedImages(kubeclient::Client client, deploy::Plan plan)
+{
+    const auto changesImage = [](const deploy::Change &change) {
+        return deploy::imagesOf({change.object}) != deploy::imagesOf({change.before});
+    };
+    if (plan.baseRevision == 0 || std::ranges::none_of(plan.changes, changesImage))
+        co_return {};
+    auto pulling = deploy::runDeployment(client, plan, {.onlyPrepares = true}, {});
+    QD_CO_TRY_ASSIGN(ended, co_await pulling);
+    co_return deploy::outcomeOf(*ended);
+}
+
 bool isProjectClaim(const deploy::Change &change)
 {
     return deploy::nameOf(change.object) == "PersistentVolumeClaim/" + compose::kProjectClaim;
@@ -199,7 +214,7 @@ Task<deploy::Plan>
 upload(kubeclient::Client client, compose::Project project, deploy::Plan plan, Progress progress)
 {
     plan.warnings.clear();
-    const auto claim = std::ranges::find_if(plan.changes, isProjectClaim);
+    auto claim = std::ranges::find_if(plan.changes, isProjectClaim);
     if (project.uploads.isEmpty() || claim == plan.changes.end())
         co_return plan;
     const QString ns = plan.application.ns;
@@ -210,6 +225,8 @@ upload(kubeclient::Client client, compose::Project project, deploy::Plan plan, P
         co_return fail(local.error().during("Cannot upload the project's files"));
     if (local->digest == uploaded)
         co_return plan;
+    QD_CO_TRY(co_await pullChangedImages(client, plan));
+    claim = std::ranges::find_if(plan.changes, isProjectClaim); // the list may have been shared
     for (deploy::Change &change : plan.changes) {
         if (stringAt(change.object, "kind") != u"Namespace" && !isProjectClaim(change))
             continue;
