@@ -12,7 +12,7 @@ UiDialog {
     readonly property bool known: dialog.plan.phase === TaskPlan.Known
     readonly property bool drains: dialog.plan.kind === "drain"
     readonly property bool rollsOut: dialog.plan.kind === "rollout"
-    readonly property bool losesPods: Array.from(dialog.plan.moves).some(move => move.isLost)
+    readonly property bool losesPods: Array.from(list.model ?? []).some(move => move.isLost)
     readonly property var words: ({
             "drain": qsTr("Moves pods, volumes and units to other nodes and cordons the node. "
                           + "DaemonSets, global units and units that cannot run elsewhere stay."),

@@ -15,7 +15,8 @@ DetailPane {
     readonly property bool may: pane.session.mayOperate && pane.session.link === ConsoleSession.Live
     readonly property string movedKinds: {
         const names = {"pod": qsTr("Pods"), "volume": qsTr("Volumes"), "unit": qsTr("Units")};
-        const kinds = pane.visible ? Array.from(pane.tasks.moves, move => move.kind) : [];
+        // The list has a copy. Iterating tasks.moves would compute it again for each element.
+        const kinds = Array.from(list.model ?? [], move => move.kind);
         return Object.keys(names).filter(kind => kinds.includes(kind)).map(kind => names[kind])
             .join(" · ");
     }
