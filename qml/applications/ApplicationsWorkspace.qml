@@ -240,7 +240,7 @@ Workspace {
 
                 width: parent.width
                 actions: verbs
-                links: apps.current.links ?? []
+                links: apps.current["links"] ?? []
             }
         }
     }

@@ -274,7 +274,7 @@ class Moves(VolumeCase):
         self.start_on(5)
         old = self.directory()
         self.cluster.crash(5)
-        self.wait_problem(f"The node of volume {self.volume()['name']} is unavailable")
+        self.wait_problem(f"The node of volume {self.volume()['claim']} is unavailable")
         self.kubectl("scale", "statefulset/db", "--replicas=0")
         self.api.delete("Pod", "db-0", gracePeriodSeconds=0)
         for row in self.cluster.items("volume", "list"):
