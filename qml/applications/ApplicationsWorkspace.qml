@@ -238,9 +238,11 @@ Workspace {
             ApplicationParts {
                 id: parts
 
+                readonly property var current: apps.current
+
                 width: parent.width
                 actions: verbs
-                links: apps.current["links"] ?? []
+                links: parts.current.links ?? []
             }
         }
     }
