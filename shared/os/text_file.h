@@ -5,7 +5,7 @@
 
 #include <QByteArray>
 
-/// Reads files that users supply. docs/guide/limits.md lists the limits.
+/// Reads files that users supply. docs/reference/limits.md lists the limits.
 namespace qd {
 
 inline constexpr qsizetype kMaxUnitFileBytes = 1 << 20;

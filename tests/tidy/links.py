@@ -32,7 +32,7 @@ def broken_links(page: Path) -> Iterator[str]:
 
 def missing_pages() -> Iterator[str]:
     """The tests of the release check invent their pages."""
-    command = ["git", "grep", "--untracked", "-InoE", r"\bdocs/[A-Za-z0-9/_-]+\.md", "--", ":!tests/tools", ":!*.h"]
+    command = ["git", "grep", "--untracked", "-InoE", r"\bdocs/[A-Za-z0-9/_-]+\.md", "--", ":!tests/tools"]
     for mention in subprocess.check_output(command, cwd=ROOT, text=True).splitlines():
         if not (ROOT / mention.rpartition(":")[2]).exists():
             yield f"{mention} does not exist"

@@ -7,7 +7,7 @@
 #include <QStringList>
 #include <functional>
 
-/// Converts Compose files to Kubernetes objects. docs/guide/compose.md has the mapping and limits.
+/// Converts Compose files to Kubernetes objects. docs/reference/compose.md has the rules.
 namespace qd::compose {
 
 inline const QString kProjectLabel = QStringLiteral("app.kubernetes.io/instance");

@@ -6,7 +6,7 @@
 
 #include <QDeadlineTimer>
 
-/// Deploys a list of objects as one application. docs/guide/applications.md has the rules.
+/// Deploys a list of objects as one application. docs/reference/applications.md has the rules.
 namespace qd::deploy {
 
 /// The data that a removal deletes. It never deletes an external claim: one that the newest

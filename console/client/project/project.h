@@ -5,7 +5,7 @@
 #include "console/client/deploy/deploy.h"
 
 /// Takes the files and images of a Compose project from this machine to the cluster. The project is
-/// converted with Options::transfers. docs/guide/compose-commands.md has the rules.
+/// converted with Options::transfers. docs/reference/compose-commands.md has the rules.
 namespace qd::project {
 
 /// `totalBytes` is 0 if the step has no known size. The function may be empty.

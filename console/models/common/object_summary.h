@@ -7,7 +7,7 @@
 #include <QCoreApplication>
 #include <QDateTime>
 
-/// What the Pods workspace shows of a Kubernetes object. Pure.
+/// What the Kubernetes view shows of a Kubernetes object. Pure.
 namespace qd::models {
 
 struct ObjectRow {

@@ -10,7 +10,7 @@
 
 namespace qd::models {
 
-/// The filter language of lists (docs/guide/tables.md). A row must satisfy every term:
+/// The filter language of lists (docs/reference/console.md). A row must satisfy every term:
 /// `word`, `"a phrase"`, `a|b`, `/regex/`, `!term`, `field:part`, `field=value`, `field!=value`
 /// and `field>3` (also `<`, `>=`, `<=`). Case is ignored. If a row has no such field, the term is
 /// searched for as text, so that `nginx:1.25` finds an image.

@@ -6,7 +6,7 @@
 
 namespace qd::models {
 
-/// The Kubernetes objects of one section of the Pods workspace.
+/// The Kubernetes objects of one section of the Kubernetes view.
 class ObjectTable : public QD_LIVE_TABLE(ListedRow) {
     Q_OBJECT
     QML_ELEMENT

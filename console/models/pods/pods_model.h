@@ -15,7 +15,7 @@
 
 namespace qd::models {
 
-/// The model of the Pods workspace: the connection, the mirrored objects, the list and its actions.
+/// The model of the Kubernetes view: the connection, the mirrored objects, the list and actions.
 /// An object's key is ObjectSummary::keyOf().
 /// Pods that fill more than a page are mirrored as PodRows, and whole only for the selection.
 class PodsModel : public qd::models::FeatureModel {

@@ -5,7 +5,7 @@
 
 #include <QRegularExpression>
 
-/// Docker's behaviour for which Kubernetes has no field. docs/guide/compose.md has the formats.
+/// Docker's behaviour for which Kubernetes has no field. docs/reference/compose.md has the formats.
 namespace qd::kube::composepod {
 
 /// On a pod: a JSON object. Every author of a pod can set it, so it must grant no privilege.

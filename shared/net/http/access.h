@@ -8,7 +8,7 @@
 #include <QString>
 #include <unistd.h>
 
-/// Which callers may use the protected parts of the HTTP APIs: see docs/guide/security.md.
+/// Which callers may use the protected parts of the HTTP APIs: see docs/reference/security.md.
 namespace qd::http {
 
 struct AccessPolicy {

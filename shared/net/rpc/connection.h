@@ -81,7 +81,6 @@ private:
         QString method;
     };
 
-    void readFrames();
     bool handle(const QCborMap &frame);
     void settle(qint64 id, Result<QCborMap> result);
     void pump();
@@ -91,7 +90,6 @@ private:
 
     std::unique_ptr<QSslSocket> m_socket;
     Limits m_limits;
-    FrameReader m_reader;
     QHash<qint64, Pending> m_pending;
     QMap<qint64, Stream *> m_streams;
     qint64 m_lastStream = 0; ///< whose turn was last

@@ -14,7 +14,7 @@ from bare_agents import BareAgent
 from omaha_mocks import BEHIND_PROXY, OmahaServer, Proxy
 from qdtest import FULL, Case, main, program, proves, wait_for
 from small_disk import SmallDisk, own_mounts
-from update_case import USR_A, USR_B, UpdateCase, build_release, update_tool
+from update_case import BUILT_IN_VERSION, USR_A, USR_B, UpdateCase, build_release, update_tool
 
 LOG_LINE = r"\[\d{4}/\d{6}:(INFO|WARNING|ERROR):update_engine_client\.cc\(\d+\)\] .+"
 STATUS_BLOCK = (r"LAST_CHECKED_TIME=\d+\nPROGRESS=[01]\.\d{6}\nCURRENT_OP=UPDATE_STATUS_\w+\n"
@@ -76,7 +76,7 @@ class OnANode(UpdateCase):
         app = check[-1]
         self.assertEqual((check.get("protocol"), check.get("installsource")), ("3.0", "ondemandupdate"))
         self.assertEqual([app.get(name) for name in ("version", "track", "board", "machineid")],
-                         ["0.2.0", "stable", "quarterdeck-local", self.status(1)["id"]])
+                         [BUILT_IN_VERSION, "stable", "quarterdeck-local", self.status(1)["id"]])
         self.assertEqual(sorted(child.tag for child in app), ["event", "ping", "updatecheck"])
         self.assertIn(f"=UPDATE_STATUS_UPDATED_NEED_REBOOT\nNEW_VERSION=2.0.0\nNEW_SIZE={len(self.omaha.file)}",
                       self.client("-status").stdout)

@@ -3,7 +3,7 @@
 
 #include "shared/base/result.h"
 
-/// docs/guide/limits.md lists these limits.
+/// docs/reference/limits.md lists these limits.
 namespace qd::images {
 
 inline constexpr qint64 kMebibyte = 1 << 20;

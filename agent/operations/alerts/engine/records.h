@@ -5,7 +5,7 @@
 #include "shared/protocol/api/methods/alerts.h"
 #include "shared/protocol/api/stored_record.h"
 
-/// What the feature stores. docs/guide/alerts.md describes the format.
+/// What the feature stores. docs/reference/formats.md describes the format.
 namespace qd::alerts {
 
 using Alerts = QList<Alert>;
