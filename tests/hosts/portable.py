@@ -4,6 +4,7 @@
 Each scenario of a class continues from the previous one."""
 import functools
 import http.server
+import re
 import shutil
 import threading
 import time
@@ -12,6 +13,7 @@ import archives
 import debian_root
 import sample_images
 from host_cluster import HostCase, eventually
+from lifecycle import NEXT, START, SUDO, fill, trust
 from qdtest import SOURCE, Case, main, time_bound
 from stock_host import GATEWAY, Host, Site, log, on_each
 from workstation import Workstation
@@ -37,18 +39,22 @@ OWN_FILES = "find /opt /usr/local /etc/systemd /etc/NetworkManager ! -type d 2>/
 
 class BareHosts(Case):
     RELEASES: tuple[str, ...] = debian_root.BARE_RELEASES
+    PACKAGES: tuple[str, ...] = ()  # hosts that need some have apt
 
     @classmethod
     def setUpClass(cls) -> None:
         on_each(cls.RELEASES, debian_root.bare_root)
+        mirror = debian_root.mirror(cls.PACKAGES) if cls.PACKAGES else None
         cls.site = Site()
         cls.addClassCleanup(cls.site.close)
         cls.releases = cls.site.shares["/srv/quarterdeck"] = cls.site.directory / "releases"
         cls.site.shares["/mnt/backup"] = cls.site.directory / "backup"
         for directory in cls.site.shares.values():
             directory.mkdir()
-        cls.hosts = [Host(cls.site, number, None, release) for number, release in enumerate(cls.RELEASES, 1)]
+        cls.hosts = [Host(cls.site, number, mirror, release) for number, release in enumerate(cls.RELEASES, 1)]
         on_each(cls.hosts, Host.boot)
+        if mirror:
+            on_each(cls.hosts, lambda host: host.install(*cls.PACKAGES))
         cls.blank = [host.output(OWN_FILES) for host in cls.hosts]
 
 
@@ -187,6 +193,38 @@ class FromConsole(BareHosts):
 
     def await_healthy(self) -> None:
         eventually(lambda: self.desk.run("qdctl cluster health --strict"), 90, "the cluster is healthy")
+
+
+class Wizard(FromConsole):
+    RELEASES = ("trixie",)
+
+    def test_an_address_is_enough(self) -> None:
+        archives.unpack_console(self.desk)
+        self.desk.drive({"create": [
+            "exact", "click #start.create", *fill("provision.machines", "admin@10.0.0.11"), "picture form", NEXT,
+            *trust("10.0.0.11"), *SUDO, *START, "await Creating the cluster", "go nodes", "await 1 of 1 ready"]})
+
+
+class Firewalld(FromConsole):
+    """Debian's builds of the network services that Fedora runs by default."""
+    RELEASES = (debian_root.OWN_RELEASE,) * 2
+    PACKAGES = ("firewalld", "network-manager", "openssh-server", "sudo", "systemd-resolved")
+
+    def test_the_printed_commands_admit_nodes_and_pods(self) -> None:
+        on_each(self.hosts, lambda host: host.run("systemctl start firewalld NetworkManager && firewall-cmd --reload"))
+        archives.unpack_console(self.desk)
+        output = self.desk.run("qdctl cluster create root@10.0.0.11")
+        commands = re.findall(r"firewall-cmd .*", output)
+        self.assertTrue(commands, output)
+        on_each(self.hosts, lambda host: host.run("\n".join(commands)))
+        self.assertNotIn("firewalld", self.desk.run("qdctl node add --worker root@10.0.0.12"))
+        self.desk.run("qdctl image import image.tar && qdctl compose up")
+        birth = self.page("birth")
+        on_each(self.hosts, lambda host: host.run("firewall-cmd --reload"))
+        self.assertEqual(self.page("birth"), birth)
+        self.assertEqual(self.desk.run("qdctl app exec notes -s web -- wget -qO- web:8080/birth"), birth)
+        self.assertRegex(self.hosts[0].output("nmcli device"), r"flannel.* unmanaged")
+        self.await_healthy()
 
 
 class Cluster(FromConsole):
