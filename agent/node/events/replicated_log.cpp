@@ -4,7 +4,9 @@
 #include "agent/store/client/requests.h"
 #include "shared/base/log.h"
 
+#include <QCryptographicHash>
 #include <QPointer>
+#include <QtEndian>
 #include <algorithm>
 
 namespace qd::events {
@@ -16,6 +18,12 @@ constexpr qsizetype kMachineIdLength = 32;
 bool isWorkerSegment(const QString &name)
 {
     return name.indexOf(u'-') == kMachineIdLength;
+}
+
+quint64 digestOfRowId(const QString &id)
+{
+    return qFromUnaligned<quint64>(
+        QCryptographicHash::hash(id.toUtf8(), QCryptographicHash::Sha1).constData());
 }
 
 } // namespace
@@ -46,6 +54,11 @@ void ReplicatedLog::start()
     m_mirror.start();
     for (const auto &writer : m_writers)
         writer->start();
+}
+
+bool ReplicatedLog::isStored(const QString &id) const
+{
+    return m_stored.contains(digestOfRowId(id));
 }
 
 QString ReplicatedLog::directoryOf(const Partition &partition) const
@@ -88,7 +101,9 @@ void ReplicatedLog::putSegment(const store::Node &node)
         return;
     Segment &segment = m_segments[node.key];
     if (!node.value.startsWith(segment.bytes))
-        removeRows(node.key, std::exchange(segment, {}));
+        removeRows(std::exchange(segment, {}));
+    if (segment.number == 0)
+        segment.number = ++m_lastSegment;
     const auto decoded = decodeSegment(node.value, segment.bytes.size());
     segment.bytes = node.value;
     segment.index = node.modifiedIndex;
@@ -98,13 +113,16 @@ void ReplicatedLog::putSegment(const store::Node &node)
             << (decoded ? QStringLiteral("damaged") : decoded.error().text());
     if (!decoded)
         return;
+    const rpc::CollectionPtr rows = m_rows.lock();
     for (const Entry &entry : decoded->entries) {
-        const auto known = m_stored.constFind(entry.id);
+        const int position = segment.entryCount++;
+        const quint64 digest = digestOfRowId(entry.id);
+        const auto known = m_stored.constFind(digest);
         if (known != m_stored.constEnd() && !known->isProvisional)
             continue;
-        m_stored.insert(entry.id, {node.key, entry.isProvisional});
-        segment.ids.append(entry.id);
-        m_rows->setRow(entry.id, entry.row);
+        m_stored.insert(digest, {segment.number, position, entry.isProvisional});
+        if (rows)
+            rows->setRow(entry.id, entry.row);
         if (m_setup.stored)
             m_setup.stored(entry);
     }
@@ -114,21 +132,47 @@ void ReplicatedLog::putSegment(const store::Node &node)
 void ReplicatedLog::removeSegments(const QString &key)
 {
     if (m_segments.contains(key))
-        return removeRows(key, m_segments.take(key));
+        return removeRows(m_segments.take(key));
     const QString prefix = key + u'/';
     for (auto it = m_segments.lowerBound(prefix);
          it != m_segments.end() && it.key().startsWith(prefix); it = m_segments.erase(it))
-        removeRows(it.key(), *it);
+        removeRows(*it);
 }
 
-void ReplicatedLog::removeRows(const QString &key, const Segment &segment)
+/// The segment's entries that count. putSegment() has reported any damage.
+QList<Entry> ReplicatedLog::rowsIn(const Segment &segment) const
 {
-    for (const QString &id : segment.ids) {
-        if (m_stored.value(id).segmentKey == key) {
-            m_stored.remove(id);
-            m_rows->removeRow(id);
-        }
+    const QList<Entry> entries = decodeSegment(segment.bytes).value_or(DecodedSegment()).entries;
+    QList<Entry> rows;
+    for (int position = 0; position < entries.size(); ++position) {
+        const StoredRow stored = m_stored.value(digestOfRowId(entries[position].id));
+        if (stored.segment == segment.number && stored.position == position)
+            rows.append(entries[position]);
     }
+    return rows;
+}
+
+void ReplicatedLog::removeRows(const Segment &segment)
+{
+    const rpc::CollectionPtr rows = m_rows.lock();
+    for (const Entry &entry : rowsIn(segment)) {
+        m_stored.remove(digestOfRowId(entry.id));
+        if (rows)
+            rows->removeRow(entry.id);
+    }
+}
+
+rpc::CollectionPtr ReplicatedLog::openRows()
+{
+    rpc::CollectionPtr rows = m_rows.lock();
+    if (rows)
+        return rows;
+    m_rows = rows = std::make_shared<rpc::LiveCollection>();
+    for (const Segment &segment : std::as_const(m_segments)) {
+        for (const Entry &entry : rowsIn(segment))
+            rows->setRow(entry.id, entry.row);
+    }
+    return rows;
 }
 
 void ReplicatedLog::trim(const Partition &partition)
@@ -181,21 +225,22 @@ void ReplicatedLog::answerIfFlushed()
 void ReplicatedLog::answerSubscribers()
 {
     m_flushDeadline.stop();
+    const rpc::CollectionPtr rows = openRows();
     for (const auto &writer : m_writers) {
         const QList<Entry> entries = writer->unstored();
         for (const Entry &entry : entries) {
-            const auto known = m_stored.constFind(entry.id);
+            const auto known = m_stored.constFind(digestOfRowId(entry.id));
             if (known != m_stored.constEnd() && (!known->isProvisional || entry.isProvisional))
                 continue;
             QCborMap row = QCborValue::fromCbor(entry.row).toMap();
             row.insert(QLatin1String("pending"), true);
-            m_rows->setRow(entry.id, row.toCborValue().toCbor());
+            rows->setRow(entry.id, row.toCborValue().toCbor());
         }
     }
-    m_rows->flush();
+    rows->flush();
     for (const rpc::CollectionDone &done : std::exchange(m_subscribers, {})) {
         if (m_mirror.isReady())
-            done(m_rows);
+            done(rows);
         else
             done(fail(code::unreachable, QStringLiteral("Cannot read the store yet. Try again.")));
     }

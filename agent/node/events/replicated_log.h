@@ -15,6 +15,7 @@ namespace qd::events {
 ///
 /// Each partition has its own size limit and queue, so that one kind of row cannot displace
 /// another. The node that writes a segment deletes the oldest ones beyond the limit.
+/// The segments share the store's bytes. Decoded rows exist only while there is a subscriber.
 class ReplicatedLog : public QObject {
     Q_OBJECT
 public:
@@ -39,7 +40,7 @@ public:
     void start();
     /// `partition` is an index into Setup::partitions.
     LogWriter &writer(int partition) { return *m_writers.at(size_t(partition)); }
-    bool isStored(const QString &id) const { return m_stored.contains(id); }
+    bool isStored(const QString &id) const;
     /// Opens the collection once this node's queued rows are stored. Those that cannot be stored in
     /// time are included with `pending` set.
     void subscribe(rpc::CollectionDone done);
@@ -48,10 +49,13 @@ private:
     struct Segment {
         QByteArray bytes;
         quint64 index = 0;
-        QStringList ids; ///< of the rows that it has supplied
+        quint32 number = 0; ///< identifies it in m_stored
+        int entryCount = 0;
     };
+    /// The entry that counts among those with one ID.
     struct StoredRow {
-        QString segmentKey;
+        quint32 segment = 0;
+        int position = 0;
         bool isProvisional = false;
     };
 
@@ -60,7 +64,9 @@ private:
     void apply(const store::Event &event);
     void putSegment(const store::Node &node);
     void removeSegments(const QString &key);
-    void removeRows(const QString &key, const Segment &segment);
+    QList<Entry> rowsIn(const Segment &segment) const;
+    void removeRows(const Segment &segment);
+    rpc::CollectionPtr openRows();
     void trim(const Partition &partition);
     void answerIfFlushed();
     void answerSubscribers();
@@ -69,10 +75,11 @@ private:
     store::StoreClient &m_store;
     QString m_root;
     std::vector<std::unique_ptr<LogWriter>> m_writers;
-    QMap<QString, Segment> m_segments; ///< by key
-    QHash<QString, StoredRow> m_stored;
+    QMap<QString, Segment> m_segments;  ///< by key
+    QHash<quint64, StoredRow> m_stored; ///< by the digest of the ID
+    quint32 m_lastSegment = 0;
     QSet<QString> m_deleting;
-    rpc::CollectionPtr m_rows = std::make_shared<rpc::LiveCollection>();
+    std::weak_ptr<rpc::LiveCollection> m_rows;
     std::vector<rpc::CollectionDone> m_subscribers;
     SingleShotTimer m_flushDeadline{[this] { answerSubscribers(); }, kMaxFlushWaitMs};
     store::Mirror m_mirror;

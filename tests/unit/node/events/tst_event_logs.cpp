@@ -4,6 +4,7 @@
 #include "agent/node/events/event_log.h"
 #include "shared/net/rpc/serve.h"
 #include "shared/protocol/api/methods/events.h"
+#include "tests/support/heap.h"
 #include "tests/support/proof.h"
 #include "tests/support/single_store.h"
 #include "tests/unit/shared/rpc/small_cluster.h"
@@ -161,6 +162,29 @@ private Q_SLOTS:
         QVERIFY2(world.store.writes <= 20, qPrintable(QString::number(world.store.writes)));
         const qint64 ttl = world.segments("audit/changes").at(0).ttl.value_or(0);
         QVERIFY(ttl > 7 * 86'400 - 600 && ttl <= 7 * 86'400);
+    }
+
+    void rowsTakeMemoryOnlyWhileSubscribed()
+    {
+        constexpr int kRecords = 2'000;
+        World world;
+        const auto writer = world.audit();
+        for (int i = 0; i < kRecords; ++i)
+            writer->record({"root", "etcd", "PUT", QString::number(i), 200});
+        QTRY_VERIFY_WITH_TIMEOUT(isAllStored(*writer), kWaitMs);
+
+        const qint64 before = test::heapBytes();
+        const auto reader = world.audit();
+        QCOMPARE(rowsOf<AuditRecord>(*reader).size(), kRecords);
+        const qint64 bytesPerRow = (test::heapBytes() - before) / kRecords;
+        QVERIFY2(bytesPerRow < 100, qPrintable(QString::number(bytesPerRow)));
+
+        const auto rows = await<rpc::CollectionPtr>([&](auto done) { reader->subscribe(done); });
+        writer->record({"root", "etcd", "PUT", "later", 200});
+        QTRY_COMPARE_WITH_TIMEOUT((*rows)->size(), kRecords + 1, kWaitMs);
+        for (const store::Node &segment : world.segments("audit/changes"))
+            QVERIFY(world.put(segment.key, emptySegment()));
+        QTRY_COMPARE_WITH_TIMEOUT((*rows)->size(), 0, kWaitMs);
     }
 
     void refusalsCannotDisplaceChanges()
