@@ -19,6 +19,7 @@ public:
         : m_run(run)
         , m_verb(std::move(verb))
         , m_names(unitNames(run.values().all(QStringLiteral("UNIT"))))
+        , m_wanted(m_names.begin(), m_names.end())
         , m_left(m_names)
     {
         if (run.values().has(QStringLiteral("no-wait")))
@@ -71,13 +72,15 @@ private:
     /// unit. The rest of a long list overlap, which lets the store commit them together.
     void askNext()
     {
-        const bool overlaps = m_names.size() - m_left.size() - m_asking >= kSequentialRequests;
-        while (!m_left.isEmpty() && m_asking < (overlaps ? kMaxRequestsInFlight : 1)) {
-            ++m_asking;
-            m_run.then(ask(m_left.takeFirst()), [this](const Unit &unit) {
-                --m_asking;
+        const bool overlaps =
+            m_names.size() - m_left.size() - m_asking.size() >= kSequentialRequests;
+        while (!m_left.isEmpty() && m_asking.size() < (overlaps ? kMaxRequestsInFlight : 1)) {
+            const QString name = m_left.takeFirst();
+            m_asking.append(name);
+            m_run.then(ask(name), [this, name](const Unit &unit) {
+                m_asking.removeOne(name);
                 if (m_live)
-                    m_waiting.append(unit.name);
+                    m_waiting.insert(unit.name);
                 else
                     report(unit);
                 look(unit);
@@ -90,7 +93,7 @@ private:
     void take(const QList<QCborMap> &rows)
     {
         for (const QCborMap &row : rows) {
-            if (!m_names.contains(row.value(QLatin1String("name")).toString()))
+            if (!m_wanted.contains(row.value(QLatin1String("name")).toString()))
                 continue;
             if (const auto unit = codec::fromCbor<Unit>(row))
                 look(*unit);
@@ -115,7 +118,7 @@ private:
     {
         bool lost = false;
         for (const QString &name : gone) {
-            if (m_waiting.removeAll(name) == 0)
+            if (!m_waiting.remove(name))
                 continue;
             lost = true;
             m_status = exit_status::failed;
@@ -135,7 +138,7 @@ private:
         const Progress progress = progressOf(m_verb, before, unit);
         if (progress == Progress::Pending)
             return;
-        m_waiting.removeAll(unit.name);
+        m_waiting.remove(unit.name);
         if (progress == Progress::Failed)
             complain(unit, {});
         else
@@ -144,7 +147,7 @@ private:
 
     void finishIfDone()
     {
-        if (m_left.isEmpty() && m_asking == 0 && m_waiting.isEmpty())
+        if (m_left.isEmpty() && m_asking.isEmpty() && m_waiting.isEmpty())
             m_run.finish(m_status);
     }
 
@@ -171,22 +174,29 @@ private:
                 {code::deadline, QStringLiteral("Timed out reading the list of units."), {}, {}});
             return;
         }
-        for (const QString &name : std::as_const(m_waiting))
-            complain(m_now.value(name), QStringLiteral("Timed out: "));
-        m_run.finish(m_status);
+        for (const QString &name : std::as_const(m_names)) {
+            if (m_waiting.contains(name))
+                complain(m_now.value(name), QStringLiteral("Timed out: "));
+        }
+        for (const QString &name : std::as_const(m_asking))
+            m_run.out().error("Timed out: no response to the request for " + name);
+        for (const QString &name : std::exchange(m_left, {}))
+            m_run.out().error("Timed out: no request was sent for " + name);
+        m_run.finish(exit_status::failed);
     }
 
     Invocation &m_run;
     QString m_verb;
     QStringList m_names;
-    QStringList m_left;    ///< to be asked for
-    QStringList m_waiting; ///< asked for, not there yet
+    QSet<QString> m_wanted;
+    QStringList m_left;      ///< to be asked for
+    QSet<QString> m_waiting; ///< asked for, not there yet
     QMap<QString, Earlier> m_before;
     QMap<QString, Unit> m_now;
     std::unique_ptr<session::Subscription> m_live; ///< null: nothing is waited for
     SingleShotTimer m_deadline{[this] { timeOver(); }};
     bool m_asked = false; ///< what was before is known
-    int m_asking = 0;     ///< calls in flight
+    QStringList m_asking; ///< calls in flight
     int m_status = exit_status::done;
 };
 

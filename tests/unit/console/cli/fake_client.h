@@ -46,6 +46,8 @@ public:
     QHash<QString, FakeSubscription *> live;    ///< the open ones, by collection
     FakeStream *stream = nullptr;               ///< the last that was opened
     State now = State::Connected;
+    bool isSilent = false; ///< calls get no response
+    std::vector<QPromise<Result<QCborMap>>> unanswered;
 
     State state() const override { return now; }
     QCborMap welcome() const override { return {}; }
@@ -55,6 +57,8 @@ public:
         asked.append({method, params, options.deadlineMs});
         QPromise<Result<QCborMap>> promise;
         promise.start();
+        if (isSilent)
+            return unanswered.emplace_back(std::move(promise)).future();
         promise.addResult(answers.value(
             method, fail(code::notFound, QStringLiteral("There is no method %1.").arg(method))));
         promise.finish();

@@ -546,6 +546,18 @@ private Q_SLOTS:
         QCOMPARE(silent.run(words("unit start a.service --wait 0")), 3);
     }
 
+    void aTimeoutNamesTheUnitsThatWereNotRequested()
+    {
+        m_client->isSilent = true;
+        Shell shell(m_client);
+        shell.start(words("unit start a b --wait 1"));
+        tell({});
+        QCOMPARE(shell.await(), 1);
+        QCOMPARE(
+            shell.err, "qdctl: Timed out: no response to the request for a.service\n"
+                       "qdctl: Timed out: no request was sent for b.service\n");
+    }
+
     void severalUnitsAreAllAwaited()
     {
         answerUnit("unit.stop", unit("a.service", Target::Loaded, Target::Loaded, "inactive"));
