@@ -4,14 +4,31 @@
 #include <QByteArray>
 #include <QByteArrayView>
 #include <QtEndian>
+#include <cstring>
+#include <vector>
 
 namespace qd {
+
+/// Large values for which a ByteWriter has only left room, so that another thread can copy them.
+struct DeferredCopies {
+    static constexpr qsizetype kMinBytes = 8 << 10;
+    std::vector<std::pair<qsizetype, QByteArray>> values; ///< with their offsets
+
+    void fill(QByteArray &out)
+    {
+        for (const auto &[offset, value] : std::exchange(values, {})) {
+            Q_ASSERT(offset + value.size() <= out.size());
+            std::memcpy(out.data() + offset, value.constData(), size_t(value.size()));
+        }
+    }
+};
 
 /// Appends little-endian numbers and length-prefixed bytes to a byte array.
 class ByteWriter {
 public:
-    explicit ByteWriter(QByteArray &out)
+    explicit ByteWriter(QByteArray &out, DeferredCopies *deferred = nullptr)
         : m_out(out)
+        , m_deferred(deferred)
     {
     }
 
@@ -27,6 +44,15 @@ public:
         number<quint32>(quint32(v.size()));
         m_out.append(v);
     }
+    /// As bytes(), but the copy may be deferred. `value` must own its data.
+    void sharedBytes(const QByteArray &value)
+    {
+        if (m_deferred == nullptr || value.size() < DeferredCopies::kMinBytes)
+            return bytes(value);
+        number<quint32>(quint32(value.size()));
+        m_deferred->values.emplace_back(m_out.size(), value);
+        m_out.resize(m_out.size() + value.size());
+    }
     void text(const QString &v) { bytes(v.toUtf8()); }
     /// As bytes(), of what `fill` writes here: large parts need no array of their own.
     template <class F>
@@ -41,6 +67,7 @@ public:
 
 private:
     QByteArray &m_out;
+    DeferredCopies *m_deferred;
 };
 
 /// What `thing` saves of itself.

@@ -92,7 +92,7 @@ void Replica::compactIfNeeded()
     if (logBytes() <= m_quota.logBytes / 2 && !hasShrunk)
         return;
     if (m_world.disk.space().free > size) {
-        saveSnapshot(state(), Saving::AtOnce);
+        saveSnapshot(Saving::AtOnce);
         return;
     }
     m_compaction.blocked = true;
@@ -179,7 +179,7 @@ std::optional<QByteArray> Replica::encodeWithEvicted(const raft::Message &messag
     if (index <= m_snapshotIndex)
         m_raft->discardUpTo(m_snapshotIndex);
     else if (!m_snapshotting && !m_compaction.blocked)
-        saveSnapshot(state(), Saving::AtOnce);
+        saveSnapshot(Saving::AtOnce);
     return std::nullopt;
 }
 

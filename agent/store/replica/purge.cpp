@@ -21,7 +21,7 @@ void Replica::continuePurge()
         return;
     if (m_snapshotIndex < m_purge.index) {
         if (!m_compaction.blocked)
-            saveSnapshot(state(), Saving::AtOnce);
+            saveSnapshot(Saving::AtOnce);
         return;
     }
     const auto remove = [this, alive = m_alive, snapshot = m_snapshotIndex,

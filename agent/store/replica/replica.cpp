@@ -43,12 +43,12 @@ Replica::~Replica()
     *m_alive = false;
 }
 
-QByteArray Replica::state()
+QByteArray Replica::state(DeferredCopies *deferred)
 {
     QByteArray out;
     out.reserve(std::max<qint64>(
         m_stateSize + m_stateSize / 8 + m_v3.byteCount(), estimatedSnapshotBytes()));
-    ByteWriter writer(out);
+    ByteWriter writer(out, deferred);
     writer.number<qint64>(m_clockUs);
     writer.number<quint32>(quint32(m_window.size()));
     m_window.save(out);
@@ -344,7 +344,7 @@ void Replica::replaceSnapshot(const Error &damage)
 {
     alarm(Alarm::Kind::Corrupt, m_options.raft.id, damage.text());
     if (!m_snapshotting)
-        saveSnapshot(state(), Saving::AtOnce);
+        saveSnapshot(Saving::AtOnce);
 }
 
 void Replica::apply(const Entry &entry)
@@ -513,7 +513,7 @@ void Replica::beLow()
     }
     // What a snapshot holds the log need not keep.
     if (isNews && !m_snapshotting && m_applied > m_snapshotIndex)
-        saveSnapshot(state(), Saving::AtOnce);
+        saveSnapshot(Saving::AtOnce);
     const NodeId next = m_raft->successor();
     if (isLeader() && !m_transferred && next != kNobody &&
         !m_space.isLow(next, m_world.clock.monotonicMs()))
@@ -546,7 +546,7 @@ void Replica::checkpoint()
                              !m_alarms.isRaised(Alarm::Kind::Corrupt, m_options.raft.id);
     if (m_failed || m_snapshotting || (mayPostpone && logBytes() < minLogBytes))
         return;
-    saveSnapshot(state(), Saving::WhenDue);
+    saveSnapshot(Saving::WhenDue);
 }
 
 void Replica::tellState(const StateHash &state)
@@ -612,13 +612,14 @@ void Replica::alarm(Alarm::Kind kind, NodeId member, const QString &sentence)
             << sentence;
 }
 
-void Replica::saveSnapshot(QByteArray state, Saving saving)
+void Replica::saveSnapshot(Saving saving)
 {
     m_snapshotting = true;
     wal::Snapshot snapshot;
     // The committed membership: that at the log's end may yet be rolled back.
     snapshot.meta = {m_applied, m_raft->log().termAt(m_applied), m_appliedMembership};
-    snapshot.state = std::move(state);
+    DeferredCopies deferred; // a history of large values would hold up the heartbeats
+    snapshot.state = state(&deferred);
     if (m_options.faults.snapshotWithoutMembership)
         snapshot.meta.membership = m_options.initial;
     if (m_options.faults.snapshotWithNewestMembership)
@@ -634,7 +635,9 @@ void Replica::saveSnapshot(QByteArray state, Saving saving)
     const auto crc = std::make_shared<quint32>();
     const qint64 size = snapshot.state.size();
     m_world.saves.run(
-        [disk = &m_world.disk, crc, snapshot = std::move(snapshot)] {
+        [disk = &m_world.disk, crc, snapshot = std::move(snapshot),
+         deferred = std::move(deferred)]() mutable {
+            deferred.fill(snapshot.state);
             *crc = crc32c(snapshot.state);
             return wal::Snapshotter(*disk).save(snapshot);
         },

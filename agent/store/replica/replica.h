@@ -254,7 +254,7 @@ private:
     void askAround();
     void judgeFirstStart();
     Acquaintance acquaintance(raft::NodeId with) const;
-    QByteArray state();
+    QByteArray state(DeferredCopies *deferred = nullptr);
     quint64 stateSum() const;
     Result<void> setState(QByteArrayView bytes);
 
@@ -284,7 +284,7 @@ private:
     bool mustDrop(const raft::Message &message) const;
     /// With one that was due, and is on disk, the alarm of a damaged one ends.
     enum class Saving { WhenDue, AtOnce };
-    void saveSnapshot(QByteArray state, Saving saving);
+    void saveSnapshot(Saving saving);
     void snapshotSaved(const raft::SnapshotMeta &meta);
     void removeSuperseded(raft::Index snapshot);
     raft::Index keepFrom(raft::Index snapshot) const;

@@ -101,7 +101,7 @@ std::optional<qint64> readOptional(ByteReader &reader)
 void writeNode(ByteWriter &writer, const Node &node)
 {
     writer.text(node.key);
-    writer.bytes(node.value);
+    writer.sharedBytes(node.value);
     writer.u8(node.dir ? 1 : 0);
     writer.number<quint64>(node.createdIndex);
     writer.number<quint64>(node.modifiedIndex);

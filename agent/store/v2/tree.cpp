@@ -601,7 +601,10 @@ void Tree::write(ByteWriter &writer, const Item &item, quint32 depth)
     writer.number<quint32>(depth);
     writer.bytes(item.name());
     writer.u8(item.isDir() ? 1 : 0);
-    writer.bytes(item.value());
+    if (item.value().size() < DeferredCopies::kMinBytes)
+        writer.bytes(item.value());
+    else
+        writer.sharedBytes(item.sharedValue());
     writer.number<quint64>(item.created);
     writer.number<quint64>(item.modified);
     writer.number<qint64>(item.expireUs);

@@ -453,6 +453,23 @@ private Q_SLOTS:
         QVERIFY(!other.keys.get({QStringLiteral("/empty")}).has_value());
     }
 
+    void largeValuesOfASnapshotCanBeCopiedAfterLaterWrites()
+    {
+        Bed bed;
+        QVERIFY(bed.apply(put("/large", QByteArray(100'000, 'a'))));
+        QVERIFY(bed.apply(put("/large", QByteArray(DeferredCopies::kMinBytes, 'b'))));
+        QVERIFY(bed.apply(put("/small", "c")));
+        const QByteArray expected = saved(bed.keys);
+        QByteArray bytes;
+        DeferredCopies deferred;
+        ByteWriter writer(bytes, &deferred);
+        bed.keys.save(writer);
+        QCOMPARE(deferred.values.size(), size_t(4)); // the key, two events and a previous value
+        QVERIFY(bed.apply(put("/large", QByteArray(DeferredCopies::kMinBytes, 'd'))));
+        deferred.fill(bytes);
+        QCOMPARE(bytes, expected);
+    }
+
     /// Also when it is the last thing in the state: it was dropped then, and nobody was told.
     void aStateThatHoldsAKeyTwiceIsRefused()
     {

@@ -202,6 +202,8 @@ private Q_SLOTS:
         Cluster cluster(1, 10);
         QVERIFY(cluster.elected());
         Member &first = *cluster.members.at(1);
+        const QByteArray large(DeferredCopies::kMinBytes, 'v');
+        first.replica->write(put("/large", large), 5'000, [](auto &&) {});
         for (int i = 0; i < 40; ++i) {
             first.replica->write(put(kKey, QByteArray::number(i)), 5'000, [](auto &&) {});
             cluster.turn();
@@ -215,6 +217,7 @@ private Q_SLOTS:
         QVERIFY(cluster.turnUntil([&] { return changed; }));
         QVERIFY(cluster.turnUntil([&] { return valueAt(joiner, kKey) == "39"; }));
         QVERIFY(joiner.replica->status().snapshotIndex > 10);
+        QCOMPARE(valueAt(joiner, "/large"), large);
         QVERIFY(cluster.turnUntil(
             [&] { return raft::isLearner(joiner.replica->status().membership, 2); }));
     }
