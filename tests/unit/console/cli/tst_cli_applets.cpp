@@ -554,8 +554,8 @@ private Q_SLOTS:
         tell({});
         QCOMPARE(shell.await(), 1);
         QCOMPARE(
-            shell.err, "qdctl: Timed out: no response to the request for a.service\n"
-                       "qdctl: Timed out: no request was sent for b.service\n");
+            shell.err, "qdctl: Timed out: no response to the request for a.service.\n"
+                       "qdctl: Timed out: no request was sent for b.service.\n");
     }
 
     void severalUnitsAreAllAwaited()
