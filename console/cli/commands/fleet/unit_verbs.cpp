@@ -106,8 +106,8 @@ private:
     QStringList missing() const
     {
         QStringList out;
-        for (const QString &name : m_waiting) {
-            if (!m_now.contains(name))
+        for (const QString &name : m_names) {
+            if (m_waiting.contains(name) && !m_now.contains(name))
                 out.append(name);
         }
         return out;
@@ -182,7 +182,7 @@ private:
             m_run.out().error("Timed out: no response to the request for " + name);
         for (const QString &name : std::exchange(m_left, {}))
             m_run.out().error("Timed out: no request was sent for " + name);
-        m_run.finish(exit_status::failed);
+        m_run.finish(m_status == exit_status::done ? exit_status::cannotReach : m_status);
     }
 
     Invocation &m_run;

@@ -552,7 +552,7 @@ private Q_SLOTS:
         Shell shell(m_client);
         shell.start(words("unit start a b --wait 1"));
         tell({});
-        QCOMPARE(shell.await(), 1);
+        QCOMPARE(shell.await(), 3);
         QCOMPARE(
             shell.err, "qdctl: Timed out: no response to the request for a.service.\n"
                        "qdctl: Timed out: no request was sent for b.service.\n");
