@@ -31,6 +31,7 @@ quint64 digestOfRowId(const QString &id)
 ReplicatedLog::ReplicatedLog(Setup setup, store::StoreClient &store, const Clock &clock)
     : m_setup(std::move(setup))
     , m_store(store)
+    , m_clock(clock)
     , m_root("/_qd/_log/" + m_setup.name)
     , m_mirror(
           store, {.key = m_root},
@@ -83,6 +84,7 @@ void ReplicatedLog::reset(const store::Node *root)
 
 void ReplicatedLog::apply(const store::Event &event)
 {
+    dropUnusedRows();
     if (store::isRemoval(event))
         return removeSegments(event.node.key);
     putSegment(event.node);
@@ -113,7 +115,6 @@ void ReplicatedLog::putSegment(const store::Node &node)
             << (decoded ? QStringLiteral("damaged") : decoded.error().text());
     if (!decoded)
         return;
-    const rpc::CollectionPtr rows = m_rows.lock();
     for (const Entry &entry : decoded->entries) {
         const int position = segment.entryCount++;
         const quint64 digest = digestOfRowId(entry.id);
@@ -121,8 +122,8 @@ void ReplicatedLog::putSegment(const store::Node &node)
         if (known != m_stored.constEnd() && !known->isProvisional)
             continue;
         m_stored.insert(digest, {segment.number, position, entry.isProvisional});
-        if (rows)
-            rows->setRow(entry.id, entry.row);
+        if (m_hasRows)
+            m_rows->setRow(entry.id, entry.row);
         if (m_setup.stored)
             m_setup.stored(entry);
     }
@@ -154,25 +155,36 @@ QList<Entry> ReplicatedLog::rowsIn(const Segment &segment) const
 
 void ReplicatedLog::removeRows(const Segment &segment)
 {
-    const rpc::CollectionPtr rows = m_rows.lock();
     for (const Entry &entry : rowsIn(segment)) {
         m_stored.remove(digestOfRowId(entry.id));
-        if (rows)
-            rows->removeRow(entry.id);
+        m_rows->removeRow(entry.id);
     }
 }
 
-rpc::CollectionPtr ReplicatedLog::openRows()
+void ReplicatedLog::dropUnusedRows()
 {
-    rpc::CollectionPtr rows = m_rows.lock();
-    if (rows)
-        return rows;
-    m_rows = rows = std::make_shared<rpc::LiveCollection>();
+    // After more removals than this, a client that resumes gets a reset, not each row as a change.
+    constexpr qsizetype kAlwaysKeptRows = 1'000;
+    if (m_rows.use_count() > 1 || m_rows->size() <= kAlwaysKeptRows)
+        return;
+    const qint64 now = m_clock.monotonicMs();
+    m_unusedSinceMs = m_unusedSinceMs.value_or(now);
+    if (now - *m_unusedSinceMs < kKeepRowsMs)
+        return;
+    m_hasRows = false;
+    m_rows->clear();
+    m_rows->flush();
+}
+
+void ReplicatedLog::decodeRows()
+{
+    m_unusedSinceMs.reset();
+    if (std::exchange(m_hasRows, true))
+        return;
     for (const Segment &segment : std::as_const(m_segments)) {
         for (const Entry &entry : rowsIn(segment))
-            rows->setRow(entry.id, entry.row);
+            m_rows->setRow(entry.id, entry.row);
     }
-    return rows;
 }
 
 void ReplicatedLog::trim(const Partition &partition)
@@ -225,7 +237,7 @@ void ReplicatedLog::answerIfFlushed()
 void ReplicatedLog::answerSubscribers()
 {
     m_flushDeadline.stop();
-    const rpc::CollectionPtr rows = openRows();
+    decodeRows();
     for (const auto &writer : m_writers) {
         const QList<Entry> entries = writer->unstored();
         for (const Entry &entry : entries) {
@@ -234,13 +246,13 @@ void ReplicatedLog::answerSubscribers()
                 continue;
             QCborMap row = QCborValue::fromCbor(entry.row).toMap();
             row.insert(QLatin1String("pending"), true);
-            rows->setRow(entry.id, row.toCborValue().toCbor());
+            m_rows->setRow(entry.id, row.toCborValue().toCbor());
         }
     }
-    rows->flush();
+    m_rows->flush();
     for (const rpc::CollectionDone &done : std::exchange(m_subscribers, {})) {
         if (m_mirror.isReady())
-            done(rows);
+            done(m_rows);
         else
             done(fail(code::unreachable, QStringLiteral("Cannot read the store yet. Try again.")));
     }

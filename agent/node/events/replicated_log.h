@@ -15,12 +15,14 @@ namespace qd::events {
 ///
 /// Each partition has its own size limit and queue, so that one kind of row cannot displace
 /// another. The node that writes a segment deletes the oldest ones beyond the limit.
-/// The segments share the store's bytes. Decoded rows exist only while there is a subscriber.
+/// The segments share the store's bytes. Decoded rows exist only for subscribers.
 class ReplicatedLog : public QObject {
     Q_OBJECT
 public:
     /// How long a new subscriber waits for this node's queue to be stored.
     static constexpr int kMaxFlushWaitMs = 2'000;
+    /// How long decoded rows outlast their subscribers, for clients that poll or reconnect.
+    static constexpr qint64 kKeepRowsMs = 600'000;
 
     struct Partition {
         QString name;
@@ -66,20 +68,25 @@ private:
     void removeSegments(const QString &key);
     QList<Entry> rowsIn(const Segment &segment) const;
     void removeRows(const Segment &segment);
-    rpc::CollectionPtr openRows();
+    void decodeRows();
+    void dropUnusedRows();
     void trim(const Partition &partition);
     void answerIfFlushed();
     void answerSubscribers();
 
     Setup m_setup;
     store::StoreClient &m_store;
+    const Clock &m_clock;
     QString m_root;
     std::vector<std::unique_ptr<LogWriter>> m_writers;
     QMap<QString, Segment> m_segments;  ///< by key
     QHash<quint64, StoredRow> m_stored; ///< by the digest of the ID
     quint32 m_lastSegment = 0;
     QSet<QString> m_deleting;
-    std::weak_ptr<rpc::LiveCollection> m_rows;
+    /// Shared with the subscribers. It is only ever emptied, so that its revision keeps rising.
+    rpc::CollectionPtr m_rows = std::make_shared<rpc::LiveCollection>();
+    bool m_hasRows = false;
+    std::optional<qint64> m_unusedSinceMs;
     std::vector<rpc::CollectionDone> m_subscribers;
     SingleShotTimer m_flushDeadline{[this] { answerSubscribers(); }, kMaxFlushWaitMs};
     store::Mirror m_mirror;

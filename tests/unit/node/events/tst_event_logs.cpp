@@ -70,12 +70,19 @@ private:
     store::StoreClient &m_store;
 };
 
+struct SkippingClock final : Clock {
+    SystemClock real;
+    qint64 skippedMs = 0;
+    qint64 monotonicMs() const override { return real.monotonicMs() + skippedMs; }
+    qint64 wallUs() const override { return real.wallUs(); }
+};
+
 struct World {
     QTemporaryDir storeDirectory;
     QTemporaryDir queueDirectory;
     SingleStore single{storeDirectory.path()};
     NodeStore store{single.store()};
-    SystemClock clock;
+    SkippingClock clock;
     int runs = 0;
 
     std::unique_ptr<AuditLog> audit()
@@ -173,18 +180,32 @@ private Q_SLOTS:
             writer->record({"root", "etcd", "PUT", QString::number(i), 200});
         QTRY_VERIFY_WITH_TIMEOUT(isAllStored(*writer), kWaitMs);
 
+        const auto held = await<rpc::CollectionPtr>([&](auto done) { writer->subscribe(done); });
         const qint64 before = test::heapBytes();
         const auto reader = world.audit();
-        QCOMPARE(rowsOf<AuditRecord>(*reader).size(), kRecords);
+        const auto open = [&] {
+            return *await<rpc::CollectionPtr>([&](auto done) { reader->subscribe(done); });
+        };
+        const std::weak_ptr unused = open();
+        const qint64 revision = unused.lock()->revision();
+        QVERIFY(world.put("/_qd/_log/audit/changes/a", emptySegment()));
+        QCOMPARE(unused.lock()->size(), kRecords);
+        QVERIFY(unused.lock()->changedSince(revision).has_value());
+
+        world.clock.skippedMs = ReplicatedLog::kKeepRowsMs;
+        QVERIFY(world.put("/_qd/_log/audit/changes/b", emptySegment()));
+        QTRY_COMPARE_WITH_TIMEOUT(unused.lock()->size(), 0, kWaitMs);
         const qint64 bytesPerRow = (test::heapBytes() - before) / kRecords;
         QVERIFY2(bytesPerRow < 100, qPrintable(QString::number(bytesPerRow)));
+        QCOMPARE((*held)->size(), kRecords);
 
-        const auto rows = await<rpc::CollectionPtr>([&](auto done) { reader->subscribe(done); });
+        const rpc::CollectionPtr rows = open();
+        QVERIFY(rows->revision() > revision && !rows->changedSince(revision).has_value());
         writer->record({"root", "etcd", "PUT", "later", 200});
-        QTRY_COMPARE_WITH_TIMEOUT((*rows)->size(), kRecords + 1, kWaitMs);
+        QTRY_COMPARE_WITH_TIMEOUT(rows->size(), kRecords + 1, kWaitMs);
         for (const store::Node &segment : world.segments("audit/changes"))
             QVERIFY(world.put(segment.key, emptySegment()));
-        QTRY_COMPARE_WITH_TIMEOUT((*rows)->size(), 0, kWaitMs);
+        QTRY_COMPARE_WITH_TIMEOUT(rows->size(), 0, kWaitMs);
     }
 
     void refusalsCannotDisplaceChanges()
