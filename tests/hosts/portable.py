@@ -211,7 +211,9 @@ class Firewalld(FromConsole):
     PACKAGES = ("firewalld", "network-manager", "openssh-server", "sudo", "systemd-resolved")
 
     def test_the_printed_commands_admit_nodes_and_pods(self) -> None:
-        on_each(self.hosts, lambda host: host.run("systemctl start firewalld NetworkManager && firewall-cmd --reload"))
+        for host in self.hosts:
+            host.run("systemctl start firewalld NetworkManager")
+            eventually(lambda: host.output("firewall-cmd --state || ! tail /var/log/firewalld"), 30, "firewalld runs")
         archives.unpack_console(self.desk)
         output = self.desk.run("qdctl cluster create root@10.0.0.11")
         commands = re.findall(r"firewall-cmd .*", output)
