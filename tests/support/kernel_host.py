@@ -12,6 +12,7 @@ from pathlib import Path
 
 from qdtest import wait_for
 from stock_host import COMMAND_TIMEOUT, ENVIRONMENT, GATEWAY, Host, Site, log
+from user_mode_kernel import build_preload
 
 PACKAGES = ("dmsetup", "e2fsprogs", "iproute2")
 SHELL_PORT = 2222
@@ -82,6 +83,7 @@ class KernelHost(Host):
         # Each system call switches between two processes, which is faster on one CPU.
         cpus = sorted(os.sched_getaffinity(0))
         self._command = ["taskset", "--cpu-list", str(cpus[number % len(cpus)]),
+                         "env", f"LD_PRELOAD={build_preload(site.directory / f'{self.name}.so')}",
                          kernel, "mem=1024M", f"ubda={system}", f"ubdb={data}", "root=/dev/ubda", "rw",
                          f"eth0=tuntap,{self.name},02:00:00:00:01:{number:02x}", f"uml_dir={site.directory}",
                          "con=null", "ssl=null", "con0=null,fd:1", f"hostfs={site.disks}/share"]

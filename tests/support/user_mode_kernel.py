@@ -27,6 +27,36 @@ USER_NS UTS_NS VETH VXLAN WIREGUARD
 DISABLED = """
 BLK_DEV_UBD_SYNC CC_OPTIMIZE_FOR_SIZE DEBUG_INFO_DWARF_TOOLCHAIN_DEFAULT REISERFS_FS SYSFS_DEPRECATED VMAP_STACK
 """.split()
+# This kernel saves 2,696 bytes of a process's extended registers, but the host restores only its whole XSAVE area,
+# which is larger on a CPU with AMX. The rest is unused, and the host ignores any excess.
+PAD_REGISTERS = """
+#include <elf.h>
+#include <string.h>
+#include <sys/syscall.h>
+#include <sys/uio.h>
+#include <unistd.h>
+#include <linux/ptrace.h>
+long ptrace(int request, int pid, long address, struct iovec *data)
+{
+    static char area[32768];
+    struct iovec padded = {area, sizeof area};
+    long word;
+    if (request >= PTRACE_PEEKTEXT && request <= PTRACE_PEEKUSR)
+        return syscall(SYS_ptrace, request, pid, address, &word) < 0 ? -1 : word;
+    if (request == PTRACE_SETREGSET && (int)address == NT_X86_XSTATE) {
+        memcpy(area, data->iov_base, data->iov_len);
+        data = &padded;
+    }
+    return syscall(SYS_ptrace, request, pid, address, data);
+}
+"""
+
+
+def build_preload(library: Path) -> Path:
+    """For the kernel's LD_PRELOAD."""
+    subprocess.run(["gcc", "-O2", "-shared", "-fPIC", "-Wl,-z,now", "-o", library, "-xc", "-"], input=PAD_REGISTERS,
+                   text=True, check=True)
+    return library
 
 
 def kernel() -> Path:
