@@ -179,6 +179,9 @@ Result<void> JournalFile::goOn(const FileOrigin &origin)
     m_end = aligned(tail + tailBytes);
     if (!hasItsHashes())
         return refuse("is damaged");
+    // A writer may have been killed while the file grew. journalctl ignores a file that has
+    // objects beyond its arena.
+    header().arenaSize = bytes - sizeof(Header);
     m_bootId = origin.bootId;
     m_originFields = origin.fields;
     m_isOnline = wasKilled;

@@ -84,6 +84,7 @@ private Q_SLOTS:
     void journalctlFindsEachEntryByItsFields();
     void anyEntryMakesASoundFile();
     void aFileThatWasClosedGoesOn();
+    void aFileThatGrewWithoutItsHeaderStaysReadable();
     void aKilledWriterIsFollowedByTheNext();
     void aFullFileIsFollowedByAnother();
     void aClockThatIsSetBackBeginsAnotherFile();
@@ -185,6 +186,23 @@ void TestJournalFile::aFileThatWasClosedGoesOn()
     QCOMPARE(journalFiles(dir).size(), 1);
     QCOMPARE(messagesIn(dir.path()), QByteArrayList({"run 0", "run 1", "run 2"}));
     QVERIFY2(verdict(dir.path()).startsWith("PASS"), verdict(dir.path()));
+}
+
+void TestJournalFile::aFileThatGrewWithoutItsHeaderStaysReadable()
+{
+    constexpr int kEntries = 300;
+    QTemporaryDir dir;
+    QVERIFY(JournalFolder(dir.path(), someOrigin()).open().has_value());
+    QFile file(dir.filePath(journalFiles(dir).value(0)));
+    const qint64 size = file.size();
+    QVERIFY(file.resize(2 * size));
+    JournalFolder next(dir.path(), someOrigin());
+    QVERIFY(next.open().has_value());
+    for (int i = 0; i < kEntries; ++i)
+        QVERIFY(next.write(entryAt(i, QByteArray::number(i).leftJustified(size / kEntries, 'x'))));
+    QCOMPARE(file.size(), 2 * size);
+    QVERIFY2(verdict(dir.path()).startsWith("PASS"), verdict(dir.path()));
+    QCOMPARE(messagesIn(dir.path()).size(), kEntries);
 }
 
 /// Killed in the middle of an entry, most of the time: the next one goes on with the same file.
