@@ -208,7 +208,7 @@ class Wizard(FromConsole):
 class Firewalld(FromConsole):
     """Debian's builds of the network services that Fedora runs by default."""
     RELEASES = (debian_root.OWN_RELEASE,) * 2
-    PACKAGES = ("firewalld", "network-manager", "openssh-server", "sudo", "systemd-resolved")
+    PACKAGES = ("firewalld", "netbase", "network-manager", "openssh-server", "sudo", "systemd-resolved")
 
     def test_the_printed_commands_admit_nodes_and_pods(self) -> None:
         for host in self.hosts:

@@ -78,7 +78,9 @@ Result<void> runChecks(
     const QList<network::Subnet> &ranges = {})
 {
     MachineFacts facts = gatherFacts(config, address, asWorker);
-    if (ranges.size() > 1) // the pods', then the Services'
+    // The pods', if any, then the Services', which a console omits if it is the default.
+    if (ranges.size() > 1 ||
+        (ranges.size() == 1 && ranges.first() != network::kDefaultServiceRange))
         facts.podRange = ranges.first().text();
     else if (const auto chosen = node::chooseRanges(config); chosen && chosen->pods)
         facts.podRange = chosen->pods->text();
