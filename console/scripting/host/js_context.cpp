@@ -22,6 +22,7 @@ const auto kSetTimeLimit =
         "JSContextGroupSetExecutionTimeLimit");
 const auto kSetRejectionCallback = findPrivate<JSGlobalContextRef, JSObjectRef, JSValueRef *>(
     "JSGlobalContextSetUnhandledRejectionCallback");
+const auto kInitializeMainThread = findPrivate<>("_ZN3WTF20initializeMainThreadEv");
 const auto kLock = findPrivate<JSContextRef>("JSLock");
 const auto kUnlock = findPrivate<JSContextRef>("JSUnlock");
 /// A method of JSC::VM, which a context group is.
@@ -58,6 +59,12 @@ JSGlobalContextRef createContext(int memoryMiB)
 }
 
 } // namespace
+
+void JsContext::initializeMainThread()
+{
+    if (kInitializeMainThread != nullptr)
+        kInitializeMainThread();
+}
 
 JsContext::JsContext(int memoryMiB, std::function<bool()> mustStop)
     : m_context(createContext(memoryMiB))

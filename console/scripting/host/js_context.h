@@ -28,6 +28,10 @@ struct Completion {
 /// ArrayBuffer), JsValue or nothing (undefined).
 class JsContext {
 public:
+    /// Call it on the main thread before the first context is made. Otherwise the library crashes
+    /// when its timer starts a full garbage collection.
+    static void initializeMainThread();
+
     /// `mustStop` is polled while JavaScript runs. Once it returns true, that code is terminated,
     /// and calls no C++ in the meantime. `memoryMiB` only paces the garbage collector.
     JsContext(int memoryMiB, std::function<bool()> mustStop);

@@ -21,6 +21,7 @@ ScriptHost::ScriptHost(session::Client &client, const ScriptLimits &limits, QObj
     , m_client(client)
     , m_limits(limits)
 {
+    JsContext::initializeMainThread();
     m_thread.setStackSize(kStackBytes);
     connect(&m_watchdog, &QTimer::timeout, this, &ScriptHost::watch);
 }

@@ -11,6 +11,7 @@ import tempfile
 import threading
 import urllib.parse
 from pathlib import Path
+from unittest import mock
 
 from local_cluster import LocalCluster
 from qdtest import SOURCE, Case, main, program, proves
@@ -242,13 +243,22 @@ class ScriptLanguage(Case):
         self.assertRegex(self.qdctl("run", "-e", "const TypeError = 1;\nnull.x").stderr, r"\[eval\]:2: TypeError")
 
     @proves()
+    def test_a_script_survives_the_timer_of_the_garbage_collector(self) -> None:
+        """Without these options, the timer first fires after half a minute or more."""
+        eager = {"JSC_percentCPUPerMBForFullTimer": "1000", "JSC_collectionTimerMaxPercentCPU": "1"}
+        code = "for (let i = 0; i < 40; i++) { Array.from({length: 20000}, () => ({})); await delay(25); } print(1)"
+        with mock.patch.dict(os.environ, eager):
+            done = self.qdctl("run", "-e", code)
+        self.assertEqual((done.returncode, done.stdout), (0, "1\n"), done.stderr)
+
+    @proves()
     def test_scripts_run_without_the_private_functions_of_the_engine(self) -> None:
         """A copy of the host looks up each function under a name that the library lacks."""
         qdctl = shutil.copy(program("qdctl"), self.dir)
         host = Path(shutil.copy(program("quarterdeck-script"), self.dir))
         original = host.read_bytes()
         for name in (b"JSContextGroupSetExecutionTimeLimit", b"JSGlobalContextSetUnhandledRejectionCallback",
-                     b"JSLock", b"JSUnlock", b"_ZN3JSC2VM15drainMicrotasksEv"):
+                     b"JSLock", b"JSUnlock", b"_ZN3JSC2VM15drainMicrotasksEv", b"_ZN3WTF20initializeMainThreadEv"):
             self.assertTrue(name + b"\0" in original, name)
             host.write_bytes(original.replace(name + b"\0", b"X" + name[1:] + b"\0"))
             loops = b"TimeLimit" in name
