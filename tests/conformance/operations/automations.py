@@ -26,6 +26,10 @@ class Automations(AutomationCase):
                     config=config)
         return config
 
+    def await_no_host(self):
+        wait_for(lambda: not any(self.cluster.pid_of(each, "qdctl", "automation-host") for each in (1, 2, 3)), 8,
+                 "the end of the runs' processes")
+
     @proves("OPS24")
     def test_a_run_has_its_own_identity_and_its_secrets(self):
         self.secret("hook", token="s3cret-value")
@@ -167,6 +171,7 @@ class Automations(AutomationCase):
 
     @proves()
     def test_a_run_survives_its_agent_and_a_frozen_one_never_overlaps_the_next(self):
+        self.await_no_host()
         self.create("ticker", TICKER, "--always", "--allow-net", self.web.host, f"{self.web.url}/tick")
         node = int(self.await_run("ticker", "its start", state="running")["nodeName"][-1])
         wait_for(lambda: self.web.bodies("/tick"), 20, "the first tick")
@@ -186,8 +191,7 @@ class Automations(AutomationCase):
         self.expect(DONE, "automation", "resume", "ticker")
         wait_for(lambda: "3" in self.web.bodies("/tick"), 30, "a run after resuming")
         self.expect(DONE, "automation", "remove", "ticker")
-        wait_for(lambda: not any(self.cluster.pid_of(each, "qdctl", "automation-host") for each in (1, 2, 3)), 8,
-                 "the end of its process")
+        self.await_no_host()
 
     @proves()
     def test_z_a_run_follows_a_new_ca(self):

@@ -73,6 +73,7 @@ private:
     api::AutomationOutcome m_outcome{m_job.definition.name, m_job.token};
     QString m_error; ///< the script's first one
     bool m_isRefused = false;
+    bool m_isReporting = false;
     TaskHandle m_main;
     QObject m_tasks;
 };
@@ -111,7 +112,9 @@ AutomationHost::AutomationHost(Invocation &run, Job job, const security::Credent
     connect(&m_client, &session::Client::trouble, this, [this](const Error &error) {
         const QString reason = error.detail.value("reason");
         m_isRefused |= reason == security::reason::revoked || reason == security::reason::wrongRole;
-        if (m_isRefused)
+        if (m_isRefused && m_isReporting)
+            m_run.finish();
+        else if (m_isRefused)
             end(kCancelled, error.text());
     });
     m_client.connectToCluster();
@@ -245,6 +248,7 @@ void AutomationHost::reportEnd()
         m_run.out().note("Cannot remove " + m_job.checkout);
     if (m_isRefused)
         return m_run.finish();
+    m_isReporting = true;
     const auto report = [this] {
         return fromFuture(session::call(m_client, api::kAutomationFinish, m_outcome));
     };
