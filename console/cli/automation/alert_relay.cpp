@@ -2,6 +2,7 @@
 #include "console/cli/automation/alert_relay.h"
 
 #include "console/client/session/calls.h"
+#include "shared/async/while_alive.h"
 #include "shared/base/string_utils.h"
 
 #include <QJsonArray>
@@ -46,7 +47,7 @@ void AlertRelay::start()
         if (!m_status.isEmpty() || !m_inherited->isEmpty())
             m_timer.start(m_status.isEmpty() ? kReportIntervalMs : 0);
     };
-    session::call(m_client, api::kAlertStatus).then(this, inherit);
+    session::call(m_client, api::kAlertStatus).then(whileAlive(this, inherit));
 }
 
 void AlertRelay::take(const QJsonObject &status)
@@ -102,13 +103,13 @@ void AlertRelay::send()
 {
     m_timer.start(kReportIntervalMs);
     session::call(m_client, api::kAlertReport, report())
-        .then(this, [this](const Result<void> &reported) {
+        .then(whileAlive(this, [this](const Result<void> &reported) {
             const QString error = reported ? QString() : reported.error().text();
             if (std::exchange(m_error, error) != error && !reported)
                 m_log("Cannot report the alerts: " + error);
             if (!reported)
                 m_timer.start(kReportRetryMs);
-        });
+        }));
 }
 
 } // namespace qd::cli

@@ -5,6 +5,7 @@
 #include "console/cli/core/output.h"
 #include "console/client/api/cluster_api.h"
 #include "console/client/session/calls.h"
+#include "shared/async/while_alive.h"
 #include "shared/formats/codec/codec.h"
 
 #include <QJsonArray>
@@ -59,10 +60,10 @@ public:
     template <class T, class Use>
     void settle(QFuture<Result<T>> future, Use use)
     {
-        future.then(this, [this, use](const Result<T> &result) {
+        future.then(whileAlive(this, [this, use](const Result<T> &result) {
             if (!m_over)
                 use(result);
-        });
+        }));
     }
 
     /// Shows or updates the progress bar, which is erased when the run ends. Returns false if there

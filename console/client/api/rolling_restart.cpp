@@ -4,6 +4,7 @@
 #include "console/client/api/cluster_api.h"
 #include "console/client/api/raft_progress.h"
 #include "console/client/session/calls.h"
+#include "shared/async/while_alive.h"
 #include "shared/formats/codec/codec.h"
 #include "shared/protocol/api/methods/cluster.h"
 
@@ -57,7 +58,7 @@ public:
     {
         QFuture<Answer> future = m_promise.future();
         call(m_client, api::kRaftStatus)
-            .then(this, [this](const Result<Listing<RaftStatus>> &listed) {
+            .then(whileAlive(this, [this](const Result<Listing<RaftStatus>> &listed) {
                 if (!listed)
                     return finish(fail(listed.error()));
                 m_rows = listed->items;
@@ -66,7 +67,7 @@ public:
                     ask(i);
                 if (m_rows.isEmpty())
                     finish(m_rows);
-            });
+            }));
         return future;
     }
 
@@ -77,8 +78,8 @@ private:
         options.node = m_rows.at(at).nodeId;
         options.deadlineMs = kAskMs;
         call(m_client, api::kRaftStatus, {}, options)
-            .then(
-                this, [this, at](const Result<Listing<RaftStatus>> &answer) { take(at, answer); });
+            .then(whileAlive(
+                this, [this, at](const Result<Listing<RaftStatus>> &answer) { take(at, answer); }));
     }
     void take(qsizetype at, const Result<Listing<RaftStatus>> &answer)
     {
@@ -139,26 +140,30 @@ private:
     /// May it go?
     void look()
     {
-        surveyMembers(m_client).then(this, [this](const Result<QList<RaftStatus>> &members) {
-            const auto may = members ? mayRestart(*members, step().nodeId) : fail(members.error());
-            if (!may)
-                return again(&Rolling::look, kSettleMs, may.error());
-            const RaftStatus *leader = leaderOf(*members);
-            m_committed = leader ? leader->commitIndex : 0;
-            if (leader && leader->nodeId == step().nodeId)
-                return m_handedOver ? again(&Rolling::look, kSettleMs, stillLeads()) : handOver();
-            remember();
-        });
+        surveyMembers(m_client).then(
+            whileAlive(this, [this](const Result<QList<RaftStatus>> &members) {
+                const auto may =
+                    members ? mayRestart(*members, step().nodeId) : fail(members.error());
+                if (!may)
+                    return again(&Rolling::look, kSettleMs, may.error());
+                const RaftStatus *leader = leaderOf(*members);
+                m_committed = leader ? leader->commitIndex : 0;
+                if (leader && leader->nodeId == step().nodeId)
+                    return m_handedOver ? again(&Rolling::look, kSettleMs, stillLeads())
+                                        : handOver();
+                remember();
+            }));
     }
     void handOver()
     {
-        ClusterApi(m_client).raftTransfer().then(this, [this](const Result<QString> &next) {
-            if (!next)
-                return again(&Rolling::look, kSettleMs, next.error());
-            m_told(QStringLiteral("%1 is transferring leadership").arg(step().name));
-            m_handedOver = true; // the rows tell it a little later
-            look();
-        });
+        ClusterApi(m_client).raftTransfer().then(
+            whileAlive(this, [this](const Result<QString> &next) {
+                if (!next)
+                    return again(&Rolling::look, kSettleMs, next.error());
+                m_told(QStringLiteral("%1 is transferring leadership").arg(step().name));
+                m_handedOver = true; // the rows tell it a little later
+                look();
+            }));
     }
     /// When it started last, so that the next time can be told from this one.
     void remember()
@@ -175,11 +180,11 @@ private:
     void restart()
     {
         call(m_client, api::kAgentRestart, {}, toIt())
-            .then(this, [this](const Result<void> &answer) {
+            .then(whileAlive(this, [this](const Result<void> &answer) {
                 if (!answer && !mayBeUnderWay(answer.error()))
                     return finish(fail(notRestarted(answer.error())));
                 await();
-            });
+            }));
     }
     void await()
     {
@@ -195,21 +200,22 @@ private:
     }
     void awaitPart()
     {
-        surveyMembers(m_client).then(this, [this](const Result<QList<RaftStatus>> &members) {
-            const RaftStatus *row = members ? find(*members, step().nodeId) : nullptr;
-            if (!row || !isBack(*row, m_committed))
-                return again(
-                    &Rolling::awaitPart, m_options.deadlineMs,
-                    {code::deadline,
-                     QStringLiteral("its agent is running but has not rejoined the cluster"),
-                     {},
-                     nullptr});
-            m_told(QStringLiteral("%1 is back after %2 s")
-                       .arg(step().name)
-                       .arg(double(m_since.elapsed()) / 1000, 0, 'f', 1));
-            ++m_at;
-            begin();
-        });
+        surveyMembers(m_client).then(
+            whileAlive(this, [this](const Result<QList<RaftStatus>> &members) {
+                const RaftStatus *row = members ? find(*members, step().nodeId) : nullptr;
+                if (!row || !isBack(*row, m_committed))
+                    return again(
+                        &Rolling::awaitPart, m_options.deadlineMs,
+                        {code::deadline,
+                         QStringLiteral("its agent is running but has not rejoined the cluster"),
+                         {},
+                         nullptr});
+                m_told(QStringLiteral("%1 is back after %2 s")
+                           .arg(step().name)
+                           .arg(double(m_since.elapsed()) / 1000, 0, 'f', 1));
+                ++m_at;
+                begin();
+            }));
     }
 
     static Error stillLeads()
@@ -226,7 +232,7 @@ private:
     void whenStarted(const std::function<void(const Result<qint64> &)> &done)
     {
         mapResult(call(m_client, api::kAgentAbout, {}, toIt()), &api::AgentInfo::started)
-            .then(this, done);
+            .then(whileAlive(this, done));
     }
     Error notRestarted(const Error &why) const
     {

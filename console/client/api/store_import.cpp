@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/client/api/store_import.h"
 
+#include "shared/async/while_alive.h"
 #include "shared/protocol/model/etcd_error.h"
 
 #include <QJsonArray>
@@ -48,8 +49,8 @@ private:
             return;
         }
         const StoreWrite write = writeOf(m_plan.at(m_at));
-        ClusterApi(m_client).storeSet(write).then(
-            this, [this, write](const Result<StoreAnswer> &answer) { take(write, answer); });
+        ClusterApi(m_client).storeSet(write).then(whileAlive(
+            this, [this, write](const Result<StoreAnswer> &answer) { take(write, answer); }));
     }
 
     void take(const StoreWrite &write, const Result<StoreAnswer> &answer)

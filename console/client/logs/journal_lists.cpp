@@ -5,6 +5,7 @@
 #include "console/client/logs/cluster_log.h"
 #include "console/client/logs/log_text.h"
 #include "console/client/session/calls.h"
+#include "shared/async/while_alive.h"
 #include "shared/formats/codec/codec.h"
 #include "shared/protocol/api/methods/journal.h"
 
@@ -67,14 +68,14 @@ QFuture<Result<PerNode<T>>> askEach(
             session::CallOptions options;
             options.node = meant->at(i).id;
             session::mapResult(session::call(*to, method, request, options), read)
-                .then(to.data(), [round, i](const Result<T> &answer) {
+                .then(whileAlive(to.data(), [round, i](const Result<T> &answer) {
                     round->answers[i].second = answer;
                     if (--round->left == 0)
                         round->finish(round->answers);
-                });
+                }));
         }
     };
-    session::ClusterApi(client).nodes().then(&client, ask);
+    session::ClusterApi(client).nodes().then(whileAlive(&client, ask));
     return round->promise.future();
 }
 

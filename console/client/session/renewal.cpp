@@ -4,6 +4,7 @@
 #include "console/client/session/calls.h"
 #include "console/client/session/remote_client.h"
 #include "console/client/session/user_profiles.h"
+#include "shared/async/while_alive.h"
 #include "shared/net/security/trust.h"
 #include "shared/net/security/verify.h"
 #include "shared/protocol/api/methods/access.h"
@@ -65,7 +66,7 @@ void Renewal::renew()
     if (std::exchange(m_running, true))
         return;
     call(m_client, api::kAccessRenew, {}, {kRenewalDeadlineMs, {}})
-        .then(this, [this](const Result<api::RenewedCertificate> &renewed) {
+        .then(whileAlive(this, [this](const Result<api::RenewedCertificate> &renewed) {
             m_running = false;
             const auto saved = renewed ? save(*renewed) : fail(renewed.error());
             if (saved)
@@ -75,7 +76,7 @@ void Renewal::renew()
                 QStringLiteral("Cannot renew the certificate of profile \"%1\", which expires on "
                                "%2: %3")
                     .arg(m_profile, expiry.toUTC().toString(Qt::ISODate), saved.error().text()));
-        });
+        }));
 }
 
 Result<void> Renewal::save(const api::RenewedCertificate &renewed)

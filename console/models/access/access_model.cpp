@@ -2,7 +2,7 @@
 #include "console/models/access/access_model.h"
 
 #include "console/client/session/calls.h"
-#include "console/models/common/while_alive.h"
+#include "shared/async/while_alive.h"
 #include "shared/net/security/access_id.h"
 #include "shared/protocol/api/methods/access.h"
 #include "shared/protocol/api/methods/cluster.h"

@@ -8,11 +8,11 @@
 #include "console/models/clusters/clusters.h"
 #include "console/models/common/guarded_client.h"
 #include "console/models/common/preferences.h"
-#include "console/models/common/while_alive.h"
 #include "console/models/script/script_documents.h"
 #include "console/models/script/script_extensions.h"
 #include "console/models/script/script_recorder.h"
 #include "console/models/script/script_repl.h"
+#include "shared/async/while_alive.h"
 #include "shared/protocol/api/methods/cluster.h"
 #include "shared/protocol/api/methods/units.h"
 
@@ -496,7 +496,10 @@ void ConsoleSession::restart(const session::RestartScope &scope)
                 if (!plan)
                     Q_EMIT failed(tr("Cannot restart the members"), plan.error().text());
             }))
-        .onCanceled(this, [this] { setRestarting(false); }); // the console has left the cluster
+        .onCanceled([self = QPointer(this)] { // the console has left the cluster
+            if (self)
+                self->setRestarting(false);
+        });
 }
 
 void ConsoleSession::restartInOrder(const QList<session::RestartStep> &plan)
@@ -510,7 +513,10 @@ void ConsoleSession::restartInOrder(const QList<session::RestartStep> &plan)
                 if (!restarted)
                     Q_EMIT failed(tr("Rolling restart stopped"), restarted.error().text());
             }))
-        .onCanceled(this, [this] { setRestarting(false); }); // the console has left the cluster
+        .onCanceled([self = QPointer(this)] { // the console has left the cluster
+            if (self)
+                self->setRestarting(false);
+        });
 }
 
 void ConsoleSession::promote(const QString &nodeId, const QString &name)

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/models/common/cluster_view_model.h"
 
-#include "console/models/common/while_alive.h"
+#include "shared/async/while_alive.h"
 
 namespace qd::models {
 namespace {

@@ -3,7 +3,7 @@
 
 #include "console/client/session/calls.h"
 #include "console/models/common/value_text.h"
-#include "console/models/common/while_alive.h"
+#include "shared/async/while_alive.h"
 #include "shared/protocol/api/methods/containers.h"
 
 namespace qd::models {

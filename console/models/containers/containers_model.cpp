@@ -3,8 +3,8 @@
 
 #include "console/client/api/workload_streams.h"
 #include "console/client/session/calls.h"
-#include "console/models/common/while_alive.h"
 #include "console/models/containers/run_form.h"
+#include "shared/async/while_alive.h"
 
 namespace qd::models {
 namespace {

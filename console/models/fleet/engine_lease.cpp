@@ -3,7 +3,7 @@
 
 #include "console/client/api/cluster_api.h"
 #include "console/client/session/calls.h"
-#include "console/models/common/while_alive.h"
+#include "shared/async/while_alive.h"
 #include "shared/formats/codec/codec.h"
 #include "shared/protocol/api/methods/store.h"
 #include "shared/protocol/model/store_entry.h"

@@ -2,7 +2,7 @@
 #include "fleet_tasks.h"
 
 #include "console/client/api/cluster_api.h"
-#include "console/models/common/while_alive.h"
+#include "shared/async/while_alive.h"
 #include "shared/protocol/api/methods/fleet.h"
 
 namespace qd::models {

@@ -2,7 +2,7 @@
 #include "unit_placement.h"
 
 #include "console/client/api/cluster_api.h"
-#include "console/models/common/while_alive.h"
+#include "shared/async/while_alive.h"
 
 namespace qd::models {
 namespace {

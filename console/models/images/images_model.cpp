@@ -2,7 +2,7 @@
 #include "console/models/images/images_model.h"
 
 #include "console/client/session/calls.h"
-#include "console/models/common/while_alive.h"
+#include "shared/async/while_alive.h"
 #include "shared/os/home_directory.h"
 
 #include <QDir>

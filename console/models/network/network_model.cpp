@@ -2,7 +2,7 @@
 #include "console/models/network/network_model.h"
 
 #include "console/client/session/calls.h"
-#include "console/models/common/while_alive.h"
+#include "shared/async/while_alive.h"
 #include "shared/protocol/api/methods/network_policy.h"
 
 namespace qd::models {

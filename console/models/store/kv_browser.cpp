@@ -4,7 +4,7 @@
 #include "console/client/session/calls.h"
 #include "console/models/common/node_rows.h"
 #include "console/models/common/value_text.h"
-#include "console/models/common/while_alive.h"
+#include "shared/async/while_alive.h"
 #include "shared/base/string_utils.h"
 #include "shared/protocol/api/methods/kv.h"
 

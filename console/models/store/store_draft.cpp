@@ -2,7 +2,7 @@
 #include "store_draft.h"
 
 #include "console/models/common/value_text.h"
-#include "console/models/common/while_alive.h"
+#include "shared/async/while_alive.h"
 #include "shared/protocol/model/etcd_error.h"
 
 #include <QJsonDocument>

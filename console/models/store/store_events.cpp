@@ -3,8 +3,8 @@
 
 #include "console/client/api/store_event_lines.h"
 #include "console/models/common/value_text.h"
-#include "console/models/common/while_alive.h"
 #include "console/models/common/words.h"
+#include "shared/async/while_alive.h"
 
 namespace qd::models {
 namespace {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "store_transfer.h"
 
-#include "console/models/common/while_alive.h"
 #include "console/models/common/words.h"
+#include "shared/async/while_alive.h"
 #include "shared/os/home_directory.h"
 #include "shared/os/replace_file.h"
 #include "shared/os/text_file.h"

@@ -3,7 +3,7 @@
 
 #include "console/client/api/store_event_lines.h"
 #include "console/models/common/value_text.h"
-#include "console/models/common/while_alive.h"
+#include "shared/async/while_alive.h"
 #include "shared/protocol/model/etcd_error.h"
 
 namespace qd::models {

@@ -2,7 +2,7 @@
 #include "unit_home.h"
 
 #include "console/client/api/unit_edit.h"
-#include "console/models/common/while_alive.h"
+#include "shared/async/while_alive.h"
 #include "shared/formats/unitfile/unit_file.h"
 
 namespace qd::models {

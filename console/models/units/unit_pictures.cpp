@@ -2,9 +2,9 @@
 #include "unit_pictures.h"
 
 #include "console/client/api/startup_plan.h"
-#include "console/models/common/while_alive.h"
 #include "layered_layout.h"
 #include "node_unit_models.h"
+#include "shared/async/while_alive.h"
 
 #include <QSet>
 

@@ -3,7 +3,7 @@
 
 #include "console/client/session/calls.h"
 #include "console/models/common/value_text.h"
-#include "console/models/common/while_alive.h"
+#include "shared/async/while_alive.h"
 #include "shared/os/home_directory.h"
 #include "shared/os/replace_file.h"
 #include "shared/os/text_file.h"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/models/updates/updates_model.h"
 
-#include "console/models/common/while_alive.h"
+#include "shared/async/while_alive.h"
 #include "shared/os/home_directory.h"
 #include "shared/protocol/api/methods/reboots.h"
 #include "shared/protocol/api/methods/releases.h"

@@ -19,6 +19,7 @@
 #include "console/scripting/host/handover.h"
 #include "console/scripting/host/kube_stream.h"
 #include "console/scripting/host/workflows.h"
+#include "shared/async/while_alive.h"
 #include "shared/base/json_text.h"
 #include "shared/formats/codec/codec.h"
 #include "shared/protocol/api/catalog.h"
@@ -289,7 +290,8 @@ Result<T> ScriptBridge::suspend(const std::function<QFuture<Result<T>>()> &start
     if (index == m_attempt->results.size()) {
         m_queuedOperations.append([this, start, resume] {
             const auto kept = std::make_shared<std::function<QFuture<Result<T>>()>>(start);
-            (*kept)().then(&m_client, [kept, resume](const Result<T> &result) { resume(result); });
+            (*kept)().then(
+                whileAlive(&m_client, [kept, resume](const Result<T> &result) { resume(result); }));
         });
         startOperations();
     }
@@ -305,7 +307,8 @@ Result<T> ScriptBridge::halt(const std::function<QFuture<Result<T>>()> &start)
     // The operation outlives an interrupted caller, so `start` must capture by value.
     const auto kept = std::make_shared<std::function<QFuture<Result<T>>()>>(start);
     QMetaObject::invokeMethod(&m_client, [this, owed, kept] {
-        (*kept)().then(&m_client, [owed, kept](const Result<T> &result) { owed->give(result); });
+        (*kept)().then(
+            whileAlive(&m_client, [owed, kept](const Result<T> &result) { owed->give(result); }));
     });
     const Result<T> result = m_engine.waitFor([&] {
         return owed->take(m_engine.m_interrupted).value_or(Result<T>(qd::fail(interruptedError())));
@@ -358,14 +361,14 @@ void ScriptBridge::begin(
     m_callbacks.insert(id, done);
     QMetaObject::invokeMethod(&m_client, [this, id, method, map, options] {
         markedCall(m_client, method, map, options)
-            .then(&m_client, [this, id](const Result<QCborMap> &result) {
+            .then(whileAlive(&m_client, [this, id](const Result<QCborMap> &result) {
                 QMetaObject::invokeMethod(this, [this, id, result] {
                     m_engine.callBack(
                         m_callbacks.take(id),
                         result ? QVariantList{QVariant(), toScriptJson(*result)}
                                : QVariantList{m_engine.errorObject(result.error())});
                 });
-            });
+            }));
     });
 }
 

@@ -5,7 +5,7 @@
 
 #include <QPointer>
 
-namespace qd::models {
+namespace qd {
 
 /// A continuation for QFuture::then() that is skipped once `context` is destroyed. Use it instead
 /// of then(context, function), which in Qt 6.4 asserts if the context is destroyed first.
@@ -19,4 +19,4 @@ auto whileAlive(QObject *context, Function function)
     };
 }
 
-} // namespace qd::models
+} // namespace qd
