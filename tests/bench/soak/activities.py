@@ -24,7 +24,8 @@ Json = dict[str, Any]
 # The seconds between the rounds of each activity. They differ, so that the activities overlap in many ways.
 PERIODS = {"sample": 29, "keys": 7, "objects": 5, "pods": 41, "job": 67, "crash_loop": 131, "network": 113,
            "trash": 173, "volume_move": 227, "key_rotation": 283, "https": 149, "alert": 139, "automation": 151,
-           "compose": 127, "fleet_timer": 71, "containers": 47, "metrics": 61, "cron_job": 181, "backup": 311}
+           "compose": 127, "fleet_timer": 71, "containers": 47, "metrics": 61, "cron_job": 181, "backup": 311,
+           "audit": 17}
 SETTINGS = {"QD_HEARTBEAT_MS": "500", "QD_ELECTION_MS": "10000", "QD_SNAPSHOT_COUNT": "2000",
             "ETCD_AUTO_COMPACTION_MODE": "revision", "ETCD_AUTO_COMPACTION_RETENTION": "200", "QD_EVICTION_HARD": "off"}
 JOURNAL = "[Journal]\nSystemMaxUse=12M\nSystemMaxFiles=4\nMaxFileSec=5min\n"
@@ -130,10 +131,11 @@ class Activities(IngressCase):
         wait_for(lambda: read() not in (before, None), 90, "the next scheduled run")
 
     def sample(self, *_: object) -> Json:
-        with ControlClient(self.cluster.addresses[0], self.credentials()[1:]) as client:
-            found = dict(figures.of_store(client, self))
-        for number, pids in self.pids.items():
+        found: Json = {}
+        for number, pids in self.pids.items():  # first, because reading the whole store takes memory on node 1
             found.update(figures.of_node(self.cluster, number, *pids))
+        with ControlClient(self.cluster.addresses[0], self.credentials()[1:]) as client:
+            found.update(figures.of_store(client, self))
         return {"cpu": figures.cpu_seconds(), "figures": {name: round(value, 1) for name, value in found.items()}}
 
     def keys(self, name: str, _: int) -> None:
@@ -154,6 +156,12 @@ class Activities(IngressCase):
                 with self.created(manifest(kind, name, data={"text": name * 50})):
                     self.api.apply(manifest(kind, name, data={"more": name}))
                 self.assertEqual([next(watch)["type"] for _ in range(3)], ["ADDED", "MODIFIED", "DELETED"])
+
+    def audit(self, name: str, _: int) -> None:
+        """Enough changes to fill their partition of the audit log in the first half of the run."""
+        for number in range(60):
+            self.api.apply(manifest("ConfigMap", "audited", data={name: str(number)}))
+        self.assertEqual(self.api.get("ConfigMap", "audited")["data"], {name: "59"})
 
     def pods(self, name: str, _: int) -> None:
         main = container(script=f"echo {name}; {IDLE}", volumeMounts=[{"name": "kept", "mountPath": "/kept"}],

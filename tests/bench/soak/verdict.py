@@ -23,7 +23,7 @@ LIMITS = {"store /_qd/_log KiB": 6 << 10, "store /_qd/_log keys": 12 << 10, "* s
           "* journal KiB": 13 << 10,  # it does fill, but then varies by whole files
           # restic's caches of two repositories have up to 1,536 directories, which stay when they are empty.
           "* state/backup files": 1700, "* state/backup KiB": 8 << 10}
-# The event and audit logs are still filling. A voter has them once in memory, and in up to three snapshot files.
+# The quieter logs are still filling. A voter has them once in memory, and in up to three snapshot files.
 LOG_COPIES = {"node-[123] agent anonymous MiB": 1 / 1024, "* state/wal KiB": 3}
 
 
