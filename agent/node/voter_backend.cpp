@@ -18,10 +18,12 @@ bool hasAnswered(const raft::Progress &progress)
            (progress.match > 0 || progress.state == raft::Progress::State::Snapshot);
 }
 
-/// Whether each other machine answers consensus. Empty unless this member is the leader.
-fleet::LossWatch::Heard heardBy(const store::Replica &replica, const ClusterMembership &membership)
+/// Whether each other machine is alive. One whose kernel responds may only be overloaded, so it
+/// stays until its presence expires. Empty unless this member is the leader.
+fleet::LossWatch::Heard heardBy(
+    const store::Replica &replica, const ClusterMembership &membership, const peer::Network &peers)
 {
-    return [&replica, &membership] {
+    return [&replica, &membership, &peers] {
         QMap<QString, bool> out;
         if (!replica.isLeader())
             return out;
@@ -34,7 +36,9 @@ fleet::LossWatch::Heard heardBy(const store::Replica &replica, const ClusterMemb
                 });
             // A promoted worker is a silent learner until its agent has restarted.
             if (peer.id != status.id && !peer.learner && member != members.end())
-                out.insert(member->machineId, hasAnswered(peer.progress));
+                out.insert(
+                    member->machineId,
+                    hasAnswered(peer.progress) || peers.isAcknowledgedBy(peer.id));
         }
         return out;
     };
@@ -71,7 +75,7 @@ void VoterBackend::detach()
 
 fleet::LossWatch::Heard VoterBackend::heard()
 {
-    return heardBy(m_core.replica, m_core.membership);
+    return heardBy(m_core.replica, m_core.membership, m_core.peers);
 }
 
 } // namespace qd::node

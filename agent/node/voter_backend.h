@@ -4,6 +4,7 @@
 #include "agent/node/backend.h"
 #include "agent/node/cluster_view.h"
 #include "agent/node/raft_view.h"
+#include "agent/store/peer/network.h"
 #include "agent/store/replica/local_kv.h"
 
 namespace qd::node {
@@ -19,6 +20,7 @@ public:
         ClusterMembership &membership;
         wal::ThreadSyncRunner &syncs;
         const Clock &clock;
+        const peer::Network &peers;
     };
     VoterBackend(const NodeIdentity &identity, const Core &core);
 

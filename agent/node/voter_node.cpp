@@ -394,8 +394,9 @@ Result<void> VoterNode::startServices()
         }};
     m_encrypted = std::make_unique<encryption::EncryptedStore>(secrets, *m_store, m_clock);
     m_backend = std::make_unique<VoterBackend>(
-        m_identity, VoterBackend::Core{
-                        *m_replica, *m_keyspace, *m_encrypted, *m_membership, *m_syncs, m_clock});
+        m_identity,
+        VoterBackend::Core{
+            *m_replica, *m_keyspace, *m_encrypted, *m_membership, *m_syncs, m_clock, *m_network});
     const access::Service::Cluster cluster{
         *m_store,
         *m_network,

@@ -34,4 +34,12 @@ void endWhenSilent(int socket, int seconds)
     setOption(socket, IPPROTO_TCP, TCP_USER_TIMEOUT, seconds * 1'000);
 }
 
+bool wasAcknowledgedWithin(int socket, unsigned ms)
+{
+    tcp_info info{};
+    socklen_t size = sizeof info;
+    return ::getsockopt(socket, IPPROTO_TCP, TCP_INFO, &info, &size) == 0 &&
+           info.tcpi_state == TCP_ESTABLISHED && info.tcpi_last_ack_recv <= ms;
+}
+
 } // namespace qd

@@ -12,4 +12,7 @@ void askForSignsOfLife(int socket, int seconds);
 /// of an hour, at longer and longer intervals, and so find a machine that is back minutes late.
 void endWhenSilent(int socket, int seconds);
 
+/// Whether the peer's kernel has acknowledged anything on this TCP connection in the last `ms`.
+bool wasAcknowledgedWithin(int socket, unsigned ms);
+
 } // namespace qd

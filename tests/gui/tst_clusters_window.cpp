@@ -4,9 +4,9 @@
 #include "console/client/capture/replay_client.h"
 #include "console/models/clusters/all_clusters.h"
 #include "console/models/common/preferences.h"
-#include "console/models/common/while_alive.h"
 #include "console/models/overview/usage_models.h"
 #include "console/ui/window/look.h"
+#include "shared/async/while_alive.h"
 #include "tests/gui/desk.h"
 
 #include <QMimeData>

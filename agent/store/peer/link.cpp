@@ -16,6 +16,7 @@ constexpr qint64 kShipAhead = 256 * 1024;
 constexpr qsizetype kPiece = 64 * 1024;
 /// Of a shipment of which nothing arrives: consensus tries again.
 constexpr int kStalledMs = 10'000;
+constexpr unsigned kAcknowledgedMs = 1'000;
 } // namespace
 
 Link::Link(
@@ -171,6 +172,11 @@ std::optional<store::Shipment> Link::shipment() const
     if (!m_shipping)
         return std::nullopt;
     return store::Shipment{qint64(m_shipping->arrived), qint64(m_shipping->offer.size)};
+}
+
+bool Link::isAcknowledged() const
+{
+    return m_up && wasAcknowledgedWithin(int(m_socket.socketDescriptor()), kAcknowledgedMs);
 }
 
 void Link::offer()

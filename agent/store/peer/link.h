@@ -47,6 +47,9 @@ public:
     /// later snapshot takes the place of an earlier one, of which nothing is said any more.
     void ship(const SnapshotOffer &offer, const QByteArray &state, std::function<void(bool)> done);
     std::optional<store::Shipment> shipment() const;
+    /// Whether the member's kernel acknowledges what is sent, even if its agent is too busy to
+    /// read.
+    bool isAcknowledged() const;
     /// Where it is from now on. A connection to a place that is still among them goes on.
     void setAddresses(const QList<Address> &addresses);
     /// Used from the next connection on. Ends the present one if they do not accept its server.

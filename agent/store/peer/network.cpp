@@ -105,6 +105,12 @@ QList<security::Peer> Network::peers() const
     return out;
 }
 
+bool Network::isAcknowledgedBy(raft::NodeId member) const
+{
+    const auto link = m_links.find(member);
+    return link != m_links.end() && link->second->isAcknowledged();
+}
+
 bool Network::passesGate(Incoming &from, raft::NodeId sender)
 {
     if (from.refused)

@@ -49,6 +49,8 @@ public:
     void recheck();
     /// The nodes that are connected to this one.
     QList<security::Peer> peers() const;
+    /// See Link::isAcknowledged().
+    bool isAcknowledgedBy(raft::NodeId member) const;
 
     void send(raft::NodeId to, store::PeerKind kind, const QByteArray &payload) override;
     void sendSnapshot(

@@ -12,7 +12,7 @@ from collections.abc import Callable, Iterator
 from typing import Any
 
 from kube_case import Api, KubeCase, Response, condition, manifest, path_of, workload
-from local_cluster import call
+from local_cluster import call, get, put
 from qdtest import main, proves, wait_for
 
 FLEET = "/v2/keys/_coreos.com/fleet"
@@ -131,6 +131,25 @@ class Overload(KubeCase):
                 wait_for(lambda: refusal in latest, 30, "a refusal")
             self.assertEqual(set(latest) - {201}, {200, refusal}, latest.get(0))
             self.assertIn("etcdserver: too many requests", str(latest[refusal].body))
+
+
+class StalledFollower(KubeCase):
+    NODES = 3
+    PRESENCE_TTL = 60
+
+    @proves()
+    def test_it_is_lost_early_only_when_its_connection_ends(self) -> None:
+        leader = self.cluster.await_leader()
+        endpoint, follower = self.cluster.endpoint(leader), leader % 3 + 1
+        before = wait_for(lambda: len(found := presences(endpoint)) == 3 and found, 30, "all presences")
+        os.kill(self.cluster.agent_pid(follower), signal.SIGSTOP)
+        try:
+            put(endpoint, "/stall?ttl=8", "twice the time in which a crash is detected")
+            wait_for(lambda: get(endpoint, "/stall") is None, 20, "the end of the stall")
+            self.assertEqual(presences(endpoint), before)
+        finally:
+            self.cluster.crash(follower)
+        wait_for(lambda: "its units may be rescheduled" in self.cluster.agent_log(leader), 20, "its loss")
 
 
 class StalledLeader(KubeCase):
