@@ -332,6 +332,7 @@ private:
     Task<> finish(QString key, Record record, quint64 index)
     {
         const Deployment &end = record.run.deployment;
+        record.run.deployment.finishedMs = m_context.kubernetes.nowMs();
         record.author = {};
         record.namespaceUid = uidOf(end.ns);
         QD_CO_TRY(co_await m_records.put(key, record, index, kKeptSeconds));

@@ -24,7 +24,7 @@ Task<> runPart(kubeclient::Client client, Order order, Progress progress, QDeadl
 
 qint64 ClientTarget::nowMs() const
 {
-    return QDateTime::currentMSecsSinceEpoch();
+    return m_epochMs + SystemClock().monotonicMs();
 }
 
 Task<QJsonObject> ClientTarget::send(Request request)

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "console/client/deploy/deployment.h"
+#include "shared/base/clock.h"
 #include "shared/protocol/deployment/runner.h"
 
 namespace qd::deploy {
@@ -15,6 +16,7 @@ public:
     {
     }
 
+    /// It ignores later steps of the wall clock, which would end a wait early.
     qint64 nowMs() const override;
     Task<QJsonObject> send(Request request) override;
     Task<QByteArray> readLog(QJsonObject pod, QString container, bool previous) override;
@@ -29,6 +31,7 @@ protected:
 
 private:
     QString m_pullObstacle;
+    qint64 m_epochMs = SystemClock().wallUs() / 1000 - SystemClock().monotonicMs();
 };
 
 /// Fails if the application was deployed after the plan.
