@@ -76,6 +76,10 @@ public:
         const qint64 elapsedMs = std::exchange(m_watch.epoch, epoch) == epoch
                                      ? std::min<qint64>(m_watch.stepMs - sinceMs, 1'000)
                                      : 0;
+        if (needsReportsAfterDeletion()) {
+            ++m_record.epoch;
+            return m_place;
+        }
         // A deleted volume fails over too, so that the trash gets a current copy.
         if (kinds::isReclaimable(*m_volume) && !m_place.move &&
             (currentPeerOf(*m_volume).isEmpty() || isServing())) {
@@ -109,6 +113,17 @@ private:
         return isAvailable(m_state, m_place.current.node, m_place.current.machineId);
     }
     bool isServing() const { return isPrimaryUp() && m_sides.primary && m_sides.primary->isUsable; }
+
+    /// The primary's disk may have failed since its report, so that only the peer has the last
+    /// writes. A new epoch makes it report again.
+    bool needsReportsAfterDeletion()
+    {
+        if (!kinds::isReclaimable(*m_volume))
+            m_watch.deletedInEpoch.reset();
+        else if (!m_watch.deletedInEpoch)
+            m_watch.deletedInEpoch = m_record.epoch;
+        return m_watch.deletedInEpoch == m_record.epoch && !currentPeerOf(*m_volume).isEmpty();
+    }
 
     void followPods(const Objects &pods)
     {

@@ -30,6 +30,7 @@ struct ArbiterMemory {
         qint64 stepMs = 0;
         qint64 failingMs = 0; ///< how long the peer has had a reason to take over
         qint64 awayMs = 0;    ///< how long it has been neither current nor catching up
+        std::optional<qint64> deletedInEpoch;
     };
     QHash<QString, Probe> probes;  ///< by machine ID
     QHash<QString, Watch> watches; ///< by volume

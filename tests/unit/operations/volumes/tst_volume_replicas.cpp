@@ -101,7 +101,7 @@ struct ReplicatedCluster : test::ScheduledCluster {
                                             : Result<qint64>(freeBytes),
                     input.nowMs};
             for (ReplicaReport &each : input.reports)
-                each.epoch = place().replication->epoch;
+                each.epoch = place().replication.value_or(kinds::Replication()).epoch;
         }
     }
     QString effects(const QString &node) const
@@ -160,6 +160,18 @@ private Q_SLOTS:
         cluster.pass(5);
         QCOMPARE(cluster.place().current.node, "b");
         QCOMPARE(planReplicas(cluster.state, cluster.input, cluster.memory).stalePods.size(), 1);
+    }
+
+    void theTrashGetsThePeersCopyAfterAnUnreportedDiskFailure()
+    {
+        ReplicatedCluster cluster;
+        cluster.set(cluster.volume()->key, "spec.persistentVolumeReclaimPolicy", "Delete");
+        cluster.set(cluster.volume()->key, "status.phase", "Released");
+        cluster.pass(1);
+        cluster.report("a").isUsable = false;
+        cluster.pass(6);
+        QCOMPARE(cluster.place().current.node, "b");
+        QVERIFY(!cluster.place().replication);
     }
 
     void aPodThatCannotFollowKeepsItsVolume()
