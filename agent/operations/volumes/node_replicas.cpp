@@ -3,10 +3,12 @@
 
 #include "agent/cluster/control/disk_space.h"
 #include "agent/cluster/control/peers.h"
+#include "agent/containers/native/blocking.h"
 #include "agent/host/trash/node_trash.h"
 #include "agent/kube/kubelet/engine/claimed_volume.h"
 #include "agent/network/overlay/engine/flannel_options.h"
 #include "agent/network/overlay/engine/network_config.h"
+#include "shared/async/file_worker.h"
 #include "shared/base/log.h"
 #include "shared/base/string_utils.h"
 #include "shared/net/rpc/serve.h"
@@ -31,6 +33,20 @@ Task<api::ReplicaSpace> probeSpace(QString stateDirectory, qint64 spareBytes)
     // An image must not bring the node to the kubelet's threshold for evictions.
     co_return api::ReplicaSpace{
         disk.usableBytes() + spareBytes - std::min(qint64(2) << 30, disk.totalBytes / 10)};
+}
+
+/// A conversion that is abandoned can copy into the mount point after the image is unmounted.
+QString strayStaging(const Drbd &drbd, const QString &name)
+{
+    return kube::kubelet::mountPointOf(drbd.stateDirectory, name) + "/staging";
+}
+
+Task<> performOnDevice(const Drbd *drbd, Operation operation, int slot, DeviceInput input)
+{
+    const QString stray = strayStaging(*drbd, input.device.name);
+    if (operation == Operation::Down && !input.device.isMounted && QFileInfo::exists(stray))
+        QD_CO_TRY(co_await inWorker(fileWorkers(), nativeruntime::removeTree, stray));
+    co_return co_await drbd->perform(operation, slot, input);
 }
 
 } // namespace
@@ -71,7 +87,7 @@ NodeReplicas::NodeReplicas(const operations::Context &context)
     for (const Device &device : m_drbd.devices())
         unused.removeOne(device.name);
     for (const QString &name : std::as_const(unused)) {
-        if (!mountPoints.rmdir(name))
+        if (!nativeruntime::removeTree(strayStaging(m_drbd, name)) || !mountPoints.rmdir(name))
             qCWarning(lcNode).noquote() << "Cannot remove" << mountPoints.filePath(name);
     }
 }
@@ -183,7 +199,7 @@ Task<> NodeReplicas::perform(Operation operation, int slot, DeviceInput input, M
 {
     const Clock &clock = m_context.agent.clock;
     memory->noteStart(operation, clock.monotonicMs());
-    auto done = co_await m_drbd.perform(operation, slot, input);
+    auto done = co_await performOnDevice(&m_drbd, operation, slot, input);
     if (!done && done.error().code == code::noSpace && m_context.trash.movedBytes() > 0) {
         auto purging = m_context.trash.purgeMovedCopies("a replicated volume needs the space");
         if (const auto purged = co_await shielded(&m_context.trash, std::move(purging)); !purged)
