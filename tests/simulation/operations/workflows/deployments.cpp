@@ -29,6 +29,13 @@ QJsonObject inBlog(kube::Kind kind, const QString &name)
     return object ? object->json : QJsonObject();
 }
 
+/// World::objects() lacks the Secrets that are encrypted.
+bool hasRevision(int number)
+{
+    const QString key = "/registry/secrets/blog/quarterdeck.blog.v" + QString::number(number);
+    return world().log.truth.getLocal({key}).has_value();
+}
+
 /// In place of the API server. A request with an order starts it.
 Task<QCborMap> serveDeployment(deployments::Handler handler, QJsonObject order)
 {
@@ -116,12 +123,10 @@ class Deploy final : public Workflow {
         const bool isNew =
             kube::stringAt(inBlog(Kind::Deployment, "web"), "spec.template.spec.hostname") ==
             u"new";
-        if ((isNew && !has(Kind::Secret, "quarterdeck.blog.v2")) ||
-            has(Kind::Secret, "quarterdeck.blog.v4"))
+        if ((isNew && !hasRevision(2)) || hasRevision(4))
             violated("a revision is missing, or was recorded twice");
         for (const bool isDeployed :
-             {isNew, has(Kind::ConfigMap, "new"), !has(Kind::ConfigMap, "old"),
-              !has(Kind::Secret, "quarterdeck.blog.v3")}) {
+             {isNew, has(Kind::ConfigMap, "new"), !has(Kind::ConfigMap, "old"), !hasRevision(3)}) {
             if (m_hasSucceeded && isDeployed != *m_hasSucceeded)
                 violated("the objects do not match the outcome of the deployment");
         }

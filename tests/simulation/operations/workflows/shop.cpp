@@ -234,6 +234,20 @@ QStringList ShopWorkflow::excuses() const
     return {"volume.move", "trash.restore"};
 }
 
+QStringList ShopWorkflow::leftovers() const
+{
+    // With a fenced image on each other node, the second copy waits for the user to prune one.
+    for (const auto &[key, volume] : world().objects().all(kube::kinds::kVolume)) {
+        const auto place = VolumePlace::of(volume->json);
+        const auto blocksNode = [&place](const OldCopy &old) {
+            return old.fate == OldCopy::Fate::Fenced && old.copy.id == place.current.id;
+        };
+        if (place.replication && std::ranges::count_if(place.old, blocksNode) == kNodes - 1)
+            return {"volume.fenced", "volume.degraded"};
+    }
+    return {"volume.fenced"};
+}
+
 void ShopWorkflow::startReplicated()
 {
     g_startsReplicated = true;

@@ -15,7 +15,7 @@ public:
     /// Until the pod runs on the current copies, and no volume has work left.
     QString unfinished() override;
     QStringList excuses() const override;
-    QStringList leftovers() const override { return {"volume.fenced"}; }
+    QStringList leftovers() const override;
 
 protected:
     /// Call it before prepare().

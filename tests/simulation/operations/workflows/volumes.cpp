@@ -71,6 +71,11 @@ protected:
                 co_return {};
             if (failures == 10)
                 QD_CO_TRY(restored);
+            // A restore from a backup has taken the name, and the user does what the error says.
+            const kube::Key claim{kube::kinds::kClaim, "shop", "db"};
+            if (failures == 5 && mayRollBack() &&
+                restored.error().message.startsWith("A new claim shop/db exists"))
+                QD_CO_TRY(co_await deleteObject(claim));
         }
     }
 
