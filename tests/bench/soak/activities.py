@@ -208,6 +208,7 @@ class Activities(IngressCase):
             self.wait_gone("Namespace", name)
             self.ctl(f"trash restore {name}")
             self.assertEqual(self.shell("notes", "cat /data/note", name), name)
+        self.eventually(lambda: self.ctl("trash list --json"), lambda text: '"deleting"' not in text, "the deletion")
         self.ctl("trash empty --all --yes")
 
     def volume_move(self, name: str, _: int) -> None:
