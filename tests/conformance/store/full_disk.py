@@ -2,6 +2,7 @@
 """Disks that are full (R-45): the member says so and takes no more writes, reads go on, the others do not go with it, and
 everything goes on by itself when there is room again. Each member has a file system of 64 MiB of its own."""
 import json
+import signal
 import threading
 import time
 import urllib.error
@@ -102,7 +103,11 @@ class FullDisk(Case):
         leader = self.await_leader()
         for number in range(4):  # more than the quota that a full disk leaves
             self.assertEqual(try_put(leader.endpoint(), f"/large/{number}", "x" * 400_000)[0], 201)
-        self.disks[leader].fill()
+        leader.process.send_signal(signal.SIGSTOP)  # on a half-filled disk, it would rightly report its quota
+        try:
+            self.disks[leader].fill()
+        finally:
+            leader.process.send_signal(signal.SIGCONT)
         wait_for(lambda: self.leader() not in (None, leader), 10, "another leader")
         self.await_written(leader, "/two")
         self.assertEqual(health(leader)[0], 503)
