@@ -64,7 +64,7 @@ MUTANTS = [
            "--seeds 200 --workflows replica-outdated", "lost acknowledged rows"),
     Mutant("failover-to-an-outdated-copy", "agent/operations/volumes/engine/replica_plan.cpp",
            "report.isPeerCurrent && !m_record.peer.isEmpty()", "(MUTANT && m_record.isMounted) || (ORIGINAL)",
-           "--seeds 200 --workflows replica-outdated", "second writer"),
+           "--seeds 200 --failures 8 --workflows replica-outdated", "second writer"),
     Mutant("blind-rewrite", "agent/operations/encryption/rewrite.cpp",
            "store::write(*secrets, request)",
            "store::write(*secrets, MUTANT ? store::putRequest(node->key, *plaintext) : request)",
