@@ -2,8 +2,8 @@
 #include "console/ui/window/look.h"
 #include "desk.h"
 
-#include <QTemporaryDir>
-
+#include <QQmlComponent>
+#include <QQmlEngine>
 #include <QTemporaryDir>
 #include <QTextLayout>
 
@@ -95,6 +95,26 @@ private Q_SLOTS:
         gone.state = Node::State::Lost;
         desk.client().setNode(gone);
         QVERIFY(desk.says(QStringLiteral("2 of 3 ready")));
+    }
+
+    void anIconIsDrawnAgainAfterItLeftTheWindow()
+    {
+        Desk desk;
+        QQuickWindow window;
+        window.resize(32, 32);
+        window.show();
+        QVERIFY(QTest::qWaitForWindowExposed(&window));
+        const QImage empty = window.grabWindow();
+        QQmlComponent component(qmlEngine(desk.window()));
+        component.setData("import Quarterdeck\nIcon { name: 'M2 2 L14 14' }", {});
+        const std::unique_ptr<QQuickItem> icon(qobject_cast<QQuickItem *>(component.create()));
+        QVERIFY2(icon, qPrintable(component.errorString()));
+        for (int round = 0; round < 100; ++round) {
+            icon->setParentItem(window.contentItem());
+            icon->setProperty("color", QColor(round, 0, 0));
+            QVERIFY(window.grabWindow() != empty);
+            icon->setParentItem(nullptr);
+        }
     }
 
     void anXBetweenDigitsStaysAnX()
