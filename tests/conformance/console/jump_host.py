@@ -3,6 +3,7 @@
 import getpass
 import os
 import pty
+import re
 import select
 import socket
 import subprocess
@@ -397,9 +398,10 @@ class JumpHost(ClientCase):
         def assert_follows(value):
             wait_for(lambda: self.cluster.ctl("store", "set", "/watched", value, check=False) and value in watch.read(),
                      30, f"{value} in the watch")
-            sockets = [line.split() for line in self.execute("ss", "-Hantp").stdout.splitlines() if '"qdctl"' in line]
+            owner = re.compile('"(qdctl|quarterdeck-scr)"')  # the kernel shortens the script host's name
+            sockets = [line.split() for line in self.execute("ss", "-Hantp").stdout.splitlines() if owner.search(line)]
             self.assertEqual([(each[0], each[4]) for each in sockets], [("ESTAB", f"{HOST}:{PORT}")])
-            self.assertNotIn('"qdctl"', self.execute("ss", "-Hlxp").stdout)
+            self.assertNotRegex(self.execute("ss", "-Hlxp").stdout, owner)
 
         assert_follows("first")
         self.stop_sshd()
