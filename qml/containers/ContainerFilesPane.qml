@@ -34,8 +34,10 @@ FocusScope {
         id: files
 
         target: browser.visible && browser.obstacle === "" ? browser.target : ""
-        onTargetChanged: dialog.close()
-        onListed: location.text = files.path
+        onTargetChanged: {
+            dialog.close();
+            location.text = files.path;
+        }
         onNameTaken: path => question.begin(path)
     }
     UnfinishedWork {
@@ -58,12 +60,17 @@ FocusScope {
         UiField {
             id: location
 
+            // Unlike files.path, it signals no change when a listing arrives while the user types.
+            readonly property string shownPath: files.path
+
             objectName: "files.path"
             Layout.fillWidth: true
             label: qsTr("Directory in the container")
             mono: true
+            onShownPathChanged: location.text = location.shownPath
             onAccepted: {
                 files.open(location.text);
+                location.text = files.path;
                 list.forceActiveFocus();
             }
         }

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/models/pods/container_files.h"
 #include "desk.h"
 
 using namespace qd;
@@ -104,6 +105,20 @@ private Q_SLOTS:
         QVERIFY(desk.says("requires write access"));
         for (const char *button : {"files.upload", "files.download", "pod.debug"})
             QVERIFY2(!desk.item(button)->isEnabled(), button);
+    }
+
+    void aListingKeepsThePathBeingTyped()
+    {
+        Desk desk;
+        QVERIFY(showApi(desk));
+        desk.press(Qt::Key_5);
+        QVERIFY(desk.says("entrypoint.sh"));
+        desk.click("files.path");
+        desk.type("et");
+        const QQuickItem *pane = desk.item("files.list")->parentItem();
+        pane->findChild<qd::models::ContainerFiles *>()->open("/"); // as after an upload
+        QVERIFY(desk.says("entrypoint.sh"));
+        QCOMPARE(desk.textOf("files.path"), "/et");
     }
 
     void aContainersFilesAreListed()
