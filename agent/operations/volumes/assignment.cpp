@@ -121,7 +121,7 @@ CopyPaths::of(const QString &stateDirectory, const QString &volume, const QStrin
         kinds::isImageId(copyId) ? kubelet::mountPointOf(stateDirectory, name) : QString();
     return CopyPaths{
         mountPoint.isEmpty() ? kubelet::managedVolumePath(stateDirectory, ".staging/" + name)
-                             : mountPoint + "/staging",
+                             : stagingIn(mountPoint),
         kubelet::managedVolumePath(stateDirectory, name),
         kubelet::managedVolumePath(stateDirectory, ".fenced/" + name),
         kubelet::dataPathOf(stateDirectory, volume, copyId), mountPoint};

@@ -41,6 +41,7 @@ struct CopyPaths {
     /// Refuses a name that is not a volume's.
     static Result<CopyPaths>
     of(const QString &stateDirectory, const QString &volume, const QString &copyId);
+    static QString stagingIn(const QString &mountPoint) { return mountPoint + "/staging"; }
 };
 
 /// Creates the staging directory unless it exists. Blocks.

@@ -8,6 +8,7 @@
 #include "agent/kube/kubelet/engine/claimed_volume.h"
 #include "agent/network/overlay/engine/flannel_options.h"
 #include "agent/network/overlay/engine/network_config.h"
+#include "agent/operations/volumes/assignment.h"
 #include "shared/async/file_worker.h"
 #include "shared/base/log.h"
 #include "shared/base/string_utils.h"
@@ -38,7 +39,7 @@ Task<api::ReplicaSpace> probeSpace(QString stateDirectory, qint64 spareBytes)
 /// A conversion that is abandoned can copy into the mount point after the image is unmounted.
 QString strayStaging(const Drbd &drbd, const QString &name)
 {
-    return kube::kubelet::mountPointOf(drbd.stateDirectory, name) + "/staging";
+    return CopyPaths::stagingIn(kube::kubelet::mountPointOf(drbd.stateDirectory, name));
 }
 
 Task<> performOnDevice(const Drbd *drbd, Operation operation, int slot, DeviceInput input)
@@ -87,7 +88,9 @@ NodeReplicas::NodeReplicas(const operations::Context &context)
     for (const Device &device : m_drbd.devices())
         unused.removeOne(device.name);
     for (const QString &name : std::as_const(unused)) {
-        if (!nativeruntime::removeTree(strayStaging(m_drbd, name)) || !mountPoints.rmdir(name))
+        if (const auto removed = nativeruntime::removeTree(strayStaging(m_drbd, name)); !removed)
+            qCWarning(lcNode).noquote() << removed.error().text();
+        else if (!mountPoints.rmdir(name))
             qCWarning(lcNode).noquote() << "Cannot remove" << mountPoints.filePath(name);
     }
 }
