@@ -20,20 +20,17 @@ public:
         std::function<Task<>()> confirm;
     };
     explicit AgentTarget(Setup setup)
-        : Target(setup.plan.application.ns)
+        : Target(setup.plan.application.ns, setup.context.kubernetes.clock)
         , m_setup(std::move(setup))
     {
     }
 
-    /// It ignores later steps of the wall clock, which would end a wait early.
-    qint64 nowMs() const override { return m_epochMs + monotonicMs(); }
     Task<QJsonObject> send(Request request) override;
     Task<QByteArray> readLog(QJsonObject pod, QString container, bool previous) override;
     Task<deploy::ImagePins> pull(deploy::ImageNeed need) override;
     Task<deploy::DataCopy> copyData(QStringList claims, QString backup) override;
 
 private:
-    qint64 monotonicMs() const { return m_setup.context.kubernetes.clock.monotonicMs(); }
     const kube::State &state() const { return m_setup.context.kubernetes.state(); }
     Task<kube::server::User> authorize(kube::rbac::Action action);
     Task<kube::server::User> authorize(const char *verb, const char *resource, const QString &ns);
@@ -42,7 +39,6 @@ private:
     Task<QList<api::RegistryAuth>> credentialsOf(QJsonObject pod);
 
     Setup m_setup;
-    qint64 m_epochMs = m_setup.context.kubernetes.nowMs() - monotonicMs();
 };
 
 } // namespace qd::deployments

@@ -22,11 +22,6 @@ Task<> runPart(kubeclient::Client client, Order order, Progress progress, QDeadl
 
 } // namespace
 
-qint64 ClientTarget::nowMs() const
-{
-    return m_epochMs + SystemClock().monotonicMs();
-}
-
 Task<QJsonObject> ClientTarget::send(Request request)
 {
     kubeclient::Request sent{request.method, request.path, request.query};

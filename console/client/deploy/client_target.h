@@ -2,7 +2,6 @@
 #pragma once
 
 #include "console/client/deploy/deployment.h"
-#include "shared/base/clock.h"
 #include "shared/protocol/deployment/runner.h"
 
 namespace qd::deploy {
@@ -10,14 +9,12 @@ namespace qd::deploy {
 /// Any Kubernetes API, for plans and for the deployments that the client runs.
 class ClientTarget : public Target {
 public:
-    ClientTarget(kubeclient::Client client, QString defaultNs)
-        : Target(std::move(defaultNs))
+    ClientTarget(kubeclient::Client client, QString defaultNs, const Clock &clock = kSystemClock)
+        : Target(std::move(defaultNs), clock)
         , m_client(std::move(client))
     {
     }
 
-    /// It ignores later steps of the wall clock, which would end a wait early.
-    qint64 nowMs() const override;
     Task<QJsonObject> send(Request request) override;
     Task<QByteArray> readLog(QJsonObject pod, QString container, bool previous) override;
     Task<ImagePins> pull(ImageNeed need) override;
@@ -30,8 +27,9 @@ protected:
     kubeclient::Client m_client;
 
 private:
+    static inline const SystemClock kSystemClock;
+
     QString m_pullObstacle;
-    qint64 m_epochMs = SystemClock().wallUs() / 1000 - SystemClock().monotonicMs();
 };
 
 /// Fails if the application was deployed after the plan.

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "shared/async/task.h"
+#include "shared/base/clock.h"
 #include "shared/protocol/deployment/plan.h"
 
 #include <QHash>
@@ -46,14 +47,17 @@ public:
     };
     enum Verb { Create, Apply, Replace, Merge };
 
-    explicit Target(QString defaultNs)
+    /// The clock must outlive it.
+    Target(QString defaultNs, const Clock &clock)
         : m_ns(std::move(defaultNs))
+        , m_clock(clock)
     {
     }
     virtual ~Target() = default;
     Q_DISABLE_COPY_MOVE(Target)
 
-    virtual qint64 nowMs() const = 0;
+    /// It ignores later steps of the wall clock, which would end a wait early.
+    qint64 nowMs() const { return m_epochMs + m_clock.monotonicMs(); }
     virtual Task<QJsonObject> send(Request request) = 0;
     virtual Task<QByteArray> readLog(QJsonObject pod, QString container, bool previous) = 0;
     /// These three fail with code::unsupported if this target cannot do it.
@@ -78,6 +82,8 @@ private:
     Task<QString> pathOf(QJsonObject manifest);
 
     QString m_ns;
+    const Clock &m_clock;
+    qint64 m_epochMs = m_clock.wallUs() / 1000 - m_clock.monotonicMs();
     QHash<QString, QJsonObject> m_resources; ///< by apiVersion and kind
 };
 

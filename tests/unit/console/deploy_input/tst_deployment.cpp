@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/client/deploy/client_target.h"
 #include "console/client/deploy/revisions.h"
 #include "shared/protocol/deployment/steps.h"
 
@@ -102,6 +103,20 @@ private Q_SLOTS:
             return judge(run, seen, 10, nowMs).value();
         };
         QVERIFY(!isHealthy(0, 1) && !isHealthy(1, 11) && !isHealthy(1, 12) && isHealthy(1, 22));
+    }
+
+    void aStepOfTheWallClockUsesUpNoTime()
+    {
+        struct : Clock {
+            qint64 monotonicMs() const override { return elapsedMs; }
+            qint64 wallUs() const override { return wallMs * 1000; }
+            qint64 elapsedMs = 7;
+            qint64 wallMs = 1000;
+        } clock;
+        const ClientTarget target(kubeclient::Client(nullptr), "shop", clock);
+        clock.elapsedMs += 5;
+        clock.wallMs += 3'600'000;
+        QCOMPARE(target.nowMs(), 1005);
     }
 
     /// An agent continues what an earlier one has stored, by its position among the steps.
