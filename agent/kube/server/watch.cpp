@@ -41,8 +41,11 @@ public:
         m_revision = m_cache.revision();
         m_owesInitialBookmark = m_options.sendInitialEvents.value_or(false);
         if (m_options.sendInitialEvents.value_or(version == 0)) {
-            for (const ObjectPtr &object :
-                 selectPage(m_cache.state(), {}, m_options.filter, {}, 0).objects)
+            auto objects = selectPage(m_cache.state(), {}, m_options.filter, {}, 0).objects;
+            // A client that waits for no bookmark resumes from the last event that it received.
+            if (!m_owesInitialBookmark)
+                std::ranges::stable_sort(objects, {}, &Object::resourceVersion);
+            for (const ObjectPtr &object : objects)
                 m_pending.push_back({"ADDED", object});
         } else if (version != 0) {
             m_revision = std::min(m_revision, version);

@@ -132,6 +132,15 @@ class KubeApi(KubeCase):
         self.assertEqual(sorted(names(removed["items"])), ["page-a", "page-d", "page-e"])
         self.assertEqual(names(self.api.list("ConfigMap", labelSelector="group=paged")), ["page-b"])
 
+    @proves()
+    def test_a_watch_resumes_from_an_initial_event(self):
+        self.create_maps("resumed", "resume-c", "resume-a", "resume-b")
+        with self.api.watch("ConfigMap", labelSelector="group=resumed") as watch:
+            first = next(watch)
+        with self.api.watch("ConfigMap", labelSelector="group=resumed", timeoutSeconds=1,
+                            resourceVersion=first["object"]["metadata"]["resourceVersion"]) as watch:
+            self.assertEqual(names(event["object"] for event in (first, *watch)), ["resume-c", "resume-a", "resume-b"])
+
     @proves("P203")
     def test_watch(self):
         self.create_maps("watched", "watch-a")
