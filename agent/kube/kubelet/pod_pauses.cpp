@@ -12,7 +12,6 @@
 
 #include <QElapsedTimer>
 #include <QFileInfo>
-#include <QScopeGuard>
 
 namespace qd::kube::kubelet {
 namespace {
@@ -59,11 +58,11 @@ void thawAll(const QStringList &cgroups)
 } // namespace
 
 /// The entry lasts as long as the result.
-auto PodPauses::enter(Entries &entries, const QList<Key> &claims)
+PodPauses::Guard PodPauses::enter(Entries &entries, const QList<Key> &claims)
 {
     const auto entry = entries.insert(entries.end(), claims);
     Q_EMIT changed();
-    return qScopeGuard([self = QPointer(this), &entries, entry] {
+    return Guard([self = QPointer(this), &entries, entry] {
         if (!self)
             return;
         entries.erase(entry);

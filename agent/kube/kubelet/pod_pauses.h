@@ -5,6 +5,7 @@
 #include "agent/kube/core/state.h"
 
 #include <QDeadlineTimer>
+#include <QScopeGuard>
 #include <list>
 
 namespace qd::kube::kubelet {
@@ -38,8 +39,9 @@ Q_SIGNALS:
 
 private:
     using Entries = std::list<QList<Key>>;
+    using Guard = QScopeGuard<std::function<void()>>;
 
-    auto enter(Entries &entries, const QList<Key> &claims);
+    Guard enter(Entries &entries, const QList<Key> &claims);
     Result<QStringList> cgroupsOf(const QString &uid) const;
     Task<qint64> freeze(QString unit, QStringList cgroups, qint64 limitMs, Work work);
 

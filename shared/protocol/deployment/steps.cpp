@@ -57,13 +57,13 @@ QList<Step> forwardSteps(const Order &order, const Execution &run)
     const bool isRemoval = order.plan.application.objects.isEmpty();
     QList<Step> steps;
     if (order.mode == Order::Whole)
-        steps.append({Step::Pull});
+        steps.append(Step{Step::Pull});
     if (order.options.backsUp && (writes || order.options.onlyPrepares))
-        steps.append({Step::BackUp});
+        steps.append(Step{Step::BackUp});
     if (order.options.onlyPrepares)
         return steps;
     if (!isRemoval && (writes || run.deployment.isInCluster))
-        steps.append({Step::Check});
+        steps.append(Step{Step::Check});
     auto change = changes.begin();
     for (; change != changes.end() && stringAt(change->object, "kind") == u"Namespace"; ++change)
         addWrites(steps, *change);
@@ -72,7 +72,7 @@ QList<Step> forwardSteps(const Order &order, const Execution &run)
         !isRemoval && (order.previous.objects != order.plan.application.objects ||
                        run.images != run.oldImages || (order.options.backsUp && writes));
     if (records)
-        steps.append({Step::Record});
+        steps.append(Step{Step::Record});
     if (!order.options.restoreFrom.isEmpty())
         steps << Step{Step::Stop} << Step{Step::Restore};
     for (; change != changes.end(); ++change)
@@ -80,7 +80,7 @@ QList<Step> forwardSteps(const Order &order, const Execution &run)
     // Failures that are rolled back must not displace the revisions that worked.
     const bool prunes = records && !order.expired.isEmpty();
     if (order.mode == Order::Whole)
-        steps.append({Step::Verify});
+        steps.append(Step{Step::Verify});
     if (prunes)
         steps.insert(
             steps.size() - int(order.mode == Order::Whole && !order.options.rollsBack),
@@ -122,7 +122,7 @@ QList<Step> rollbackSteps(const Order &order, const Execution &run)
     }
     steps += reverts;
     if (order.plan.baseRevision > 0 && run.deployment.revision != order.plan.baseRevision)
-        steps.append({Step::RecordRollback});
+        steps.append(Step{Step::RecordRollback});
     return steps << Step{Step::Verify};
 }
 
