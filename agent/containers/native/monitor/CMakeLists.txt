@@ -2,6 +2,9 @@
 qd_program(quarterdeck-monitor COMPONENT agent SOURCES main.cpp exec_command.cpp files_command.cpp kill_session.cpp
     supervisor.cpp ${CMAKE_SOURCE_DIR}/shared/formats/tree/tree.cpp)
 # Each instance would otherwise have its own relocated pages of four libraries, and of their loader.
-if(NOT QD_SANITIZE)
-    target_link_options(quarterdeck-monitor PRIVATE -static-pie -Wl,--gc-sections)
+# It is also the only file in the image of a file transfer's pod.
+target_link_options(quarterdeck-monitor PRIVATE -static-pie -Wl,--gc-sections)
+if(QD_SANITIZE) # the sanitizers' libraries need the loader
+    target_compile_options(quarterdeck-monitor PRIVATE -fno-sanitize=all -fsanitize=undefined -fsanitize-undefined-trap-on-error)
+    target_link_options(quarterdeck-monitor PRIVATE -fno-sanitize=all)
 endif()
