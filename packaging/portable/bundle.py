@@ -2,6 +2,7 @@
 """The third-party files of an archive. README.md explains how they find each other."""
 import hashlib
 import os
+import re
 import shutil
 from pathlib import Path
 
@@ -144,10 +145,15 @@ class Bundle:
             self.copy(font, "share/fonts")
 
 
+def installed_owners(libraries: list[str]) -> list[str]:
+    """The packages on this machine that contain these libraries."""
+    listing = output("dpkg-query", "--search", *(f"*-linux-gnu/{name}" for name in libraries))
+    return re.findall(r"(?m)^([^\s:]+):", listing)  # the other lines describe diversions
+
+
 def assemble(kind: str, architecture: str, libraries: list[str], scratch: Path) -> Path:
     """Returns a directory in `scratch` with `libraries` and all else that the archive takes from Debian."""
-    owners = output("dpkg-query", "--search", *(f"*-linux-gnu/{name}" for name in libraries)).splitlines()
-    names = {line.split(":")[0] for line in owners} | {"libsecret-1-0", *PACKAGES[kind]}
+    names = {*installed_owners(libraries), "libsecret-1-0", *PACKAGES[kind]}
     bundle = Bundle(scratch / "bundle", Packages(scratch / "stable", architecture, apt_sources(), names))
     for name in libraries + LOADED:
         bundle.add_library(name)

@@ -67,7 +67,8 @@ class Debian13(HostCase):
             eventually(lambda fetch=fetch, page=page: self.assertIn(page, self.as_user(fetch)), 30, fetch)
 
     def test_2_the_packages_form_a_cluster(self) -> None:
-        self.as_user("QD_PRESET=dev ./qd package")
+        self.builder.install("dpkg-dev", "gnupg")
+        self.as_user("packaging/build.sh build/dev dist")  # ./qd package also needs Debian's servers, for the archives
         self.cluster.start(self.builder.root / checkout.DIRECTORY.lstrip("/") / "dist")
         self.cluster.follow(Section(INSTALL_GUIDE, "Set up a cluster").steps)
         self.cluster.await_working()
@@ -87,6 +88,11 @@ class Debian13(HostCase):
         self.as_user("./qd deps")
         self.as_user("tools/fetch_node_tools.sh build/node-tools && python3 tools/sample_image.py /tmp/busybox.tar")
         self.assertIn("Docker version", self.as_user("build/node-tools/usr/bin/docker --version"))
+
+    def test_5_the_archives_find_the_package_of_a_diverted_library(self) -> None:
+        script = "import bundle; print(*bundle.installed_owners(['libreadline.so.8']))"
+        owners = self.as_user(f'PYTHONPATH=image:packaging/portable python3 -c "{script}"')
+        self.assertEqual(owners.split(), ["libreadline8t64"])
 
 
 if __name__ == "__main__":
