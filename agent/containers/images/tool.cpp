@@ -58,8 +58,10 @@ os::Command toolCommand(const ToolCall &call)
                         overlay = call.overlay, log = QFile::encodeName(call.logFile)] {
         if (prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || getppid() != agent)
             _exit(1);
-        if (!log.isEmpty()) // after a failure, the pipe stays in place
-            dup2(open(log.constData(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600), STDERR_FILENO);
+        const int file =
+            log.isEmpty() ? -1 : open(log.constData(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+        if (file >= 0) // otherwise, the pipe stays in place
+            dup2(file, STDERR_FILENO);
         umask(022); // applies to directories that a layer only implies
         if (overlay.isEmpty() ||
             mountPrivateOverlay(directory.constData(), "merged", overlay.constData()))

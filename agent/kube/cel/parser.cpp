@@ -10,6 +10,7 @@ namespace {
 /// Of brackets and conditionals. Each level takes several stack frames.
 constexpr int kMaxParserDepth = 100;
 
+// NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): the rows of one short table
 struct Macro {
     QStringView name;
     Op op;

@@ -168,7 +168,7 @@ void LocalhostPorts::accept(quint16 port)
     const network::SocketAddress target(found->second.target.first, found->second.target.second);
     FileDescriptor server(socket(AF_INET, SOCK_STREAM | flags, 0));
     // The agent's servers grant rights by the owner of the caller's socket.
-    if (fchown(server.get(), kNobody, kNobody) == 0 &&
+    if (server.isValid() && fchown(server.get(), kNobody, kNobody) == 0 &&
         (::connect(server.get(), target.get(), target.size()) == 0 || errno == EINPROGRESS))
         new TcpRelay(std::move(client), std::move(server), &m_connections);
 }

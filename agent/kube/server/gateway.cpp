@@ -55,6 +55,7 @@ public:
                 if (relay && relay->m_call->answer.isOpen())
                     relay->takeReply(reply);
             };
+            // NOLINTNEXTLINE(clang-analyzer-core.CallAndMessage): QPointer tests `this` for null
             const QCborMap caller{{"role", "operator"}, {"caller", m_call->user.name}};
             m_connection = dialled->connection;
             m_connection->call(m_rule.name, params, 0, done, {{"as", caller}});

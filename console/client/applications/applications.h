@@ -19,6 +19,7 @@ struct Context {
 
 struct Target;
 
+// NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): the rows of one short table
 struct Operation {
     const char *name;
     bool isChange;

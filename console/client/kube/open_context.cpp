@@ -111,8 +111,9 @@ public:
     std::shared_ptr<Transport> kubeTransport() override
     {
         return offlineTransport([self = QPointer(this), api = m_api](const Request &request) {
+            const ContextClient *const client = self;
             auto stream = std::make_unique<ContextStream>(
-                (self ? self->m_api : api).transport().open(request));
+                (client ? client->m_api : api).transport().open(request));
             if (self) {
                 connect(stream.get(), &Stream::opened, self, [self] { self->report({}); });
                 connect(stream.get(), &Stream::ended, self, &ContextClient::takeEnd);

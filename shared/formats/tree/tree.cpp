@@ -216,6 +216,8 @@ Failure Unpacker::openParent()
 {
     m_name = m_entry.path = m_options.name + m_entry.path.substr(1);
     m_parent = FileDescriptor(fcntl(m_base.get(), F_DUPFD_CLOEXEC, 0));
+    if (!m_parent.isValid())
+        return check(false, "open the directory of", m_entry.path);
     for (size_t end = 0; (end = m_name.find('/')) != std::string::npos; m_name.erase(0, end + 1)) {
         const std::string name = m_name.substr(0, end);
         if (mkdirat(m_parent.get(), name.c_str(), 0755) != 0 && errno != EEXIST)

@@ -68,8 +68,9 @@ int fsync(int file)
 {
     using namespace qd::opsim;
     ++g_syncs;
-    const QString path =
-        g_syncMounted ? QFile::symLinkTarget("/proc/self/fd/" + QString::number(file)) : QString();
+    if (!g_syncMounted)
+        return 0;
+    const QString path = QFile::symLinkTarget("/proc/self/fd/" + QString::number(file));
     return path.contains(u"/.mounted/") && !g_syncMounted(path) ? -1 : 0;
 }
 
