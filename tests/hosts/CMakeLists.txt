@@ -18,6 +18,7 @@ qd_hosts_test(lifecycle 1800)
 if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64") # User-Mode Linux
     qd_hosts_test(replicated 3000 ARGS LifeCycle)
     qd_hosts_test(replicated_workers 1200 ARGS Workers)
+    qd_hosts_test(replicated_archive 1200 ARGS FromArchive)
     qd_hosts_test(replicated_recovery 900 ARGS Recovery)
     qd_hosts_test(replicated_faults 6000 ARGS Faults)
 endif()

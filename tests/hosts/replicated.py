@@ -3,14 +3,16 @@
 import contextlib
 import os
 import random
+import shutil
 from collections.abc import Iterator
 
+import archives
 from guide import Section
-from host_cluster import INSTALL_GUIDE, eventually
+from host_cluster import INSTALL_GUIDE, HostCluster, eventually
 from kernel_host import DATA_DIRECTORY, KernelHost
 from qdtest import main
 from replicated_case import CLAIM, ReplicatedCase, Writers, power_cut
-from stock_host import log
+from stock_host import Host, log
 
 WRITE_40_MIB = f"cd {DATA_DIRECTORY}/.mounted/*; dd if=/dev/zero of=change bs=1M count=40 conv=fsync; rm change"
 # Dry runs take the agent's time but no space. The output has the responses' statuses.
@@ -258,6 +260,32 @@ class Workers(ReplicatedCase):
         with power_cut(next(host for host in workers if {host.name} == home())):
             eventually(lambda: self.assertEqual(voter.output(f"timeout 10 {shell} 'cat /*/file'").split(),
                                                 ["/named", "/relative", "/unlisted"]), 90, "the service fails over")
+
+
+class FromArchive(ReplicatedCase):
+    """The nodes have only the archive's DRBD tools."""
+
+    @classmethod
+    def create_cluster(cls) -> HostCluster:
+        cls.archive = archives.find("node")
+        return super().create_cluster()
+
+    @classmethod
+    def install_programs(cls, template: Host) -> None:
+        shutil.copy(cls.archive, template.root / "root/node.tar.gz")
+        template.run("tar -xf node.tar.gz && quarterdeck-node/install && rm -r node.tar.gz quarterdeck-node")
+        template.install("kubernetes-client")
+
+    size_mib = LifeCycle.size_mib
+    test_1_a_power_cut_moves_the_database = LifeCycle.test_1_a_power_cut_moves_the_database
+    test_2_a_drain_switches_sides = LifeCycle.test_2_a_drain_switches_sides
+    test_3_the_size_is_enforced_and_grows = LifeCycle.test_3_the_size_is_enforced_and_grows
+
+    def test_4_writes_continue_without_the_peer(self) -> None:
+        _, peer, _ = self.await_copies()
+        with self.writes() as writers, power_cut(peer):
+            writers.await_write()
+        self.await_copies()
 
 
 class Recovery(ReplicatedCase):

@@ -20,7 +20,7 @@ from guide import Section
 from host_cluster import INSTALL_GUIDE, HostCase, HostCluster, eventually
 from kernel_host import KernelHost
 from program_images import APPS, postgresql_layer
-from stock_host import log, on_each
+from stock_host import Host, log, on_each
 
 PROGRAMS = ("drbd-utils", "kubernetes-client", "restic")
 SERVICE = ("10.0.0.100", 5432)
@@ -103,6 +103,11 @@ class ReplicatedCase(HostCase):
     acknowledged: set[int]
 
     @classmethod
+    def install_programs(cls, template: Host) -> None:
+        cls.cluster.run_step(template, Section(INSTALL_GUIDE, "Set up a cluster").steps[0])
+        template.install(*PROGRAMS)
+
+    @classmethod
     def form_cluster(cls, hosts: list[KernelHost]) -> None:
         cls.cluster.voters = hosts
         cls.cluster.follow(Section(INSTALL_GUIDE, "Set up a cluster").steps[1:3])
@@ -118,8 +123,7 @@ class ReplicatedCase(HostCase):
         cls.acknowledged = set()
         cluster.package_directory = packages.current()
         template = cluster.new_host(9)
-        cluster.run_step(template, Section(INSTALL_GUIDE, "Set up a cluster").steps[0])
-        template.install(*PROGRAMS)
+        cls.install_programs(template)
         config = {"Env": [f"PATH={APPS}/bin:/bin", "PGDATA=/kube/data/pg"], "User": "65534", "StopSignal": "SIGINT"}
         layers = [sample_images.base_layer(), postgresql_layer()]
         sample_images.save(template.root / "root/ledger.tar", sample_images.from_layers("ledger:1", layers, config))
