@@ -6,7 +6,7 @@ import tempfile
 from pathlib import Path
 
 import sample_images
-from kube_case import KubeCase, container, manifest, pod
+from kube_case import KubeCase, container, manifest, path_of, pod
 from program_images import APPS, layer_of, postgresql_layer
 from qdtest import wait_for
 
@@ -50,8 +50,7 @@ class BusyVolumesCase(KubeCase):
         self.wait_ready(name, namespace, seconds=90)
 
     def stop_pod(self, name, namespace="default"):
-        if self.api.get("Pod", name, namespace):
-            self.api.delete("Pod", name, namespace)
+        self.assertIn(self.api.request("DELETE", path_of("Pod", name, namespace)).code, (200, 404))
 
     def shell(self, name, script):
         return self.kubectl("exec", name, "--", "sh", "-ec", script).stdout.strip()
