@@ -13,7 +13,10 @@ target_link_libraries(qd-simulate-operations PRIVATE qd_operations_simulator)
 
 set(options LABEL simulation AREA operations CPU_BOUND)
 qd_add_test(NAME operations_simulation COMMAND qd-simulate-operations --sweep --sample 1 --seeds 8 ${options})
-qd_add_test(NAME operations_simulation_crashes COMMAND qd-simulate-operations --sweep TIMEOUT 900 FULL ${options})
+if(QD_SANITIZE) # all cases would take about an hour
+    set(sample --sample 20)
+endif()
+qd_add_test(NAME operations_simulation_crashes COMMAND qd-simulate-operations --sweep ${sample} TIMEOUT 900 FULL ${options})
 set(seeds $<IF:$<CONFIG:Release>,2500,100>)
 foreach(first 0 2500 5000 7500)
     qd_add_test(NAME operations_simulation_seeds_${first} COMMAND qd-simulate-operations --first ${first} --seeds ${seeds}
