@@ -75,15 +75,17 @@ class Settings(BothSidesCase):
     def test_devices_and_limits(self) -> None:
         def scenario(side: Side) -> None:
             app = {**CLIENT, "devices": ["/dev/net/tun:/dev/tunnel"], "group_add": ["77"], "hostname": "mail.shop.test",
-                   "ulimits": {"nofile": {"soft": 500, "hard": 600}, "stack": -1}}
+                   "ulimits": {"nofile": {"soft": 500, "hard": 600}, "locks": {"soft": 50, "hard": 60}, "stack": -1}}
             side.write({"compose.yaml": {"services": {"app": app}}})
             side.up()
             side.observe("app", "true <>/dev/tunnel; stat -c %t:%T /dev/tunnel; hostname -f; id -G | grep -ow 77")
-            side.observe("app", "ulimit -n; ulimit -Hn; ulimit -s; grep -c 'files  *500' /proc/1/limits")
+            # `runc exec` sometimes raises the soft limit of nofile to the hard one (opencontainers/runc#4195).
+            side.observe("app", "awk '/locks/ {print $4, $5}' /proc/self/limits; ulimit -Hn; ulimit -s; "
+                                "grep -c 'files  *500' /proc/1/limits")
             side.write({"typo.yaml": {"services": {"app": {**app, "volume": ["/data"]}}}})
             side.note("a typo fails", side.run("-f", "typo.yaml", "up", "-d", check=False).returncode != 0)
         self.assertEqual(self.compare("devices", scenario),
-                         ["a:c8\nmail.shop.test\n77\n", "500\n600\nunlimited\n1\n", True])
+                         ["a:c8\nmail.shop.test\n77\n", "50 60\n600\nunlimited\n1\n", True])
 
     @proves()
     def test_pod_security_limits_devices_and_ulimits(self) -> None:
