@@ -94,7 +94,8 @@ class Events(QdctlCase):
 
     @proves()
     def test_4_a_burst_is_batched_and_hidden_from_store_clients(self):
-        self.script('for (let i = 0; i < 1000; ++i) cluster.store.set("/burst", String(i));')
+        for _ in range(4):  # in a sanitizer build, one command may time out before 1,000 writes
+            self.script('for (let i = 0; i < 250; ++i) cluster.store.set("/burst", String(i));')
         self.assertEqual(len(self.stored("audit", "--target", "/burst")), 1000)
         writes = int(self.script("""
             let count = 0;
