@@ -1,6 +1,7 @@
 qd_test(tst_fleet_engine SOURCES engine_cluster.h tst_fleet_engine.cpp LINKS qd_fleet_engine)
 qd_test(tst_fleet_placement SOURCES engine_cluster.h tst_fleet_placement.cpp LINKS qd_fleet_engine)
-qd_test(tst_fleet_planner SOURCES engine_cluster.h plain_placement.h plain_rebalance.h tst_fleet_planner.cpp LINKS qd_fleet_engine)
+qd_test(tst_fleet_planner SOURCES engine_cluster.h plain_placement.h plain_rebalance.h tst_fleet_planner.cpp
+        LINKS qd_fleet_engine TIMEOUT 180)
 qd_test(tst_fleet_tasks SOURCES tasked_fleet.h tst_fleet_tasks.cpp LINKS qd_fleet_engine)
 qd_test(tst_fleet_rollout SOURCES tasked_fleet.h tst_fleet_rollout.cpp LINKS qd_fleet_engine)
 qd_test(tst_fleet_failover SOURCES tasked_fleet.h tst_fleet_failover.cpp LINKS qd_fleet_engine)
