@@ -3,6 +3,7 @@
 
 #include "agent/cluster/control/progress_stream.h"
 #include "agent/fleet/service.h"
+#include "agent/operations/backup/awaited_volumes.h"
 #include "agent/operations/backup/cluster_files.h"
 #include "agent/operations/backup/creation.h"
 #include "agent/operations/backup/engine/policy.h"

@@ -4,7 +4,7 @@
 #include "agent/cluster/control/node_lookup.h"
 #include "agent/fleet/service.h"
 #include "agent/kube/scheduling/engine/fit.h"
-#include "agent/operations/backup/engine/destinations.h"
+#include "agent/operations/backup/awaited_volumes.h"
 #include "agent/operations/backup/engine/policy.h"
 #include "agent/operations/backup/engine/volume_choice.h"
 #include "agent/operations/backup/namespace_restore.h"
@@ -14,24 +14,6 @@
 
 namespace qd::backup {
 namespace {
-
-/// A StatefulSet may not have created the pod yet; then its predecessor in the backup counts.
-QList<QJsonObject> recordedPods(const State &state)
-{
-    QList<QJsonObject> pods;
-    for (const PendingVolume &each : state.pending)
-        pods.append(kube::parseJsonObject(each.pod.toUtf8()).value_or(QJsonObject()));
-    return pods;
-}
-
-Destinations destinationsNow(const Job &job, const QList<QJsonObject> &savedPods)
-{
-    fleet::Service &fleet = job.context.fleet;
-    const auto addUnits = std::bind_front(volumes::addFleetUnits, std::ref(fleet));
-    return {
-        job.objects(), job.liveMachines(), savedPods,
-        volumes::TargetChoice(job.objects(), addUnits, fleet.state().policy())};
-}
 
 Result<kube::ObjectPtr> namedDestination(const Job &job, const QString &word)
 {
@@ -142,6 +124,15 @@ Task<> fetchClaims(
 
 } // namespace
 
+Destinations destinationsNow(const Job &job, const QList<QJsonObject> &savedPods)
+{
+    fleet::Service &fleet = job.context.fleet;
+    const auto addUnits = std::bind_front(volumes::addFleetUnits, std::ref(fleet));
+    return {
+        job.objects(), job.liveMachines(), savedPods,
+        volumes::TargetChoice(job.objects(), addUnits, fleet.state().policy())};
+}
+
 Result<kube::ObjectPtr> destinationOf(
     const Job &job, const kube::Object &volume, const QList<QJsonObject> &savedPods,
     const QString &node)
@@ -240,48 +231,6 @@ Task<Backup> restoreClaims(Job job, QString ns, QStringList claims, QString id)
     QD_CO_TRY(done);
     co_return Backup{
         .id = done->id, .created = done->created, .state = done->state, .volumes = claims};
-}
-
-std::vector<AwaitedVolume> awaitedVolumes(const Job &job, const State &state)
-{
-    if (state.pending.isEmpty())
-        return {};
-    const auto ready =
-        std::ranges::count_if(job.objects().all(kube::Kind::Node), [](const auto &entry) {
-            return kube::isConditionTrue(entry.second->json, "Ready");
-        });
-    const Error tooFew{
-        code::conflict,
-        QStringLiteral("%1 of %2 nodes are ready").arg(ready).arg(state.awaitedNodes)};
-    Destinations destinations = destinationsNow(job, recordedPods(state));
-    std::vector<AwaitedVolume> awaited;
-    for (const PendingVolume &each : state.pending) {
-        const kube::ObjectPtr volume = job.objects().find({kube::kinds::kVolume, {}, each.name});
-        if (awaitsData(volume))
-            awaited.push_back(
-                {volume, ready < state.awaitedNodes ? fail(tooFew) : destinations.choose(*volume)});
-    }
-    return awaited;
-}
-
-Task<Backup> restoreAwaitedVolumes(Job job)
-{
-    auto open = co_await openTarget(job);
-    QD_CO_TRY(open);
-    const api::BackupRestore request{.id = open->state.restoredFrom, .replace = true};
-    const QList<QJsonObject> pods = recordedPods(open->state);
-    Result<Backup> outcome;
-    const std::vector<AwaitedVolume> awaited = awaitedVolumes(job, open->state);
-    for (const AwaitedVolume &each : awaited) {
-        // Again, because the volumes before it have changed the choice.
-        const auto node = destinationOf(job, *each.volume, pods, {});
-        if (!each.destination || !node)
-            continue;
-        const auto restored = co_await restoreTo(job, &*open, each.volume, *node, request);
-        if (!restored)
-            outcome = restored;
-    }
-    co_return outcome;
 }
 
 } // namespace qd::backup

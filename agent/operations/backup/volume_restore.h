@@ -2,10 +2,12 @@
 #pragma once
 
 #include "agent/kube/kinds/volume_place.h"
+#include "agent/operations/backup/engine/destinations.h"
 #include "agent/operations/backup/jobs.h"
 
 namespace qd::backup {
 
+Destinations destinationsNow(const Job &job, const QList<QJsonObject> &savedPods);
 /// The Node that `node` names, or if that is empty, the choice of Destinations.
 Result<kube::ObjectPtr> destinationOf(
     const Job &job, const kube::Object &volume, const QList<QJsonObject> &savedPods,
@@ -22,15 +24,5 @@ Result<Backup> finishRestore(
 Task<Backup> restoreVolume(Job job, api::BackupRestore request);
 /// Replaces the data of existing claims. None changes before all have been downloaded.
 Task<Backup> restoreClaims(Job job, QString ns, QStringList claims, QString id);
-
-/// A volume of a restored cluster that has no data yet.
-struct AwaitedVolume {
-    kube::ObjectPtr volume;
-    Result<kube::ObjectPtr> destination; ///< or why it has to wait
-};
-std::vector<AwaitedVolume> awaitedVolumes(const Job &job, const State &state);
-
-/// Restores those that have a destination. Its result is empty.
-Task<Backup> restoreAwaitedVolumes(Job job);
 
 } // namespace qd::backup

@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/operations/backup/awaited_volumes.h"
+
+#include "agent/operations/backup/engine/volume_choice.h"
+#include "agent/operations/backup/engine/volume_source.h"
+#include "agent/operations/backup/volume_restore.h"
+#include "agent/operations/volumes/assignment.h"
+
+namespace qd::backup {
+namespace {
+
+Task<> fetchAndSwitch(
+    Job job, OpenTarget *open, kube::ObjectPtr volume, kube::ObjectPtr node, SavedVolume saved)
+{
+    QD_CO_TRY_ASSIGN(copy, co_await fetchCopy(job, open, saved, volume->key.name, node));
+    auto switched = co_await volumes::reassign(job.context.kubernetes, volume, *copy);
+    if (!switched) // it may have been applied in part, around a change of leader
+        switched = co_await volumes::reassign(job.context.kubernetes, volume, *copy);
+    co_return switched;
+}
+
+Task<Backup> fillFromBackup(Job job, OpenTarget *open, kube::ObjectPtr volume, kube::ObjectPtr node)
+{
+    const QString claim = claimNameOf(*volume);
+    const QStringList names{volume->key.name, claim};
+    QD_CO_TRY_ASSIGN(
+        source,
+        chooseVolumeSource(open->contents, open->state.series, names, open->state.restoredFrom));
+    const QString what =
+        " the volume " + claim + " from " + source->manifest.id + " on " + node->key.name;
+    job.report("Restoring" + what);
+    const auto restored = co_await fetchAndSwitch(job, open, volume, node, source->volume);
+    co_return finishRestore(job, source->manifest, claim, what, restored);
+}
+
+} // namespace
+
+QList<QJsonObject> recordedPods(const State &state)
+{
+    QList<QJsonObject> pods;
+    for (const PendingVolume &each : state.pending)
+        pods.append(kube::parseJsonObject(each.pod.toUtf8()).value_or(QJsonObject()));
+    return pods;
+}
+
+std::vector<AwaitedVolume> awaitedVolumes(const Job &job, const State &state)
+{
+    if (state.pending.isEmpty())
+        return {};
+    const auto ready =
+        std::ranges::count_if(job.objects().all(kube::Kind::Node), [](const auto &entry) {
+            return kube::isConditionTrue(entry.second->json, "Ready");
+        });
+    const Error tooFew{
+        code::conflict,
+        QStringLiteral("%1 of %2 nodes are ready").arg(ready).arg(state.awaitedNodes)};
+    Destinations destinations = destinationsNow(job, recordedPods(state));
+    std::vector<AwaitedVolume> awaited;
+    for (const PendingVolume &each : state.pending) {
+        const kube::ObjectPtr volume = job.objects().find({kube::kinds::kVolume, {}, each.name});
+        if (awaitsData(volume))
+            awaited.push_back(
+                {volume, ready < state.awaitedNodes ? fail(tooFew) : destinations.choose(*volume)});
+    }
+    return awaited;
+}
+
+Task<Backup> restoreAwaitedVolumes(Job job)
+{
+    auto open = co_await openTarget(job);
+    QD_CO_TRY(open);
+    const QList<QJsonObject> pods = recordedPods(open->state);
+    Result<Backup> outcome;
+    const std::vector<AwaitedVolume> awaited = awaitedVolumes(job, open->state);
+    for (const AwaitedVolume &each : awaited) {
+        // Again, because the volumes before it have changed the choice.
+        const auto node = destinationOf(job, *each.volume, pods, {});
+        if (!each.destination || !node)
+            continue;
+        const auto restored = co_await fillFromBackup(job, &*open, each.volume, *node);
+        if (!restored)
+            outcome = restored;
+    }
+    co_return outcome;
+}
+
+} // namespace qd::backup
