@@ -109,7 +109,7 @@ Task<bool> NodeTrash::freeSpace(QString path)
         co_return true;
     }
     Result<bool> outcome = false;
-    const QList<Item> items = inPurgeOrder(m_items.values());
+    const QList<Item> items = inPurgeOrder(m_items.values(), redundantItems());
     for (const Item &item : items) {
         if (deviceOf(QFileInfo(placeOf(item)).path()) != deviceOf(path))
             continue;
@@ -125,7 +125,7 @@ Task<> NodeTrash::purgeMovedCopies(QString why)
 {
     const QList<Item> items = m_items.values();
     for (const Item &item : items) {
-        if (item.reason == reason::kMoved)
+        if (isRedundant(item))
             QD_CO_TRY(co_await purge(item.id, why));
     }
     co_return {};
@@ -134,16 +134,24 @@ Task<> NodeTrash::purgeMovedCopies(QString why)
 qint64 NodeTrash::movedBytes() const
 {
     qint64 bytes = 0;
-    for (const Item &item : m_items)
-        bytes += item.reason == reason::kMoved ? std::max<qint64>(item.bytes, 0) : 0;
+    for (const QString &id : redundantItems().ids)
+        bytes += std::max<qint64>(m_items.value(id).bytes, 0);
     return bytes;
+}
+
+/// Without a readable list, every item counts as unique.
+RedundantItems NodeTrash::redundantItems() const
+{
+    const auto stored = m_agent.store.getLocal({redundancyKey(m_agent.machineId)});
+    return kRedundantFormat.decode<RedundantItems>(stored ? stored->node.value : QByteArray())
+        .value_or(RedundantItems());
 }
 
 void NodeTrash::report(const Item &item, const QString &kind, const QString &what) const
 {
-    const bool isCopy = item.reason == reason::kMoved || item.reason == reason::kPruned;
-    const bool isEarlyLoss = kind == u"trash.purged" && item.reason != reason::kMoved &&
-                             !item.isEphemeral && remainingSeconds(item, nowMs()) > 0;
+    const bool isCopy = item.reason != reason::kDeleted && item.reason != reason::kContainer;
+    const bool isEarlyLoss = kind == u"trash.purged" && !isRedundant(item) && !item.isEphemeral &&
+                             remainingSeconds(item, nowMs()) > 0;
     m_agent.events.record(
         {.severity = isEarlyLoss ? ClusterEvent::Severity::Warning : ClusterEvent::Severity::Info,
          .kind = kind,
@@ -210,7 +218,7 @@ Task<> NodeTrash::relieveDisks()
 
 Task<> NodeTrash::reconcile()
 {
-    while (const auto surplus = surplusOf(m_items.values()))
+    while (const auto surplus = surplusOf(m_items.values(), redundantItems()))
         QD_CO_TRY(co_await purge(surplus->id, "newer entries have displaced it"));
     const QList<Item> items = m_items.values();
     QD_CO_TRY(co_await publish()); // first, so that a stored size shows that the item had a key

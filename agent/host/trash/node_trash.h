@@ -28,7 +28,9 @@ public:
     Task<> purge(QString id, QString why);
     /// Purges the next item on the file system of `path`. False if there is none.
     Task<bool> freeSpace(QString path);
-    /// Purges the items whose data another node has too.
+    /// Whether the leader knows another copy with all of the item's writes.
+    bool isRedundant(const Item &item) const { return redundantItems().ids.contains(item.id); }
+    /// Purges the redundant items.
     Task<> purgeMovedCopies(QString why);
     /// What that would free, as far as it has been measured.
     qint64 movedBytes() const;
@@ -40,6 +42,7 @@ public:
 
 private:
     QString placeOf(const Item &item) const { return m_stateDirectory + u'/' + locationOf(item); }
+    RedundantItems redundantItems() const;
     qint64 nowMs() const { return m_agent.clock.wallUs() / 1000; }
     void report(const Item &item, const QString &kind, const QString &what) const;
     void wake();

@@ -11,7 +11,7 @@ constexpr int kPlaceVersion = 1;
 /// Only for replicated volumes. It keeps an agent of 0.2 from taking an image for a directory.
 constexpr int kReplicatedPlaceVersion = 2;
 constexpr std::string_view kPlacePath = "spec.csi.volumeAttributes";
-const QStringList kFateNames{"redundant", "outdated", "fenced"};
+const QStringList kFateNames{"redundant", "outdated", "fenced", "replaced"};
 
 VolumeCopy readVolumeCopy(const QJsonObject &json)
 {
@@ -63,10 +63,13 @@ VolumePlace VolumePlace::of(const QJsonObject &volume)
         place.request = stringAt(*record, "request");
     place.note = stringAt(*record, "note");
     place.isBlocked = boolAt(*record, "blocked");
+    place.lineage = stringAt(*record, "lineage");
+    place.holder = stringAt(*record, "holder");
     for (const QJsonObject &each : objectsAt(*record, "old")) {
         const qsizetype fate = kFateNames.indexOf(stringAt(each, "fate"));
         place.old.append(
-            {readVolumeCopy(each), fate < 0 ? OldCopy::Fate::Outdated : OldCopy::Fate(fate)});
+            {readVolumeCopy(each), fate < 0 ? OldCopy::Fate::Outdated : OldCopy::Fate(fate),
+             stringAt(each, "replacement"), int(integerAt(each, "parts"))});
     }
     return place;
 }
@@ -87,9 +90,19 @@ void VolumePlace::storeIn(QJsonObject &volume) const
         record.insert(u"note", note);
         record.insert(u"blocked", isBlocked);
     }
+    if (!lineage.isEmpty())
+        record.insert(u"lineage", lineage);
+    if (!holder.isEmpty())
+        record.insert(u"holder", holder);
     QJsonArray copies;
-    for (const OldCopy &each : old)
-        copies.append(withVolumeCopy({{"fate", kFateNames[int(each.fate)]}}, each.copy));
+    for (const OldCopy &each : old) {
+        QJsonObject json{{"fate", kFateNames[int(each.fate)]}};
+        if (!each.replacement.isEmpty()) {
+            json.insert(u"replacement", each.replacement);
+            json.insert(u"parts", each.parts);
+        }
+        copies.append(withVolumeCopy(json, each.copy));
+    }
     if (!copies.isEmpty())
         record.insert(u"old", copies);
     if (replication)
@@ -136,13 +149,20 @@ void VolumePlace::switchTo(VolumeCopy copy, OldCopy::Fate fateOfCurrent)
 {
     old.append({std::exchange(current, std::move(copy)), fateOfCurrent});
     abandonMove();
-    // After a restore, what an earlier move has left behind may be the newest data.
-    for (OldCopy &each : old) {
-        if (each.fate == OldCopy::Fate::Redundant)
-            each.fate = fateOfCurrent;
-    }
+    if (fateOfCurrent != OldCopy::Fate::Redundant)
+        endLineage(fateOfCurrent);
     request.reset();
     note.clear();
+}
+
+void VolumePlace::endLineage(OldCopy::Fate fate)
+{
+    lineage.clear();
+    // What an earlier move has left behind may now be the newest data.
+    for (OldCopy &each : old) {
+        if (each.fate == OldCopy::Fate::Redundant)
+            each.fate = fate;
+    }
 }
 
 QString directoryNameOf(const QString &volume, const QString &copyId)

@@ -18,12 +18,21 @@ struct VolumeCopy {
 };
 
 struct OldCopy {
-    /// Redundant: a move left it, and it is deleted. Outdated: it may have data that the current
-    /// copy lacks, and is to be set aside. Fenced: it has been.
-    enum class Fate { Redundant, Outdated, Fenced };
+    enum class Fate {
+        Redundant, ///< the current copy or a backup has all of its writes; it goes to the trash
+        Outdated,  ///< it may have writes that the current copy lacks, and is to be set aside
+        Fenced,    ///< it has been set aside
+        Replaced,  ///< a user has chosen other data; it goes to the trash, but 0.3 fences it
+    };
 
     VolumeCopy copy;
     Fate fate = Fate::Outdated;
+    /// The restore that displaced it together with other volumes, and the number of those volumes.
+    QString replacement = {};
+    int parts = 0;
+
+    /// Otherwise it stays until a user prunes it.
+    bool goesToTrash() const { return fate == Fate::Redundant || fate == Fate::Replaced; }
 };
 
 struct VolumeMove {
@@ -42,15 +51,21 @@ struct VolumePlace {
     bool isNewerFormat = false; ///< only `current` is known, and nothing may be changed
     /// Of the current copy, or of the target of a conversion.
     std::optional<Replication> replication;
+    /// Names a period in which each current copy had all writes of those before it. It is assigned
+    /// when a redundant copy goes to the trash. An agent of 0.3 drops it, which is safe.
+    QString lineage;
+    QString holder; ///< the restore that keeps pods from starting until all its volumes switch
 
     static VolumePlace of(const QJsonObject &volume);
     void storeIn(QJsonObject &volume) const;
 
-    bool isHeld() const { return isNewerFormat || (move && move->isHeld); }
+    bool isHeld() const { return isNewerFormat || !holder.isEmpty() || (move && move->isHeld); }
     /// Gives up a move, if there is one.
     void abandonMove();
     /// Makes `copy` the current one, which ends a move and a request.
     void switchTo(VolumeCopy copy, OldCopy::Fate fateOfCurrent);
+    /// The current copy may lack writes of its predecessors, so none is redundant any more.
+    void endLineage(OldCopy::Fate fate);
     /// Exchanges the primary and its peer, which must be current. It ends a move.
     void switchSides();
     /// Lists the peers' copies as old ones.

@@ -25,7 +25,8 @@ trash::Item trashItemOf(const Object &volume, const QString &reason)
         .capacity = stringAt(volume.json, "spec.capacity.storage"),
         .storageClass = stringAt(volume.json, "spec.storageClassName"),
         .accessModes = modes,
-        .isEphemeral = !annotationOf(volume.json, kinds::kEphemeralAnnotation).isEmpty()};
+        .isEphemeral = !annotationOf(volume.json, kinds::kEphemeralAnnotation).isEmpty(),
+        .lineage = kinds::VolumePlace::of(volume.json).lineage};
 }
 
 VolumeReclaimer::VolumeReclaimer(
@@ -71,7 +72,7 @@ Task<> VolumeReclaimer::reclaim(Key key)
         co_return {};
     // The object is the only record of the other copies.
     const auto place = kinds::VolumePlace::of(volume->json);
-    if (place.move || place.replication || !place.old.isEmpty())
+    if (place.move || place.replication || !place.old.isEmpty() || place.isHeld())
         co_return fail(code::conflict, "The volume has other copies");
     const Key claim = kinds::claimKeyOf(*volume);
     for (const ObjectPtr &pod : m_context.state().podsOnNode(m_context.nodeName)) {

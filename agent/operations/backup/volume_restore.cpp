@@ -220,7 +220,7 @@ Task<Backup> restoreClaims(Job job, QString ns, QStringList claims, QString id)
             continue;
         }
         using enum kube::kinds::OldCopy::Fate; // to the trash, unless its node is lost
-        const auto fate = each.second.machineId == machineOf(*each.first) ? Redundant : Outdated;
+        const auto fate = each.second.machineId == machineOf(*each.first) ? Replaced : Outdated;
         const auto switched =
             co_await volumes::reassign(job.context.kubernetes, each.first, each.second, fate);
         if (!switched)

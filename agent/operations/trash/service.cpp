@@ -8,6 +8,7 @@
 #include "agent/host/trash/node_trash.h"
 #include "agent/operations/core/confined_caller.h"
 #include "agent/operations/trash/engine/restore_plan.h"
+#include "agent/operations/trash/redundancy_lists.h"
 #include "agent/operations/trash/restore_steps.h"
 #include "agent/operations/volumes/assignment.h"
 #include "shared/async/async.h"
@@ -372,6 +373,7 @@ private:
     }
 
     Catalog m_catalog{m_context.agent.store, m_context.agent.membership};
+    RedundancyLists m_redundancy{m_context, m_catalog};
     rpc::Collection<TrashEntry> m_rows{&TrashEntry::id};
     bool m_isFull = false;
     SingleShotTimer m_refresh{[this] { refresh(); }, kRefreshMs};

@@ -80,10 +80,10 @@ Task<> OldCopies::settle(ObjectPtr volume, kinds::OldCopy old)
     if (exists ? !*exists : exists.error().code == code::unsupported && old.fate == Fate::Redundant)
         co_return co_await setFate(volume, old.copy, std::nullopt);
     QD_CO_TRY(exists);
-    if (old.fate == Fate::Redundant && reachableNode(state, kinds::managingNodeOf(*volume))) {
+    if (old.goesToTrash() && reachableNode(state, kinds::managingNodeOf(*volume))) {
         QD_CO_TRY_ASSIGN(isSpare, co_await hasCurrentCopy(volume));
         if (*isSpare)
-            co_return co_await discard(volume, old.copy, trash::reason::kMoved);
+            co_return co_await discard(volume, old);
     }
     QD_CO_TRY(co_await setFate(volume, old.copy, Fate::Fenced));
     m_context.agent.events.record(
@@ -109,7 +109,7 @@ Task<api::Items<QString>> OldCopies::prune(QString name)
             co_return fail(
                 code::conflict, "The fenced copies are kept: the current one on " +
                                     place.current.node + " is missing or unavailable");
-        QD_CO_TRY(co_await discard(*volume, old.copy, trash::reason::kPruned));
+        QD_CO_TRY(co_await discard(*volume, old));
         deleted.items.append(fencedLocation((*volume)->key.name, old.copy));
         m_context.agent.events.record(
             {.kind = "volume.pruned",
@@ -130,19 +130,55 @@ Task<bool> OldCopies::hasCurrentCopy(ObjectPtr volume)
     co_return co_await call(api::kNodeVolumeFind.name, volume, current);
 }
 
-Task<> OldCopies::discard(ObjectPtr volume, Copy copy, QString reason)
+Task<QString> OldCopies::lineageOf(ObjectPtr volume, Copy copy)
 {
-    const QByteArray description = trash::kItemFormat.encode(kubelet::trashItemOf(*volume, reason));
-    QD_CO_TRY(co_await call(api::kNodeVolumeDelete.name, volume, copy, description));
-    co_return co_await setFate(volume, copy, std::nullopt);
+    const auto isRedundant = [copy](const kinds::VolumePlace &place) {
+        return std::ranges::any_of(place.old, [&copy](const kinds::OldCopy &old) {
+            return old.copy == copy && old.fate == Fate::Redundant;
+        });
+    };
+    const Mutation begin =
+        placeMutation([isRedundant, id = newCopyId()](kinds::VolumePlace &place) {
+            if (place.lineage.isEmpty() && isRedundant(place))
+                place.lineage = id;
+            return Result<void>();
+        });
+    QD_CO_TRY_ASSIGN(
+        written, co_await m_context.kubernetes.api.mutate(volume->key, volume->uid, begin));
+    const auto place = kinds::VolumePlace::of((*written)->json);
+    co_return isRedundant(place) ? place.lineage : QString();
+}
+
+Task<> OldCopies::discard(ObjectPtr volume, kinds::OldCopy old)
+{
+    trash::Item item = kubelet::trashItemOf(
+        *volume, old.fate == Fate::Replaced ? trash::reason::kReplaced : trash::reason::kPruned);
+    item.replacement = old.replacement;
+    item.parts = old.parts;
+    item.lineage.clear();
+    if (old.fate == Fate::Redundant) {
+        QD_CO_TRY_ASSIGN(lineage, co_await lineageOf(volume, old.copy));
+        item.reason = trash::reason::kMoved;
+        item.lineage = *lineage;
+    }
+    const QByteArray description = trash::kItemFormat.encode(item);
+    QD_CO_TRY(co_await call(api::kNodeVolumeDelete.name, volume, old.copy, description));
+    co_return co_await setFate(volume, old.copy, std::nullopt);
 }
 
 Task<> OldCopies::setFate(ObjectPtr volume, Copy copy, std::optional<Fate> fate)
 {
     const Mutation mutation = placeMutation([copy, fate](kinds::VolumePlace &place) {
         const auto isThis = [&copy](const kinds::OldCopy &old) { return old.copy == copy; };
-        if (place.old.removeIf(isThis) > 0 && fate)
-            place.old.append({copy, *fate});
+        const auto found = std::ranges::find_if(std::as_const(place.old), isThis);
+        if (found == place.old.cend())
+            return Result<void>();
+        kinds::OldCopy changed = *found;
+        place.old.removeIf(isThis);
+        if (fate) {
+            changed.fate = *fate;
+            place.old.append(changed);
+        }
         return Result<void>();
     });
     QD_CO_TRY(co_await m_context.kubernetes.api.mutate(volume->key, volume->uid, mutation));

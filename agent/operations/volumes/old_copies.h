@@ -12,9 +12,9 @@ QString nodeNameOfMachine(const kube::State &state, const QString &machineId);
 /// "NODE:DIRECTORY" of a copy that has been set aside.
 QString fencedLocation(const QString &volume, const kube::kinds::VolumeCopy &copy);
 
-/// On the leader, deletes the copies that moves have left, has the outdated ones set aside, and
-/// deletes the pods that still use those.
-/// A copy is deleted only after the volume's node has confirmed that it has the current one.
+/// On the leader, puts the copies that moves and restores have left into the trash, has the
+/// outdated ones set aside, and deletes the pods that still use those. A copy goes to the trash
+/// only after the volume's node has confirmed that it has the current one.
 class OldCopies {
 public:
     explicit OldCopies(const operations::Context &context);
@@ -32,7 +32,9 @@ private:
     Task<> settleAll(Copies copies);
     Task<> settle(kube::ObjectPtr volume, kube::kinds::OldCopy old);
     Task<bool> hasCurrentCopy(kube::ObjectPtr volume);
-    Task<> discard(kube::ObjectPtr volume, Copy copy, QString reason);
+    /// Empty if the copy has ceased to be redundant.
+    Task<QString> lineageOf(kube::ObjectPtr volume, Copy copy);
+    Task<> discard(kube::ObjectPtr volume, kube::kinds::OldCopy old);
     /// Without a fate, the copy is forgotten.
     Task<> setFate(kube::ObjectPtr volume, Copy copy, std::optional<Fate> fate);
     /// Calls the copy's node. True if it replies that the copy exists.

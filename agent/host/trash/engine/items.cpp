@@ -4,6 +4,7 @@
 #include "shared/base/string_utils.h"
 
 #include <QHash>
+#include <QSet>
 #include <map>
 
 namespace qd::trash {
@@ -23,6 +24,11 @@ QString itemDirectory(const QString &machineId)
     return "/_qd/operations/nodes/" + machineId + "/trash";
 }
 
+QString redundancyKey(const QString &machineId)
+{
+    return "/_qd/operations/nodes/" + machineId + "/redundant-copies";
+}
+
 QString locationOf(const Item &item)
 {
     return (item.reason == reason::kContainer ? kContainerTrash : kVolumeTrash) + u'/' + item.id;
@@ -34,23 +40,26 @@ qint64 remainingSeconds(const Item &item, qint64 nowMs)
         kRetentionSeconds - (nowMs - item.deletedMs) / 1000, 0, kRetentionSeconds);
 }
 
-QList<Item> inPurgeOrder(QList<Item> items)
+QList<Item> inPurgeOrder(QList<Item> items, const RedundantItems &redundant)
 {
-    std::ranges::stable_sort(items, {}, [](const Item &item) {
-        return std::tuple(item.reason != reason::kMoved, !item.isEphemeral, item.deletedMs);
+    const QSet<QString> ids(redundant.ids.begin(), redundant.ids.end());
+    std::ranges::stable_sort(items, {}, [&ids](const Item &item) {
+        return std::tuple(!ids.contains(item.id), !item.isEphemeral, item.deletedMs);
     });
     return items;
 }
 
-std::optional<Item> surplusOf(const QList<Item> &items)
+std::optional<Item> surplusOf(const QList<Item> &items, const RedundantItems &redundant)
 {
-    QHash<QString, Item> moved;
+    QHash<QString, Item> oldestRedundant; // by lineage
     std::map<QString, QList<Item>> byNamespace;
-    for (const Item &item : inPurgeOrder(items)) {
-        if (item.reason == reason::kMoved && moved.contains(item.volume))
-            return moved.value(item.volume);
-        if (item.reason == reason::kMoved)
-            moved.insert(item.volume, item);
+    for (const Item &item : inPurgeOrder(items, redundant)) {
+        const auto earlier = oldestRedundant.constFind(item.lineage);
+        if (earlier != oldestRedundant.cend() && item.reason == reason::kMoved &&
+            earlier->deletedMs < item.deletedMs)
+            return *earlier;
+        if (redundant.ids.contains(item.id))
+            oldestRedundant.insert(item.lineage, item);
         byNamespace[item.name.section(u'/', -2, -2)].append(item);
     }
     if (items.size() <= kMaxItems)

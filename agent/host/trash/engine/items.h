@@ -14,7 +14,10 @@ inline constexpr api::RecordFormat kItemFormat{"a directory in the trash", 1, 20
 namespace reason {
 inline const QString kDeleted = QStringLiteral("deleted"); ///< with its claim
 inline const QString kPruned = QStringLiteral("pruned");   ///< it was a fenced copy
-inline const QString kMoved = QStringLiteral("moved");     ///< another node has the same data
+/// Left by a move. Version 0.3 gave this reason also to data that a restore had replaced, so it
+/// does not show that the data exists elsewhere: see RedundantItems.
+inline const QString kMoved = QStringLiteral("moved");
+inline const QString kReplaced = QStringLiteral("replaced"); ///< by a restore
 inline const QString kContainer = QStringLiteral("container");
 } // namespace reason
 
@@ -30,10 +33,22 @@ struct Item {
     qint64 deletedMs = 0; ///< since 1970
     qint64 bytes = -1;    ///< -1 until it is measured
     bool isEphemeral = false;
+    QString lineage = {};     ///< see kinds::VolumePlace
+    QString replacement = {}; ///< see kinds::OldCopy
+    int parts = 0;
     QD_FIELDS(
         id, reason, name, volume, claimUid, capacity, storageClass, accessModes, deletedMs, bytes,
-        isEphemeral)
+        isEphemeral, lineage, replacement, parts)
 };
+
+/// The items of a node whose writes are all in another copy that is available. That changes when
+/// the other copy is replaced or lost, so the leader keeps the list. All other items are unique.
+struct RedundantItems {
+    QStringList ids;
+    QD_FIELDS(ids)
+};
+inline constexpr api::RecordFormat kRedundantFormat{"the trash's redundant copies", 1, 32 << 10};
+QString redundancyKey(const QString &machineId);
 
 Result<Item> decodeItem(const QByteArray &json);
 /// The store directory in which a node lists its items. Each key expires with its item.
@@ -46,11 +61,11 @@ QString locationOf(const Item &item);
 
 /// By this node's clock: from 0 to kRetentionSeconds.
 qint64 remainingSeconds(const Item &item, qint64 nowMs);
-/// Copies that moves have left come first, then ephemeral volumes, and then the oldest.
-QList<Item> inPurgeOrder(QList<Item> items);
-/// A copy from an earlier move of a volume that has moved again, or above kMaxItems, the first item
-/// of the namespace that has the most.
-std::optional<Item> surplusOf(const QList<Item> &items);
+/// Redundant copies come first, then ephemeral volumes, and then the oldest.
+QList<Item> inPurgeOrder(QList<Item> items, const RedundantItems &redundant);
+/// A redundant copy from an earlier move of a volume that has moved again, or above kMaxItems, the
+/// first item of the namespace that has the most.
+std::optional<Item> surplusOf(const QList<Item> &items, const RedundantItems &redundant);
 
 /// Whether the directory or a part of it is mounted somewhere, or holds a mount point. `table` is
 /// the text of /proc/self/mountinfo, and `path` is canonical.

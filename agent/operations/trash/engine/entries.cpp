@@ -141,6 +141,15 @@ Entry partNamed(Entry entry, const QString &word)
     return {entryIdOf(claim.uid), "claim", word, claim.deletedMs, entry.objects, entry.items};
 }
 
+QString originOf(const Item &copy)
+{
+    if (copy.reason == reason::kReplaced)
+        return "replaced by a restore";
+    if (copy.reason != reason::kMoved)
+        return "a fenced copy";
+    return copy.lineage.isEmpty() ? "left by a move or a restore" : "left by a move";
+}
+
 /// Its share of the limits, as bytes.
 qsizetype costOf(const Entry &entry)
 {
@@ -198,7 +207,7 @@ TrashEntry rowOf(const State &state, const Entry &entry, const NodeNames &nodes)
         if (row.directories.size() < kMaxListed)
             row.directories += nodes.value(machineId) + u':' + locationOf(item);
         if (entry.kind == u"copy")
-            row.message = item.reason == reason::kMoved ? "left by a move" : "a fenced copy";
+            row.message = originOf(item);
     }
     for (const Deleted &record : entry.objects) {
         if (row.objects.size() < kMaxListed)

@@ -111,7 +111,7 @@ bool awaitsNode(const State &state, const Object &volume)
     setAt(released, "status.phase", "Released");
     const auto isKept = [&state](const kinds::OldCopy &old) {
         const ObjectPtr node = state.find({Kind::Node, {}, old.copy.node});
-        return old.fate != kinds::OldCopy::Fate::Redundant && node &&
+        return !old.goesToTrash() && node &&
                stringAt(node->json, "status.nodeInfo.machineID") == old.copy.machineId;
     };
     return kinds::isReclaimable(*makeObject(kinds::kVolume, released, 0)) &&

@@ -104,7 +104,7 @@ public:
                 moves[place.move->target.id].second.push_back(volume);
                 if (place.move->target.node != place.current.node)
                     m_busySources.insert(place.current.node);
-                m_isAnyHeld |= place.isHeld();
+                m_isAnyHeld |= place.move->isHeld;
             } else {
                 m_resting.push_back(volume);
             }
@@ -359,7 +359,7 @@ private:
             return note(group, record->problem, true);
         if (move.isHeld) // as the last volume has it, which is written last
             finish(move, group);
-        else if (placeOf(group.front()).isHeld())
+        else if (placeOf(group.front()).move->isHeld)
             hold(move, group);
         else if (!needsTransfer(move, group, false))
             holdIfAllowed(move, group);

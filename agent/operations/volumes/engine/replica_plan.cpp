@@ -539,6 +539,7 @@ Result<void> acceptLoss(const State &state, const Sides &sides, VolumePlace &pla
     record.isMounted = record.mustMeet = false;
     record.isForced = true;
     place.abandonMove();
+    place.endLineage(OldCopy::Fate::Outdated);
     return {};
 }
 

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "agent/kube/kinds/storage.h"
+#include "agent/kube/kinds/volume_place.h"
 #include "agent/kube/kinds/workloads.h"
 #include "agent/operations/saved_objects/engine/manifests.h"
 #include "agent/operations/trash/engine/entries.h"
+#include "agent/operations/trash/engine/redundancy.h"
 #include "agent/operations/trash/engine/restore_plan.h"
 #include "shared/base/random.h"
 #include "tests/unit/kube/scheduling/scheduled_cluster.h"
@@ -233,16 +234,48 @@ private Q_SLOTS:
         }
     }
 
-    void copiesFromMovesGoFirst()
+    void onlyRedundantCopiesGoEarly()
     {
         QList<Item> items{
             {.id = "deleted", .reason = reason::kDeleted, .volume = "v", .deletedMs = 1},
-            {.id = "moved", .reason = reason::kMoved, .volume = "v", .deletedMs = 2}};
-        QCOMPARE(inPurgeOrder(items).first().id, "moved");
-        QVERIFY(!surplusOf(items));
-        items.append({.id = "again", .reason = reason::kMoved, .volume = "v", .deletedMs = 3});
-        QCOMPARE(surplusOf(items)->id, "moved");
+            {.id = "moved", .reason = reason::kMoved, .deletedMs = 2, .lineage = "l"}};
+        const RedundantItems redundant{{"moved"}};
+        QCOMPARE(inPurgeOrder(items, redundant).first().id, "moved");
+        QCOMPARE(inPurgeOrder(items, {}).first().id, "deleted");
+        QVERIFY(!surplusOf(items, redundant));
+        items.append({.id = "again", .reason = reason::kMoved, .deletedMs = 3, .lineage = "l"});
+        QCOMPARE(surplusOf(items, redundant)->id, "moved");
+        QVERIFY(!surplusOf(items, {}));
         QVERIFY(itemDirectory("id").startsWith(QString(operations::kNodeRoot) + "/id/"));
+        QVERIFY(redundancyKey("id").startsWith(QString(operations::kNodeRoot) + "/id/"));
+    }
+
+    void aCopyIsRedundantWhileItsSuccessorIsAvailable()
+    {
+        test::ScheduledCluster cluster;
+        const auto putVolume = [&cluster](const QString &machineId, const QString &lineage) {
+            QJsonObject json = looseJson("'metadata': {'name': 'v'}");
+            kinds::VolumePlace{.current = {"a", machineId, "c"}, .lineage = lineage}.storeIn(json);
+            cluster.state.put(makeObject(kinds::kVolume, json, 0));
+        };
+        cluster.state.put(makeObject(
+            Kind::Node,
+            looseJson("'metadata': {'name': 'a'}, 'status': {'nodeInfo': {'machineID': 'up'}}"),
+            0));
+        Contents contents;
+        contents.items["1"] = {"m", {.id = "moved", .reason = reason::kMoved, .lineage = "l"}};
+        contents.items["2"] = {"m", {.id = "misfiled by 0.3", .reason = reason::kMoved}};
+        contents.items["3"] = {"m", {.id = "replaced", .reason = reason::kReplaced}};
+        const auto redundant = [&] { return redundantItemsOf(cluster.state, contents).value("m"); };
+        QCOMPARE(redundant(), QStringList());
+        putVolume("up", "l");
+        QCOMPARE(redundant(), QStringList("moved"));
+        putVolume("lost", "l");
+        QCOMPARE(redundant(), QStringList());
+        putVolume("up", ""); // after a restore
+        QCOMPARE(redundant(), QStringList());
+        contents.items["4"] = {"up", {.id = "last", .reason = reason::kDeleted, .lineage = "l"}};
+        QCOMPARE(redundant(), QStringList("moved"));
     }
 
     void mountsAreFoundThroughTheirFileSystem()
