@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A Compose project with PostgreSQL on three voters, through bad updates, its removal and a power cut.
+"""A Compose project with PostgreSQL on three voters, through bad updates, restores, its removal and a power cut.
 
 Each scenario continues from the previous one."""
+import re
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
@@ -67,13 +68,32 @@ class Applications(lifecycle.Lifecycle):
         self.up(PROJECT)
         self.assertEqual(self.fetch("site/page"), "newest\n")
 
-    def test_4_a_removed_application_comes_back(self) -> None:
+    def sql(self, statement: str) -> str:
+        return self.desk.run(f"qdctl app exec ledger -s db -- psql -qtAh 127.0.0.1 postgres -c '{statement}'").strip()
+
+    def test_4_each_of_three_restores_can_be_undone(self) -> None:
+        self.sql("create table entries (state int, number int)")
+        self.desk.run("qdctl app backup ledger")
+        undos = []
+        for state in (1, 2, 3):
+            self.sql(f"insert into entries select {state}, generate_series(1, {state}000)")
+            undos += re.findall(r"qdctl trash restore \w+ --replace", self.desk.run("qdctl app restore ledger --yes"))
+            self.assertEqual(self.sql("select count(*) from entries"), "0")
+        self.assertEqual(len(undos), 3)
+        self.desk.run("qdctl backup create")
+        for state, undo in enumerate(undos, 1):
+            self.desk.run(undo)
+            self.assert_same_data()
+            self.assertEqual(self.sql("select state, count(distinct number) from entries group by state"),
+                             f"{state}|{state}000")
+
+    def test_5_a_removed_application_comes_back(self) -> None:
         self.desk.run("qdctl app remove ledger --data all --yes")
         self.assertRaises(AssertionError, self.fetch)
         self.desk.run("qdctl app undelete ledger/ledger")
         self.assert_same_data()
 
-    def test_5_it_survives_a_power_cut(self) -> None:
+    def test_6_it_survives_a_power_cut(self) -> None:
         on_each(self.hosts.values(), Host.power_off)
         on_each(self.hosts.values(), Host.boot)
         self.assert_same_data()

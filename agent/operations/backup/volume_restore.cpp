@@ -10,6 +10,7 @@
 #include "agent/operations/backup/namespace_restore.h"
 #include "agent/operations/core/confined_caller.h"
 #include "agent/operations/volumes/assignment.h"
+#include "agent/operations/volumes/replacements.h"
 #include "shared/formats/kube/upload_mark.h"
 
 namespace qd::backup {
@@ -35,32 +36,101 @@ Result<void> requireLost(const Job &job, const kube::Object &volume)
                             ", is up. To go back to the backup's data all the same, use --replace");
 }
 
-Task<kube::ObjectPtr>
-discardCopy(const Job &job, const kube::Object &volume, const kube::kinds::VolumeCopy &fetched)
+/// The restored data may lack the latest upload of a Compose project.
+Task<> forgetUpload(Job job, QString volumeName)
 {
-    const auto discard = volumes::placeMutation([fetched](kube::kinds::VolumePlace &place) {
-        place.old.append({fetched, kube::kinds::OldCopy::Fate::Redundant});
+    const auto volume = job.objects().find({kube::kinds::kVolume, {}, volumeName});
+    const auto claim = volume ? job.objects().find(kube::kinds::claimKeyOf(*volume)) : nullptr;
+    if (!claim || kube::annotationOf(claim->json, kube::kUploadedMark).isEmpty())
+        co_return {};
+    const kube::Mutation unmark = [](QJsonObject &json) {
+        kube::setEntry(json, "metadata.annotations", kube::kUploadedMark, QString());
         return Result<void>();
-    });
-    return job.context.kubernetes.api.mutate(volume.key, volume.uid, discard);
+    };
+    QD_CO_TRY(co_await job.context.kubernetes.api.mutate(claim->key, claim->uid, unmark));
+    co_return {};
 }
 
-/// A node that has returned during the download may have acknowledged new writes.
-Task<> discardUnlessLost(Job job, kube::ObjectPtr volume, kube::kinds::VolumeCopy fetched)
+kube::kinds::VolumeCopy newCopyOn(const kube::Object &node)
 {
-    const auto lost = requireLost(job, *volume);
-    if (!lost)
-        QD_CO_TRY(co_await discardCopy(job, *volume, fetched));
-    co_return lost;
+    return {node.key.name, kube::scheduling::machineIdOf(node.json), volumes::newCopyId()};
+}
+
+Task<>
+download(Job job, OpenTarget *open, SavedVolume saved, QString name, kube::kinds::VolumeCopy copy)
+{
+    QD_CO_TRY_ASSIGN(own, co_await open->repository.ofVolume(saved.name));
+    const api::VolumeBackupStep step{own->location(), name, copy.id, {}, saved.data};
+    QD_CO_TRY(co_await job.steps.fetchOn(copy.machineId, step));
+    co_return co_await forgetUpload(job, name);
+}
+
+/// The new data of some existing volumes.
+struct NewData {
+    struct Part {
+        kube::ObjectPtr volume;
+        SavedVolume saved;
+        kube::kinds::VolumeCopy copy;
+    };
+
+    QString subject;
+    QList<Part> parts = {};
+    bool fences = false;       ///< see volumes::Replacement
+    bool requiresLoss = false; ///< of the volumes' nodes
+    QString id = volumes::newCopyId();
+};
+
+Task<> downloadAll(Job job, OpenTarget *open, NewData data)
+{
+    for (const NewData::Part &part : std::as_const(data.parts))
+        QD_CO_TRY(co_await download(job, open, part.saved, part.volume->key.name, part.copy));
+    for (const NewData::Part &part : std::as_const(data.parts)) {
+        // A node that has returned during the download may have acknowledged new writes.
+        if (data.requiresLoss)
+            QD_CO_TRY(requireLost(job, *part.volume));
+        // Its pods' other volumes have moved too, away from the new copy.
+        const kube::ObjectPtr now = job.objects().find(part.volume->key);
+        if (now && machineOf(*now) != machineOf(*part.volume))
+            co_return fail(code::conflict, claimNameOf(*now) + " has moved in the meantime");
+    }
+    co_return {};
+}
+
+/// Nothing changes unless every download ends while this job has the lock, so a restore that was
+/// interrupted does not surprise its user later. From then on, the leader finishes it.
+Task<> replaceData(Job job, OpenTarget *open, NewData data)
+{
+    constexpr qint64 patienceMs = 3'600'000; // a large replicated volume is copied once more
+    QD_CO_TRY_ASSIGN(lock, co_await store::quorumGet(job.context.agent.store, kLockKey));
+    volumes::Replacement record{
+        .subject = data.subject,
+        .fences = data.fences,
+        .guardKey = kLockKey,
+        .guardValue = QString::fromUtf8(lock->node.value)};
+    for (const NewData::Part &part : std::as_const(data.parts))
+        record.parts.append(volumes::partFor(*part.volume, part.copy));
+    QD_CO_TRY(co_await volumes::storeReplacement(job.context, data.id, record));
+    const auto downloaded = co_await downloadAll(job, open, data);
+    auto decided = co_await volumes::endPreparation(job.context, data.id, downloaded);
+    if (!decided) // its response may have been lost around a change of leader
+        decided = co_await volumes::endPreparation(job.context, data.id, downloaded);
+    QD_CO_TRY(downloaded);
+    if (!decided)
+        co_return fail(decided.error().during(
+            "Either all volumes are restored or none; qdctl events shows which"));
+    co_return co_await volumes::awaitReplacement(job.context, data.id, patienceMs);
 }
 
 Task<> switchVolume(
     Job job, OpenTarget *open, kube::ObjectPtr volume, kube::ObjectPtr node, SavedVolume saved,
     bool replaces)
 {
+    if (!awaitsData(volume)) {
+        const NewData data{
+            claimNameOf(*volume), {{volume, saved, newCopyOn(*node)}}, true, !replaces};
+        co_return co_await replaceData(job, open, data);
+    }
     QD_CO_TRY_ASSIGN(copy, co_await fetchCopy(job, open, saved, volume->key.name, node));
-    if (!replaces)
-        QD_CO_TRY(co_await discardUnlessLost(job, volume, *copy));
     auto switched = co_await volumes::reassign(job.context.kubernetes, volume, *copy);
     if (!switched) // it may have been applied in part, around a change of leader
         switched = co_await volumes::reassign(job.context.kubernetes, volume, *copy);
@@ -86,40 +156,46 @@ Task<Backup> restoreTo(
     co_return finishRestore(job, source->manifest, claimNameOf(*volume), what, restored);
 }
 
-/// The restored data may lack the latest upload of a Compose project.
-Task<> forgetUpload(Job job, QString volumeName)
+Result<NewData>
+newDataFor(const Job &job, const Manifest &manifest, const QString &ns, const QStringList &claims)
 {
-    const auto volume = job.objects().find({kube::kinds::kVolume, {}, volumeName});
-    const auto claim = volume ? job.objects().find(kube::kinds::claimKeyOf(*volume)) : nullptr;
-    if (!claim || kube::annotationOf(claim->json, kube::kUploadedMark).isEmpty())
-        co_return {};
-    const kube::Mutation unmark = [](QJsonObject &json) {
-        kube::setEntry(json, "metadata.annotations", kube::kUploadedMark, QString());
-        return Result<void>();
-    };
-    QD_CO_TRY(co_await job.context.kubernetes.api.mutate(claim->key, claim->uid, unmark));
-    co_return {};
-}
-
-using FetchedCopies = QList<std::pair<kube::ObjectPtr, kube::kinds::VolumeCopy>>;
-
-Task<> fetchClaims(
-    Job job, OpenTarget *open, Manifest manifest, QStringList claims, FetchedCopies *fetched)
-{
+    NewData data{ns};
     QMap<QString, QString> successors; // volumes that shared a machine stay together
     for (const QString &machine : job.liveMachines())
         successors[machine] = machine;
-    for (const QString &claim : std::as_const(claims)) {
-        QD_CO_TRY_ASSIGN(volume, volumes::findVolume(job.objects(), claim));
+    for (const QString &claim : claims) {
+        QD_TRY_ASSIGN(volume, volumes::findVolume(job.objects(), claim));
         const SavedVolume *const saved = manifest.findVolume(claim);
         if (!saved)
-            co_return fail(code::notFound, "It lacks the volume " + claim);
-        QD_CO_TRY_ASSIGN(node, destinationOf(job, **volume, {}, successors[machineOf(**volume)]));
-        QD_CO_TRY_ASSIGN(copy, co_await fetchCopy(job, open, *saved, (*volume)->key.name, *node));
-        successors[machineOf(**volume)] = copy->machineId;
-        fetched->append({*volume, *copy});
+            return fail(code::notFound, "It lacks the volume " + claim);
+        QD_TRY_ASSIGN(node, destinationOf(job, **volume, {}, successors[machineOf(**volume)]));
+        data.parts.append({*volume, *saved, newCopyOn(**node)});
+        successors[machineOf(**volume)] = data.parts.last().copy.machineId;
     }
-    co_return {};
+    return data;
+}
+
+/// How to get the displaced data back. It first gives that data some time to reach the trash, so
+/// that the advice works at once.
+Task<QString> adviceOnUndo(Job job, NewData data)
+{
+    const auto displacedCopies = [&] {
+        QList<kube::kinds::OldCopy> copies;
+        for (const NewData::Part &part : std::as_const(data.parts)) {
+            if (const kube::ObjectPtr volume = job.objects().find(part.volume->key))
+                copies += kube::kinds::VolumePlace::of(volume->json).old;
+        }
+        copies.removeIf(
+            [&](const kube::kinds::OldCopy &old) { return old.replacement != data.id; });
+        return copies;
+    };
+    for (int i = 0;
+         i < 100 && std::ranges::any_of(displacedCopies(), &kube::kinds::OldCopy::goesToTrash); ++i)
+        co_await sleepFor(std::chrono::milliseconds(100));
+    const QString undo = "qdctl trash restore " + data.id + " --replace";
+    co_return std::ranges::all_of(displacedCopies(), &kube::kinds::OldCopy::goesToTrash)
+        ? "The replaced data is kept for 7 days. To get it back: " + undo
+        : "The replaced data is fenced. To get it back, run qdctl volume prune, and then " + undo;
 }
 
 } // namespace
@@ -144,12 +220,8 @@ Result<kube::ObjectPtr> destinationOf(
 Task<kube::kinds::VolumeCopy>
 fetchCopy(Job job, OpenTarget *open, SavedVolume saved, QString name, kube::ObjectPtr node)
 {
-    QD_CO_TRY_ASSIGN(own, co_await open->repository.ofVolume(saved.name));
-    const kube::kinds::VolumeCopy copy{
-        node->key.name, kube::scheduling::machineIdOf(node->json), volumes::newCopyId()};
-    const api::VolumeBackupStep step{own->location(), name, copy.id, {}, saved.data};
-    QD_CO_TRY(co_await job.steps.fetchOn(copy.machineId, step));
-    QD_CO_TRY(co_await forgetUpload(job, name));
+    const kube::kinds::VolumeCopy copy = newCopyOn(*node);
+    QD_CO_TRY(co_await download(job, open, saved, name, copy));
     co_return copy;
 }
 
@@ -212,25 +284,20 @@ Task<Backup> restoreClaims(Job job, QString ns, QStringList claims, QString id)
     };
     if (!std::ranges::all_of(claims, isExcluded))
         claims.removeIf(isExcluded);
-    FetchedCopies fetched;
-    const auto downloaded = co_await fetchClaims(job, &*open, *manifest, claims, &fetched);
-    for (const auto &each : std::as_const(fetched)) {
-        if (!downloaded) {
-            QD_CO_TRY(co_await discardCopy(job, *each.first, each.second));
-            continue;
-        }
-        using enum kube::kinds::OldCopy::Fate; // to the trash, unless its node is lost
-        const auto fate = each.second.machineId == machineOf(*each.first) ? Replaced : Outdated;
-        const auto switched =
-            co_await volumes::reassign(job.context.kubernetes, each.first, each.second, fate);
-        if (!switched)
-            co_return fail(switched.error().during("The restore is incomplete; repeat it"));
-    }
+    const auto data = newDataFor(job, *manifest, ns, claims);
+    auto restored = data.map([](const NewData &) {});
+    if (data)
+        restored = co_await replaceData(job, &*open, *data);
     auto done = finishRestore(
-        job, *manifest, ns, u' ' + claims.join(", ") + " from " + manifest->id, downloaded);
+        job, *manifest, ns, u' ' + claims.join(", ") + " from " + manifest->id, restored);
     QD_CO_TRY(done);
+    QD_CO_TRY_ASSIGN(advice, co_await adviceOnUndo(job, *data));
     co_return Backup{
-        .id = done->id, .created = done->created, .state = done->state, .volumes = claims};
+        .id = done->id,
+        .created = done->created,
+        .state = done->state,
+        .message = *advice,
+        .volumes = claims};
 }
 
 } // namespace qd::backup

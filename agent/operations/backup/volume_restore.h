@@ -22,7 +22,7 @@ Result<Backup> finishRestore(
 
 /// The claim may have been deleted.
 Task<Backup> restoreVolume(Job job, api::BackupRestore request);
-/// Replaces the data of existing claims. None changes before all have been downloaded.
+/// Replaces the data of existing claims. All of them change or none, with one outage.
 Task<Backup> restoreClaims(Job job, QString ns, QStringList claims, QString id);
 
 } // namespace qd::backup

@@ -7,6 +7,7 @@
 #include "agent/operations/trash/engine/restore_plan.h"
 #include "agent/operations/volumes/assignment.h"
 #include "agent/operations/volumes/old_copies.h"
+#include "agent/operations/volumes/replacements.h"
 #include "shared/base/invalid.h"
 #include "shared/formats/kube/quantity.h"
 #include "shared/formats/kube/status.h"
@@ -20,6 +21,8 @@ namespace {
 
 /// For the caller to read the outcome.
 constexpr qint64 kOutcomeSeconds = 60;
+/// After it, a restore reports that it waits for its pods to stop, and lets the others proceed.
+constexpr qint64 kSwitchWaitMs = 60'000;
 constexpr qsizetype kMaxReported = 1000;
 
 bool needsUser(const Error &error)
@@ -33,6 +36,7 @@ bool needsUser(const Error &error)
 struct RestoreRun {
     operations::Context context;
     const Catalog &catalog;
+    QString id;
     Restore restore;
 
     const State &state() const { return context.kubernetes.state(); }
@@ -126,7 +130,7 @@ struct RestoreRun {
     }
 
     /// The volume exists before its directory leaves the trash, so the data is never unlisted.
-    Task<> restoreItem(NodeItem source)
+    Task<> restoreItem(NodeItem source, volumes::Replacement replacement)
     {
         const Item &item = source.item;
         if (item.reason == reason::kContainer) {
@@ -154,27 +158,70 @@ struct RestoreRun {
                 item.name + " has got other data meanwhile. Pass --replace to give it the data "
                             "from the trash");
         }
-        QD_CO_TRY_ASSIGN(volume, replacedVolume(item));
-        co_return co_await take(source, (*volume)->key.name, item.id);
+        const auto part =
+            std::ranges::find(replacement.parts, item.id, &volumes::ReplacedVolume::copyId);
+        // Later, the copy may already have given way to a conversion.
+        if (part == replacement.parts.end() || replacement.stage != volumes::Replacement::Preparing)
+            co_return {};
+        co_return co_await take(source, part->name, item.id);
     }
 
-    Task<> switchToItem(NodeItem source)
+    /// A voter of version 0.3 assigns no ID.
+    QString replacementId() const
     {
-        const Item &item = source.item;
-        QD_CO_TRY_ASSIGN(volume, replacedVolume(item));
-        // The peer's image gets the volume's size, and DRBD refuses a smaller one.
-        const Mutation enlarge = [item](QJsonObject &json) {
-            if (unitsOf(item.capacity) > unitsOf(valueAt(json, "spec.capacity.storage")))
-                setAt(json, "spec.capacity.storage", item.capacity);
-            return Result<void>();
-        };
-        if (kinds::isImageId(item.id))
-            QD_CO_TRY(
-                co_await context.kubernetes.api.mutate((*volume)->key, (*volume)->uid, enlarge));
-        const kinds::VolumeCopy copy{
-            volumes::nodeNameOfMachine(state(), source.machineId), source.machineId, item.id};
-        QD_CO_TRY(co_await volumes::reassign(context.kubernetes, *volume, copy));
-        restore.notes += item.name + " has the data from the trash; its previous data is fenced";
+        return restore.replacement.isEmpty() ? restore.replacing.value(0) : restore.replacement;
+    }
+
+    /// It lists the copies before they leave the trash, so that they are fenced if the restore
+    /// fails.
+    Task<volumes::Replacement> beginReplacement()
+    {
+        if (restore.replacing.isEmpty())
+            co_return volumes::Replacement();
+        if (auto stored = volumes::findReplacement(context, replacementId());
+            stored || stored.error().code != code::keyNotFound)
+            co_return stored;
+        volumes::Replacement record{
+            .subject = restore.name,
+            .fences = true,
+            .isUnique = true,
+            .guardKey = catalog.restores.keyOf(id)};
+        for (const NodeItem &each : std::as_const(restore.items)) {
+            const Item &item = each.item;
+            if (!restore.replacing.contains(item.id))
+                continue;
+            QD_CO_TRY_ASSIGN(volume, replacedVolume(item));
+            // The peer's image gets the volume's size, and DRBD refuses a smaller one.
+            const Mutation enlarge = [item](QJsonObject &json) {
+                if (unitsOf(item.capacity) > unitsOf(valueAt(json, "spec.capacity.storage")))
+                    setAt(json, "spec.capacity.storage", item.capacity);
+                return Result<void>();
+            };
+            if (kinds::isImageId(item.id))
+                QD_CO_TRY(co_await context.kubernetes.api.mutate(
+                    (*volume)->key, (*volume)->uid, enlarge));
+            const QString node = volumes::nodeNameOfMachine(state(), each.machineId);
+            record.parts.append(volumes::partFor(**volume, {node, each.machineId, item.id}));
+        }
+        QD_CO_TRY(co_await volumes::storeReplacement(context, replacementId(), record));
+        co_return record;
+    }
+
+    Task<> finishReplacement()
+    {
+        const Result<void> prepared;
+        QD_CO_TRY(co_await volumes::endPreparation(context, replacementId(), prepared));
+        const auto switched =
+            co_await volumes::awaitReplacement(context, replacementId(), kSwitchWaitMs);
+        if (!switched && needsUser(switched.error()))
+            co_return invalid(
+                switched.error().message + ". The data is fenced, or back in the trash");
+        QD_CO_TRY(switched);
+        for (const NodeItem &each : std::as_const(restore.items)) {
+            if (restore.replacing.contains(each.item.id))
+                restore.notes +=
+                    each.item.name + " has the data from the trash; its previous data is fenced";
+        }
         co_return {};
     }
 
@@ -214,8 +261,9 @@ struct RestoreRun {
     {
         QD_CO_TRY_ASSIGN(objects, load());
         // A running application stays as it is until all nodes have provided their data.
+        QD_CO_TRY_ASSIGN(replacement, co_await beginReplacement());
         for (const NodeItem &item : std::as_const(restore.items))
-            QD_CO_TRY(co_await restoreItem(item));
+            QD_CO_TRY(co_await restoreItem(item, *replacement));
         for (const ObjectPtr &object : *objects) {
             const Kind kind = object->key.kind;
             if (kind == kinds::kClaim)
@@ -223,10 +271,8 @@ struct RestoreRun {
             else if (restore.replace && (kind == Kind::Secret || kind == Kind::ConfigMap))
                 QD_CO_TRY(co_await replaceSettings(object));
         }
-        for (const NodeItem &each : std::as_const(restore.items)) {
-            if (restore.replacing.contains(each.item.id))
-                QD_CO_TRY(co_await switchToItem(each));
-        }
+        if (!restore.replacing.isEmpty())
+            QD_CO_TRY(co_await finishReplacement());
         co_return {};
     }
 
@@ -272,7 +318,7 @@ Task<> advanceRestore(operations::Context context, const Catalog *catalog, QStri
     QD_CO_TRY_ASSIGN(before, catalog->restores.get(id));
     if (index == 0 || !before->isRunning())
         co_return {};
-    RestoreRun run{context, *catalog, *before};
+    RestoreRun run{context, *catalog, id, *before};
     const auto performed = co_await run.perform();
     Restore &after = run.restore;
     after.message = performed ? QString() : performed.error().text();
@@ -283,6 +329,8 @@ Task<> advanceRestore(operations::Context context, const Catalog *catalog, QStri
         after.step = Restore::Failed;
     else if (after.message == before->message)
         co_return {};
+    if (after.step == Restore::Failed && volumes::findReplacement(context, run.replacementId()))
+        QD_CO_TRY(co_await volumes::endPreparation(context, run.replacementId(), performed));
     const qint64 ttl = after.step == Restore::Done ? kOutcomeSeconds : kRetentionSeconds;
     QD_CO_TRY(co_await catalog->restores.put(id, after, index, ttl));
     if (after.step == Restore::Done)

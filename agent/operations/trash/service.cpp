@@ -317,7 +317,9 @@ private:
                 .partial = request.partial,
                 .namespaceUid = entry->namespaceUid,
                 .objects = uidsOf(*entry),
-                .items = entry->objects.isEmpty() ? entry->items : QList<NodeItem>()};
+                .items = entry->objects.isEmpty() ? entry->items : QList<NodeItem>(),
+                .replacement = volumes::newCopyId(),
+                .undoes = entry->undoes};
             QD_CO_TRY(co_await m_catalog.restores.put(id, wanted, index, kRetentionSeconds));
         } else if (request.replace && !earlier.replace) {
             co_return fail(code::conflict, entry->name + " is being restored without --replace");

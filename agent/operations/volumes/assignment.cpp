@@ -44,6 +44,26 @@ Result<void> checkMounted(const CopyPaths &paths)
 
 } // namespace
 
+Task<> stopPod(Context context, ObjectPtr pod)
+{
+    DeleteOptions options{.uid = pod->uid};
+    if (!reachableNode(context.state(), pod->nodeName))
+        options.gracePeriodSeconds = 0;
+    const auto removed = co_await context.api.remove(pod->key, options);
+    const ObjectPtr left = context.state().find(pod->key);
+    if (!removed && left && left->uid == pod->uid)
+        co_return fail(removed.error().during(
+            "Pod " + pod->key.name + " still uses the old copy; its deletion is retried"));
+    co_return {};
+}
+
+void markStalePods(
+    const State &state, const Object &volume, const kinds::VolumeCopy &target, QJsonObject &json)
+{
+    setEntry(
+        json, "metadata.annotations", kStalePodsAnnotation, stalePodsRecord(state, volume, target));
+}
+
 Task<> deleteStalePods(Context context, Key key)
 {
     const ObjectPtr volume = context.state().find(key);
@@ -58,14 +78,7 @@ Task<> deleteStalePods(Context context, Key key)
             pod->nodeName != current.node || words.contains(u"*") || words.contains(pod->uid);
         if (words.first() != current.id || pod->nodeName.isEmpty() || !isStale)
             continue;
-        DeleteOptions options{.uid = pod->uid};
-        if (!reachableNode(context.state(), pod->nodeName))
-            options.gracePeriodSeconds = 0;
-        const auto removed = co_await context.api.remove(pod->key, options);
-        const ObjectPtr left = context.state().find(pod->key);
-        if (!removed && left && left->uid == pod->uid)
-            co_return fail(removed.error().during(
-                "Pod " + pod->key.name + " still uses the old copy; its deletion is retried"));
+        QD_CO_TRY(co_await stopPod(context, pod));
     }
     const Mutation clear = [record](QJsonObject &json) {
         if (annotationOf(json, kStalePodsAnnotation) == record)
@@ -163,22 +176,19 @@ Mutation placeMutation(PlaceEdit edit)
     };
 }
 
-Task<>
-reassign(Context context, ObjectPtr volume, kinds::VolumeCopy target, kinds::OldCopy::Fate fate)
+Task<> reassign(Context context, ObjectPtr volume, kinds::VolumeCopy target)
 {
     const kinds::VolumeCopy previous = kinds::VolumePlace::of(volume->json).current;
     const Mutation change = placeMutation([=](kinds::VolumePlace &place) -> Result<void> {
         if (place.current != previous)
             return fail(code::conflict, "The volume has been moved or restored in the meantime");
-        place.switchTo(target, fate);
+        place.switchTo(target, kinds::OldCopy::Fate::Outdated);
         return {};
     });
     const Mutation switchOnce = [=](QJsonObject &json) -> Result<void> {
         if (kinds::VolumePlace::of(json).current == target)
             return {};
-        setEntry(
-            json, "metadata.annotations", kStalePodsAnnotation,
-            stalePodsRecord(context.state(), *volume, target));
+        markStalePods(context.state(), *volume, target, json);
         return change(json);
     };
     QD_CO_TRY(co_await context.api.mutate(volume->key, volume->uid, switchOnce));

@@ -14,7 +14,7 @@ class Service;
 ///  1. Choose an ID with newCopyId(). Never use one for a second attempt.
 ///  2. On the target: prepareStaging(), fill that directory, then installCopy(). The directory
 ///     itself becomes the volume's root, so give it the root's owner and mode.
-///  3. On a voter: reassign().
+///  3. On a voter: a Replacement, or for a volume that has no data, reassign().
 ///
 /// Nothing changes for the volume until step 3, and no step overwrites or deletes an older copy.
 namespace qd::volumes {
@@ -62,10 +62,14 @@ kube::Mutation placeMutation(PlaceEdit edit);
 /// Then it deletes the pods that may use the previous copy, regardless of disruption budgets: at
 /// once if their node is lost or gone, otherwise gracefully. Their controllers replace them on the
 /// target. The switch records that this is due, so it also happens after an error or a crash.
-Task<> reassign(
-    kube::Context context, kube::ObjectPtr volume, kube::kinds::VolumeCopy target,
-    kube::kinds::OldCopy::Fate fate = kube::kinds::OldCopy::Fate::Outdated);
+Task<> reassign(kube::Context context, kube::ObjectPtr volume, kube::kinds::VolumeCopy target);
 
+/// Deletes a pod regardless of disruption budgets: at once if its node is lost, else gracefully.
+Task<> stopPod(kube::Context context, kube::ObjectPtr pod);
+/// Records in `json`, the next version of `volume`, which pods must not outlast its switch.
+void markStalePods(
+    const kube::State &state, const kube::Object &volume, const kube::kinds::VolumeCopy &target,
+    QJsonObject &json);
 /// Whether pods may still use the copy that reassign() has replaced.
 bool hasStalePods(const kube::Object &volume);
 /// The last part of reassign(), which the leader repeats.

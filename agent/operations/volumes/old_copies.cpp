@@ -26,6 +26,18 @@ QString fencedLocation(const QString &volume, const kinds::VolumeCopy &copy)
            CopyPaths::of({}, volume, copy.id).value_or(CopyPaths()).fenced.mid(1);
 }
 
+Task<bool> callAboutCopy(
+    control::NodeLinks *links, const char *method, QString volume, kinds::VolumeCopy copy,
+    QByteArray description)
+{
+    const QCborMap request = api::toMap(api::VolumeCopy{volume, copy.id, description});
+    const auto reply = co_await control::decodeReply<api::VolumeCopyFound>(
+        control::callPeer(links, copy.machineId, method, request, control::kNoDeadline));
+    if (!reply)
+        co_return fail(reply.error().during(copy.node));
+    co_return reply->exists;
+}
+
 OldCopies::OldCopies(const operations::Context &context)
     : m_context(context)
     , m_controller(
@@ -75,7 +87,8 @@ Task<> OldCopies::settle(ObjectPtr volume, kinds::OldCopy old)
         co_return co_await setFate(volume, old.copy, std::nullopt);
     if (node.isEmpty()) // it is fenced if the machine joins again
         co_return co_await setFate(volume, old.copy, Fate::Outdated);
-    const auto exists = co_await call(api::kNodeVolumeFence.name, volume, old.copy);
+    const auto exists =
+        co_await callAboutCopy(links(), api::kNodeVolumeFence.name, volume->key.name, old.copy);
     // An agent that is too old for this call has not received a copy either.
     if (exists ? !*exists : exists.error().code == code::unsupported && old.fate == Fate::Redundant)
         co_return co_await setFate(volume, old.copy, std::nullopt);
@@ -127,7 +140,7 @@ Task<bool> OldCopies::hasCurrentCopy(ObjectPtr volume)
     if (!node)
         co_return false;
     current.machineId = scheduling::machineIdOf(node->json);
-    co_return co_await call(api::kNodeVolumeFind.name, volume, current);
+    co_return co_await callAboutCopy(links(), api::kNodeVolumeFind.name, volume->key.name, current);
 }
 
 Task<QString> OldCopies::lineageOf(ObjectPtr volume, Copy copy)
@@ -162,7 +175,8 @@ Task<> OldCopies::discard(ObjectPtr volume, kinds::OldCopy old)
         item.lineage = *lineage;
     }
     const QByteArray description = trash::kItemFormat.encode(item);
-    QD_CO_TRY(co_await call(api::kNodeVolumeDelete.name, volume, old.copy, description));
+    QD_CO_TRY(co_await callAboutCopy(
+        links(), api::kNodeVolumeDelete.name, volume->key.name, old.copy, description));
     co_return co_await setFate(volume, old.copy, std::nullopt);
 }
 
@@ -183,16 +197,6 @@ Task<> OldCopies::setFate(ObjectPtr volume, Copy copy, std::optional<Fate> fate)
     });
     QD_CO_TRY(co_await m_context.kubernetes.api.mutate(volume->key, volume->uid, mutation));
     co_return {};
-}
-
-Task<bool> OldCopies::call(const char *method, ObjectPtr volume, Copy copy, QByteArray description)
-{
-    const QCborMap request = api::toMap(api::VolumeCopy{volume->key.name, copy.id, description});
-    const auto reply = co_await control::decodeReply<api::VolumeCopyFound>(control::callPeer(
-        &m_context.agent.links, copy.machineId, method, request, control::kNoDeadline));
-    if (!reply)
-        co_return fail(reply.error().during(copy.node));
-    co_return reply->exists;
 }
 
 } // namespace qd::volumes

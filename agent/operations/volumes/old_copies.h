@@ -11,6 +11,10 @@ namespace qd::volumes {
 QString nodeNameOfMachine(const kube::State &state, const QString &machineId);
 /// "NODE:DIRECTORY" of a copy that has been set aside.
 QString fencedLocation(const QString &volume, const kube::kinds::VolumeCopy &copy);
+/// Calls the copy's node. True if it replies that the copy exists.
+Task<bool> callAboutCopy(
+    control::NodeLinks *links, const char *method, QString volume, kube::kinds::VolumeCopy copy,
+    QByteArray description = {});
 
 /// On the leader, puts the copies that moves and restores have left into the trash, has the
 /// outdated ones set aside, and deletes the pods that still use those. A copy goes to the trash
@@ -37,9 +41,7 @@ private:
     Task<> discard(kube::ObjectPtr volume, kube::kinds::OldCopy old);
     /// Without a fate, the copy is forgotten.
     Task<> setFate(kube::ObjectPtr volume, Copy copy, std::optional<Fate> fate);
-    /// Calls the copy's node. True if it replies that the copy exists.
-    Task<bool>
-    call(const char *method, kube::ObjectPtr volume, Copy copy, QByteArray description = {});
+    control::NodeLinks *links() const { return &m_context.agent.links; }
 
     operations::Context m_context;
     operations::Controller m_controller;

@@ -9,6 +9,7 @@
 #include "agent/operations/volumes/node_copies.h"
 #include "agent/operations/volumes/node_replicas.h"
 #include "agent/operations/volumes/old_copies.h"
+#include "agent/operations/volumes/replacements.h"
 #include "agent/operations/volumes/replica_methods.h"
 #include "agent/operations/volumes/standby_images.h"
 #include "agent/operations/volumes/usage_meter.h"
@@ -124,6 +125,7 @@ public:
         , m_usage(context.agent.store, usageKey("*"), kUsageFormat)
         , m_mover(context)
         , m_oldCopies(context)
+        , m_replacements(context)
         , m_arbiter(context)
         , m_replicaMethods(serveReplicaMethods(context, m_arbiter, [this](const QString &name) {
             return m_rows.value(name).value_or(LocalVolume()).usedBytes;
@@ -307,6 +309,7 @@ private:
     operations::Records<UsageReport> m_usage; ///< an unreadable report leaves the usage unknown
     Mover m_mover;
     OldCopies m_oldCopies;
+    Replacements m_replacements;
     Arbiter m_arbiter;
     control::Feature m_replicaMethods;
     rpc::Collection<LocalVolume> m_rows{&LocalVolume::name};

@@ -79,10 +79,15 @@ Response restore(Target *target)
             !id.isEmpty(), target->warnings.last() + ". To restore the others, name the backup"));
     }
     const api::AppVolumes request{target->ns, backup->volumes, backup->id};
-    QD_CO_TRY(co_await target->call(api::kAppRestore, request, Target::kTransferMs));
-    QD_CO_TRY(co_await awaitHealthy(target, target->services().value_or(Objects())));
-    co_return messageOf(
-        QObject::tr("Restored %1 from the backup %2").arg(target->key(), request.id));
+    QD_CO_TRY_ASSIGN(done, co_await target->call(api::kAppRestore, request, Target::kTransferMs));
+    const QString undo = done->message; // empty from a 0.3 agent
+    auto healthy = co_await awaitHealthy(target, target->services().value_or(Objects()));
+    if (!healthy && !undo.isEmpty())
+        healthy.error().message += ". " + undo;
+    QD_CO_TRY(healthy);
+    co_return QJsonObject{
+        {"message", QObject::tr("Restored %1 from the backup %2").arg(target->key(), request.id)},
+        {"undo", undo}};
 }
 
 Response removeApplication(Target *target)

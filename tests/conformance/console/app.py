@@ -306,6 +306,25 @@ class Changes(AppCase):
         self.refused("earlier namespace", "restore", "wiki", saved)
 
     @proves()
+    def test_each_of_several_restores_can_be_undone(self) -> None:
+        self.up("diary", web={**SERVER, "volumes": ["one:/one", "two:/two"]})
+        self.app("backup", "diary")
+        restores = {}
+        for state in ("first", "second", "third"):
+            self.sh("diary", f"echo {state} | tee /one/f /two/f")
+            restores[state] = self.app("restore", "diary")["undo"].split("qdctl ")[-1].split()
+            self.assertEqual(self.sh("diary", "find /one /two -type f"), "")
+        self.app("backup", "diary")
+        for state, undo in restores.items():
+            self.assertIn("--replace", self.cluster.ctl(*undo[:-1], check=False).stderr)
+            self.cluster.ctl(*undo, timeout=300)
+            self.await_health("diary", "healthy")
+            self.assertEqual(self.sh("diary", "cat /one/f /two/f").split(), [state, state])
+        for claim in ("one", "two"):
+            wait_for(lambda: self.cluster.ctl("volume", "prune", f"diary/{claim}", check=False).returncode == 0,
+                     30, "the displaced copies are pruned")
+
+    @proves()
     def test_an_application_without_volumes_comes_back(self) -> None:
         self.up("plain", web={**SERVER, "environment": {"KEY": "sesame"}})
         self.app("remove", "plain")

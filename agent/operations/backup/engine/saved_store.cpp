@@ -15,6 +15,7 @@
 #include "agent/operations/backup/engine/destinations.h"
 #include "agent/operations/backup/engine/volume_choice.h"
 #include "agent/operations/ingress/engine/table.h"
+#include "agent/operations/volumes/engine/replacement_plan.h"
 #include "agent/store/client/key_mirror.h"
 #include "agent/store/client/requests.h"
 #include "agent/store/encryption/engine/record.h"
@@ -72,6 +73,7 @@ Result<void> forgetMachines(OfflineStore &offline)
     QStringList keys{
         store::kFreezeKey,
         kLockKey,
+        volumes::kReplacementRoot,
         operations::kNodeRoot,
         operations::kNodeSecretRoot,
         "/_qd/nodes",

@@ -143,6 +143,9 @@ Entry partNamed(Entry entry, const QString &word)
 
 QString originOf(const Item &copy)
 {
+    if (copy.parts > 1)
+        return QStringLiteral("one of %1 volumes replaced by the restore %2")
+            .arg(QString::number(copy.parts), copy.replacement);
     if (copy.reason == reason::kReplaced)
         return "replaced by a restore";
     if (copy.reason != reason::kMoved)
@@ -250,10 +253,18 @@ QList<Item> unnoticedLosses(const State &state, const Contents &contents)
 Result<Entry> findEntry(const QList<Entry> &entries, const QString &word)
 {
     std::map<int, QList<Entry>> matches;
+    Entry displaced{.id = word, .kind = "copy", .undoes = word};
     for (const Entry &entry : entries) {
+        if (entry.kind == u"copy" && entry.items.first().item.replacement == word) {
+            displaced.name += (displaced.items.isEmpty() ? "" : ", ") + entry.name;
+            displaced.deletedMs = entry.deletedMs;
+            displaced.items += entry.items;
+        }
         if (const int match = matchOf(entry, word); match > 0)
             matches[match].append(entry);
     }
+    if (!word.isEmpty() && !displaced.items.isEmpty())
+        return displaced;
     if (matches.empty())
         return fail(code::notFound, "The trash has no \"" + word + "\"; see qdctl trash list");
     const QList<Entry> &best = matches.rbegin()->second;

@@ -20,6 +20,7 @@ struct Entry {
     QList<Deleted> objects = {};
     QList<NodeItem> items = {};
     QString namespaceUid = {};
+    QString undoes = {}; ///< set if it stands for all copies that this restore has displaced
 };
 
 QString entryIdOf(const QString &uid);
@@ -32,7 +33,7 @@ TrashEntry rowOf(const kube::State &state, const Entry &entry, const NodeNames &
 /// The directories of claims that stayed in use long after their deletion, and that were created
 /// again at once. Nobody may have noticed that their workloads now run on empty volumes.
 QList<Item> unnoticedLosses(const kube::State &state, const Contents &contents);
-/// By ID or name. It never chooses between two deletions of one name.
+/// By ID or name, or by the ID of a restore. It never chooses between two deletions of one name.
 Result<Entry> findEntry(const QList<Entry> &entries, const QString &word);
 /// The entries whose objects must go to keep the limits: those of the namespace that takes the
 /// most, oldest first, and those with volumes last.

@@ -68,9 +68,12 @@ struct Restore {
     QString message = {};  ///< why it waits or has failed
     QStringList restored = {};
     QStringList notes = {};
+    QString replacement = {}; ///< the ID of the volumes::Replacement for `replacing`
+    /// The restore whose displaced volumes it brings back together, in place of named items.
+    QString undoes = {};
     QD_FIELDS(
         name, replace, partial, namespaceUid, objects, items, emptyClaims, replacing, step,
-        hasBegun, message, restored, notes)
+        hasBegun, message, restored, notes, replacement, undoes)
 
     bool isRunning() const { return step < Done; }
 };

@@ -92,6 +92,29 @@ Result<void> planItem(const State &state, const Item &item, Restore &restore)
     return {};
 }
 
+/// Volumes that were displaced together match only each other, so a missing one is not skipped.
+Result<void> planUndo(const State &state, const Contents &contents, Restore &restore)
+{
+    restore.items = contents.items.values();
+    restore.items.removeIf(
+        [&](const NodeItem &each) { return each.item.replacement != restore.undoes; });
+    if (restore.items.isEmpty() || restore.items.size() >= restore.items.first().item.parts)
+        return {};
+    for (const auto &[key, volume] : state.all(kinds::kVolume)) {
+        for (const kinds::OldCopy &old : kinds::VolumePlace::of(volume->json).old) {
+            if (old.replacement != restore.undoes || restore.partial)
+                continue;
+            if (old.fate == kinds::OldCopy::Fate::Fenced)
+                return invalid("A part of it is fenced; first run qdctl volume prune " + key.name);
+            return fail(
+                code::conflict, "A part of it has yet to reach the trash of " + old.copy.node);
+        }
+    }
+    return require(
+        restore.partial, "The trash lacks some of the volumes that this restore replaced. Pass "
+                         "--partial to bring back the others");
+}
+
 QJsonObject storageObject(Kind kind, const Item &item, const QString &name, const QString &uid)
 {
     return {
@@ -160,6 +183,8 @@ objectsToRestore(const State &state, const Contents &contents, const Restore &re
 Result<Restore> planRestore(const State &state, const Contents &contents, Restore restore)
 {
     Q_ASSERT(restore.step == Restore::Plan);
+    if (!restore.undoes.isEmpty())
+        QD_TRY(planUndo(state, contents, restore));
     const QList<Deleted> records = objectsToRestore(state, contents, restore);
     if (records.isEmpty() && restore.items.isEmpty())
         return fail(code::notFound, restore.name + " is no longer in the trash");
@@ -180,6 +205,11 @@ Result<Restore> planRestore(const State &state, const Contents &contents, Restor
             QD_TRY(planItem(state, each.item, restore));
         if (restore.replacing.contains(each.item.id))
             replaced += each.item.name;
+        if (each.item.parts > 1 && restore.undoes.isEmpty())
+            restore.notes += each.item.name +
+                             " was replaced together with other volumes. To bring "
+                             "those back too, restore " +
+                             each.item.replacement + " with --partial";
     }
     if (!replaced.isEmpty() && !restore.replace)
         return invalid(

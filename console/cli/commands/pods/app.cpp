@@ -160,6 +160,8 @@ Task<> runApp(Invocation *run, QString columns)
         printAppRows(run->out(), kube::objectsAt(*reply, "items"), columns);
     else
         run->out().line(visible(kube::stringAt(*reply, "message")));
+    if (const QString undo = kube::stringAt(*reply, "undo"); !undo.isEmpty() && !run->json())
+        run->out().note(visible(undo));
     for (const QJsonObject &item : kube::objectsAt(*reply, "items"))
         QD_CO_TRY(
             require(kube::stringAt(item, "error").isEmpty(), "Not all images could be checked"));

@@ -1,2 +1,3 @@
 qd_test(tst_volume_moves SOURCES tst_volume_moves.cpp LINKS qd_volumes_engine)
 qd_test(tst_volume_replicas SOURCES tst_volume_replicas.cpp LINKS qd_volumes_engine)
+qd_test(tst_volume_replacements SOURCES tst_volume_replacements.cpp LINKS qd_volumes_engine)

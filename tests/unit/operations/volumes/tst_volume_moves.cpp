@@ -3,61 +3,19 @@
 #include "agent/kube/nodes/engine/node_plan.h"
 #include "agent/operations/volumes/engine/move_plan.h"
 #include "shared/base/random.h"
-#include "tests/unit/kube/scheduling/scheduled_cluster.h"
+#include "tests/unit/operations/volumes/volume_cluster.h"
 
 using namespace qd;
 using namespace qd::kube;
 using namespace qd::volumes;
 using kinds::VolumePlace;
+using test::kNodes;
+using test::kVolumes;
 using test::looseJson;
 
 namespace {
 
-const QStringList kNodes{"a", "b", "c"};
-const QStringList kVolumes{"data", "wal"};
-
-/// Three nodes. Both volumes start on "a", and each pod has both.
-struct Cluster : test::ScheduledCluster {
-    Cluster()
-    {
-        for (const QString &name : kNodes)
-            addNode(name, {{"name", name}});
-        for (const QString &name : kVolumes) {
-            put(kinds::kClaim, looseJson(QString("'metadata': {'namespace': 'default', 'name': "
-                                                 "'%1', 'uid': '%1'}, 'spec': {'volumeName': '%1'}")
-                                             .arg(name)));
-            QJsonObject json = looseJson(
-                QString("'metadata': {'name': '%1'}, 'spec': {'csi': {'driver': '%2'}, 'claimRef': "
-                        "{'namespace': 'default', 'name': '%1', 'uid': '%1'}}")
-                    .arg(name, kinds::kLocalDriver));
-            VolumePlace{.current = {"a", "a", {}}}.storeIn(json);
-            put(kinds::kVolume, json);
-        }
-    }
-    ObjectPtr volume(const QString &name) const { return state.find({kinds::kVolume, {}, name}); }
-    VolumePlace place(const QString &name) const { return VolumePlace::of(volume(name)->json); }
-    void addUser(const QString &name, const QString &spec = {}, const QString &app = "db")
-    {
-        addPod(
-            name,
-            "'volumes': [{'persistentVolumeClaim': {'claimName': 'data'}}, "
-            "{'persistentVolumeClaim': {'claimName': 'wal'}}]" +
-                (spec.isEmpty() ? spec : ", " + spec),
-            app);
-        schedule();
-    }
-    void setReady(const Key &key, const QString &status)
-    {
-        set(key, "status.conditions", QJsonArray{makeCondition("Ready", status, {}, {})});
-    }
-    bool apply(const PlaceWrite &write)
-    {
-        QJsonObject json = state.find(write.volume->key)->json;
-        if (!write.applyTo(json))
-            return false;
-        put(kinds::kVolume, json);
-        return true;
-    }
+struct Cluster : test::VolumeCluster {
     /// The target that a drain of "a" chooses, or why it has none.
     QString verdict(const TransferLog &log = {}, qint64 nowMs = 0) const
     {
