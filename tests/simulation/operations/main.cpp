@@ -166,7 +166,8 @@ void sweep(const QString &directory, const QString &name, int onlyCase, int samp
 
 QStringList chooseWorkflows()
 {
-    const QStringList names = workflowTypes().keys();
+    QStringList names = workflowTypes().keys();
+    names.removeIf([](const QString &name) { return workflowTypes()[name].group == kOnlyByName; });
     QMap<QString, QString> byGroup;
     for (const int count = between(2, 4); byGroup.size() < count;) {
         const QString &name = names[between(0, int(names.size()) - 1)];
@@ -265,7 +266,8 @@ int main(int argc, char **argv)
     const QString root = directory.filePath("world");
 
     for (const QString &name : workflowTypes().keys()) {
-        if (options.isSet("sweep") && (chosen.isEmpty() || chosen.contains(name)))
+        if (options.isSet("sweep") &&
+            (chosen.isEmpty() ? workflowTypes()[name].group != kOnlyByName : chosen.contains(name)))
             inChild("--sweep --case 0 --workflows " + name, [&] {
                 sweep(root, name, number("case"), number("sample"));
             });

@@ -28,6 +28,9 @@ public:
     virtual QStringList leftovers() const { return {}; }
 };
 
+/// The group of a workflow that shares its cluster with no other, and runs only when it is named.
+inline const QString kOnlyByName = QStringLiteral("only by name");
+
 struct WorkflowType {
     std::unique_ptr<Workflow> (*make)();
     QString group; ///< a run has at most one workflow of a group

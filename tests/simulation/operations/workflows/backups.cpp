@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/operations/backup/engine/records.h"
 #include "agent/operations/backup/service.h"
+#include "shared/os/text_file.h"
+#include "shared/protocol/api/methods/applications.h"
 #include "shared/protocol/api/methods/volumes.h"
 #include "tests/simulation/operations/agent.h"
 #include "tests/simulation/operations/network.h"
 #include "tests/simulation/operations/workflows/data_tools.h"
+#include "tests/simulation/operations/workflows/drbd_model.h"
 #include "tests/simulation/operations/workflows/shop.h"
 
 namespace qd::opsim {
@@ -21,6 +24,7 @@ backup::State backupState()
 
 /// Begins with one backup, and keeps only the last.
 class BackupWorkflow : public ShopWorkflow {
+protected:
     void extend(Agent &agent) override
     {
         ShopWorkflow::extend(agent);
@@ -68,6 +72,7 @@ class BackupWorkflow : public ShopWorkflow {
             violated("the last backup of a claim was deleted");
     }
 
+private:
     bool m_hasBackup = false;
     qsizetype m_snapshots = 0;
 };
@@ -118,6 +123,78 @@ class RestoreVolume final : public BackupWorkflow {
     }
 };
 
+/// No pod ever finds one volume restored and the other not. Without faults, only one pod starts.
+template <bool IsReplicated>
+class RestoreApplication final : public BackupWorkflow {
+public:
+    RestoreApplication()
+    {
+        if (IsReplicated) {
+            startDrbd();
+            startReplicated();
+        }
+    }
+
+private:
+    Task<> run() override
+    {
+        for (const Container &container : std::as_const(containers())) {
+            for (const Mount &mount : container.mounts)
+                m_newest.insert(mount.claim, readOrEmpty(mount.path() + "/rows"));
+        }
+        QD_CO_TRY_ASSIGN(reply, co_await insist(api::kBackupList));
+        const api::AppVolumes request{
+            "shop", {"db", "files"}, api::fromCbor<api::Items<Backup>>(*reply)->items.value(0).id};
+        allowRollback();
+        m_hasSucceeded = bool(co_await command(api::kAppRestore, request));
+        if (!m_hasSucceeded && isUndisturbed())
+            violated("the restore has failed");
+        co_return {};
+    }
+
+    static bool isUndisturbed() { return world().workflows.size() == 1 && world().faults == 0; }
+
+    /// The number of the pod's volumes that lack the rows since the backup.
+    int restoredVolumesOf(const Container &container) const
+    {
+        return int(std::ranges::count_if(container.mounts, [this](const Mount &mount) {
+            return !readOrEmpty(mount.path() + "/rows").startsWith(m_newest.value(mount.claim));
+        }));
+    }
+
+    void check() override
+    {
+        BackupWorkflow::check();
+        if (world().workflows.size() > 1)
+            return;
+        for (const Container &container : std::as_const(containers())) {
+            if (!m_pods.contains(container.pod->uid) && restoredVolumesOf(container) == 1)
+                violated("a pod has started between two volumes of a restore");
+            m_pods.insert(container.pod->uid);
+        }
+        if (m_pods.size() > 2 && isUndisturbed())
+            violated("the restore has caused a second outage");
+    }
+
+    QString unfinished() override
+    {
+        for (const Container &container : std::as_const(containers())) {
+            if (m_hasSucceeded && world().workflows.size() == 1 &&
+                restoredVolumesOf(container) != 2)
+                return "the pod lacks the restored data";
+            for (const Mount &mount : container.mounts) {
+                if (IsReplicated && isUndisturbed() && !kube::kinds::isImageId(mount.copy.id))
+                    return mount.claim + " is not replicated";
+            }
+        }
+        return BackupWorkflow::unfinished();
+    }
+
+    QMap<QString, QByteArray> m_newest; ///< the rows before the restore, by claim
+    QSet<QString> m_pods;
+    bool m_hasSucceeded = false;
+};
+
 class RestoreNamespace final : public BackupWorkflow {
     Task<> run() override
     {
@@ -150,6 +227,9 @@ class RestoreNamespace final : public BackupWorkflow {
 
 const bool kHasBackup = addWorkflow<ScheduledBackup>("backup");
 const bool kHasVolumeRestore = addWorkflow<RestoreVolume>("restore-volume");
+const bool kHasAppRestore = addWorkflow<RestoreApplication<false>>("restore-application");
+const bool kHasReplicatedRestore =
+    addWorkflow<RestoreApplication<true>>("restore-replicated", "replica");
 const bool kHasNamespaceRestore = addWorkflow<RestoreNamespace>("restore-namespace", "deletion");
 
 } // namespace

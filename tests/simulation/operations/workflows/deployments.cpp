@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "tests/simulation/operations/workflows/deployments.h"
+
 #include "agent/operations/deployments/service.h"
 #include "shared/protocol/deployment/runner.h"
 #include "tests/simulation/operations/agent.h"
@@ -8,33 +10,12 @@ namespace qd::opsim {
 namespace {
 
 constexpr const char *kBlog = R"(
-{apiVersion: v1, kind: Namespace, metadata: {name: blog}}
----
-{apiVersion: v1, kind: ServiceAccount, metadata: {name: maria, namespace: blog}}
----
-{apiVersion: rbac.authorization.k8s.io/v1, kind: RoleBinding,
- metadata: {name: maria, namespace: blog}, roleRef: {kind: ClusterRole, name: edit},
- subjects: [{kind: ServiceAccount, name: maria, namespace: blog}]}
----
 {apiVersion: v1, kind: ConfigMap, metadata: {name: old, namespace: blog}, data: {a: b}}
 ---
 {apiVersion: apps/v1, kind: Deployment, metadata: {name: web, namespace: blog},
  spec: {selector: {matchLabels: {app: web}}, template: {metadata: {labels: {app: web}},
         spec: {hostname: old, containers: [{name: web, image: "web:1"}]}}}}
 )";
-
-QJsonObject inBlog(kube::Kind kind, const QString &name)
-{
-    const kube::ObjectPtr object = world().objects().find({kind, "blog", name});
-    return object ? object->json : QJsonObject();
-}
-
-/// World::objects() lacks the Secrets that are encrypted.
-bool hasRevision(int number)
-{
-    const QString key = "/registry/secrets/blog/quarterdeck.blog.v" + QString::number(number);
-    return world().log.truth.getLocal({key}).has_value();
-}
 
 /// In place of the API server. A request with an order starts it.
 Task<QCborMap> serveDeployment(deployments::Handler handler, QJsonObject order)
@@ -53,19 +34,11 @@ Task<QCborMap> serveDeployment(deployments::Handler handler, QJsonObject order)
 /// none.
 template <bool IsHealthy>
 class Deploy final : public Workflow {
-    void extend(Agent &agent) override
-    {
-        deployments::Handler handler;
-        agent.features.add(deployments::start(*agent.context, nullptr, &handler));
-        agent.methods.add(
-            "deploy", security::Role::Admin, [handler, &agent](const rpc::CallPtr &call) {
-                serveDeployment(handler, call->params().toJsonObject())
-                    .spawn(&agent, std::bind_front(&rpc::Call::reply, call));
-            });
-    }
+    void extend(Agent &agent) override { serveDeployments(agent); }
 
     Task<> prepare() override
     {
+        QD_CO_TRY(co_await createObjects(kBlogAccess));
         QD_CO_TRY(co_await createObjects(kBlog));
         const QByteArray revision = kube::toCompactJson(deploy::encodeRevision(m_app, 1));
         QD_CO_TRY(co_await createObjects(revision));
@@ -148,6 +121,30 @@ const bool kHasDeploy = addWorkflow<Deploy<true>>("deploy");
 const bool kHasDeployRollback = addWorkflow<Deploy<false>>("deploy-rollback", "deploy");
 
 } // namespace
+
+QJsonObject inBlog(kube::Kind kind, const QString &name)
+{
+    const kube::ObjectPtr object = world().objects().find({kind, "blog", name});
+    return object ? object->json : QJsonObject();
+}
+
+/// World::objects() lacks the Secrets that are encrypted.
+bool hasRevision(int number)
+{
+    const QString key = "/registry/secrets/blog/quarterdeck.blog.v" + QString::number(number);
+    return world().log.truth.getLocal({key}).has_value();
+}
+
+void serveDeployments(Agent &agent)
+{
+    deployments::Handler handler;
+    agent.features.add(deployments::start(*agent.context, nullptr, &handler));
+    agent.methods.add("deploy", security::Role::Admin, [handler, &agent](const rpc::CallPtr &call) {
+        serveDeployment(handler, call->params().toJsonObject())
+            .spawn(&agent, std::bind_front(&rpc::Call::reply, call));
+    });
+}
+
 } // namespace qd::opsim
 
 qd::Result<qd::deployments::Author>

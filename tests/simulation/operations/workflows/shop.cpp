@@ -9,6 +9,7 @@
 #include "shared/os/text_file.h"
 #include "tests/simulation/operations/agent.h"
 #include "tests/simulation/operations/network.h"
+#include "tests/simulation/operations/workflows/copies.h"
 #include "tests/simulation/operations/workflows/data_tools.h"
 #include "tests/simulation/operations/workflows/drbd_model.h"
 
@@ -107,7 +108,7 @@ QString findLoss(const QStringList &directories)
 {
     QByteArray rows;
     for (const QString &directory : directories)
-        rows += readOrEmpty(directory + "/rows") + readOrEmpty(directory + "/fs/data/rows");
+        rows += rowsIn(directory);
     for (const auto &[source, row] : g_lastRows.asKeyValueRange()) {
         if (!rows.contains(row))
             return source;
@@ -115,39 +116,12 @@ QString findLoss(const QStringList &directories)
     return {};
 }
 
-QStringList copiesBelow(const QStringList &areas)
+QString findUnlistedRows()
 {
-    QStringList found;
-    for (const Machine &machine : world().machines) {
-        for (const QString &area : areas) {
-            const QDir parent(machine.directory + "/state/kube/volumes" + area);
-            for (const QString &name : parent.entryList(QDir::Dirs | QDir::NoDotAndDotDot))
-                found += parent.filePath(name);
-        }
-    }
-    return found;
-}
-
-/// Those that a user can find: in the list of volumes or of the trash.
-QStringList listedCopies()
-{
-    QStringList listed;
-    for (const Machine &machine : world().machines) {
-        const QString state = machine.directory + "/state";
-        for (const auto &[key, volume] : world().objects().all(kube::kinds::kVolume)) {
-            const auto place = VolumePlace::of(volume->json);
-            if (place.current.machineId == machine.id)
-                listed += volumes::CopyPaths::of(state, key.name, place.current.id)->installed;
-            for (const OldCopy &old : place.old) {
-                if (old.copy.machineId == machine.id)
-                    listed += volumes::CopyPaths::of(state, key.name, old.copy.id)->fenced;
-            }
-        }
-        const auto items = world().log.truth.getLocal({trash::itemDirectory(machine.id)});
-        for (const store::Node &item : items.value_or(store::Event()).node.children)
-            listed += state + "/kube/volumes/.trash/" + item.key.section(u'/', -1);
-    }
-    return listed;
+    QStringList directories;
+    for (const ListedCopy &copy : listedCopies())
+        directories += copy.directory;
+    return findLoss(directories);
 }
 
 } // namespace
@@ -181,7 +155,7 @@ void ShopWorkflow::check()
         for (const Mount &mount : container.mounts)
             mountedPath(mount);
     }
-    if (const QString lost = findLoss(copiesBelow({"", "/.fenced", "/.trash"})); !lost.isEmpty())
+    if (const QString lost = findLoss(copiesOnDisks()); !lost.isEmpty())
         violated("the last copy of acknowledged rows was removed: " + lost);
 }
 
@@ -201,7 +175,8 @@ QString ShopWorkflow::unfinished()
     }
     for (const auto &[key, volume] : world().objects().all(kube::kinds::kVolume)) {
         const auto place = VolumePlace::of(volume->json);
-        if (place.move || (place.request && !kube::kinds::isReclaimable(*volume)) ||
+        if (place.move || place.isHeld() ||
+            (place.request && !kube::kinds::isReclaimable(*volume)) ||
             volumes::hasStalePods(*volume) ||
             std::ranges::count(place.old, OldCopy::Fate::Fenced, &OldCopy::fate) < place.old.size())
             return key.name + " is " +
@@ -211,13 +186,13 @@ QString ShopWorkflow::unfinished()
         return QStringLiteral("the shop has %1 pods").arg(writers);
     if (!world().log.truth.getLocal({"/registry/secrets/shop/login"}))
         return "the shop lacks its Secret";
-    const QString lost = findLoss(listedCopies());
+    const QString lost = findUnlistedRows();
     return lost.isEmpty() ? lost : "no list has the rows of " + lost;
 }
 
 QStringList ShopWorkflow::excuses() const
 {
-    if (!findLoss(listedCopies()).isEmpty())
+    if (!findUnlistedRows().isEmpty())
         return {};
     // A node gets a new image only after its fenced one is pruned, and health asks for that.
     for (const auto &[key, volume] : world().objects().all(kube::kinds::kVolume)) {

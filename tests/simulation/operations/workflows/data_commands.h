@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "tests/simulation/operations/workflows/tokens.h"
+
+/// Every command that touches the data of the application "blog", whose pod has the claims "db" and
+/// "files". Each picks its own arguments, and may be refused.
+namespace qd::opsim {
+
+struct DataCommand {
+    const char *name;
+    int weight;
+    Task<> (*run)(Tokens *tokens);
+};
+
+const QList<DataCommand> &dataCommands();
+/// Deploys the application, and takes its first backup.
+Task<> installBlog(bool isReplicated);
+/// Does what the lists and errors advise, until the token is in its claim again.
+Task<> bringBack(Tokens *tokens, int token);
+/// What the cluster is still working on; empty if nothing.
+QString pendingDataWork();
+
+} // namespace qd::opsim

@@ -1,0 +1,119 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/operations/backup/service.h"
+#include "agent/operations/trash/service.h"
+#include "agent/operations/volumes/volumes.h"
+#include "tests/simulation/operations/agent.h"
+#include "tests/simulation/operations/workflows/data_commands.h"
+#include "tests/simulation/operations/workflows/data_tools.h"
+#include "tests/simulation/operations/workflows/deployments.h"
+#include "tests/simulation/operations/workflows/drbd_model.h"
+
+namespace qd::opsim {
+namespace {
+
+/// Searches for a sequence of commands that breaks this rule: a command can reach every state of a
+/// volume that another has displaced, unless the user has erased it.
+///
+/// No token may ever leave the disks. At the end, each must be in a listed copy that is not
+/// redundant, and commands must bring a displaced one back.
+class Sequences final : public Workflow {
+    void extend(Agent &agent) override
+    {
+        agent.use(volumes::start);
+        agent.use(trash::start);
+        agent.use(backup::start);
+        serveDeployments(agent);
+    }
+
+    Task<> prepare() override
+    {
+        startDrbd();
+        installDataTools();
+        g_containerProgram = std::bind_front(&Tokens::write, &m_tokens);
+        return installBlog(oneIn(3));
+    }
+
+    static const DataCommand &chooseCommand()
+    {
+        int total = 0;
+        for (const DataCommand &each : dataCommands())
+            total += each.weight;
+        int ticket = between(1, total);
+        return *std::ranges::find_if(dataCommands(), [&ticket](const DataCommand &each) {
+            return (ticket -= each.weight) <= 0;
+        });
+    }
+
+    /// Until the command's work has ended and the pod has written again, or a user loses patience.
+    Task<> watch(int patienceMs)
+    {
+        const qint64 endMs = nowMs() + patienceMs;
+        co_await sleepFor(std::chrono::milliseconds(500));
+        auto ended = until([endMs] { return nowMs() > endMs || pendingDataWork().isEmpty(); });
+        QD_CO_TRY(co_await ended);
+        auto written =
+            until([this, count = m_tokens.count(), lastMs = std::min(endMs, nowMs() + 4'000)] {
+                return nowMs() > lastMs || m_tokens.count() > count;
+            });
+        co_return co_await written;
+    }
+
+    Task<> run() override
+    {
+        for (int left = between(2, 7); left > 0; --left) {
+            const DataCommand &next = chooseCommand();
+            trace(QStringLiteral("COMMAND: ") + next.name);
+            const auto done = co_await next.run(&m_tokens);
+            trace(QStringLiteral("COMMAND: %1: %2")
+                      .arg(next.name, done ? "done" : done.error().text()));
+            QD_CO_TRY(co_await watch(oneIn(4) ? between(0, 3'000) : 30'000));
+        }
+        auto calm = until([] { return world().isCalm(); });
+        QD_CO_TRY(co_await calm);
+        auto settled = until([this, endMs = nowMs() + 120'000] {
+            return nowMs() > endMs || unfinished().isEmpty();
+        });
+        QD_CO_TRY(co_await settled);
+        if (const QString left = unfinished(); !left.isEmpty())
+            violated(left);
+        if (const QList<int> tokens = m_tokens.displaced(); !tokens.isEmpty())
+            QD_CO_TRY(co_await bringBack(&m_tokens, tokens[between(0, int(tokens.size()) - 1)]));
+        co_return {};
+    }
+
+    void check() override
+    {
+        if (std::exchange(m_checkedChanges, fileChanges()) == fileChanges())
+            return;
+        if (const int token = m_tokens.firstDestroyed())
+            violated(QStringLiteral("the last copy of the token %1 was removed").arg(token));
+    }
+
+    QString unfinished() override
+    {
+        if (const QString work = pendingDataWork(); !work.isEmpty())
+            return work;
+        const int token = m_tokens.firstUnlisted();
+        return token == 0 ? QString()
+                          : QStringLiteral("no list has a unique copy of the token %1").arg(token);
+    }
+
+    /// A random user leaves any number of problems, but no controller may be stuck.
+    QStringList leftovers() const override
+    {
+        QStringList rules;
+        for (const HealthProblem &problem : world().problems()) {
+            if (problem.rule != u"controller.failing" && problem.rule != u"trash.failed")
+                rules += problem.rule;
+        }
+        return rules;
+    }
+
+    Tokens m_tokens;
+    quint64 m_checkedChanges = 0;
+};
+
+const bool kHasSequences = addWorkflow<Sequences>("sequences", kOnlyByName);
+
+} // namespace
+} // namespace qd::opsim
