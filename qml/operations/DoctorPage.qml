@@ -42,7 +42,9 @@ OperationsPage {
             "title": `${check.id}: ${check.summary}`,
             "detail": check.status === "skipped" ? "" : Array.from(check.findings).map(
                 each => [each.node, each.message, each.fix].filter(Boolean).join(" · ")).join("\n")
-        }))
+        })).concat(Array.from(page.report.advice ?? []).map(each => ({
+            "tone": Tone.Neutral, "aside": qsTr("advice"), "title": each.message, "detail": each.fix
+        })))
         tools: Repeater {
             model: [qsTr("Run checks"), qsTr("Save support bundle…")]
 

@@ -12,7 +12,7 @@ RequestDialog {
         [qsTr("Restore quorum"), "cluster.quorum site.alone", "member"],
         [qsTr("Manage members"), "cluster.alarm", "member"],
         [qsTr("Manage nodes"), "cluster.voters node.memory node.overloaded node.pressure "
-         + "disk.space", "node"],
+         + "disk.space cluster.twoVoters", "node"],
         [qsTr("Replace node"), "node.lost", "provision", "replace"],
         [qsTr("Open shell"), "node.engine node.oldEngine node.oldAgent service.range "
          + "dns.unreachable", "shell"],
@@ -32,8 +32,8 @@ RequestDialog {
          + "volume.down volume.degraded volume.differed volume.full", "volume"],
         [qsTr("Open the trash"), "volume.deleted volume.emptied trash.restore trash.failed",
          "trash"],
-        [qsTr("Manage backups"), "backup.failed backup.inconsistent backup.missed backup.omitted",
-         "backup"],
+        [qsTr("Manage backups"), "backup.failed backup.inconsistent backup.missed backup.omitted "
+         + "backup.drill backup.none", "backup"],
         [qsTr("Review runs"), "automation.failed automation.missed", "automation"],
         [qsTr("Open settings"), "alert.delivery", "alertReceiver"],
         [qsTr("Review task"), "rollout.halted rollout.timedOut rollout.blocked rollout.rolledBack "

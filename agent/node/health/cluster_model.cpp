@@ -4,10 +4,12 @@
 #include "agent/cluster/control/node_links.h"
 #include "agent/fleet/engine/documents.h"
 #include "agent/kube/core/cluster_switches.h"
+#include "agent/node/health/engine/advice.h"
 #include "agent/node/health/engine/application_rules.h"
 #include "agent/node/health/engine/node_rules.h"
 #include "agent/node/health/engine/workload_rules.h"
 #include "shared/protocol/api/methods/access.h"
+#include "shared/protocol/api/methods/backup.h"
 #include "shared/protocol/api/methods/cluster.h"
 #include "shared/protocol/api/methods/fleet.h"
 #include "shared/protocol/api/methods/metrics.h"
@@ -57,6 +59,7 @@ ClusterModel::ClusterModel(const Setup &setup, Sources sources)
     , m_fleetTasks(setup.agent.methods, api::kFleetTasks)
     , m_updateGroups(setup.agent.methods, api::kUpdateGroups)
     , m_certificates(setup.agent.methods, api::kAccess)
+    , m_backups(setup.agent.methods, api::kBackupStatus)
     , m_problems{failedCheck("health", QStringLiteral("The checks have just started"))}
     , m_rows(std::make_shared<rpc::Collection<HealthProblem>>(&HealthProblem::id))
 {
@@ -88,7 +91,8 @@ Task<> ClusterModel::evaluate()
     const auto addReads = [&reads](auto &...rows) { (reads.push_back(rows.refresh()), ...); };
     // The slow ones first, so that the state of the nodes is current.
     addReads(
-        m_units, m_pods, m_fleetTasks, m_updateGroups, m_certificates, m_nodes, m_raft, m_quorum);
+        m_units, m_pods, m_fleetTasks, m_updateGroups, m_certificates, m_backups, m_nodes, m_raft,
+        m_quorum);
     Problems problems;
     for (const Task<> &read : reads) {
         if (const auto refreshed = co_await read; !refreshed)
@@ -115,6 +119,13 @@ Task<> ClusterModel::evaluate()
         m_waiting.takeFirst().done(*this);
     }
     co_return {};
+}
+
+Problems ClusterModel::advice() const
+{
+    if (m_backups.rows().isEmpty()) // the agent is starting
+        return {};
+    return adviceFor(facts(), m_setup.kubernetes.state(), m_backups.rows().first());
 }
 
 ClusterFacts ClusterModel::facts() const

@@ -6,6 +6,7 @@
 #include "shared/base/single_shot_timer.h"
 #include "shared/protocol/api/methods/health.h"
 #include "shared/protocol/health/cluster_rules.h"
+#include "shared/protocol/model/backup.h"
 #include "shared/protocol/model/raft_status.h"
 
 #include <QDeadlineTimer>
@@ -30,6 +31,7 @@ public:
     void whenEvaluated(Done done);
     /// Ranked. Not empty before the first complete evaluation.
     const Problems &problems() const { return m_problems; }
+    Problems advice() const;
     const std::shared_ptr<rpc::Collection<HealthProblem>> &rows() const { return m_rows; }
 
 private:
@@ -60,6 +62,7 @@ private:
     control::LocalRows<FleetTask> m_fleetTasks;
     control::LocalRows<UpdateGroup> m_updateGroups;
     control::LocalRows<AccessEntry> m_certificates;
+    control::LocalRows<BackupStatus> m_backups;
     QHash<QString, Voter> m_voters;
     Problems m_problems;
     std::shared_ptr<rpc::Collection<HealthProblem>> m_rows;

@@ -34,7 +34,8 @@ public:
             model(kKeepMs).whenEvaluated([this, call](const ClusterModel &model) {
                 const auto now =
                     QDateTime::fromMSecsSinceEpoch(m_setup.kubernetes.nowMs(), Qt::UTC);
-                call.reply(api::HealthReport{statusOf(model.problems()), model.problems(), now});
+                call.reply(api::HealthReport{
+                    statusOf(model.problems()), model.problems(), now, model.advice()});
             });
         });
         rpc::serveEach(methods, api::kHealth, [this](const auto &, const auto &done) {

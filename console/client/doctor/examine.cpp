@@ -160,6 +160,8 @@ Task<Report> examineCluster(session::Client &client, Scope scope)
     }
     const auto problems = co_await health;
     report.findings += findingsOf(problems);
+    for (const HealthProblem &each : problems.value_or(api::HealthReport()).advice)
+        report.advice.append({.message = each.summary + ": " + each.cause, .fix = each.remedy});
     co_return report;
 }
 

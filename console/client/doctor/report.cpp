@@ -103,11 +103,15 @@ QJsonObject Report::toJson() const
             {"passed", result.passed},
             {"findings", details}});
     }
+    QJsonArray hints;
+    for (const Finding &each : advice)
+        hints.append(QJsonObject{{"message", each.message}, {"fix", each.fix}});
     return {
         {"status", statusName(status())},
         {"nodes", clusterNodes},
         {"checkedNodes", checkedNodes.size()},
-        {"checks", all}};
+        {"checks", all},
+        {"advice", hints}};
 }
 
 } // namespace qd::doctor

@@ -30,6 +30,7 @@ struct Report {
     QList<Finding> findings;
     qsizetype clusterNodes = 0;
     QList<Node> checkedNodes;
+    QList<Finding> advice = {}; ///< part of no check, and of no status
 
     /// One for each Check, in order.
     QList<CheckResult> checks() const;

@@ -26,6 +26,9 @@ inline constexpr Rule kRules[] = {
      QT_TRANSLATE_NOOP("Health", "Remove the cause; qdctl raft alarms has the details.")},
     {"cluster.voters", "node", QT_TRANSLATE_NOOP("Health", "The cluster has %1 voters"),
      QT_TRANSLATE_NOOP("Health", "Make some of them workers with qdctl node demote.")},
+    {"cluster.twoVoters", "node",
+     QT_TRANSLATE_NOOP("Health", "The cluster stops if either of its two voters fails"),
+     QT_TRANSLATE_NOOP("Health", "Add a third voter, or make one a worker with qdctl node demote.")},
     {"node.lost", "node", QT_TRANSLATE_NOOP("Health", "%1 is unreachable"),
      QT_TRANSLATE_NOOP("Health", "Start it. If it is gone for good, qdctl node remove %1 gives up "
                                  "the node and its volumes.")},
@@ -176,6 +179,11 @@ inline constexpr Rule kRules[] = {
      QT_TRANSLATE_NOOP("Health", "Backups omit the data of CSI volumes"),
      QT_TRANSLATE_NOOP("Health", "Back them up on their storage system, then annotate their claims "
                                  "with quarterdeck/backup=false.")},
+    {"backup.drill", "backup", QT_TRANSLATE_NOOP("Health", "The restore drill of %1 failed"),
+     QT_TRANSLATE_NOOP("Health", "Remove the cause, then run qdctl backup drill run %1")},
+    {"backup.none", "backup", QT_TRANSLATE_NOOP("Health", "Volumes are not backed up"),
+     QT_TRANSLATE_NOOP("Health", "Set up backups with qdctl backup target and qdctl backup "
+                                 "schedule.")},
     {"automation.failed", "automation",
      QT_TRANSLATE_NOOP("Health", "The last run of automation %1 failed"),
      QT_TRANSLATE_NOOP("Health", "Read its log with qdctl automation logs %1")},

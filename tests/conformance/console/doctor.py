@@ -95,7 +95,10 @@ class Doctor(KubeCase):
         wait_for(lambda: all(check["passed"] == 3 for name, check in self.doctor().items()
                              if name in ("services", "dns")), 60, "Services and DNS on every node")
         self.expect(self.doctor())
-        self.assertRegex(self.qdctl("doctor").stdout, r"(?m)^passed +dns +Probe pods resolve")
+        text = self.qdctl("doctor").stdout
+        self.assertRegex(text, r"(?m)^passed +dns +Probe pods resolve")
+        self.assertRegex(text, r"(?m)^advice +The cluster stops if either of its two voters fails")
+        self.assertIn("two voters", self.qdctl("cluster", "health").stderr)
 
     @proves("OPS12")
     def test_3_a_blocked_overlay_is_found(self) -> None:

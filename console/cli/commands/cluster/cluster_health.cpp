@@ -98,6 +98,7 @@ private:
             [this](const Result<api::HealthReport> &report) {
                 m_asking = false;
                 m_problems = report ? report->problems : problemsWithoutReport(report.error());
+                m_advice = report ? report->advice : health::Problems();
                 addSilentWorkers();
                 if (passes() || !m_waits)
                     conclude();
@@ -145,6 +146,16 @@ private:
         }
     }
 
+    /// On stderr, because scripts compare the output of a healthy cluster.
+    void printAdvice()
+    {
+        for (const HealthProblem &each : std::as_const(m_advice)) {
+            m_run.out().note("advice   " + each.summary.simplified());
+            m_run.out().note("         Cause: " + each.cause.simplified());
+            m_run.out().note("         Fix: " + each.remedy.simplified());
+        }
+    }
+
     void conclude()
     {
         const bool isSound = m_ailments.isEmpty();
@@ -159,7 +170,8 @@ private:
                 {"healthy", passes()},
                 {"nodes", members().size()},
                 {"status", status},
-                {"problems", listJson(0, m_problems).value(u"items")}};
+                {"problems", listJson(0, m_problems).value(u"items")},
+                {"advice", jsonArrayOf(m_advice)}};
             if (isSound)
                 result.insert(u"leader", leader);
             if (!passes())
@@ -170,6 +182,7 @@ private:
                 m_run.out().line(QStringLiteral("%1: %2 nodes ready, leader %3")
                                      .arg(status, QString::number(members().size()), leader));
             printProblems();
+            printAdvice();
         }
         if (passes())
             return m_run.finish();
@@ -204,6 +217,7 @@ private:
     bool m_isStrict;
     bool m_asking = false;
     health::Problems m_problems;
+    health::Problems m_advice;
     QStringList m_ailments;
     std::optional<Error> m_trouble;
     SingleShotTimer m_deadline{[this] { timeOver(); }};
@@ -227,7 +241,7 @@ Applet clusterHealthApplet()
         "A cluster is healthy if every node is Ready and responds, all voters report one leader,\n"
         "no alarm is active (see `qdctl raft alarms`), and a quorum read succeeds.\n"
         "Problems of the network, workloads, disks, certificates and rollouts are listed with\n"
-        "their causes. They change the exit status only with --strict.";
+        "their causes. They change the exit status only with --strict. Advice never does.";
     applet.options = {
         {"wait", "SECONDS", "wait up to SECONDS for the cluster to become healthy", {}, {}, true},
         {"nodes", "N", "minimum number of nodes (default: the current number)", {}, {}, true},

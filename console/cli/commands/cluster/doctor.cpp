@@ -62,6 +62,11 @@ Task<int> diagnose(Invocation &run, doctor::Scope scope)
     } else {
         for (const doctor::CheckResult &check : report->checks())
             printCheck(run.out(), check);
+        for (const doctor::Finding &each : report->advice) {
+            run.out().line(
+                QStringLiteral("advice").leftJustified(kStatusColumnWidth) + visible(each.message));
+            run.out().line(QString(kStatusColumnWidth, u' ') + "Fix: " + visible(each.fix));
+        }
         run.out().line(u'\n' + conclusionOf(*report));
     }
     if (const QString path = run.values().text("bundle"); !path.isEmpty()) {

@@ -10,7 +10,9 @@ struct HealthReport {
     QString status;                ///< "healthy", "unknown", "warning" or "degraded"
     QList<HealthProblem> problems; ///< errors first, and causes before their effects
     QDateTime time;
-    QD_FIELDS(status, problems, time)
+    /// Risks that are no fault. They affect neither `status` nor alerts.
+    QList<HealthProblem> advice = {};
+    QD_FIELDS(status, problems, time, advice)
 };
 
 /// A node whose own checks have run.
