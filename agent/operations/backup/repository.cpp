@@ -3,12 +3,15 @@
 
 #include "agent/containers/native/blocking.h"
 #include "agent/operations/backup/engine/restic_error.h"
+#include "agent/operations/backup/engine/stall_watch.h"
 #include "shared/async/file_worker.h"
+#include "shared/base/log.h"
 #include "shared/formats/kube/json.h"
 #include "shared/os/files.h"
 
 #include <QDeadlineTimer>
 #include <QDir>
+#include <QElapsedTimer>
 #include <QMessageAuthenticationCode>
 #include <QUrl>
 #include <csignal>
@@ -83,6 +86,12 @@ QStringList resticEnvironment(const api::BackupTarget &location, const QString &
     return environment;
 }
 
+std::optional<ProcessWork> workOf(int pid)
+{
+    const QString directory = "/proc/" + QString::number(pid);
+    return ProcessWork::parse(readOrEmpty(directory + "/io"), readOrEmpty(directory + "/stat"));
+}
+
 /// Whether every file that restic could not read has been deleted.
 bool haveAllVanished(const QByteArray &errors, const QDir &directory)
 {
@@ -150,21 +159,38 @@ Task<os::Output> Repository::runOnce(os::Command command) const
     // After an interrupt, restic removes its lock, and its messages show what it was retrying.
     const int seconds = command.timeoutMs / 1000;
     const QDeadlineTimer deadline(command.timeoutMs);
+    QDeadlineTimer exitDeadline(QDeadlineTimer::Forever);
+    QElapsedTimer running;
+    running.start();
+    StallWatch watch;
+    bool isStalled = false;
     int child = 0;
     command.timeoutMs += kInterruptMs;
     command.started = [&child](int pid) { child = pid; };
-    command.check = [&, check = command.check] {
-        if (child > 0 && (deadline.hasExpired() || (check && !check())))
+    command.check = [&, check = command.check]() -> Result<void> {
+        if (exitDeadline.hasExpired()) // a frozen target also blocks the removal of the lock
+            return fail(code::deadline, "restic did not exit after an interrupt");
+        if (child == 0)
+            return {};
+        isStalled = watch.isStalled(workOf(child), running.elapsed());
+        if (isStalled || deadline.hasExpired() || (check && !check())) {
             kill(std::exchange(child, 0), SIGINT);
-        return Result<void>();
+            exitDeadline.setRemainingTime(kInterruptMs);
+        }
+        return {};
     };
     auto ran = co_await os::run(command);
     if (ran && ran->exitCode == 1)
         ran->errors.prepend(readOrEmpty(*sshLog, kMaxMessageLength) + '\n');
-    if (!deadline.hasExpired())
+    if (!isStalled && !deadline.hasExpired())
         co_return ran;
     if (ran && (resticError(ran->errors).code != code::io || ran->errors.contains("retrying")))
         co_return fail(resticError(ran->errors));
+    if (isStalled)
+        co_return fail(
+            code::nodeUnreachable,
+            QStringLiteral("the target does not respond: restic made no progress for %1 s")
+                .arg(StallWatch::kMaxStallMs / 1000));
     co_return fail(
         code::nodeUnreachable,
         QStringLiteral("the target is unreachable or too slow: restic did not finish in %1 s")
@@ -181,6 +207,16 @@ Task<os::Output> Repository::run(os::Command command, int acceptedStatus) const
     if (ran && ran->exitCode != 0 && ran->exitCode != acceptedStatus)
         co_return fail(resticError(ran->errors));
     co_return ran;
+}
+
+Task<os::Output> Repository::write(os::Command command, int acceptedStatus) const
+{
+    const auto ran = co_await run(command, acceptedStatus);
+    // restic's cache and temporary files are on this node's disk.
+    if (ran || ran.error().code != code::noSpace ||
+        ran.error().text().contains(QDir(m_workDirectory).absolutePath()))
+        co_return ran;
+    co_return fail(ran.error().during(kTargetIsFull));
 }
 
 Task<QByteArray> Repository::query(QStringList arguments) const
@@ -261,7 +297,7 @@ Task<Contents> Repository::listOrCreate() const
     if (contents || contents.error().code != code::notFound)
         co_return contents;
     const os::Command command{{"init"}, 3 * kListingMs};
-    QD_CO_TRY(co_await run(command));
+    QD_CO_TRY(co_await write(command));
     co_return Contents();
 }
 
@@ -280,7 +316,13 @@ Task<api::VolumeSnapshot> Repository::save(Source source, QString series) const
     if (source.parent)
         command.arguments
             << (source.parent->isEmpty() ? QString("--force") : "--parent=" + *source.parent);
-    QD_CO_TRY_ASSIGN(ran, co_await run(command, kSomeFilesUnread));
+    const auto ran = co_await write(command, kSomeFilesUnread);
+    if (!ran && ran.error().code == code::noSpace) {
+        // What was uploaded belongs to no snapshot, and would keep the target full for all others.
+        if (const auto freed = co_await pruneInPlace(); !freed)
+            qCWarning(lcNode).noquote() << "backup: unused data stays:" << freed.error().text();
+    }
+    QD_CO_TRY(ran);
     const bool isWhole =
         ran->exitCode == 0 || (source.isLive && haveAllVanished(ran->errors, source.directory));
     if (!isWhole || ran->errors.contains("does not exist, skipping"))
@@ -301,7 +343,7 @@ Task<> Repository::commit(Manifest manifest) const
         {"backup", "--stdin", "--stdin-filename", "manifest.json"}, kTransferMs, encode(manifest)};
     for (const QString &tag : tagsOf(manifest))
         command.arguments << "--tag" << tag;
-    QD_CO_TRY(co_await run(command));
+    QD_CO_TRY(co_await write(command));
     co_return {};
 }
 
@@ -349,7 +391,53 @@ Task<> Repository::forget(QStringList snapshots, bool prunes) const
     os::Command command{QStringList{"forget"} + snapshots, kTransferMs};
     if (prunes)
         command.arguments << "--prune";
-    QD_CO_TRY(co_await run(command));
+    const auto ran = co_await write(command);
+    if (!ran && prunes && ran.error().code == code::noSpace)
+        QD_CO_TRY(co_await pruneInPlace()); // removes what the attempt has repacked
+    QD_CO_TRY(ran);
+    co_return {};
+}
+
+Task<> Repository::prune() const
+{
+    const os::Command command{{"prune"}, kTransferMs};
+    const auto ran = co_await write(command);
+    if (!ran && ran.error().code == code::noSpace)
+        co_return co_await pruneInPlace();
+    QD_CO_TRY(ran);
+    co_return {};
+}
+
+Task<> Repository::pruneInPlace() const
+{
+    const os::Command command{{"prune", "--max-repack-size", "0"}, kTransferMs};
+    QD_CO_TRY(co_await write(command));
+    co_return {};
+}
+
+Task<> Repository::listFiles(QString snapshot, QString path, bool isRecursive, int output) const
+{
+    QStringList arguments{"ls", "--json", std::move(snapshot), std::move(path)};
+    if (isRecursive)
+        arguments << "--recursive";
+    return readInto(arguments, output);
+}
+
+Task<> Repository::dump(QString snapshot, QString path, int output) const
+{
+    return readInto({"dump", std::move(snapshot), std::move(path)}, output);
+}
+
+Task<> Repository::readInto(QStringList arguments, int output) const
+{
+    os::Command command{
+        arguments << "--no-lock"
+                  << "--no-cache",
+        kTransferMs};
+    command.childSetup = [output] { dup2(output, STDOUT_FILENO); };
+    QD_CO_TRY_ASSIGN(ran, co_await run(command));
+    if (ran->errors.contains("Ignoring")) // restic succeeds although it has skipped the snapshot
+        co_return fail(resticError(ran->errors));
     co_return {};
 }
 

@@ -50,12 +50,24 @@ public:
     Task<> restore(QString snapshot, QString directory, QString only = QString()) const;
     /// `prunes`: also frees the space.
     Task<> forget(QStringList snapshots, bool prunes) const;
+    /// Frees the space of the data that no snapshot uses, as far as the target has room to do so.
+    Task<> prune() const;
+    /// These write to the descriptor `output`, and wait while that is full. `path` is absolute.
+    /// A line of JSON for the snapshot, for `path`, and for each of its entries.
+    Task<> listFiles(QString snapshot, QString path, bool isRecursive, int output) const;
+    /// The bytes of a file, or a tar archive of a directory's entries with their whole paths.
+    Task<> dump(QString snapshot, QString path, int output) const;
 
 private:
+    /// Deletes only the packs that are entirely unused, which needs almost no room.
+    Task<> pruneInPlace() const;
+    Task<> readInto(QStringList arguments, int output) const;
     Task<QByteArray> query(QStringList arguments) const;
     Task<os::Output> runOnce(os::Command command) const;
     /// Removes stale locks if they are in the way. `acceptedStatus` counts as success too.
     Task<os::Output> run(os::Command command, int acceptedStatus = 0) const;
+    /// As run(), for a command that adds to the repository.
+    Task<os::Output> write(os::Command command, int acceptedStatus = 0) const;
 
     api::BackupTarget m_location;
     QString m_workDirectory;

@@ -12,6 +12,7 @@ namespace qd::backup {
 namespace {
 
 constexpr std::chrono::seconds kNamespaceHeadStart{30};
+constexpr int kMaxUnanswered = 3;
 const QString kMovedMeanwhile = QStringLiteral("it was moved or deleted during the backup");
 
 QString summaryOf(const QStringList &remarks)
@@ -173,8 +174,17 @@ Task<api::VolumeBackupStep> VolumeSaver::prepare(QString volume, kube::kinds::Vo
         co_return fail(code::conflict, "it has not been restored yet");
     if (!m_job.liveMachines().contains(copy.machineId))
         co_return fail(code::nodeUnreachable, copy.node + " is down");
-    QD_CO_TRY_ASSIGN(own, co_await m_open.repository.ofVolume(volume));
-    QD_CO_TRY_ASSIGN(contents, co_await own->listOrCreate());
+    if (m_unanswered >= kMaxUnanswered) // each further volume would wait for its own timeout
+        co_return fail(code::nodeUnreachable, "the target is unreachable");
+    const auto own = co_await m_open.repository.ofVolume(volume);
+    Result<Contents> contents;
+    if (own)
+        contents = co_await own->listOrCreate();
+    else
+        contents = fail(own.error());
+    const bool isUnanswered = !contents && contents.error().code == code::nodeUnreachable;
+    m_unanswered = isUnanswered ? m_unanswered + 1 : 0;
+    QD_CO_TRY(contents);
     api::VolumeBackupStep step{own->location(), volume, copy.id, m_open.state.series};
     step.idleParent = lastIdleSnapshot(m_open.contents.backups, volume, *contents);
     co_return step;

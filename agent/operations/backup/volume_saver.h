@@ -39,6 +39,7 @@ private:
     QMap<QString, api::VolumeOutcome> m_outcomes; ///< by volume
     QSet<QString> m_running;                      ///< namespaces
     Notifier m_ended;
+    int m_unanswered = 0; ///< consecutive listings that found the target unreachable
     QObject m_tasks;
 };
 

@@ -34,7 +34,9 @@ Error resticError(const QByteArray &errors)
     };
     const Cause causes[] = {
         {"wrong password", code::denied, "wrong password"},
-        {"no space left|quota exceeded|exceeded.{0,20}quota|minimum free|insufficient storage",
+        // Version 3 of SFTP has no status for a full disk or quota, so a write only "fails".
+        {"no space left|quota exceeded|exceeded.{0,20}quota|minimum free|insufficient storage|"
+         "(Write|Close): sftp: .*SSH_FX_FAILURE",
          code::noSpace, "out of space"},
         {"host key verification|permission denied|access denied|access key|signature we calc|x509:",
          code::denied, "access refused"},

@@ -6,6 +6,7 @@
 namespace qd::backup {
 
 inline constexpr const char *kRepositoryInUse = "the repository is in use";
+inline constexpr const char *kTargetIsFull = "the target is full";
 
 /// The error for what restic printed on failure. Its text decides the code, because version 0.14
 /// exits with 1 for every cause: code::denied, code::noSpace, code::nodeUnreachable, code::corrupt,
