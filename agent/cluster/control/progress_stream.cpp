@@ -3,6 +3,7 @@
 
 #include "agent/cluster/control/disk_space.h"
 #include "shared/async/file_worker.h"
+#include "shared/async/timeout.h"
 #include "shared/os/files.h"
 
 namespace qd::control {
@@ -32,6 +33,23 @@ void ProgressStream::finish(const Result<QByteArray> &lastLine)
     }
     m_stream->write(*lastLine);
     m_stream->end();
+}
+
+Task<> ProgressStream::send(QByteArray lines)
+{
+    m_stream->write(lines);
+    while (m_stream->queued() >= kMaxQueuedBytes) {
+        const QScopedPointer<QObject, QScopedPointerDeleteLater> receiver(new QObject);
+        auto drained = fromCallback<void>([&](const auto &done) {
+            connect(
+                m_stream.get(), &rpc::Stream::drained, receiver.get(),
+                [done] { done(Result<void>()); }, Qt::QueuedConnection);
+        });
+        const auto waited = co_await withTimeout(std::move(drained), std::chrono::minutes(2));
+        if (!waited)
+            co_return fail(code::deadline, "the client has read no data for 2 minutes");
+    }
+    co_return {};
 }
 
 Task<> ProgressStream::receive(

@@ -30,6 +30,8 @@ public:
         if (m_stream->queued() < kMaxQueuedBytes)
             m_stream->write(api::toJsonLine(line));
     }
+    /// Writes lines that must not be dropped, and then waits while the caller is behind.
+    Task<> send(QByteArray lines);
     /// Writes exactly `sizeBytes` of the caller's data to a file, at the pace of the disk. A write
     /// in flight keeps `path` alive. `progress` gets the number of bytes written, starting with 0.
     Task<> receive(

@@ -36,6 +36,14 @@ Task<> Catalog::endNamespaceRestore(const QString &error)
     });
 }
 
+Task<> Catalog::endDeletions()
+{
+    return edit([](State &state) {
+        state.deleting.clear();
+        return Result<void>();
+    });
+}
+
 Task<api::BackupTarget> Catalog::target()
 {
     const auto stored = co_await store::quorumGet(m_store, kTargetKey);

@@ -35,6 +35,8 @@ public:
     Task<> disable();
     /// The restore will not be resumed. An `error` becomes a health problem.
     Task<> endNamespaceRestore(const QString &error);
+    /// Empties State::deleting.
+    Task<> endDeletions();
     /// Ends the running job, and returns when another can start.
     Task<> cancel();
 

@@ -4,9 +4,12 @@
 #include "agent/cluster/config/config.h"
 #include "agent/cluster/membership/identity.h"
 #include "agent/operations/backup/cluster_files.h"
+#include "agent/operations/backup/deletion.h"
 #include "agent/operations/backup/engine/policy.h"
+#include "agent/operations/backup/engine/restic_error.h"
 #include "agent/operations/backup/engine/volume_choice.h"
 #include "agent/operations/backup/volume_saver.h"
+#include "shared/base/log.h"
 
 namespace qd::backup {
 namespace {
@@ -106,6 +109,27 @@ Task<> expireBackups(Job job, OpenTarget *open)
     co_return {};
 }
 
+/// Frees what a backup that got no manifest has saved, because the target is too small for it.
+Task<> discardAttempt(Job job, Repository repository, VolumeGroup volumes)
+{
+    QSet<QString> names;
+    for (const kube::ObjectPtr &volume : volumes)
+        names.insert(volume->key.name);
+    if (const auto freed = co_await freeUnusedData(job, repository, names); !freed)
+        qCWarning(lcNode).noquote() << "backup: unused data stays:" << freed.error().text();
+    co_return {};
+}
+
+/// It tries once, so that a damaged repository does not fail every later backup.
+Task<> finishDeletions(Job job, OpenTarget *open)
+{
+    if (open->state.deleting.isEmpty())
+        co_return {};
+    const auto freed = co_await freeUnusedData(job, open->repository, QSet<QString>());
+    QD_CO_TRY(co_await job.catalog.endDeletions());
+    co_return freed;
+}
+
 Task<Backup> takeBackup(Job job, qint64 startMs, std::optional<Manifest> *written)
 {
     const QString what = "The backup failed on " + job.context.agent.nodeName;
@@ -113,14 +137,21 @@ Task<Backup> takeBackup(Job job, qint64 startMs, std::optional<Manifest> *writte
     if (!open)
         co_return fail(open.error().during(what));
     open->repository.markLocks(open->state.series);
+    const auto finished = co_await finishDeletions(job, &*open); // first, to make room
     QString interimId;
     const auto manifest = co_await saveEverything(job, &*open, startMs, &interimId);
-    if (!manifest)
+    if (!manifest) {
+        const VolumeGroup volumes = chosenVolumes(job.objects(), open->state.volumes);
+        if (manifest.error().code == code::noSpace)
+            QD_CO_TRY(co_await discardAttempt(job, open->repository, volumes));
         co_return fail(manifest.error().during(what + ", writing to " + open->state.target));
+    }
     *written = *manifest;
     auto expired = co_await forgetInterim(job, &*open, interimId);
     if (expired)
         expired = co_await expireBackups(job, &*open);
+    if (expired)
+        expired = finished;
     const QString name = "The backup " + manifest->id;
     if (!manifest->missing.isEmpty())
         co_return fail(
@@ -154,6 +185,8 @@ Task<Backup> backUpClaims(Job job, QString ns, QStringList claims)
     QD_CO_TRY(co_await volumes.start());
     QD_CO_TRY(co_await volumes.finish());
     manifest = volumes.describe(manifest, {});
+    if (manifest.missing.contains(kTargetIsFull))
+        QD_CO_TRY(co_await discardAttempt(job, open->repository, chosen));
     if (!manifest.missing.isEmpty())
         co_return fail(code::io, "Cannot save the " + manifest.missing);
     manifest.missing = kOnlyOneApplication;

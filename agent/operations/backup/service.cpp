@@ -6,8 +6,10 @@
 #include "agent/operations/backup/awaited_volumes.h"
 #include "agent/operations/backup/cluster_files.h"
 #include "agent/operations/backup/creation.h"
+#include "agent/operations/backup/deletion.h"
 #include "agent/operations/backup/engine/policy.h"
 #include "agent/operations/backup/engine/volume_choice.h"
+#include "agent/operations/backup/file_reader.h"
 #include "agent/operations/backup/namespace_restore.h"
 #include "agent/operations/backup/volume_restore.h"
 #include "shared/base/log.h"
@@ -69,6 +71,7 @@ private:
     bool m_isAdopting = QFile::exists(m_targetFile);
     Catalog m_catalog{m_context.agent.store};
     Job m_job{m_context, m_catalog, m_steps, [](const QString &) {}};
+    FileReader m_files{m_job};
     int m_resumptions = 0;
     TaskHandle m_background;
     QObject m_tasks;
@@ -160,6 +163,11 @@ Service::Service(const operations::Context &context)
             exclusively("restore", restoreClaims(m_job, call->ns, call->claims, call->id))
                 .spawn(&m_tasks, call);
         });
+    rpc::serve(methods, api::kBackupDelete, [this](const auto &call) {
+        stream(call.raw(), "deletion", "Deleted", [&call](const Job &job) {
+            return deleteBackup(job, call->id);
+        });
+    });
     rpc::serve(methods, api::kBackupVerify, [this](const auto &call) {
         stream(call.raw(), "verification", "Verified", [&call](const Job &job) {
             return verifyBackup(job, call->id);

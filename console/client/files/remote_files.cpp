@@ -74,11 +74,12 @@ os::Command localTar(const QStringList &arguments, const QString &directory)
 
 /// In an empty directory, GNU tar writes nothing outside: it refuses "..", strips a leading slash,
 /// and creates outward links last. From standard input, it starts no decompressor.
-Task<> unpack(QString archive, QString directory)
+Task<> unpack(QString archive, QString directory, int stripComponents)
 {
     QD_CO_TRY(makeSubdirectory(directory));
     const FileDescriptor input = openFile(archive);
     auto command = localTar({"-xf", "-", "--no-same-owner", "--no-same-permissions"}, directory);
+    command.arguments << "--strip-components=" + QString::number(stripComponents);
     command.childSetup = [file = input.get()] { ::dup2(file, STDIN_FILENO); };
     const auto unpacked = co_await os::run(command);
     // Only a writable directory can be moved or cleaned up.
@@ -143,6 +144,16 @@ Task<QList<Entry>> list(Runner run, QString directory)
 
 Task<QString> download(Runner run, Copy copy, bool isDirectory)
 {
+    const Sender send = [run = std::move(run), isDirectory, path = copy.source](const auto &sink) {
+        return runScript(run, isDirectory ? kReadDirectory : kReadFile, {QStringList(path), sink});
+    };
+    return receive(send, std::move(copy), [isDirectory] {
+        return isDirectory ? std::optional(0) : std::nullopt;
+    });
+}
+
+Task<QString> receive(Sender send, Copy copy, std::function<std::optional<int>()> stripComponents)
+{
     const QString name = QFileInfo(copy.source).fileName();
     QD_CO_TRY(require(!name.isEmpty() && name != "." && name != "..", "The path has no name"));
     const QTemporaryDir staging(copy.directory + "/.qd-download-XXXXXX");
@@ -150,16 +161,15 @@ Task<QString> download(Runner run, Copy copy, bool isDirectory)
         co_return fail(code::io, copy.directory + ": " + staging.errorString());
     const QString data = staging.filePath("data");
     QD_CO_TRY(appendToFile(data, ""));
-    RemoteCommand command{QStringList(copy.source)};
-    command.output = [&, size = qint64(0)](const QByteArray &bytes) mutable {
+    auto sending = send([&, size = qint64(0)](const QByteArray &bytes) mutable {
         copy.progress(size += bytes.size());
         return appendToFile(data, bytes);
-    };
-    const Script script = isDirectory ? kReadDirectory : kReadFile;
-    QD_CO_TRY(co_await runScript(run, script, command));
-    const QString item = isDirectory ? staging.filePath("tree") : data;
-    if (isDirectory)
-        QD_CO_TRY(co_await unpack(data, item));
+    });
+    QD_CO_TRY(co_await sending);
+    const std::optional<int> strip = stripComponents();
+    const QString item = strip ? staging.filePath("tree") : data;
+    if (strip)
+        QD_CO_TRY(co_await unpack(data, item, *strip));
     co_return moveToFreeName(item, QDir(copy.directory).filePath(name));
 }
 

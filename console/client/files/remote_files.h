@@ -27,6 +27,11 @@ Result<QList<Entry>> parseListing(const QByteArray &text);
 Task<QList<Entry>> list(Runner run, QString directory);
 /// Gives the new path. If the name is taken, a number is added to it. A failure leaves nothing.
 Task<QString> download(Runner run, Copy copy, bool isDirectory);
+/// Passes all bytes of a download to its argument.
+using Sender = std::function<Task<>(std::function<Result<void>(const QByteArray &)>)>;
+/// As download(), from any source. If the bytes are a tar archive, `stripComponents` gives the
+/// number of leading components to remove from its names; it is called after the last byte.
+Task<QString> receive(Sender send, Copy copy, std::function<std::optional<int>()> stripComponents);
 /// Gives the new path. Without `replace`, a name that is taken is a code::conflict.
 Task<QString> upload(Runner run, Copy copy, bool replace);
 

@@ -43,10 +43,10 @@ constexpr std::array kOperationGroups{"address",    "autonomy", "backup",     "c
                                       "encryption", "ingress",  "monitoring", "alert"};
 constexpr std::array kOperationTargetFields{"name", "id"};
 constexpr std::array kOperationDetailFields{
-    "kind",      "address",        "ranges",       "target", "schedule", "keepLast",
-    "keepDaily", "keepWeekly",     "keepMonthly",  "port",   "httpPort", "httpsPort",
-    "node",      "replace",        "rotate",       "force",  "as",       "application",
-    "classes",   "trustedProxies", "proxyProtocol"};
+    "kind",      "address",        "ranges",        "target", "schedule", "keepLast",
+    "keepDaily", "keepWeekly",     "keepMonthly",   "port",   "httpPort", "httpsPort",
+    "node",      "replace",        "rotate",        "force",  "as",       "application",
+    "classes",   "trustedProxies", "proxyProtocol", "path"};
 
 QString scalarText(const QCborValue &value)
 {

@@ -96,6 +96,18 @@ QSet<QString> retained(
     return kept + keptByPeriod(good, keep) + keptByPeriod(backups, keep);
 }
 
+/// As short IDs.
+QSet<QString> snapshotsOf(const QList<Manifest> &backups)
+{
+    QSet<QString> ids;
+    for (const Manifest &backup : backups) {
+        ids << backup.carrier.left(kShortIdLength) << backup.files.left(kShortIdLength);
+        for (const SavedVolume &volume : backup.volumes)
+            ids << volume.data.snapshot.left(kShortIdLength);
+    }
+    return ids;
+}
+
 } // namespace
 
 Result<void> applyChange(State &state, const api::BackupPolicyChange &change, qint64 nowMs)
@@ -199,6 +211,33 @@ Expiry planExpiry(
     }
     QD_INVARIANT(!lost.intersects(volumes), "a volume keeps its newest good backup");
     return plan;
+}
+
+QStringList unusedSnapshots(
+    const Contents &repository, const QList<Manifest> &listed, const QString &series,
+    const QList<Manifest> &deleted)
+{
+    const QSet<QString> used = snapshotsOf(listed);
+    const QSet<QString> released = snapshotsOf(deleted);
+    QStringList unused;
+    for (const auto &[id, owner] : repository.seriesOf.asKeyValueRange()) {
+        const QString prefix = id.left(kShortIdLength);
+        const bool isOwn = !series.isEmpty() && owner == series;
+        if (!used.contains(prefix) && (isOwn || released.contains(prefix)))
+            unused.append(id);
+    }
+    return unused;
+}
+
+void noteDeletion(State &state, const QList<Manifest> &listed)
+{
+    qint64 newestMs = 0;
+    for (const Manifest &backup : listed) {
+        if (backup.series == state.series && backup.missing.isEmpty())
+            newestMs = backup.createdMs;
+    }
+    if (newestMs < state.successMs)
+        state.scheduledMs = std::max(state.scheduledMs, std::exchange(state.successMs, newestMs));
 }
 
 Result<Manifest> chooseBackup(const Contents &contents, const QString &id)

@@ -39,6 +39,14 @@ Expiry planExpiry(
     const QList<Manifest> &backups, const State &state, const QSet<QString> &damaged,
     const QSet<QString> &volumes);
 
+/// The snapshots of a repository that none of the `listed` backups names, and that are of this
+/// `series` or of a `deleted` backup. Any other may belong to another cluster's running backup.
+QStringList unusedSnapshots(
+    const Contents &repository, const QList<Manifest> &listed, const QString &series,
+    const QList<Manifest> &deleted);
+/// Makes State::successMs that of a backup that is `listed`, without making the schedule due.
+void noteDeletion(State &state, const QList<Manifest> &listed);
+
 /// An empty ID means the newest backup, but only if that choice loses nothing and is unambiguous.
 Result<Manifest> chooseBackup(const Contents &contents, const QString &id);
 

@@ -116,10 +116,12 @@ struct State {
     QList<DeletedVolume> deleted;
     /// Set until the job ends, with its backup's ID. The leader resumes an interrupted one.
     std::optional<api::BackupRestoreNamespace> namespaceRestore;
+    /// Backups that were deleted by command, until their data is gone too.
+    QList<Manifest> deleting;
     QD_FIELDS(
         target, series, volumes, schedule, keep, scheduledMs, attemptMs, successMs, isUnfinished,
         error, verifyError, restoredFrom, awaitedNodes, pending, restoreError, flaws, deleted,
-        namespaceRestore)
+        namespaceRestore, deleting)
 };
 
 template <class Record>

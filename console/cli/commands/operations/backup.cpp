@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/cli/commands/operations/backup.h"
+
 #include "console/cli/core/confirm.h"
 #include "console/cli/core/update_output.h"
 #include "console/cli/core/use_text.h"
@@ -27,22 +29,11 @@ void finishBackupJob(Invocation &run, const QJsonObject &line)
     run.succeed(result, message);
 }
 
-/// Succeeds only after the last line, so an interrupted job never looks done.
 template <class Request>
 void followBackupJob(
     Invocation &run, const api::Method<Request, api::JsonLines> &method, const Request &request)
 {
-    followLines(
-        run, session::openStream(run.client(), method, request), [&run](const QJsonObject &line) {
-            if (line.contains(u"backup"))
-                finishBackupJob(run, line);
-            else if (!run.json())
-                run.out().note(visible(line[u"message"].toString()));
-        });
-    run.onInterrupt([&run] {
-        run.out().note("The cluster continues; see `qdctl backup status`.");
-        run.finish(exit_status::interrupted);
-    });
+    cli::followBackupJob(run, session::openStream(run.client(), method, request));
 }
 
 void printBackupStatus(Invocation &run, const BackupStatus &status)
@@ -249,6 +240,20 @@ Applet backupRestoreApplet()
 }
 
 } // namespace
+
+void followBackupJob(Invocation &run, std::unique_ptr<session::ByteStream> stream)
+{
+    followLines(run, std::move(stream), [&run](const QJsonObject &line) {
+        if (line.contains(u"backup"))
+            finishBackupJob(run, line);
+        else if (!run.json())
+            run.out().note(visible(line[u"message"].toString()));
+    });
+    run.onInterrupt([&run] {
+        run.out().note("The cluster continues; see `qdctl backup status`.");
+        run.finish(exit_status::interrupted);
+    });
+}
 
 QD_COMMAND(720)
 QList<Applet> backupApplets()
