@@ -34,12 +34,22 @@
 #include "agent/operations/trash/engine/records.h"
 #include "agent/store/etcd_api/service.h"
 #include "shared/base/log.h"
+#include "shared/formats/kube/drill.h"
 #include "shared/formats/kube/labels.h"
 #include "shared/os/replace_file.h"
 #include "shared/os/text_file.h"
 
 namespace qd::node {
 namespace {
+
+/// The copy that a restore drill deletes is not worth a place in the trash.
+std::optional<store::WriteRequest> recordUnlessDrill(
+    const kube::State &state, const kube::Object &current, const QJsonObject &next, qint64 nowMs)
+{
+    if (kube::drill::owns(current.key.ns, current.key.name))
+        return std::nullopt;
+    return trash::recordDeletion(state, current, next, nowMs);
+}
 
 /// Each member may use those above it.
 struct Kubernetes : QObject {
@@ -50,7 +60,7 @@ struct Kubernetes : QObject {
               [&store = agent.store, directory = agent.workloads.stateDirectory] {
                   return network::storeInitialServiceRange(store, directory);
               },
-              agent.isWorker ? nullptr : trash::recordDeletion))
+              agent.isWorker ? nullptr : recordUnlessDrill))
         , events(
               cache, *api, agent.clock, nodeName,
               std::bind_front(&control::EventSink::record, &agent.events))

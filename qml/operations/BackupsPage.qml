@@ -11,6 +11,11 @@ OperationsPage {
     ]
     readonly property var isS3: values => /^\s*s3:/.test(values.target)
     readonly property var isSftp: values => /^\s*sftp:/.test(values.target)
+    readonly property string drillDescription: qsTr(
+        "Starts a copy from the newest backup, without a network, waits until it is healthy, and "
+        + "removes it.")
+    readonly property var drillName: ({"name": "name", "label": qsTr("Application"),
+                                       "required": true, "example": "NAMESPACE, NAMESPACE/NAME"})
 
     function retention(row: var): string {
         if (row.keepLast + row.keepDaily + row.keepWeekly + row.keepMonthly === 0)
@@ -146,6 +151,16 @@ OperationsPage {
                 initial: row => ({"id": row.id})
             },
             RequestAction {
+                text: qsTr("Delete backup")
+                method: "backup.delete"
+                description: qsTr("Deletes the backup from the target, with the data that no other "
+                                  + "backup has. This cannot be undone.")
+                doneText: qsTr("The backup is deleted")
+                danger: true
+                needsRow: true
+                initial: row => ({"id": row.id})
+            },
+            RequestAction {
                 text: qsTr("Restore volume")
                 method: "backup.restore"
                 description: qsTr("Its pods restart with the data of the backup. Later writes "
@@ -167,6 +182,55 @@ OperationsPage {
                 doneText: ""
                 needsRow: true
                 open: row => page.restoreWanted(settings.row?.target ?? "", row.id)
+            }
+        ]
+    }
+    CollectionPanel {
+        title: qsTr("Restore drills")
+        collection: "backupDrills"
+        emptyText: qsTr("No drills. A drill checks that an application starts from its newest "
+                        + "backup.")
+        columns: [
+            {"title": qsTr("State"), "field": "state", "kind": "state", "width": 130},
+            {"title": qsTr("Application"), "field": "name", "width": 180},
+            {"title": qsTr("Restored and started"), "field": "lastSuccess", "kind": "time",
+             "width": 180},
+            {"title": qsTr("Schedule"), "field": "schedule", "width": 120},
+            {"title": qsTr("Details"), "field": "message"}
+        ]
+        details: [
+            {"title": qsTr("Details"), "field": "message"},
+            {"title": qsTr("Next run"), "field": "nextRun", "kind": "time"},
+            {"title": qsTr("Differences"), "field": "notes"}
+        ]
+        actions: [
+            RequestAction {
+                text: qsTr("Run drill")
+                method: "backup.runDrill"
+                description: page.drillDescription
+                doneText: qsTr("The application started from its backup")
+                applies: () => settings.row?.target
+                initial: row => ({"name": row.name})
+                fields: [page.drillName]
+            },
+            RequestAction {
+                text: qsTr("Schedule drill")
+                method: "backup.scheduleDrill"
+                description: page.drillDescription
+                doneText: qsTr("The schedule is set")
+                applies: () => settings.row?.target
+                initial: row => ({"name": row.name, "schedule": row.schedule})
+                fields: [page.drillName,
+                         {"name": "schedule", "label": qsTr("Schedule in UTC (empty: none)"),
+                          "example": "Sun 05:00", "type": "schedule"}]
+            },
+            RequestAction {
+                text: qsTr("Remove drill")
+                method: "backup.removeDrill"
+                description: qsTr("Ends a run in progress, and forgets the schedule and the result.")
+                doneText: qsTr("The drill is removed")
+                needsRow: true
+                initial: row => ({"name": row.name})
             }
         ]
     }

@@ -37,6 +37,7 @@ Target omahaTarget();
 Target deployFormTarget();
 Target devicePluginTarget();
 Target monitoringTarget();
+Target backupValuesTarget();
 Target balancerTarget();
 Target updateRecordTarget();
 Target updateConfTarget();

@@ -104,6 +104,20 @@ private Q_SLOTS:
         QVERIFY(desk.says("The volume is restored")); // the demo accepts only this backup and claim
     }
 
+    void deletesTheSelectedBackupAndShowsDrills()
+    {
+        Desk desk;
+        QVERIFY(open(desk, 4));
+        QVERIFY(desk.says("Restored and started on 2024-05-12"));
+        desk.item("backups")->forceActiveFocus();
+        desk.press(Qt::Key_Down);
+        desk.click("backup.delete");
+        QVERIFY(desk.says("This cannot be undone"));
+        desk.click("submitButton");
+        QVERIFY(desk.says("The backup is deleted"));
+        QCOMPARE(sent(desk, "backup.delete"), "{'id':'20240514-030000'}");
+    }
+
     void theRestoreOfAClusterStartsFromTheSelectedBackup()
     {
         Desk desk;

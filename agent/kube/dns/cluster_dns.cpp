@@ -9,6 +9,7 @@
 #include "agent/store/client/key_mirror.h"
 #include "shared/base/log.h"
 #include "shared/formats/kube/compose_pod.h"
+#include "shared/formats/kube/drill.h"
 
 namespace qd::kube::dns {
 namespace {
@@ -65,6 +66,11 @@ private:
                 composepod::serviceOf(pod->json.only({"metadata.annotations", "metadata.labels"}));
         if (!client.service.isEmpty())
             client.ns = ns;
+        if (!drill::isNamespace(ns))
+            return;
+        client.drillNs = ns;
+        if (const ObjectPtr copy = m_view.state().find({Kind::Namespace, {}, ns}))
+            client.originalNs = copy->labels.value(drill::kOriginalLabel);
     }
 
     void followSkyDns()

@@ -8,6 +8,7 @@
 #include "agent/network/overlay/driver/files.h"
 #include "shared/async/async.h"
 #include "shared/base/log.h"
+#include "shared/formats/kube/drill.h"
 
 #include <QFile>
 
@@ -143,7 +144,9 @@ void Enforcer::schedule()
 bool Enforcer::hasPolicy() const
 {
     return m_sources.hasNetworkPolicies() || m_sources.calico().hosts.contains(m_nodeName) ||
-           std::ranges::any_of(m_localPods, [](const Pod &pod) { return bool(pod.annotation); });
+           std::ranges::any_of(m_localPods, [](const Pod &pod) {
+               return pod.annotation || kube::drill::isNamespace(pod.ns);
+           });
 }
 
 Task<> Enforcer::run()

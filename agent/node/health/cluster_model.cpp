@@ -8,6 +8,7 @@
 #include "agent/node/health/engine/application_rules.h"
 #include "agent/node/health/engine/node_rules.h"
 #include "agent/node/health/engine/workload_rules.h"
+#include "shared/formats/kube/drill.h"
 #include "shared/protocol/api/methods/access.h"
 #include "shared/protocol/api/methods/backup.h"
 #include "shared/protocol/api/methods/cluster.h"
@@ -109,6 +110,11 @@ Task<> ClusterModel::evaluate()
     }
     problems += clusterProblems(cluster) + nodeProblems(cluster, checked) +
                 workloadProblems(m_setup.kubernetes.state(), m_setup.kubernetes.nowMs());
+    // A drill reports on its copy itself, and only once it has given up.
+    problems.removeIf([](const HealthProblem &problem) {
+        const QStringList parts = problem.object.split(u'/') + problem.name.split(u'/');
+        return std::ranges::any_of(parts, kube::drill::isNamespace);
+    });
     if (kube::isSwitchedOn(m_setup.kubernetes.state(), kube::kApplicationProblemsSwitch))
         problems = groupedByApplication(problems, m_setup.kubernetes.state());
     publish(ranked(problems));

@@ -7,6 +7,7 @@
 #include "agent/operations/backup/cluster_files.h"
 #include "agent/operations/backup/creation.h"
 #include "agent/operations/backup/deletion.h"
+#include "agent/operations/backup/drills.h"
 #include "agent/operations/backup/engine/policy.h"
 #include "agent/operations/backup/engine/volume_choice.h"
 #include "agent/operations/backup/file_reader.h"
@@ -33,9 +34,11 @@ constexpr int kMaxResumptions = 20;
 struct WorkerService final : operations::Feature {
     explicit WorkerService(const operations::Context &context)
         : steps(context)
+        , drills(context)
     {
     }
     NodeSteps steps;
+    DrillNode drills;
 };
 
 /// Serves the methods and rows. On the leader, it also starts what is due.
@@ -72,6 +75,7 @@ private:
     Catalog m_catalog{m_context.agent.store};
     Job m_job{m_context, m_catalog, m_steps, [](const QString &) {}};
     FileReader m_files{m_job};
+    Drills m_drills{m_job};
     int m_resumptions = 0;
     TaskHandle m_background;
     QObject m_tasks;
@@ -363,7 +367,7 @@ QList<HealthProblem> Service::problems() const
     const auto state = m_catalog.state();
     const bool isRunning = !m_catalog.activity().isEmpty();
     const health::Subject subject{"backup", "backup"};
-    QList<HealthProblem> found;
+    QList<HealthProblem> found = m_drills.problems();
     if (const QString failure = failureOf(state, isRunning); !failure.isEmpty())
         found.append(health::problemOf("backup.failed", health::Severity::Error, subject, failure));
     if (state && !state->target.isEmpty() && !state->flaws.isEmpty())

@@ -170,7 +170,7 @@ QList<HelpSection> declaredSections()
          {{"ingress", "Serve Ingresses and units over HTTP and HTTPS."},
           {"certificate", "Issue and renew the certificates of the ingress."},
           {"address", "Manage floating addresses and their pools."},
-          {"backup", "Take, schedule and verify backups."},
+          {"backup", "Take, schedule, browse and test backups."},
           {"volume", "List, move and restore persistent volumes."},
           {"trash", "Restore deleted namespaces, applications and volumes."},
           {"encryption", "Encrypt the secrets in the store, and rotate the key."},

@@ -51,7 +51,8 @@ class Confined(ConsoleCase):
         self.assertRegex(session, b"(?s)shop.staging.*127.0.0.73")
         self.assertNotIn(b"default", session)
         self.assertRegex(self.gateway("vera", "ingress.status"), b"(?s)result.*httpPort")
-        for method in ("node.list", "store.set", "backup.create", "backup.restoreNamespace", "audit"):
+        for method in ("node.list", "store.set", "backup.create", "backup.restoreNamespace", "audit", "backup.files",
+                       "backup.readFile", "backup.delete", "backup.runDrill", "backup.drills"):
             self.assertIn(b"needs access to the whole cluster", self.gateway("maria", method))
         for user, ns in (("vera", "shop"), ("maria", "default"), ("maria", "")):
             self.assertIn(b"may not make changes", self.gateway(user, "app.backup", ns=ns))

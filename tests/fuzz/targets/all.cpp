@@ -7,6 +7,7 @@ std::vector<Target> targets()
 {
     // clang-format off
     return {
+        backupValuesTarget(),
         balancerTarget(),
         busCallTarget(),
         captureTarget(),

@@ -192,6 +192,9 @@ Zone::findFor(const Client &client, const Name &name, Type type, qint64 nowUs) c
     Name full = client.ns.isEmpty() ? name : domains().services + Name{client.ns.toLatin1()} + name;
     if (!m_stable.contains(full) && !m_records.contains(full))
         full = name;
+    if (!client.originalNs.isEmpty() &&
+        isAtOrBelow(full, domains().services + Name{client.originalNs.toLatin1()}))
+        full[domains().services.size()] = client.drillNs.toLatin1();
     auto records = find(full, type, nowUs);
     std::set<Ipv4> addresses;
     bool isOwn = false;
@@ -225,8 +228,9 @@ Resolution Zone::resolve(const Name &name, Type type, qint64 nowUs, const Client
         const auto records = findFor(client, result.name, type, nowUs);
         if (!records || records->empty()) {
             result.apex = apexOf(result.name);
+            const bool isOutside = result.apex.isEmpty() && client.drillNs.isEmpty();
             if (!records)
-                result.outcome = result.apex.isEmpty() ? Outcome::Forward : Outcome::NoSuchName;
+                result.outcome = isOutside ? Outcome::Forward : Outcome::NoSuchName;
             return result;
         }
         result.answers.insert(result.answers.end(), records->begin(), records->end());

@@ -18,6 +18,10 @@ struct Client {
     network::Ipv4 address = 0;
     QString ns = {}; ///< empty unless it is a pod of a Compose service
     QString service = {};
+    /// Of a pod of a restore drill: its namespace, which has the names of the original one too.
+    /// Its queries never leave the node.
+    QString drillNs = {};
+    QString originalNs = {};
 };
 
 /// The names for which the cluster is authoritative.

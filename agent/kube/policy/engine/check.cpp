@@ -139,7 +139,7 @@ Result<api::NetworkVerdict> check(
         verdict.egress = verdict.ingress = {true, "Traffic to itself is always allowed"};
     else if (isLocal && from->type == Type::Node)
         verdict.ingress = {true, "Traffic from its own node is always allowed"};
-    else if (isLocal && from->type == Type::Pod && to->type == Type::Node)
+    else if (isLocal && from->type == Type::Pod && !from->isSealed && to->type == Type::Node)
         verdict.egress = {true, "Traffic to its own node is always allowed"};
     verdict.allowed = verdict.egress.allowed && verdict.ingress.allowed;
     verdict.warnings.removeDuplicates();

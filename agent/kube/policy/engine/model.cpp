@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/policy/engine/model.h"
 
+#include "shared/formats/kube/drill.h"
+
 #include <QHash>
 #include <set>
 
@@ -27,6 +29,8 @@ public:
 
     void addPod(const Pod &pod, Endpoint endpoint)
     {
+        if (kube::drill::isNamespace(pod.ns))
+            return addSealedPod(pod, endpoint);
         for (const NetworkPolicy &policy : m_inputs.policies) {
             if (policy.ns != pod.ns || !policy.pods.matches(pod.labels))
                 continue;
@@ -96,6 +100,23 @@ private:
         }
         filter.sources.append(source);
         filter.lists.append(m_listIndexes.value(key));
+    }
+
+    /// A pod of a restore drill reaches only its own namespace, whatever any policy allows.
+    void addSealedPod(const Pod &pod, Endpoint endpoint)
+    {
+        const QString name = "restore drill " + pod.ns;
+        const auto within = [&] {
+            Rule rule;
+            rule.origin = name + ": allow within the namespace";
+            rule.sources = rule.destinations =
+                podAddresses([&pod](const Pod &each) { return each.ns == pod.ns; });
+            return QList<Rule>{rule};
+        };
+        use(endpoint.ingress, name, {}, within);
+        use(endpoint.egress, name, {}, within);
+        endpoint.isSealed = true;
+        m_model.endpoints.append(endpoint);
     }
 
     void addAnnotation(Endpoint &endpoint, const QString &ns, const QString &text)

@@ -46,7 +46,8 @@ struct Endpoint {
     QString mac;
     Filter ingress;
     Filter egress;
-    QStringList problems; ///< what cannot be read, and therefore allows nothing
+    QStringList problems;  ///< what cannot be read, and therefore allows nothing
+    bool isSealed = false; ///< it cannot reach its own node either, except for DNS
 
     bool isFiltered() const { return ingress.isIsolated() || egress.isIsolated(); }
 };

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/policy/engine/script.h"
 
+#include "agent/kube/proxy/engine/rules.h"
+
 #include <QByteArrayList>
 
 namespace qd::policy {
@@ -97,6 +99,7 @@ QByteArray tableScript(const Model &model, bool isCalicoHost)
     QByteArrayList to;
     QByteArrayList fromContainers;
     QByteArray genuine;
+    QByteArray sealed;
     bool hasFilteredPod = false;
     for (const Endpoint &endpoint : model.endpoints) {
         const QByteArrayList egress = addFilter(chains, endpoint, false);
@@ -104,6 +107,8 @@ QByteArray tableScript(const Model &model, bool isCalicoHost)
         to += addFilter(chains, endpoint, true);
         if (endpoint.type == Endpoint::Type::Pod) {
             hasFilteredPod = hasFilteredPod || endpoint.isFiltered();
+            if (endpoint.isSealed)
+                sealed += "ip saddr " + dottedQuad(endpoint.addresses.first()) + " drop\n";
             continue;
         }
         isCalicoHost = true;
@@ -121,6 +126,11 @@ QByteArray tableScript(const Model &model, bool isCalicoHost)
     if (hasFilteredPod) // these would reach a pod without naming its address
         ingress += "oifname \"qd0\" meta nfproto ipv6 drop\n"
                    "oifname \"qd0\" fib daddr type { broadcast, multicast } drop\n";
+    if (!sealed.isEmpty()) { // the node's ingress and published ports lead to other pods
+        const QByteArray dns = "meta l4proto { tcp, udp } th dport " +
+                               QByteArray::number(kube::proxy::kDnsListenPort) + " accept\n";
+        chains += baseChain("sealed", "input", -10, kAcceptEstablished + dns + sealed);
+    }
     if (isCalicoHost) {
         ingress += "oifname \"cali*\" drop\n";
         chains += baseChain("sources", "prerouting", -300, genuine + "iifname \"cali*\" drop\n") +

@@ -23,20 +23,6 @@ QJsonObject podSpecIn(const kube::Object &object)
     return kube::objectAt(job.isEmpty() ? object.json : job, "spec.template.spec");
 }
 
-bool usesClaim(const kube::Object &workload, const QString &claim)
-{
-    for (const QJsonObject &each : kube::objectsAt(workload.json, "spec.volumeClaimTemplates")) {
-        const QString prefix =
-            kube::stringAt(each, "metadata.name") + u'-' + workload.key.name + u'-';
-        if (claim.startsWith(prefix) && matchesWhole(claim.mid(prefix.size()), "[0-9]+"))
-            return true;
-    }
-    return std::ranges::any_of(
-        kube::objectsAt(podSpecIn(workload), "volumes"), [&](const QJsonObject &volume) {
-            return kube::stringAt(volume, "persistentVolumeClaim.claimName") == claim;
-        });
-}
-
 /// Without the Namespace itself.
 std::vector<kube::ObjectPtr> selectObjects(const kube::State &saved, const Scope &scope)
 {
@@ -270,6 +256,20 @@ private:
 };
 
 } // namespace
+
+bool usesClaim(const kube::Object &workload, const QString &claim)
+{
+    for (const QJsonObject &each : kube::objectsAt(workload.json, "spec.volumeClaimTemplates")) {
+        const QString prefix =
+            kube::stringAt(each, "metadata.name") + u'-' + workload.key.name + u'-';
+        if (claim.startsWith(prefix) && matchesWhole(claim.mid(prefix.size()), "[0-9]+"))
+            return true;
+    }
+    return std::ranges::any_of(
+        kube::objectsAt(podSpecIn(workload), "volumes"), [&](const QJsonObject &volume) {
+            return kube::stringAt(volume, "persistentVolumeClaim.claimName") == claim;
+        });
+}
 
 bool hasScope(const kube::State &saved, const Scope &scope)
 {

@@ -22,6 +22,9 @@ struct Scope {
 /// application has left do not count as that application.
 bool hasScope(const kube::State &saved, const Scope &scope);
 
+/// Whether a pod, or the pods that a workload creates, mount the claim of this name.
+bool usesClaim(const kube::Object &workload, const QString &claim);
+
 struct VolumeToFill {
     SavedVolume source;
     kube::ObjectPtr volume; ///< to create once its data is on a node; it names the last node

@@ -5,6 +5,7 @@
 #include "agent/kube/kinds/volume_place.h"
 #include "agent/operations/backup/engine/records.h"
 #include "shared/base/invalid.h"
+#include "shared/formats/kube/drill.h"
 
 namespace qd::backup {
 namespace {
@@ -56,6 +57,8 @@ std::vector<kube::ObjectPtr> chosenVolumes(const kube::State &state, const QStri
     std::vector<kube::ObjectPtr> chosen;
     for (const auto &[key, volume] : state.all(kube::kinds::kVolume)) {
         if (kube::kinds::managingNodeOf(*volume).isEmpty() || kube::kinds::isReclaimable(*volume))
+            continue;
+        if (kube::drill::isNamespace(kube::kinds::claimKeyOf(*volume).ns))
             continue;
         const kube::ObjectPtr claim = state.find(kube::kinds::claimKeyOf(*volume));
         // A volume keeps its last backup, which must be one that still has its workloads.
