@@ -6,6 +6,7 @@ qd_python_test(compatibility_mixed_versions AREA compatibility update upgrade SC
                LABEL conformance FULL)
 qd_python_test(compatibility_stored_release AREA compatibility operations SCRIPT stored_release.py TIMEOUT 300
                LABEL conformance)
+qd_python_test(compatibility_stored_data AREA compatibility operations SCRIPT stored_data.py TIMEOUT 300 LABEL conformance)
 qd_python_test(compatibility_stored_v3 AREA compatibility SCRIPT stored_v3.py TIMEOUT 120 LABEL conformance)
 qd_python_test(compatibility_mixed_v3 AREA compatibility upgrade SCRIPT mixed_v3.py TIMEOUT 600 LABEL conformance FULL)
 qd_python_test(compatibility_mixed_feed AREA compatibility upgrade SCRIPT mixed_feed.py TIMEOUT 600 LABEL conformance FULL)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Workers and voters of d7ef3b7e exchange the feed with today's, in both directions (docs/compatibility.md)."""
+"""Workers and voters of a release exchange the feed with today's, in both directions (docs/compatibility.md)."""
 import os
 import signal
 import unittest.mock
@@ -9,17 +9,18 @@ from kube_case import KubeCase, container, manifest, pod
 from qdtest import main, program, wait_for
 
 
-def released(name: str) -> str:
-    return str(released_builds.require("d7ef3b7e") / "bin" / name)
-
-
 class MixedFeed(KubeCase):
     WORKERS = 2
     NETWORK = "own"
+    COMMIT = "d7ef3b7e"
+
+    @classmethod
+    def released(cls, name: str) -> str:
+        return str(released_builds.require(cls.COMMIT) / "bin" / name)
 
     @classmethod
     def setUpClass(cls) -> None:
-        with unittest.mock.patch("local_cluster.program", released):
+        with unittest.mock.patch("local_cluster.program", cls.released):
             super().setUpClass()
 
     def connections(self) -> list[int]:
@@ -28,8 +29,8 @@ class MixedFeed(KubeCase):
     def upgrade(self, node: int) -> None:
         """Replaces the agent's program in this node only, and restarts it."""
         old = self.cluster.agent_pid(node)
-        self.assertTrue(os.path.samefile(f"/proc/{old}/exe", released("quarterdeckd")))
-        self.cluster.in_node(node, "mount", "--bind", program("quarterdeckd"), released("quarterdeckd"))
+        self.assertTrue(os.path.samefile(f"/proc/{old}/exe", self.released("quarterdeckd")))
+        self.cluster.in_node(node, "mount", "--bind", program("quarterdeckd"), self.released("quarterdeckd"))
         os.kill(old, signal.SIGTERM)
         new = wait_for(lambda: {self.cluster.agent_pid(node)} - {0, old}, 60, "the new agent").pop()
         self.assertTrue(os.path.samefile(f"/proc/{new}/exe", program("quarterdeckd")))
@@ -60,6 +61,10 @@ class MixedFeed(KubeCase):
             self.publish(count + 1)
             self.publish(count + 2)
             self.assertEqual(self.connections(), before, "a worker has needed a new snapshot")
+
+
+class MixedFeedWithbaea79e2(MixedFeed):
+    COMMIT = "baea79e2"
 
 
 if __name__ == "__main__":

@@ -14,13 +14,15 @@ from stock_host import Host, log, on_each
 NETWORK_GUIDE = "docs/reference/network.md"
 # The guide of 3c7ed355 lists these in a sentence, and omits nftables.
 CONTAINER_PACKAGES = ("runc", "skopeo", "umoci", "containernetworking-plugins", "iproute2", "iptables", "nftables")
+BEFORE_REFERENCE = ("3c7ed355", "d7ef3b7e")  # these releases have the reference pages in docs/guide
 REQUEST_PAUSE_SECONDS = 0.1
 WRITE_PAUSE_SECONDS = 1
 REQUEST_TIMEOUT_SECONDS = 10
 
 
 def released_section(commit: str, page: str, heading: str) -> Section:
-    page = page.replace("docs/reference/", "docs/guide/")  # where releases before 0.3 have it
+    if commit in BEFORE_REFERENCE:
+        page = page.replace("docs/reference/", "docs/guide/")
     return Section(page, heading, packages.released_file(commit, page))
 
 
@@ -163,6 +165,10 @@ class Fromd7ef3b7e(Upgrade, HostCase):
 
     def test_2_the_cluster_survives_a_reboot(self) -> None:
         self.check_reboot()
+
+
+class Frombaea79e2(Fromd7ef3b7e):
+    COMMIT = "baea79e2"
 
 
 if __name__ == "__main__":

@@ -423,6 +423,34 @@ private Q_SLOTS:
         QCOMPARE(kReplicaFormat.encode(*report), json);
     }
 
+    /// The agents of baea79e2 stored these in the simulator's workflows replica-convert,
+    /// replica-rebuild and replica-power-cut. There is one for each combination of their flags.
+    void theRecordsOfEveryPhaseOpenWhole()
+    {
+        const auto fixture = parseJsonObject(readOrEmpty(
+            qEnvironmentVariable("QD_SOURCE_DIR") +
+            "/tests/compatibility/replicated-baea79e2.json"));
+        QVERIFY(fixture);
+        const QList<QJsonObject> places = objectsAt(*fixture, "volumeAttributes");
+        const QList<QJsonObject> reports = objectsAt(*fixture, "reports");
+        QCOMPARE(places.size(), 32);
+        QCOMPARE(reports.size(), 13);
+        for (const QJsonObject &attributes : places) {
+            QJsonObject stored = ReplicatedCluster().volume()->json;
+            QJsonObject written = stored;
+            setAt(stored, "spec.csi.volumeAttributes", attributes);
+            VolumePlace::of(stored).storeIn(written);
+            QCOMPARE(objectAt(written, "spec.csi.volumeAttributes"), attributes);
+        }
+        for (const QJsonObject &stored : reports) {
+            const auto report = kReplicaFormat.decode<ReplicaReport>(toCompactJson(stored));
+            QVERIFY(report);
+            const QJsonObject written = parseJsonObject(kReplicaFormat.encode(*report)).value();
+            for (const QString &field : stored.keys()) // later releases may add others
+                QCOMPARE(written.value(field), stored.value(field));
+        }
+    }
+
     void anAbsentPeerIsReplacedAfterTenMinutes()
     {
         ReplicatedCluster cluster;
