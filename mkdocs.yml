@@ -18,6 +18,7 @@ extra:
     clusters: guide/console.md#several-clusters
     connect: guide/install.md
     containers: guide/containers.md
+    defaults: guide/upgrading.md#turn-on-the-new-defaults
     doctor: guide/troubleshooting.md
     encryption: guide/users.md#encrypt-secrets
     events: guide/monitoring.md#see-what-happened

@@ -18,7 +18,8 @@ Workspace {
         {"value": "monitoring", "text": qsTr("Monitoring"), "file": "MonitoringPage.qml"},
         {"value": "doctor", "text": qsTr("Doctor"), "file": "DoctorPage.qml"},
         {"value": "alertReceiver", "text": qsTr("Alerts"), "file": "AlertsPage.qml"},
-        {"value": "trash", "text": qsTr("Trash"), "file": "TrashPage.qml"}
+        {"value": "trash", "text": qsTr("Trash"), "file": "TrashPage.qml"},
+        {"value": "defaults", "text": qsTr("Defaults"), "file": "DefaultsPage.qml"}
     ]
 
     function show(value: string): void {

@@ -6,7 +6,7 @@ WorkspaceEntry {
     title: qsTr("Operations")
     file: "OperationsWorkspace.qml"
     kinds: ["ingress", "route", "tlsCertificate", "address", "backup", "volume", "encryption",
-            "autonomy", "monitoring", "doctor", "alertReceiver", "trash"]
+            "autonomy", "monitoring", "doctor", "alertReceiver", "trash", "defaults"]
     group: "cluster"
     glyph: "M8 2 l5 2 v4 q0 4 -5 6 q-5 -2 -5 -6 v-4 z M6 8 l1.5 1.5 l2.5 -3"
     letter: "b"
@@ -19,6 +19,7 @@ WorkspaceEntry {
         page("trash", qsTr("Trash"), "data", "trash"),
         page("backup", qsTr("Backups"), "backups", "save"),
         page("autonomy", qsTr("Autonomy"), "cluster", "unlink"),
+        page("defaults", qsTr("Defaults"), "cluster", "check"),
         page("encryption", qsTr("Encryption"), "security", "lock"),
         page("alertReceiver", qsTr("Alerts"), "observe", "bell"),
         page("monitoring", qsTr("Monitoring"), "observe", "pulse"),

@@ -34,7 +34,7 @@ QtObject {
         [Tone.Neutral]: {
             "off": qsTr("off"), "skipped": qsTr("skipped"), "info": qsTr("info"),
             "silenced": qsTr("silenced"), "idle": qsTr("idle"), "paused": qsTr("paused"),
-            "cancelled": qsTr("cancelled")
+            "cancelled": qsTr("cancelled"), "unneeded": qsTr("not needed")
         }
     })
 

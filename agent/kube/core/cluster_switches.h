@@ -2,27 +2,20 @@
 #pragma once
 
 #include "agent/kube/core/state.h"
+#include "shared/formats/kube/cluster_defaults.h"
 
-/// Behaviour that can stop workloads or scripts, and so must not start with an upgrade. Each switch
-/// is an annotation of the namespace kube-system, which gets them with the value "on" when it is
-/// created.
+/// Reads the switches of shared/formats/kube/cluster_defaults.h, on voters and workers alike.
 namespace qd::kube {
-
-inline constexpr QLatin1String kPreemptionSwitch("quarterdeck/preemption");
-inline constexpr QLatin1String kStorageLimitsSwitch("quarterdeck/ephemeral-storage-limits");
-inline constexpr QLatin1String kNodeAdmissionSwitch("quarterdeck/node-admission");
-inline constexpr QLatin1String kKubeletPortSwitch("quarterdeck/standard-kubelet-port");
-inline constexpr QLatin1String kApplicationProblemsSwitch("quarterdeck/application-problems");
 
 inline Key switchesKey()
 {
     return {Kind::Namespace, {}, QStringLiteral("kube-system")};
 }
 
-inline bool isSwitchedOn(const State &state, QLatin1String name)
+inline bool isSwitchedOn(const State &state, SwitchName name)
 {
     const ObjectPtr holder = state.find(switchesKey());
-    return holder && annotationOf(holder->json, name) == u"on";
+    return holder && isAdopted(holder->json, name);
 }
 
 } // namespace qd::kube

@@ -14,7 +14,7 @@ Result<void> PodWorker::admit()
 {
     QD_TRY(checkRuntimeHandler(m_machine.pod()));
     const State &state = m_node.context.state();
-    m_isAdmitted = m_isAdmitted || !m_node.isSynced || !isSwitchedOn(state, kNodeAdmissionSwitch);
+    m_isAdmitted = m_isAdmitted || !m_node.isSynced || !isSwitchedOn(state, "node-admission");
     if (m_isAdmitted)
         return {};
     const ObjectPtr stored = state.find({Kind::Node, {}, m_node.context.nodeName});
@@ -58,12 +58,11 @@ Result<void> PodWorker::checkConfinement(const QJsonObject &container) const
             code::unsupported, "this node enforces SELinux, but containers get no SELinux label; "
                                "remove seLinuxOptions to run without one");
     if (hasStorageLimits(m_machine.pod()) && m_node.isSynced &&
-        !isSwitchedOn(m_node.context.state(), kStorageLimitsSwitch))
+        !isSwitchedOn(m_node.context.state(), "ephemeral-storage-limits"))
         record(
             {true, "LimitNotEnforced",
-             QStringLiteral("Disk limits are off in this cluster; to enforce them, run: kubectl "
-                            "annotate --overwrite namespace kube-system %1=on")
-                 .arg(kStorageLimitsSwitch)});
+             "Disk limits are off in this cluster; to enforce them, run: qdctl defaults adopt "
+             "ephemeral-storage-limits"});
     return {};
 }
 

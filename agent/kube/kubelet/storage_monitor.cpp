@@ -66,7 +66,7 @@ Task<> enforceStorageLimits(const NodeServices *node)
             if (!machine.isEnding() && hasStorageLimits(machine.pod()))
                 pods.append(machine.pod());
         }
-        if (pods.isEmpty() || !isSwitchedOn(node->context.state(), kStorageLimitsSwitch))
+        if (pods.isEmpty() || !isSwitchedOn(node->context.state(), "ephemeral-storage-limits"))
             co_return {};
         if (!node->isSynced) // the cache may show an old value of the switch
             continue;

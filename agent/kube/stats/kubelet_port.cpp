@@ -40,7 +40,8 @@ void KubeletPort::update()
         return;
     // In an upgraded cluster, a workload may need the port, and after a reboot it would come
     // second.
-    const quint16 wanted = isSwitchedOn(m_context.state(), kKubeletPortSwitch) ? kUsualPort : 0;
+    const quint16 wanted =
+        isSwitchedOn(m_context.state(), "standard-kubelet-port") ? kUsualPort : 0;
     if (std::exchange(m_wantedPort, wanted) != wanted)
         m_http.reset();
     if (m_http && integerAt(node->json, kPortField) == m_http->tlsPort())

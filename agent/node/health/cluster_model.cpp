@@ -115,7 +115,7 @@ Task<> ClusterModel::evaluate()
         const QStringList parts = problem.object.split(u'/') + problem.name.split(u'/');
         return std::ranges::any_of(parts, kube::drill::isNamespace);
     });
-    if (kube::isSwitchedOn(m_setup.kubernetes.state(), kube::kApplicationProblemsSwitch))
+    if (kube::isSwitchedOn(m_setup.kubernetes.state(), "application-problems"))
         problems = groupedByApplication(problems, m_setup.kubernetes.state());
     publish(ranked(problems));
 

@@ -11,13 +11,6 @@
 namespace qd::node {
 namespace {
 
-bool isPublicAddress(const QString &text)
-{
-    if (const auto ip = network::parseIpv4(text))
-        return network::isPublic(*ip);
-    return QHostAddress(text).isInSubnet(QHostAddress::parseSubnet(QStringLiteral("2000::/3")));
-}
-
 /// Provisioning shows the lines with this prefix.
 void printSetupWarning(const QString &text)
 {
@@ -25,6 +18,13 @@ void printSetupWarning(const QString &text)
 }
 
 } // namespace
+
+bool isPublicAddress(const QString &text)
+{
+    if (const auto ip = network::parseIpv4(text))
+        return network::isPublic(*ip);
+    return QHostAddress(text).isInSubnet(QHostAddress::parseSubnet(QStringLiteral("2000::/3")));
+}
 
 Result<network::ClusterRanges> chooseRanges(const Config &config)
 {

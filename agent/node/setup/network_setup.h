@@ -6,6 +6,8 @@
 
 namespace qd::node {
 
+bool isPublicAddress(const QString &text);
+
 /// The ranges that `init` would give a new cluster, checked against this machine's routes. Without
 /// --pod-network, there is a pod network if this node can run the overlay. Changes nothing.
 Result<network::ClusterRanges> chooseRanges(const Config &config);

@@ -22,8 +22,6 @@ namespace qd::node {
 
 namespace {
 
-constexpr int kTokenMs = 10'000;
-
 quint64 newId()
 {
     SystemRandom random;
@@ -186,7 +184,7 @@ Result<NodeIdentity> Joining::accept(const QCborMap &answer) const
     return identity;
 }
 
-Task<QCborMap> callOwnAgent(Config config, QString method, QCborMap params)
+Task<QCborMap> callOwnAgent(Config config, QString method, QCborMap params, int deadlineMs)
 {
     const auto identity = loadIdentity(config.paths);
     if (!identity && QFile::exists(config.paths.workerIdentity()))
@@ -222,7 +220,7 @@ Task<QCborMap> callOwnAgent(Config config, QString method, QCborMap params)
         {QStringLiteral("as"),
          QCborMap{{QStringLiteral("role"), security::roleName(security::Role::Admin)}}}};
     auto calling = fromCallback<QCborMap>([&](const auto &done) {
-        dialled->connection->call(method, params, kTokenMs, done, extra);
+        dialled->connection->call(method, params, deadlineMs, done, extra);
     });
     co_return co_await calling;
 }

@@ -48,7 +48,8 @@ private:
 };
 
 /// Calls the running agent of this voter as an admin, with the node's own certificate.
-Task<QCborMap> callOwnAgent(Config config, QString method, QCborMap params);
+Task<QCborMap>
+callOwnAgent(Config config, QString method, QCborMap params, int deadlineMs = 10'000);
 Task<QString> requestToken(Config config, api::TokenRequest request);
 
 } // namespace qd::node

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/client/compose/workload.h"
 #include "shared/base/string_utils.h"
+#include "shared/formats/kube/cluster_defaults.h"
 #include "shared/formats/kube/compose_options.h"
-#include "shared/formats/kube/compose_switch.h"
 #include "shared/os/text_file.h"
 
 #include <QDateTime>
@@ -152,7 +152,7 @@ void Workload::addObject(const QString &kind, const QString &id, QJsonObject obj
     kube::setAt(object, "metadata.namespace", context.project.ns);
     kube::setAt(object, "metadata.labels", labels());
     if (context.hasDockerDefaults && (kind == u"Service" || kind == u"PersistentVolumeClaim"))
-        kube::setEntry(object, "metadata.annotations", kube::kDockerDefaultsSwitch, "on");
+        kube::setEntry(object, "metadata.annotations", kube::switchKeyOf("docker-defaults"), "on");
     context.project.objects += object;
 }
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/client/deploy/project_origin.h"
 
-#include "shared/formats/kube/compose_switch.h"
+#include "shared/formats/kube/cluster_defaults.h"
 #include "shared/formats/kube/json.h"
 #include "shared/formats/kube/status.h"
 
@@ -88,7 +88,7 @@ Task<QStringList> checkOrigin(kubeclient::Client client, compose::Project projec
 Task<bool> hasDockerDefaults(kubeclient::Client client, QString ns, QString name)
 {
     const auto isOn = [](const QJsonObject &object) {
-        return kube::annotationOf(object, kube::kDockerDefaultsSwitch) == u"on";
+        return kube::isAdopted(object, "docker-defaults");
     };
     auto reading = client.get(kube::resourceOf(kube::Kind::Namespace), {}, "kube-system");
     const auto switches = co_await reading;

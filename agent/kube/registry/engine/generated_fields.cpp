@@ -5,7 +5,6 @@
 #include "agent/kube/core/service_ports.h"
 #include "agent/kube/core/settings.h"
 #include "agent/kube/kinds/runtime_class.h"
-#include "shared/formats/kube/compose_switch.h"
 #include "shared/formats/kube/quantity.h"
 
 #include <QUuid>
@@ -138,10 +137,10 @@ void initializeObject(const Inputs &in, QJsonObject &object)
         setAt(object, "spec.finalizers", finalizers);
     }
     if (in.key == switchesKey()) { // it cannot be deleted, so the cluster has no workloads yet
-        for (const QLatin1String name :
-             {kPreemptionSwitch, kStorageLimitsSwitch, kNodeAdmissionSwitch, kKubeletPortSwitch,
-              kApplicationProblemsSwitch, kDockerDefaultsSwitch})
-            setEntry(object, "metadata.annotations", name, "on");
+        for (const ClusterDefault &row : kClusterDefaults) {
+            if (row.storage == ClusterDefault::Storage::Switch)
+                setEntry(object, "metadata.annotations", row.switchKey(), "on");
+        }
     }
     completeByKind(in.key, object, {});
 }

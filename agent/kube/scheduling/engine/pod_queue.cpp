@@ -218,7 +218,7 @@ std::optional<Decision> PodQueue::preemptOrPark(const ClassPtr &podClass, QStrin
     Preemption plan;
     m_withoutVictims.remove(podClass->id);
     if (m_ledger.hasPodsBelow(podClass->priority) && kinds::mayPreempt(m_state, pod->json)) {
-        if (!isSwitchedOn(m_state, kPreemptionSwitch)) {
+        if (!isSwitchedOn(m_state, "preemption")) {
             failure += " Preemption is off in this cluster.";
         } else if (!m_isPreempting && (!nominated.isEmpty() || m_nominees.size() < kMaxNominees)) {
             Ledger::Trial trial(m_ledger);

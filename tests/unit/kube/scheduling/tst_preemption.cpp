@@ -20,7 +20,7 @@ struct PreemptingCluster : ScheduledCluster {
     void setSwitch(const QString &value)
     {
         QJsonObject ns = looseJson("'metadata': {'name': 'kube-system'}");
-        setEntry(ns, "metadata.annotations", kPreemptionSwitch, value);
+        setEntry(ns, "metadata.annotations", switchKeyOf("preemption"), value);
         put(Kind::Namespace, ns);
     }
     void
