@@ -15,6 +15,7 @@
 #include "agent/node/heap.h"
 #include "agent/node/host_share.h"
 #include "agent/node/install/activation.h"
+#include "agent/node/install/former_node.h"
 #include "agent/node/install/start.h"
 #include "agent/node/removal.h"
 #include "agent/node/run_task.h"
@@ -353,8 +354,14 @@ int joinCommand(const QStringList &words)
 
 int resetCommand(const QStringList &words)
 {
-    const QString script = QCoreApplication::applicationDirPath() +
-                           QStringLiteral("/../lib/quarterdeck/quarterdeck-reset");
+    if (QStringList left = words; left.removeAll(QStringLiteral("--keep-volumes")) > 0) {
+        if (left.contains(u"--delete-data"))
+            return usage(QStringLiteral("give either --keep-volumes or --delete-data"));
+        int status = kFailed;
+        const auto config = plainConfig(left, &status);
+        return config ? exitStatusOf(install::forgetNode(config->paths)) : status;
+    }
+    const QString script = install::resetScript();
     return replaceProcess(script, QStringList{script} + words);
 }
 

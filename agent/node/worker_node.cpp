@@ -74,8 +74,8 @@ Result<void> WorkerNode::loadState()
     if (m_worker.removed)
         return fail(
             code::denied,
-            QStringLiteral("this worker was removed from the cluster \"%1\"; delete the "
-                           "directory %2 and join again")
+            QStringLiteral("this worker was removed from the cluster \"%1\"; run `quarterdeckd "
+                           "reset --keep-volumes`, or delete the directory %2, and join again")
                 .arg(m_worker.clusterName, m_config.paths.state));
     QString address = m_config.address;
     if (address.isEmpty() && !isOwnAddress(m_worker.address)) // DHCP has assigned another one
@@ -167,6 +167,13 @@ void WorkerNode::followVoters()
     m_followTimer.stop();
     if (!m_store->isConnected() || m_promotion)
         return;
+    // A restored cluster has adopted this worker. Its store is behind what this process has seen.
+    if (const QString id = m_store->clusterId(); !id.isEmpty() && id != m_worker.clusterId) {
+        qCInfo(lcNode).noquote() << "the cluster now has the ID" << id;
+        m_worker.clusterId = id;
+        if (saveWorkerIdentity(m_config.paths, m_worker) && m_services->mayRestart())
+            QTimer::singleShot(0, this, &WorkerNode::restartAsked);
+    }
     m_following = followOnce().spawn(this, [this](const Result<void> &followed) {
         const QString error = followed ? QString() : followed.error().text();
         const bool isLost = !followed && followed.error().code == code::unknownOutcome;
@@ -237,6 +244,9 @@ Task<> WorkerNode::renewCertificate()
 
 void WorkerNode::handleRefusal(const Error &error)
 {
+    // Only its own cluster removes a worker. A restored one that does not know it has another ID.
+    if (error.detail.value(QStringLiteral("cluster"), m_worker.clusterId) != m_worker.clusterId)
+        return;
     // A promotion ends with the revocation of the worker's certificate.
     if (error.detail.value(QStringLiteral("reason")) != security::reason::revoked || m_promotion ||
         std::exchange(m_worker.removed, true))

@@ -29,6 +29,47 @@ OperationsPage {
         collection: "backups"
         present: () => ({})
     }
+    CollectionModel {
+        id: problems
+
+        session: page.session
+        active: page.visible
+        collection: "health"
+        present: () => ({})
+    }
+    CollectionPanel {
+        title: qsTr("Newer than the restored backup")
+        visible: Object.values(problems.rows).some(row => row.rule === "volume.survivor")
+        poll: ({"method": "volume.survivors", "list": "items", "key": "id"})
+        columns: [
+            {"title": qsTr("State"), "field": "state", "kind": "state", "width": 130},
+            {"title": qsTr("Claim"), "field": "volume", "width": 220},
+            {"title": qsTr("Directory"), "field": "id", "kind": "mono"}
+        ]
+        actions: [
+            RequestAction {
+                text: qsTr("Use this data")
+                method: "volume.adopt"
+                description: qsTr("The claim's pods restart with this data. The data that they "
+                                  + "have now is kept as a fenced copy.")
+                doneText: qsTr("The volume has the surviving data")
+                needsRow: true
+                applies: row => row.state === "ready"
+                initial: row => ({"id": row.id, "into": row.volume})
+                fields: [{"name": "into", "label": qsTr("Claim"), "required": true, "wide": true}]
+            },
+            RequestAction {
+                text: qsTr("Set aside")
+                method: "volume.decline"
+                description: qsTr("The volume gets the backup's data. This copy is fenced, or "
+                                  + "goes to the trash if it has no volume.")
+                doneText: qsTr("The copy is set aside")
+                danger: true
+                needsRow: true
+                initial: row => ({"id": row.id})
+            }
+        ]
+    }
     CollectionPanel {
         title: qsTr("Volumes")
         collection: "volumes"

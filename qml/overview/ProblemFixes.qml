@@ -30,6 +30,7 @@ RequestDialog {
         [qsTr("Open settings"), "logs.export metrics.failed", "monitoring"],
         [qsTr("Manage volumes"), "volume.lost volume.move volume.fenced volume.usage "
          + "volume.down volume.degraded volume.differed volume.full", "volume"],
+        [qsTr("Manage volumes"), "volume.survivor", "volume"],
         [qsTr("Open the trash"), "volume.deleted volume.emptied trash.restore trash.failed",
          "trash"],
         [qsTr("Manage backups"), "backup.failed backup.inconsistent backup.missed backup.omitted "

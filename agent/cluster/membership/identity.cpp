@@ -106,7 +106,8 @@ Result<void> claimStateFolder(const NodePaths &paths, bool replacesWorker)
         if (isThere)
             return fail(
                 code::conflict, QStringLiteral("%1 already contains a node (%2 exists); to discard "
-                                               "that node, delete the directory first")
+                                               "that node and keep its volumes, run `quarterdeckd "
+                                               "reset --keep-volumes`")
                                     .arg(paths.state, trace));
     }
     if (!QDir().mkpath(paths.state) ||

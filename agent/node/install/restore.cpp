@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/node/install/restore.h"
 
+#include "agent/node/install/former_node.h"
 #include "agent/node/setup/setup.h"
+#include "agent/node/setup/worker_setup.h"
 #include "agent/operations/backup/cluster_files.h"
 #include "agent/operations/backup/engine/policy.h"
+#include "agent/operations/backup/greeting.h"
 #include "agent/store/wal/posix_disk.h"
 #include "agent/store/wal/snapshotter.h"
 #include "agent/store/wal/wal.h"
@@ -93,7 +96,7 @@ placeKeys(const QDir &stage, const node::NodePaths &paths, const node::MemberInf
 /// The identity comes last: it makes the directory a node.
 Result<void> createRestoredNode(
     const node::Config &config, const backup::RestoreOptions &options,
-    const backup::Manifest &manifest, const QDir &download)
+    const backup::Manifest &manifest, const QDir &download, const backup::Survivors &survivors)
 {
     const node::NodePaths &paths = config.paths;
     const QDir stage(download.filePath(backup::kStage));
@@ -102,9 +105,7 @@ Result<void> createRestoredNode(
     QD_TRY_ASSIGN(inventory, backup::takeInventory({*v2, *v3}));
     // A rehearsal must not expire the backups of the original.
     const QString series = options.holds ? randomHex(8) : manifest.series;
-    QD_TRY_ASSIGN(
-        rebuilt, backup::rebuildStore(
-                     {*v2, *v3}, manifest, options, series, QDateTime::currentMSecsSinceEpoch()));
+    QD_TRY_ASSIGN(rebuilt, backup::rebuildStore({*v2, *v3}, manifest, options, series, survivors));
     QD_TRY_ASSIGN(self, node::thisMachine(config));
     SystemRandom random;
     node::NodeIdentity identity{
@@ -140,23 +141,77 @@ void discardPartialNode(const node::NodePaths &paths)
     QDir(paths.state + "/encryption").removeRecursively();
 }
 
-Result<void> claimBlankState(const node::Config &config)
+Result<void> checkRestoreSettings(const node::Config &config)
 {
     QD_TRY(node::thisMachine(config));
     QD_TRY(require(
         config.externalEtcd.isEmpty(),
         "a restored cluster uses the embedded store; omit the --etcd-* settings, and run `qdctl "
         "store migrate` afterwards"));
-    QD_TRY(require(
+    return require(
         config.podNetwork.isEmpty() && config.serviceNetwork.isEmpty(),
-        "a restored cluster keeps its ranges; omit --pod-network and --service-network"));
-    const node::NodePaths &paths = config.paths;
+        "a restored cluster keeps its ranges; omit --pod-network and --service-network");
+}
+
+Result<void> claimBlankState(const node::NodePaths &paths)
+{
+    if (QFile::exists(paths.identity()))
+        return fail(code::conflict, paths.state + " already contains a node: " + kVoterAdvice);
     QD_TRY(node::claimStateFolder(paths));
     for (const QString &path : {paths.pki(), paths.state + "/encryption", paths.externalEtcd()}) {
         if (QFile::exists(path))
             return fail(code::conflict, path + " is left from another node; move it away first");
     }
     return {};
+}
+
+/// Looks for the nodes of the original cluster that still run, and reports them.
+Task<backup::Survivors> findSurvivors(node::Config config, QDir stage, QSslCertificate authority)
+{
+    QD_CO_TRY_ASSIGN(v2, readFileBytes(stage.filePath("store.v2"), backup::kMaxKeyspaceBytes));
+    auto machines = backup::formerMachines(*v2, config.controlPort);
+    QD_CO_TRY(machines);
+    machines->removeIf([&config](const auto &each) { return each.id == config.machineId; });
+    QD_CO_TRY_ASSIGN(responding, co_await backup::findResponding(*machines, authority));
+    backup::Survivors survivors{.responding = *responding};
+    for (const backup::FormerMachine &each : std::as_const(*machines)) {
+        if (!responding->contains(each.id))
+            survivors.silent.append(each);
+        else if (each.isWorker)
+            printRestoreWarning(
+                "the worker " + each.name +
+                " still runs, and its volumes keep their newer data. Unless this machine has the "
+                "address of one of its voters, run the workers' join command there");
+        else
+            printRestoreWarning(
+                "the voter " + each.name +
+                " still runs, so its volumes wait for it. Run `quarterdeckd reset --keep-volumes` "
+                "there, and then a join command");
+    }
+    co_return survivors;
+}
+
+/// A worker gives way only now that the backup has been read.
+Task<> installDownload(
+    node::Config config, backup::RestoreOptions options, backup::Manifest manifest, QDir download)
+{
+    const QDir stage(download.filePath(backup::kStage));
+    QD_CO_TRY_ASSIGN(ca, security::PkiFolder(stage.filePath("pki")).authority());
+    const QSslCertificate authority(ca->certificatePem());
+    if (node::isWorkerFolder(config.paths) && !options.holds) {
+        QD_CO_TRY(co_await requireOrphanedWorker(config.paths, authority));
+        QD_CO_TRY(forgetNode(config.paths));
+    }
+    QD_CO_TRY(claimBlankState(config.paths)); // again, because the download takes long
+    Result<backup::Survivors> survivors;
+    if (!options.holds)
+        survivors = co_await findSurvivors(config, stage, authority);
+    QD_CO_TRY(survivors);
+    survivors->restoredMs = QDateTime::currentMSecsSinceEpoch();
+    const auto created = createRestoredNode(config, options, manifest, download, *survivors);
+    if (!created)
+        discardPartialNode(config.paths);
+    co_return created;
 }
 
 } // namespace
@@ -199,7 +254,9 @@ Task<> listBackups(api::BackupTarget target)
 
 Task<> restoreCluster(node::Config config, backup::RestoreOptions options)
 {
-    QD_CO_TRY(claimBlankState(config));
+    QD_CO_TRY(checkRestoreSettings(config));
+    if (!node::isWorkerFolder(config.paths) || options.holds)
+        QD_CO_TRY(claimBlankState(config.paths));
     const QString work = config.paths.state + backup::kWorkDirectory;
     const QString download = work + "/download";
     const auto repository = backup::Repository::ofCluster(options.target, work);
@@ -213,12 +270,7 @@ Task<> restoreCluster(node::Config config, backup::RestoreOptions options)
         printRestoreWarning("this backup is inconsistent: " + manifest->flaws);
     auto restored = co_await repository.restore(manifest->files, download);
     if (restored)
-        restored = claimBlankState(config); // again, because the download takes long
-    if (restored) {
-        restored = createRestoredNode(config, options, *manifest, download);
-        if (!restored)
-            discardPartialNode(config.paths);
-    }
+        restored = co_await installDownload(config, options, *manifest, download);
     if (const auto removed = co_await backup::removeDirectory(download); !removed)
         printRestoreWarning(removed.error().text());
     if (!restored)
@@ -227,7 +279,9 @@ Task<> restoreCluster(node::Config config, backup::RestoreOptions options)
         "Restored the cluster \"%s\" from the backup %s, with %s as its only node.\n",
         qPrintable(manifest->clusterName), qPrintable(manifest->id), qPrintable(config.name));
     if (!manifest->volumes.isEmpty())
-        printf("The agent restores the volumes; follow that with `qdctl backup status`.\n");
+        printf("The agent restores the volumes; follow that with `qdctl backup status`.\n"
+               "If a machine of the old cluster has survived, join it without deleting its data: "
+               "its volumes are newer than the backup's.\n");
     co_return {};
 }
 

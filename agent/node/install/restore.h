@@ -13,8 +13,8 @@ Result<backup::RestoreOptions> extractRestoreOptions(QStringList &words);
 
 Task<> listBackups(api::BackupTarget target);
 
-/// Makes this machine the only voter of the cluster in a backup. After a failure it is no node,
-/// and the command can be repeated.
+/// Makes this machine the only voter of the cluster in a backup. It may be a worker that has lost
+/// that cluster. After a failure it has its volumes, and the command can be repeated.
 Task<> restoreCluster(node::Config config, backup::RestoreOptions options);
 
 /// Exists from a restore until `restore --start` has started the node. Holds the backup's ID.

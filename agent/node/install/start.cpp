@@ -3,6 +3,7 @@
 
 #include "agent/network/overlay/driver/used_ranges.h"
 #include "agent/node/install/activation.h"
+#include "agent/node/install/former_node.h"
 #include "agent/node/install/machine_facts.h"
 #include "agent/node/setup/network_setup.h"
 #include "agent/node/setup/setup.h"
@@ -124,11 +125,11 @@ Result<void> resume(const ExistingNode &existing, bool isSameCluster)
     if (existing.isRemoved || !isSameCluster)
         return fail(
             code::conflict,
-            QStringLiteral("this machine %1 the cluster \"%2\"; to discard that node and its data, "
-                           "run `quarterdeckd reset --delete-data`")
+            QStringLiteral("this machine %1 the cluster \"%2\"; %3. To discard that node and its "
+                           "data, run `quarterdeckd reset --delete-data`")
                 .arg(
-                    existing.isRemoved ? "was removed from" : "is a node of",
-                    existing.clusterName));
+                    existing.isRemoved ? "was removed from" : "is a node of", existing.clusterName,
+                    kKeepVolumesAdvice));
     report(
         QStringLiteral("This machine is already a node of the cluster \"%1\". It keeps its role, "
                        "name and addresses.")
@@ -226,6 +227,7 @@ extractStartOptions(QStringList &words, const QProcessEnvironment &environment)
 
 Task<QString> joinCluster(node::Config config, Invitation invitation, bool asWorker)
 {
+    QD_CO_TRY(co_await leaveForRestoredCluster(config.paths, invitation));
     if (asWorker) {
         const QDeadlineTimer patience(kWorkerJoinMs);
         const auto joined =
@@ -268,13 +270,14 @@ Task<> restoreAndStart(node::Config config, StartOptions options, backup::Restor
 {
     QD_CO_TRY(requireInstalledSystem());
     const QString marker = unstartedRestoreFile(config.paths);
-    if (const auto existing = findExistingNode(config.paths)) {
-        const QString id = QString::fromLatin1(readOrEmpty(marker));
-        QD_CO_TRY(resume(*existing, !id.isEmpty() && (restore.id.isEmpty() || restore.id == id)));
+    const auto existing = findExistingNode(config.paths);
+    const QString id = QString::fromLatin1(readOrEmpty(marker));
+    if (existing && !id.isEmpty()) {
+        QD_CO_TRY(resume(*existing, restore.id.isEmpty() || restore.id == id));
     } else {
         QD_CO_TRY_ASSIGN(address, config.address.isEmpty() ? findAddress({}) : config.address);
         config.address = *address;
-        if (!options.skipsChecks)
+        if (!options.skipsChecks && !existing) // a node would fail them with its own ports
             QD_CO_TRY(runChecks(config, *address, false));
         QD_CO_TRY(co_await restoreCluster(config, restore));
     }
@@ -286,6 +289,7 @@ Task<> restoreAndStart(node::Config config, StartOptions options, backup::Restor
 Task<> joinAndStart(node::Config config, StartOptions options, Invitation invitation, bool asWorker)
 {
     QD_CO_TRY(requireInstalledSystem());
+    QD_CO_TRY(co_await leaveForRestoredCluster(config.paths, invitation));
     if (const auto existing = findExistingNode(config.paths)) {
         QD_CO_TRY(resume(*existing, isTokenOf(*existing, invitation.token)));
     } else {

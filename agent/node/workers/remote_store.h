@@ -36,6 +36,7 @@ public:
     /// For other calls to the same voter. Null unless isConnected().
     std::shared_ptr<rpc::Connection> connection() const;
     /// The machine ID of the voter; empty unless isConnected().
+    const QString &clusterId() const { return m_link.clusterId(); }
     QString voterId() const { return m_isConnected ? m_link.voterId() : QString(); }
 
     void get(const store::GetRequest &request, store::EventHandler done) override;

@@ -87,6 +87,7 @@ void VoterLink::open(const Result<rpc::Dialled> &dialled)
     if (!dialled)
         return retry(dialled.error());
     m_connection = dialled->connection;
+    m_clusterId = dialled->welcome.value(QLatin1String("cluster"))[QLatin1String("id")].toString();
     const api::FeedRequest request{kFeedVersion};
     const auto stream = m_connection->open(api::kWorkerFeed.name, api::toMap(request), 0, {});
     connect(stream.get(), &rpc::Stream::received, this, [this] {

@@ -28,6 +28,8 @@ public:
 
     const std::shared_ptr<rpc::Connection> &connection() const { return m_connection; }
     const QString &voterId() const { return m_voterId; }
+    /// As the voter has reported it.
+    const QString &clusterId() const { return m_clusterId; }
 
 private:
     void dialNext();
@@ -40,6 +42,7 @@ private:
     QList<control::Member> m_voters;
     QList<control::Member> m_untried; ///< in this round
     QString m_voterId;
+    QString m_clusterId;
     int m_failures = 0; ///< since the last confirm()
     SingleShotTimer m_retry{[this] { dialNext(); }};
     SingleShotTimer m_silence; ///< until the snapshot is complete

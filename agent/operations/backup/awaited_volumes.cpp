@@ -1,13 +1,25 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/operations/backup/awaited_volumes.h"
 
+#include "agent/operations/backup/engine/survivors.h"
 #include "agent/operations/backup/engine/volume_choice.h"
 #include "agent/operations/backup/engine/volume_source.h"
 #include "agent/operations/backup/volume_restore.h"
 #include "agent/operations/volumes/assignment.h"
+#include "shared/protocol/model/etcd_error.h"
 
 namespace qd::backup {
 namespace {
+
+/// A cluster that an earlier release has restored has no such record.
+Result<Survivors> survivorsOf(const Job &job)
+{
+    const auto stored = job.context.agent.store.getLocal({kSurvivorsKey});
+    if (isKeyNotFound(stored))
+        return Survivors();
+    QD_TRY(stored);
+    return kSurvivorsFormat.decode<Survivors>(stored->node.value);
+}
 
 Task<> fetchAndSwitch(
     Job job, OpenTarget *open, kube::ObjectPtr volume, kube::ObjectPtr node, SavedVolume saved)
@@ -55,12 +67,18 @@ std::vector<AwaitedVolume> awaitedVolumes(const Job &job, const State &state)
         code::conflict,
         QStringLiteral("%1 of %2 nodes are ready").arg(ready).arg(state.awaitedNodes)};
     Destinations destinations = destinationsNow(job, recordedPods(state));
+    const auto survivors = survivorsOf(job);
+    const QStringList live = job.liveMachines();
+    const auto choose = [&](const kube::Object &volume) -> Result<kube::ObjectPtr> {
+        QD_TRY(survivors);
+        QD_TRY(survivors->checkBackupIsNewest(job.objects(), volume.key.name, live));
+        return ready < state.awaitedNodes ? fail(tooFew) : destinations.choose(volume);
+    };
     std::vector<AwaitedVolume> awaited;
     for (const PendingVolume &each : state.pending) {
         const kube::ObjectPtr volume = job.objects().find({kube::kinds::kVolume, {}, each.name});
         if (awaitsData(volume))
-            awaited.push_back(
-                {volume, ready < state.awaitedNodes ? fail(tooFew) : destinations.choose(*volume)});
+            awaited.push_back({volume, choose(*volume)});
     }
     return awaited;
 }
@@ -75,7 +93,8 @@ Task<Backup> restoreAwaitedVolumes(Job job)
     for (const AwaitedVolume &each : awaited) {
         // Again, because the volumes before it have changed the choice.
         const auto node = destinationOf(job, *each.volume, pods, {});
-        if (!each.destination || !node)
+        // A survivor's copy may have been adopted during the downloads so far.
+        if (!each.destination || !node || !awaitsData(job.objects().find(each.volume->key)))
             continue;
         const auto restored = co_await fillFromBackup(job, &*open, each.volume, *node);
         if (!restored)

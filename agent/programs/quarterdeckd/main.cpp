@@ -33,6 +33,7 @@ int help()
         "                           --skip-checks and --timeout SPAN\n"
         "  reset [--delete-data [--force]]\n"
         "                           stop the node; remove its mounts, devices and firewall rules\n"
+        "  reset --keep-volumes     the same, and leave the cluster, to restore or join another\n"
         "  run                      run the agent\n"
         "  init                     create a cluster with this node as its first member\n"
         "  token [--kind node|console] [--role viewer|operator|admin]\n"

@@ -20,6 +20,8 @@ constexpr qint64 kMinMemoryKiB = 900 << 10;
 constexpr qint64 kMaxSkewSeconds = 60;
 constexpr int kMinSystemdVersion = 247; ///< as in packaging/portable/install
 constexpr qsizetype kMaxLineChars = 1000;
+const QString kResetAdvice =
+    "reset it first. To keep its volumes, run `quarterdeckd reset --keep-volumes` there";
 
 bool matches(const QString &text, const QString &pattern)
 {
@@ -48,7 +50,7 @@ Result<QStringList> reviewNewcomer(const Plan &plan, const Machine &machine)
     const Machine &last = plan.machines.back();
     if (!facts.clusterId.isEmpty()) {
         if (facts.isRemoved || (!plan.nodes.isEmpty() && !machine.node))
-            return invalid("It still has the data of a removed node; reset it first");
+            return invalid("It still has the data of a removed node; " + kResetAdvice);
         if (last.isReplaced && last.node->id == facts.machineId)
             return invalid("It is the node that would be replaced");
         if (facts.isWorker != machine.isWorker)
@@ -70,6 +72,24 @@ Result<QStringList> reviewNewcomer(const Plan &plan, const Machine &machine)
     if (qAbs(facts.clockSkewSeconds) > kMaxSkewSeconds)
         warnings << "Its clock differs from this computer's by more than a minute";
     return warnings;
+}
+
+/// A node of another cluster, in a restore. Its agent checks that the backup is of that cluster,
+/// and that none of its voters runs.
+Result<QStringList> reviewSurvivor(const Plan &plan, const Machine &machine)
+{
+    const QString what = "It belongs to another cluster, " + machine.facts->clusterName;
+    QD_TRY(require(!plan.request.holds, what + "; rehearse on blank machines"));
+    QD_TRY(require(
+        machine.facts->isWorker,
+        what + ", as a voter, whose store is newer than any backup. Run `quarterdeckd recover` "
+               "there; or `quarterdeckd reset --keep-volumes`, and repeat this"));
+    QD_TRY(require(
+        machine.isWorker || (&machine == &plan.machines.front() && plan.clusterId.isEmpty()),
+        what + ", as a worker. List it first or as a worker, and promote it later"));
+    return QStringList{
+        "It is a worker of " + machine.facts->clusterName +
+        ". Its volumes keep their data, which is newer than the backup's"};
 }
 
 Result<QStringList> reviewDeparture(const Plan &plan, const Machine &machine)
@@ -181,6 +201,12 @@ bool Plan::wasFoundedOn(const Facts &facts) const
                                               : facts.clusterName == request.name);
 }
 
+bool Plan::isSurvivor(const Facts &facts) const
+{
+    return request.action == Action::Restore && !facts.clusterId.isEmpty() &&
+           facts.clusterId != clusterId;
+}
+
 bool Plan::deletesCluster() const
 {
     const auto isNode = [](const Machine &machine) { return machine.node.has_value(); };
@@ -224,8 +250,10 @@ Result<QStringList> Plan::review(const Machine &machine) const
         if (other.facts->hostName == facts.hostName && request.joins())
             return invalid(other.name() + " has the same host name; change one with hostnamectl");
     }
+    if (isSurvivor(facts))
+        return reviewSurvivor(*this, machine);
     if (!facts.clusterId.isEmpty() && facts.clusterId != clusterId)
-        return invalid("It belongs to another cluster, " + facts.clusterName + "; reset it first");
+        return invalid("It belongs to another cluster, " + facts.clusterName + "; " + kResetAdvice);
     if (request.joins())
         return reviewNewcomer(*this, machine);
     if (machine.node && (machine.node->id != facts.machineId || facts.clusterId.isEmpty()))

@@ -86,6 +86,8 @@ struct Plan {
     qsizetype voterCount() const;
     /// Whether an earlier run of this request has created the cluster on that machine.
     bool wasFoundedOn(const Facts &facts) const;
+    /// Whether this restore finds a node of another cluster on that machine.
+    bool isSurvivor(const Facts &facts) const;
     /// Every node is reset, so that nothing can be drained.
     bool deletesCluster() const;
     /// The new machine has the name, address or ID of the lost node that it replaces.

@@ -382,8 +382,10 @@ Task<> Run::review(Machine &machine)
 
 Task<> Run::install(Machine &machine)
 {
-    if (m_request.joins() && !machine.facts->clusterId.isEmpty())
-        co_return {}; // only an upgrade changes the packages of a node
+    // Only an upgrade changes the packages of a node. A survivor's may be too old to rejoin.
+    if (m_request.joins() && !machine.facts->clusterId.isEmpty() &&
+        !m_plan.isSurvivor(*machine.facts))
+        co_return {};
     report(machine, Running, tr("Installing packages"));
     QD_CO_TRY_ASSIGN(files, packageFiles(machine));
     auto installing = isArchive(*files) ? installArchive(machine, files->first())

@@ -178,8 +178,10 @@ void Server::refuse(QSslSocket &socket, const Error &why)
     const QString reason = why.detail.value(QStringLiteral("reason"));
     qCWarning(lcControl).noquote() << "refused" << peerText(socket) << reason << why.message;
     // The TLS handshake is done for the client, so it can be told in the protocol's own words.
+    Error told = why;
+    told.detail.insert(QStringLiteral("cluster"), m_about.clusterId);
     const QCborMap sorry{
-        {QStringLiteral("id"), 1}, {QStringLiteral("error"), codec::errorToCbor(why)}};
+        {QStringLiteral("id"), 1}, {QStringLiteral("error"), codec::errorToCbor(told)}};
     socket.write(encodeFrame(sorry));
     connect(&socket, &QSslSocket::disconnected, &socket, &QObject::deleteLater);
     socket.disconnectFromHost();

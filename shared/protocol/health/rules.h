@@ -125,6 +125,10 @@ inline constexpr Rule kRules[] = {
     {"tls.expiring", "tlsCertificate",
      QT_TRANSLATE_NOOP("Health", "The certificate for %1 needs renewal"),
      QT_TRANSLATE_NOOP("Health", "For the details, run qdctl certificate list")},
+    {"volume.survivor", "volume",
+     QT_TRANSLATE_NOOP("Health", "%2 has newer data of volume %1 than the restored backup"),
+     QT_TRANSLATE_NOOP("Health", "Use it with qdctl volume adopt, or keep the backup's data with "
+                                 "qdctl volume decline")},
     {"volume.lost", "volume",
      QT_TRANSLATE_NOOP("Health", "The node of volume %1 is unavailable"),
      QT_TRANSLATE_NOOP("Health", "Start the node or its agent; the pods may still run. If it is "

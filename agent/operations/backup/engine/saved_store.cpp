@@ -2,6 +2,7 @@
 #include "agent/operations/backup/engine/saved_store.h"
 
 #include "agent/cluster/access/records.h"
+#include "agent/cluster/control/worker_directory.h"
 #include "agent/containers/images/engine/records.h"
 #include "agent/containers/images/engine/reference.h"
 #include "agent/fleet/engine/documents.h"
@@ -9,6 +10,7 @@
 #include "agent/kube/core/storage.h"
 #include "agent/kube/kinds/csi.h"
 #include "agent/kube/kinds/volume_place.h"
+#include "agent/kube/scheduling/engine/fit.h"
 #include "agent/network/overlay/engine/network_config.h"
 #include "agent/operations/automations/engine/keys.h"
 #include "agent/operations/automations/engine/lifecycle.h"
@@ -68,7 +70,9 @@ private:
     }
 };
 
-Result<void> forgetMachines(OfflineStore &offline)
+const QString kWorkerMembers = QStringLiteral("/_qd/workers/members");
+
+Result<void> forgetMachines(OfflineStore &offline, const QStringList &responding)
 {
     QStringList keys{
         store::kFreezeKey,
@@ -77,12 +81,16 @@ Result<void> forgetMachines(OfflineStore &offline)
         operations::kNodeRoot,
         operations::kNodeSecretRoot,
         "/_qd/nodes",
-        "/_qd/workers/members",
+        kSurvivorsKey,
         "/_qd/silent",
         "/_qd/network/nodes",
         "/_qd/update/reboots",
         "/coreos.com/network/subnets",
         update::server::kRootKey + "/members/instances"};
+    for (const QString &worker : offline.below(kWorkerMembers).keys()) {
+        if (!responding.contains(worker.section(u'/', -1)))
+            keys.append(worker);
+    }
     const fleet::Keys fleet;
     for (const char *name : {"machines", "capacity", "pause", "lease", "single", "state", "states"})
         keys.append(fleet.prefix() + u'/' + name);
@@ -187,6 +195,57 @@ PendingVolume pendingVolumeOf(const kube::State &objects, const kube::Object &vo
     return {volume.key.name, QString::fromUtf8(compactJson(constraints))};
 }
 
+/// Makes the volume wait for its data. The copies that were in use go to `survivors`, so that they
+/// are not fenced as outdated if their machine returns.
+void awaitData(const QString &volume, kube::kinds::VolumePlace &place, Survivors &survivors)
+{
+    const kube::kinds::VolumePlace before = place;
+    place.switchTo({place.current.node, {}, kAwaitedCopy}, kube::kinds::OldCopy::Fate::Outdated);
+    place.old.removeIf([&](const kube::kinds::OldCopy &old) {
+        const kube::kinds::VolumeCopy &copy = old.copy;
+        if (copy.machineId.isEmpty() ||
+            std::ranges::count(before.old, copy, &kube::kinds::OldCopy::copy) > 0)
+            return false;
+        const bool wasCurrent = copy == before.current && !kube::kinds::isImageId(copy.id);
+        survivors.copies.append({volume, copy.node, copy.machineId, copy.id, wasCurrent});
+        return true;
+    });
+}
+
+/// Returns the warnings.
+Result<QStringList> detachVolumes(
+    OfflineStore &offline, const kube::State &objects, const Manifest &manifest, State &state,
+    Survivors &survivors)
+{
+    QStringList warnings;
+    for (const auto &[key, volume] : objects.all(kube::kinds::kVolume)) {
+        if (kube::kinds::managingNodeOf(*volume).isEmpty())
+            continue;
+        // No node creates an empty directory for a used volume, even with the old machine's ID.
+        QJsonObject json = volume->json;
+        kube::setEntry(json, "metadata.annotations", kube::kinds::kUsedAnnotation, "true");
+        auto place = kube::kinds::VolumePlace::of(json);
+        if (manifest.findVolume(key.name)) {
+            state.pending.append(pendingVolumeOf(objects, *volume));
+            awaitData(key.name, place, survivors);
+            place.storeIn(json);
+        } else if (!place.replication && survivors.responding.contains(place.current.machineId)) {
+            awaitData(key.name, place, survivors); // until its running pods have stopped
+            place.storeIn(json);
+        } else {
+            if (place.replication) {
+                place.replication->markUncertain();
+                place.storeIn(json);
+            }
+            warnings.append(
+                "the volume " + claimNameOf(*volume) +
+                " is not in this backup, so its pods will wait for " + place.current.node);
+        }
+        QD_TRY(offline.put(kube::storage::pathOf(key), kube::storage::encode(json)));
+    }
+    return warnings;
+}
+
 std::vector<quint64> recordedVoters(const OfflineStore &offline)
 {
     std::set<quint64> ids;
@@ -249,13 +308,36 @@ valuesForNamespace(const QByteArray &v2, encryption::Keyring keys, const QString
     return values;
 }
 
-Result<RebuiltStore> rebuildStore(
-    const store::StoreImage &image, const Manifest &manifest, const RestoreOptions &options,
-    const QString &series, qint64 nowMs)
+Result<QList<FormerMachine>> formerMachines(const QByteArray &v2, int controlPort)
 {
     OfflineStore offline;
+    QD_TRY(offline.keyspace.restore(v2));
+    QMap<QString, FormerMachine> machines;
+    const kube::State objects = placedObjects(offline);
+    for (const auto &[key, node] : objects.all(kube::Kind::Node)) {
+        const QString id = kube::scheduling::machineIdOf(node->json);
+        if (const auto present = fleet::readMachine(offline.value(fleet::Keys().machineObject(id))))
+            machines.insert(id, {id, key.name, present->publicIp, controlPort});
+    }
+    const auto workers = offline.below(kWorkerMembers);
+    for (const auto &[key, value] : workers.asKeyValueRange()) {
+        const QString id = key.section(u'/', -1);
+        const QJsonObject json = QJsonDocument::fromJson(value).object();
+        if (const auto worker =
+                api::fromCbor<control::WorkerRecord>(QCborMap::fromJsonObject(json)))
+            machines.insert(id, {id, worker->name, worker->address, worker->controlPort, true});
+    }
+    return machines.values();
+}
+
+Result<RebuiltStore> rebuildStore(
+    const store::StoreImage &image, const Manifest &manifest, const RestoreOptions &options,
+    const QString &series, Survivors survivors)
+{
+    const qint64 nowMs = survivors.restoredMs;
+    OfflineStore offline;
     QD_TRY(offline.keyspace.restore(image.v2));
-    QD_TRY(forgetMachines(offline));
+    QD_TRY(forgetMachines(offline, survivors.responding));
     if (options.holds)
         QD_TRY(pauseAutomations(offline, nowMs));
     const kube::State objects = placedObjects(offline);
@@ -274,30 +356,13 @@ Result<RebuiltStore> rebuildStore(
         .restoredFrom = manifest.id,
         .awaitedNodes = options.awaitedNodes};
     QD_TRY_ASSIGN(notes, adaptFeatures(offline));
-    RebuiltStore rebuilt{{}, recordedVoters(offline), *notes};
-    for (const auto &[key, volume] : objects.all(kube::kinds::kVolume)) {
-        if (kube::kinds::managingNodeOf(*volume).isEmpty())
-            continue;
-        // No node creates an empty directory for a used volume, even with the old machine's ID.
-        QJsonObject json = volume->json;
-        kube::setEntry(json, "metadata.annotations", kube::kinds::kUsedAnnotation, "true");
-        auto place = kube::kinds::VolumePlace::of(json);
-        if (manifest.findVolume(key.name)) {
-            state.pending.append(pendingVolumeOf(objects, *volume));
-            place.switchTo(
-                {place.current.node, {}, kAwaitedCopy}, kube::kinds::OldCopy::Fate::Outdated);
-            place.storeIn(json);
-        } else {
-            if (place.replication) {
-                place.replication->markUncertain();
-                place.storeIn(json);
-            }
-            rebuilt.warnings.append(
-                "the volume " + claimNameOf(*volume) +
-                " is not in this backup, so its pods will wait");
-        }
-        QD_TRY(offline.put(kube::storage::pathOf(key), kube::storage::encode(json)));
-    }
+    QD_TRY_ASSIGN(warnings, detachVolumes(offline, objects, manifest, state, survivors));
+    RebuiltStore rebuilt{{}, recordedVoters(offline), *notes + *warnings};
+    survivors.silent.removeIf([&survivors](const FormerMachine &machine) {
+        return std::ranges::count(survivors.copies, machine.id, &FormerCopy::machineId) == 0;
+    });
+    if (!options.holds) // a rehearsal leaves the original's nodes alone
+        QD_TRY(offline.put(kSurvivorsKey, kSurvivorsFormat.encode(survivors)));
     QD_TRY(offline.put(kStateKey, encode(state)));
     rebuilt.snapshotState = store::StoreImage{saved(offline.keyspace), image.v3}.toSnapshotState(
         offline.keyspace.clockUs());

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/operations/backup/engine/records.h"
+#include "agent/operations/backup/engine/survivors.h"
 #include "agent/store/encryption/engine/keyring.h"
 #include "agent/store/replica/store_image.h"
 
@@ -37,6 +37,10 @@ struct RestoreOptions {
     bool holds = false; ///< starts no workload and no scheduled backup
 };
 
+/// The nodes at the time of the backup. The store has no port for a voter, which gets
+/// `controlPort`.
+Result<QList<FormerMachine>> formerMachines(const QByteArray &v2, int controlPort);
+
 struct RebuiltStore {
     QByteArray snapshotState;
     std::vector<quint64> formerVoters; ///< sorted Raft IDs
@@ -44,9 +48,10 @@ struct RebuiltStore {
 };
 
 /// The store for a new set of machines: without what described or was bound to the old ones.
-/// `series` identifies the new cluster's backups.
+/// `series` identifies the new cluster's backups. `survivors` has the former machines; the workers
+/// among the responding ones stay members.
 Result<RebuiltStore> rebuildStore(
     const store::StoreImage &image, const Manifest &manifest, const RestoreOptions &options,
-    const QString &series, qint64 nowMs);
+    const QString &series, Survivors survivors);
 
 } // namespace qd::backup

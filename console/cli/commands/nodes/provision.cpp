@@ -95,7 +95,8 @@ void provisionMachines(Action action, Invocation &run)
     }
     const bool isDry = values.has("dry-run");
     if (action == Action::Restore && !isDry &&
-        !confirmAtPrompt(run, "The original cluster must be off or unreachable. Restore a copy?"))
+        !confirmAtPrompt(
+            run, "The original cluster's voters must be off or unreachable. Restore it?"))
         return run.finish(exit_status::failed);
     const auto profiles = std::make_shared<session::UserProfiles>(values.text("config"));
     session::Client *const client = request.founds() ? nullptr : &run.client();

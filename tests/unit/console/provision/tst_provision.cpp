@@ -280,6 +280,19 @@ private Q_SLOTS:
         QVERIFY(refusal(plan).contains("another cluster"));
     }
 
+    void aRestoreTakesSurvivingWorkersButNoVoter()
+    {
+        Plan plan{.request = {Action::Restore}, .machines = {member(1), member(2)}};
+        QVERIFY(refusal(plan).contains("reset --keep-volumes"));
+        plan.machines[0].facts->isWorker = plan.machines[1].facts->isWorker = true;
+        QVERIFY(plan.review(plan.machines[0])->value(0).contains("volumes keep their data"));
+        QVERIFY(refusal(plan, 1).contains("List it first or as a worker"));
+        plan.machines[1].isWorker = true;
+        QCOMPARE(refusal(plan, 1), "");
+        plan.request.holds = true;
+        QVERIFY(refusal(plan).contains("rehearse on blank machines"));
+    }
+
     void aResetKeepsTheQuorum()
     {
         Plan plan = threeVoters(Action::Reset, {member(1)});

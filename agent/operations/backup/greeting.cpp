@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/operations/backup/greeting.h"
+
+#include "shared/async/run_all.h"
+#include "shared/net/rpc/dial.h"
+#include "shared/net/security/trust.h"
+
+#include <QScopedPointer>
+
+namespace qd::backup {
+namespace {
+
+constexpr int kGreetingMs = 3'000;
+constexpr qsizetype kParallelGreetings = 256; ///< well below the usual limit of open files
+
+} // namespace
+
+Task<QString>
+greetAgent(QString address, quint16 port, QSslCertificate authority, QString machineId)
+{
+    rpc::Target target;
+    target.address = address;
+    target.port = port;
+    target.tls = security::newcomerTls();
+    target.client = QStringLiteral("restore");
+    target.timeoutMs = kGreetingMs;
+    target.verify = [authority, machineId](const QSslSocket &socket) -> Result<void> {
+        QD_TRY_ASSIGN(peer, security::identify(socket.peerCertificateChain(), authority));
+        if (!machineId.isEmpty() && peer->identity.nodeId != machineId)
+            return fail(code::denied, "Another machine has this address");
+        return {};
+    };
+    // Deleted later, because the task resumes inside its callback.
+    const QScopedPointer<QObject, QScopedPointerDeleteLater> context(new QObject);
+    auto dialling = fromCallback<rpc::Dialled>(
+        [&](const auto &done) { rpc::dial(target, context.get(), done); });
+    QD_CO_TRY_ASSIGN(dialled, co_await dialling);
+    co_return dialled->welcome.value(QLatin1String("cluster"))[QLatin1String("id")].toString();
+}
+
+Task<QStringList> findResponding(QList<FormerMachine> machines, QSslCertificate authority)
+{
+    QStringList responding;
+    for (qsizetype first = 0; first < machines.size(); first += kParallelGreetings) {
+        const QList<FormerMachine> batch = machines.mid(first, kParallelGreetings);
+        std::vector<Task<QString>> greetings;
+        greetings.reserve(size_t(batch.size()));
+        for (const FormerMachine &each : batch)
+            greetings.push_back(
+                greetAgent(each.address, quint16(each.controlPort), authority, each.id));
+        auto all = runAll(std::move(greetings));
+        QD_CO_TRY_ASSIGN(replies, co_await all);
+        for (qsizetype i = 0; i < batch.size(); ++i) {
+            if (replies->at(i))
+                responding.append(batch.at(i).id);
+        }
+    }
+    co_return responding;
+}
+
+} // namespace qd::backup
