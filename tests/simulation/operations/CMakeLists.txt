@@ -17,6 +17,8 @@ if(QD_SANITIZE) # all cases would take about an hour
     set(sample --sample 20)
 endif()
 qd_add_test(NAME operations_simulation_crashes COMMAND qd-simulate-operations --sweep ${sample} TIMEOUT 900 FULL ${options})
+qd_add_test(NAME operations_simulation_drill COMMAND qd-simulate-operations --workflows drill --sweep ${sample} --seeds 100
+    TIMEOUT 600 FULL ${options})
 set(seeds $<IF:$<CONFIG:Release>,2500,100>)
 foreach(first 0 2500 5000 7500)
     qd_add_test(NAME operations_simulation_seeds_${first} COMMAND qd-simulate-operations --first ${first} --seeds ${seeds}
