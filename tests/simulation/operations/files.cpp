@@ -1,14 +1,12 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "tests/simulation/operations/files.h"
 
-#include "agent/cluster/control/disk_space.h"
 #include "shared/os/files.h"
 #include "shared/os/text_file.h"
+#include "tests/simulation/operations/disk.h"
 #include "tests/simulation/operations/event_loop.h"
 
 #include <QDirIterator>
-
-#include <unistd.h>
 
 namespace qd::opsim {
 namespace {
@@ -35,14 +33,37 @@ Files readTree(const QString &directory)
 
 void writeTree(const QString &directory, const Files &files)
 {
+    const DurableWrites durable;
+    if (const auto written = copyTree(directory, files); !written)
+        violated(written.error().text());
+}
+
+Result<void> copyTree(const QString &directory, const Files &files)
+{
     QDir(directory).removeRecursively();
     QDir().mkpath(directory);
     for (const auto &[name, bytes] : files.asKeyValueRange()) {
         const QString path = directory + u'/' + name;
-        if (!QDir().mkpath(path.section(u'/', 0, -2)) ||
-            (!name.endsWith(u'/') && !appendToFile(path, bytes)))
-            violated("cannot write " + path);
+        if (!QDir().mkpath(path.section(u'/', 0, -2)))
+            violated("cannot create the directory of " + path);
+        if (!name.endsWith(u'/'))
+            QD_TRY(appendToFile(path, bytes));
     }
+    return {};
+}
+
+Files firstHalfOf(const Files &files)
+{
+    qsizetype left = 0;
+    for (const QByteArray &bytes : files)
+        left += bytes.size();
+    left /= 2;
+    Files half;
+    for (auto each = files.cbegin(); each != files.cend() && left > 0; ++each) {
+        half.insert(each.key(), each->left(left));
+        left -= each->size();
+    }
+    return half;
 }
 
 void noteFileChange()
@@ -56,26 +77,3 @@ quint64 fileChanges()
 }
 
 } // namespace qd::opsim
-
-qd::control::DiskSpace qd::control::diskSpace(const QString &)
-{
-    DiskSpace space;
-    space.freeBytes = space.totalBytes = qint64(1) << 40;
-    return space;
-}
-
-int fsync(int file)
-{
-    using namespace qd::opsim;
-    ++g_syncs;
-    if (!g_syncMounted)
-        return 0;
-    const QString path = QFile::symLinkTarget("/proc/self/fd/" + QString::number(file));
-    return path.contains(u"/.mounted/") && !g_syncMounted(path) ? -1 : 0;
-}
-
-int syncfs(int) noexcept
-{
-    qd::opsim::noteFileChange();
-    return 0;
-}

@@ -1,19 +1,25 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include <QMap>
-#include <QString>
+#include "shared/base/result.h"
 
-/// The nodes' files are real, in a temporary directory. No power cut loses any.
+#include <QMap>
+
+/// The nodes' files are real, in a temporary directory. disk.h has what a disk does to them.
 namespace qd::opsim {
 
 /// By relative path. That of a directory ends in a slash.
 using Files = QMap<QString, QByteArray>;
 
 Files readTree(const QString &directory);
-/// Replaces the directory's contents.
+/// Replaces the directory's contents. It always succeeds, and no power cut undoes it.
 void writeTree(const QString &directory, const Files &files);
-/// Counts the calls that make a change durable.
+/// Replaces them as a program on the current node would: without a sync, and until the disk is
+/// full.
+Result<void> copyTree(const QString &directory, const Files &files);
+/// What a copy has written when it is halfway: the first half of the bytes.
+Files firstHalfOf(const Files &files);
+/// Counts the calls that make a change durable, and the power cuts.
 void noteFileChange();
 quint64 fileChanges();
 /// Syncs a directory in a mounted image.

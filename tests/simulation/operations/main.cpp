@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "tests/simulation/operations/disk.h"
 #include "tests/simulation/operations/world.h"
 
 #include <QCommandLineParser>
 #include <QLoggingCategory>
 #include <QTemporaryDir>
 
+#include <bitset>
 #include <sys/mman.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -17,10 +19,13 @@ constexpr int kSeedsPerCluster = 20;
 constexpr qint64 kMaxRunMs = 1'200'000;
 /// Without faults, a wish must have finished or be reported within this time.
 constexpr qint64 kMaxSettleMs = 180'000;
+/// A sweep's case kPowerCutCases + N cuts the power of the node that has made the Nth effect.
+constexpr int kPowerCutCases = 100'000;
 
 /// In memory that the children share.
 struct Totals {
-    int effects; ///< of the latest run
+    int effects;                  ///< of the latest run
+    std::bitset<4096> isUnsynced; ///< by effect of the run without a fault
     int runs;
     int failures;
     int excused;
@@ -135,8 +140,24 @@ void runOnce(const Files &files, int maxDelayMs)
     g_totals->simulatedMs += nowMs() - startMs;
 }
 
+/// The fault of a sweep's case, if it belongs to this effect. False: the response is lost.
+bool strikeInCase(int number, int effect, int actor)
+{
+    if (number == 0)
+        g_totals->isUnsynced.set(effect, hasUnsyncedFiles(actor));
+    if (number == kPowerCutCases + effect)
+        world().inject(Fault::PowerCut, actor, 1'000);
+    if (effect != (number + 2) / 3)
+        return true;
+    if (number % 3 == 1)
+        world().inject(Fault::Crash, actor, 1'000);
+    else if (number % 3 == 2)
+        world().inject(Fault::PowerCut, world().leader() < 0 ? actor : world().leader(), 25'000);
+    return number % 3 != 0;
+}
+
 /// Each write and effect has three cases: its agent restarts at once; the leader is gone for longer
-/// than its lease; the response is lost.
+/// than its lease; the response is lost. If its node has unsynced files, a fourth cuts its power.
 void sweep(const QString &directory, const QString &name, int onlyCase, int sample)
 {
     const Files files = prepareCluster(directory, {name});
@@ -144,14 +165,7 @@ void sweep(const QString &directory, const QString &name, int onlyCase, int samp
         inChild(QStringLiteral("--sweep --workflows %1 --case %2").arg(name).arg(number), [&] {
             g_totals->effects = 0;
             world().onEffect = [number](int actor) {
-                if (++g_totals->effects != (number + 2) / 3)
-                    return true;
-                if (number % 3 == 1)
-                    world().inject(Fault::Crash, actor, 1'000);
-                else if (number % 3 == 2)
-                    world().inject(
-                        Fault::PowerCut, world().leader() < 0 ? actor : world().leader(), 25'000);
-                return number % 3 != 0;
+                return strikeInCase(number, ++g_totals->effects, actor);
             };
             runOnce(files, 0);
         });
@@ -159,6 +173,10 @@ void sweep(const QString &directory, const QString &name, int onlyCase, int samp
     runCase(std::max(onlyCase, 0));
     const int effects = g_totals->effects;
     const int cases = onlyCase >= 0 ? 0 : sample > 0 ? sample : 3 * effects;
+    for (int effect = 1; onlyCase < 0 && sample == 0 && effect <= effects; ++effect) {
+        if (g_totals->isUnsynced.test(effect))
+            runCase(kPowerCutCases + effect);
+    }
     for (int i = 1; i <= cases; ++i)
         runCase(sample > 0 ? 3 * effects * i / (sample + 1) : i);
     printf("%s: %d writes and effects\n", qPrintable(name), effects);

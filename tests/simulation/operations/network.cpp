@@ -57,7 +57,8 @@ private:
     /// Without bytes, it closes the connection.
     void send(const EndPtr &to, const std::optional<QByteArray> &bytes) const
     {
-        to->isBroken |= !world().canReach(m_own->process->node, m_peer->process->node);
+        const EndPtr &from = to == m_own ? m_peer : m_own;
+        to->isBroken |= !world().canSend(from->process->node, to->process->node);
         if (to->isBroken || !m_own->process->isAlive)
             return;
         to->arrivalMs = std::max(to->arrivalMs, nowMs() + world().latencyMs(to->process->node));

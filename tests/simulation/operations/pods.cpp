@@ -7,15 +7,22 @@
 #include "shared/async/retry.h"
 #include "shared/formats/kube/pod.h"
 #include "tests/simulation/operations/agent.h"
+#include "tests/simulation/operations/disk.h"
 
 namespace qd::opsim {
 namespace {
+
+void runProgram(const Container &container)
+{
+    const DurableWrites durable;
+    g_containerProgram(container);
+}
 
 void runContainer(const QString &uid)
 {
     if (!containers().contains(uid))
         return;
-    g_containerProgram(containers().value(uid));
+    runProgram(containers().value(uid));
     after(2'000, currentProcess(), [uid] { runContainer(uid); });
 }
 
@@ -109,7 +116,7 @@ private:
     {
         if (containers().contains(pod->uid)) {
             co_await sleepBetween(100, 4'000);
-            g_containerProgram(containers().take(pod->uid));
+            runProgram(containers().take(pod->uid));
             trace("stopped " + pod->key.name);
         }
         const kube::DeleteOptions options{.gracePeriodSeconds = 0, .uid = pod->uid};

@@ -27,6 +27,7 @@ struct Container {
 /// On all nodes, by the pod's UID.
 QMap<QString, Container> &containers();
 /// The containers' program. It runs at their start, every two seconds, and at their graceful end.
+/// Its writes are durable, and succeed on a full disk.
 inline std::function<void(const Container &)> g_containerProgram = [](const Container &) {};
 
 std::unique_ptr<kube::kubelet::NodePods> startKubelet(Agent &agent);

@@ -31,7 +31,7 @@ void SimStore::submit(
         return;
     m_arrivalMs = std::max(m_arrivalMs, nowMs() + between(1, 10));
     after(m_arrivalMs - nowMs(), outside(), [=, this] {
-        if (world().log.hasQuorum(m_process.node))
+        if (world().log.hears(m_process.node))
             return atLeader();
         after(kRequestPauseMs, m_process, [=, this] {
             if (triesLeft > 1)
@@ -48,7 +48,11 @@ void SimStore::get(const store::GetRequest &request, store::EventHandler done)
         // What the watches have queued comes first.
         after(0, m_process, [done, read = getLocal(request)] { done(read); });
     };
-    const auto readIndex = [this, respond] {
+    const auto readIndex = [this, respond, done] {
+        if (!world().log.reaches(m_process.node))
+            return after(kRequestTries * kRequestPauseMs, m_process, [done] {
+                done(fail(code::noLeader, "The cluster has no leader"));
+            });
         after(
             world().latencyMs(m_process.node), m_process,
             [this, respond, count = world().log.truth.applied()] {
@@ -67,6 +71,7 @@ void SimStore::write(const store::WriteRequest &request, store::EventHandler don
     const auto commit = [this, request, done] {
         const Error unknown{code::unknownOutcome, "The write timed out"};
         const bool isLossy = world().machines.at(m_process.node).isLossy;
+        const bool isAnswered = world().log.reaches(m_process.node);
         Result<store::Event> outcome = fail(unknown);
         if (world().log.isFull)
             outcome = fail(code::limit, "The store is full");
@@ -78,6 +83,8 @@ void SimStore::write(const store::WriteRequest &request, store::EventHandler don
             outcome = fail(unknown);
         if (isLossy && oneIn(8))
             outcome = fail(unknown);
+        if (!isAnswered)
+            return after(kRequestTries * kRequestPauseMs, m_process, [=] { done(fail(unknown)); });
         after(world().latencyMs(m_process.node), m_process, [done, outcome] { done(outcome); });
     };
     submit(commit, done, kRequestTries);
@@ -113,7 +120,7 @@ Result<store::Event> SimStore::applyUpTo(size_t count)
 void SimStore::replicate()
 {
     const size_t count = world().log.truth.applied();
-    if (m_sent < count && world().log.hasQuorum(m_process.node)) {
+    if (m_sent < count && world().log.reaches(m_process.node)) {
         m_sent = count;
         after(world().latencyMs(m_process.node), m_process, [this, count] {
             ignore(applyUpTo(count));
@@ -126,11 +133,31 @@ SimLog::SimLog()
 {
 }
 
-bool SimLog::hasQuorum(int node) const
+bool SimLog::hasLeader() const
 {
     const auto &machines = world().machines;
-    return m_leader >= 0 && machines[m_leader].isVoting() && !machines.at(node).isCutOff &&
-           std::ranges::count_if(machines, &Machine::isVoting) > kNodes / 2;
+    const auto follows = [this](const Machine &machine) {
+        return machine.isVoting() && world().canReach(machine.index, m_leader);
+    };
+    return m_leader >= 0 && machines[m_leader].isVoting() &&
+           std::ranges::count_if(machines, follows) > kNodes / 2;
+}
+
+bool SimLog::hears(int node) const
+{
+    const Machine &machine = world().machines.at(node);
+    return hasLeader() && !machine.isCutOff && !machine.dropsTo[m_leader];
+}
+
+bool SimLog::reaches(int node) const
+{
+    return hasLeader() && !world().machines.at(node).isCutOff &&
+           !world().machines[m_leader].dropsTo[node];
+}
+
+bool SimLog::hasQuorum(int node) const
+{
+    return hears(node) && reaches(node);
 }
 
 void SimLog::deposeLeader()

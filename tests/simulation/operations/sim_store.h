@@ -62,6 +62,7 @@ public:
 
     /// Elects a leader, expires keys, and sends the log to the nodes that have missed some.
     void tick(qint64 elapsedMs);
+    /// Whether the node exchanges messages with a leader that has a quorum.
     bool hasQuorum(int node) const;
     int leader() const { return m_leader; }
     void deposeLeader();
@@ -73,6 +74,10 @@ public:
 private:
     friend class SimStore;
     Result<store::Event> append(store::Command command);
+    bool hasLeader() const;
+    /// In a one-way partition, only one of these two holds.
+    bool hears(int node) const;
+    bool reaches(int node) const;
 
     std::vector<store::Command> m_commands;
     int m_leader = -1;

@@ -3,6 +3,7 @@
 
 #include "shared/protocol/health/problems.h"
 #include "tests/simulation/operations/agent.h"
+#include "tests/simulation/operations/disk.h"
 
 namespace qd::opsim {
 namespace {
@@ -65,9 +66,9 @@ void World::tick()
 
 void World::inject(Fault fault, int node, int ms)
 {
-    static const QStringList names{"crash",      "power cut", "partition",
-                                   "pause",      "slowness",  "lost responses",
-                                   "clock step", "election",  "snapshot"};
+    static const QStringList names{
+        "crash", "power cut", "partition",      "one-way partition", "full disk", "broken copies",
+        "pause", "slowness",  "lost responses", "clock step",        "election",  "snapshot"};
     Machine &machine = machines.at(node);
     Process &process = machine.agent->process;
     if (!process.isAlive)
@@ -85,12 +86,21 @@ void World::inject(Fault fault, int node, int ms)
     switch (fault) {
     case Fault::PowerCut:
         machine.kernel->isAlive = false;
+        loseUnsyncedFiles(node);
         [[fallthrough]];
     case Fault::Crash:
         process.isAlive = false;
         return after(ms, outside(), [this, &machine] { boot(machine); });
     case Fault::Partition:
         return raise(machine.isCutOff);
+    case Fault::OneWayPartition:
+        for (bool *const drops : chooseDirections(node))
+            raise(*drops);
+        return;
+    case Fault::FullDisk:
+        return raise(machine.isDiskFull);
+    case Fault::BrokenCopies:
+        return raise(machine.breaksCopies);
     case Fault::Slowness:
         return raise(machine.isSlow);
     case Fault::LostResponses:
@@ -108,8 +118,25 @@ void World::inject(Fault fault, int node, int ms)
     }
 }
 
-bool World::canReach(int from, int to) const
+QList<bool *> World::chooseDirections(int node)
 {
+    const bool isOutbound = oneIn(2);
+    const int spared = oneIn(3) ? (node + between(1, kNodes - 1)) % kNodes : node;
+    QList<bool *> flags;
+    for (int other = 0; other < kNodes; ++other) {
+        if (other == node || other == spared)
+            continue;
+        const auto [from, to] = isOutbound ? std::pair(node, other) : std::pair(other, node);
+        trace("drops the packets from " + machines[from].name + " to " + machines[to].name);
+        flags += &machines[from].dropsTo[to];
+    }
+    return flags;
+}
+
+bool World::canSend(int from, int to) const
+{
+    if (from >= 0 && to >= 0 && machines[from].dropsTo[to])
+        return false;
     const auto isOnline = [&](int node) {
         return node < 0 ||
                (machines[node].kernel->isAlive && (!machines[node].isCutOff || from < 0 || to < 0));

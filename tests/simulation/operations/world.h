@@ -26,14 +26,20 @@ struct Machine {
     bool isCutOff = false;
     bool isSlow = false;
     bool isLossy = false; ///< some writes end with an unknown outcome
+    bool isDiskFull = false;
+    bool breaksCopies = false;             ///< rsync and restic fail halfway
+    std::array<bool, kNodes> dropsTo = {}; ///< its packets to these nodes are lost
 
     bool isVoting() const;
 };
 
 enum class Fault {
     Crash,
-    PowerCut,
+    PowerCut, ///< loses unsynced files
     Partition,
+    OneWayPartition, ///< the packets from the node, or those to it, of one or all other nodes
+    FullDisk,        ///< see freeSpaceAt()
+    BrokenCopies,
     Pause,
     Slowness,
     LostResponses,
@@ -51,7 +57,9 @@ public:
     void inject(Fault fault, int node, int ms);
     /// No fault is in effect or still to come.
     bool isCalm() const { return nowMs() > calmAtMs; }
-    bool canReach(int from, int to) const;
+    /// Whether packets pass in this direction. A negative node is outside the cluster.
+    bool canSend(int from, int to) const;
+    bool canReach(int from, int to) const { return canSend(from, to) && canSend(to, from); }
     int latencyMs(int node) const
     {
         return between(1, node >= 0 && machines[node].isSlow ? 1'500 : 10);
@@ -81,6 +89,8 @@ public:
 private:
     void boot(Machine &machine);
     void tick();
+    /// The flags of a one-way partition.
+    QList<bool *> chooseDirections(int node);
 
     kube::Cache m_cache{log.truth};
     std::deque<Process> m_processes;

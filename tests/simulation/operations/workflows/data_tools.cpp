@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "tests/simulation/operations/workflows/data_tools.h"
 
+#include "agent/cluster/control/disk_space.h"
 #include "agent/operations/backup/instant_backup.h"
 #include "agent/operations/volumes/rsync.h"
 #include "shared/async/notifier.h"
 #include "shared/base/string_utils.h"
+#include "tests/simulation/operations/disk.h"
 #include "tests/simulation/operations/world.h"
 
 namespace qd::opsim {
@@ -12,6 +14,34 @@ namespace {
 
 /// The directories that are being sent, oldest first.
 QList<std::pair<Process *, QString>> g_senders;
+
+/// A copy can be interrupted here: by an error, a crash or a power cut.
+bool passesHalfway(const QString &what)
+{
+    return world().noteEffect(currentProcess(), "is halfway through " + what) &&
+           currentProcess().isAlive && !currentMachine().breaksCopies;
+}
+
+/// An interrupted restore leaves a part of the files, the last of them cut short.
+Result<void> restoreFiles(const QString &directory, const Files &files)
+{
+    QD_TRY(copyTree(directory, firstHalfOf(files)));
+    if (!passesHalfway("restic restore"))
+        return fail(code::io, "connection reset");
+    return copyTree(directory, files);
+}
+
+/// The directory of this volume that the current node can get from a sender.
+Result<Files> filesFromSender(const QString &volume)
+{
+    for (auto each = g_senders.crbegin(); each != g_senders.crend(); ++each) {
+        const auto &[process, path] = *each;
+        if (process->isAlive && path.contains(volume) &&
+            world().canReach(process->node, currentProcess().node))
+            return readTree(path);
+    }
+    return fail(code::io, "rsync lost its connection");
+}
 
 Snapshot takeSnapshot(const os::Command &command)
 {
@@ -46,13 +76,18 @@ os::Output restic(const os::Command &command)
     if (wordAfter("cat") == u"masterkey")
         return {0, R"({"encrypt": "key"})"};
     if (verb == u"backup") {
+        if (!passesHalfway("restic backup")) // the snapshot is written last
+            return {1, {}, "Fatal: unable to save snapshot"};
         const QString id = randomHex(32);
         snapshots.insert(id, takeSnapshot(command));
         output.output = R"({"snapshot_id": ")" + id.toLatin1() + R"("})";
     } else if (verb == u"restore") {
         if (!snapshots.contains(wordAfter("--target", 1)))
             return {1, {}, "Fatal: no matching ID found"};
-        writeTree(wordAfter("--target"), snapshots.value(wordAfter("--target", 1)).files);
+        const auto restored =
+            restoreFiles(wordAfter("--target"), snapshots.value(wordAfter("--target", 1)).files);
+        if (!restored)
+            return {1, {}, "Fatal: " + restored.error().text().toUtf8()};
     } else if (verb == u"forget") {
         for (const QString &word : words)
             snapshots.remove(word);
@@ -78,7 +113,9 @@ QByteArray listSnapshots(const QString &location)
 void installDataTools()
 {
     world().programs["restic"] = restic;
-    world().programs["nice"] = [](const os::Command &) { return os::Output{0, "4096\t."}; };
+    world().programs["nice"] = [](const os::Command &du) {
+        return os::Output{0, QByteArray::number(bytesBelow(du.arguments.last())) + "\t."};
+    };
     world().programs["rm"] = [](const os::Command &command) {
         const QString &path = command.arguments.last();
         if (!isPathWithin(path, currentMachine().directory))
@@ -102,23 +139,22 @@ Task<> volumes::sendDirectory(int, QString directory, QString)
     co_return co_await never.wait();
 }
 
-Task<> volumes::receiveDirectory(int, QString directory, bool, bool)
+Task<> volumes::receiveDirectory(int, QString directory, bool, bool isImage)
 {
     using namespace opsim;
-    co_await sleepBetween(10, 1'500);
     const QString volume = directory.section(u'@', 0, 0).section(u'/', -1);
-    QString source;
-    for (const auto &[process, path] : std::as_const(g_senders)) {
-        if (process->isAlive && path.contains(volume) &&
-            world().canReach(process->node, currentProcess().node))
-            source = path;
+    for (const bool isHalf : {true, false}) {
+        co_await sleepBetween(10, 750);
+        QD_CO_TRY_ASSIGN(files, filesFromSender(volume));
+        if (!isImage)
+            QD_CO_TRY(control::checkFreeSpace(directory, 0));
+        QD_CO_TRY(copyTree(directory, isHalf ? firstHalfOf(*files) : *files));
+        if (isHalf ? !passesHalfway("rsync of " + volume)
+                   : !world().noteEffect(currentProcess(), "received " + volume))
+            co_return fail(code::io, "rsync lost its connection");
     }
-    if (!source.isEmpty())
-        writeTree(directory, readTree(source));
-    const bool isCopied =
-        !source.isEmpty() && world().noteEffect(currentProcess(), "received " + volume);
     co_await sleepBetween(10, 500);
-    co_return isCopied ? Result<void>() : fail(code::io, "rsync lost its connection");
+    co_return {};
 }
 
 /// The product's version reads the kernel's change times.

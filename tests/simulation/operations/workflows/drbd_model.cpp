@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "tests/simulation/operations/workflows/drbd_model.h"
 
+#include "agent/cluster/control/disk_space.h"
 #include "agent/kube/kubelet/engine/claimed_volume.h"
 #include "agent/operations/volumes/drbd.h"
 #include "shared/base/invalid.h"
 #include "shared/base/string_utils.h"
 #include "shared/os/files.h"
 #include "shared/os/text_file.h"
+#include "tests/simulation/operations/disk.h"
 
 namespace qd::opsim {
 namespace {
@@ -30,6 +32,7 @@ struct ModelDevice : volumes::Device {
     QByteArray history() const { return readOrEmpty(image() + "/meta"); }
     void setHistory(const QByteArray &text) const
     {
+        const DurableWrites durable;
         if (!overwriteFile(image() + "/meta", text))
             violated("an attached image has gone: " + image());
     }
@@ -197,6 +200,7 @@ Result<void> applyOperation(volumes::Operation operation, int slot, const volume
     using enum volumes::Operation;
     const std::pair key(currentProcess().node, slot);
     if (operation == Create) {
+        QD_TRY(control::checkFreeSpace(currentMachine().directory, role.record.bytes));
         writeTree(
             kube::kubelet::managedVolumePath(currentMachine().directory + "/state", role.name()),
             {{"disk", {}}, {"meta", {}}});

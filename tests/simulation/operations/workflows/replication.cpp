@@ -51,6 +51,15 @@ class LosePrimary final : public Replicated {
     }
 };
 
+/// Either side may lose either direction, so the volume need not fail over.
+class OneWayPartition final : public Replicated {
+    Task<> run() override
+    {
+        world().inject(Fault::OneWayPartition, oneIn(3) ? peer() : home().index, 30'000);
+        co_return {};
+    }
+};
+
 /// The peer falls behind, and then the primary fails.
 class LoseBoth final : public Replicated {
     Task<> run() override
@@ -132,6 +141,7 @@ private:
 const bool kHasPowerCut = addWorkflow<LosePrimary<Fault::PowerCut>>("replica-power-cut", "replica");
 const bool kHasPartition =
     addWorkflow<LosePrimary<Fault::Partition>>("replica-partition", "replica");
+const bool kHasOneWay = addWorkflow<OneWayPartition>("replica-one-way", "replica");
 const bool kHasBoth = addWorkflow<LoseBoth>("replica-outdated", "replica");
 const bool kHasDisk = addWorkflow<LoseDisk>("replica-disk", "replica");
 const bool kHasRebuild = addWorkflow<Rebuild>("replica-rebuild", "replica");
