@@ -2,7 +2,6 @@
 #pragma once
 
 #include "agent/kube/kinds/storage.h"
-#include "shared/protocol/api/wire.h"
 
 /// The stored state of a replicated volume. agent/operations/volumes/README.md has the protocol.
 namespace qd::kube::kinds {
@@ -14,6 +13,23 @@ inline const QString kReplicatedMark = QStringLiteral("quarterdeck/replicated");
 
 /// A disk image on two nodes. The primary is the volume's own node.
 struct Replication {
+    /// Which copies have every acknowledged write. Only such a copy may become the primary.
+    enum class Newest {
+        Primary,  ///< the peer is outdated, or there is none
+        Both,     ///< the primary acknowledges no write without the peer
+        Declared, ///< the primary, by a user's word: it may be outdated. Ends when it is mounted.
+        Either,   ///< the store may have lost writes, so only DRBD can tell, when the two meet
+        Unconfirmed, ///< as Either, but no peer can be the newer one
+    };
+    enum class Phase {
+        Creating,  ///< no pod has written, so the volume can begin again on other nodes
+        Formatted, ///< as Creating, but mounted. It lost its peer, and never starts with one copy.
+        Offline,   ///< in use, but not mounted on the primary; its pods wait
+        Serving,
+    };
+    /// How the primary got its role, which sets how long it waits for the peer to unmount.
+    enum class Handover { Orderly, Takeover };
+
     QString id;    ///< of the copy
     int slot = -1; ///< selects the device and the port
     qint64 bytes = 0;
@@ -23,24 +39,28 @@ struct Replication {
     QString peer = {};
     QString peerMachineId = {};
     QString peerAddress = {};
-    bool isPeerCurrent = false;
+    Newest newest = Newest::Primary;
+    Phase phase = Phase::Offline;
+    Handover handover = Handover::Orderly;
     QString grant = {};  ///< the primary's request to write alone, once the peer is outdated
     QString former = {}; ///< a replaced peer; it keeps its copy until the new one is current
     QString formerMachineId = {};
-    bool isNew = false; ///< no data has been written
-    bool isMounted = false;
-    bool isTakeover = false; ///< the primary need not wait for the peer to unmount
-    bool isForced = false;   ///< the primary may be outdated
-    bool mustMeet = false;   ///< the store may have lost writes, so only DRBD knows the newer copy
     QString problem = {};
     /// Of its pods, for a peer that is a worker and cannot read those.
     std::optional<QStringList> images = {};
-    QD_FIELDS(
-        id, slot, bytes, epoch, address, peer, peerMachineId, peerAddress, isPeerCurrent, grant,
-        former, formerMachineId, isNew, isMounted, isTakeover, isForced, mustMeet, problem, images)
 
+    /// The peer may have writes that must not be lost, so the primary needs a grant to write alone.
+    bool isPeerCurrent() const { return newest == Newest::Both || newest == Newest::Either; }
+    bool isUncertain() const { return newest == Newest::Either || newest == Newest::Unconfirmed; }
+    bool isNew() const { return phase == Phase::Creating || phase == Phase::Formatted; }
+    bool isMounted() const { return phase == Phase::Formatted || phase == Phase::Serving; }
+    void setMounted(bool isMounted);
     /// For a record from a backup or a recovered store: either copy may be the outdated one.
     void markUncertain();
+
+    /// Its stored form, which spells the states out as flags.
+    QJsonObject toJson() const;
+    static Result<Replication> fromJson(const QJsonObject &json);
 };
 
 /// Whether the directory of this copy holds a disk image in place of the volume's files.

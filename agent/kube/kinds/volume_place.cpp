@@ -2,7 +2,6 @@
 #include "agent/kube/kinds/volume_place.h"
 
 #include "shared/formats/kube/pod.h"
-#include "shared/protocol/api/method.h"
 
 namespace qd::kube::kinds {
 namespace {
@@ -49,8 +48,7 @@ VolumePlace VolumePlace::of(const QJsonObject &volume)
     const qint64 version = record ? integerAt(*record, "version") : 0;
     place.isNewerFormat = version != kPlaceVersion && version != kReplicatedPlaceVersion;
     if (!place.isNewerFormat && record->contains(u"replication")) {
-        const auto decoded =
-            api::fromCbor<Replication>(QCborMap::fromJsonObject(objectAt(*record, "replication")));
+        const auto decoded = Replication::fromJson(objectAt(*record, "replication"));
         if (decoded)
             place.replication = *decoded;
         place.isNewerFormat = !decoded;
@@ -106,7 +104,7 @@ void VolumePlace::storeIn(QJsonObject &volume) const
     if (!copies.isEmpty())
         record.insert(u"old", copies);
     if (replication)
-        record.insert(u"replication", api::toMap(*replication).toJsonObject());
+        record.insert(u"replication", replication->toJson());
     const bool hasImage = replication || isImageId(current.id);
     if (record.isEmpty() && !hasImage)
         return setEntry(volume, kPlacePath, "moves", QJsonValue::Undefined);
@@ -134,13 +132,14 @@ void VolumePlace::endReplication(OldCopy::Fate fate)
 
 void VolumePlace::switchSides()
 {
-    Q_ASSERT(replication && replication->isPeerCurrent && replication->id == current.id);
+    Q_ASSERT(replication && replication->isPeerCurrent() && replication->id == current.id);
     abandonMove();
     std::swap(current.node, replication->peer);
     std::swap(current.machineId, replication->peerMachineId);
     std::swap(replication->address, replication->peerAddress);
     ++replication->epoch;
-    replication->isMounted = replication->isTakeover = replication->isForced = false;
+    replication->setMounted(false);
+    replication->handover = Replication::Handover::Orderly;
     request.reset();
     note.clear();
 }

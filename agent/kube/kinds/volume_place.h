@@ -73,7 +73,7 @@ struct VolumePlace {
     /// A replicated volume that its node has not mounted.
     bool isOffline() const
     {
-        return isImageId(current.id) && !(replication && replication->isMounted);
+        return isImageId(current.id) && !(replication && replication->isMounted());
     }
 };
 

@@ -34,7 +34,7 @@ bool isOnlyCurrentCopy(const Object &volume)
     if (!kinds::isReplicated(volume) || kinds::isReclaimable(volume))
         return false;
     const auto record = kinds::VolumePlace::of(volume.json).replication;
-    return record && !record->isNew && !record->isPeerCurrent;
+    return record && !record->isNew() && !record->isPeerCurrent();
 }
 
 UnitMove moveOfVolume(const Object &volume, const QString &machineId)

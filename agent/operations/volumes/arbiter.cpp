@@ -132,7 +132,7 @@ Task<> Arbiter::write(PlaceWrite change)
         co_await m_context.kubernetes.api.mutate(change.volume->key, change.volume->uid, mutation));
     const auto before = kinds::VolumePlace::of(change.volume->json);
     const auto &record = change.place.replication;
-    if (!record || !before.replication || record->isNew)
+    if (!record || !before.replication || record->isNew())
         co_return {};
     const QString &name = change.volume->key.name;
     ClusterEvent event{
@@ -140,9 +140,9 @@ Task<> Arbiter::write(PlaceWrite change)
     if (change.place.current != before.current) {
         event.kind = "volume.failover";
         event.message = "Volume " + name + " fails over to " + change.place.current.node;
-    } else if (record->isPeerCurrent == before.replication->isPeerCurrent) {
+    } else if (record->isPeerCurrent() == before.replication->isPeerCurrent()) {
         co_return {};
-    } else if (record->isPeerCurrent) {
+    } else if (record->isPeerCurrent()) {
         event.severity = ClusterEvent::Severity::Info;
         event.kind = "volume.synchronised";
         event.message = "Volume " + name + " has a current copy on " + record->peer;

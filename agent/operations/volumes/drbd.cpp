@@ -216,7 +216,7 @@ struct Resource {
     Task<> mount() const
     {
         constexpr qint64 magicOffset = 1080;
-        if (role.record.isNew) { // mkfs writes the superblock last
+        if (role.record.isNew()) { // mkfs writes the superblock last
             const QString file = image + "/disk";
             QD_CO_TRY_ASSIGN(
                 magic, co_await inWorker(fileWorkers(), readRange, file, magicOffset, qint64(2)));
@@ -237,7 +237,7 @@ struct Resource {
     Task<> grow() const
     {
         const QString data = mountPoint + "/data";
-        if (role.record.isNew && !role.isConversion) {
+        if (role.record.isNew() && !role.isConversion) {
             QD_CO_TRY(co_await runTool("mkdir", "-pm777", data));
             QD_CO_TRY(co_await runTool("sync", "--file-system", data));
         }

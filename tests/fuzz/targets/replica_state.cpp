@@ -13,7 +13,9 @@ Target replicaStateTarget()
         QJsonObject json;
         kube::kinds::VolumePlace{
             .current = {"a", "a", "r0"},
-            .replication = {{"r0", 0, 1 << 30, 1, "10.0.0.1", "b", "b", "fd00::2", true}}}
+            .replication =
+                {{"r0", 0, 1 << 30, 1, "10.0.0.1", "b", "b", "fd00::2",
+                  kube::kinds::Replication::Newest::Both}}}
             .storeIn(json);
         return json;
     }();

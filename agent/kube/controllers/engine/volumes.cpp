@@ -81,7 +81,7 @@ QJsonObject localVolumeFor(const State &state, const Object &claim, const Object
     if (kinds::shouldBeReplicated(state, *makeObject(kinds::kVolume, volume, 0))) {
         auto replicated = kinds::VolumePlace::of(volume);
         replicated.current.id = QStringLiteral("r0");
-        replicated.replication = kinds::Replication{.id = replicated.current.id, .isNew = true};
+        replicated.replication = kinds::Replication{.id = replicated.current.id, .phase = kinds::Replication::Phase::Creating};
         replicated.storeIn(volume);
     }
     return volume;
@@ -93,7 +93,7 @@ void bindClaim(const State &state, const ObjectPtr &volume, Plan &plan)
     const auto replication = kinds::isReplicated(*volume)
                                  ? kinds::VolumePlace::of(volume->json).replication
                                  : std::nullopt;
-    if (replication && replication->isNew) {
+    if (replication && replication->isNew()) {
         if (!replication->problem.isEmpty())
             plan.notices.append({"ProvisioningFailed", replication->problem, EventType::Warning});
         return;

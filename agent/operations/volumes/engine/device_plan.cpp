@@ -48,11 +48,12 @@ public:
         if (!m_isWaiting)
             m_memory.calmMs = m_input.nowMs;
         QD_INVARIANT(
-            !m_report.isPeerCurrent || (m_report.request.isEmpty() && m_plan.control != Grant),
+            m_report.link != ReplicaReport::Link::Mirroring ||
+                (m_report.request.isEmpty() && m_plan.control != Grant),
             "a node that vouches for its peer has no way to write alone");
         QD_INVARIANT(
             m_plan.control != Promote ||
-                (m_role.isPrimary && (m_hasPeer || !m_record.isPeerCurrent)),
+                (m_role.isPrimary && (m_hasPeer || !m_record.isPeerCurrent())),
             "no current copy is left out of a promotion");
         return m_plan;
     }
@@ -74,6 +75,7 @@ private:
         return m_input.nowMs - m_memory.calmMs >= ms;
     }
 
+    /// Suspended writes would block the unmount, and must not succeed later.
     void release()
     {
         if (m_device.isSuspended)
@@ -90,44 +92,68 @@ private:
             want(Down);
     }
 
+    /// An empty image in place of a lost one would be served, or be trusted in a failover.
     void bringUp()
     {
         if (m_input.hasImage)
             want(Attach);
-        else if (m_record.isNew || (!m_role.isPrimary && !m_record.isPeerCurrent))
+        else if (m_record.isNew() || (!m_role.isPrimary && !m_record.isPeerCurrent()))
             want(Create);
         else
             m_report.error = "its image is missing";
     }
 
+    /// DRBD goes on without a disk that fails, and cannot note that on it. So the disk may come
+    /// back looking current, while the other one has later writes.
+    void watchDisk()
+    {
+        if (m_device.disk == Disk::None && !m_memory.hasDetached) {
+            m_report.isSuspect |= m_record.isPeerCurrent() || m_hasPeer;
+            m_report.error = m_memory.errors[Attach] = "its disk has failed";
+            m_memory.notBeforeMs[Attach] = m_input.nowMs + kFailedDiskMs;
+        } else if (m_device.disk == Disk::UpToDate && (m_hasPeer || m_isDeclared)) {
+            m_report.isSuspect = false;
+        }
+    }
+
+    ReplicaReport::Data judgeData() const
+    {
+        using enum ReplicaReport::Data;
+        if (m_device.disk < Disk::Outdated)
+            return Incomplete;
+        if (m_isDeclared) // a user has accepted what it lacks
+            return Usable;
+        if (m_device.disk == Disk::Outdated || m_report.isSuspect)
+            return Complete;
+        // A primary that can write has the newest data, whatever the store has lost.
+        const bool canWrite = m_device.isPrimary && !m_device.isSuspended;
+        const bool mustMeet = m_record.isUncertain() && !canWrite;
+        const bool mayMeet = m_device.disk == Disk::Consistent && m_record.isPeerCurrent() &&
+                             m_input.nowMs < m_memory.attachedMs + kMeetingMs;
+        return m_hasPeer || !(mustMeet || mayMeet) ? Usable : Complete;
+    }
+
+    ReplicaReport::Link judgeLink() const
+    {
+        if (!m_isConnected)
+            return m_device.isSplit && !m_role.isPrimary ? ReplicaReport::Link::Diverged
+                                                         : ReplicaReport::Link::Down;
+        // With a grant, DRBD would continue alone at any moment, before the leader knows of it.
+        const bool vouches = m_role.isPrimary && m_hasPeer && !m_device.hasGrant &&
+                             (m_device.isPrimary || m_device.disk == Disk::UpToDate);
+        return vouches ? ReplicaReport::Link::Mirroring : ReplicaReport::Link::Connected;
+    }
+
     void observe()
     {
         const Disk disk = m_device.disk;
-        if (disk == Disk::None && !m_memory.hasDetached) {
-            m_report.isSuspect |= m_record.isPeerCurrent || m_hasPeer;
-            m_report.error = m_memory.errors[Attach] = "its disk has failed";
-            m_memory.notBeforeMs[Attach] = m_input.nowMs + kFailedDiskMs;
-        } else if (
-            disk == Disk::UpToDate && (m_hasPeer || (m_role.isPrimary && m_record.isForced))) {
-            m_report.isSuspect = false;
-        }
-        // A primary that can write has the newest data, whatever the store has lost.
-        const bool canWrite = m_device.isPrimary && !m_device.isSuspended;
-        const bool awaitsPeer = (m_record.mustMeet && !canWrite) ||
-                                (disk == Disk::Consistent && m_record.isPeerCurrent &&
-                                 m_input.nowMs < m_memory.attachedMs + kMeetingMs);
-        m_report.hasData = disk >= Disk::Outdated;
-        m_report.isUsable =
-            m_role.isPrimary && m_record.isForced
-                ? m_report.hasData
-                : disk >= Disk::Consistent && !m_report.isSuspect && (m_hasPeer || !awaitsPeer);
-        m_report.hasDiverged = m_device.isSplit && !m_role.isPrimary;
-        m_report.isConnected = m_isConnected;
-        m_report.isPeerCurrent = m_role.isPrimary && m_hasPeer && !m_device.hasGrant &&
-                                 (m_device.isPrimary || disk == Disk::UpToDate);
+        watchDisk();
+        m_report.data = judgeData();
+        m_report.link = judgeLink();
         // Grow runs once after each mount, and completes a new file system.
-        m_report.isMounted = m_device.isMounted && disk != Disk::None &&
-                             (!m_record.isNew || m_memory.fileSystemBytes > 0);
+        if (m_device.isMounted && disk != Disk::None &&
+            (!m_record.isNew() || m_memory.fileSystemBytes > 0))
+            m_report.mount = ReplicaReport::Mount::Mounted;
         // Both sides note a difference at once, because a failover would repair it unseen.
         if (m_device.link == Link::Verifying ||
             (m_device.link == Link::Connected && m_hasPeer && disk == Disk::UpToDate &&
@@ -140,60 +166,67 @@ private:
 
     void operate(const QString &token)
     {
-        if (m_device.hasGrant && (m_hasPeer || m_record.isPeerCurrent))
+        // A grant covers one loss of the peer. The next one needs a new decision of the leader.
+        if (m_device.hasGrant && (m_hasPeer || m_record.isPeerCurrent()))
             return want(Revoke);
+        // A replaced peer must get no more writes, nor be taken for the new one.
         if (m_device.link != Link::StandAlone && m_device.endpoints != m_role.endpoints())
             return want(Disconnect);
+        // A node that has lost its role or its disk must stop serving, so that the peer can start.
         if (m_device.isPrimary && (!m_role.isPrimary || m_device.disk == Disk::None)) {
-            m_report.needsRelease = true;
-            m_report.isUsable = false;
+            m_report.mount =
+                m_report.isMounted() ? ReplicaReport::Mount::Deposed : ReplicaReport::Mount::Held;
+            m_report.data = std::min(m_report.data, ReplicaReport::Data::Complete);
             return release();
         }
         if (m_device.disk == Disk::None)
             return want(Down);
         if (m_device.isPrimary)
             serve(token);
-        else if (m_role.isPrimary && m_report.isUsable)
+        else if (m_role.isPrimary && m_report.isUsable())
             return promote(token);
         else if (
-            m_role.isPrimary && m_record.isNew && m_isConnected &&
+            m_role.isPrimary && m_record.isNew() && m_isConnected &&
             m_device.disk == Disk::Inconsistent && m_device.peerDisk == Disk::Inconsistent)
-            want(Initialize);
+            want(Initialize); // it skips the first copy, so both images must be untouched
         // A suspended primary that meets a rebooted peer completes its writes without it.
         const bool awaitsGrant = m_device.disk == Disk::Consistent && !m_role.isPrimary &&
-                                 m_record.isPeerCurrent && m_record.isMounted && !m_record.mustMeet;
-        if (m_device.link == Link::StandAlone && m_role.canConnect() && !m_report.hasDiverged &&
-            !awaitsGrant)
+                                 m_record.isPeerCurrent() && m_record.isMounted() &&
+                                 !m_record.isUncertain();
+        if (m_device.link == Link::StandAlone && m_role.canConnect() &&
+            m_report.link != ReplicaReport::Link::Diverged && !awaitsGrant)
             want(Connect);
         if (m_device.backingBytes < m_record.bytes)
             want(Extend);
     }
 
+    /// The token tells the leader's response to this request from one to an earlier request.
     void askForGrant(const QString &token)
     {
         m_report.request = token.isEmpty() ? m_input.newToken : token;
-        if (m_report.request == m_record.grant && !m_record.isPeerCurrent)
+        if (m_report.request == m_record.grant && !m_record.isPeerCurrent())
             want(Grant);
     }
 
     /// It disconnects before it asks, so that the old primary cannot acknowledge another write.
     void promote(const QString &token)
     {
+        const bool isTakeover = m_record.handover == kube::kinds::Replication::Handover::Takeover;
         if (m_hasPeer ? !m_device.isPeerPrimary : m_device.hasGrant)
             want(Promote);
         else if (
-            m_hasPeer ? hasWaited(m_record.isTakeover ? kShutdownMs : kUnmountMs)
+            m_hasPeer ? hasWaited(isTakeover ? kShutdownMs : kUnmountMs)
                       : m_device.link != Link::StandAlone)
             want(Disconnect);
-        else if (!m_hasPeer && !m_memory.isBusy)
+        else if (!m_hasPeer && !m_memory.isBusy) // a running Connect could restore the link
             askForGrant(token);
     }
 
     void serve(const QString &token)
     {
-        if (!m_hasPeer && !m_device.hasGrant && m_report.isUsable)
+        if (!m_hasPeer && !m_device.hasGrant && m_report.isUsable())
             askForGrant(token);
-        if (m_device.isSuspended)
+        if (m_device.isSuspended) // resuming acknowledges writes that the peer lacks
             return want(m_device.hasGrant && hasWaited(kHandlerMs) ? Resume : None);
         if (!m_device.isMounted)
             return want(Mount);
@@ -234,6 +267,8 @@ private:
     const bool m_isConnected =
         m_device.link >= Link::Connected && m_device.endpoints == m_role.endpoints();
     const bool m_hasPeer = m_isConnected && m_device.peerDisk == Disk::UpToDate;
+    const bool m_isDeclared =
+        m_role.isPrimary && m_record.newest == kube::kinds::Replication::Newest::Declared;
     bool m_isWaiting = false;
     DevicePlan m_plan;
 };
@@ -245,7 +280,7 @@ void DeviceMemory::noteStart(Operation operation, qint64 nowMs)
     using enum Operation;
     isBusy |= operation < Mount;
     hasDetached |= operation == Abort || operation == Down || operation == Attach;
-    if (operation == Grant)
+    if (operation == Grant) // each token is used once
         report.request.clear();
     if (operation == Attach)
         attachedMs = nowMs;

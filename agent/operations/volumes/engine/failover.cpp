@@ -31,8 +31,8 @@ Objects representativesOf(const Objects &pods)
 QString currentPeerOf(const Object &volume)
 {
     const auto record = kinds::VolumePlace::of(volume.json).replication;
-    return record && record->isPeerCurrent && kinds::isReplicated(volume) ? record->peer
-                                                                          : QString();
+    return record && record->isPeerCurrent() && kinds::isReplicated(volume) ? record->peer
+                                                                            : QString();
 }
 
 QString lastingObstacle(const State &state, const ObjectPtr &volume)

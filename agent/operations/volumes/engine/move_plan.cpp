@@ -68,7 +68,8 @@ Result<QString> sideOf(const Objects &group, QString target)
         if (!kinds::isReplicated(*volume))
             continue;
         const auto record = placeOf(volume).replication.value_or(kinds::Replication());
-        if (!record.isPeerCurrent || record.isNew || (!target.isEmpty() && record.peer != target))
+        if (!record.isPeerCurrent() || record.isNew() ||
+            (!target.isEmpty() && record.peer != target))
             return fail(
                 code::conflict,
                 "waits for a current copy on " + (target.isEmpty() ? "another node" : target));
@@ -295,7 +296,8 @@ private:
         note(group, {}, false, [&](VolumePlace &place) {
             place.move = move;
             if (isImage)
-                place.replication = kinds::Replication{.id = move.target.id, .isNew = true};
+                place.replication = kinds::Replication{
+                    .id = move.target.id, .phase = kinds::Replication::Phase::Creating};
         });
     }
 
@@ -355,7 +357,7 @@ private:
         if (machineOf(move.target.node) != move.target.machineId)
             return abandon(group, "its target " + move.target.node + " is unavailable");
         if (const auto record = placeOf(group.front()).replication;
-            record && record->id == move.target.id && record->isNew)
+            record && record->id == move.target.id && record->isNew())
             return note(group, record->problem, true);
         if (move.isHeld) // as the last volume has it, which is written last
             finish(move, group);
@@ -409,7 +411,7 @@ private:
                 return place.switchTo(move.target, kinds::OldCopy::Fate::Redundant);
             place.move.reset();
             if (const auto &record = place.replication;
-                record && record->isPeerCurrent && record->peer == move.target.node)
+                record && record->isPeerCurrent() && record->peer == move.target.node)
                 place.switchSides();
         });
     }
@@ -441,7 +443,7 @@ void checkWrite(const PlaceWrite &write)
         "a move forgets no copy");
     QD_INVARIANT(
         write.place.current == before.current ||
-            (before.replication && before.replication->isPeerCurrent &&
+            (before.replication && before.replication->isPeerCurrent() &&
              before.replication->peer == write.place.current.node) ||
             (before.move && before.move->target.id == write.place.current.id),
         "a volume switches only to the target of its move");

@@ -15,6 +15,9 @@ using kinds::VolumePlace;
 
 namespace {
 
+using Newest = Replication::Newest;
+using Phase = Replication::Phase;
+
 /// Lets a primary that is alive ask first. Safety does not depend on it.
 constexpr qint64 kTakeoverMs = 3'000;
 constexpr qint64 kReplaceMs = 600'000;
@@ -36,12 +39,14 @@ bool holdsCopies(const ObjectPtr &node)
                u"false";
 }
 
+/// The new peer has no data yet. The epoch voids what the primary has said about the old one.
 void setPeer(Replication &record, const QString &node, const QString &machineId)
 {
     record.peer = node;
     record.peerMachineId = machineId;
     record.peerAddress.clear();
-    record.isPeerCurrent = false;
+    if (record.isPeerCurrent())
+        record.newest = record.isUncertain() ? Newest::Unconfirmed : Newest::Primary;
     ++record.epoch;
 }
 
@@ -83,7 +88,8 @@ public:
         // A deleted volume fails over too, so that the trash gets a current copy.
         if (kinds::isReclaimable(*m_volume) && !m_place.move &&
             (currentPeerOf(*m_volume).isEmpty() || isServing())) {
-            const bool isSpare = m_record.isNew || isServing();
+            // Unless the primary is known to be good, the peer's copy may be the last good one.
+            const bool isSpare = m_record.isNew() || isServing();
             if (isSpare || m_sides.primary || !m_state.find({Kind::Node, {}, m_place.current.node}))
                 m_place.endReplication(
                     isSpare ? OldCopy::Fate::Redundant : OldCopy::Fate::Outdated);
@@ -93,16 +99,17 @@ public:
         if (kinds::isReplicated(*m_volume))
             followPods(kinds::podsOfVolume(m_state, *m_volume));
         followReports();
+        // A decision voids the reports that this step has read, so it makes only one.
         if (m_record.epoch == epoch)
             failOver(elapsedMs);
-        if (m_record.epoch == epoch && m_record.isNew && m_record.id == m_place.current.id)
+        if (m_record.epoch == epoch && m_record.isNew() && m_record.id == m_place.current.id)
             leaveUnfitNode();
         if (m_record.epoch == epoch && allocate()) {
             keepPeer(elapsedMs);
             grow();
         }
-        m_round.plan.isWaiting |= !m_record.isPeerCurrent || !m_record.problem.isEmpty();
-        if (m_record.isNew && m_record.problem.isEmpty())
+        m_round.plan.isWaiting |= !m_record.isPeerCurrent() || !m_record.problem.isEmpty();
+        if (m_record.isNew() && m_record.problem.isEmpty())
             explainDelay();
         return m_place;
     }
@@ -112,7 +119,10 @@ private:
     {
         return isAvailable(m_state, m_place.current.node, m_place.current.machineId);
     }
-    bool isServing() const { return isPrimaryUp() && m_sides.primary && m_sides.primary->isUsable; }
+    bool isServing() const
+    {
+        return isPrimaryUp() && m_sides.primary && m_sides.primary->isUsable();
+    }
 
     /// The primary's disk may have failed since its report, so that only the peer has the last
     /// writes. A new epoch makes it report again.
@@ -125,11 +135,12 @@ private:
         return m_watch.deletedInEpoch == m_record.epoch && !currentPeerOf(*m_volume).isEmpty();
     }
 
+    /// A pod that stays on the old side or on a failed file system would keep its workload down.
     void followPods(const Objects &pods)
     {
         if (const QStringList images = pullableImagesOf(pods); !pods.empty())
             m_record.images = images.isEmpty() ? std::nullopt : std::optional(images);
-        const bool needsRelease = m_sides.primary && m_sides.primary->needsRelease;
+        const bool needsRelease = m_sides.primary && m_sides.primary->needsRelease();
         for (const ObjectPtr &pod : pods) {
             // A pod whose template names its node would come back at once.
             const bool isStale =
@@ -151,18 +162,35 @@ private:
         const ReplicaReport &report = *m_sides.primary;
         if (!report.address.isEmpty())
             m_record.address = report.address;
-        if (!report.request.isEmpty() && report.request != m_record.grant) {
-            m_record.grant = report.request;
-            m_record.isPeerCurrent = m_record.mustMeet = false;
+        if (!report.request.isEmpty() && report.request != m_record.grant)
+            grant(report.request);
+        else if (report.link == ReplicaReport::Link::Mirroring && !m_record.peer.isEmpty())
+            confirmPeer(report);
+        m_record.setMounted(report.isMounted());
+        // From now on it has writes of its own, so the ordinary rules protect it.
+        if (m_record.newest == Newest::Declared && report.isMounted())
+            m_record.newest = Newest::Primary;
+    }
+
+    /// One write lets the primary continue alone and rules out a failover to the peer. The primary
+    /// asks only if it is sure of its data, which also ends an uncertainty.
+    void grant(const QString &request)
+    {
+        m_record.grant = request;
+        if (m_record.newest != Newest::Declared)
+            m_record.newest = Newest::Primary;
+        ++m_record.epoch;
+    }
+
+    /// Only the primary can tell that the peer is current, because only it knows of every write.
+    void confirmPeer(const ReplicaReport &primary)
+    {
+        if (!m_record.isPeerCurrent())
             ++m_record.epoch;
-        } else if (report.isPeerCurrent && !m_record.peer.isEmpty()) {
-            m_record.epoch += !std::exchange(m_record.isPeerCurrent, true);
-            m_record.mustMeet = m_record.isForced = false;
-            m_record.isNew &= !report.isMounted;
-            dropFormer();
-        }
-        m_record.isMounted = report.isMounted;
-        m_record.isForced &= !report.isMounted;
+        m_record.newest = Newest::Both;
+        if (primary.isMounted()) // a new volume gets its pods only with two copies
+            m_record.phase = Phase::Serving;
+        dropFormer();
     }
 
     void dropFormer()
@@ -188,11 +216,12 @@ private:
     void failOver(qint64 elapsedMs)
     {
         const qint64 failingMs = std::exchange(m_watch.failingMs, 0) + elapsedMs;
-        if (currentPeerOf(*m_volume).isEmpty() || !m_sides.peer || !m_sides.peer->isUsable ||
+        // Only the record knows that the peer is current, and only the peer that its disk works.
+        if (currentPeerOf(*m_volume).isEmpty() || !m_sides.peer || !m_sides.peer->isUsable() ||
             !isAvailable(m_state, m_record.peer, m_record.peerMachineId))
             return;
-        const bool hasFailed = !isPrimaryUp() || !m_sides.peer->isConnected ||
-                               (m_sides.primary && !m_sides.primary->isUsable);
+        const bool hasFailed = !isPrimaryUp() || !m_sides.peer->isConnected() ||
+                               (m_sides.primary && !m_sides.primary->isUsable());
         if (!hasFailed && !isLeftBehind())
             return;
         m_round.plan.isWaiting = true;
@@ -206,7 +235,8 @@ private:
             return;
         }
         m_place.switchSides();
-        m_record.isTakeover = hasFailed;
+        if (hasFailed)
+            m_record.handover = Replication::Handover::Takeover;
     }
 
     /// Empty until the node has responded. If it cannot hold `bytes`, the record says why.
@@ -263,7 +293,7 @@ private:
         if (m_record.slot >= 0)
             m_place.old.append({m_place.current, OldCopy::Fate::Redundant});
         m_place.current = {node, machineId, u'r' + QString::number(epoch)};
-        m_record = {.id = m_place.current.id, .epoch = epoch, .isNew = true};
+        m_record = {.id = m_place.current.id, .epoch = epoch, .phase = Phase::Creating};
     }
 
     /// Returns whether it has a slot.
@@ -271,13 +301,13 @@ private:
     {
         // Two leaders, or an imported object, may have given a slot away twice.
         if (m_record.slot >= 0 &&
-            (m_record.isMounted || m_round.slotUsers.count(m_record.slot) < 2))
+            (m_record.isMounted() || m_round.slotUsers.count(m_record.slot) < 2))
             return true;
         if (m_record.slot < 0) {
             m_record.bytes = imageBytesOf(*m_volume);
             if (hasSpace(
                     m_place.current.node, m_place.current.machineId,
-                    m_record.isNew ? m_record.bytes : 0) != true)
+                    m_record.isNew() ? m_record.bytes : 0) != true)
                 return false;
         }
         m_round.slotUsers.remove(m_record.slot, m_volume->key.name);
@@ -348,13 +378,16 @@ private:
 
     void keepPeer(qint64 elapsedMs)
     {
-        if (m_record.isPeerCurrent)
+        if (m_record.isPeerCurrent())
             m_watch.awayMs = 0;
         else if (!m_sides.primary || m_sides.primary->syncPercent < 0)
             m_watch.awayMs += elapsedMs;
-        if (!m_record.isNew && !(isServing() && m_record.isMounted))
+        // Without a working primary, the peer's copy may be the only one, however old it is.
+        if (!m_record.isNew() && !(isServing() && m_record.isMounted()))
             return;
-        if (m_sides.peer && m_sides.peer->hasDiverged && !m_record.isPeerCurrent) {
+        // A diverged copy has writes that exist nowhere else, so it is fenced, not overwritten.
+        if (m_sides.peer && m_sides.peer->link == ReplicaReport::Link::Diverged &&
+            !m_record.isPeerCurrent()) {
             m_place.old.append(
                 {{m_record.peer, m_record.peerMachineId, m_record.id}, OldCopy::Fate::Outdated});
             return setPeer(m_record, {}, {});
@@ -383,10 +416,12 @@ private:
                 return m_record.problem.clear();
             names.removeOne(name);
         }
+        // No other node can hold a copy, so the former peer must become a candidate again.
         if (isLost && isAvailable(m_state, m_record.former, m_record.formerMachineId))
             dropFormer();
     }
 
+    /// The first replaced peer has the last complete copy. Those after it never became current.
     void replacePeer(const QString &node, const QString &machineId)
     {
         if (m_record.former.isEmpty()) {
@@ -400,11 +435,11 @@ private:
         m_watch.awayMs = 0;
     }
 
-    /// A claim cannot shrink, so a mistyped size must not keep a lost copy from being rebuilt.
+    /// An image cannot shrink, so a mistyped size must not keep a lost copy from being rebuilt.
     void grow()
     {
         const qint64 more = imageBytesOf(*m_volume) - m_record.bytes;
-        if (more > 0 && m_record.isPeerCurrent &&
+        if (more > 0 && m_record.isPeerCurrent() &&
             hasSpace(m_place.current.node, m_place.current.machineId, more) == true &&
             hasSpace(m_record.peer, m_record.peerMachineId, more) == true)
             m_record.bytes += more;
@@ -441,17 +476,17 @@ void checkChange(const VolumePlace &before, const VolumePlace &after)
     const Replication &old = *before.replication;
     const Replication &next = *after.replication;
     QD_INVARIANT(
-        after.current == before.current || old.isNew ||
-            (old.isPeerCurrent && after.current.machineId == old.peerMachineId),
+        after.current == before.current || old.isNew() ||
+            (old.isPeerCurrent() && after.current.machineId == old.peerMachineId),
         "only a current copy becomes the primary");
     QD_INVARIANT(
         next.grant == old.grant || next.id != old.id ||
-            (!next.isPeerCurrent && after.current == before.current),
+            (!next.isPeerCurrent() && after.current == before.current),
         "a grant outdates the peer");
     QD_INVARIANT(
         next.epoch > old.epoch ||
-            (next.isPeerCurrent == old.isPeerCurrent && next.peerMachineId == old.peerMachineId &&
-             next.grant == old.grant),
+            (next.isPeerCurrent() == old.isPeerCurrent() &&
+             next.peerMachineId == old.peerMachineId && next.grant == old.grant),
         "a decision voids the earlier reports");
 }
 
@@ -467,6 +502,8 @@ Sides Sides::of(const Object &volume, const ReplicaReports &reports)
 {
     const auto place = VolumePlace::of(volume.json);
     const Replication record = place.replication.value_or(Replication());
+    // A report from before a grant may still call the peer current, and one from before a switch
+    // describes the other role.
     const auto reportOf = [&](const QString &machineId) {
         const auto found = reports.constFind(replicaName(machineId, volume.key.name));
         return found != reports.cend() && found->id == record.id && found->epoch == record.epoch
@@ -493,7 +530,7 @@ ReplicaPlan planReplicas(const State &state, const ReplicaInput &input, ArbiterM
         else if (
             kinds::isReplicated(*volume) && !before.isNewerFormat && !kinds::isReclaimable(*volume))
             after.replication =
-                Replication{.id = before.current.id, .isForced = true}; // from the trash
+                Replication{.id = before.current.id, .newest = Newest::Declared}; // from the trash
         else
             continue;
         checkChange(before, after);
@@ -512,14 +549,15 @@ Result<void> acceptLoss(const State &state, const Sides &sides, VolumePlace &pla
     Replication &record = *place.replication;
     const bool isUp = !isRemoved && isAvailable(state, place.current.node, place.current.machineId);
     const bool isPeerUp = isAvailable(state, record.peer, record.peerMachineId) && sides.peer;
-    if (isUp && (!sides.primary || sides.primary->isUsable))
+    // No write is given up while a copy may be able to continue without a loss.
+    if (isUp && (!sides.primary || sides.primary->isUsable()))
         return fail(code::conflict, "The current copy on " + place.current.node + " is available");
-    if (isPeerUp && record.isPeerCurrent && sides.peer->isUsable)
+    if (isPeerUp && record.isPeerCurrent() && sides.peer->isUsable())
         return fail(
             code::conflict, "The copy on " + record.peer + " is current, so nothing is lost");
     kinds::VolumeCopy other{record.peer, record.peerMachineId, record.id};
-    if (!isUp || !sides.primary->hasData) {
-        if (isPeerUp && sides.peer->hasData) {
+    if (!isUp || !sides.primary->hasData()) {
+        if (isPeerUp && sides.peer->hasData()) {
             std::swap(place.current, other);
         } else if (isAvailable(state, record.former, record.formerMachineId)) {
             place.old.append({place.current, OldCopy::Fate::Outdated});
@@ -532,12 +570,12 @@ Result<void> acceptLoss(const State &state, const Sides &sides, VolumePlace &pla
                                     place.current.node + ", or restore a backup");
         }
     }
-    if (!other.node.isEmpty())
+    if (!other.node.isEmpty()) // it may return with the writes that are given up here
         place.old.append({other, OldCopy::Fate::Outdated});
     setPeer(record, {}, {});
     record.address.clear();
-    record.isMounted = record.mustMeet = false;
-    record.isForced = true;
+    record.setMounted(false);
+    record.newest = Newest::Declared;
     place.abandonMove();
     place.endLineage(OldCopy::Fate::Outdated);
     return {};

@@ -12,26 +12,43 @@ inline constexpr int kFirstReplicationPort = 17'000;
 
 /// What a node stores about its copy of a replicated volume.
 struct ReplicaReport {
+    /// From worst to best.
+    enum class Data {
+        Incomplete, ///< new, catching up, or without a disk
+        Complete,   ///< but possibly outdated, so only an admin can choose it
+        Usable,     ///< it could serve alone if the record says that it is current
+    };
+    enum class Link {
+        Down,
+        Diverged, ///< down, because this peer has writes that the primary lacks
+        Connected,
+        Mirroring, ///< the primary's word that it acknowledges no write without its current peer
+    };
+    enum class Mount {
+        None,
+        Mounted,
+        Deposed, ///< still mounted, on a node that is no longer the primary
+        Held,    ///< the file system has failed or is detached, but pods keep it open
+    };
+
     QString id;
     qint64 epoch = 0;
     QString address = {};
-    bool hasData = false;     ///< complete, but possibly outdated
-    bool isUsable = false;    ///< it could serve alone if the record says that it is current
-    bool isSuspect = false;   ///< its disk has failed, and it has not been compared since
-    bool hasDiverged = false; ///< it has writes that the primary lacks
-    bool isConnected = false;
-    bool isPeerCurrent = false; ///< and this node acknowledges no write without it
-    QString request = {};       ///< a random token: the primary asks to write alone
-    bool isMounted = false;
-    bool needsRelease = false; ///< pods hold a file system that has failed
-    int syncPercent = -1;      ///< -1 unless it is resynchronising
+    Data data = Data::Incomplete;
+    Link link = Link::Down;
+    Mount mount = Mount::None;
+    bool isSuspect = false; ///< its disk has failed, and it has not been compared since
+    QString request = {};   ///< a random token: the primary asks to write alone
+    int syncPercent = -1;   ///< -1 unless it is resynchronising
     qint64 verifiedMs = 0;
     qint64 repairedBytes = 0; ///< that differed in the last comparison
     QString error = {};
-    QD_FIELDS(
-        id, epoch, address, hasData, isUsable, isSuspect, hasDiverged, isConnected, isPeerCurrent,
-        request, isMounted, needsRelease, syncPercent, verifiedMs, repairedBytes, error)
 
+    bool hasData() const { return data != Data::Incomplete; }
+    bool isUsable() const { return data == Data::Usable; }
+    bool isConnected() const { return link == Link::Connected || link == Link::Mirroring; }
+    bool isMounted() const { return mount == Mount::Mounted || mount == Mount::Deposed; }
+    bool needsRelease() const { return mount == Mount::Deposed || mount == Mount::Held; }
     bool operator==(const ReplicaReport &) const = default;
 };
 
@@ -52,3 +69,10 @@ inline QString secretDirectory(const QString &machineId)
 }
 
 } // namespace qd::volumes
+
+template <>
+struct qd::api::Wire<qd::volumes::ReplicaReport> {
+    static QCborValue encode(const volumes::ReplicaReport &report);
+    static Result<void>
+    decode(volumes::ReplicaReport &report, const QCborValue &from, const QString &path);
+};

@@ -11,7 +11,7 @@ namespace {
 
 bool isUnusable(const std::optional<ReplicaReport> &report)
 {
-    return report && !report->isUsable;
+    return report && !report->isUsable();
 }
 
 QString whyDegraded(const State &state, const kinds::Replication &record, const Sides &sides)
@@ -22,10 +22,10 @@ QString whyDegraded(const State &state, const kinds::Replication &record, const 
         return record.peer + " is unavailable";
     if (sides.primary && sides.primary->syncPercent >= 0)
         return "the copy on " + record.peer + " is catching up";
-    if (sides.primary && !sides.primary->isConnected)
+    if (sides.primary && !sides.primary->isConnected())
         return QStringLiteral("it is not connected to %1 on TCP port %2")
             .arg(record.peer, QString::number(kFirstReplicationPort + record.slot));
-    if (!record.isPeerCurrent)
+    if (!record.isPeerCurrent())
         return "the copy on " + record.peer + " is outdated";
     return isUnusable(sides.peer) ? "the copy on " + record.peer + " cannot be used alone"
                                   : QString();
@@ -47,7 +47,7 @@ api::NodeRisk riskOfVolume(
         return {name, "degrades", "it continues with one copy, on " + other};
     if (!kinds::isReplicated(*volume))
         return {name, "lost", "this is its only copy; only a backup can restore it"};
-    if (!record.isPeerCurrent || !hasOther)
+    if (!record.isPeerCurrent() || !hasOther)
         return {name, "lost", "no other available copy is current"};
     const QString obstacle = failoverObstacle(state, volume, choice, Followers::All);
     return obstacle.isEmpty()
@@ -72,9 +72,9 @@ void describeReplicas(
     const Sides sides = Sides::of(volume, reports);
     const ReplicaReport own = sides.primary.value_or(ReplicaReport());
     const ReplicaReport peer = sides.peer.value_or(ReplicaReport());
-    const QString degraded = record.isNew ? QString() : whyDegraded(state, record, sides);
+    const QString degraded = record.isNew() ? QString() : whyDegraded(state, record, sides);
     QStringList facts{row.message, record.problem};
-    if (!record.isNew) {
+    if (!record.isNew()) {
         // A lost primary does not count here, because isLostWith() asks about its peer.
         row.replication = own.syncPercent >= 0                               ? "syncing"
                           : degraded.isEmpty() && !isUnusable(sides.primary) ? "current"
@@ -82,21 +82,23 @@ void describeReplicas(
         facts << (own.error.isEmpty() ? QString() : row.nodeName + ": " + own.error)
               << (peer.error.isEmpty() ? degraded : record.peer + ": " + peer.error);
     }
-    if (!record.isNew && isUnusable(sides.primary) && (!own.isMounted || record.mustMeet)) {
+    if (!record.isNew() && isUnusable(sides.primary) &&
+        (!own.isMounted() || record.isUncertain())) {
         row.state = RowState::Unavailable;
         facts << "the copy on " + row.nodeName + " cannot be used alone";
-    } else if (!record.isNew && !own.isMounted && !own.error.isEmpty()) {
+    } else if (!record.isNew() && !own.isMounted() && !own.error.isEmpty()) {
         row.state = RowState::Unavailable;
     } else if (place.isOffline() && row.state == RowState::Ready) {
-        facts << (record.isNew ? "its copies are being created" : "it is not mounted");
+        facts << (record.isNew() ? "its copies are being created" : "it is not mounted");
     }
     // A replaced peer has the only other complete copy until the new one is current.
-    const bool needsFormer = row.state == RowState::Unavailable && !peer.hasData &&
-                             !record.isPeerCurrent && !record.former.isEmpty();
-    if (row.state == RowState::Unavailable && !(record.isPeerCurrent && peer.isUsable)) {
-        if (record.mustMeet)
+    const bool needsFormer = row.state == RowState::Unavailable && !peer.hasData() &&
+                             !record.isPeerCurrent() && !record.former.isEmpty();
+    if (row.state == RowState::Unavailable && !(record.isPeerCurrent() && peer.isUsable())) {
+        if (record.isUncertain())
             facts << "the recovered store cannot tell which copy is current";
-        if (peer.hasData || needsFormer || (own.hasData && (record.mustMeet || own.isSuspect)))
+        if (peer.hasData() || needsFormer ||
+            (own.hasData() && (record.isUncertain() || own.isSuspect)))
             facts << "to continue with a copy that may be outdated, run qdctl volume accept-loss";
     }
     facts.removeAll(QString());

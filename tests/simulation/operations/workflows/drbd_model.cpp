@@ -258,7 +258,7 @@ Result<void> applyOperation(volumes::Operation operation, int slot, const volume
         device.isMounted = true;
         return makeDirectory(device.mountPoint() + "/lost+found");
     case Grow:
-        if (role.record.isNew && !role.isConversion)
+        if (role.record.isNew() && !role.isConversion)
             QD_TRY(makeDirectory(device.mountPoint() + "/data"));
         return require(flushWrites(device.mountPoint()), "I/O is suspended");
     case Release:

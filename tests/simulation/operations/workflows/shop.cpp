@@ -84,7 +84,7 @@ void appendRows(const Container &container)
         // After a switch of sides, a write that still reaches both copies does no harm.
         const bool isOtherSide =
             isImage && place.current.id == mount.copy.id &&
-            (place.replication ? place.replication->isPeerCurrent
+            (place.replication ? place.replication->isPeerCurrent()
                                : mirrorOf(mount.source) == place.current.machineId);
         const bool isRedundant = std::ranges::any_of(place.old, [&mount](const OldCopy &old) {
             return old.copy == mount.copy && old.fate == OldCopy::Fate::Redundant;

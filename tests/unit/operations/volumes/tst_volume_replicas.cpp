@@ -1,146 +1,20 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "agent/operations/volumes/engine/device_plan.h"
-#include "agent/operations/volumes/engine/replica_status.h"
 #include "shared/base/random.h"
 #include "shared/os/files.h"
-#include "tests/unit/kube/scheduling/scheduled_cluster.h"
+#include "tests/unit/operations/volumes/replicated_cluster.h"
 
 using namespace qd;
-using namespace qd::kube;
-using namespace qd::volumes;
-using kinds::VolumePlace;
+using namespace qd::test::replicas;
 
 namespace {
 
-/// Three nodes. The volume is on "a" and "b".
-struct ReplicatedCluster : test::ScheduledCluster {
-    ReplicaInput input;
-    ArbiterMemory memory;
-    qint64 freeBytes = qint64(8) << 30;
-    QString withoutTools;
-
-    ReplicatedCluster()
-    {
-        for (const char *name : {"a", "b", "c"})
-            addNode(name, {{"name", name}});
-        put(kinds::kClaim, test::looseJson("'metadata': {'namespace': 'default', 'name': 'data', "
-                                           "'uid': 'data'}, 'spec': {'volumeName': 'data'}"));
-        QJsonObject json = test::looseJson(
-            "'metadata': {'name': 'data'}, 'spec': {'capacity': {'storage': '1Gi'}, 'claimRef': "
-            "{'namespace': 'default', 'name': 'data', 'uid': 'data'}}");
-        setAt(json, "spec.csi.driver", kinds::kLocalDriver);
-        VolumePlace place{.current = {"a", "a", "r0"}};
-        place.replication = {"r0", 0, 1 << 30, 1, "10.0.0.1", "b", "b", "10.0.0.2", true};
-        place.replication->isMounted = true;
-        place.storeIn(json);
-        put(kinds::kVolume, json);
-        report("a") = report("b") = {
-            .id = "r0", .epoch = 1, .hasData = true, .isUsable = true, .isConnected = true};
-        report("a").isMounted = report("a").isPeerCurrent = true;
-    }
-    ObjectPtr volume() const { return state.find({kinds::kVolume, {}, "data"}); }
-    VolumePlace place() const { return VolumePlace::of(volume()->json); }
-    ReplicaReport &report(const QString &node) { return input.reports[replicaName(node, "data")]; }
-    void addUser(const QString &spec = {})
-    {
-        addPod("db", "'volumes': [{'persistentVolumeClaim': {'claimName': 'data'}}]" + spec, "db");
-        schedule();
-    }
-    void editPlace(const std::function<void(VolumePlace &)> &edit)
-    {
-        QJsonObject json = volume()->json;
-        VolumePlace edited = place();
-        edit(edited);
-        edited.storeIn(json);
-        put(kinds::kVolume, json);
-    }
-    /// A second volume, and a pod with both.
-    void addSibling(const VolumePlace &sibling, const QString &spec = {})
-    {
-        put(kinds::kClaim, test::looseJson("'metadata': {'namespace': 'default', 'name': 'logs', "
-                                           "'uid': 'logs'}, 'spec': {'volumeName': 'logs'}"));
-        QJsonObject json = volume()->json;
-        for (const char *path : {"metadata.name", "spec.claimRef.name", "spec.claimRef.uid"})
-            setAt(json, path, "logs");
-        sibling.storeIn(json);
-        put(kinds::kVolume, json);
-        addPod(
-            "db",
-            "'volumes': [{'persistentVolumeClaim': {'claimName': 'data'}}, "
-            "{'persistentVolumeClaim': {'claimName': 'logs'}}]" +
-                spec,
-            "db");
-        schedule();
-    }
-    void lose(const QString &node)
-    {
-        set(nodeKey(node), "status.conditions",
-            QJsonArray{makeCondition("Ready", "Unknown", {}, {})});
-        input.reports.remove(replicaName(node, "data"));
-    }
-    void outdatePeer()
-    {
-        report("a").isConnected = report("b").isConnected = report("a").isPeerCurrent = false;
-        report("a").request = "token";
-        pass(1);
-    }
-    /// The nodes repeat their reports in each epoch.
-    void pass(int seconds)
-    {
-        for (int i = 0; i < seconds; ++i) {
-            input.nowMs += 1'000;
-            const ReplicaPlan plan = planReplicas(state, input, memory);
-            for (const PlaceWrite &write : plan.writes) {
-                QJsonObject json = write.volume->json;
-                QVERIFY(write.applyTo(json));
-                put(kinds::kVolume, json);
-            }
-            for (const QString &machine : plan.probes)
-                memory.probes[machine] = {
-                    machine == withoutTools ? fail(code::unsupported, "no tools")
-                                            : Result<qint64>(freeBytes),
-                    input.nowMs};
-            for (ReplicaReport &each : input.reports)
-                each.epoch = place().replication.value_or(kinds::Replication()).epoch;
-        }
-    }
-    QString effects(const QString &node) const
-    {
-        TargetChoice choice(state, {}, fleet::Policy::Spread);
-        QStringList words;
-        for (const api::NodeRisk &risk : risksOf(state, input.reports, node, choice))
-            words += risk.effect;
-        return words.join(u' ');
-    }
-    LocalVolume row() const
-    {
-        LocalVolume row;
-        describeReplicas(state, *volume(), input.reports, row);
-        return row;
-    }
-    /// Of "a", connected and mounted.
-    DeviceInput servingDevice() const
-    {
-        Assignment own = *Assignment::of(*volume(), "a");
-        own.secret = "00";
-        return {
-            own,
-            {.isUp = true,
-             .link = Device::Link::Connected,
-             .isPrimary = true,
-             .disk = Device::Disk::UpToDate,
-             .peerDisk = Device::Disk::UpToDate,
-             .name = own.name(),
-             .endpoints = own.endpoints(),
-             .isMounted = true,
-             .bytes = own.record.bytes,
-             .backingBytes = own.record.bytes},
-            true,
-            0,
-            1,
-            "token"};
-    }
-};
+/// Replaces the "?" of each flag by its bit.
+QByteArray withFlags(QByteArray json, const QByteArrayList &flags, int bits)
+{
+    for (int i = 0; i < flags.size(); ++i)
+        json.replace(flags[i] + "\":?", flags[i] + ((bits >> i & 1) ? "\":true" : "\":false"));
+    return json;
+}
 
 } // namespace
 
@@ -165,10 +39,9 @@ private Q_SLOTS:
     void theTrashGetsThePeersCopyAfterAnUnreportedDiskFailure()
     {
         ReplicatedCluster cluster;
-        cluster.set(cluster.volume()->key, "spec.persistentVolumeReclaimPolicy", "Delete");
-        cluster.set(cluster.volume()->key, "status.phase", "Released");
+        cluster.deleteClaim();
         cluster.pass(1);
-        cluster.report("a").isUsable = false;
+        cluster.report("a").data = Data::Complete;
         cluster.pass(6);
         QCOMPARE(cluster.place().current.node, "b");
         QVERIFY(!cluster.place().replication);
@@ -237,9 +110,10 @@ private Q_SLOTS:
     {
         ReplicatedCluster cluster;
         cluster.editPlace([](VolumePlace &place) {
-            place.replication = {.id = "r0", .slot = 0, .bytes = 1, .epoch = 1, .isMounted = true};
+            place.replication = {
+                .id = "r0", .slot = 0, .bytes = 1, .epoch = 1, .phase = Phase::Serving};
         });
-        cluster.report("a").isPeerCurrent = false;
+        cluster.report("a").link = Link::Connected;
         cluster.set(
             cluster.nodeKey("b"), "spec.taints",
             QJsonArray{QJsonObject{{"key", "small"}, {"effect", "NoSchedule"}}});
@@ -257,7 +131,8 @@ private Q_SLOTS:
             cluster.addUser();
             cluster.input.reports.clear();
             cluster.editPlace([hasImage](VolumePlace &place) {
-                place.replication = {.id = "r0", .slot = hasImage ? 0 : -1, .isNew = true};
+                place.replication = {
+                    .id = "r0", .slot = hasImage ? 0 : -1, .phase = Phase::Creating};
             });
             if (hasImage)
                 cluster.lose("a");
@@ -279,7 +154,7 @@ private Q_SLOTS:
         ReplicatedCluster cluster;
         cluster.editPlace([](VolumePlace &place) {
             place.replication->former = place.replication->formerMachineId = "c";
-            place.replication->isPeerCurrent = false;
+            place.replication->newest = Newest::Primary;
         });
         cluster.report("b") = {.id = "r0", .epoch = 1};
         cluster.lose("a");
@@ -293,7 +168,7 @@ private Q_SLOTS:
     void aVolumeThatCannotBeMountedIsUnavailable()
     {
         ReplicatedCluster cluster;
-        cluster.report("a").isMounted = false;
+        cluster.report("a").mount = Mount::None;
         cluster.report("a").error = "e2fsck failed";
         cluster.pass(1);
         QCOMPARE(cluster.row().state, LocalVolume::State::Unavailable);
@@ -332,7 +207,7 @@ private Q_SLOTS:
     {
         for (const auto &[bad, good] : {std::pair("a", "b"), std::pair("b", "a")}) {
             ReplicatedCluster cluster;
-            cluster.report(bad).isUsable = false;
+            cluster.report(bad).data = Data::Complete;
             QCOMPARE(cluster.row().replication, "degraded");
             QCOMPARE(cluster.effects(good), "lost");
         }
@@ -355,7 +230,7 @@ private Q_SLOTS:
         input.device.disk = Device::Disk::Consistent;
         DeviceMemory memory;
         QCOMPARE(planDevice(input, memory).control, Operation::None);
-        input.assignment->record.isPeerCurrent = false;
+        input.assignment->record.newest = Newest::Primary;
         QCOMPARE(planDevice(input, memory).control, Operation::Connect);
     }
 
@@ -369,15 +244,15 @@ private Q_SLOTS:
             planDevice(input, memory);
             return memory.report;
         };
-        QVERIFY(reportOf().isPeerCurrent);
+        QCOMPARE(reportOf().link, Link::Mirroring);
         input.device.link = Device::Link::Waiting;
         QCOMPARE(reportOf().request, "token");
         input.device.isSuspended = true;
-        QVERIFY(!reportOf().isUsable && reportOf().request.isEmpty());
+        QVERIFY(!reportOf().isUsable() && reportOf().request.isEmpty());
         input.device.isPrimary = input.device.isSuspended = input.device.isMounted = false;
-        QVERIFY(!reportOf().isUsable && reportOf().request.isEmpty());
+        QVERIFY(!reportOf().isUsable() && reportOf().request.isEmpty());
         input.assignment->isPrimary = false;
-        QVERIFY(!reportOf().isUsable);
+        QVERIFY(!reportOf().isUsable());
     }
 
     void afterARecoveryASuspendedPrimaryNeedsAnAdmin()
@@ -386,7 +261,8 @@ private Q_SLOTS:
         cluster.editPlace([](VolumePlace &place) { place.replication->markUncertain(); });
         cluster.lose("b");
         ReplicaReport &own = cluster.report("a");
-        own.isUsable = own.isConnected = own.isPeerCurrent = false;
+        own.data = Data::Complete;
+        own.link = Link::Down;
         cluster.pass(5);
         QCOMPARE(cluster.row().state, LocalVolume::State::Unavailable);
         QVERIFY(cluster.row().message.contains("accept-loss"));
@@ -400,7 +276,8 @@ private Q_SLOTS:
     {
         DeviceInput input = ReplicatedCluster().servingDevice();
         input.device.isPrimary = input.device.isMounted = false;
-        input.device.isPeerPrimary = input.assignment->record.isTakeover = true;
+        input.device.isPeerPrimary = true;
+        input.assignment->record.handover = kinds::Replication::Handover::Takeover;
         DeviceMemory memory;
         QCOMPARE(planDevice(input, memory).control, Operation::None);
         input.nowMs += 10'000;
@@ -451,6 +328,57 @@ private Q_SLOTS:
         }
     }
 
+    /// Every combination of flags that a release writes has a state of its own.
+    void everyStateOfARecordKeepsItsStoredForm()
+    {
+        const QByteArrayList flags{"isPeerCurrent", "mustMeet",  "isForced",
+                                   "isNew",         "isMounted", "isTakeover"};
+        for (int bits = 0; bits < 1 << flags.size(); ++bits) {
+            const QByteArray json = withFlags(
+                R"({"address":"1","bytes":2,"epoch":3,"former":"4","formerMachineId":"5",)"
+                R"("grant":"6","id":"7","images":["8"],"isForced":?,"isMounted":?,"isNew":?,)"
+                R"("isPeerCurrent":?,"isTakeover":?,"mustMeet":?,"peer":"9","peerAddress":"10",)"
+                R"("peerMachineId":"11","problem":"12","slot":13})",
+                flags, bits);
+            const QJsonObject stored = *parseJsonObject(json);
+            const auto is = [&stored](const char *flag) { return boolAt(stored, flag); };
+            const auto record = kinds::Replication::fromJson(stored);
+            QVERIFY(record);
+            QCOMPARE(record->isPeerCurrent(), is("isPeerCurrent"));
+            QCOMPARE(record->isUncertain(), is("mustMeet"));
+            QCOMPARE(record->isNew(), is("isNew"));
+            QCOMPARE(record->isMounted(), is("isMounted"));
+            QCOMPARE(record->handover == kinds::Replication::Handover::Takeover, is("isTakeover"));
+            if (!is("isForced") || (!is("isPeerCurrent") && !is("mustMeet")))
+                QCOMPARE(toCompactJson(record->toJson()), json);
+        }
+    }
+
+    void everyStateOfAReportKeepsItsStoredForm()
+    {
+        const QByteArrayList flags{"hasData",     "isUsable",      "isSuspect", "hasDiverged",
+                                   "isConnected", "isPeerCurrent", "isMounted", "needsRelease"};
+        for (int bits = 0; bits < 1 << flags.size(); ++bits) {
+            const QByteArray json = withFlags(
+                R"({"address":"1","epoch":2,"error":"3","hasData":?,"hasDiverged":?,"id":"4",)"
+                R"("isConnected":?,"isMounted":?,"isPeerCurrent":?,"isSuspect":?,"isUsable":?,)"
+                R"("needsRelease":?,"repairedBytes":5,"request":"6","syncPercent":7,)"
+                R"("verifiedMs":8,"version":1})",
+                flags, bits);
+            const auto is = [stored = *parseJsonObject(json)](const char *flag) {
+                return boolAt(stored, flag);
+            };
+            const auto report = kReplicaFormat.decode<ReplicaReport>(json);
+            QVERIFY(report);
+            QCOMPARE(report->isUsable(), is("hasData") && is("isUsable"));
+            QCOMPARE(report->link == Link::Mirroring, is("isConnected") && is("isPeerCurrent"));
+            QCOMPARE(report->needsRelease(), is("needsRelease"));
+            if ((is("hasData") || !is("isUsable")) &&
+                !is(is("isConnected") ? "hasDiverged" : "isPeerCurrent"))
+                QCOMPARE(kReplicaFormat.encode(*report), json);
+        }
+    }
+
     void anAbsentPeerIsReplacedAfterTenMinutes()
     {
         ReplicatedCluster cluster;
@@ -461,7 +389,7 @@ private Q_SLOTS:
         cluster.pass(20);
         QCOMPARE(cluster.place().replication->peer, "c");
         QVERIFY(cluster.place().old.isEmpty());
-        cluster.report("a").isPeerCurrent = true;
+        cluster.report("a").link = Link::Mirroring;
         cluster.pass(1);
         QCOMPARE(cluster.place().old.value(0).copy.node, "b");
     }
@@ -470,7 +398,7 @@ private Q_SLOTS:
     {
         ReplicatedCluster cluster;
         cluster.outdatePeer();
-        cluster.report("b").hasDiverged = true;
+        cluster.report("b").link = Link::Diverged;
         cluster.pass(5);
         QCOMPARE(cluster.place().old.value(0).copy.node, "b");
         QCOMPARE(cluster.place().old.value(0).fate, kinds::OldCopy::Fate::Outdated);
@@ -531,7 +459,7 @@ private Q_SLOTS:
     {
         DeviceInput input = ReplicatedCluster().servingDevice();
         input.device.link = Device::Link::Waiting;
-        input.assignment->record.isPeerCurrent = false;
+        input.assignment->record.newest = Newest::Primary;
         input.assignment->record.grant = input.newToken;
         DeviceMemory memory;
         QCOMPARE(planDevice(input, memory).control, Operation::Grant);
