@@ -27,9 +27,13 @@ endforeach()
 
 # The mutated sources come first, and the linker ignores the originals. An optimizer would have inlined those.
 if(CMAKE_BUILD_TYPE STREQUAL "Debug")
-    add_custom_command(OUTPUT mutated.cxx DEPFILE mutated.cxx.d DEPENDS mutants.py
+    add_custom_command(OUTPUT mutated.cxx DEPFILE mutated.cxx.d DEPENDS mutants.py mutant_runner.py
         COMMAND ${QD_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/mutants.py --write ${CMAKE_CURRENT_BINARY_DIR}/mutated.cxx)
     qd_program(qd-simulate-mutants SOURCES mutated.cxx LINKS qd_operations_simulator)
     target_link_options(qd-simulate-mutants PRIVATE LINKER:--allow-multiple-definition)
     qd_python_test(operations_simulation_mutants SCRIPT mutants.py TIMEOUT 600 FULL ${options})
+    if(NOT QD_SANITIZE AND CMAKE_GENERATOR STREQUAL "Ninja")
+        qd_python_test(operations_rule_mutants SCRIPT mutants.py ARGS --file ${CMAKE_CURRENT_SOURCE_DIR}/rules.txt
+            TIMEOUT 900 FULL ${options})
+    endif()
 endif()

@@ -161,6 +161,10 @@ bool strikeInCase(int number, int effect, int actor)
 void sweep(const QString &directory, const QString &name, int onlyCase, int sample)
 {
     const Files files = prepareCluster(directory, {name});
+    if (workflowTypes().value(name).isScenario) {
+        ++g_totals->runs;
+        return runTasks(&Workflow::run, 0);
+    }
     const auto runCase = [&](int number) {
         inChild(QStringLiteral("--sweep --workflows %1 --case %2").arg(name).arg(number), [&] {
             g_totals->effects = 0;
@@ -186,6 +190,7 @@ QStringList chooseWorkflows()
 {
     QStringList names = workflowTypes().keys();
     names.removeIf([](const QString &name) { return workflowTypes()[name].group == kOnlyByName; });
+    names.removeIf([](const QString &name) { return workflowTypes().value(name).isScenario; });
     QMap<QString, QString> byGroup;
     for (const int count = between(2, 4); byGroup.size() < count;) {
         const QString &name = names[between(0, int(names.size()) - 1)];

@@ -1,8 +1,14 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Puts defects into the product's sources, and requires the simulator to find each one.
+"""Puts defects into the product's sources, and requires a test to notice each one.
 
+    mutants.py [NAME...]                           those of the table below, in qd-simulate-mutants
+    mutants.py --file rules.txt [NAME...]          those of a file; rules.txt explains the format
+    mutants.py --try FILE OLD NEW [--test COMMAND]...
+
+The last two compile only the edited files, and need the tests' programs in QD_BUILD_DIR (default: build/dev).
 With --write, it generates the source of qd-simulate-mutants, in which QD_MUTANT selects one defect.
 """
+import argparse
 import os
 import re
 import subprocess
@@ -10,7 +16,11 @@ import sys
 from pathlib import Path
 from typing import NamedTuple
 
-SOURCE = Path(__file__).resolve().parents[3]
+from mutant_runner import SOURCE, Edit, Runner, mutate, read_edits
+
+BUILD = Path(os.environ.get("QD_BUILD_DIR", SOURCE / "build/dev"))
+PLANNER_TESTS = ("tst_arbiter_rules", "tst_device_rules", "tst_move_rules", "tst_volume_replicas", "tst_volume_moves")
+SIMULATION = "qd-simulate-operations --sweep --sample 1 --seeds 8"
 
 
 class Mutant(NamedTuple):
@@ -117,14 +127,7 @@ MUTANTS = [
 
 
 def write(output: Path) -> None:
-    texts = {mutant.path: (SOURCE / mutant.path).read_text() for mutant in MUTANTS}
-    for mutant in MUTANTS:
-        pattern = r"\s*".join(map(re.escape, re.findall(r"\w+|\S", mutant.original)))
-        replacement = mutant.replacement.replace("MUTANT", f'(qgetenv("QD_MUTANT") == "{mutant.name}")')
-        replacement = replacement.replace("ORIGINAL", mutant.original)
-        texts[mutant.path], count = re.subn(pattern, lambda _: replacement, texts[mutant.path])
-        if count != 1:
-            sys.exit(f"{mutant.path} has {count} places for the mutant {mutant.name}; update {__file__}")
+    texts = mutate([Edit(each.name, each.path, each.original, each.replacement) for each in MUTANTS])
     output.write_text("".join(f'#line 1 "{path}"\n{text}' for path, text in texts.items()))
     paths = [str(path).replace(" ", "\\ ") for path in [output, *(SOURCE / each for each in texts)]]
     Path(f"{output}.d").write_text(f"{paths[0]}: {' '.join(paths[1:])}\n")
@@ -132,7 +135,7 @@ def write(output: Path) -> None:
 
 def is_found(mutant: Mutant) -> bool:
     """Some run fails with the defect, and passes without it."""
-    command = [f"{os.environ['QD_BUILD_DIR']}/bin/qd-simulate-mutants", *mutant.arguments.split()]
+    command = [f"{BUILD}/bin/qd-simulate-mutants", *mutant.arguments.split()]
     # A mutant may end at an assertion, and ASan's report of that would fail this test.
     asan = os.environ.get("ASAN_OPTIONS", "") + ":handle_abort=0"
     result = subprocess.run(command, env=os.environ | {"QD_MUTANT": mutant.name, "ASAN_OPTIONS": asan}, text=True,
@@ -144,10 +147,31 @@ def is_found(mutant: Mutant) -> bool:
     return found
 
 
+def main() -> bool:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("names", nargs="*", metavar="NAME", help="only these mutants")
+    parser.add_argument("--write", type=Path, metavar="OUTPUT")
+    parser.add_argument("--file", type=Path)
+    parser.add_argument("--try", dest="edit", nargs=3, metavar=("FILE", "OLD", "NEW"))
+    parser.add_argument("--test", action="append", metavar="COMMAND",
+                        help="a program with its arguments (default: the planners' tests and a short simulation)")
+    parser.add_argument("--caller", default="", metavar="SOURCE",
+                        help="if FILE is a header: a source that uses the function (default: the header's own)")
+    options = parser.parse_args()
+    if options.write:
+        write(options.write)
+        return True
+    if options.edit:
+        tests = tuple(options.test or (*PLANNER_TESTS, SIMULATION))
+        path, old, new = options.edit
+        return Runner(BUILD).run([Edit("edit", path, old, new, tests, options.caller)])
+    if options.file:
+        edits = read_edits(options.file)
+        return Runner(BUILD).run([edit for edit in edits if edit.name in options.names or not options.names])
+    chosen = [mutant for mutant in MUTANTS if mutant.name in options.names or not options.names]
+    outcomes = [is_found(mutant) for mutant in chosen if mutant.arguments]
+    return bool(outcomes) and all(outcomes)
+
+
 if __name__ == "__main__":
-    if sys.argv[1:2] == ["--write"]:
-        write(Path(sys.argv[2]))
-    else:
-        chosen = [mutant for mutant in MUTANTS if mutant.name in sys.argv or len(sys.argv) == 1]
-        outcomes = [is_found(mutant) for mutant in chosen if mutant.arguments]
-        sys.exit(0 if outcomes and all(outcomes) else 1)
+    sys.exit(0 if main() else 1)

@@ -184,14 +184,25 @@ void SimLog::tick(qint64 elapsedMs)
         machine.agent->rawStore.replicate();
 }
 
-Result<store::Event> SimLog::append(store::Command command)
+void SimLog::commitUnheard(const store::WriteRequest &request)
+{
+    if (const auto written = commit({.write = request}); !written)
+        violated(written.error().text());
+}
+
+Result<store::Event> SimLog::commit(store::Command command)
 {
     command.clockUs = m_clockUs;
     command.write.keepAlive = false;
     if (command.write.ttl)
         command.expirationUs = m_clockUs + *command.write.ttl * 1'000'000;
     m_commands.push_back(command);
-    auto outcome = truth.applyUpTo(m_commands.size());
+    return truth.applyUpTo(m_commands.size());
+}
+
+Result<store::Event> SimLog::append(store::Command command)
+{
+    auto outcome = commit(std::move(command));
     for (const Machine &machine : world().machines)
         machine.agent->rawStore.replicate();
     return outcome;

@@ -66,6 +66,8 @@ public:
     bool hasQuorum(int node) const;
     int leader() const { return m_leader; }
     void deposeLeader();
+    /// The nodes get this write only with the next tick, write or linearizable read.
+    void commitUnheard(const store::WriteRequest &request);
 
     /// Always current, for the checks. Its secrets are encrypted.
     SimStore truth{0};
@@ -73,6 +75,8 @@ public:
 
 private:
     friend class SimStore;
+    Result<store::Event> commit(store::Command command);
+    /// Commits it, and sends it to the nodes.
     Result<store::Event> append(store::Command command);
     bool hasLeader() const;
     /// In a one-way partition, only one of these two holds.

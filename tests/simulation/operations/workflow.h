@@ -33,7 +33,8 @@ inline const QString kOnlyByName = QStringLiteral("only by name");
 
 struct WorkflowType {
     std::unique_ptr<Workflow> (*make)();
-    QString group; ///< a run has at most one workflow of a group
+    QString group;           ///< a run has at most one workflow of a group
+    bool isScenario = false; ///< see scenario.h
 };
 
 inline QMap<QString, WorkflowType> &workflowTypes()

@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/operations/volumes/assignment.h"
 #include "agent/operations/volumes/engine/failover.h"
+#include "agent/operations/volumes/engine/replica_report.h"
+#include "shared/os/files.h"
 #include "shared/protocol/api/methods/volumes.h"
 #include "tests/simulation/operations/network.h"
+#include "tests/simulation/operations/scenario.h"
 #include "tests/simulation/operations/workflows/drbd_model.h"
 #include "tests/simulation/operations/workflows/shop.h"
 
@@ -138,6 +141,86 @@ private:
     }
 };
 
+/// DRBD would go on with one disk, and no leader can outdate the other.
+class DiskFailsWithoutQuorum final : public Replicated {
+    Task<> run() override
+    {
+        const int primary = home().index;
+        const QString path = containers().first().mounts.first().source;
+        for (const int other : {1, 2})
+            world().inject(Fault::Pause, (primary + other) % kNodes, 10'000);
+        failDisk(peer(), 10'000);
+        co_await sleepFor(std::chrono::seconds(2));
+        expect(!acceptsWrites(path), "the primary writes alone without a grant");
+        co_return {};
+    }
+};
+
+/// An agent restarts with a replica of the store that lacks its last report.
+class RestartWithOldReport final : public Replicated {
+    Task<> run() override
+    {
+        const auto reportKey = [](int node) {
+            return volumes::reportDirectory(world().machines[node].id) + u'/' +
+                   volumes::findVolume(world().objects(), "shop/db").value()->key.name;
+        };
+        cutReplication(120'000);
+        co_await sleepFor(std::chrono::seconds(20));
+        const int node = peer();
+        const volumes::ReplicaReport suspect{.id = record().id, .isSuspect = true};
+        world().inject(Fault::Partition, node, 25'000);
+        world().inject(Fault::Crash, node, 15'000);
+        QD_CO_TRY(co_await setKey(reportKey(node), volumes::kReplicaFormat.encode(suspect)));
+        co_await sleepFor(std::chrono::seconds(40));
+        const auto report = volumes::kReplicaFormat.decode<volumes::ReplicaReport>(
+            world().log.truth.getLocal({reportKey(node)})->node.value);
+        expect(report->hasData() && report->isSuspect, "a restart has cleared a suspect copy");
+        co_return {};
+    }
+};
+
+/// The primary has used its request for a grant just before its agent crashed.
+class RestartWithUsedRequest final : public Replicated {
+    Task<> run() override
+    {
+        const QString key = volumes::reportDirectory(home().id) + u'/' +
+                            volumes::findVolume(world().objects(), "shop/db").value()->key.name;
+        const volumes::ReplicaReport used{.id = record().id, .request = "used"};
+        const int primary = home().index;
+        for (int node = 0; node < kNodes; ++node) // so that no leader fails over meanwhile
+            world().inject(Fault::Crash, node, node == primary ? 8'000 : 7'000);
+        cutReplication(60'000);
+        world().log.commitUnheard(store::putRequest(key, volumes::kReplicaFormat.encode(used)));
+        auto granted = until([] { return !record().isPeerCurrent(); });
+        QD_CO_TRY(co_await granted);
+        expect(home().index == primary && record().grant != u"used", "a request was used twice");
+        co_return {};
+    }
+};
+
+/// As after `quarterdeckd recover`, with copies that cannot meet.
+class RecoveredStore final : public Replicated {
+    Task<> run() override
+    {
+        cutReplication(120'000);
+        for (const Machine &machine : world().machines) {
+            QD_CO_TRY(overwriteFile(machine.agent->config.paths.recovered(), "recovered"));
+            world().inject(Fault::PowerCut, machine.index, 1'000);
+        }
+        co_await sleepFor(std::chrono::seconds(60));
+        expect(
+            record().isUncertain() && !record().isMounted(),
+            "a copy serves after a recovery without its peer");
+        expect(
+            !QFileInfo::exists(home().agent->config.paths.recovered()), "the recovery never ends");
+        co_return {};
+    }
+};
+
+const bool kHasDiskGuard = addScenario<DiskFailsWithoutQuorum>("replica-guards-disk");
+const bool kHasReportGuard = addScenario<RestartWithOldReport>("replica-guards-report");
+const bool kHasRequestGuard = addScenario<RestartWithUsedRequest>("replica-guards-request");
+const bool kHasRecoveryGuard = addScenario<RecoveredStore>("replica-guards-recovery");
 const bool kHasPowerCut = addWorkflow<LosePrimary<Fault::PowerCut>>("replica-power-cut", "replica");
 const bool kHasPartition =
     addWorkflow<LosePrimary<Fault::Partition>>("replica-partition", "replica");

@@ -1,3 +1,6 @@
 qd_test(tst_volume_moves SOURCES tst_volume_moves.cpp LINKS qd_volumes_engine)
 qd_test(tst_volume_replicas SOURCES tst_volume_replicas.cpp LINKS qd_volumes_engine)
 qd_test(tst_volume_replacements SOURCES tst_volume_replacements.cpp LINKS qd_volumes_engine)
+qd_test(tst_arbiter_rules SOURCES tst_arbiter_rules.cpp LINKS qd_volumes_engine)
+qd_test(tst_device_rules SOURCES tst_device_rules.cpp LINKS qd_volumes_engine)
+qd_test(tst_move_rules SOURCES tst_move_rules.cpp LINKS qd_volumes_engine)
