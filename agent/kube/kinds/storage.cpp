@@ -125,10 +125,12 @@ void validateClaim(const Field &claim, const QJsonObject &previous)
     for (const char *name : {"volumeName", "storageClassName"})
         setIfAbsent(allowed, name, valueAt(spec, name));
     const Field size = claim["spec.resources.requests.storage"];
-    // An expansion that a driver cannot complete may be reduced.
+    // An expansion that cannot complete may be reduced, and withdrawn unless a driver has begun it.
+    const qint64 reached = unitsOf(valueAt(previous, "status.capacity.storage"));
+    const bool hasBegun = !objectAt(previous, "status.allocatedResourceStatuses").isEmpty();
     const bool isRecovery =
         valueAt(previous, "status.allocatedResources").isObject() &&
-        unitsOf(size.value()) > unitsOf(valueAt(previous, "status.capacity.storage"));
+        (unitsOf(size.value()) > reached || (unitsOf(size.value()) == reached && !hasBegun));
     if (!isRecovery &&
         unitsOf(size.value()) < unitsOf(valueAt(allowed, "resources.requests.storage")))
         size.forbidden("field can not be less than previous value");

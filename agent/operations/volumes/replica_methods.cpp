@@ -5,7 +5,9 @@
 #include "agent/cluster/control/interfaces.h"
 #include "agent/fleet/service.h"
 #include "agent/operations/volumes/assignment.h"
+#include "agent/operations/volumes/engine/image_size.h"
 #include "agent/operations/volumes/engine/replica_status.h"
+#include "agent/operations/volumes/node_replicas.h"
 #include "agent/operations/volumes/old_copies.h"
 #include "shared/base/invalid.h"
 #include "shared/base/string_utils.h"
@@ -17,6 +19,19 @@ namespace qd::volumes {
 using namespace kube;
 
 namespace {
+
+/// A size can be lowered as long as no image in use has reached it.
+Result<void> checkNewSize(const Object &volume, const Object &claim, qint64 bytes)
+{
+    const QString requested = stringAt(claim.json, "spec.resources.requests.storage");
+    QD_TRY(require(
+        bytes >= unitsOf(requested),
+        "The size must be a quantity of at least " + requested + ", which the claim requests"));
+    const auto record = kinds::VolumePlace::of(volume.json).replication;
+    if (!record || record->isNew() || imageBytesOf(bytes) >= record->bytes)
+        return {};
+    return invalid("The volume has reached " + formatBytes(record->bytes) + ", and cannot shrink");
+}
 
 class ReplicaMethods : public QObject {
 public:
@@ -41,6 +56,46 @@ private:
         return std::ranges::count(members, machineId, &control::Member::nodeId) > 0;
     }
 
+    /// Fails only if the node says that it lacks the space. Health reports other obstacles.
+    Task<> checkNode(QString node, qint64 bytes)
+    {
+        const ObjectPtr found = reachableNode(state(), node);
+        if (!found || bytes <= 0)
+            co_return {};
+        const QString machineId = scheduling::machineIdOf(found->json);
+        const auto free = co_await spaceForImages(m_context.agent.links, machineId);
+        if (!free || *free >= bytes)
+            co_return {};
+        co_return fail(
+            code::noSpace, node + " needs " + formatSize(bytes) + " of disk space, and has " +
+                               formatSize(std::max<qint64>(*free, 0)) +
+                               " for replicated volumes. Free some, or choose a smaller size");
+    }
+
+    /// The volume's node needs room for an image of `bytes`, and so does its peer or a candidate.
+    Task<> checkSpace(kinds::VolumePlace place, qint64 bytes)
+    {
+        const auto record = place.replication.value_or(kinds::Replication());
+        const qint64 more = bytes - (record.slot < 0 ? 0 : record.bytes);
+        if (more <= 0 && !record.isNew())
+            co_return {};
+        QD_CO_TRY(co_await checkNode(place.current.node, more));
+        if (!record.peer.isEmpty())
+            co_return co_await checkNode(record.peer, more);
+        QStringList candidates;
+        for (const auto &[key, node] : state().all(Kind::Node)) {
+            if (key.name != place.current.node && holdsCopies(node))
+                candidates += key.name;
+        }
+        Result<void> outcome;
+        for (const QString &node : std::as_const(candidates)) {
+            outcome = co_await checkNode(node, bytes);
+            if (outcome)
+                break;
+        }
+        co_return outcome;
+    }
+
     /// The wish is on the claim, so that it comes back with a restore.
     Task<api::Name> replicate(api::VolumeReplicate request)
     {
@@ -52,22 +107,25 @@ private:
             "The volume has no bound claim"));
         const QString capacity = stringAt((*volume)->json, "spec.capacity.storage");
         const qint64 bytes = unitsOf(request.size.isEmpty() ? capacity : request.size);
-        QD_CO_TRY(require(
-            bytes >= unitsOf(capacity), "The size must be a quantity of at least " + capacity));
+        if (!request.size.isEmpty())
+            QD_CO_TRY(checkNewSize(**volume, *claim, bytes));
         // For the file system's own data, and the copy's reserve.
         const qint64 needed = m_usedBytes((*volume)->key.name) / 3 * 4;
         if (!request.undo && !kinds::isReplicated(**volume) && needed > bytes)
             co_return invalid(
                 "A replicated volume cannot exceed its size. Give it a size of at least " +
                 formatSize(needed) + " with --size");
-        const Mutation enlarge = [request](QJsonObject &json) {
+        if (!request.undo)
+            QD_CO_TRY(
+                co_await checkSpace(kinds::VolumePlace::of((*volume)->json), imageBytesOf(bytes)));
+        const Mutation resize = [request](QJsonObject &json) {
             setAt(json, "spec.capacity.storage", request.size);
             return Result<void>();
         };
         // The claim's request stays, because it could not be applied again from its manifest.
         if (!request.size.isEmpty())
             QD_CO_TRY(
-                co_await m_context.kubernetes.api.mutate((*volume)->key, (*volume)->uid, enlarge));
+                co_await m_context.kubernetes.api.mutate((*volume)->key, (*volume)->uid, resize));
         const Mutation mark = [request](QJsonObject &json) {
             setEntry(
                 json, "metadata.annotations", kinds::kReplicatedMark,

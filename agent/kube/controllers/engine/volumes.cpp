@@ -81,10 +81,25 @@ QJsonObject localVolumeFor(const State &state, const Object &claim, const Object
     if (kinds::shouldBeReplicated(state, *makeObject(kinds::kVolume, volume, 0))) {
         auto replicated = kinds::VolumePlace::of(volume);
         replicated.current.id = QStringLiteral("r0");
-        replicated.replication = kinds::Replication{.id = replicated.current.id, .phase = kinds::Replication::Phase::Creating};
+        replicated.replication = kinds::Replication{
+            .id = replicated.current.id, .phase = kinds::Replication::Phase::Creating};
         replicated.storeIn(volume);
     }
     return volume;
+}
+
+/// The claim's capacity is what the image has reached. As with a driver's volume, the allocated
+/// resources show a request beyond that, which the user may still lower.
+void reportImageSize(QJsonObject &claim, const QJsonValue &capacity, qint64 bytes)
+{
+    const qint64 shown = unitsOf(valueAt(claim, "status.capacity.storage"));
+    if (bytes >= unitsOf(capacity))
+        setAt(claim, "status.capacity.storage", capacity);
+    else if (bytes > 0 && (shown == 0 || shown > bytes))
+        setAt(claim, "status.capacity.storage", formatBytes(bytes));
+    if (const QJsonValue requested = valueAt(claim, "spec.resources.requests.storage");
+        unitsOf(requested) > bytes)
+        setAt(claim, "status.allocatedResources.storage", requested);
 }
 
 /// The volume is written first, which decides a race between claims.
@@ -103,9 +118,12 @@ void bindClaim(const State &state, const ObjectPtr &volume, Plan &plan)
     if (stringAt(json, "spec.claimRef.uid").isEmpty())
         setAt(json, "spec.claimRef", objectReferenceTo(*plan.subject));
     const QJsonValue requested = valueAt(claim, "spec.resources.requests.storage");
-    if (!kinds::managingNodeOf(*volume).isEmpty() &&
-        unitsOf(requested) > unitsOf(valueAt(json, "spec.capacity.storage")))
-        setAt(json, "spec.capacity.storage", requested);
+    if (!kinds::managingNodeOf(*volume).isEmpty()) {
+        if (unitsOf(requested) > unitsOf(valueAt(json, "spec.capacity.storage")) ||
+            unitsOf(requested) < unitsOf(valueAt(claim, "status.allocatedResources.storage")))
+            setAt(json, "spec.capacity.storage", requested);
+        removeAt(claim, "status.allocatedResources");
+    }
     if (!kinds::managingNodeOf(*volume).isEmpty() &&
         annotationOf(json, kinds::kUsedAnnotation).isEmpty() && hasRunWith(state, *plan.subject))
         setEntry(json, "metadata.annotations", kinds::kUsedAnnotation, "true");
@@ -130,8 +148,9 @@ void bindClaim(const State &state, const ObjectPtr &volume, Plan &plan)
             claim, "status.currentVolumeAttributesClassName",
             valueAt(json, "spec.volumeAttributesClassName"));
     // A driver's resizer and the kubelet report the later sizes of its volume.
-    if (replication ? replication->bytes >= unitsOf(valueAt(json, "spec.capacity.storage"))
-                    : isFirst || !kinds::CsiVolumeId::of(*volume))
+    if (replication)
+        reportImageSize(claim, valueAt(json, "spec.capacity.storage"), replication->bytes);
+    else if (isFirst || !kinds::CsiVolumeId::of(*volume))
         setAt(claim, "status.capacity", valueAt(json, "spec.capacity"));
     plan.update(plan.subject, claim);
 }

@@ -154,6 +154,11 @@ private:
         if (m_device.isMounted && disk != Disk::None &&
             (!m_record.isNew() || m_memory.fileSystemBytes > 0))
             m_report.mount = ReplicaReport::Mount::Mounted;
+        // Beside a peer, a smaller image is one that the leader has found room to extend.
+        if (const qint64 bytes = m_device.backingBytes;
+            m_role.isPrimary && bytes > 0 &&
+            (bytes > m_record.bytes || (bytes < m_record.bytes && m_record.peer.isEmpty())))
+            m_report.imageBytes = bytes;
         // Both sides note a difference at once, because a failover would repair it unseen.
         if (m_device.link == Link::Verifying ||
             (m_device.link == Link::Connected && m_hasPeer && disk == Disk::UpToDate &&

@@ -3,6 +3,7 @@
 
 #include "agent/kube/kinds/disruption_budget.h"
 #include "agent/kube/nodes/engine/node_plan.h"
+#include "agent/operations/volumes/engine/image_size.h"
 #include "agent/store/raft/check.h"
 #include "shared/formats/kube/pod.h"
 
@@ -357,8 +358,12 @@ private:
         if (machineOf(move.target.node) != move.target.machineId)
             return abandon(group, "its target " + move.target.node + " is unavailable");
         if (const auto record = placeOf(group.front()).replication;
-            record && record->id == move.target.id && record->isNew())
+            record && record->id == move.target.id && record->isNew()) {
+            // An image cannot shrink, so a conversion whose size was lowered begins again.
+            if (record->slot >= 0 && record->bytes > imageBytesOf(*group.front()))
+                return abandon(group, {});
             return note(group, record->problem, true);
+        }
         if (move.isHeld) // as the last volume has it, which is written last
             finish(move, group);
         else if (placeOf(group.front()).move->isHeld)

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/operations/volumes/engine/replica_plan.h"
 
+#include "agent/operations/volumes/engine/image_size.h"
 #include "agent/store/raft/check.h"
 #include "shared/base/string_utils.h"
 #include "shared/formats/kube/pod.h"
-#include "shared/formats/kube/quantity.h"
 
 namespace qd::volumes {
 
@@ -22,22 +22,6 @@ using Phase = Replication::Phase;
 constexpr qint64 kTakeoverMs = 3'000;
 constexpr qint64 kReplaceMs = 600'000;
 constexpr qint64 kProbeLifeMs = 10'000;
-constexpr qint64 kMinImageBytes = 32 << 20;
-constexpr qint64 kMaxImageBytes = qint64(1) << 50;
-
-qint64 imageBytesOf(const Object &volume)
-{
-    constexpr qint64 unit = 1 << 20;
-    const qint64 bytes = unitsOf(valueAt(volume.json, "spec.capacity.storage"));
-    return (std::clamp(bytes, kMinImageBytes, kMaxImageBytes) + unit - 1) / unit * unit;
-}
-
-bool holdsCopies(const ObjectPtr &node)
-{
-    return node &&
-           objectAt(node->json, "metadata.labels").value(kinds::kReplicatedMark).toString() !=
-               u"false";
-}
 
 /// The new peer has no data yet. The epoch voids what the primary has said about the old one.
 void setPeer(Replication &record, const QString &node, const QString &machineId)
@@ -162,6 +146,10 @@ private:
         const ReplicaReport &report = *m_sides.primary;
         if (!report.address.isEmpty())
             m_record.address = report.address;
+        // The trash knows only the capacity, which may never have been reached. The next peer
+        // needs room for the image as it is, and grow() does the rest.
+        if (report.imageBytes)
+            m_record.bytes = imageBytesOf(*report.imageBytes);
         if (!report.request.isEmpty() && report.request != m_record.grant)
             grant(report.request);
         else if (report.link == ReplicaReport::Link::Mirroring && !m_record.peer.isEmpty())
@@ -491,6 +479,13 @@ void checkChange(const VolumePlace &before, const VolumePlace &after)
 }
 
 } // namespace
+
+bool holdsCopies(const ObjectPtr &node)
+{
+    return node &&
+           objectAt(node->json, "metadata.labels").value(kinds::kReplicatedMark).toString() !=
+               u"false";
+}
 
 bool isAvailable(const State &state, const QString &node, const QString &machineId)
 {

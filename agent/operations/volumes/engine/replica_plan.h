@@ -59,6 +59,8 @@ Result<void> acceptLoss(
     const kube::State &state, const Sides &sides, kube::kinds::VolumePlace &place,
     bool isRemoved = false);
 
+/// Whether the Node exists, and no label keeps copies off it.
+bool holdsCopies(const kube::ObjectPtr &node);
 /// Whether the machine is the reachable node of this name.
 bool isAvailable(const kube::State &state, const QString &node, const QString &machineId);
 

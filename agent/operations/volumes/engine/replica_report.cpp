@@ -24,9 +24,10 @@ struct StoredReport {
     qint64 verifiedMs = 0;
     qint64 repairedBytes = 0;
     QString error = {};
+    std::optional<qint64> imageBytes = {};
     QD_FIELDS(
         id, epoch, address, hasData, isUsable, isSuspect, hasDiverged, isConnected, isPeerCurrent,
-        request, isMounted, needsRelease, syncPercent, verifiedMs, repairedBytes, error)
+        request, isMounted, needsRelease, syncPercent, verifiedMs, repairedBytes, error, imageBytes)
 
     // A flag counts only beside the flags that it implies, so a contradiction claims less.
     ReplicaReport::Data data() const
@@ -59,7 +60,7 @@ QCborValue Wire<ReplicaReport>::encode(const ReplicaReport &report)
         report.isSuspect, report.link == ReplicaReport::Link::Diverged, report.isConnected(),
         report.link == ReplicaReport::Link::Mirroring, report.request, report.isMounted(),
         report.needsRelease(), report.syncPercent, report.verifiedMs, report.repairedBytes,
-        report.error});
+        report.error, report.imageBytes});
 }
 
 Result<void>
@@ -69,7 +70,8 @@ Wire<ReplicaReport>::decode(ReplicaReport &report, const QCborValue &from, const
     QD_TRY(Wire<StoredReport>::decode(stored, from, path));
     report = {stored.id,          stored.epoch,      stored.address,       stored.data(),
               stored.link(),      stored.mount(),    stored.isSuspect,     stored.request,
-              stored.syncPercent, stored.verifiedMs, stored.repairedBytes, stored.error};
+              stored.syncPercent, stored.verifiedMs, stored.repairedBytes, stored.error,
+              stored.imageBytes};
     return {};
 }
 

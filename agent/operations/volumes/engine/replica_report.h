@@ -43,6 +43,8 @@ struct ReplicaReport {
     qint64 verifiedMs = 0;
     qint64 repairedBytes = 0; ///< that differed in the last comparison
     QString error = {};
+    /// Only from a primary whose image is not going to have the record's size.
+    std::optional<qint64> imageBytes = {};
 
     bool hasData() const { return data != Data::Incomplete; }
     bool isUsable() const { return data == Data::Usable; }

@@ -227,7 +227,7 @@ QList<Applet> volumeApplets()
              "drbd-utils. The conversion continues if this command is interrupted.",
          .arguments = {volume},
          .options =
-             {singleOption("size", "SIZE", "a larger size, such as 10Gi; it is enforced"),
+             {singleOption("size", "SIZE", "its size, such as 10Gi; it is enforced"),
               {"undo", {}, "go back to a directory on one node"},
               {"no-wait", {}, "submit the request without waiting for it to complete"}},
          .examples = {"qdctl volume replicate default/data-notes-0 --size 10Gi"},

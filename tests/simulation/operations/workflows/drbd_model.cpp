@@ -28,6 +28,8 @@ struct ModelDevice : volumes::Device {
     QString state() const { return world().machines[kernel->node].directory + "/state"; }
     QString image() const { return kube::kubelet::managedVolumePath(state(), name); }
     QString mountPoint() const { return kube::kubelet::mountPointOf(state(), name); }
+    /// The file "disk" holds only the image's size.
+    qint64 imageBytes() const { return readOrEmpty(image() + "/disk").toLongLong(); }
     /// The generations of its data, oldest first; empty if it is inconsistent.
     QByteArray history() const { return readOrEmpty(image() + "/meta"); }
     void setHistory(const QByteArray &text) const
@@ -183,6 +185,14 @@ Result<void> releaseDevice(ModelDevice &device)
     return {};
 }
 
+Result<void> extendImage(ModelDevice &device, qint64 bytes)
+{
+    QD_TRY(control::checkFreeSpace(device.image(), bytes - device.backingBytes));
+    const DurableWrites durable;
+    device.backingBytes = bytes;
+    return overwriteFile(device.image() + "/disk", QByteArray::number(bytes));
+}
+
 void disconnectDevice(ModelDevice &device, ModelDevice *other, bool detaches)
 {
     if (other)
@@ -203,7 +213,7 @@ Result<void> applyOperation(volumes::Operation operation, int slot, const volume
         QD_TRY(control::checkFreeSpace(currentMachine().directory, role.record.bytes));
         writeTree(
             kube::kubelet::managedVolumePath(currentMachine().directory + "/state", role.name()),
-            {{"disk", {}}, {"meta", {}}});
+            {{"disk", QByteArray::number(role.record.bytes)}, {"meta", {}}});
         return {};
     }
     QD_TRY(require(
@@ -213,13 +223,8 @@ Result<void> applyOperation(volumes::Operation operation, int slot, const volume
     ModelDevice *const other = device.link >= Link::Connected ? partnerOf(device) : nullptr;
     switch (operation) {
     case Attach:
-        device = {
-            {.isUp = true,
-             .name = role.name(),
-             .bytes = role.record.bytes,
-             .backingBytes = role.record.bytes},
-            currentMachine().kernel,
-            role};
+        device = {{.isUp = true, .name = role.name()}, currentMachine().kernel, role};
+        device.bytes = device.backingBytes = device.imageBytes();
         device.disk = device.history().isEmpty() ? Disk::Inconsistent : Disk::Consistent;
         return makeDirectory(device.mountPoint());
     case Connect:
@@ -263,7 +268,13 @@ Result<void> applyOperation(volumes::Operation operation, int slot, const volume
         return require(flushWrites(device.mountPoint()), "I/O is suspended");
     case Release:
         return releaseDevice(device);
-    default: // sizes and comparisons are not modelled
+    case Extend:
+        return extendImage(device, role.record.bytes);
+    case Resize:
+        QD_TRY(require(other != nullptr, "Not connected"));
+        device.bytes = other->bytes = std::min(device.backingBytes, other->backingBytes);
+        break;
+    default: // comparisons are not modelled
         break;
     }
     return {};

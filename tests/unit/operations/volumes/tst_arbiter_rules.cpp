@@ -460,6 +460,24 @@ private Q_SLOTS:
         QCOMPARE(cluster.record().phase, Phase::Offline);
     }
 
+    void anImageFromTheTrashGetsAPeerThoughItNeverReachedItsCapacity()
+    {
+        ReplicatedCluster cluster;
+        cluster.set(cluster.volume()->key, "spec.capacity.storage", "100Gi");
+        cluster.editPlace([](VolumePlace &place) { place.replication.reset(); });
+        cluster.pass(4);
+        DeviceInput input = cluster.servingDevice();
+        input.device.link = Device::Link::StandAlone;
+        input.device.bytes = input.device.backingBytes = 1 << 30;
+        DeviceMemory memory;
+        planDevice(input, memory);
+        cluster.report("a") =
+            *kReplicaFormat.decode<ReplicaReport>(kReplicaFormat.encode(memory.report));
+        cluster.pass(4);
+        QCOMPARE(cluster.record().bytes, 1 << 30);
+        QVERIFY(!cluster.record().peer.isEmpty());
+    }
+
     void aRecordThatCannotBeReadIsLeftAlone()
     {
         for (const char *stored :

@@ -285,6 +285,17 @@ private Q_SLOTS:
         }
     }
 
+    void onlyAnImageThatStaysDifferentReportsItsSize()
+    {
+        Situation s{m_serving};
+        QVERIFY(!s.run().report.imageBytes);
+        s.record.bytes *= 2;
+        QVERIFY(!s.run().report.imageBytes);
+        QCOMPARE(s.plan.control, Op::Extend);
+        s.record.bytes /= 4;
+        QCOMPARE(s.run().report.imageBytes, 1 << 30);
+    }
+
     void aFailedDiskRests()
     {
         Situation s{m_serving};

@@ -281,6 +281,11 @@ private Q_SLOTS:
             place.replication = {.id = "r1", .peer = "b", .phase = Phase::Creating};
         });
         QCOMPARE(cluster.next(), "");
+        cluster.editRecord([](kinds::Replication &record) {
+            record.slot = 0;
+            record.bytes = qint64(100) << 30; // the volume's size has been lowered since
+        });
+        QCOMPARE(cluster.next(), "abandon data");
         cluster.editRecord([](kinds::Replication &record) { record.phase = Phase::Serving; });
         QCOMPARE(cluster.next(), "copy data");
         cluster.set(claim, "metadata.annotations.quarterdeck/replicated", "false");
