@@ -371,6 +371,17 @@ QD_EFFECT QMap<int, Device> Drbd::devices() const
     return all;
 }
 
+/// ext4 has these counters in memory, and the root of a mount needs no lookup on its disk.
+QD_EFFECT std::optional<struct statvfs> Drbd::figuresOf(const QString &name) const
+{
+    const QString path = kube::kubelet::mountPointOf(stateDirectory, name);
+    struct statvfs figures {};
+    // In this order, a concurrent unmount cannot yield the figures of the node's own disk.
+    if (statvfs(QFile::encodeName(path).constData(), &figures) != 0 || !isDrbdMount(path))
+        return std::nullopt;
+    return figures;
+}
+
 QD_EFFECT Task<> Drbd::perform(Operation operation, int slot, DeviceInput input) const
 {
     const Resource resource{*this, slot, input.device, input.assignment.value_or(Assignment())};

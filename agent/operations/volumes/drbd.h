@@ -4,6 +4,8 @@
 #include "agent/operations/volumes/engine/device_plan.h"
 #include "shared/async/task.h"
 
+#include <sys/statvfs.h>
+
 namespace qd::volumes {
 
 /// Drives the kernel's DRBD through drbd-utils. Each operation can be repeated after a crash.
@@ -15,6 +17,8 @@ struct Drbd {
     static Task<> check();
     /// The slots that this boot has configured.
     QMap<int, Device> devices() const;
+    /// Of the file system in the copy with this name; empty unless it is mounted. It never blocks.
+    std::optional<struct statvfs> figuresOf(const QString &name) const;
     /// Grant takes effect before the task first suspends.
     Task<> perform(Operation operation, int slot, DeviceInput input) const;
 };

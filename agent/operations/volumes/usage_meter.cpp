@@ -3,7 +3,7 @@
 
 #include "agent/host/trash/item_files.h"
 #include "agent/operations/volumes/assignment.h"
-#include "agent/operations/volumes/engine/usage_report.h"
+#include "agent/operations/volumes/drbd.h"
 #include "shared/formats/kube/quantity.h"
 
 namespace qd::volumes {
@@ -43,10 +43,29 @@ void UsageMeter::decide(operations::Step &step)
         m_pauseMs = kFirstMeasurementMs;
         m_dueMs = std::min(m_dueMs, step.monotonicMs + m_pauseMs);
     }
-    if (const qint64 leftMs = std::max(m_dueMs, m_restUntilMs) - step.monotonicMs; leftMs > 0)
+    // An image costs nothing to measure, and must not fill up unseen while a large directory rests.
+    const bool hasImage =
+        std::ranges::any_of(own, [](const ObjectPtr &each) { return kinds::isReplicated(*each); });
+    if (const qint64 leftMs = std::max(m_dueMs, hasImage ? 0 : m_restUntilMs) - step.monotonicMs;
+        leftMs > 0)
         step.repeatIn(leftMs);
     else
         step.act({}, measure(own), kMaxRestMs);
+}
+
+Task<VolumeUsage> UsageMeter::usageOf(ObjectPtr volume) const
+{
+    const QString &state = m_context.agent.workloads.stateDirectory;
+    const QString &name = volume->key.name;
+    if (!kinds::isReplicated(*volume)) {
+        QD_CO_TRY_ASSIGN(bytes, co_await trash::diskUsage(directoryOf(state, *volume)));
+        co_return VolumeUsage{name, *bytes};
+    }
+    const QString id = kinds::VolumePlace::of(volume->json).current.id;
+    const Drbd drbd{state, m_context.agent.workloads.runDirectory};
+    if (const auto figures = drbd.figuresOf(kinds::directoryNameOf(name, id)))
+        co_return VolumeUsage::ofFileSystem(name, *figures);
+    co_return fail(code::notFound, name + " is not mounted");
 }
 
 Task<> UsageMeter::measure(Objects volumes)
@@ -56,22 +75,24 @@ Task<> UsageMeter::measure(Objects volumes)
     const QByteArray stored = agent.store.getLocal({key}).value_or(store::Event()).node.value;
     const auto before = kUsageFormat.decode<UsageReport>(stored).value_or(UsageReport());
     const qint64 startMs = agent.clock.monotonicMs();
+    const bool isResting = startMs < m_restUntilMs;
 
     UsageReport report;
-
     bool isNotable = false;
-    for (const ObjectPtr &each : volumes) {
-        const Object &volume = *each;
-        const auto bytes =
-            co_await trash::diskUsage(directoryOf(agent.workloads.stateDirectory, volume));
-        if (!bytes) // its usage is shown as unknown
+    for (const ObjectPtr &volume : volumes) {
+        const VolumeUsage earlier = before.of(volume->key.name);
+        Result<VolumeUsage> usage = earlier;
+        if (!isResting || kinds::isReplicated(*volume))
+            usage = co_await usageOf(volume);
+        if (!usage || usage->bytes < 0) // its usage is shown as unknown
             continue;
-        report.volumes.append({volume.key.name, *bytes});
-        const qint64 capacity = unitsOf(valueAt(volume.json, "spec.capacity.storage"));
-        isNotable |= isNotableChange(before.bytesOf(volume.key.name), *bytes, capacity);
+        report.volumes.append(*usage);
+        const qint64 capacity = unitsOf(valueAt(volume->json, "spec.capacity.storage"));
+        isNotable |= isNotableChange(earlier, *usage, capacity);
     }
     const qint64 endMs = agent.clock.monotonicMs();
-    m_restUntilMs = endMs + std::min(100 * (endMs - startMs - kNegligibleMs), kMaxRestMs);
+    if (!isResting)
+        m_restUntilMs = endMs + std::min(100 * (endMs - startMs - kNegligibleMs), kMaxRestMs);
     if (isNotable || report.volumes.size() != before.volumes.size()) {
         const auto request = report.volumes.isEmpty()
                                  ? store::deleteRequest(key)

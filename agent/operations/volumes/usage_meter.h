@@ -2,6 +2,7 @@
 #pragma once
 
 #include "agent/operations/core/context.h"
+#include "agent/operations/volumes/engine/usage_report.h"
 
 namespace qd::volumes {
 
@@ -13,6 +14,7 @@ public:
 
 private:
     void decide(operations::Step &step);
+    Task<VolumeUsage> usageOf(kube::ObjectPtr volume) const;
     Task<> measure(std::vector<kube::ObjectPtr> volumes);
 
     operations::Context m_context;

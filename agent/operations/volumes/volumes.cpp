@@ -70,12 +70,30 @@ LocalVolume rowOf(
     }
     describeReplicas(state, volume, reports, row);
     if (row.state != RowState::Unavailable)
-        row.usedBytes = members.value(place.current.machineId).bytesOf(row.name);
+        row.usedBytes = members.value(place.current.machineId).of(row.name).bytes;
     for (const kinds::OldCopy &old : place.old) {
         if (old.fate == kinds::OldCopy::Fate::Fenced)
             row.fenced.append(fencedLocation(row.name, old.copy));
     }
     return row;
+}
+
+/// Empty unless a directory has outgrown its capacity, or an image is nearly full.
+QString whyFull(const LocalVolume &row, bool hasImage, const VolumeUsage &usage)
+{
+    if (row.usedBytes < 0)
+        return {};
+    // An agent of 0.3 reports only the size of an image's files.
+    if (!hasImage || !usage.spacePercent)
+        return row.usedBytes > unitsOf(row.capacity) * (hasImage ? kFullPercent / 100.0 : 1)
+                   ? formatSize(row.usedBytes) + " of " + row.capacity + " used on " + row.nodeName
+                   : QString();
+    const bool lacksInodes = usage.inodePercent > usage.spacePercent;
+    const int percent = *(lacksInodes ? usage.inodePercent : usage.spacePercent);
+    if (percent <= kFullPercent)
+        return {};
+    return QStringLiteral("%1% of its %2 used on %3")
+        .arg(QString::number(percent), lacksInodes ? "inodes" : "space", row.nodeName);
 }
 
 /// A deleted claim remains while a pod uses it, and takes its volume along when that pod ends.
@@ -180,11 +198,10 @@ public:
                 found += health::problemOf(
                     "volume.differed", Severity::Warning, claim,
                     formatSize(row.repairedBytes) + " were copied again from " + row.nodeName);
-            if (row.usedBytes > unitsOf(row.capacity) * (hasImage ? 0.8 : 1))
+            if (const QString full = whyFull(row, hasImage, usageOf(row)); !full.isEmpty())
                 found += health::problemOf(
                     hasImage ? health::RuleId("volume.full") : health::RuleId("volume.usage"),
-                    Severity::Warning, claim,
-                    formatSize(row.usedBytes) + " of " + row.capacity + " used on " + row.nodeName);
+                    Severity::Warning, claim, full);
             if (row.state == RowState::Unavailable && hasImage)
                 found += health::problemOf("volume.down", Severity::Error, claim, row.message);
             else if (row.state == RowState::Unavailable)
@@ -238,6 +255,13 @@ private:
         return row.replication == u"current"
                    ? lastingObstacle(state, state.find({kinds::kVolume, {}, row.name}))
                    : QString();
+    }
+
+    VolumeUsage usageOf(const LocalVolume &row) const
+    {
+        const ObjectPtr volume = m_kube.state().find({kinds::kVolume, {}, row.name});
+        const QString machineId = kinds::VolumePlace::of(volume->json).current.machineId;
+        return m_usage.all().value(machineId + kUsageSuffix).of(row.name);
     }
 
     Members members() const

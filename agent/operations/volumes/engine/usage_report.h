@@ -4,14 +4,34 @@
 #include "agent/operations/core/keys.h"
 #include "shared/protocol/api/stored_record.h"
 
+#include <sys/statvfs.h>
+
 namespace qd::volumes {
 
 inline constexpr api::RecordFormat kUsageFormat{"the volumes' usage", 1, 128 << 10};
 
+/// Health reports a replicated volume above this.
+inline constexpr int kFullPercent = 80;
+
 struct VolumeUsage {
     QString volume;
-    qint64 bytes = 0;
-    QD_FIELDS(volume, bytes)
+    qint64 bytes = -1; ///< -1: unknown
+    /// Of a replicated volume's own file system, which is smaller than its capacity.
+    std::optional<int> spacePercent = {};
+    std::optional<int> inodePercent = {};
+    QD_FIELDS(volume, bytes, spacePercent, inodePercent)
+
+    /// As df: the blocks that only the kernel can use count as neither used nor free.
+    static VolumeUsage ofFileSystem(const QString &volume, const struct statvfs &figures)
+    {
+        const auto percent = [](quint64 used, quint64 free) {
+            return used == 0 ? 0 : int((100 * used + used + free - 1) / (used + free));
+        };
+        const quint64 blocks = figures.f_blocks - figures.f_bfree;
+        return {
+            volume, qint64(blocks * figures.f_frsize), percent(blocks, figures.f_bavail),
+            percent(figures.f_files - figures.f_ffree, figures.f_favail)};
+    }
 };
 
 /// What a node has measured of its volumes.
@@ -19,11 +39,10 @@ struct UsageReport {
     QList<VolumeUsage> volumes;
     QD_FIELDS(volumes)
 
-    /// -1 if it is unknown.
-    qint64 bytesOf(const QString &volume) const
+    VolumeUsage of(const QString &volume) const
     {
         const auto found = std::ranges::find(volumes, volume, &VolumeUsage::volume);
-        return found == volumes.end() ? -1 : found->bytes;
+        return found == volumes.end() ? VolumeUsage() : *found;
     }
 };
 
@@ -34,11 +53,12 @@ inline QString usageKey(const QString &machineId)
     return QString(operations::kNodeRoot) + u'/' + machineId + kUsageSuffix;
 }
 
-/// Small changes are not worth a write, unless they cross the capacity.
-inline bool isNotableChange(qint64 before, qint64 after, qint64 capacity)
+/// Small changes are not worth a write, unless they cross the capacity or change a percentage.
+inline bool isNotableChange(const VolumeUsage &before, const VolumeUsage &after, qint64 capacity)
 {
-    return before < 0 || (before > capacity) != (after > capacity) ||
-           std::abs(after - before) > std::max<qint64>(before / 50, 256 << 10);
+    return before.bytes < 0 || (before.bytes > capacity) != (after.bytes > capacity) ||
+           before.spacePercent != after.spacePercent || before.inodePercent != after.inodePercent ||
+           std::abs(after.bytes - before.bytes) > std::max<qint64>(before.bytes / 50, 256 << 10);
 }
 
 } // namespace qd::volumes

@@ -360,6 +360,12 @@ QMap<int, Device> Drbd::devices() const
     return all;
 }
 
+std::optional<struct statvfs> Drbd::figuresOf(const QString &name) const
+{
+    const auto *const device = opsim::deviceAt(kube::kubelet::mountPointOf(stateDirectory, name));
+    return device && device->isMounted ? std::optional(opsim::g_imageFigures) : std::nullopt;
+}
+
 Task<> Drbd::perform(Operation operation, int slot, DeviceInput input) const
 {
     static const QStringList names =

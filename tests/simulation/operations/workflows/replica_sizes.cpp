@@ -150,6 +150,43 @@ private:
     }
 };
 
+/// The files take far less than the capacity in each case.
+class FullImage final : public ShopWorkflow {
+public:
+    FullImage()
+    {
+        startDrbd();
+        startReplicated();
+    }
+
+private:
+    Task<> run() override
+    {
+        // Two of its blocks are reserved for the kernel.
+        const QList<std::tuple<int, int, QString>> cases{
+            {2, 900, "100% of its space"},
+            {50, 0, "100% of its inodes"},
+            {21, 900, "81% of its space"},
+            {22, 200, ""}};
+        for (const auto &each : cases) {
+            const auto [freeBlocks, freeInodes, expected] = each;
+            g_imageFigures.f_frsize = 4096;
+            g_imageFigures.f_blocks = 102;
+            g_imageFigures.f_bfree = freeBlocks;
+            g_imageFigures.f_bavail = freeBlocks - 2;
+            g_imageFigures.f_files = 1000;
+            g_imageFigures.f_ffree = g_imageFigures.f_favail = freeInodes;
+            co_await sleepFor(62s);
+            const QString causes = causesOf("volume.full");
+            expect(
+                expected.isEmpty() ? causes.isEmpty() : causes.startsWith(expected),
+                "health says [" + causes + "], and not [" + expected + u']');
+        }
+        co_return {};
+    }
+};
+
+const bool kHasFullImage = addScenario<FullImage>("replica-size-full");
 const bool kHasOversizedConversion = addScenario<OversizedConversion>("replica-size-conversion");
 const bool kHasOversizedClaim = addScenario<OversizedClaim>("replica-size-claim");
 
