@@ -89,7 +89,7 @@ Task<> callNode(QString machineId, const char *method, QCborMap request, Agent *
 }
 
 /// From a node that does not lead the store, so that it also reaches one that is lagging.
-Task<> ask(const VolumeCopy &at, const char *method, const QCborMap &request)
+Task<> askNode(const VolumeCopy &at, const char *method, const QCborMap &request)
 {
     const int caller = follower() == nodeOfCopy(at) ? follower(1) : follower();
     return onNode(caller, std::bind_front(callNode, at.machineId, method, request));
@@ -97,7 +97,7 @@ Task<> ask(const VolumeCopy &at, const char *method, const QCborMap &request)
 
 Task<> askToFence(const VolumeCopy &copy)
 {
-    return ask(
+    return askNode(
         copy, api::kNodeVolumeFence.name,
         api::toMap(api::VolumeCopy{notesVolume()->key.name, copy.id}));
 }
@@ -105,7 +105,7 @@ Task<> askToFence(const VolumeCopy &copy)
 Task<> askToSend(const QString &targetId, bool isLast)
 {
     const api::VolumeTransfer request{notesVolume()->key.name, targetId, isLast};
-    return ask(notesPlace().current, api::kNodeVolumeSend.name, api::toMap(request));
+    return askNode(notesPlace().current, api::kNodeVolumeSend.name, api::toMap(request));
 }
 
 Task<> refused(Task<> call, QString otherwise)
@@ -187,7 +187,7 @@ class CopyGuards final : public Scenario {
 
         const VolumeCopy installed = createCopy(0, "done");
         const api::VolumeTransfer late{notesVolume()->key.name, installed.id, true};
-        QD_CO_TRY(co_await ask(installed, api::kNodeVolumeReceive.name, api::toMap(late)));
+        QD_CO_TRY(co_await askNode(installed, api::kNodeVolumeReceive.name, api::toMap(late)));
         co_await sleepFor(1s);
         expect(!QFileInfo::exists(pathsOfCopy(installed).staging), "an installed copy is refilled");
         QD_CO_TRY(co_await askToFence(installed));
