@@ -204,7 +204,7 @@ Task<> installDownload(
     }
     QD_CO_TRY(claimBlankState(config.paths)); // again, because the download takes long
     Result<backup::Survivors> survivors;
-    if (!options.holds)
+    if (!options.holds) // a rehearsal leaves the original's nodes alone
         survivors = co_await findSurvivors(config, stage, authority);
     QD_CO_TRY(survivors);
     survivors->restoredMs = QDateTime::currentMSecsSinceEpoch();

@@ -28,6 +28,15 @@ Task<> fetchAndSwitch(
     auto switched = co_await volumes::reassign(job.context.kubernetes, volume, *copy);
     if (!switched) // it may have been applied in part, around a change of leader
         switched = co_await volumes::reassign(job.context.kubernetes, volume, *copy);
+    if (switched || switched.error().code != code::conflict)
+        co_return switched;
+    // A survivor's copy was adopted during the download.
+    const auto discard = volumes::placeMutation([unused = *copy](kube::kinds::VolumePlace &place) {
+        if (place.current != unused)
+            place.old.append({unused, kube::kinds::OldCopy::Fate::Redundant});
+        return Result<void>();
+    });
+    QD_CO_TRY(co_await job.context.kubernetes.api.mutate(volume->key, volume->uid, discard));
     co_return switched;
 }
 

@@ -81,7 +81,6 @@ Result<void> forgetMachines(OfflineStore &offline, const QStringList &responding
         operations::kNodeRoot,
         operations::kNodeSecretRoot,
         "/_qd/nodes",
-        kSurvivorsKey,
         "/_qd/silent",
         "/_qd/network/nodes",
         "/_qd/update/reboots",
@@ -361,8 +360,7 @@ Result<RebuiltStore> rebuildStore(
     survivors.silent.removeIf([&survivors](const FormerMachine &machine) {
         return std::ranges::count(survivors.copies, machine.id, &FormerCopy::machineId) == 0;
     });
-    if (!options.holds) // a rehearsal leaves the original's nodes alone
-        QD_TRY(offline.put(kSurvivorsKey, kSurvivorsFormat.encode(survivors)));
+    QD_TRY(offline.put(kSurvivorsKey, kSurvivorsFormat.encode(survivors)));
     QD_TRY(offline.put(kStateKey, encode(state)));
     rebuilt.snapshotState = store::StoreImage{saved(offline.keyspace), image.v3}.toSnapshotState(
         offline.keyspace.clockUs());

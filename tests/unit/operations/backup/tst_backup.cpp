@@ -4,6 +4,7 @@
 #include "agent/operations/backup/engine/destinations.h"
 #include "agent/operations/backup/engine/policy.h"
 #include "agent/operations/backup/engine/restic_error.h"
+#include "agent/operations/backup/engine/survivors.h"
 #include "agent/operations/backup/engine/volume_choice.h"
 #include "agent/operations/backup/engine/volume_source.h"
 #include "shared/base/string_utils.h"
@@ -49,6 +50,44 @@ kube::ObjectPtr putVolume(kube::State &state, const QString &name, const QString
     return volume;
 }
 
+/// The volume "db" awaits its data. The backup was taken of its first directory, on the node "w".
+struct RestoredCluster {
+    RestoredCluster() { setPlace({{"w", {}, kAwaitedCopy}}); }
+
+    void setPlace(const kube::kinds::VolumePlace &place)
+    {
+        QJsonObject json = putVolume(objects, "db", "w")->json;
+        place.storeIn(json);
+        objects.put(kube::makeObject(kube::kinds::kVolume, json, 2));
+    }
+    void survey(const QString &name, const QStringList &directories)
+    {
+        QJsonObject json;
+        kube::setAt(json, "metadata.name", name);
+        kube::setEntry(json, "metadata.annotations", kube::scheduling::kMemberAnnotation, name);
+        kube::setAt(json, "status.nodeInfo.machineID", name);
+        const kube::ObjectPtr node = kube::makeObject(kube::Kind::Node, json, 1);
+        objects.put(node);
+        survivors.noteSurvey(objects, *node, directories);
+    }
+    QStringList offered() const
+    {
+        QStringList ids;
+        for (const FormerCopy &copy : survivors.offers(objects))
+            ids.append(copy.id());
+        return ids;
+    }
+    bool mayUseBackup(const QStringList &live = {}) const
+    {
+        return survivors.checkBackupIsNewest(objects, "db", live).has_value();
+    }
+    bool adopts() const { return !survivors.undisputed(objects).isEmpty(); }
+
+    kube::State objects;
+    Survivors survivors{
+        .copies = {{"db", "w", "w", {}, true}}, .silent = {{"w", "w", "192.0.2.2"}}};
+};
+
 } // namespace
 
 class TestBackup : public QObject {
@@ -66,6 +105,54 @@ private Q_SLOTS:
                       "20261130-120000"}));
         QVERIFY(
             planExpiry(all, {.series = "own", .keep = {0, 0, 0, 0}}, {}, {}).carriers.isEmpty());
+    }
+
+    void aVolumeWaitsOnlyForASurvivorThatIsKnownToExist()
+    {
+        RestoredCluster cluster;
+        QVERIFY(cluster.mayUseBackup() && cluster.offered().isEmpty());
+        QVERIFY(!cluster.mayUseBackup({"w"}));
+        cluster.survivors.noteResponse("w");
+        QCOMPARE(cluster.offered(), QStringList{"w:db"});
+        QVERIFY(!cluster.mayUseBackup() && !cluster.adopts());
+        cluster.survey("w", {}); // it was reinstalled
+        QVERIFY(cluster.mayUseBackup({"w"}) && cluster.offered().isEmpty());
+    }
+
+    void aSurvivingCopyIsAdoptedOnlyIfItIsCertainlyTheNewest()
+    {
+        RestoredCluster alone;
+        alone.survey("w", {"db", "lost+found", "db@../x", "later"});
+        QCOMPARE(alone.offered(), (QStringList{"w:db", "w:later"}));
+        QCOMPARE(alone.survivors.undisputed(alone.objects).size(), 1);
+        alone.setPlace({{"v", "v", "0123456789ab"}}); // the backup's data may have new writes
+        QVERIFY(!alone.adopts() && alone.offered().contains("w:db"));
+
+        RestoredCluster moved;
+        moved.survey("v", {"db@0123456789ab"});
+        QVERIFY(!moved.adopts() && !moved.mayUseBackup());
+        moved.survey("w", {"db"});
+        QVERIFY(!moved.adopts());
+        QCOMPARE(moved.survivors.findOffer(moved.objects, "db").error().code, code::conflict);
+        QCOMPARE(moved.survivors.findOffer(moved.objects, "w:db")->machineId, "w");
+    }
+
+    void aCopyThatItsVolumeListsIsNotOffered()
+    {
+        RestoredCluster cluster;
+        cluster.setPlace({.current = {"w", {}, kAwaitedCopy}, .old = {{{"w", "w", {}}}}});
+        cluster.survey("w", {"db"});
+        QVERIFY(cluster.offered().isEmpty() && cluster.mayUseBackup({"w"}));
+    }
+
+    void version1OfTheSurvivorsOpensWhole()
+    {
+        const QByteArray stored =
+            R"({"copies":[{"copyId":"","machineId":"w","node":"w","volume":"db","wasCurrent":true}],)"
+            R"("responding":["a"],"restoredMs":1,"silent":[{"address":"192.0.2.2","controlPort":7443,)"
+            R"("id":"w","isWorker":true,"name":"w"}],"surveyed":["b"],"version":1})";
+        QCOMPARE(
+            kSurvivorsFormat.encode(kSurvivorsFormat.decode<Survivors>(stored).value()), stored);
     }
 
     void partialBackupsDisplaceNoOthers()
