@@ -12,6 +12,7 @@
 #include "agent/localcluster/unified_cgroup.h"
 #include "shared/base/clock.h"
 #include "shared/base/random.h"
+#include "shared/base/shutdown.h"
 #include "shared/os/replace_file.h"
 #include "shared/os/text_file.h"
 
@@ -111,6 +112,17 @@ QString tailOf(const NodeSpec &spec)
 void awaitClearedUp(pid_t host)
 {
     awaitGone(host, kTeardownTimeoutMs);
+}
+
+/// How long a node may take to stop. QD_LOCAL_STOP_SECONDS shortens it for a cluster that is about
+/// to be discarded.
+int shutdownTimeoutMs()
+{
+    const int seconds = qEnvironmentVariableIntValue("QD_LOCAL_STOP_SECONDS");
+    if (seconds > 0)
+        return std::min(seconds, nodestop::kMaxOrderedSeconds) * 1000;
+    return (nodestop::kMaxOrderedSeconds + nodestop::kMaxUnorderedSeconds) * 1000 +
+           kTeardownTimeoutMs;
 }
 
 /// 0 if the process is gone.
@@ -509,7 +521,7 @@ Result<void> LocalCluster::down()
         kill(host, SIGTERM); // it knows how to end the node in order
     }
     for (const Going &node : going) {
-        if (!awaitGone(node.first, 45'000)) {
+        if (!awaitGone(node.first, shutdownTimeoutMs())) {
             kill(node.first, SIGKILL);
             awaitGone(node.first, 5000);
         }

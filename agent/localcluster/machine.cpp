@@ -9,6 +9,7 @@
 #include "agent/localcluster/unified_cgroup.h"
 #include "agent/localcluster/user_data.h"
 #include "shared/base/clock.h"
+#include "shared/base/shutdown.h"
 
 #include "shared/os/files.h"
 #include <QDir>
@@ -247,7 +248,9 @@ void stopInOrder(std::vector<Sibling> &all)
     for (auto one = all.rbegin(); one != all.rend(); ++one) {
         if (one->pid > 0)
             kill(one->pid, SIGTERM);
-        const qint64 end = clock.monotonicMs() + kStopTimeoutMs;
+        const bool isEngine = &*one == &all.front();
+        const qint64 end =
+            clock.monotonicMs() + (isEngine ? nodestop::kMaxOrderedSeconds * 1000 : kStopTimeoutMs);
         while (one->pid > 0 && clock.monotonicMs() < end) {
             reap(all);
             usleep(10'000);
@@ -256,10 +259,10 @@ void stopInOrder(std::vector<Sibling> &all)
 }
 
 /// Signals all but this process, and waits until nobody is left.
-void endAll(int signalNumber)
+void endAll(int signalNumber, int timeoutMs = kStopTimeoutMs)
 {
     const SystemClock clock;
-    const qint64 end = clock.monotonicMs() + kStopTimeoutMs;
+    const qint64 end = clock.monotonicMs() + timeoutMs;
     kill(-1, signalNumber);
     kill(-1, SIGCONT); // one that was stopped would not hear it
     pid_t pid = 0;
@@ -273,8 +276,10 @@ void endAll(int signalNumber)
 /// What the engine has not stopped in order is asked, and killed when it does not go.
 void stopAll(std::vector<Sibling> &all)
 {
+    const bool hadEngine = all.front().pid > 0;
     stopInOrder(all);
-    endAll(SIGTERM);
+    const bool mayHavePods = !hadEngine || all.front().pid > 0;
+    endAll(SIGTERM, mayHavePods ? nodestop::kMaxUnorderedSeconds * 1000 : kStopTimeoutMs);
     endAll(SIGKILL);
 }
 

@@ -75,7 +75,8 @@ class LocalCluster:
             raise AssertionError(f"crashed, as {crashes} tell: {told}")
 
     def end(self):
-        subprocess.run([program("quarterdeckd"), "local", "down", "--dir", self.dir], timeout=120, check=False)
+        subprocess.run([program("quarterdeckd"), "local", "down", "--dir", self.dir], timeout=120, check=False,
+                       env={**os.environ, "QD_LOCAL_STOP_SECONDS": "15"})
         if self.etcd:
             self.etcd.stop()
         shutil.rmtree(self.dir, ignore_errors=True)

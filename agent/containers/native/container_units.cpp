@@ -2,6 +2,7 @@
 #include "agent/containers/native/container_units.h"
 
 #include "agent/host/systemd/setting_types.h"
+#include "shared/base/shutdown.h"
 
 namespace qd::nativeruntime {
 namespace {
@@ -9,8 +10,6 @@ namespace {
 /// How long the unit engine may take to come back after a restart.
 constexpr std::chrono::seconds kEngineTimeout{15};
 constexpr std::chrono::milliseconds kEngineRetryInterval{100};
-/// Longer than the monitor's own timeout between the stop signal and SIGKILL.
-constexpr qulonglong kUnitStopTimeoutUs = 15'000'000;
 /// Lines in the journal's interval of 30 seconds.
 constexpr uint kLogBurst = 1'000'000;
 
@@ -25,6 +24,32 @@ weightedUnitArguments(const QString &unit, QList<nodeunits::Setting> settings, i
         QVariant::fromValue(QList<nodeunits::Companion>())};
 }
 
+/// The slice that stops after the containers of `level`, and before those of lower levels.
+QString barrierBelow(int level)
+{
+    return nodestop::kBarrierPrefix + QString::number(level - nodestop::kPauseLevel) + ".slice";
+}
+
+/// Units stop in the reverse of this order. Unlike the names of other containers, barriers hold
+/// whichever container starts first, and cannot form a cycle.
+QList<nodeunits::Setting> stopOrder(int level)
+{
+    QStringList after{"network.target"};
+    const QStringList before{barrierBelow(level + 1)};
+    // A barrier exists only on a node where a container of a level other than 0 has needed it.
+    QStringList wants = level < 0 ? before : QStringList();
+    for (int each = nodestop::kPauseLevel + 1; each <= level; ++each) {
+        after += barrierBelow(each);
+        if (each > 0)
+            wants += barrierBelow(each);
+    }
+    QList<nodeunits::Setting> settings{
+        {"After", QDBusVariant(after)}, {"Before", QDBusVariant(before)}};
+    if (!wants.isEmpty())
+        settings.append({"Wants", QDBusVariant(wants)});
+    return settings;
+}
+
 QVariantList transientArguments(const TransientService &service)
 {
     using nodeunits::Setting;
@@ -35,6 +60,9 @@ QVariantList transientArguments(const TransientService &service)
     QStringList words = service.command;
     words.replaceInStrings(QStringLiteral("$"), QStringLiteral("$$"));
     const QList<nodeunits::CommandSetting> command{{service.command.first(), words, false}};
+    const QString stopVariable =
+        QStringLiteral("%1=%2").arg(monitor::kStopSecondsVariable).arg(service.stopSeconds);
+    const auto stopUs = qulonglong(service.stopSeconds + nodestop::kCleanUpSeconds) * 1'000'000;
     const QList<Setting> settings{
         setting("Description", service.description),
         setting("Type", QStringLiteral("exec")),
@@ -44,12 +72,14 @@ QVariantList transientArguments(const TransientService &service)
         setting("TasksMax", std::numeric_limits<qulonglong>::max()),
         setting("OOMPolicy", QStringLiteral("continue")),
         setting("KillMode", QStringLiteral("mixed")),
-        setting("TimeoutStopUSec", kUnitStopTimeoutUs),
+        setting("Environment", QStringList{stopVariable}),
+        setting("TimeoutStopUSec", stopUs),
         setting("CollectMode", QStringLiteral("inactive-or-failed")),
         setting("StandardOutput", QStringLiteral("journal")),
         setting("SyslogIdentifier", QStringLiteral("container")),
         setting("LogRateLimitBurst", kLogBurst)};
-    return weightedUnitArguments(service.unit, settings, service.cpuWeight);
+    return weightedUnitArguments(
+        service.unit, settings + stopOrder(service.stopLevel), service.cpuWeight);
 }
 
 } // namespace

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "agent/containers/native/monitor/protocol.h"
 #include "agent/host/systemd/client.h"
 #include "shared/async/task.h"
 
@@ -12,6 +13,8 @@ struct TransientService {
     QString slice;
     QStringList command; ///< passed as it is: specifiers and variables are not expanded
     int cpuWeight = 0;   ///< 0: the default
+    int stopSeconds = monitor::kDefaultStopSeconds;
+    int stopLevel = 0; ///< see shared/base/shutdown.h
 };
 
 /// Starts and stops the containers' units. It connects to the unit engine on first use.

@@ -226,6 +226,10 @@ Task<> Instance::launch()
         m_record.launch.cpuWeight};
     if (m_record.launch.terminal)
         service.command.append(QStringLiteral("terminal"));
+    if (m_record.pod) {
+        service.stopSeconds = m_record.pod->stopSeconds;
+        service.stopLevel = m_record.pod->stopLevel;
+    }
     // The network is connected while runc creates the container.
     const auto connected = std::make_shared<std::optional<Result<void>>>();
     m_sandbox.connect().spawn(this, [this, connected](const Result<void> &outcome) {

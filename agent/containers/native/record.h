@@ -21,7 +21,12 @@ struct PodMember {
     /// False for a run of version 0.2, whose probes follow no redirect and make no gRPC call.
     bool hasFullProbes = false;
     QString imageProbes = {}; ///< a container's probes as JSON, from its image's HEALTHCHECK
-    QD_FIELDS(uid, container, attempt, failures, sandbox, access, hasFullProbes, imageProbes)
+    /// For the node's shutdown; see shared/base/shutdown.h.
+    int stopSeconds = monitor::kDefaultStopSeconds;
+    int stopLevel = 0;
+    QD_FIELDS(
+        uid, container, attempt, failures, sandbox, access, hasFullProbes, imageProbes, stopSeconds,
+        stopLevel)
 };
 
 struct Record {

@@ -10,6 +10,7 @@
 #include "agent/kube/kubelet/device_manager.h"
 #include "agent/kube/kubelet/engine/compose_plan.h"
 #include "agent/kube/kubelet/engine/node_admission.h"
+#include "agent/kube/kubelet/engine/stop_plan.h"
 #include "agent/kube/kubelet/handlers.h"
 #include "agent/kube/kubelet/nfs_volumes.h"
 #include "agent/kube/kubelet/volume_ownership.h"
@@ -475,6 +476,7 @@ Task<> PodWorker::start(Action action)
     run.pod = nativeruntime::PodMember{m_uid,           name,        action.attempt,
                                        action.failures, m_sandboxId, *access};
     run.pod->hasFullProbes = true;
+    planNodeStop(*run.pod, pod);
     if (name == composepod::serviceOf(pod))
         run.pod->imageProbes = planImageProbes(composepod::optionsOf(pod), image.config);
     if (const auto started = co_await m_node.runtime.runInPod(run); !started) {
@@ -515,6 +517,8 @@ Task<> PodWorker::startPause()
     }
     run.sandbox.network = QStringLiteral("none");
     run.pod = nativeruntime::PodMember{m_uid, kPauseContainer};
+    run.pod->stopSeconds = 0; // it ignores the stop signal
+    run.pod->stopLevel = nodestop::kPauseLevel;
     QD_CO_TRY(makeDirectory(run.imageRoot, 0755));
     co_return co_await m_node.runtime.runInPod(run);
 }

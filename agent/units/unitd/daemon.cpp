@@ -8,6 +8,7 @@
 #include "agent/units/unitd/host_service.h"
 #include "agent/units/unitd/machine_facts.h"
 #include "shared/base/log.h"
+#include "shared/base/shutdown.h"
 #include "shared/base/single_shot_timer.h"
 #include "shared/os/program_pages.h"
 #include "shared/os/replace_file.h"
@@ -97,6 +98,8 @@ bool isRunning(const Unit &unit)
     case UnitType::Automount:
     case UnitType::Swap: // those that no file asks for were there before
         return !unit.fragmentPath.isEmpty();
+    case UnitType::Slice: // a barrier orders the containers only while it has a stop job
+        return unit.id.startsWith(QLatin1String(nodestop::kBarrierPrefix));
     default:
         return false;
     }

@@ -26,6 +26,10 @@ inline constexpr const char *kInputFifo = "input";
 /// Exists if the container's mounts propagate to the node. The bundle is then a private mount.
 inline constexpr const char *kSharesMountsMarker = "shares-mounts";
 
+/// In the monitor's environment: the seconds from the stop signal to SIGKILL when its unit stops.
+inline constexpr const char *kStopSecondsVariable = "QD_STOP_SECONDS";
+inline constexpr int kDefaultStopSeconds = 10;
+
 /// With the container's ID, the name of its cgroup below the unit's.
 inline constexpr const char *kCgroupPrefix = "container-";
 

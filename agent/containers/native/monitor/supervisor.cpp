@@ -31,7 +31,6 @@ using namespace std::chrono_literals;
 using Clock = std::chrono::steady_clock;
 using State = Status::State;
 
-constexpr auto kUnitStopTimeout = 10s;
 constexpr std::chrono::milliseconds kMinRestartDelay = 100ms;
 constexpr std::chrono::milliseconds kMaxRestartDelay = 60s;
 /// A run of this length resets the restart delay.
@@ -44,6 +43,12 @@ int64_t wallMs()
 {
     const auto now = std::chrono::system_clock::now().time_since_epoch();
     return std::chrono::duration_cast<std::chrono::milliseconds>(now).count();
+}
+
+std::chrono::seconds unitStopTimeout()
+{
+    const char *const text = getenv(kStopSecondsVariable);
+    return std::chrono::seconds(text ? atoi(text) : kDefaultStopSeconds);
 }
 
 std::string withErrno(const std::string &what)
@@ -313,7 +318,7 @@ void Supervisor::waitForEvents()
     if (watched[2].revents != 0)
         readCommands();
     if (watched[3].revents != 0 && !readAvailable(m_signals.get(), kReadBytes).empty())
-        stop(kUnitStopTimeout);
+        stop(unitStopTimeout());
     m_hasChildExited = watched[4].revents != 0;
     if (m_deadline && Clock::now() >= *m_deadline) {
         m_deadline.reset();

@@ -2,6 +2,7 @@
 #include "agent/kube/controllers/engine/compose_services.h"
 
 #include "agent/kube/kinds/replication.h"
+#include "shared/base/shutdown.h"
 #include "shared/formats/kube/compose_options.h"
 #include "shared/formats/kube/pod.h"
 
@@ -121,6 +122,31 @@ QJsonObject withRestartRule(const Object &workload, QJsonObject pod)
     return pod;
 }
 
+/// The level is the length of the longest chain of `depends_on` below the workload, so a service
+/// stops before all that it needs, directly or not. The limit also ends a cycle.
+QJsonObject withStopLevel(const State &state, const ObjectPtr &workload, QJsonObject pod)
+{
+    int level = 0;
+    for (std::set<ObjectPtr> step{workload}; level < nodestop::kMaxLevel; ++level) {
+        std::set<ObjectPtr> needed;
+        for (const ObjectPtr &each : step) {
+            const QString conditions = annotationOf(each->json, "quarterdeck/depends-on");
+            for (const QString &condition : conditions.split(u',', Qt::SkipEmptyParts)) {
+                const Kind kind = condition.startsWith(u"Job/") ? Kind::Job : Kind::Deployment;
+                const QString name = condition.section(u'/', 1).section(u'=', 0, 0);
+                if (const ObjectPtr other = state.find({kind, workload->key.ns, name}))
+                    needed.insert(other);
+            }
+        }
+        if (needed.empty())
+            break;
+        step = std::move(needed);
+    }
+    if (level > 0)
+        setEntry(pod, "metadata.annotations", nodestop::kLevelAnnotation, QString::number(level));
+    return pod;
+}
+
 bool keepsSucceededReplicas(const Object &set)
 {
     return composepod::endsOnSuccess(set.json) && integerAt(set.json, "spec.replicas", 1) > 0;
@@ -134,7 +160,7 @@ void maintainServicePod(const State &state, const ObjectPtr &pod, Plan &plan)
         return giveOwnClaim(state, pod, plan);
     if (const ObjectPtr claim = state.find({kinds::kClaim, pod->key.ns, name}))
         plan.update(claim, withPinning(state, pod->json, claim->json));
-    plan.update(pod, withRestartRule(*plan.subject, pod->json));
+    plan.update(pod, withStopLevel(state, plan.subject, withRestartRule(*plan.subject, pod->json)));
 }
 
 void markSpareClaims(const State &state, Plan &plan)
@@ -187,6 +213,7 @@ QJsonObject withServiceState(const State &state, const Plan &plan, QJsonObject p
     if (composepod::serviceOf(pod).isEmpty() || !composepod::ownVolumeOf(pod).isEmpty())
         return pod;
     const QString &ns = plan.subject->key.ns;
+    pod = withStopLevel(state, plan.subject, pod);
     if (composepod::endsOnSuccess(plan.subject->json))
         setEntry(pod, "metadata.annotations", composepod::kRestart, "on-failure");
     std::vector<ObjectPtr> claims = state.inNamespace(kinds::kClaim, ns);
