@@ -45,7 +45,7 @@ Enforcer::Enforcer(
                       "Another program changed the nftables table of network policy; restoring it");
               m_retryTimer.start(kRepairDelay);
           },
-          kPolicyTable)
+          kPolicyTable, "inet")
 {
     m_worker.setMaxThreadCount(1);
     connect(&sources, &Sources::changed, this, &Enforcer::schedule);

@@ -65,7 +65,7 @@ LocalhostPorts::LocalhostPorts(
     const QString &runDirectory, std::function<void(const Error &)> failed)
     : m_markerPath(runDirectory + "/localhost-ports")
     , m_failed(std::move(failed))
-    , m_nftables([this] { m_rules.reset(); }, kLocalhostTable)
+    , m_nftables([this] { m_rules.reset(); }, kLocalhostTable, "inet")
 {
     if (QFile::exists(m_markerPath))
         m_timer.start(0);

@@ -27,6 +27,14 @@ bool isAboutTable(const nlmsghdr *message, const QByteArray &name)
            memcmp(bytes + nameOffset, name.constData(), size_t(name.size()) + 1) == 0;
 }
 
+/// nft reads the sets of all tables, and 1.0.6 crashes on those of later versions, such as a
+/// container's. If the last command lists a chain, it reads only that chain's table.
+QByteArray ignoreOtherTables(const QByteArray &table)
+{
+    return "\nadd table " + table + "\nadd chain " + table + " empty\nlist chain " + table +
+           " empty\n";
+}
+
 } // namespace
 
 Task<> Nftables::apply(QByteArray script)
@@ -36,7 +44,9 @@ Task<> Nftables::apply(QByteArray script)
         co_return fail(code::notFound, "nft was not found; install the package nftables");
     QD_CO_TRY(subscribe());
 
-    os::Command command{{program, "-f", "-"}, kNftTimeoutMs, std::move(script)};
+    os::Command command{{program, "-f", "-"}, kNftTimeoutMs, script};
+    if (m_hasCrashed)
+        command.input += ignoreOtherTables(m_family + ' ' + m_tableName);
     command.started = [this](int pid) { m_childPid = pid; };
     const auto ran = co_await os::run(command);
     readEvents();
@@ -45,6 +55,8 @@ Task<> Nftables::apply(QByteArray script)
         co_return fail(code::io, "nft: " + ran.error().text());
     if (ran->exitCode == 0)
         co_return {};
+    if (ran->wasKilled && !std::exchange(m_hasCrashed, true))
+        co_return co_await apply(script);
     if (ran->wasKilled)
         co_return fail(code::io, "nft: Process crashed");
     const QString printed = QString::fromUtf8(ran->errors);

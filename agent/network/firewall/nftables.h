@@ -11,9 +11,10 @@ namespace qd::network {
 /// Runs nft, and watches for changes that other programs make to one table.
 class Nftables {
 public:
-    Nftables(std::function<void()> tampered, QByteArray tableName)
+    Nftables(std::function<void()> tampered, QByteArray tableName, QByteArray family = "ip")
         : m_tampered(std::move(tampered))
         , m_tableName(std::move(tableName))
+        , m_family(std::move(family))
     {
     }
 
@@ -26,6 +27,8 @@ private:
 
     std::function<void()> m_tampered;
     QByteArray m_tableName;
+    QByteArray m_family;
+    bool m_hasCrashed = false;
     FileDescriptor m_events;
     std::unique_ptr<QSocketNotifier> m_notifier;
     qint64 m_childPid = 0; ///< also its netlink port ID; 0 between calls

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/network/overlay/guard.h"
 
+#include "agent/network/firewall/iptables.h"
 #include "agent/network/overlay/driver/files.h"
 #include "agent/store/client/operations.h"
 #include "shared/async/async.h"
@@ -14,11 +15,18 @@ namespace qd::network {
 namespace {
 
 const QString kAllowedKey = QStringLiteral("/coreos.com/network/allowed");
+const QString kFallbackSection = QStringLiteral("quarterdeck-guard-fallback");
 /// Two programs that undo each other's changes must not keep the CPU busy.
 constexpr int kGuardRepairPauseMs = 1'000;
 constexpr int kGuardRetryMs = 5'000;
 constexpr int kGuardRemovalMs = 10'000;
 constexpr std::chrono::milliseconds kAllowedRetry{250};
+
+Result<void> syncGuardFallback(const std::optional<GuardInputs> &inputs)
+{
+    return updateFirewall(
+        [&inputs](const QByteArray &saved) { return guardFallbackChanges(saved, inputs); });
+}
 
 } // namespace
 
@@ -54,6 +62,9 @@ void Guard::watchBridge()
 
 Task<> Guard::setOverlay(const std::optional<Assignment> &assignment, int uplink)
 {
+    std::array<char, IF_NAMESIZE> name{};
+    m_inputs.uplink = if_indextoname(uint(uplink), name.data());
+    m_inputs.assignment = assignment;
     const QByteArray script = guardOverlayScript(assignment, uplink);
     if (std::exchange(m_overlayScript, script) != script)
         update();
@@ -67,6 +78,8 @@ void Guard::removeNow()
     m_installing.cancel();
     if (!m_hasStarted)
         return;
+    if (const auto removed = m_mayHaveFallback ? syncGuardFallback({}) : Result<void>(); !removed)
+        qCWarning(lcNode).noquote() << removed.error().text();
     const auto ran = os::runBlocking(
         {{os::findProgram("nft"), "-f", "-"}, kGuardRemovalMs, guardRemovalScript()});
     if (!ran || ran->exitCode != 0)
@@ -96,7 +109,7 @@ void Guard::setAllowed(const QByteArray &text)
                              ". The previous ranges stay in use");
     const auto saved = updateFile(m_allowedPath, text);
     m_firewall.setError(kAllowedKey, saved ? QString() : saved.error().text());
-    if (std::exchange(m_allowed, *ranges) != *ranges)
+    if (std::exchange(m_inputs.allowed, *ranges) != *ranges)
         m_timer.start(0);
 }
 
@@ -118,9 +131,10 @@ Task<> Guard::install()
 {
     while (m_attemptedVersion < m_desiredVersion) {
         const quint64 version = m_desiredVersion;
-        QByteArray script = guardBaseScript(m_allowed) + m_overlayScript;
-        if (const auto &services = m_firewall.serviceRange())
-            script += guardServicesScript(*services);
+        QByteArray script = guardBaseScript(m_inputs.allowed) + m_overlayScript;
+        m_inputs.services = m_firewall.serviceRange();
+        if (m_inputs.services)
+            script += guardServicesScript(*m_inputs.services);
         const auto applied = co_await m_nftables.apply(script);
         m_firewall.setError(
             kGuardTable,
@@ -128,10 +142,27 @@ Task<> Guard::install()
                     : applied.error().during("Cannot restrict the pods to the cluster").text());
         if (!applied)
             m_timer.start(kGuardRetryMs);
+        ignore(co_await setFallback(!applied)); // the firewall reports its failure, and retries
         m_attemptedVersion = version;
         Q_EMIT attempted();
     }
     co_return {};
+}
+
+/// The other features' iptables rules let packets through to the pods, and return after a flush
+/// whether or not the table does.
+Task<> Guard::setFallback(bool isNeeded)
+{
+    if (!isNeeded && !m_mayHaveFallback)
+        co_return {};
+    m_mayHaveFallback = true;
+    const auto inputs = isNeeded ? std::optional(m_inputs) : std::nullopt;
+    const FirewallKeeper::Section section = [inputs] { return syncGuardFallback(inputs); };
+    QD_CO_TRY(co_await m_firewall.keep(kFallbackSection, section));
+    if (isNeeded)
+        co_return {};
+    m_mayHaveFallback = false;
+    co_return co_await m_firewall.forget(kFallbackSection);
 }
 
 } // namespace qd::network

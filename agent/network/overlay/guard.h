@@ -9,7 +9,7 @@
 namespace qd::network {
 
 /// Keeps the table of guard_rules.h in place once the node has an overlay, Services or the native
-/// runtime's bridge. Its failures are reported as the firewall's.
+/// runtime's bridge. Its failures are reported as the firewall's, and iptables then stands in.
 class Guard : public QObject {
     Q_OBJECT
 public:
@@ -31,13 +31,15 @@ private:
     void setAllowed(const QByteArray &text);
     void update();
     Task<> install();
+    Task<> setFallback(bool isNeeded);
 
     store::StoreClient &m_store;
     FirewallKeeper &m_firewall;
     QString m_allowedPath; ///< a copy of the key, for a boot without a quorum
-    QList<Subnet> m_allowed;
+    GuardInputs m_inputs;
     QByteArray m_overlayScript; ///< empty: not known yet
     bool m_hasStarted = false;
+    bool m_mayHaveFallback = true; ///< an earlier agent may have left it
     quint64 m_desiredVersion = 0;
     quint64 m_attemptedVersion = 0;
     QDeadlineTimer m_nextRepair{0};

@@ -4,7 +4,9 @@ import contextlib
 import json
 import select
 import socket
+import sys
 
+import newer_nft
 from kube_case import KubeCase, manifest
 from network_namespaces import NewNamespace, node_namespace
 from overlay_case import PREFIX, config
@@ -95,6 +97,38 @@ class OverlayOutsiders(KubeCase):
         for damage in ("nft flush ruleset", "nft insert rule ip quarterdeck-guard sources accept"):
             self.node.sh(damage)
             self.assert_open()
+
+    @proves()
+    def test_3_the_rules_return_beside_the_set_of_a_newer_nft(self):
+        self.node.sh(f"{sys.executable} {newer_nft.__file__}")
+        self.addCleanup(self.node.sh, "nft flush ruleset")
+        for table in ("quarterdeck", "quarterdeck-guard"):
+            self.node.sh(f"nft 'delete table ip {table}; list tables ip' || nft 'delete table ip {table}'")
+        self.assert_open()
+        self.assertEqual(self.problems("overlay.firewall"), [])
+
+    @proves()
+    def test_3_without_nft_the_pods_stay_closed(self):
+        def has_fallback():
+            return "QD-GUARD" in self.node.sh("iptables-save")
+        self.node.sh('nft=$(command -v nft); cp $nft /run/nft; mount --bind /bin/false $nft; /run/nft flush ruleset')
+        try:
+            wait_for(lambda: has_fallback() and self.problems("overlay.firewall"), 30, "the fallback and the problem")
+            self.assertEqual(self.open_ways(self.lan), set())
+            self.allow(OUTSIDER)
+            wait_for(lambda: self.open_ways(self.lan) == {"route", "tunnel"}, 30, "a named range gets through")
+            self.allow("192.168.231.201")
+            wait_for(lambda: not self.open_ways(self.lan), 30, "it is closed again")
+            # Rules that iptables prints differently would be replaced at each check.
+            rules = self.node.sh("/run/nft --handle --stateless list table ip mangle")
+            self.node.sh("iptables -t mangle -D FORWARD -j QD-GUARD")
+            wait_for(lambda: "-j QD-GUARD\n" in self.node.sh("iptables-save"), 30, "the jump returns")
+            self.assertEqual(*([line for line in text.splitlines() if "jump" not in line]
+                               for text in (rules, self.node.sh("/run/nft --handle --stateless list table ip mangle"))))
+        finally:
+            self.node.sh("umount $(command -v nft)")
+        wait_for(lambda: not has_fallback() and not self.problems("overlay.firewall"), 30, "the table is back")
+        self.assert_open()
 
     @proves()
     def test_4_invalid_ranges_are_reported_and_the_saved_ones_stay(self):

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/network/overlay/engine/guard_rules.h"
 
+#include "agent/network/firewall/chain.h"
 #include "agent/network/overlay/engine/json_object.h"
 #include "shared/base/invalid.h"
 
@@ -48,6 +49,51 @@ QStringList acceptSources(QList<Subnet> ranges)
 QString guardBridge(const char *name)
 {
     return QStringLiteral("oifname \"%1\" ct status & dnat == 0 jump sources").arg(name);
+}
+
+/// WireGuard authenticates its peers by itself.
+bool hasOpenTunnel(const NetworkConfig &config)
+{
+    return config.receives(Backend::Vxlan) || config.backend == Backend::Udp;
+}
+
+/// As iptables-save prints it.
+QByteArray returnForSource(const Subnet &range)
+{
+    return range.length == 0 ? "-j RETURN" : "-s " + range.text().toLatin1() + " -j RETURN";
+}
+
+void addFallbackRules(const GuardInputs &inputs, QByteArrayList &forward, QByteArrayList &tunnel)
+{
+    QByteArrayList trusted;
+    for (const Subnet &range : inputs.allowed)
+        trusted += returnForSource(range);
+    forward = {"-m conntrack --ctdir REPLY -j RETURN", "-m conntrack --ctstate RELATED -j RETURN"};
+    for (QByteArray name : kInnerInterfaces) {
+        const bool mayBeUplink = inputs.uplink.startsWith(QByteArray(name).replace('*', ""));
+        if (!mayBeUplink)
+            forward += "-i " + name.replace('*', '+') + " -j RETURN";
+    }
+    const auto dropTo = [](const Subnet &range) -> QByteArray {
+        return "-m conntrack --ctorigdst " + range.text().toLatin1() + " -j DROP";
+    };
+    QByteArrayList drops{"-o qd0 -m conntrack ! --ctstate DNAT -j DROP"};
+    if (inputs.services)
+        drops += dropTo(*inputs.services);
+    if (inputs.assignment) {
+        const NetworkConfig &config = inputs.assignment->config;
+        for (const Peer &peer : inputs.assignment->peers) {
+            trusted += returnForSource({peer.holder.publicIp, 32});
+            if (config.device().isEmpty())
+                forward += returnForSource(peer.subnet.masked());
+        }
+        drops << dropTo(config.network) << "-o docker0 -m conntrack ! --ctstate DNAT -j DROP";
+        if (hasOpenTunnel(config)) {
+            tunnel = trusted;
+            tunnel += "-p udp -m udp --dport " + QByteArray::number(config.port) + " -j DROP";
+        }
+    }
+    forward += trusted + drops;
 }
 
 } // namespace
@@ -105,8 +151,7 @@ QByteArray guardOverlayScript(const std::optional<Assignment> &assignment, int u
         pods << "ip daddr " + config.network.text() + " fib daddr type unicast jump sources"
              << "ip daddr " + assignment->subnet.text() + " jump sources";
         docker << guardBridge("docker0");
-        // WireGuard authenticates its peers by itself.
-        if (config.receives(Backend::Vxlan) || config.backend == Backend::Udp) {
+        if (hasOpenTunnel(config)) {
             for (const char *verdict : {"jump members", "jump allowed", "counter drop"})
                 tunnel << QStringLiteral("udp dport %1 %2").arg(config.port).arg(verdict);
         }
@@ -120,6 +165,16 @@ QByteArray guardRemovalScript()
 {
     const QByteArray table = QByteArray(" table ip ") + kGuardTable + '\n';
     return "add" + table + "delete" + table;
+}
+
+QByteArray guardFallbackChanges(const QByteArray &saved, const std::optional<GuardInputs> &inputs)
+{
+    // In the mangle table, no ACCEPT of another program's filter rules comes first.
+    Chain forward{"mangle", "FORWARD", "QD-GUARD", {}};
+    Chain tunnel{"mangle", "INPUT", "QD-GUARD-IN", {}};
+    if (inputs)
+        addFallbackRules(*inputs, forward.rules, tunnel.rules);
+    return chainChanges(saved, forward) + chainChanges(saved, tunnel);
 }
 
 } // namespace qd::network

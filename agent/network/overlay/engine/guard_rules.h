@@ -19,4 +19,15 @@ QByteArray guardServicesScript(const Subnet &services);
 QByteArray guardOverlayScript(const std::optional<Assignment> &assignment, int uplink);
 QByteArray guardRemovalScript();
 
+struct GuardInputs {
+    QList<Subnet> allowed;
+    std::optional<Subnet> services;
+    std::optional<Assignment> assignment;
+    QByteArray uplink; ///< its name
+};
+
+/// chainChanges() for the iptables chains that stand in for the table while nft fails. They admit
+/// no more than the table does. Without inputs, it removes them.
+QByteArray guardFallbackChanges(const QByteArray &saved, const std::optional<GuardInputs> &inputs);
+
 } // namespace qd::network
