@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/streams/attachments.h"
+#include "shared/net/http/tcp_owner.h"
 #include "shared/os/file_descriptor.h"
 
 #include <QFile>
@@ -135,6 +136,13 @@ Result<LocalPods::AttachmentPtr> connectToPort(const QString &networkNamespace, 
 {
     auto socket = socketIn(networkNamespace, port);
     QD_TRY(socket);
+    // On the node's network, the client gets the pod's rights and not the agent's. A user namespace
+    // may have no higher uid than nobody's.
+    constexpr uid_t kNobody = 65534;
+    if (networkNamespace.isEmpty() && geteuid() == 0 &&
+        fchown(socket->get(), http::kContainerUid, gid_t(-1)) != 0 &&
+        fchown(socket->get(), kNobody, gid_t(-1)) != 0)
+        return connectError(port, errno);
     const int enabled = 1;
     setsockopt(socket->get(), IPPROTO_TCP, TCP_NODELAY, &enabled, sizeof enabled);
     sockaddr_in address{};

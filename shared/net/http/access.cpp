@@ -2,6 +2,7 @@
 #include "shared/net/http/access.h"
 
 #include "shared/net/http/client.h"
+#include "shared/net/http/tcp_owner.h"
 
 namespace qd::http {
 
@@ -22,6 +23,8 @@ QString peerName(const Peer &peer, const QString &address)
         const QString name = QStringLiteral("unidentified caller");
         return address.isEmpty() ? name : name + QStringLiteral(" at ") + address;
     }
+    if (peer.uid == kContainerUid)
+        return QStringLiteral("a container on the node's network");
     const QString uid = QStringLiteral("uid %1").arg(peer.uid);
     return peer.userName.isEmpty() ? uid : QStringLiteral("%1 (%2)").arg(uid, peer.userName);
 }
@@ -59,6 +62,9 @@ QString denialMessage(const Request &request, const QString &attempt)
 {
     if (peerOf(request).kind == Peer::Kind::Relayed)
         return QStringLiteral("Permission denied: %1 may not %2; use a voter or qdctl")
+            .arg(callerName(request), attempt);
+    if (peerOf(request).uid == kContainerUid)
+        return QStringLiteral("Permission denied: %1 may not %2; use a unit or a service account")
             .arg(callerName(request), attempt);
     return QStringLiteral("Permission denied: %1 may not %2; run as root or as a member of the "
                           "group %3")

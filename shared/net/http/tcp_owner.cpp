@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/net/http/tcp_owner.h"
 
+#include "shared/net/http/container_socket.h"
 #include "shared/os/file_descriptor.h"
 
 #include <array>
@@ -55,9 +56,9 @@ std::optional<SocketEnd> socketEnd(int (*query)(int, sockaddr *, socklen_t *), i
     return end;
 }
 
-/// Sends one netlink request and returns the fixed part of the reply; empty on any error. The
+/// Sends one netlink request and returns the start of the reply; empty on any error. The
 /// kernel queues its reply during send(), so this does not block.
-template <class Reply, class Body>
+template <class Reply, size_t minBytes = sizeof(Reply), class Body>
 std::optional<Reply> queryKernel(int protocol, uint16_t type, const Body &body, uint16_t replyType)
 {
     const FileDescriptor link(::socket(AF_NETLINK, SOCK_DGRAM | SOCK_CLOEXEC, protocol));
@@ -77,7 +78,8 @@ std::optional<Reply> queryKernel(int protocol, uint16_t type, const Body &body, 
         link.get(), &reply, sizeof reply, MSG_DONTWAIT, reinterpret_cast<sockaddr *>(&sender),
         &size);
     const bool isFromKernel = sender.nl_pid == 0;
-    if (received != ssize_t(sizeof reply) || !isFromKernel || reply.header.nlmsg_type != replyType)
+    if (received < ssize_t(NLMSG_LENGTH(minBytes)) || !isFromKernel ||
+        reply.header.nlmsg_type != replyType)
         return std::nullopt;
     return reply.body;
 }
@@ -90,6 +92,24 @@ bool isOpenConnection(const inet_diag_msg &found)
                              found.idiag_state == TCP_FIN_WAIT1 || // after shutdown(SHUT_WR)
                              found.idiag_state == TCP_FIN_WAIT2;
     return isConnected && found.idiag_inode != 0;
+}
+
+struct SocketReply {
+    inet_diag_msg socket;
+    std::array<char, 256> attributes; ///< zeros follow the last one
+};
+
+/// The cgroup v2 of the process that created the socket; 0 if the kernel does not report it.
+quint64 cgroupIdOf(const SocketReply &reply)
+{
+    quint64 id = 0;
+    auto left = ssize_t(reply.attributes.size());
+    for (const auto *each = reinterpret_cast<const rtattr *>(reply.attributes.data());
+         RTA_OK(each, left); each = RTA_NEXT(each, left)) {
+        if (each->rta_type == INET_DIAG_CGROUP_ID && RTA_PAYLOAD(each) == sizeof id)
+            memcpy(&id, RTA_DATA(each), sizeof id);
+    }
+    return id;
 }
 
 /// An RTM_GETROUTE request. The IPv4 lookup reads only the first word of the destination.
@@ -120,14 +140,15 @@ std::optional<uid_t> tcpPeerOwner(int socket)
     // This matches sockets that are bound to the interface, and those bound to none.
     query.id.idiag_if = client->scope != 0 ? client->scope : kLoopbackInterface;
     query.id.idiag_cookie[0] = query.id.idiag_cookie[1] = INET_DIAG_NOCOOKIE;
-    const auto found = queryKernel<inet_diag_msg>(
+    const auto found = queryKernel<SocketReply, sizeof(inet_diag_msg)>(
         NETLINK_SOCK_DIAG, SOCK_DIAG_BY_FAMILY, query, SOCK_DIAG_BY_FAMILY);
-    if (!found || !isOpenConnection(*found))
+    if (!found || !isOpenConnection(found->socket))
         return std::nullopt;
     // If the connection was reset in the meantime, a new one may have reused its ports.
     if (!socketEnd(getpeername, socket))
         return std::nullopt;
-    return found->idiag_uid;
+    const bool isContainer = isContainerSocket(cgroupIdOf(*found), found->socket.idiag_inode);
+    return isContainer ? kContainerUid : found->socket.idiag_uid;
 }
 
 bool isRemoteTcpPeer(int socket)

@@ -9,15 +9,20 @@
 
 namespace qd::monitor {
 
-/// The caller's cgroup in the hierarchy whose line in /proc/self/cgroup has `marker` before it.
-inline std::optional<std::string> ownCgroup(const std::string &marker)
+/// A process's cgroup in the hierarchy whose line in /proc/PID/cgroup has `marker` before it.
+inline std::optional<std::string> cgroupOf(const std::string &pid, const std::string &marker)
 {
-    const std::string groups = '\n' + readSmallFile("/proc/self/cgroup");
+    const std::string groups = '\n' + readSmallFile("/proc/" + pid + "/cgroup");
     const size_t line = groups.find(marker);
     if (line == std::string::npos)
         return std::nullopt;
     const size_t start = line + marker.size();
     return groups.substr(start, groups.find('\n', start) - start);
+}
+
+inline std::optional<std::string> ownCgroup(const std::string &marker)
+{
+    return cgroupOf("self", marker);
 }
 
 /// Makes runc create the container's cgroup below the unit's. Needs a private mount namespace.
@@ -36,6 +41,14 @@ inline void prepareCgroups()
     mkdir(leaf.c_str(), 0755);
     const FileDescriptor members(open((leaf + "/cgroup.procs").c_str(), O_WRONLY | O_CLOEXEC));
     writeFully(members.get(), "0");
+}
+
+/// On a hybrid hierarchy, moves the caller to this path of the unified tree, which runc leaves
+/// alone.
+inline bool joinUnifiedCgroup(const std::string &path)
+{
+    const std::string members = "/sys/fs/cgroup/unified" + path + "/cgroup.procs";
+    return writeFully(FileDescriptor(open(members.c_str(), O_WRONLY | O_CLOEXEC)).get(), "0");
 }
 
 } // namespace qd::monitor

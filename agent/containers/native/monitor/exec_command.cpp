@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/containers/native/monitor/cgroups.h"
 #include "agent/containers/native/monitor/commands.h"
 #include "agent/containers/native/monitor/descriptor_passing.h"
 #include "agent/containers/native/monitor/kill_session.h"
@@ -41,6 +42,21 @@ FileDescriptor sealedCopyOfProgram()
     return copy;
 }
 
+/// The agent recognizes a container's connections by their cgroup v2. On a hybrid hierarchy, the
+/// command would keep the agent's, so runc is started in the container's.
+pid_t spawnInContainerCgroup(Spawn runc)
+{
+    const auto own = ownCgroup("\n0::");
+    const auto target = cgroupOf(readSmallFile("../pid"), "\n0::");
+    if (access("/sys/fs/cgroup/unified/cgroup.procs", F_OK) != 0 || !own || own == target)
+        return spawnProcess(std::move(runc));
+    if (!target || !joinUnifiedCgroup(*target))
+        return -1;
+    const pid_t pid = spawnProcess(std::move(runc));
+    joinUnifiedCgroup(*own); // otherwise the unit's end kills this process before its report
+    return pid;
+}
+
 /// Returns the command's PID, or 0 after printing an error.
 pid_t startCommand(const RuncContainer &container, const std::string &mode)
 {
@@ -64,7 +80,7 @@ pid_t startCommand(const RuncContainer &container, const std::string &mode)
         return 0;
     }
     runc.arguments.push_back(container.id);
-    const pid_t runcPid = spawnProcess(std::move(runc));
+    const pid_t runcPid = spawnInContainerCgroup(std::move(runc));
     if (runcPid < 0)
         perror(container.program.c_str());
     // Not interrupted by a disconnect: only runc's PID file says which process to kill.
