@@ -12,6 +12,7 @@ import os
 import pathlib
 import signal
 import ssl
+import struct
 import subprocess
 import threading
 import time
@@ -293,6 +294,22 @@ class Ingress(IngressCase):
             self.responds(503, f"{name}.test")
             self.expose(name, port)
             self.assertEqual(self.responds(200, f"{name}.test").text, seen)
+
+    @proves()
+    def test_09_an_http2_upload_has_a_large_window(self):
+        self.api.create(tls_secret("upload", self.ca.issue("upload.test")))
+        self.ingress("upload", site("upload.test"), tls=[{"hosts": ["upload.test"], "secretName": "upload"}])
+        context = self.ca.client()
+        self.responds(200, "upload.test", tls=context)
+        context.set_alpn_protocols(["h2"])
+        client = self.enterContext(contextlib.closing(self.connect("upload.test", tls=context)))
+        client.connect()
+        client.sock.sendall(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + bytes.fromhex("000000 04 00 00000000"))
+        with client.sock.makefile("rb") as frames:
+            length = int.from_bytes(frames.read(9)[:3], "big")
+            settings = dict(struct.iter_unpack("!HI", frames.read(length)))
+        initial_window_size = 4
+        self.assertGreaterEqual(settings.get(initial_window_size, 65535), 4 << 20)
 
     @proves("OPS3")
     def test_09_cert_manager_and_the_class_nginx(self):
