@@ -215,14 +215,14 @@ Task<> Haproxy::load(QString id)
         code::deadline, "HAProxy did not load its configuration; see the journal of " + kUnit);
 }
 
-Task<int> Haproxy::updateServers(Configuration configuration) const
+Task<bool> Haproxy::updateServers(Configuration configuration) const
 {
     QString responses;
     for (bool isCheck = false;; isCheck = true) {
         QD_CO_TRY_ASSIGN(dump, co_await command("show servers state"));
         const ServerChanges changes = serverChanges(configuration, *dump);
         if (changes.commands.isEmpty())
-            co_return changes.unused;
+            co_return changes.needsReload;
         if (isCheck)
             co_return fail(
                 code::io,

@@ -33,8 +33,8 @@ public:
     Task<> save(const Configuration &configuration) const;
     /// Starts or reloads HAProxy, and waits until a new process serves the saved configuration.
     Task<> load(QString id);
-    /// Without a reload. Produces the number of unused servers.
-    Task<int> updateServers(Configuration configuration) const;
+    /// Without a reload. Produces whether one is due.
+    Task<bool> updateServers(Configuration configuration) const;
     Task<> remove();
 
 private:

@@ -15,7 +15,6 @@ using NodeState = IngressNode::State;
 
 constexpr int kApplyDelayMs = 10;
 constexpr int kProbeIntervalMs = 2'000;
-constexpr int kMaxUnusedServers = 2'000;
 
 } // namespace
 
@@ -138,9 +137,8 @@ Task<> NodeProxy::apply()
     }
     const Desired desired = *m_desired;
     // First, so that endpoints stay current while a reload is slow or fails.
-    const auto unused = co_await m_haproxy.updateServers(desired.configuration);
-    if (!unused || *unused > kMaxUnusedServers ||
-        m_info.value("description") != desired.configuration.id) {
+    const auto needsReload = co_await m_haproxy.updateServers(desired.configuration);
+    if (needsReload.value_or(true) || m_info.value("description") != desired.configuration.id) {
         const auto reloaded = co_await reload(desired);
         if (!reloaded && reloaded.error().code == code::badInput)
             QD_CO_TRY(co_await findRejected(desired));

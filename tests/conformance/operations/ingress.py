@@ -20,7 +20,7 @@ import time
 import qdtest
 from certificates import Authority, openssl
 from ingress_case import NETWORKING, IngressCase, backend, rule, site, tls_secret
-from kube_case import HTTPD, container, is_ready, manifest, service, workload
+from kube_case import HTTPD, Response, container, is_ready, manifest, service, workload
 from qdtest import proves, time_bound, wait_for
 
 SERVERS = {"one": 9001, "two": 9002}
@@ -285,7 +285,8 @@ class Ingress(IngressCase):
         pem.write_text("".join(pathlib.Path(path).read_text() for path in self.ca.issue("backend")))
         config.write_text(f"frontend app\nmode http\ntimeout client 9s\nbind :9011 proto h2\nbind :9012 ssl crt {pem}\n"
                           f"bind :9013 ssl crt {pem} alpn h2,http/1.1\n"
-                          "http-request return content-type text/plain lf-string %[req.ver]/%[ssl_fc]\n")
+                          "http-request return content-type text/plain lf-string %[req.ver]/%[ssl_fc] "
+                          "hdr x-port %[src_port]\n")
         server = self.enterContext(subprocess.Popen(
             ["nsenter", "--target", str(self.space.pid), "--net", "haproxy", "-n", "100", "-f", config]))
         self.addCleanup(server.kill)
@@ -294,6 +295,14 @@ class Ingress(IngressCase):
             self.responds(503, f"{name}.test")
             self.expose(name, port)
             self.assertEqual(self.responds(200, f"{name}.test").text, seen)
+            # The server was added at run time. Like one in the file, it reuses its connections.
+            before, ports = self.reloads(), set()
+            with self.subTest(name), contextlib.closing(self.connect(f"{name}.test")) as client:
+                for _ in range(20):
+                    client.request("GET", "/")
+                    ports.add(Response(client.getresponse()).headers["x-port"])
+                self.assertLess(len(ports), 5)
+                self.assertEqual(self.reloads(), before)
 
     @proves()
     def test_09_an_http2_upload_has_a_large_window(self):

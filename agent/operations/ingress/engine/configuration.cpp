@@ -10,6 +10,14 @@ namespace {
 constexpr qsizetype kMaxExclusions = 250;
 constexpr int kMaxProxyHops = 4;
 constexpr int kTunnelTimeoutSeconds = 3'600;
+constexpr int kMaxUnusedServers = 2'000;
+
+/// The defaults of a server in the file. HAProxy 2.6 gives one from "add server" no pool.
+constexpr const char *kPoolOptions = " pool-max-conn -1 pool-purge-delay 5s";
+/// Such a server also has max-reuse 0, which no command changes, so it uses an HTTP/2 connection
+/// only once. Those backends have disabled spare servers in the file, which later get an address.
+constexpr int kSpareServers = 32;
+constexpr const char *kSpareAddress = "127.0.0.1:1";
 
 // After a reload, the old process keeps its idle connections, because closing one could race with
 // a request. Its routes and servers are outdated, so it relays such requests to its successor.
@@ -218,6 +226,43 @@ QString serverOptions(const Backend &backend)
     return backend.protocol == u"h2c" ? " proto h2" : "";
 }
 
+bool hasSpares(const Configuration::Pool &pool)
+{
+    return pool.options.endsWith(u" h2");
+}
+
+/// A backend's servers in a running HAProxy.
+struct RunningPool {
+    struct Server {
+        QString name; ///< "BACKEND/SERVER"
+        bool isEnabled = false;
+    };
+    QMap<QString, Server> servers; ///< by address
+    QStringList spares;
+};
+
+QMap<QString, RunningPool> parseServers(const QString &dump)
+{
+    enum Column { BackendName = 1, ServerName = 3, Ip = 4, AdminState = 6, Port = 18 };
+    constexpr int kForcedMaintenance = 1;
+    QMap<QString, RunningPool> pools;
+    for (const QString &line : dump.split(u'\n')) {
+        const QStringList columns = line.split(u' ');
+        if (columns.size() <= AdminState)
+            continue;
+        const QString name = columns[BackendName] + u'/' + columns[ServerName];
+        const bool isSpare = columns[ServerName].startsWith(u"spare");
+        const QString address =
+            isSpare ? columns[Ip] + u':' + columns.value(Port) : columns[ServerName];
+        RunningPool &pool = pools[columns[BackendName]];
+        if (address == QLatin1String(kSpareAddress))
+            pool.spares << name;
+        else
+            pool.servers[address] = {name, (columns[AdminState].toInt() & kForcedMaintenance) == 0};
+    }
+    return pools;
+}
+
 } // namespace
 
 Result<Configuration> render(
@@ -263,6 +308,9 @@ Result<Configuration> render(
         text += sections.value(name);
         for (const QString &server : std::as_const(pool.servers))
             text += "  server " + server + u' ' + server + pool.options + u'\n';
+        if (hasSpares(pool))
+            text += QStringLiteral("  server-template spare %1 %2 disabled%3\n")
+                        .arg(QString::number(kSpareServers), kSpareAddress, pool.options);
     }
     result.text = text.toLatin1();
     return result;
@@ -270,27 +318,35 @@ Result<Configuration> render(
 
 ServerChanges serverChanges(const Configuration &desired, const QString &dump)
 {
-    enum Column { BackendName = 1, ServerName = 3, AdminState = 6 };
-    QMap<QString, bool> enabled; // by "BACKEND/SERVER"
-    for (const QString &line : dump.split(u'\n')) {
-        const QStringList columns = line.split(u' ');
-        if (columns.size() > AdminState && desired.pools.contains(columns[BackendName]))
-            enabled.insert(
-                columns[BackendName] + u'/' + columns[ServerName], columns[AdminState] == u"0");
-    }
+    const QMap<QString, RunningPool> running = parseServers(dump);
     ServerChanges changes;
+    QStringList removals;
+    qsizetype unused = 0;
     for (const auto &[backend, pool] : desired.pools.asKeyValueRange()) {
-        for (const QString &server : pool.servers) {
-            const QString name = backend + u'/' + server;
-            if (!enabled.contains(name))
-                changes.commands << "add server " + name + u' ' + server + pool.options;
-            if (!enabled.take(name))
+        auto [servers, spares] = running.value(backend);
+        for (const QString &address : pool.servers) {
+            auto [name, isEnabled] = servers.take(address);
+            if (name.isEmpty() && !spares.isEmpty()) {
+                name = spares.takeFirst();
+                changes.commands << "set server " + name + " addr " +
+                                        QString(address).replace(u':', " port ");
+            } else if (name.isEmpty()) {
+                name = backend + u'/' + address;
+                changes.commands << "add server " + name + u' ' + address + pool.options +
+                                        kPoolOptions;
+            }
+            if (!isEnabled)
                 changes.commands << "enable server " + name;
         }
+        for (const RunningPool::Server &server : std::as_const(servers)) {
+            if (server.isEnabled)
+                removals << "disable server " + server.name;
+        }
+        unused += servers.size();
+        changes.needsReload |= hasSpares(pool) && spares.isEmpty();
     }
-    for (const QString &name : enabled.keys(true))
-        changes.commands << "disable server " + name;
-    changes.unused = int(enabled.size());
+    changes.commands += removals;
+    changes.needsReload |= unused > kMaxUnusedServers;
     return changes;
 }
 

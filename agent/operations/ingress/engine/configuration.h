@@ -27,7 +27,8 @@ Result<Configuration> render(
 
 struct ServerChanges {
     QStringList commands; ///< additions first
-    int unused = 0;       ///< disabled servers, which only a reload removes
+    /// Only a reload removes disabled servers and makes new spare ones.
+    bool needsReload = false;
 };
 
 /// What gives a running HAProxy the desired servers. `dump` is from "show servers state".

@@ -227,9 +227,31 @@ private Q_SLOTS:
         const QString dump = "1\n9 %1 1 10.0.0.1:1 ip 2 0 1\n9 %1 2 10.0.0.1:2 ip 0 1 1\n";
         QCOMPARE(
             serverChanges(next, dump.arg(name)).commands.join(u';').remove(name + u'/'),
-            "enable server 10.0.0.1:2;add server 10.0.0.1:3 10.0.0.1:3;enable server "
-            "10.0.0.1:3;disable server 10.0.0.1:1");
+            "enable server 10.0.0.1:2;add server 10.0.0.1:3 10.0.0.1:3 pool-max-conn -1 "
+            "pool-purge-delay 5s;enable server 10.0.0.1:3;disable server 10.0.0.1:1");
         QVERIFY(compile({unitOf("a.service", "Port=1")}, {}, {}).rows[0].message.contains("host"));
+    }
+
+    void anHttp2BackendUsesItsSpareServersAndThenReloads()
+    {
+        Configuration desired;
+        desired.pools["b"] = {{"10.0.0.1:80", "10.0.0.2:80"}, " proto h2"};
+        const auto row = [](int number, const char *ip, int port, int state) {
+            return QStringLiteral("9 b %1 spare%1 %2 0 %3 1 1 1 1 0 0 8 0 0 0 - %4 - 0\n")
+                .arg(number)
+                .arg(ip)
+                .arg(state)
+                .arg(port);
+        };
+        const QString dump =
+            row(1, "10.0.0.9", 80, 4) + row(2, "10.0.0.1", 80, 4) + row(3, "127.0.0.1", 1, 5);
+        const ServerChanges changes = serverChanges(desired, dump + row(4, "127.0.0.1", 1, 5));
+        QCOMPARE(
+            changes.commands.join(u';'),
+            "set server b/spare3 addr 10.0.0.2 port 80;enable server b/spare3;"
+            "disable server b/spare1");
+        QVERIFY(!changes.needsReload);
+        QVERIFY(serverChanges(desired, dump).needsReload);
     }
 
     void storedRecordsKeepTheirFormat()
