@@ -80,9 +80,9 @@ QString Holder::obstacleTo(const Allocation &allocation) const
         return "the node has a loopback address";
     if (m_isStopping)
         return "the agent is stopping";
-    // The voters have stopped renewing it, so release it before the votes expire.
+    // The voters refuse to renew it, so release it before the votes expire.
     if (m_held.contains(allocation.address) && isVacating(m_context, m_context.agent.machineId) &&
-        nowMs() >= m_claimant.renewableUntilMs(allocation.address))
+        m_claimant.isRefused(allocation.address))
         return "the node is drained";
     if (allocation.port != 0 && !m_openPorts.contains(allocation.port))
         return QStringLiteral("port %1 accepts no connections").arg(allocation.port);

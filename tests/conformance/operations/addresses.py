@@ -233,9 +233,7 @@ class Addresses(AddressCase):
         drained.append(self.holder(API))
         self.cluster.ctl("node", "drain", f"node-{drained[-1]}")
         self.await_voters()
-        with time_bound():  # a drained node releases the address as soon as one renewal is late
-            self.assertEqual(self.holders(API), drained[-1:])
-        self.assertIn(self.holder(API), drained)
+        self.assertEqual(self.holders(API), drained[-1:])
         self.cluster.ctl("node", "uncordon", f"node-{drained[0]}")
         wait_for(lambda: self.holders(API) == drained[:1], 20, "the uncordoned node has the address")
 

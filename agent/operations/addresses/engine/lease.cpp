@@ -109,6 +109,7 @@ api::AddressLease Claimant::takeRequest(qint64 nowMs)
         else
             claim.releasedIn = m_sequence;
     }
+    m_rounds[m_sequence].held = request.held;
     return request;
 }
 
@@ -123,6 +124,7 @@ bool Claimant::noteReply(
     round.replies.insert(voter, reply);
     if (sequence == m_bid.sequence)
         shortenBid(round, reply, nowMs);
+    noteRefusals(round, reply);
     bool isExtended = false;
     for (const QString &address : reply.granted) {
         const auto claim = m_claims.find(address);
@@ -143,6 +145,18 @@ bool Claimant::noteReply(
     return isExtended;
 }
 
+void Claimant::noteRefusals(const Round &round, const api::AddressLeaseReply &reply)
+{
+    for (const QString &address : round.held) {
+        const auto claim = m_claims.find(address);
+        const auto refusals = std::ranges::count_if(round.replies, [&](const auto &each) {
+            return each.voters == reply.voters && !each.granted.contains(address);
+        });
+        if (claim != m_claims.end() && 2 * refusals >= reply.voters.size())
+            claim->second.refusedMs = std::max(claim->second.refusedMs, round.sentMs);
+    }
+}
+
 void Claimant::shortenBid(const Round &round, const api::AddressLeaseReply &reply, qint64 nowMs)
 {
     if (round.replies.size() <= reply.voters.size() / 2)
@@ -158,6 +172,12 @@ qint64 Claimant::renewableUntilMs(const QString &address) const
 {
     const auto claim = m_claims.find(address);
     return claim == m_claims.end() ? kLongAgo : claim->second.wonMs + kRenewalWindowMs;
+}
+
+bool Claimant::isRefused(const QString &address) const
+{
+    const auto claim = m_claims.find(address);
+    return claim != m_claims.end() && claim->second.refusedMs > claim->second.wonMs;
 }
 
 } // namespace qd::addresses

@@ -57,15 +57,20 @@ public:
         const QString &voter, qint64 sequence, const api::AddressLeaseReply &reply, qint64 nowMs);
     /// The address may be added to the kernel, or renewed there, only before this time.
     qint64 renewableUntilMs(const QString &address) const;
+    /// Whether so many voters have refused to renew it that the others are no quorum. A reply that
+    /// is late or lost is no refusal.
+    bool isRefused(const QString &address) const;
 
 private:
     static constexpr qint64 kLongAgo = std::numeric_limits<qint64>::min() / 2;
     struct Claim {
         qint64 wonMs = kLongAgo; ///< when the latest request that got a quorum was made
         qint64 releasedIn = 0;   ///< the latest request that left it out; earlier votes are void
+        qint64 refusedMs = kLongAgo; ///< when the latest renewal that was refused was requested
     };
     struct Round {
         qint64 sentMs = 0;
+        QStringList held;
         QMap<QString, api::AddressLeaseReply> replies; ///< by voter
     };
     /// A bid for the addresses that this node does not hold. It is brief, because the votes of a
@@ -74,6 +79,7 @@ private:
         qint64 sequence = 0;
         qint64 endMs = kLongAgo;
     };
+    void noteRefusals(const Round &round, const api::AddressLeaseReply &reply);
     void shortenBid(const Round &round, const api::AddressLeaseReply &reply, qint64 nowMs);
 
     SeededRandom m_random;

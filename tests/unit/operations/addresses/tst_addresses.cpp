@@ -204,6 +204,27 @@ private Q_SLOTS:
         QCOMPARE(reply.granted, QStringList{"b"});
     }
 
+    void aLateRenewalIsNoRefusal()
+    {
+        const QStringList voters{"a", "b", "c"};
+        Claimant claimant(1);
+        claimant.setWanted({"ip"});
+        const auto round = [&](qint64 nowMs, const QStringList &grant, const QStringList &refuse) {
+            const qint64 sequence = claimant.takeRequest(nowMs).sequence;
+            for (const QString &voter : grant)
+                claimant.noteReply(voter, sequence, {voters, {"ip"}, 0}, nowMs);
+            for (const QString &voter : refuse)
+                claimant.noteReply(voter, sequence, {voters, {}, 0}, nowMs);
+            return claimant.isRefused("ip");
+        };
+        QVERIFY(!round(0, {"a", "b"}, {"c"}));
+        QVERIFY(!round(500, {"a"}, {}));
+        QVERIFY(claimant.renewableUntilMs("ip") < 500);
+        QVERIFY(!round(750, {"a"}, {"b"}));
+        QVERIFY(round(1000, {"a"}, {"b", "c"}));
+        QVERIFY(!round(1250, {"a", "b"}, {}));
+    }
+
     void refusesBadPools()
     {
         QCOMPARE(poolOf("a", "10.0.0.1, 10.0.0.4-10.0.0.6,10.0.0.16/28").size(), 20);
