@@ -242,12 +242,7 @@ class Addresses(AddressCase):
         self.await_voters()
         old = self.holder(API)
         agent = self.cluster.agent_pid(old)
-        supervisor = int(subprocess.check_output(["ps", "-o", "ppid=", str(agent)]))
-        os.kill(supervisor, signal.SIGSTOP)  # a restarted agent could win the address back
-        try:
-            self.measure_handover("stop", old, lambda: os.kill(agent, signal.SIGTERM))
-        finally:
-            os.kill(supervisor, signal.SIGCONT)
+        self.measure_handover("stop", old, lambda: os.kill(agent, signal.SIGTERM))
         self.await_voters()
 
     @proves("OPS5")
