@@ -2,6 +2,7 @@
 #include "agent/store/replica/replica.h"
 
 #include "agent/store/client/state_sum.h"
+#include "agent/store/raft/check.h"
 #include "shared/base/bytes.h"
 #include "shared/base/crc32c.h"
 #include "shared/base/log.h"
@@ -43,12 +44,22 @@ Replica::~Replica()
     *m_alive = false;
 }
 
-QByteArray Replica::state(DeferredCopies *deferred)
+void Replica::DeferredState::fill(QByteArray &state)
+{
+    values.fill(state);
+    const qsizetype size = state.size();
+    state.chop(records.byteCount);
+    ByteWriter writer(state);
+    std::exchange(records, {}).save(writer);
+    QD_INVARIANT(state.size() == size, "the v3 records fill their room exactly");
+}
+
+QByteArray Replica::state(DeferredState *deferred)
 {
     QByteArray out;
     out.reserve(std::max<qint64>(
         m_stateSize + m_stateSize / 8 + m_v3.byteCount(), estimatedSnapshotBytes()));
-    ByteWriter writer(out, deferred);
+    ByteWriter writer(out, deferred ? &deferred->values : nullptr);
     writer.number<qint64>(m_clockUs);
     writer.number<quint32>(quint32(m_window.size()));
     m_window.save(out);
@@ -56,7 +67,12 @@ QByteArray Replica::state(DeferredCopies *deferred)
     m_stateSize = out.size();
     if (m_v3Enabled) {
         writer.u8(kStoreFormat);
-        writer.section([this](ByteWriter &inner) { m_v3.save(inner); });
+        writer.section([&](ByteWriter &inner) {
+            if (!deferred)
+                return m_v3.save(inner);
+            deferred->records = m_v3.saveHead(inner);
+            out.resize(out.size() + deferred->records.byteCount);
+        });
     }
     return out;
 }
@@ -618,7 +634,7 @@ void Replica::saveSnapshot(Saving saving)
     wal::Snapshot snapshot;
     // The committed membership: that at the log's end may yet be rolled back.
     snapshot.meta = {m_applied, m_raft->log().termAt(m_applied), m_appliedMembership};
-    DeferredCopies deferred; // a history of large values would hold up the heartbeats
+    DeferredState deferred; // a history of large values would hold up the heartbeats
     snapshot.state = state(&deferred);
     if (m_options.faults.snapshotWithoutMembership)
         snapshot.meta.membership = m_options.initial;

@@ -254,7 +254,14 @@ private:
     void askAround();
     void judgeFirstStart();
     Acquaintance acquaintance(raft::NodeId with) const;
-    QByteArray state(DeferredCopies *deferred = nullptr);
+    /// What state() has only left room for, so that another thread can copy it.
+    struct DeferredState {
+        DeferredCopies values;
+        kv::SnapshotRecords records; ///< they end the state
+
+        void fill(QByteArray &state);
+    };
+    QByteArray state(DeferredState *deferred = nullptr);
     quint64 stateSum() const;
     Result<void> setState(QByteArrayView bytes);
 

@@ -11,10 +11,13 @@ namespace {
 /// Leaves space for every later increment.
 constexpr qint64 kMaxRevision = qint64(1) << 62;
 
+/// For each record, besides its key and value: in byteCount(), and as saveRecord() writes it.
+constexpr qint64 kOverheadBytes = 64;
+constexpr qint64 kSavedOverheadBytes = 2 * sizeof(quint32) + 4 * sizeof(qint64);
+
 qint64 recordCost(const Record &record)
 {
-    constexpr size_t kOverheadBytes = 64;
-    return qint64(kOverheadBytes + record.key().size() + record.size);
+    return kOverheadBytes + qint64(record.key().size() + record.size);
 }
 
 quint64 recordHash(const Record &record)
@@ -172,7 +175,15 @@ void History::release(Record *record)
     --m_records;
     m_bytes -= recordCost(*record);
     m_sum -= recordHash(*record);
-    ::operator delete(record);
+    deallocate(record);
+}
+
+void History::deallocate(Record *record) const
+{
+    if (const auto retired = m_retired.lock())
+        retired->emplace_back(record);
+    else
+        RecordDeleter()(record);
 }
 
 const Record &
@@ -216,8 +227,13 @@ void History::compact(qint64 revision)
 }
 
 /// First each key's record from before the compacted revision, then the log.
-void History::save(ByteWriter &out) const
+SnapshotRecords History::saveHead(ByteWriter &out) const
 {
+    SnapshotRecords rest{
+        {}, m_bytes - m_records * (kOverheadBytes - kSavedOverheadBytes), m_retired.lock()};
+    if (!rest.keepsAlive)
+        m_retired = rest.keepsAlive = std::make_shared<RetiredRecords>();
+    rest.records.reserve(size_t(m_records));
     out.number<qint64>(m_revision);
     out.number<qint64>(m_compacted);
     out.number<qint64>(m_records);
@@ -227,10 +243,17 @@ void History::save(ByteWriter &out) const
             while (oldest->previous)
                 oldest = oldest->previous;
             if (oldest->modRevision < m_compacted)
-                saveRecord(out, *oldest);
+                rest.records.push_back(oldest);
         }
     }
-    for (const Record *record : m_log)
+    rest.records.insert(rest.records.end(), m_log.begin(), m_log.end());
+    return rest;
+}
+
+/// It reads no record's `previous`, the only field that changes.
+void SnapshotRecords::save(ByteWriter &out) const
+{
+    for (const Record *record : records)
         saveRecord(out, *record);
 }
 
@@ -264,7 +287,7 @@ void History::clear()
     for (const auto &block : m_index) {
         for (Record *record : block.newest) {
             while (record)
-                ::operator delete(std::exchange(record, record->previous));
+                deallocate(std::exchange(record, record->previous));
         }
     }
     m_index.clear();

@@ -5,6 +5,7 @@
 #include "shared/base/bytes.h"
 
 #include <deque>
+#include <memory>
 #include <string_view>
 
 namespace qd::kv {
@@ -85,6 +86,21 @@ struct Record {
     KeyValue toKeyValue(bool withValue = true) const;
 };
 
+struct RecordDeleter {
+    void operator()(Record *record) const { ::operator delete(record); }
+};
+/// The records that a History has dropped while a snapshot may still read them.
+using RetiredRecords = std::vector<std::unique_ptr<Record, RecordDeleter>>;
+
+/// The end of a snapshot, which any thread can write while the History changes or is destroyed.
+struct SnapshotRecords {
+    std::vector<const Record *> records;
+    qint64 byteCount = 0; ///< what save() writes
+    std::shared_ptr<RetiredRecords> keepsAlive;
+
+    void save(ByteWriter &out) const;
+};
+
 /// Every version of every key since the last compaction.
 ///
 /// The index points to each key's newest record, and each record to its predecessor. The log lists
@@ -144,7 +160,9 @@ public:
     const Record &remove(qint64 revision, std::string_view key);
     void compact(qint64 revision);
 
-    void save(ByteWriter &out) const;
+    void save(ByteWriter &out) const { saveHead(out).save(out); }
+    /// Writes all but the records, and copies no key or value.
+    SnapshotRecords saveHead(ByteWriter &out) const;
     /// False if the data is malformed.
     bool restore(ByteReader &in);
     void clear();
@@ -177,10 +195,12 @@ private:
         Position at, qint64 revision, const Record::Fields &fields, std::string_view key,
         std::string_view value);
     void release(Record *record);
+    void deallocate(Record *record) const;
 
     /// Each key's newest record, sorted by key, in blocks that are never empty.
     std::vector<Block> m_index;
     Log m_log;
+    mutable std::weak_ptr<RetiredRecords> m_retired;
     qint64 m_revision = 1;
     qint64 m_compacted = -1;
     qint64 m_liveKeys = 0;

@@ -129,14 +129,14 @@ qint64 Keyspace::byteCount() const
     return m_history.byteCount() + m_leases.count() * kLeaseBytes;
 }
 
-void Keyspace::save(ByteWriter &out) const
+SnapshotRecords Keyspace::saveHead(ByteWriter &out) const
 {
     out.number<qint64>(m_leases.count());
     for (const auto &[deadlineUs, id] : m_leases.byDeadline()) {
         for (const qint64 part : {id, m_leases.find(id)->ttl, deadlineUs})
             out.number<qint64>(part);
     }
-    m_history.save(out);
+    return m_history.saveHead(out);
 }
 
 bool Keyspace::read(ByteReader &in)

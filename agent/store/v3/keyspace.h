@@ -44,7 +44,8 @@ public:
     }
     /// A checksum of what save() writes, updated with each write.
     quint64 sum() const { return store::mixed(m_history.sum(), m_leases.sum()); }
-    void save(ByteWriter &out) const;
+    void save(ByteWriter &out) const { saveHead(out).save(out); }
+    SnapshotRecords saveHead(ByteWriter &out) const;
     /// code::corrupt leaves it empty. Watches continue in the restored history.
     Result<void> restore(QByteArrayView bytes);
 

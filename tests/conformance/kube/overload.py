@@ -120,10 +120,8 @@ class Overload(KubeCase):
     @proves()
     def test_a_flood_of_keys(self) -> None:
         value = b"QUFB" * 250_000
-        txn = (b'{"compare": [{"key": "QQ==", "target": "VALUE", "value": "%s"}],'  # logged, but not stored
-               b' "failure": [{"request_put": {"key": "QQ=="}}]}' % value)
         requests = (("PUT", "/v2/keys/flood/a?noValueOnSuccess=true", b"value=" + value, 503),
-                    ("POST", "/v3/kv/txn", txn, 429))
+                    ("POST", "/v3/kv/put", b'{"key": "QQ==", "value": "%s"}' % value, 429))
         form = {"Content-Type": "application/x-www-form-urlencoded"}
         for method, path, body, refusal in requests:
             clients = [Api(self.cluster.addresses[self.leader - 1], None, 2379) for _ in range(100)]

@@ -457,6 +457,29 @@ private Q_SLOTS:
         fresh.run(PutRequest{"z"});
         QCOMPARE(f.keyspace.byteCount(), fresh.keyspace.byteCount());
     }
+    void aSnapshotsRecordsAreCopiedLaterAndStayTheSame()
+    {
+        auto store = std::make_unique<KvFixture>();
+        for (const char *key : {"a", "b", "a", "c", "b"})
+            store->run(PutRequest{key, QByteArray(10'000, *key)});
+        store->run(DeleteRangeRequest{"c"});
+        store->run(CompactionRequest{4});
+        const QByteArray expected = saved(store->keyspace);
+        QByteArray bytes;
+        ByteWriter writer(bytes);
+        const SnapshotRecords records = store->keyspace.saveHead(writer);
+        QVERIFY(bytes.size() < 100);
+        QCOMPARE(bytes.size() + records.byteCount, expected.size());
+
+        store->run(DeleteRangeRequest{"a"});
+        store->run(CompactionRequest{8});
+        for (int i = 0; i < 10; ++i) // these would reuse freed memory
+            store->run(PutRequest{"d", QByteArray(10'000, 'd')});
+        store.reset();
+        records.save(writer);
+        QVERIFY(bytes == expected);
+    }
+
     void autoCompactionKeepsTheRetention()
     {
         AutoCompactor periodic({.periodMs = 10'000});
