@@ -20,7 +20,8 @@ from typing import NamedTuple
 from mutant_runner import SOURCE, Edit, Runner, mutate, read_edits
 
 BUILD = Path(os.environ.get("QD_BUILD_DIR", SOURCE / "build/dev"))
-PLANNER_TESTS = ("tst_arbiter_rules", "tst_device_rules", "tst_move_rules", "tst_volume_replicas", "tst_volume_moves")
+PLANNER_TESTS = ("tst_arbiter_rules", "tst_device_rules", "tst_move_rules", "tst_volume_replicas", "tst_volume_moves",
+                 "tst_drbd_commands")
 SIMULATION = "qd-simulate-operations --sweep --sample 1 --seeds 8"
 
 
