@@ -18,7 +18,8 @@ struct DiskSpace {
 };
 
 DiskSpace diskSpace(const QString &path);
-/// code::noSpace unless `bytes` more of the file system of `path` are usable.
+/// code::noSpace unless the agent may write `bytes` more to the file system of `path`. It reserves
+/// nothing; disk_room.h does. Any thread may call it.
 Result<void> checkFreeSpace(const QString &path, qint64 bytes);
 
 } // namespace qd::control

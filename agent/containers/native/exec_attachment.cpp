@@ -158,11 +158,13 @@ Task<std::unique_ptr<containers::Attachment>> ExecAttachment::start(
     QThreadPool &workers, Layout layout, Record record, int pid, api::ContainerExec request)
 {
     const bool hasTerminal = request.terminal;
+    QD_CO_TRY_ASSIGN(room, co_await reserveUpload(&workers, layout, pid, &request.command));
     const auto spawned = co_await inWorker(
         workers, spawnExecMonitor, std::move(layout), std::move(record), pid, std::move(request));
     QD_CO_TRY(spawned);
     ExecDescriptors &descriptors = **spawned;
     std::unique_ptr<ExecAttachment> self(new ExecAttachment);
+    self->m_room = *room;
     self->m_channel.open(std::move(descriptors.channel));
     self->m_input.open(std::move(descriptors.input));
     self->m_outputs[0].open(std::move(descriptors.output));
@@ -219,6 +221,9 @@ void ExecAttachment::readChannel()
         m_outcome = fail(code::io, QStringLiteral("The command's monitor was killed."));
     else
         m_outcome = std::optional(QByteArray::fromStdString(message.text).toInt());
+    if (!m_hasRoom)
+        m_outcome = fail(m_hasRoom.error());
+    m_room = {};
     m_bytesToDrain = kMaxDrainBytes;
     updateReading();
 }
@@ -242,6 +247,8 @@ void ExecAttachment::readOutput(size_t index)
 void ExecAttachment::flushInput()
 {
     qint64 written = m_pendingInput.size(); // input that the command no longer reads is dropped
+    if (m_input.file.isValid() && written > 0 && !(m_hasRoom = m_room.check()))
+        m_input.close(); // the tool then removes its unfinished file
     if (m_input.file.isValid() && written > 0) {
         const ssize_t size =
             ::write(m_input.file.get(), m_pendingInput.constData(), size_t(written));

@@ -3,6 +3,7 @@
 
 #include "agent/containers/native/layout.h"
 #include "agent/containers/native/record.h"
+#include "agent/containers/native/upload_room.h"
 #include "agent/containers/service/runtime.h"
 #include "shared/os/file_descriptor.h"
 
@@ -55,6 +56,8 @@ private:
          {{}, QSocketNotifier(QSocketNotifier::Read)}}};
     FileDescriptor m_terminal;
     QByteArray m_pendingInput;
+    UploadRoom m_room;
+    Result<void> m_hasRoom;                              ///< an error has closed the input
     std::optional<Result<std::optional<int>>> m_outcome; ///< once the command has exited
     /// Bounds the reading after the exit, because a background process may keep writing.
     qint64 m_bytesToDrain = 0;

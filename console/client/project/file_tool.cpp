@@ -2,6 +2,7 @@
 #include "console/client/project/file_tool.h"
 
 #include "console/client/files/command_runner.h"
+#include "console/client/project/upload_plan.h"
 #include "shared/formats/kube/json.h"
 #include "shared/formats/kube/pod.h"
 #include "shared/formats/kube/status.h"
@@ -26,6 +27,29 @@ Task<> runTool(FileTool tool, files::RemoteCommand command)
             code::io, ended->errors.isEmpty() ? "The transfer was stopped"
                                               : QString::fromUtf8(ended->errors));
     co_return {};
+}
+
+Task<> writeEntries(
+    FileTool tool, QStringList arguments, std::vector<tree::Entry> entries, Progress progress)
+{
+    qint64 total = std::ssize(tree::encode({}));
+    for (const tree::Entry &entry : entries)
+        total += std::ssize(tree::encode(entry)) + (entry.hasContent() ? entry.stamp.size : 0);
+    tree::Packer packer(std::move(entries), true);
+    arguments.prepend("write");
+    files::RemoteCommand command{arguments};
+    command.output = [](const QByteArray &) { return Result<void>(); };
+    tree::Failure failure;
+    command.input = [&, sent = qint64(0)]() mutable -> Result<QByteArray> {
+        std::string piece;
+        if (!failure)
+            failure = packer.next(piece);
+        QD_TRY(resultOf(failure));
+        if (progress && !piece.empty())
+            progress("Uploading", sent += std::ssize(piece), total);
+        return QByteArray::fromStdString(piece);
+    };
+    co_return co_await runTool(tool, command);
 }
 
 Task<> awaitToolPod(FileTool tool)
@@ -72,24 +96,13 @@ Task<> FileTool::receive(QString verb, QString path, Sink sink) const
 Task<>
 FileTool::send(QStringList arguments, std::vector<tree::Entry> entries, Progress progress) const
 {
-    qint64 total = std::ssize(tree::encode({}));
-    for (const tree::Entry &entry : entries)
-        total += std::ssize(tree::encode(entry)) + (entry.hasContent() ? entry.stamp.size : 0);
-    tree::Packer packer(std::move(entries), true);
-    arguments.prepend("write");
-    files::RemoteCommand command{arguments};
-    command.output = [](const QByteArray &) { return Result<void>(); };
-    tree::Failure failure;
-    command.input = [&, sent = qint64(0)]() mutable -> Result<QByteArray> {
-        std::string piece;
-        if (!failure)
-            failure = packer.next(piece);
-        QD_TRY(resultOf(failure));
-        if (progress && !piece.empty())
-            progress("Uploading", sent += std::ssize(piece), total);
-        return QByteArray::fromStdString(piece);
-    };
-    co_return co_await runTool(*this, command);
+    const QStringList reserving =
+        arguments + QStringList(tree::kRoomOption + QString::number(roomFor(entries)));
+    const auto sent = co_await writeEntries(*this, reserving, entries, progress);
+    // The tool of version 0.3 rejects the option before it reads anything.
+    if (!sent && sent.error().text().startsWith(u"Expected wait, list PATH"))
+        co_return co_await writeEntries(*this, arguments, std::move(entries), progress);
+    co_return sent;
 }
 
 Task<> withToolPod(

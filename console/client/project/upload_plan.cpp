@@ -141,6 +141,26 @@ UploadPlan planUpload(const LocalFiles &local, const RemoteFiles &remote, Ledger
     return plan;
 }
 
+qint64 roomFor(const std::vector<tree::Entry> &entries)
+{
+    constexpr qint64 blockBytes = 4096;
+    const auto allocated = [](qint64 size) {
+        return (std::max<qint64>(size, 0) + blockBytes - 1) / blockBytes * blockBytes;
+    };
+    qint64 used = 0;
+    qint64 peak = 0;
+    for (const tree::Entry &entry : entries) {
+        if (entry.type == Type::Directory)
+            used += blockBytes;
+        else if (entry.hasContent())
+            used += allocated(entry.stamp.size);
+        peak = std::max(peak, used);
+        if (entry.type == Type::File)
+            used -= allocated(entry.replaces.size);
+    }
+    return peak;
+}
+
 QByteArray encodeLedger(const Ledger &ledger)
 {
     QByteArray bytes;

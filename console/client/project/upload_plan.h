@@ -42,6 +42,9 @@ struct UploadPlan {
 };
 
 UploadPlan planUpload(const LocalFiles &local, const RemoteFiles &remote, Ledger ledger);
+/// The most disk space that the receiver needs at any time. It keeps a replaced file until the new
+/// one is complete.
+qint64 roomFor(const std::vector<tree::Entry> &entries);
 /// As in the Compose file.
 QString shownPath(const std::string &path);
 

@@ -35,6 +35,14 @@ QString unpack(const QString &directory, const std::string &stream)
 class TestUploads : public QObject {
     Q_OBJECT
 private Q_SLOTS:
+    void aReplacedFileNeedsRoomOnlyWhileItIsSent()
+    {
+        const tree::Entry added{{Type::File, {}, {5000}, {}}};
+        const tree::Entry replaced{{Type::File, {}, {40'960}, {40'960}}};
+        QCOMPARE(project::roomFor({added, added}), 4 * 4096);
+        QCOMPARE(project::roomFor({added, replaced, replaced, replaced}), 12 * 4096);
+    }
+
     void onlySmallReadOnlyFilesBecomeSecrets()
     {
         const auto project = test::convertTree(
