@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/store/replica/deletion_steps.h"
 #include "agent/store/replica/replica.h"
 #include "agent/store/v2/kept_keys.h"
 #include "shared/base/bytes.h"
@@ -288,13 +289,15 @@ bool Replica::grows(const WriteRequest &request) const
 Result<void> Replica::proposeWrite(quint64 id, const WriteRequest &request)
 {
     const auto room = findRoom();
-    const bool isDeletion = request.kind == WriteRequest::Kind::Delete;
+    const bool isDeletion = isDeletionStep(request);
     if (!room && !isDeletion)
         return room;
-    if (auto quota = findQuota(quotaFor(request.key)); !quota && grows(request))
+    // A nearly full disk leaves almost no quota, so a deletion gets that of the cluster's own keys.
+    const auto quota = findQuota(quotaFor(isDeletion ? QStringLiteral("/_qd/") : request.key));
+    if (!quota && grows(request))
         return quota;
-    if (const auto space = findLogSpace(request.value.size()); !space)
-        return space;
+    if (room) // otherwise, findRoomToDelete() limits the log
+        QD_TRY(findLogSpace(request.value.size()));
     trimHistory();
     if (const auto little = findRoomToDelete(); !room && !little)
         return little;

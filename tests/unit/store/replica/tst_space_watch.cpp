@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/store/replica/deletion_steps.h"
 #include "agent/store/replica/space_watch.h"
 #include "tests/support/proof.h"
 
@@ -26,6 +27,21 @@ wal::Space freeMiB(qint64 free)
 class TestSpaceWatch : public QObject {
     Q_OBJECT
 private Q_SLOTS:
+    void onlyTheStepsOfADeletionMayUseANearlyFullDisk()
+    {
+        const auto isStep = [](const QString &key, const QByteArray &value, quint64 index) {
+            return store::isDeletionStep({.key = key, .value = value, .prevIndex = index});
+        };
+        const QByteArray marked = R"({"metadata":{"deletionTimestamp":"2027-01-01T00:00:00Z"}})";
+        QVERIFY(isStep("/registry/pods/a/b", marked, 7));
+        QVERIFY(isStep("/_qd/operations/nodes/m/trash/0123456789ab", "{}", 0));
+        QVERIFY(!isStep("/registry/pods/a/b", "{}", 7));
+        QVERIFY(!isStep("/registry/pods/a/new", marked, 0));
+        QVERIFY(!isStep("/registry/pods/a/b", marked + QByteArray(1 << 20, ' '), 7));
+        QVERIFY(!isStep("/registry/../mine", marked, 7));
+        QVERIFY(!isStep("/_qd/operations/nodes/m/usage", "{}", 0));
+    }
+
     void theLineIsDrawnBeforeTheDiskIsFull()
     {
         QD_PROVES("R-45");
