@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/cluster/control/disk_space.h"
+#include "agent/cluster/control/disk_room.h"
 #include "agent/cluster/control/file_digest.h"
 #include "agent/containers/images/engine/documents.h"
 #include "shared/os/files.h"
@@ -12,6 +12,11 @@
 namespace qd::images {
 
 using control::checkFreeSpace;
+
+inline Task<control::Reservation> reserveForImage(const QString &path, qint64 bytes)
+{
+    return control::reserveRoom(path, bytes, control::RoomUse::Replaceable);
+}
 
 /// "sha256:..."
 QString digestOf(const QByteArray &bytes);

@@ -534,6 +534,11 @@ Task<bool> ImageService::pruneUnused()
     co_return !removed->names.isEmpty();
 }
 
+qint64 ImageService::unusedBytes(quint64 device) const
+{
+    return control::deviceOf(d->files().directory()) == device ? d->native().unusedBytes() : 0;
+}
+
 void ImageService::usageChanged()
 {
     d->native().usageChanged();

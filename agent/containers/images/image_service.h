@@ -28,6 +28,8 @@ public:
     void proceedWithoutCatalog();
     /// Removes the pulled images that no container uses. False if there were none.
     Task<bool> pruneUnused();
+    /// What that would free on a file system, at most.
+    qint64 unusedBytes(quint64 device) const;
     void setUsage(std::function<QMap<QString, int>()> usage) override;
     void usageChanged() override;
     /// Also lists and removes these images. They must outlive this object.

@@ -187,10 +187,11 @@ Task<> ImageStore::unpackOnce(VerifiedImage image, Pin source)
         std::ignore = stored.addLayer(m_layers.value(id).entries, m_layers.value(id).fileBytes);
     }
     const QString root = scratch + "/root";
-    auto done =
-        checkFreeSpace(m_directory, std::max<qint64>(image.diskBytes - stored.diskBytes(), 0))
-            .and_then([&] { return makeSubdirectory(scratch + "/layers"); })
-            .and_then([&] { return writeRoot(root, ids, parts->configuration); });
+    QD_CO_TRY_ASSIGN(
+        room, co_await reserveForImage(m_directory, image.diskBytes - stored.diskBytes()));
+    auto done = makeSubdirectory(scratch + "/layers").and_then([&] {
+        return writeRoot(root, ids, parts->configuration);
+    });
     QString top = QStringLiteral("/"); // an image without layers takes the mode of the node's root
     for (qsizetype i = 0; done && i < ids.size(); ++i) {
         const Blob &blob = parts->layers[i];

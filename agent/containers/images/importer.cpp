@@ -87,10 +87,13 @@ Task<> Importer::store(Job *job)
     const auto progress = [job](qint64 bytes) {
         job->transfer->report("Receiving", bytes, job->request.sizeBytes);
     };
+    auto room = co_await reserveForImage(path, job->request.sizeBytes);
+    QD_CO_TRY(room);
     auto upload =
         job->stream->receive(std::make_shared<QString>(path), job->request.sizeBytes, progress);
     const auto received = co_await upload;
     QD_CO_TRY(received);
+    room->reset();
     job->transfer->report("Checking the archive");
     auto inspect = onWorker<ArchiveContents>(
         [path](const CancelFlag &cancelled) { return inspectArchive(path, cancelled); });

@@ -278,6 +278,14 @@ Task<api::ImageNames> NativeLibrary::prune()
     co_return removed;
 }
 
+qint64 NativeLibrary::unusedBytes() const
+{
+    qint64 bytes = 0;
+    for (const PulledImage &image : unusedPulled())
+        bytes += std::clamp<qint64>(image.sizeBytes, 1, kMaxUnpackedBytes);
+    return bytes;
+}
+
 Task<> NativeLibrary::evict()
 {
     if (m_store.record().pulled.isEmpty() && !m_isRecordDirty) {

@@ -33,6 +33,8 @@ public:
     Task<QString> remove(QString name, QString importedDigest);
     /// Gives the names that it removed.
     Task<api::ImageNames> prune();
+    /// The size of the images that prune() would remove.
+    qint64 unusedBytes() const;
     QList<Image> rows() const;
 
 Q_SIGNALS:

@@ -147,7 +147,7 @@ Task<> Replicator::fetchFrom(QString node, const ImportedImage *image, Transfer 
     });
     QD_CO_TRY_ASSIGN(manifest, co_await readIt);
     const qint64 total = manifest->totalBytes();
-    QD_CO_TRY(checkFreeSpace(layout, total));
+    QD_CO_TRY_ASSIGN(room, co_await reserveForImage(layout, total));
     qint64 done = 0;
     const std::function<void(qint64)> progress = [&](qint64 bytes) {
         transfer->report(step, done += bytes, total);

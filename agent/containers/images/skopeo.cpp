@@ -186,6 +186,7 @@ Task<> Skopeo::copy(const Source *source, Transfer *transfer)
     const bool isDownload = source->uploadedBytes == 0;
     const QString step = isDownload ? QStringLiteral("Downloading") : QStringLiteral("Reading");
     qint64 copied = 0;
+    control::Reservation room;
     QElapsedTimer sinceProgress;
     sinceProgress.start();
     ToolCall tool = call(QStringList{"copy", "--quiet", "--remove-signatures"} + source->arguments);
@@ -202,10 +203,12 @@ Task<> Skopeo::copy(const Source *source, Transfer *transfer)
         if (isDownload && qMax(copied, total) > kMaxArchiveBytes)
             return fail(code::limit, "it is larger than " + formatSize(kMaxArchiveBytes));
         // skopeo decompresses the layers of a Docker archive.
-        return UnpackBudget(isDownload ? kMaxArchiveBytes : source->uploadedBytes)
-            .addStreamBytes(copied)
-            .and_then(
-                [&] { return checkFreeSpace(*m_staging, std::max<qint64>(total - copied, 0)); });
+        QD_TRY(UnpackBudget(isDownload ? kMaxArchiveBytes : source->uploadedBytes)
+                   .addStreamBytes(copied));
+        if (room || total == 0) // the size is unknown until the manifest has arrived
+            return checkFreeSpace(*m_staging, 0);
+        return control::tryReserveRoom(*m_staging, total - copied, control::RoomUse::Replaceable)
+            .map([&room](const control::Reservation &granted) { room = granted; });
     };
     transfer->report(step);
     auto run = isDownload ? runWithRegistry(tool) : runTool(tool);

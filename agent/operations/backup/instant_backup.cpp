@@ -2,8 +2,7 @@
 #include "agent/operations/backup/instant_backup.h"
 
 #include "agent/cluster/config/config.h"
-#include "agent/cluster/control/disk_space.h"
-#include "agent/host/trash/node_trash.h"
+#include "agent/cluster/control/disk_room.h"
 #include "agent/kube/kubelet/engine/claimed_volume.h"
 #include "agent/kube/kubelet/engine/pressure.h"
 #include "agent/kube/kubelet/node_pods.h"
@@ -53,17 +52,32 @@ Task<Survey> survey(const QList<VolumeToSave> &sources)
     });
 }
 
-/// A copy must not take the store's reserve, get a pod evicted or displace the trash.
+/// Besides what all of our work must leave, a copy must not get a pod evicted. With `isReserved`,
+/// its room is already counted.
 Result<void>
-checkRoomForCopy(const QString &directory, const QString &thresholds, bool hasTrash, qint64 bytes)
+checkRoomForCopy(const QString &directory, const QString &thresholds, bool isReserved, qint64 bytes)
 {
     control::DiskSpace space = control::diskSpace(directory);
     space.freeBytes -= bytes + std::min(kMaxRoomMargin, space.totalBytes / 20);
     kube::kubelet::PressureSignal pressure(kube::kubelet::Pressure::Disk, thresholds);
     pressure.observe({space.freeBytes, space.totalBytes}, 0);
-    if (space.usableBytes() < 0 || pressure.isShort() || (hasTrash && trash::isDiskShort(space)))
+    if (space.usableBytes() < 0 || pressure.isShort() ||
+        !control::checkFreeSpace(directory, isReserved ? 0 : bytes))
         return fail(code::noSpace, "its node lacks the disk space for a copy");
     return {};
+}
+
+/// A target that is a directory may share the disk of the volumes, and so of their trash.
+std::function<Result<void>()>
+withTargetCheck(const std::function<Result<void>()> &check, const QString &target, QString volumes)
+{
+    if (!target.startsWith(u'/') || control::deviceOf(target) != control::deviceOf(volumes))
+        return check;
+    return [check, volumes = std::move(volumes)]() -> Result<void> {
+        if (check)
+            QD_TRY(check());
+        return control::checkFreeSpace(volumes, 0);
+    };
 }
 
 Task<Outcomes> saveInPlace(operations::Context context, QList<VolumeToSave> sources, Survey before)
@@ -148,10 +162,12 @@ stageCopy(operations::Context context, QList<VolumeToSave> sources, TreeCopy::Se
 }
 
 /// It fails if there is no copy, or if that has to make room before it is saved.
-Task<Outcomes>
-saveFromCopy(operations::Context context, QList<VolumeToSave> sources, TreeCopy::Setup setup)
+Task<Outcomes> saveFromCopy(
+    operations::Context context, QList<VolumeToSave> sources, TreeCopy::Setup setup,
+    control::Reservation reservation)
 {
     QD_CO_TRY_ASSIGN(staged, co_await stageCopy(context, sources, setup));
+    reservation.reset();
     Result<void> room;
     const Repository::Source options{
         .parent = QString(), .check = [&] { return room = setup.checkRoom(0); }};
@@ -191,8 +207,10 @@ saveDirectory(operations::Context context, VolumeToSave source, Repository::Sour
     options.directory = QFileInfo(path).path();
     options.paths = QStringList{QFileInfo(path).fileName()};
     options.tags = tags.value_or(QStringList());
-    const Repository repository(
-        source.step.repository, context.agent.workloads.stateDirectory + kWorkDirectory);
+    const QString &state = context.agent.workloads.stateDirectory;
+    options.check = withTargetCheck(
+        options.check, source.step.repository.target, kube::kubelet::managedVolumePath(state, {}));
+    const Repository repository(source.step.repository, state + kWorkDirectory);
     auto saved = co_await repository.save(options, source.step.series);
     if (!saved && saved.error().code == code::notFound)
         co_return fail(saved.error().during(kUnsharedTarget));
@@ -217,19 +235,15 @@ QD_EFFECT Task<Outcomes> saveInstant(operations::Context context, QList<VolumeTo
     }
     const QString state = QDir(context.agent.workloads.stateDirectory).absolutePath();
     QD_CO_TRY_ASSIGN(paths, volumes::CopyPaths::of(state, "backup", volumes::newCopyId()));
-    const QString disk = kube::kubelet::managedVolumePath(state, {});
-    if (!checkRoomForCopy(disk, context.config.evictionHard, true, first->allocatedBytes)) {
-        auto purging =
-            shielded(&context.trash, context.trash.purgeMovedCopies("a backup needs the space"));
-        if (const auto purged = co_await purging; !purged)
-            qCWarning(lcNode).noquote() << "backup:" << purged.error().text();
-    }
+    // Without a reservation, it can still succeed with reflinks.
+    auto room = co_await control::reserveRoom(
+        paths->staging, first->allocatedBytes, control::RoomUse::Replaceable);
     const TreeCopy::Setup setup{
         rootsOf(sources), paths->staging, first->allocatedBytes,
         std::bind_front(
-            checkRoomForCopy, paths->staging, context.config.evictionHard,
-            !context.trash.isEmpty())};
-    const auto copied = co_await saveFromCopy(context, sources, setup);
+            checkRoomForCopy, paths->staging, context.config.evictionHard, room.has_value())};
+    const auto copied = co_await saveFromCopy(
+        context, sources, setup, std::move(room).value_or(control::Reservation()));
     if (const auto removed = co_await removeDirectory(paths->staging); !removed)
         qCWarning(lcNode).noquote() << "backup:" << removed.error().text();
     if (copied)

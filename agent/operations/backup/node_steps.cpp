@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/operations/backup/node_steps.h"
 
-#include "agent/cluster/control/disk_space.h"
+#include "agent/cluster/control/disk_room.h"
 #include "agent/cluster/control/peers.h"
 #include "agent/kube/core/local_pods.h"
 #include "agent/kube/kubelet/engine/claimed_volume.h"
@@ -215,7 +215,11 @@ Task<> NodeSteps::fetch(api::VolumeBackupStep step)
     QD_CO_TRY_ASSIGN(paths, volumes::CopyPaths::of(m_stateDirectory, step.volume, step.copy));
     const QString parent = QFileInfo(paths->staging).path();
     QD_CO_TRY(makeDirectory(parent));
-    QD_CO_TRY(control::checkFreeSpace(parent, step.source.sizeBytes));
+    // The data that it replaces goes to the trash. A lost volume needs no room there.
+    const bool replaces =
+        volumes::findVolume(m_context.kubernetes.state(), step.volume).has_value();
+    const auto use = replaces ? control::RoomUse::Volume : control::RoomUse::Replaceable;
+    QD_CO_TRY_ASSIGN(room, co_await control::reserveRoom(parent, step.source.sizeBytes, use));
     const Repository repository(step.repository, m_stateDirectory + kWorkDirectory);
     volumes::CopyPaths root = *paths;
     root.staging += u'/' + step.source.directory;
@@ -227,7 +231,8 @@ Task<> NodeSteps::fetch(api::VolumeBackupStep step)
         QD_TRY(repairTree(root.staging, *tags, cancelled));
         return volumes::installCopy(root);
     });
-    auto fetched = co_await repository.restore(step.source.snapshot, paths->staging);
+    auto download = repository.restore(step.source.snapshot, paths->staging);
+    auto fetched = co_await control::whileRoomLasts(parent, std::move(download));
     if (fetched)
         fetched = co_await install;
     const auto removed = co_await removeDirectory(paths->staging);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/operations/volumes/drbd.h"
 
-#include "agent/cluster/control/disk_space.h"
+#include "agent/cluster/control/disk_room.h"
 #include "agent/containers/native/blocking.h"
 #include "agent/kube/kubelet/engine/claimed_volume.h"
 #include "agent/operations/volumes/drbd_script.h"
@@ -53,7 +53,9 @@ Result<void> allocateImage(const QString &directory, qint64 bytes)
 {
     constexpr qint64 mebibyte = 1 << 20;
     QD_TRY(makeDirectory(directory));
-    if (control::diskSpace(directory).usableBytes() < bytes - QFileInfo(directory + "/disk").size())
+    const qint64 missingBytes = bytes - QFileInfo(directory + "/disk").size();
+    const auto room = control::tryReserveRoom(directory, missingBytes, control::RoomUse::Volume);
+    if (!room && missingBytes > 0)
         return fail(code::noSpace, "not enough disk space for its image");
     for (const QString &part : kImageParts) {
         const qint64 size = part == u"disk" ? bytes : (bytes / (32'768 * mebibyte) + 2) * mebibyte;

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/operations/volumes/node_copies.h"
 
+#include "agent/cluster/control/disk_room.h"
 #include "agent/containers/native/blocking.h"
+#include "agent/host/trash/item_files.h"
 #include "agent/host/trash/node_trash.h"
 #include "agent/kube/core/local_pods.h"
 #include "agent/kube/kubelet/engine/claimed_volume.h"
@@ -64,6 +66,7 @@ public:
         , m_runDirectory(context.agent.workloads.runDirectory)
     {
         rpc::Methods &methods = context.agent.methods;
+        rpc::serveTask(methods, api::kNodeVolumeMeasure, this, &NodeCopies::measure, this);
         rpc::serve(methods, api::kNodeVolumeSend, this, &NodeCopies::send);
         rpc::serve(methods, api::kNodeVolumeReceive, this, &NodeCopies::receive);
         rpc::serve(methods, api::kNodeVolumeFind, [this](const auto &call) {
@@ -130,6 +133,13 @@ private:
         co_return directory;
     }
 
+    Task<api::VolumeSize> measure(api::VolumeTransfer request)
+    {
+        QD_CO_TRY_ASSIGN(directory, co_await prepareSource(request));
+        QD_CO_TRY_ASSIGN(bytes, co_await trash::diskUsage(*directory));
+        co_return api::VolumeSize{*bytes};
+    }
+
     void send(const TransferCall &call)
     {
         prepareSource(call.request()).spawn(this, [this, call](const Result<QString> &directory) {
@@ -157,7 +167,7 @@ private:
             auto *const end = new TunnelEnd(stream, this);
             end->setObjectName(paths->staging);
             end->run(TunnelEnd::Role::Receiver, m_kube.nodeName, [&](int socket) {
-                return fill(socket, *paths, call->isLast);
+                return fill(socket, *paths, call->isLast, call->bytes);
             });
         }
     }
@@ -178,7 +188,19 @@ private:
         co_return installed;
     }
 
-    Task<> fill(int socket, CopyPaths paths, bool isLast)
+    /// What an interrupted transfer has brought needs no room again.
+    static Task<control::Reservation> reserveFor(QString staging, qint64 bytes)
+    {
+        if (bytes > 0 && QFileInfo::exists(staging)) {
+            QD_CO_TRY_ASSIGN(received, co_await trash::diskUsage(staging));
+            bytes -= *received;
+        }
+        if (bytes <= 0)
+            co_return control::Reservation();
+        co_return co_await control::reserveRoom(staging, bytes, control::RoomUse::Volume);
+    }
+
+    Task<> fill(int socket, CopyPaths paths, bool isLast, qint64 bytes)
     {
         QD_CO_TRY(co_await awaitFileWork(paths));
         QD_CO_TRY_ASSIGN(exists, co_await hasDirectory(paths.data));
@@ -187,6 +209,8 @@ private:
             co_return co_await inWorker(fileWorkers(), syncPath, parent);
         }
         const bool isImage = !paths.mountPoint.isEmpty();
+        // An image has been allocated whole.
+        QD_CO_TRY_ASSIGN(room, co_await reserveFor(paths.staging, isImage ? 0 : bytes));
         if (isImage)
             QD_CO_TRY(co_await inWorker(fileWorkers(), prepareStaging, paths));
         else // at once, so that fence() cannot overtake it

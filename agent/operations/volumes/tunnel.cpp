@@ -21,9 +21,10 @@ class Relay : public QObject {
 public:
     using Done = std::function<void(Result<void>)>;
 
-    Relay(control::NodeLinks &links, Transfer transfer)
+    Relay(control::NodeLinks &links, Transfer transfer, qint64 bytes)
         : m_links(links)
         , m_transfer(std::move(transfer))
+        , m_bytes(bytes)
     {
     }
 
@@ -37,7 +38,7 @@ private:
     void open(const QString &node, const char *method, void (Relay::*attach)(const StreamPtr &))
     {
         const api::VolumeTransfer request{
-            m_transfer.volume, m_transfer.target.id, m_transfer.isLast};
+            m_transfer.volume, m_transfer.target.id, m_transfer.isLast, m_bytes};
         m_links.open(
             node, method, api::toMap(request), control::kNoDeadline,
             [self = QPointer(this), attach](const Result<StreamPtr> &stream) {
@@ -86,11 +87,24 @@ private:
 
     control::NodeLinks &m_links;
     Transfer m_transfer;
+    qint64 m_bytes;
     StreamPtr m_sender;
     StreamPtr m_receiver;
     QByteArray m_pending; ///< bounded by the sender's credit
     Done m_done;
 };
+
+/// 0 for the last pass, which is small and must not prolong the outage, and for an older agent.
+Task<qint64> measureSource(control::NodeLinks *links, Transfer transfer)
+{
+    if (transfer.isLast)
+        co_return 0;
+    const QCborMap request = api::toMap(api::VolumeTransfer{transfer.volume, transfer.target.id});
+    const auto size = co_await control::decodeReply<api::VolumeSize>(control::callPeer(
+        links, transfer.source, api::kNodeVolumeMeasure.name, request, control::kNoDeadline));
+    // The transfer reports any other cause itself, and checks the space as it writes.
+    co_return size ? size->bytes : 0;
+}
 
 } // namespace
 
@@ -146,9 +160,10 @@ void TunnelEnd::abort(const Error &error)
 
 Task<> relay(control::NodeLinks &links, Transfer transfer)
 {
+    QD_CO_TRY_ASSIGN(bytes, co_await measureSource(&links, transfer));
     // The task ends inside a signal of the relay's streams.
     const QScopedPointer<Relay, QScopedPointerDeleteLater> running(
-        new Relay(links, std::move(transfer)));
+        new Relay(links, std::move(transfer), *bytes));
     auto ended = fromCallback<void>([&running](const auto &done) { running->start(done); });
     co_return co_await ended;
 }

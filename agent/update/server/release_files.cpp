@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/update/server/release_files.h"
 
-#include "agent/cluster/control/disk_space.h"
+#include "agent/cluster/control/disk_room.h"
 #include "agent/cluster/control/file_digest.h"
 #include "agent/cluster/control/peers.h"
 #include "agent/update/disk/release_file.h"
@@ -95,13 +95,14 @@ void ReleaseFiles::keep(const QString &sha256)
 
 Result<std::shared_ptr<const QString>> ReleaseFiles::stage(qint64 sizeBytes)
 {
-    const auto remove = [](const QString *path) {
+    QD_TRY(makeSubdirectory(m_directory));
+    QD_TRY_ASSIGN(
+        room, control::tryReserveRoom(m_directory, sizeBytes, control::RoomUse::Replaceable));
+    const auto remove = [held = *room](const QString *path) {
         QFile::remove(*std::unique_ptr<const QString>(path));
     };
     const QString path = pathOf(QUuid::createUuid().toString(QUuid::Id128) + ".part");
-    return makeSubdirectory(m_directory)
-        .and_then([&] { return control::checkFreeSpace(m_directory, sizeBytes); })
-        .map([&] { return std::shared_ptr<const QString>(new QString(path), remove); });
+    return std::shared_ptr<const QString>(new QString(path), remove);
 }
 
 Task<> ReleaseFiles::adopt(QString path, const QString &sha256)

@@ -213,7 +213,7 @@ class Moves(VolumeCase):
         self.cluster.in_node(4, "mount", "--mkdir", "-t", "tmpfs", "-o", "size=1m", "none", staging)
         self.addCleanup(self.cluster.in_node, 4, "umount", "-l", staging)
         (self.directory() / "large").write_bytes(os.urandom(4 << 20))
-        self.assertRegex(self.move(4, check=False).stderr, "node-4.*(No space left|not enough disk space)")
+        self.assertRegex(self.move(4, check=False).stderr, r"node-4.*not enough disk space \(4.\d MiB needed")
         self.wait_problem("cannot be moved")
         self.cluster.ctl("volume", "cancel", DATA)
         self.wait_volume(state="Ready", nodeName="node-5")

@@ -30,7 +30,13 @@ struct VolumeTransfer {
     QString name;
     QString copy;        ///< the ID of the new copy
     bool isLast = false; ///< the pods have stopped
-    QD_FIELDS(name, copy, isLast)
+    qint64 bytes = 0;    ///< the room that the receiver reserves; 0: unknown
+    QD_FIELDS(name, copy, isLast, bytes)
+};
+
+struct VolumeSize {
+    qint64 bytes = 0;
+    QD_FIELDS(bytes)
 };
 
 struct VolumeReplicate {
@@ -74,6 +80,8 @@ inline constexpr Method<NodeId, Items<NodeRisk>> kNodeRisks{
 inline constexpr Method<NoParameters, ReplicaSpace> kNodeVolumeSpace{
     "nodevolume.space", Access::Node, "Check that this node can hold a replicated copy.",
     Effect::Read};
+inline constexpr Method<VolumeTransfer, VolumeSize> kNodeVolumeMeasure{
+    "nodevolume.measure", Access::Node, "Measure a moving volume.", Effect::Read};
 inline constexpr Method<VolumeTransfer, RawBytes> kNodeVolumeReceive{
     "nodevolume.receive", Access::Node, "Write a copy of a moving volume, with rsync."};
 inline constexpr Method<VolumeTransfer, RawBytes> kNodeVolumeSend{
