@@ -204,6 +204,7 @@ Item {
         property alias selected: list.selected
         readonly property var item: choice.items?.[list.selected]
         readonly property bool isBackup: dialogs.operation === "restore"
+        readonly property bool replaces: isBackup || choice.item?.isDeployed === true
 
         title: isBackup ? qsTr("Restore the data of %1").arg(dialogs.key)
                         : qsTr("Restore a deleted application")
@@ -211,13 +212,14 @@ Item {
             if (!choice.items?.length)
                 return choice.errorText ? "" : choice.items ? qsTr("There is nothing to restore.")
                                                             : qsTr("Loading…");
-            return isBackup ? qsTr("It restarts with this data. The old data goes to the trash.")
+            return replaces ? qsTr("It restarts with this data. The old data goes to the trash.")
                             : qsTr("It returns with its volumes and its configuration.");
         }
         actText: qsTr("Restore")
-        danger: isBackup
+        danger: replaces
         allowed: choice.item !== undefined
-        onSubmitted: dialogs.finish(choice, {[isBackup ? "id" : "name"]: choice.item.id})
+        onSubmitted: dialogs.finish(choice, isBackup ? {"id": choice.item.id}
+            : Object.assign({"name": choice.item.id}, replaces ? {"replace": true} : {}))
         fields: StepList {
             id: list
 

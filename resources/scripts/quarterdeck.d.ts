@@ -606,8 +606,10 @@ interface Apps {
     restore(request: AppChange & {id?: string}): AppReply;
     /** `data` is what else to delete; "all" includes a Compose project's directories. */
     remove(request: AppChange & {data?: "keep" | "volumes" | "all"}): AppReply;
-    deleted(request?: {namespace?: string}): {items: {id: string, name: string, deleted: string, expires: string}[]};
-    undelete(request: {name: string}): AppReply;
+    deleted(request?: {namespace?: string}): {items: {id: string, name: string, deleted: string, expires: string,
+        isDeployed: boolean}[]};
+    /** `replace` gives an application that is deployed again its old data and Secrets. */
+    undelete(request: {name: string, replace?: boolean}): AppReply;
     /** Deploys from a Git repository whenever it changes. */
     follow(request: {name: string, repository: string, ref?: string, path?: string, schedule?: string,
         secret?: string}): AppReply;

@@ -7,6 +7,7 @@
 #include "agent/containers/service/syntax.h"
 #include "agent/host/trash/node_trash.h"
 #include "agent/operations/core/confined_caller.h"
+#include "agent/operations/trash/engine/applications.h"
 #include "agent/operations/trash/engine/restore_plan.h"
 #include "agent/operations/trash/redundancy_lists.h"
 #include "agent/operations/trash/restore_steps.h"
@@ -99,7 +100,9 @@ public:
         rpc::serveTask(methods, api::kTrashList, this, &VoterService::list, this);
         rpc::serveTask(methods, api::kTrashRestore, this, &VoterService::restore, this);
         rpc::serveTask(methods, api::kTrashEmpty, this, &VoterService::empty, this);
-        rpc::serveTask(methods, api::kAppDeleted, this, &VoterService::listApplications, this);
+        rpc::serve(methods, api::kAppDeleted, [this](const auto &call) {
+            listApplications(call.caller(), call->ns).spawn(this, call);
+        });
         rpc::serve(methods, api::kAppUndelete, [this](const auto &call) {
             undelete(call.caller(), call.request()).spawn(this, call);
         });
@@ -246,46 +249,77 @@ private:
                !operations::predatesNamespace(state(), ns, record.deletedMs);
     }
 
-    /// Those that were entirely in the present namespace of this name.
-    Task<QList<Entry>> applicationsIn(QString ns)
+    /// Whether it was entirely in the present namespace of this name.
+    bool isWithin(const QString &ns, const Entry &entry) const
     {
-        auto all = co_await currentEntries();
-        QD_CO_TRY(all);
-        all->removeIf([&](const Entry &entry) {
-            return entry.kind != u"application" ||
-                   !std::ranges::all_of(
-                       entry.objects, std::bind_front(&VoterService::isIn, this, ns));
-        });
-        co_return all;
+        return std::ranges::all_of(entry.objects, std::bind_front(&VoterService::isIn, this, ns));
     }
 
-    Task<api::Items<TrashEntry>> listApplications(api::AppName request)
+    /// As `qdctl app list` names it.
+    QString listedNameOf(const Deleted &workload) const
     {
-        QD_CO_TRY_ASSIGN(all, co_await applicationsIn(request.ns));
+        const auto stored = m_catalog.store.getLocal({kObjectRoot + u'/' + workload.uid});
+        const auto object = decodeObject(stored ? stored->node.value : QByteArray());
+        const QString &name = workload.key.name;
+        return workload.key.ns + u'/' + (object ? (*object)->labels.value("app", name) : name);
+    }
+
+    /// Of all namespaces if `ns` is empty.
+    Task<QList<Entry>> applicationsIn(rpc::Caller caller, QString ns)
+    {
+        QD_CO_TRY_ASSIGN(all, co_await currentEntries());
+        const WorkloadNamer namer = std::bind_front(&VoterService::listedNameOf, this);
+        QList<Entry> found;
+        for (const Entry &entry : *all)
+            found += applicationsOf(entry, namer);
+        found.removeIf([&](const Entry &entry) {
+            return (!ns.isEmpty() && !entry.name.startsWith(ns + u'/')) ||
+                   (operations::isConfined(caller) && !isWithin(ns, entry));
+        });
+        co_return found;
+    }
+
+    Task<api::Items<TrashEntry>> listApplications(rpc::Caller caller, QString ns)
+    {
+        QD_CO_TRY_ASSIGN(all, co_await applicationsIn(caller, ns));
         co_return replyOf(rowsOf(*all));
     }
 
-    /// It brings back only what the caller could create.
-    Task<api::TrashRestored> undelete(rpc::Caller caller, api::AppName request)
+    /// A confined user gets back only what they could create, or with `replace`, overwrite.
+    Result<void> checkConfined(
+        const rpc::Caller &caller, const api::AppUndelete &request, const Entry &entry) const
     {
-        QD_CO_TRY_ASSIGN(all, co_await applicationsIn(request.ns));
+        for (const Deleted &record :
+             objectsToRestore(state(), m_catalog.contents(), {.objects = uidsOf(entry)})) {
+            const Resource &type = resourceOf(record.key.kind);
+            const auto may = [&](const QString &verb) {
+                return rbac::allows(
+                    state(), {caller.origin, {}}, {verb, type.group, type.plural, {}, request.ns});
+            };
+            if (!isIn(request.ns, record) || type.group.startsWith(u"rbac.") || !may("create") ||
+                (request.replace && !may("delete")))
+                return fail(code::denied, "Only an admin can restore its " + type.kindName);
+        }
+        return {};
+    }
+
+    Task<api::TrashRestored> undelete(rpc::Caller caller, api::AppUndelete request)
+    {
+        QD_CO_TRY_ASSIGN(all, co_await applicationsIn(caller, request.ns));
         const auto entry = std::ranges::find(*all, request.name, &Entry::id);
-        if (entry == all->end())
+        const bool isAdmin = caller.role == security::Role::Admin;
+        if (entry == all->end() || (!isAdmin && !isWithin(request.ns, *entry)))
             co_return fail(
                 code::notFound, "It is not an application within " + request.ns +
                                     "; an admin can use qdctl trash restore");
-        for (const Deleted &record :
-             objectsToRestore(state(), m_catalog.contents(), {.objects = uidsOf(*entry)})) {
-            const Resource &type = resourceOf(record.key.kind);
-            const bool mayCreate = isIn(request.ns, record) && !type.group.startsWith(u"rbac.") &&
-                                   rbac::allows(
-                                       state(), {caller.origin, {}},
-                                       {"create", type.group, type.plural, {}, request.ns});
-            if (operations::isConfined(caller) && !mayCreate)
-                co_return fail(code::denied, "Only an admin can restore its " + type.kindName);
-        }
-        const api::TrashRestore whole{entry->id};
-        co_return co_await restore(whole);
+        if (operations::isConfined(caller))
+            QD_CO_TRY(checkConfined(caller, request, *entry));
+        if (const ObjectPtr ns = state().find({Kind::Namespace, {}, request.ns}); ns && ns->deleting)
+            co_return fail(
+                code::conflict, "The namespace " + request.ns +
+                                    " is still being deleted; qdctl trash restore waits for that");
+        const api::TrashRestore options{entry->id, request.replace};
+        co_return co_await restoreEntry(*entry, options);
     }
 
     /// A claim that is deleted but in use may have no record: it can outlast one, or predate them.
@@ -307,22 +341,27 @@ private:
     Task<api::TrashRestored> restore(api::TrashRestore request)
     {
         QD_CO_TRY_ASSIGN(entry, co_await entryToRestore(request.name));
-        const QString id = entry->id;
+        co_return co_await restoreEntry(*entry, request);
+    }
+
+    Task<api::TrashRestored> restoreEntry(Entry entry, api::TrashRestore request)
+    {
+        const QString id = entry.id;
         const Restore earlier = m_catalog.restores.all().value(id);
         const quint64 index = m_catalog.restores.indexOf(id);
         if (!earlier.isRunning() || !earlier.hasBegun) {
             const Restore wanted{
-                .name = entry->name,
+                .name = entry.name,
                 .replace = request.replace,
                 .partial = request.partial,
-                .namespaceUid = entry->namespaceUid,
-                .objects = uidsOf(*entry),
-                .items = entry->objects.isEmpty() ? entry->items : QList<NodeItem>(),
+                .namespaceUid = entry.namespaceUid,
+                .objects = uidsOf(entry),
+                .items = entry.objects.isEmpty() ? entry.items : QList<NodeItem>(),
                 .replacement = volumes::newCopyId(),
-                .undoes = entry->undoes};
+                .undoes = entry.undoes};
             QD_CO_TRY(co_await m_catalog.restores.put(id, wanted, index, kRetentionSeconds));
         } else if (request.replace && !earlier.replace) {
-            co_return fail(code::conflict, entry->name + " is being restored without --replace");
+            co_return fail(code::conflict, entry.name + " is being restored without --replace");
         }
         const std::function<bool()> hasEnded = [this, id, index] {
             return m_catalog.restores.indexOf(id) > index && !isRestoring(id);

@@ -27,7 +27,7 @@ constexpr Operation kOperations[] = {
     {"restore", true, "name id wait timeout", restore},
     {"remove", true, "name data wait timeout", removeApplication},
     {"deleted", false, "namespace", deleted, false},
-    {"undelete", true, "name", undelete, false},
+    {"undelete", true, "name replace", undelete, false},
     {"follow", true, "name repository ref path schedule secret", follow, false},
     {"unfollow", true, "name", unfollow, false}};
 
@@ -35,7 +35,7 @@ Result<void> checkField(const QString &name, const QJsonValue &value)
 {
     const auto isText = [](const QVariant &each) { return each.typeId() == QMetaType::QString; };
     const QString start = "Invalid " + name + "; expected ";
-    if (matchesWhole(name, "reveal|wait|enabled|backup|restore"))
+    if (matchesWhole(name, "reveal|wait|enabled|backup|restore|replace"))
         return require(value.isBool(), start + "true or false");
     if (matchesWhole(name, "timeout|replicas|revision"))
         return require(value.toInt(-1) >= 0, start + "a whole number");

@@ -21,6 +21,55 @@ QStringList boundClaimsOf(const Target &target)
     return names;
 }
 
+/// Newest first.
+Task<QList<TrashEntry>> readDeleted(Target *target)
+{
+    QD_CO_TRY(co_await readGroups(target));
+    QList<TrashEntry> found;
+    const QStringList namespaces = target->namespaces();
+    for (const QString &ns : namespaces) {
+        const api::AppName scope{ns};
+        auto entries = co_await target->call(api::kAppDeleted, scope);
+        // An agent of version 0.3 lists only one namespace.
+        if (ns.isEmpty() && (!entries || entries->items.isEmpty()))
+            entries = co_await target->call(api::kTrashList);
+        QD_CO_TRY(entries);
+        found += entries->items;
+    }
+    found.removeIf([](const TrashEntry &entry) { return entry.kind != u"application"; });
+    co_return found;
+}
+
+bool isDeployed(const Target &target, const TrashEntry &entry)
+{
+    return !podTemplateOf(target.grouping.groups.value(entry.name).objects.value(0)).isEmpty();
+}
+
+/// Objects without data, of an application that runs: an update that drops a service leaves these.
+bool isLeftover(const Target &target, const TrashEntry &entry)
+{
+    return entry.state == u"ready" && entry.directories.isEmpty() && isDeployed(target, entry);
+}
+
+/// By their IDs or names. Failing that, by a workload, after which `qdctl trash list` names them.
+QList<TrashEntry> entriesNamed(const QList<TrashEntry> &entries, const QString &word)
+{
+    QList<TrashEntry> named;
+    QList<TrashEntry> containing;
+    for (const TrashEntry &entry : entries) {
+        const auto isWorkload = [&word](const QString &object) {
+            return object.section(u'/', 1) == word &&
+                   matchesWhole(
+                       object, "(Deployment|\\w+Set|\\w*Job|Pod|ReplicationController)/.*");
+        };
+        if (entry.id == word || entry.name.section(u'/', 1) == word)
+            named += entry;
+        else if (std::ranges::any_of(entry.objects, isWorkload))
+            containing += entry;
+    }
+    return named.isEmpty() ? containing : named;
+}
+
 } // namespace
 
 Task<QList<Backup>> readBackups(const Target *target)
@@ -122,43 +171,38 @@ Response removeApplication(Target *target)
 
 Response deleted(Target *target)
 {
-    QD_CO_TRY(co_await readGroups(target));
+    QD_CO_TRY_ASSIGN(entries, co_await readDeleted(target));
     QJsonArray items;
-    const QStringList namespaces = target->namespaces();
-    for (const QString &ns : namespaces) {
-        auto listing =
-            ns.isEmpty() ? target->call(api::kTrashList) : target->call(api::kAppDeleted, {ns});
-        QD_CO_TRY_ASSIGN(entries, co_await listing);
-        for (const TrashEntry &entry : entries->items) {
-            // An update that drops a service also leaves an entry.
-            const Objects live = target->grouping.groups.value(entry.name).objects;
-            const bool isBack = entry.state == u"ready" && !podTemplateOf(live.value(0)).isEmpty();
-            if (entry.kind == u"application" && !isBack)
-                items += codec::toJson(entry);
-        }
+    for (const TrashEntry &entry : *entries) {
+        QJsonObject item = codec::toJson(entry);
+        item.insert("isDeployed", isDeployed(*target, entry));
+        if (!isLeftover(*target, entry))
+            items += item;
     }
     co_return QJsonObject{{"items", items}};
 }
 
 Response undelete(Target *target)
 {
-    QD_CO_TRY_ASSIGN(all, co_await deleted(target));
-    QStringList matches;
-    api::AppName request;
-    for (const QJsonObject &entry : objectsAt(*all, "items")) {
-        const QString key = stringAt(entry, "name");
-        if (entry["id"] != target->name && key.section(u'/', 1) != target->name)
-            continue;
-        if (!matches.contains(key)) // the newest is first
-            request = {key.section(u'/', 0, 0), stringAt(entry, "id")};
-        matches += key;
-    }
-    matches.removeDuplicates();
+    QD_CO_TRY_ASSIGN(all, co_await readDeleted(target));
+    QList<TrashEntry> matches = entriesNamed(*all, target->name);
     if (matches.isEmpty())
         co_return fail(
             code::notFound, "The trash has no application \"" + target->text("name") + u'"');
+    QStringList names;
+    std::ranges::transform(matches, std::back_inserter(names), &TrashEntry::name);
+    names.removeDuplicates();
     QD_CO_TRY(
-        require(matches.size() == 1, "Several applications had this name: " + matches.join(", ")));
+        require(names.size() == 1, "Several applications had this name: " + names.join(", ")));
+    std::ranges::stable_sort(matches, {}, std::bind_front(isLeftover, std::cref(*target)));
+    const TrashEntry entry = matches.first();
+    const api::AppUndelete request{
+        entry.name.section(u'/', 0, 0), entry.id, boolAt(target->request, "replace")};
+    QD_CO_TRY(require(
+        !isLeftover(*target, entry) || entry.id == target->name || request.replace,
+        entry.name +
+            " is deployed, and the trash has none of its volumes. To restore its deleted " +
+            "objects, run qdctl app undelete " + entry.id));
     QD_CO_TRY_ASSIGN(
         restored, co_await target->call(api::kAppUndelete, request, Target::kTransferMs));
     target->warnings += restored->notes;

@@ -10,7 +10,7 @@ from typing import Any
 
 import sample_images
 from automation_case import WebRequest, WebServer
-from kube_case import IDLE, IMAGE, KubeCase, container, manifest, workload
+from kube_case import IDLE, IMAGE, KubeCase, container, manifest, service, workload
 from qdtest import main, proves, wait_for
 from registry_proxy import RegistryProxy
 
@@ -89,6 +89,38 @@ class Running(AppCase):
             self.app(verb, "tools")
             self.assertEqual(len(self.pods("tools")["tools"]), pods)
             self.assertEqual([each["spec"]["suspend"] for each in self.api.call("GET", path)["items"]], suspended)
+
+    @proves()
+    def test_undelete_finds_an_application_that_is_deployed_again(self) -> None:
+        web = {**SERVER, "volumes": ["one:/one"]}
+        self.up("notes", web=web)
+        self.sh("notes", "echo old >/one/f")
+        self.cluster.ctl("compose", "-f", f"{self.cluster.dir}/notes/compose.yaml", "down", "-v", timeout=300)
+        self.up("notes", web=web)
+        listed, = wait_for(lambda: [each for each in self.app("deleted", "-n", "notes")["items"]
+                                    if each["state"] == "ready"], 60, "its data is in the trash")
+        self.assertEqual((listed["name"], listed["isDeployed"]), ("notes/notes", True))
+        self.refused("Pass --replace", "undelete", "notes")
+        self.app("undelete", "notes", "--replace")
+        wait_for(lambda: self.cluster.ctl("app", "exec", "notes", "--", "cat", "/one/f", check=False).stdout == "old\n",
+                 60, "it runs on the old data")
+        self.refused("is deployed, and the trash has none of its volumes", "undelete", "notes")
+
+    @proves()
+    def test_undelete_finds_each_application_that_one_command_has_deleted(self) -> None:
+        second = workload("Deployment", "second", namespace="pair")
+        second["metadata"]["labels"] = {"app": "other"}
+        objects = [workload("Deployment", "first", namespace="pair"), service("first", namespace="pair"), second]
+        self.api.create(manifest("Namespace", "pair"))
+        file = self.file("pair.json", json.dumps({"apiVersion": "v1", "kind": "List", "items": objects}))
+        self.kubectl("create", "-f", file)
+        self.kubectl("delete", "-f", file)
+        self.assertEqual([each["name"] for each in self.app("deleted")["items"] if each["name"].startswith("pair/")],
+                         ["pair/first", "pair/other"])
+        self.app("undelete", "other")
+        self.assertEqual([each["metadata"]["name"] for each in self.api.list("Deployment", "pair")], ["second"])
+        self.app("undelete", "first")
+        self.assertEqual([len(self.api.list(kind, "pair")) for kind in ("Deployment", "Service")], [2, 1])
 
 
 class Changes(AppCase):

@@ -134,7 +134,9 @@ Task<> runApp(Invocation *run, QString columns)
         co_return {};
     }
     const bool removes = verb == u"remove";
-    if ((removes || verb == u"restore" || request->contains("restore")) &&
+    const bool replaces = verb == u"restore" || request->contains("replace") ||
+                          (verb == u"rollback" && request->contains("restore"));
+    if ((removes || replaces) &&
         !confirmAtPrompt(
             *run, (removes ? "Remove " : "Replace the data of ") +
                       visible(run->values().text("APP")) + u'?'))
@@ -335,7 +337,8 @@ struct AppCommands {
                 "id name state deleted expires data=bytes"),
             appApplet(
                 "undelete shop", "Bring an application back from the trash.",
-                {{"APP", "its name, or its ID in the trash"}}),
+                {{"APP", "its name, or its ID in the trash"}},
+                {{"replace", {}, "if it is deployed again, replace its data and Secrets"}, yes}),
             appApplet(
                 "follow shop/shop https://git.example.org/shop.git",
                 "Deploy each new commit of a Git repository.",

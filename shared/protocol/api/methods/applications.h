@@ -42,6 +42,13 @@ struct AppRepository {
     QD_FIELDS(ns, name, repository, ref, path, schedule, secret, error)
 };
 
+struct AppUndelete {
+    QString ns;
+    QString name;         ///< the ID that app.deleted gives
+    bool replace = false; ///< as in trash.restore
+    QD_FIELDS(ns, name, replace)
+};
+
 inline constexpr Method<AppVolumes, Backup> kAppBackup{
     "app.backup", Access::Operator, "Back up only these claims."};
 inline constexpr Method<AppVolumes, Backup> kAppRestore{
@@ -51,8 +58,9 @@ inline constexpr Method<AppVolumes, Backup> kNodeAppBackup{
 inline constexpr Method<AppVolumes, Backup> kNodeAppRestore{
     "nodeapp.restore", Access::Node, "As app.restore, for a deployment."};
 inline constexpr Method<AppName, Items<TrashEntry>> kAppDeleted{
-    "app.deleted", Access::Operator, "List a namespace's deleted applications.", Effect::Read};
-inline constexpr Method<AppName, TrashRestored> kAppUndelete{
+    "app.deleted", Access::Operator, "List the deleted applications of one namespace, or all.",
+    Effect::Read};
+inline constexpr Method<AppUndelete, TrashRestored> kAppUndelete{
     "app.undelete", Access::Operator, "Restore a deleted application, by its ID in the trash."};
 inline constexpr Method<AppName, Items<AppImage>> kAppImages{
     "app.images", Access::Operator, "Look for newer images of the workload KIND/NAME."};

@@ -2,6 +2,7 @@
 #include "agent/kube/kinds/volume_place.h"
 #include "agent/kube/kinds/workloads.h"
 #include "agent/operations/saved_objects/engine/manifests.h"
+#include "agent/operations/trash/engine/applications.h"
 #include "agent/operations/trash/engine/entries.h"
 #include "agent/operations/trash/engine/redundancy.h"
 #include "agent/operations/trash/engine/restore_plan.h"
@@ -66,6 +67,28 @@ private Q_SLOTS:
         QCOMPARE(
             bin.summary(), "namespace b 2, claim a/two 1, claim a/one 1, application a/shop 2, "
                            "objects a/early 1");
+    }
+
+    void eachApplicationOfAnEntryHasItsOwnObjectsAndTheCommonOnes()
+    {
+        Bin bin;
+        bin.add(
+            kinds::kStatefulSet, "a/db", 0,
+            "'spec': {'volumeClaimTemplates': [{'metadata': {'name': 'data'}}]}");
+        const QString claim = bin.add(kinds::kClaim, "a/data-db-0", 1);
+        bin.contents.items.insert("m", {"m", {"0123456789ab", reason::kDeleted, {}, {}, claim}});
+        bin.add(Kind::Deployment, "a/web", 2);
+        bin.add(Kind::Service, "a/web", 3);
+        bin.add(Kind::ConfigMap, "a/common", 4);
+        QCOMPARE(bin.summary(), "application a/db 5");
+        const auto nameOf = [](const Deleted &each) { return QString("a/" + each.key.name); };
+        QStringList parts;
+        for (const Entry &part : applicationsOf(bin.entries().first(), nameOf)) {
+            parts += part.name + u' ' + QString::number(part.items.size());
+            for (const Deleted &record : part.objects)
+                parts.last() += u' ' + record.key.name;
+        }
+        QCOMPARE(parts, (QStringList{"a/db 1 db data-db-0 common", "a/web 0 web web common"}));
     }
 
     void aVolumeThatAwaitsItsClaimCanBeReplaced()
