@@ -10,6 +10,7 @@
 #include "agent/containers/service/machines.h"
 #include "agent/containers/service/service.h"
 #include "agent/containers/tracing/service.h"
+#include "agent/host/trash/node_trash.h"
 #include "agent/network/overlay/service.h"
 #include "agent/node/kube_features.h"
 #include "agent/node/metrics/service.h"
@@ -68,6 +69,12 @@ QList<Container> containersExceptRkt(const Workloads &all)
     return rows;
 }
 
+Task<> pruneImages(images::ImageService *images, quint64 /*device*/)
+{
+    QD_CO_TRY(co_await images->pruneUnused());
+    co_return {};
+}
+
 void startNodeTools(const control::FeatureContext &context, const Config &config, Workloads &all)
 {
     all.tracing = tracing::start(
@@ -114,6 +121,9 @@ control::Feature startWorkloads(const control::FeatureContext &context, const Co
 
     all->native = std::make_unique<nativeruntime::NativeRuntime>(context, *all->images);
     runtimes.push_back(all->native.get());
+    all->native->trash().room().addSpare(
+        {std::bind_front(&images::ImageService::unusedBytes, all->images.get()),
+         std::bind_front(pruneImages, all->images.get())});
     if (const nativeruntime::Services *native = all->native->services())
         all->firewall->add("containers", [layout = native->layout] {
             return nativeruntime::repairFirewall(layout);

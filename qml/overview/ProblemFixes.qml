@@ -31,8 +31,8 @@ RequestDialog {
         [qsTr("Manage volumes"), "volume.lost volume.move volume.fenced volume.usage "
          + "volume.down volume.degraded volume.differed volume.full", "volume"],
         [qsTr("Manage volumes"), "volume.survivor", "volume"],
-        [qsTr("Open the trash"), "volume.deleted volume.emptied trash.restore trash.failed",
-         "trash"],
+        [qsTr("Open the trash"), "volume.deleted volume.emptied trash.restore trash.failed "
+         + "trash.threatened trash.displaced", "trash"],
         [qsTr("Manage backups"), "backup.failed backup.inconsistent backup.missed backup.omitted "
          + "backup.drill backup.none", "backup"],
         [qsTr("Review runs"), "automation.failed automation.missed", "automation"],

@@ -2,6 +2,7 @@
 #include "agent/host/trash/item_files.h"
 
 #include "shared/base/effect.h"
+#include "shared/base/string_utils.h"
 #include "shared/os/files.h"
 #include "shared/os/process.h"
 #include "shared/os/replace_file.h"
@@ -31,6 +32,25 @@ Result<void> renameDurably(const QString &from, const QString &to)
     return syncPath(QFileInfo(from).path());
 }
 
+QString placeholderName(const QString &id)
+{
+    return "recovered-" + id;
+}
+
+Item placeholderFor(const QFileInfo &directory, const QString &area)
+{
+    const QString id = directory.fileName();
+    const bool isVolume = area == kVolumeTrash;
+    return {
+        .id = id,
+        .reason = isVolume ? reason::kPruned : reason::kContainer,
+        .name = (isVolume ? "default/" : "") + placeholderName(id),
+        .volume = placeholderName(id),
+        .capacity = "1Gi",
+        .accessModes = QStringList{"ReadWriteOnce"},
+        .deletedMs = directory.metadataChangeTime().toMSecsSinceEpoch()};
+}
+
 } // namespace
 
 QD_EFFECT QByteArray mountTable()
@@ -54,8 +74,30 @@ StoredItems loadItems(const QString &stateDirectory)
             else
                 stored.error = item.error().during(record.filePath()).text();
         }
+        for (const QFileInfo &each : directory.entryInfoList(QDir::Dirs | QDir::NoDotAndDotDot)) {
+            if (matchesWhole(each.fileName(), "[0-9a-fr][0-9a-f]{11}") &&
+                !directory.exists(each.fileName() + ".json"))
+                stored.items += placeholderFor(each, area);
+        }
+        for (const QFileInfo &record : directory.entryInfoList({lossPath("*")})) {
+            const auto loss = decodeItem(readOrEmpty(record.filePath(), kItemFormat.maxBytes + 1));
+            if (loss)
+                stored.losses += *loss;
+            else
+                stored.condemned += record.filePath();
+        }
     }
     return stored;
+}
+
+bool isPlaceholder(const Item &item)
+{
+    return item.volume == placeholderName(item.id);
+}
+
+Result<void> saveLoss(const QString &place, const Item &item)
+{
+    return replaceFile(lossPath(place), kItemFormat.encode(item), 0600);
 }
 
 Result<void> saveRecord(const QString &place, const Item &item)
@@ -67,7 +109,9 @@ Result<void> moveIn(const QString &directory, const QString &place, const Item &
 {
     QD_TRY(checkUnmounted(directory));
     QD_TRY(makeDirectory(QFileInfo(place).path()));
-    QD_TRY(saveRecord(place, item));
+    // A deletion must work on a full disk, and a rename needs no space.
+    if (auto saved = saveRecord(place, item); !saved && saved.error().code != code::noSpace)
+        return saved;
     const auto moved = renameDurably(directory, place);
     if (!QFileInfo::exists(place))
         QFile::remove(place + ".json"); // or else at the next start

@@ -5,17 +5,27 @@
 #include "shared/async/task.h"
 
 /// An item on disk: the directory `place`, and its record `place`.json. The record is written
-/// before the directory arrives, and removed after it has left. All but the tasks block.
+/// before the directory arrives, or on a full disk as soon as possible, and removed after it has
+/// left. All but the tasks block.
 namespace qd::trash {
 
 struct StoredItems {
-    QList<Item> items;
+    QList<Item> items;     ///< with a placeholder for each directory that has no record
+    QList<Item> losses;    ///< see saveLoss()
     QStringList condemned; ///< directories whose deletion was interrupted
     QString error;         ///< about a record that cannot be read; its directory stays
 };
 
 QByteArray mountTable();
 StoredItems loadItems(const QString &stateDirectory);
+/// Whether it only stands in for a record that a crash on a full disk has prevented.
+bool isPlaceholder(const Item &item);
+inline QString lossPath(const QString &place)
+{
+    return place + ".lost";
+}
+/// Leaves a record of an item that was deleted early, at its `deletedMs`.
+Result<void> saveLoss(const QString &place, const Item &item);
 Result<void> saveRecord(const QString &place, const Item &item);
 /// code::conflict if the directory is mounted.
 Result<void> moveIn(const QString &directory, const QString &place, const Item &item);

@@ -2,34 +2,32 @@
 #include "agent/host/trash/node_trash.h"
 
 #include "agent/cluster/control/event_sink.h"
+#include "agent/cluster/control/room_plan.h"
 #include "agent/host/trash/item_files.h"
 #include "agent/store/client/operations.h"
 #include "shared/async/async.h"
 #include "shared/base/string_utils.h"
 
 #include <QFileInfo>
-#include <sys/stat.h>
 
 namespace qd::trash {
 namespace {
 
 constexpr std::chrono::seconds kDiskCheckInterval{2};
 constexpr qint64 kReconcileIntervalMs = 600'000;
-/// Above the kubelet's default threshold for evictions.
-constexpr qint64 kMinFreeBytes = qint64(2560) << 20;
-
-dev_t deviceOf(const QString &path)
-{
-    struct stat about {};
-    return stat(QFile::encodeName(path).constData(), &about) == 0 ? about.st_dev : 0;
-}
-
-} // namespace
+/// How long health warns before unique data goes, even if the disk has filled at once.
+constexpr qint64 kMinWarningMs = 15'000;
+/// How long the warning outlasts its cause.
+constexpr qint64 kWarningTailMs = 30'000;
+/// How long health reports that unique data has gone.
+constexpr qint64 kLossAlertMs = 24LL * 3'600'000;
 
 bool isDiskShort(const control::DiskSpace &disk)
 {
-    return disk.freeBytes < std::min(kMinFreeBytes, disk.totalBytes / 10) || disk.usableBytes() < 0;
+    return disk.freeBytes < control::trashThresholdBytes(disk);
 }
+
+} // namespace
 
 NodeTrash::NodeTrash(const control::FeatureContext &agent)
     : m_agent(agent)
@@ -40,7 +38,15 @@ NodeTrash::NodeTrash(const control::FeatureContext &agent)
     for (const Item &item : stored.items)
         m_items.insert(item.id, item);
     m_condemned = stored.condemned;
+    m_losses = stored.losses;
+    for (const Item &loss : stored.losses) {
+        if (nowMs() - loss.deletedMs >= kLossAlertMs)
+            m_condemned += lossPath(placeOf(loss));
+    }
     m_loadError = stored.error;
+    m_room.addSpare({std::bind_front(&NodeTrash::redundantBytes, this), [this](quint64 device) {
+                         return shielded(this, purgeRedundant(device));
+                     }});
     // The store may list an item that left just before a crash.
     if (QFileInfo::exists(m_stateDirectory + u'/' + kVolumeTrash) ||
         QFileInfo::exists(m_stateDirectory + u'/' + kContainerTrash))
@@ -56,15 +62,7 @@ Task<> NodeTrash::put(QString directory, Item item)
     if (QFileInfo(directory).fileName().contains(u"@r"))
         item.id[0] = u'r';
     item.deletedMs = nowMs();
-    auto moved = co_await inWorker(m_files, moveIn, directory, placeOf(item), item);
-    while (!moved && moved.error().code == code::noSpace && QFileInfo::exists(directory)) {
-        QD_CO_TRY_ASSIGN(hasFreed, co_await freeSpace(directory));
-        if (!*hasFreed) { // it would be the next to go
-            report(item, "trash.purged", "is deleted permanently: the disk is full");
-            co_return co_await eraseTree(directory);
-        }
-        moved = co_await inWorker(m_files, moveIn, directory, placeOf(item), item);
-    }
+    const auto moved = co_await inWorker(m_files, moveIn, directory, placeOf(item), item);
     if (!QFileInfo::exists(placeOf(item)))
         co_return moved;
     m_items.insert(item.id, item);
@@ -108,17 +106,135 @@ Task<bool> NodeTrash::freeSpace(QString path)
         co_await sleepFor(kDiskCheckInterval);
         co_return true;
     }
+    const quint64 device = control::deviceOf(path);
+    if (!itemsOn(device, true).isEmpty() && co_await purgeRedundant(device))
+        co_return true;
+    const QList<Item> items = itemsOn(device, false);
+    if (items.isEmpty())
+        co_return false;
+    // The files of unused images are deleted in the background, so the warning starts again.
+    if (m_room.spareBytes(device) > 0 && co_await m_room.releaseSpare(device)) {
+        m_warnings.remove(device);
+        co_await sleepFor(kDiskCheckInterval);
+        co_return true;
+    }
     Result<bool> outcome = false;
-    const QList<Item> items = inPurgeOrder(m_items.values(), redundantItems());
     for (const Item &item : items) {
-        if (deviceOf(QFileInfo(placeOf(item)).path()) != deviceOf(path))
-            continue;
-        const auto purged = co_await purge(item.id, "the disk is nearly full");
+        if (!item.isEphemeral && warn(device) < kMinWarningMs) {
+            co_await sleepFor(kDiskCheckInterval);
+            co_return true;
+        }
+        const auto purged = co_await displace(item, "the disk is nearly full");
         if (purged)
             co_return true;
         outcome = fail(purged.error());
     }
     co_return outcome;
+}
+
+quint64 NodeTrash::deviceOf(const Item &item) const
+{
+    return control::deviceOf(QFileInfo(placeOf(item)).path());
+}
+
+/// In the order in which they would go.
+QList<Item> NodeTrash::itemsOn(quint64 device, bool redundant) const
+{
+    const RedundantItems list = redundantItems();
+    QList<Item> items = inPurgeOrder(m_items.values(), list);
+    items.removeIf([&](const Item &item) {
+        return list.ids.contains(item.id) != redundant || deviceOf(item) != device;
+    });
+    return items;
+}
+
+qint64 NodeTrash::redundantBytes(quint64 device) const
+{
+    qint64 bytes = 0;
+    for (const Item &item : itemsOn(device, true))
+        bytes += std::max<qint64>(item.bytes, 0);
+    return bytes;
+}
+
+/// Purges the first that can be purged.
+Task<> NodeTrash::purgeRedundant(quint64 device)
+{
+    Result<void> outcome;
+    const QList<Item> items = itemsOn(device, true);
+    for (const Item &item : items) {
+        outcome = co_await purge(item.id, "its space is needed, and another copy has its data");
+        if (outcome)
+            break;
+    }
+    co_return outcome;
+}
+
+/// A purge that no user has asked for. Health reports the loss of unique data, also after a
+/// restart.
+Task<> NodeTrash::displace(Item item, QString why)
+{
+    const bool isLoss = !isRedundant(item) && !item.isEphemeral;
+    const auto purged = co_await purge(item.id, why);
+    if (!isLoss || m_items.contains(item.id))
+        co_return purged;
+    item.deletedMs = nowMs();
+    m_losses.append(item);
+    QD_CO_TRY(co_await inWorker(m_files, saveLoss, placeOf(item), item));
+    co_return purged;
+}
+
+/// Starts or prolongs the warning about a disk, and returns how long it has lasted.
+qint64 NodeTrash::warn(quint64 device)
+{
+    const qint64 now = m_agent.clock.monotonicMs();
+    Warning &warning = m_warnings[device];
+    if (now > warning.untilMs)
+        warning.sinceMs = now;
+    warning.untilMs = now + kWarningTailMs;
+    return now - warning.sinceMs;
+}
+
+QStringList NodeTrash::threatenedNames() const
+{
+    QStringList names;
+    for (const auto &[device, warning] : m_warnings.asKeyValueRange()) {
+        if (m_agent.clock.monotonicMs() > warning.untilMs)
+            continue;
+        for (const Item &item : itemsOn(device, false)) {
+            if (!item.isEphemeral)
+                names += item.name;
+        }
+    }
+    return names;
+}
+
+QStringList NodeTrash::lostNames() const
+{
+    QStringList names;
+    for (const Item &loss : m_losses) {
+        if (nowMs() - loss.deletedMs < kLossAlertMs)
+            names += loss.name;
+    }
+    return names;
+}
+
+/// Keeps our own work away from the room of unique items, and warns when applications near it.
+void NodeTrash::protectUniqueData()
+{
+    const RedundantItems redundant = redundantItems();
+    QSet<QString> areas;
+    for (const Item &item : std::as_const(m_items)) {
+        if (!redundant.ids.contains(item.id))
+            areas.insert(QFileInfo(placeOf(item)).path());
+    }
+    QSet<quint64> devices;
+    for (const QString &area : std::as_const(areas)) {
+        devices.insert(control::deviceOf(area));
+        const control::DiskSpace disk = control::diskSpace(area);
+        if (disk.freeBytes < control::trashWarningBytes(disk))
+            warn(control::deviceOf(area));
+    }
+    m_room.setProtectedDevices(devices);
 }
 
 Task<> NodeTrash::purgeMovedCopies(QString why)
@@ -163,6 +279,7 @@ void NodeTrash::report(const Item &item, const QString &kind, const QString &wha
 void NodeTrash::wake()
 {
     m_reconcileAtMs = 0;
+    protectUniqueData();
     if (!m_maintenance.isRunning())
         m_maintenance = maintain().spawn(this, ignore); // it reports through error()
 }
@@ -179,6 +296,7 @@ Task<> NodeTrash::maintain()
 {
     do {
         co_await sleepFor(kDiskCheckInterval);
+        protectUniqueData(); // a redundant copy becomes unique when the other one is lost
         auto done = co_await relieveDisks(); // it needs no quorum
         if (const qint64 now = m_agent.clock.monotonicMs(); now >= m_reconcileAtMs) {
             m_reconcileAtMs = now + kReconcileIntervalMs;
@@ -219,14 +337,17 @@ Task<> NodeTrash::relieveDisks()
 Task<> NodeTrash::reconcile()
 {
     while (const auto surplus = surplusOf(m_items.values(), redundantItems()))
-        QD_CO_TRY(co_await purge(surplus->id, "newer entries have displaced it"));
+        QD_CO_TRY(co_await displace(*surplus, "newer entries have displaced it"));
     const QList<Item> items = m_items.values();
     QD_CO_TRY(co_await publish()); // first, so that a stored size shows that the item had a key
     for (const Item &item : items) {
         if (!QFileInfo::exists(placeOf(item))) { // a user has moved it
             m_items.remove(item.id);
-        } else if (item.bytes < 0) {
-            QD_CO_TRY_ASSIGN(bytes, co_await diskUsage(placeOf(item)));
+        } else if (item.bytes < 0 || !QFileInfo::exists(placeOf(item) + ".json")) {
+            Result<qint64> bytes = item.bytes;
+            if (item.bytes < 0)
+                bytes = co_await diskUsage(placeOf(item));
+            QD_CO_TRY(bytes);
             if (!m_items.contains(item.id))
                 continue;
             m_items[item.id].bytes = *bytes;
@@ -252,9 +373,11 @@ Task<QStringList> NodeTrash::publish()
         listed.insert(node.key, node);
     QStringList expired;
     QList<store::WriteRequest> writes;
-    for (const Item &item : std::as_const(m_items)) {
+    for (Item &item : m_items) {
         const QString key = directory + u'/' + item.id;
         const store::Node stored = listed.take(key);
+        if (isPlaceholder(item))
+            item = decodeItem(stored.value).value_or(item);
         const qint64 left = item.bytes < 0 ? kRetentionSeconds : remainingSeconds(item, nowMs());
         const qint64 ttl = stored.ttl.value_or(left);
         if (left == 0 && stored.key.isEmpty())

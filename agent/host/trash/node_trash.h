@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/cluster/control/disk_space.h"
+#include "agent/cluster/control/disk_room.h"
 #include "agent/cluster/control/feature.h"
 #include "agent/host/trash/engine/items.h"
 #include "shared/async/task.h"
@@ -9,9 +9,6 @@
 #include <QThreadPool>
 
 namespace qd::trash {
-
-/// Whether the trash on such a disk would give up its items.
-bool isDiskShort(const control::DiskSpace &disk);
 
 /// The deleted volumes of one node. All code that removes a user's volume calls put(). Only this
 /// class deletes such files, and never while they are mounted. An empty trash has no timer.
@@ -26,7 +23,8 @@ public:
     Task<> take(QString id, QString target);
     /// Deletes an item permanently, with an event that says why. An unknown ID is no error.
     Task<> purge(QString id, QString why);
-    /// Purges the next item on the file system of `path`. False if there is none.
+    /// For a disk that applications have filled: takes one step to free space on the file system of
+    /// `path`. Unique data goes last, and only after a warning. False if nothing is left.
     Task<bool> freeSpace(QString path);
     /// Whether the leader knows another copy with all of the item's writes.
     bool isRedundant(const Item &item) const { return redundantItems().ids.contains(item.id); }
@@ -37,6 +35,11 @@ public:
     /// Makes the store list the items, and returns the IDs of those that have expired.
     Task<QStringList> publish();
     bool isEmpty() const { return m_items.isEmpty(); }
+    control::NodeRoom &room() { return m_room; }
+    /// The names of the unique items that a nearly full disk will soon displace, in that order.
+    QStringList threatenedNames() const;
+    /// The names of those that have been displaced in the last day.
+    QStringList lostNames() const;
     /// Why items cannot be read, listed or deleted; usually empty.
     QString error() const { return m_error.isEmpty() ? m_loadError : m_error; }
 
@@ -45,6 +48,13 @@ private:
     RedundantItems redundantItems() const;
     qint64 nowMs() const { return m_agent.clock.wallUs() / 1000; }
     void report(const Item &item, const QString &kind, const QString &what) const;
+    quint64 deviceOf(const Item &item) const;
+    QList<Item> itemsOn(quint64 device, bool redundant) const;
+    qint64 redundantBytes(quint64 device) const;
+    Task<> purgeRedundant(quint64 device);
+    Task<> displace(Item item, QString why);
+    qint64 warn(quint64 device);
+    void protectUniqueData();
     void wake();
     Task<> announce();
     Task<> maintain();
@@ -57,6 +67,14 @@ private:
     QStringList m_condemned;     ///< paths whose deletion has failed or was interrupted
     int m_erasing = 0;           ///< the number of deletions in flight
     qint64 m_reconcileAtMs = 0;  ///< monotonic
+    /// A period in which health warns about a disk. The times are monotonic.
+    struct Warning {
+        qint64 sinceMs = 0;
+        qint64 untilMs = -1;
+    };
+    QHash<quint64, Warning> m_warnings; ///< by device
+    QList<Item> m_losses;
+    control::NodeRoom m_room{m_stateDirectory};
     QString m_loadError;
     QString m_error;
     QThreadPool m_files; ///< one thread, so that renames keep their order

@@ -48,6 +48,16 @@ api::Items<TrashEntry> replyOf(const QList<TrashEntry> &rows)
     return reply;
 }
 
+/// Empty without names.
+QString listOf(const QString &start, const QStringList &names)
+{
+    constexpr qsizetype maxNames = 5;
+    const QString more = QStringLiteral(" and %1 more").arg(names.size() - maxNames);
+    return names.isEmpty() ? QString()
+                           : start + names.mid(0, maxNames).join(u", ") +
+                                 (names.size() > maxNames ? more : QString());
+}
+
 class NodeService : public operations::Feature {
 public:
     explicit NodeService(const operations::Context &context)
@@ -61,12 +71,20 @@ public:
 
     QList<HealthProblem> problems() const override
     {
-        const QString cause = health::joinFacts({m_context.trash.error(), voterError()});
-        if (cause.isEmpty())
-            return {};
         const auto self =
             health::Subject::ofNode(m_context.agent.machineId, m_context.agent.nodeName);
-        return {health::problemOf("trash.failed", health::Severity::Warning, self, cause)};
+        const NodeTrash &trash = m_context.trash;
+        const std::pair<health::RuleId, QString> causes[] = {
+            {health::RuleId("trash.failed"), health::joinFacts({trash.error(), voterError()})},
+            {health::RuleId("trash.threatened"),
+             listOf("Its disk is nearly full. Next: ", trash.threatenedNames())},
+            {health::RuleId("trash.displaced"), listOf("It has deleted ", trash.lostNames())}};
+        QList<HealthProblem> found;
+        for (const auto &[rule, cause] : causes) {
+            if (!cause.isEmpty())
+                found += health::problemOf(rule, health::Severity::Warning, self, cause);
+        }
+        return found;
     }
 
 protected:
@@ -314,7 +332,8 @@ private:
                                     "; an admin can use qdctl trash restore");
         if (operations::isConfined(caller))
             QD_CO_TRY(checkConfined(caller, request, *entry));
-        if (const ObjectPtr ns = state().find({Kind::Namespace, {}, request.ns}); ns && ns->deleting)
+        if (const ObjectPtr ns = state().find({Kind::Namespace, {}, request.ns});
+            ns && ns->deleting)
             co_return fail(
                 code::conflict, "The namespace " + request.ns +
                                     " is still being deleted; qdctl trash restore waits for that");
