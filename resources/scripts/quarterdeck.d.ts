@@ -597,7 +597,8 @@ interface Apps {
     check(request: {name: string}): {items: {service: string, image: string, newer: boolean, error: string}[]};
     /** Whether the cluster looks for newer images by itself. */
     watch(request: {name: string, enabled: boolean}): AppReply;
-    update(request: AppChange & {services?: string[], image?: string, backup?: boolean}): AppReply;
+    /** With `restore`, it takes a backup, and its rollback restores that. */
+    update(request: AppChange & {services?: string[], image?: string, backup?: boolean, restore?: boolean}): AppReply;
     /** By default to the previous revision. `restore` also restores its data. */
     rollback(request: AppChange & {revision?: number, restore?: boolean}): AppReply;
     backup(request: {name: string}): AppReply & {id: string};

@@ -3,6 +3,7 @@
 
 #include "agent/cluster/control/event_sink.h"
 #include "agent/cluster/control/peers.h"
+#include "agent/operations/core/confined_caller.h"
 #include "agent/operations/saved_objects/recreate.h"
 #include "agent/operations/trash/engine/restore_plan.h"
 #include "agent/operations/volumes/assignment.h"
@@ -31,6 +32,22 @@ bool needsUser(const Error &error)
            error.code == code::corrupt || error.code == code::limit ||
            (error.code.startsWith(u"kube.") && httpCodeOf(error) < 500 &&
             !hasReason(error, "Conflict"));
+}
+
+/// The restored namespace keeps the right to its backups, which its revisions name.
+void addEarlierLife(QJsonObject &ns, qint64 deletedMs)
+{
+    constexpr qsizetype maxLives = 16;
+    QStringList lives =
+        annotationOf(ns, operations::kEarlierLivesAnnotation).split(u',', Qt::SkipEmptyParts);
+    lives.prepend(
+        QStringLiteral("%1 %2 %3")
+            .arg(stringAt(ns, "metadata.name"))
+            .arg(parseTime(stringAt(ns, "metadata.creationTimestamp")).value_or(deletedMs))
+            .arg(deletedMs));
+    setEntry(
+        ns, "metadata.annotations", operations::kEarlierLivesAnnotation,
+        lives.mid(0, maxLives).join(u','));
 }
 
 struct RestoreRun {
@@ -97,6 +114,8 @@ struct RestoreRun {
             QJsonObject json = (*object)->json;
             if (restore.emptyClaims.contains(uid))
                 removeAt(json, "spec.volumeName");
+            if ((*object)->key.kind == Kind::Namespace)
+                addEarlierLife(json, catalog.objects.all().value(uid).deletedMs);
             objects.push_back(makeObject((*object)->key.kind, json, 0));
         }
         for (const auto &[machineId, item] : restore.items) {

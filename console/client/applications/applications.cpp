@@ -20,7 +20,7 @@ constexpr Operation kOperations[] = {
     {"check", true, "name", checkImages},
     {"watch", true, "name enabled", watchImages},
     {"env", true, "name service set secrets unset wait timeout", setVariables},
-    {"update", true, "name services image backup wait timeout", update},
+    {"update", true, "name services image backup restore wait timeout", update},
     {"rollback", true, "name revision restore wait timeout", rollBack},
     {"backup", true, "name", backUp},
     {"backups", false, "name", backups},

@@ -139,6 +139,18 @@ Response rollBackTemplate(Target *target, QJsonObject old)
     co_return messageOf(QObject::tr("Rolled back %1").arg(deploy::nameOf(live)));
 }
 
+/// The revision to which an automatic rollback has returned without its data, if that rollback has
+/// failed or there is nothing earlier to go back to. Otherwise -1.
+Task<int> revisionAwaitingData(const Target *target, QList<deploy::Revision> all, int current)
+{
+    const int returned = undoneTo(all.value(0));
+    if (returned == 0 || all.value(1).backup.isEmpty())
+        co_return -1;
+    QD_CO_TRY_ASSIGN(runs, co_await deploy::deployments(target->client, target->ns, target->name));
+    const bool hasFailed = runs->value(0).phase == deploy::phase::kFailed;
+    co_return hasFailed || all.last().number >= current ? returned : -1;
+}
+
 } // namespace
 
 Response setVariables(Target *target)
@@ -160,6 +172,7 @@ Response update(Target *target)
     QD_CO_TRY(app);
     QD_CO_TRY_ASSIGN(services, target->services());
     deploy::Options options{.pullsNewest = true, .backsUp = boolAt(target->request, "backup")};
+    options.restoresData = boolAt(target->request, "restore");
     std::ranges::transform(*services, std::back_inserter(options.pullsOnly), deploy::nameOf);
     app->note = "Update";
     if (const QString image = target->text("image"); !image.isEmpty()) {
@@ -184,7 +197,11 @@ Response rollBack(Target *target)
         if (each.number == current && undoneTo(each) > 0)
             current = undoneTo(each);
     }
-    const int named = target->request.value("revision").toInt(-1);
+    int named = target->request.value("revision").toInt(-1);
+    if (named < 0 && boolAt(target->request, "restore")) {
+        QD_CO_TRY_ASSIGN(returned, co_await revisionAwaitingData(target, *all, current));
+        named = *returned;
+    }
     const auto chosen = std::ranges::find_if(*all, [&](const deploy::Revision &each) {
         return named >= 0 ? each.number == named
                           : each.number < current &&

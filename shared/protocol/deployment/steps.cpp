@@ -194,6 +194,22 @@ QString handleFailure(const Order &order, Execution &run, const Error &error)
     return {};
 }
 
+/// What to do after a failure that may have damaged the data. Empty if there is nothing to suggest.
+QString wayBack(const Order &order, const Execution &run)
+{
+    const Deployment &record = run.deployment;
+    const QString app = record.ns + u'/' + record.name;
+    const int base = order.plan.baseRevision;
+    if (record.backup.isEmpty())
+        return run.isIncomplete ? ". If it has damaged the data, see qdctl app backups " + app
+                                : QString();
+    // Only a revision of our own, recorded for this update, names the backup.
+    const bool isRecorded = order.mode == Order::Whole && base > 0 && record.revision > base;
+    return ". To return to the data from before this update, run qdctl app " +
+           (isRecorded ? "rollback " + app + u' ' + QString::number(base) + " --restore"
+                       : "restore " + app + u' ' + record.backup);
+}
+
 QString phaseOf(Step::Kind kind)
 {
     static const QMap<Step::Kind, QString> phases{
@@ -344,6 +360,8 @@ void conclude(const Order &order, Execution &run, const Result<bool> &outcome, q
         end = run.isIncomplete      ? phase::kFailed
               : run.isRollingBack() ? phase::kRolledBack
                                     : phase::kSucceeded;
+    if (end == phase::kFailed && run.deployment.code != kInterrupted)
+        run.deployment.cause += wayBack(order, run);
     run.deployment.phase = end;
     run.deployment.finishedMs = nowMs;
     if (run.deployment.hasSucceeded() && order.options.onlyPrepares)

@@ -213,6 +213,42 @@ class Changes(AppCase):
         self.assertEqual(self.sh("site", "cat /one/f /version"), "old\nfirst")
         self.app("watch", "site", "--off")
 
+    def up_database(self, name: str, script: str, *options: str) -> subprocess.CompletedProcess[str]:
+        """A service that cannot start once its volume has the file `damaged`."""
+        web = {**SERVER, "command": ["sh", "-c", f"{script}; [ ! -e /one/damaged ] || exit 3; {IDLE}"],
+               "volumes": ["one:/one"]}
+        file = self.file(f"{name}/compose.yaml", json.dumps({"services": {"web": web}, "volumes": {"one": {}}}))
+        return self.cluster.ctl("compose", "-f", file, "up", *options, check=not options, timeout=400)
+
+    @proves()
+    def test_a_failed_rollback_names_the_command_that_restores_the_data(self) -> None:
+        self.up_database("ledger", "true")
+        self.up_database("ledger", "echo second")
+        self.sh("ledger", "echo row >/one/rows")
+        failed = self.up_database("ledger", "touch /one/damaged", "--backup", "--rollback", "--wait-timeout=15")
+        self.assertRegex(failed.stderr, "The rollback failed too.*run qdctl app rollback ledger/ledger 2 --restore")
+        self.app("rollback", "ledger", "--restore")  # that revision is the default
+        self.assertEqual(self.sh("ledger", "cat /one/*"), "row")
+        self.assertEqual(self.app("history", "ledger")["items"][0]["note"], "Rollback to 2")
+
+    @proves()
+    def test_an_update_restores_the_data_and_that_outlasts_the_trash(self) -> None:
+        self.up_database("stock", "true")
+        self.sh("stock", "echo row >/one/rows")
+        self.assertIn("Rolled back", self.up_database("stock", "touch /one/damaged", "--restore").stderr)
+        self.assertEqual(self.sh("stock", "cat /one/*; echo later >/one/rows"), "row")
+        self.api.delete("Namespace", "stock")
+        self.wait_gone("Namespace", "stock", seconds=120)
+        self.app("undelete", "stock")
+        self.await_health("stock", "healthy")
+        self.assertEqual([each["revision"] for each in self.app("history", "stock")["items"]], [3, 2, 1])
+        self.app("rollback", "stock", 1, "--restore")
+        self.assertEqual(self.sh("stock", "cat /one/*"), "row")
+        broken = sample_images.image("broken:1", {"/bin/sh": "not a program"})
+        self.import_images(broken)
+        self.refused("Rolled back", "update", "stock", "--image", "broken:1", "--restore")
+        self.assertTrue(self.app("history", "stock")["items"][1]["backup"])
+
     @proves()
     def test_a_deployment_from_kubectl_rolls_back_but_is_not_edited(self) -> None:
         self.api.create(workload("Deployment", "web", container(env=[{"name": "A", "value": "first"}])))

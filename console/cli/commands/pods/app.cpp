@@ -136,10 +136,9 @@ Task<> runApp(Invocation *run, QString columns)
     const bool removes = verb == u"remove";
     const bool replaces = verb == u"restore" || request->contains("replace") ||
                           (verb == u"rollback" && request->contains("restore"));
-    if ((removes || replaces) &&
-        !confirmAtPrompt(
-            *run, (removes ? "Remove " : "Replace the data of ") +
-                      visible(run->values().text("APP")) + u'?'))
+    if ((removes || replaces) && !confirmAtPrompt(
+                                     *run, (removes ? "Remove " : "Replace the data of ") +
+                                               visible(run->values().text("APP")) + u'?'))
         co_return fail(code::cancelled, "Cancelled");
     const bool listsVariables = verb == u"env" && !request->contains("set") &&
                                 !request->contains("secrets") && !request->contains("unset");
@@ -298,6 +297,7 @@ struct AppCommands {
                 {app, services},
                 {singleOption("image", "IMAGE", "give one service another image"),
                  {"backup", {}, "back up the volumes first"},
+                 {"restore", {}, "as --backup, and a rollback restores that backup"},
                  noWait,
                  timeout})};
     }

@@ -203,7 +203,8 @@ QList<Applet> composeApplets()
     up.options
         << Option{"pull", "POLICY", "always: follow tags", {}, {"always", "missing", "policy"}}
         << Option{"rollback", {}, "return to the last revision if this one is not healthy"}
-        << Option{"backup", {}, "back up the project first"};
+        << Option{"backup", {}, "back up the project first"}
+        << Option{"restore", {}, "as --backup --rollback, and the rollback restores that backup"};
     Applet build = composeApplet("build", composeBuild, "Build images here, and import them.");
     build.options << Option{"no-cache", {}, "do not use the builder's cache"}
                   << Option{"pull", {}, "pull newer base images"}

@@ -296,7 +296,10 @@ Task<> composeUp(Invocation *run, compose::Project project)
         co_return {};
     QD_CO_TRY_ASSIGN(plan, co_await up.upload(*planned));
     printWarnings(run->out(), plan->warnings);
-    const deploy::Options options{.rollsBack = up.has("rollback"), .backsUp = up.has("backup")};
+    const deploy::Options options{
+        .rollsBack = up.has("rollback") || up.has("restore"),
+        .backsUp = up.has("backup"),
+        .restoresData = up.has("restore")};
     const auto done = co_await up.execute(*plan, options);
     if (!done)
         co_return co_await failWithEvents(up.client, project.ns, done.error().text());
