@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/operations/backup/drill_copy.h"
 
-#include "agent/cluster/control/disk_space.h"
+#include "agent/cluster/control/disk_room.h"
 #include "agent/cluster/control/peers.h"
 #include "agent/host/trash/item_files.h"
 #include "agent/host/trash/node_trash.h"
@@ -126,7 +126,10 @@ Task<> DrillNode::check(api::DrillRoom request)
     QD_CO_TRY(requireRestic());
     const QString volumes =
         kube::kubelet::managedVolumePath(m_context.agent.workloads.stateDirectory, {});
-    co_return control::checkFreeSpace(volumes, request.sizeBytes);
+    // For the whole copy, which must not push anything out of the trash while it runs. Each
+    // download then holds a reservation of its own.
+    QD_CO_TRY(co_await control::reserveRoom(volumes, request.sizeBytes, control::RoomUse::Volume));
+    co_return {};
 }
 
 Task<> DrillNode::erase(api::Name request)
