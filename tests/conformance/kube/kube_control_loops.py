@@ -176,6 +176,21 @@ class OutsidePrograms(KubeCase):
         self.assertTrue(review["status"]["allowed"])
 
     @proves()
+    def test_the_scheduler_reports_on_each_generation_and_adds_none(self):
+        def wait_scheduled(status, observed):
+            def is_reported(each):
+                found = condition(each, "PodScheduled")
+                return (found["status"], found.get("observedGeneration")) == (status, observed)
+            return self.wait_object("Pod", "picky", is_reported)["metadata"]["generation"]
+        self.api.create(pod("picky", nodeSelector={"picked": "yes"}))
+        self.addCleanup(self.api.delete, "Pod", "picky", gracePeriodSeconds=0)
+        self.assertEqual(wait_scheduled("False", 1), 1)
+        self.api.patch("Pod", "picky", {"spec": {"activeDeadlineSeconds": 9999}})
+        self.assertEqual(wait_scheduled("False", 2), 2)
+        self.api.patch("Node", "paper", {"metadata": {"labels": {"picked": "yes"}}})
+        self.assertEqual(wait_scheduled("True", None), 2)
+
+    @proves()
     def test_a_device_claim_warns_and_returns_with_its_namespace(self):
         claims = "/apis/resource.k8s.io/v1/namespaces/lab/resourceclaims"
         self.api.create(manifest("Namespace", "lab"))

@@ -107,6 +107,8 @@ class Pods(NodeCase):
         self.assertEqual(self.in_pod("app", "test ! -e /proc/1/root/mark; echo $WORD", "second"), "hello\n")
         first, = (each for each in after["ephemeralContainerStatuses"] if each["name"] == "first")
         self.assertEqual((first["state"]["terminated"]["exitCode"], first["restartCount"]), (3, 0))
+        for status, generation in ((before, 1), (after, 3)):
+            self.assertEqual({each.pop("observedGeneration") for each in (status, *status["conditions"])}, {generation})
         for field in ("phase", "conditions", "qosClass", "containerStatuses"):
             self.assertEqual(after[field], before[field])
         self.remove("app")

@@ -275,13 +275,15 @@ void applyStatus(QJsonObject &pod, const QJsonObject &status, bool isNodeLost, q
     }
     pod.insert(u"status", merged);
     QStringList order;
-    for (const QJsonObject &condition : objectsAt(status, "conditions")) {
+    for (QJsonObject condition : objectsAt(status, "conditions")) {
         const QString type = stringAt(condition, "type");
         order += type;
         const bool isVetoed =
             isNodeLost && type == u"Ready" && stringAt(condition, "status") == u"True";
-        const bool isSchedulers = type == u"PodScheduled" && isConditionTrue(pod, type);
-        if (!isVetoed && !isSchedulers)
+        if (type == u"PodScheduled" && isConditionTrue(pod, type))
+            condition = findCondition(pod, type); // the scheduler's
+        setAt(condition, "observedGeneration", valueAt(status, "observedGeneration"));
+        if (!isVetoed)
             setCondition(pod, condition, nowMs);
     }
     QList<QJsonObject> conditions = objectsAt(pod, "status.conditions");

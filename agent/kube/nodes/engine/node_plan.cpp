@@ -245,12 +245,15 @@ NodePlan planNode(const State &state, const NodeInput &input, FirstSeen &firstSe
 
 void markPodNotReady(QJsonObject &pod, qint64 nowMs)
 {
-    const QJsonObject condition{
+    QJsonObject condition{
         {"type", "Ready"},
         {"status", "False"},
         {"reason", "NodeNotReady"},
         {"message", "The pod's node is unreachable"},
         {"lastProbeTime", QJsonValue()}};
+    setAt(
+        condition, "observedGeneration",
+        valueAt(findCondition(pod, "Ready"), "observedGeneration"));
     setCondition(pod, condition, nowMs);
 }
 

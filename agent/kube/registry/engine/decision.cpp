@@ -370,8 +370,10 @@ Result<Decision> decideApply(const Inputs &in, const QJsonValue &patch, const Wr
 }
 
 /// The part of an object whose changes its generation counts.
-QJsonObject generationPart(QJsonObject object, bool hasStatus)
+QJsonObject generationPart(Kind kind, QJsonObject object, bool hasStatus)
 {
+    if (kind == Kind::Pod) // only a binding can set it, which Kubernetes does not count
+        removeAt(object, "spec.nodeName");
     removeAt(object, "apiVersion");
     removeAt(object, "metadata");
     if (hasStatus)
@@ -450,9 +452,10 @@ Decision settleChange(const Object &current, QJsonObject next, bool hasStatus)
         return {Decision::Action::Delete, next};
     if (next == current.json)
         return {Decision::Action::None, next};
-    if (resourceOf(current.key.kind).has(Resource::Generation) &&
+    const Kind kind = current.key.kind;
+    if (resourceOf(kind).has(Resource::Generation) &&
         (isDeleting != current.deleting ||
-         generationPart(next, hasStatus) != generationPart(current.json, hasStatus)))
+         generationPart(kind, next, hasStatus) != generationPart(kind, current.json, hasStatus)))
         setAt(next, "metadata.generation", integerAt(metadata, "generation") + 1);
     return {Decision::Action::Put, next};
 }

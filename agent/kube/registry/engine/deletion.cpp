@@ -66,13 +66,17 @@ qint64 gracePeriodOf(const Object &object, const DeleteOptions &options)
 /// A Job's podFailurePolicy can tell by this that the pod did not fail by itself.
 void markDisruption(QJsonObject &pod, const DeleteOptions &options, qint64 nowMs)
 {
-    const auto mark = [&](const QString &reason, const QString &message) {
-        setCondition(pod, makeCondition("DisruptionTarget", "True", reason, message), nowMs);
+    const auto mark = [&](const QString &reason, const QString &message, const QJsonValue &seen) {
+        QJsonObject condition = makeCondition("DisruptionTarget", "True", reason, message);
+        setAt(condition, "observedGeneration", seen);
+        setCondition(pod, condition, nowMs);
     };
     if (options.isEviction)
-        mark("EvictionByEvictionAPI", "Eviction API: evicting");
+        mark("EvictionByEvictionAPI", "Eviction API: evicting", QJsonValue::Undefined);
     else if (!options.disruptionReason.isEmpty())
-        mark(options.disruptionReason, options.disruptionMessage);
+        mark(
+            options.disruptionReason, options.disruptionMessage,
+            valueAt(pod, "metadata.generation"));
 }
 
 } // namespace

@@ -101,6 +101,20 @@ void chooseBalancer(QJsonObject &service, const QJsonObject &previous)
         setAt(service, "status", initialStatus(Kind::Service, service));
 }
 
+/// A client that does not know `observedGeneration` must not clear it when it writes the status.
+void keepObservedGenerations(const QJsonObject &current, QJsonObject &pod)
+{
+    setIfAbsent(pod, "status.observedGeneration", valueAt(current, "status.observedGeneration"));
+    QJsonArray conditions;
+    for (QJsonObject condition : objectsAt(pod, "status.conditions")) {
+        const QJsonObject old = findCondition(current, stringAt(condition, "type"));
+        setIfAbsent(condition, "observedGeneration", valueAt(old, "observedGeneration"));
+        conditions.append(condition);
+    }
+    if (!conditions.isEmpty())
+        setAt(pod, "status.conditions", conditions);
+}
+
 void completeByKind(const Key &key, QJsonObject &object, const QJsonObject &previous)
 {
     if (key.kind == Kind::Service)
@@ -160,6 +174,8 @@ void keepGeneratedFields(const Object &current, QJsonObject &next)
         setEntry(
             next, "metadata.annotations", kinds::kRuntimeHandlerAnnotation,
             annotationOf(current.json, kinds::kRuntimeHandlerAnnotation));
+    if (current.key.kind == Kind::Pod)
+        keepObservedGenerations(current.json, next);
     completeByKind(current.key, next, current.json);
 }
 

@@ -15,6 +15,14 @@ namespace {
 const QString kPodScheduled = QStringLiteral("PodScheduled");
 constexpr std::string_view kNominatedNode = "status.nominatedNodeName";
 
+/// Whether the pod's condition has this message, for its current spec.
+bool showsFailure(const Object &pod, const QString &failure)
+{
+    const QJsonObject condition = findCondition(pod.json, kPodScheduled);
+    return stringAt(condition, "message") == failure &&
+           integerAt(condition, "observedGeneration") == integerAt(pod.json, "metadata.generation");
+}
+
 bool awaitsScheduling(const Object &pod)
 {
     if (!pod.nodeName.isEmpty() || pod.deleting || isPodTerminal(pod.json))
@@ -61,6 +69,7 @@ Result<void> Decision::applyTo(QJsonObject &current, qint64 nowMs) const
     if (nodeName.isEmpty()) {
         condition.insert(u"reason", reason);
         condition.insert(u"message", message);
+        setAt(condition, "observedGeneration", valueAt(pod->json, "metadata.generation"));
     } else {
         setAt(current, "spec.nodeName", nodeName);
     }
@@ -125,8 +134,7 @@ void PodQueue::add(const ObjectPtr &pod)
     const quint64 arrival = m_pods.value(pod->uid).second;
     podClass->pods[arrival] = pod;
     // The scheduler's own report comes back as a change, which must not cause another attempt.
-    const QString reported = stringAt(findCondition(pod->json, kPodScheduled), "message");
-    if (reported.isEmpty() || reported != podClass->failure) {
+    if (podClass->failure.isEmpty() || !showsFailure(*pod, podClass->failure)) {
         podClass->unreported.insert(arrival);
         activate(podClass);
     }
@@ -284,7 +292,7 @@ std::optional<Decision> PodQueue::nextReport()
             const quint64 arrival =
                 podClass.unreported.extract(podClass.unreported.begin()).value();
             const ObjectPtr &pod = podClass.pods.at(arrival);
-            if (stringAt(findCondition(pod->json, kPodScheduled), "message") != podClass.failure)
+            if (!showsFailure(*pod, podClass.failure))
                 return Decision{
                     pod, QString(),
                     QLatin1String(podClass.isGated ? "SchedulingGated" : "Unschedulable"),

@@ -66,6 +66,13 @@ struct TwoServers {
         return run(api->patch(
             key, PatchType::Merge, manifestOf(yaml), {.manager = "test", .status = status}));
     }
+    Result<ObjectPtr> mutate(const Key &key, const char *path, const QJsonValue &value)
+    {
+        return run(api->mutate(key, {}, [path, value](QJsonObject &object) {
+            setAt(object, path, value);
+            return Result<void>();
+        }));
+    }
     Result<store::Event> write(const store::WriteRequest &request)
     {
         auto event = run(fromCallback<store::Event>(
@@ -188,6 +195,30 @@ private Q_SLOTS:
         QCOMPARE(integerAt(changed->json, "metadata.generation"), 2);
         QVERIFY(hasReason(
             servers.run(servers.api->update(Kind::Pod, created->json, {})).error(), "Conflict"));
+    }
+
+    void onlyAChangeOfAPodsSpecOrItsDeletionIsANewGeneration()
+    {
+        TwoServers servers;
+        const Key key = servers.create(Kind::Pod, named("a", kPlainPod)).value().object->key;
+        const ObjectPtr bound = servers.mutate(key, "spec.nodeName", "n").value();
+        QCOMPARE(integerAt(bound->json, "metadata.generation"), 1);
+        QCOMPARE(valueAt(bound->json, "metadata.managedFields").toArray().size(), 1);
+
+        const QByteArray observed = "status: {observedGeneration: 1, conditions: "
+                                    "[{type: Ready, status: 'True', observedGeneration: 1}]}";
+        QVERIFY(servers.merge(key, observed, true));
+        const QByteArray unaware =
+            "status: {observedGeneration: null, conditions: [{type: Ready, status: 'False'}]}";
+        const ObjectPtr unready = servers.merge(key, unaware, true).value().object;
+        QCOMPARE(integerAt(unready->json, "status.observedGeneration"), 1);
+        QCOMPARE(integerAt(findCondition(unready->json, "Ready"), "observedGeneration"), 1);
+
+        const DeleteOptions preemption{.disruptionReason = "PreemptionByScheduler"};
+        const ObjectPtr victim = servers.run(servers.api->remove(key, preemption)).value().object;
+        QCOMPARE(integerAt(victim->json, "metadata.generation"), 2);
+        QCOMPARE(
+            integerAt(findCondition(victim->json, "DisruptionTarget"), "observedGeneration"), 1);
     }
 
     void anApplyCanSetAFieldToFalse()
