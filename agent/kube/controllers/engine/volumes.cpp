@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/controllers/engine/objects.h"
 #include "agent/kube/controllers/engine/pod_volumes.h"
+#include "agent/kube/core/controller_manager.h"
 #include "agent/kube/kinds/csi.h"
 #include "agent/kube/kinds/volume_place.h"
 #include "agent/kube/scheduling/engine/volume_needs.h"
@@ -49,7 +50,8 @@ bool hasRunWith(const State &state, const Object &claim)
 bool isImportedVolume(const Object &volume)
 {
     const auto isByUser = [](const QJsonObject &entry) {
-        return !stringAt(entry, "manager").endsWith(u"-provisioner");
+        const QString manager = stringAt(entry, "manager");
+        return manager != kControllerManager && !manager.endsWith(u"-provisioner");
     };
     return stringAt(volume.json, "status.phase") == u"Pending" &&
            valueAt(volume.json, "spec.csi").isObject() &&

@@ -9,6 +9,7 @@
 #include "agent/kube/kinds/rbac.h"
 #include "agent/kube/kinds/resource_limits.h"
 #include "agent/kube/kinds/runtime_class.h"
+#include "agent/kube/registry/engine/controller_fields.h"
 #include "agent/kube/registry/engine/generated_fields.h"
 #include "agent/kube/registry/engine/pod_admission.h"
 #include "agent/kube/schema/schema.h"
@@ -439,6 +440,7 @@ Result<Decision> decideMutation(const Inputs &in, const QString &uid, const Muta
         if (const QJsonValue kept = valueAt(in.current->json, path); valueAt(next, path) != kept)
             setAt(next, path, kept);
     }
+    recordControllerFields(in, next);
     return settleChange(*in.current, next);
 }
 

@@ -66,6 +66,11 @@ struct TwoServers {
         return run(api->patch(
             key, PatchType::Merge, manifestOf(yaml), {.manager = "test", .status = status}));
     }
+    Result<Written> apply(const Key &key, const QByteArray &yaml, bool status = false)
+    {
+        return run(api->patch(
+            key, PatchType::Apply, named(key.name, yaml), {.manager = "helm", .status = status}));
+    }
     Result<ObjectPtr> mutate(const Key &key, const char *path, const QJsonValue &value)
     {
         return run(api->mutate(key, {}, [path, value](QJsonObject &object) {
@@ -231,6 +236,55 @@ private Q_SLOTS:
         const auto applied = servers.run(servers.api->patch(
             key, PatchType::Apply, configuration, {.manager = "other", .force = true}));
         QCOMPARE(objectAt(applied.value().object->json, "spec"), QJsonObject());
+    }
+
+    void aControllerOwnsWhatItWrites()
+    {
+        TwoServers servers;
+        const Key key{Kind::ReplicaSet, "default", "a"};
+        const QByteArray rest =
+            "selector: {matchLabels: {a: b}}, template: {metadata: {labels: {a: b}}, " + kPlainPod +
+            "}}";
+        QVERIFY(servers.apply(key, "spec: {replicas: 2, " + rest));
+        QVERIFY(servers.mutate(key, "spec.replicas", 4));
+        QCOMPARE(
+            servers.apply(key, "spec: {replicas: 2, " + rest).error().message,
+            "Apply failed with 1 conflict: conflict with \"kube-controller-manager\" using "
+            "apps/v1: .spec.replicas");
+        const ObjectPtr kept = servers.apply(key, "spec: {" + rest).value().object;
+        QCOMPARE(integerAt(kept->json, "spec.replicas"), 4);
+
+        const ObjectPtr counted = servers.mutate(key, "status.replicas", 1).value();
+        QCOMPARE(
+            arrayAt(counted->json, "metadata.managedFields"),
+            arrayAt(kept->json, "metadata.managedFields"));
+        QVERIFY(servers.apply(key, "status: {replicas: 2}", true));
+        QVERIFY(servers.mutate(key, "status.replicas", 3));
+        QVERIFY(hasReason(servers.apply(key, "status: {replicas: 2}", true).error(), "Conflict"));
+    }
+
+    void whatAWorkerWritesLeavesTheOwnersAlone()
+    {
+        TwoServers servers;
+        const ObjectPtr node =
+            servers.create(Kind::Node, named("n", "spec: {unschedulable: true}")).value().object;
+        const ObjectPtr pod = servers.create(Kind::Pod, named("a", kPlainPod)).value().object;
+        for (const auto &[key, path] :
+             {std::pair(node->key, "metadata.labels.a"),
+              std::pair(node->key, "metadata.annotations.a"), std::pair(node->key, "status.phase"),
+              std::pair(pod->key, "status.phase")}) {
+            const ObjectPtr before =
+                servers
+                    .merge(
+                        key, "status: {phase: Pending, conditions: [{type: A, status: 'True'}]}",
+                        true)
+                    .value()
+                    .object;
+            QCOMPARE(
+                arrayAt(
+                    servers.mutate(key, path, "Running").value()->json, "metadata.managedFields"),
+                arrayAt(before->json, "metadata.managedFields"));
+        }
     }
 
     void storedValuesComeBackUnchanged()
