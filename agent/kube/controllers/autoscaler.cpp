@@ -3,6 +3,7 @@
 
 #include "agent/kube/controllers/engine/autoscaling.h"
 #include "agent/kube/controllers/engine/scaling_metrics.h"
+#include "agent/kube/core/controller_manager.h"
 #include "agent/kube/kinds/workloads.h"
 #include "shared/async/run_all.h"
 #include "shared/base/log.h"
@@ -11,6 +12,7 @@ namespace qd::kube::controllers {
 namespace {
 
 constexpr std::chrono::seconds kAutoscalerPeriod{15};
+constexpr const char *kAutoscalerComponent = "horizontal-pod-autoscaler";
 
 class Autoscaler : public QObject {
 public:
@@ -57,25 +59,26 @@ private:
         co_return {};
     }
 
-    Task<QJsonArray> query(ObjectPtr target, QJsonObject metric)
+    Task<QJsonArray> query(ScaleTarget target, QJsonObject metric)
     {
         if (!needsMetricsApi(metric))
             co_return QJsonArray();
-        QD_CO_TRY_ASSIGN(request, metricQueryOf(m_context.state(), *target, metric));
+        QD_CO_TRY_ASSIGN(request, metricQueryOf(m_context.state(), target, metric));
         QD_CO_TRY_ASSIGN(list, co_await m_read(request->apiService, request->target));
         co_return arrayAt(*list, "items");
     }
 
-    Task<Measurements> measure(ObjectPtr autoscaler, ObjectPtr target)
+    Task<Measurements> measure(ObjectPtr autoscaler)
     {
         Measurements measurements;
-        if (!target)
+        const auto target = scaleTargetOf(m_context.state(), *autoscaler);
+        if (!target || !target->selector)
             co_return measurements;
         const QList<QJsonObject> metrics = objectsAt(autoscaler->json, "spec.metrics");
         std::vector<Task<QJsonArray>> queries;
         queries.reserve(metrics.size());
         for (const QJsonObject &metric : metrics)
-            queries.push_back(query(target, metric));
+            queries.push_back(query(*target, metric));
         auto all = runAll(std::move(queries));
         QD_CO_TRY_ASSIGN(results, co_await all);
         measurements.queried = *results;
@@ -90,29 +93,56 @@ private:
     Task<> step(ObjectPtr autoscaler, ScalingHistory *history)
     {
         const State &state = m_context.state();
-        ObjectPtr target = scaleTargetOf(state, *autoscaler);
-        QD_CO_TRY_ASSIGN(measurements, co_await measure(autoscaler, target));
+        QD_CO_TRY_ASSIGN(measurements, co_await measure(autoscaler));
         if (state.find(autoscaler->key) != autoscaler || !hasWork())
             co_return {};
-        target = scaleTargetOf(state, *autoscaler);
-        const Scaling scaling =
-            decideScaling(state, *autoscaler, *measurements, *history, m_context.nowMs());
+        const qint64 nowMs = m_context.nowMs();
+        const Scaling scaling = decideScaling(state, *autoscaler, *measurements, *history, nowMs);
+        QJsonObject json{{"status", scaling.status}};
         if (scaling.replicas) {
-            QD_CO_TRY(co_await setField(target, "spec.replicas", *scaling.replicas));
-            m_context.events.record(
-                *autoscaler, "horizontal-pod-autoscaler", EventType::Normal, "SuccessfulRescale",
-                QStringLiteral("New size: %1").arg(*scaling.replicas));
+            const auto scaled = co_await rescale(autoscaler, *scaling.replicas);
+            if (!scaled) {
+                history->sizes.pop_back();
+                setAt(
+                    json, "status.lastScaleTime",
+                    valueAt(autoscaler->json, "status.lastScaleTime"));
+                setCondition(
+                    json,
+                    makeCondition(
+                        "AbleToScale", "False", "FailedUpdateScale", scaled.error().text()),
+                    nowMs);
+            }
         }
-        QD_CO_TRY(co_await setField(autoscaler, "status", scaling.status));
+        const Mutation report = [status = valueAt(json, "status")](QJsonObject &current) {
+            setAt(current, "status", status);
+            return Result<void>();
+        };
+        QD_CO_TRY(co_await m_context.api.mutate(autoscaler->key, autoscaler->uid, report));
         co_return {};
     }
 
-    Task<ObjectPtr> setField(const ObjectPtr &object, const char *path, const QJsonValue &value)
+    /// Writes as a client of the subresource would, so a custom kind's schema applies.
+    Task<> rescale(ObjectPtr autoscaler, qint64 replicas)
     {
-        return m_context.api.mutate(object->key, object->uid, [=](QJsonObject &json) {
-            setAt(json, path, value);
-            return Result<void>();
-        });
+        QD_CO_TRY_ASSIGN(target, scaleTargetOf(m_context.state(), *autoscaler));
+        QJsonObject patch;
+        setAt(patch, "metadata.uid", target->object->uid);
+        setAt(patch, target->replicasPath, replicas);
+        const QJsonValue content = patch;
+        const WriteOptions options{
+            .manager = kControllerManager, .version = target->version, .scale = true};
+        const auto written =
+            co_await m_context.api.patch(target->object->key, PatchType::Merge, content, options);
+        const QString size = QStringLiteral("New size: %1").arg(replicas);
+        if (written)
+            m_context.events.record(
+                *autoscaler, kAutoscalerComponent, EventType::Normal, "SuccessfulRescale", size);
+        else
+            m_context.events.record(
+                *autoscaler, kAutoscalerComponent, EventType::Warning, "FailedRescale",
+                size + "; error: " + written.error().text());
+        QD_CO_TRY(written);
+        co_return {};
     }
 
     Context m_context;

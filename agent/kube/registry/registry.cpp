@@ -257,6 +257,9 @@ private:
     {
         if (intent != Intent::Write && intent != Intent::Delete)
             return std::nullopt;
+        // In Kubernetes, a rule for updates of the object does not stop an autoscaler.
+        if (options.scale && options.user.name.isEmpty())
+            return std::nullopt;
         const Review review{
             in.key,
             intent == Intent::Delete ? "DELETE"

@@ -176,6 +176,59 @@ class OutsidePrograms(KubeCase):
         self.assertTrue(review["status"]["allowed"])
 
     @proves()
+    def test_an_autoscaler_owns_the_replicas(self):
+        self.api.apply(workload("Deployment", "owned", replicas=2))
+        self.addCleanup(self.api.delete, "Deployment", "owned")
+        self.api.create(manifest("ValidatingWebhookConfiguration", "frozen", webhooks=[{
+            "name": "frozen.example.com", "sideEffects": "None", "admissionReviewVersions": ["v1"],
+            "clientConfig": {"url": "https://127.0.0.1:1"},
+            "rules": [{"operations": ["UPDATE"], "apiGroups": ["apps"], "apiVersions": ["v1"],
+                       "resources": ["deployments"]}]}]))
+        scaler = autoscaler("owned")
+        scaler["spec"]["minReplicas"] = 3
+        self.api.create(scaler)
+        self.addCleanup(self.api.delete, "HorizontalPodAutoscaler", "owned")
+        try:
+            self.wait_object("Deployment", "owned", lambda each: each["spec"]["replicas"] == 3, seconds=60)
+        finally:
+            self.api.delete("ValidatingWebhookConfiguration", "frozen")
+        with self.assertRaisesRegex(ApiError, r"409 .*kube-controller-manager.* with subresource .*scale.*\.replicas"):
+            self.api.apply(workload("Deployment", "owned", replicas=2), force=False)
+        self.assertEqual(self.api.apply(workload("Deployment", "owned"), force=False)["spec"]["replicas"], 3)
+
+    @proves()
+    def test_an_autoscaler_scales_a_custom_resource(self):
+        self.start_adapter()
+        schema = {"type": "object", "properties": {
+            "spec": {"type": "object", "properties": {"size": {"type": "integer", "maximum": 3}}},
+            "status": {"type": "object", "x-kubernetes-preserve-unknown-fields": True}}}
+        scale = {"specReplicasPath": ".spec.size", "statusReplicasPath": ".status.size",
+                 "labelSelectorPath": ".status.pods"}
+        self.api.create(manifest("CustomResourceDefinition", "widgets.example.com", spec={
+            "group": "example.com", "scope": "Namespaced", "names": {"plural": "widgets", "kind": "Widget"},
+            "versions": [{"name": "v1", "served": True, "storage": True, "schema": {"openAPIV3Schema": schema},
+                          "subresources": {"scale": scale}}]}))
+        self.api.create(pod("part", labels={"of": "widget"}, nodeName="paper"))
+        self.addCleanup(self.api.delete, "Pod", "part", gracePeriodSeconds=0)
+        self.api.patch("Pod", "part", {"status": {"phase": "Running"}}, subresource="status")
+        Adapter.items[f"{CUSTOM}/namespaces/default/pods/*/load?labelSelector=of=widget&metricLabelSelector="] = [
+            {"describedObject": {"name": "part"}, "value": "40"}]
+        metric = {"type": "Pods", "pods": {"metric": {"name": "load"},
+                                           "target": {"type": "AverageValue", "averageValue": "10"}}}
+        for name, selector, limit in (("busy", "of=widget", 3), ("too-big", "of=widget", 4), ("blind", "", 3)):
+            self.api.create(manifest("Widget", name, spec={"size": 1}, status={"pods": selector}))
+            self.api.create(manifest("HorizontalPodAutoscaler", name, spec={
+                "scaleTargetRef": {"apiVersion": "example.com/v1", "kind": "Widget", "name": name},
+                "maxReplicas": limit, "metrics": [metric]}))
+            self.addCleanup(self.api.delete, "HorizontalPodAutoscaler", name)
+        self.wait_object("Widget", "busy", lambda each: each["spec"]["size"] == 3, seconds=60)
+        for name, kind, reason in (("too-big", "AbleToScale", "FailedUpdateScale"),
+                                   ("blind", "ScalingActive", "InvalidSelector")):
+            self.wait_object("HorizontalPodAutoscaler", name, lambda each: condition(each, kind)["reason"] == reason,
+                             reason, seconds=60)
+            self.assertEqual(self.api.get("Widget", name)["spec"]["size"], 1)
+
+    @proves()
     def test_the_scheduler_reports_on_each_generation_and_adds_none(self):
         def wait_scheduled(status, observed):
             def is_reported(each):

@@ -2,7 +2,8 @@
 #include "agent/kube/controllers/engine/autoscaling.h"
 #include "agent/kube/controllers/engine/objects.h"
 #include "agent/kube/controllers/engine/scaling_metrics.h"
-#include "shared/formats/kube/labels.h"
+#include "agent/kube/kinds/custom_resources.h"
+#include "shared/base/invalid.h"
 #include "shared/formats/kube/pod.h"
 #include "shared/formats/kube/quantity.h"
 
@@ -107,18 +108,48 @@ recommendReplicas(QJsonObject &json, const Measurements &measurements, const Sca
     return wanted;
 }
 
-} // namespace
-
-ObjectPtr scaleTargetOf(const State &state, const Object &autoscaler)
+Result<ScaleTarget> customTargetOf(const State &state, const ObjectPtr &object, QString apiVersion)
 {
-    const auto key = ownerKey(state, autoscaler, objectAt(autoscaler.json, "spec.scaleTargetRef"));
-    return key && resourceOf(key->kind).has(Resource::Scale) ? state.find(*key) : nullptr;
+    // A conversion webhook may move the fields, so they are read in the version that is stored.
+    QD_TRY_ASSIGN(storage, kinds::findVersion(state, object->key.kind, {}));
+    if (storage->hasWebhook())
+        apiVersion = stringAt(object->json, "apiVersion");
+    QD_TRY_ASSIGN(
+        version, kinds::findVersion(state, object->key.kind, apiVersion.section(u'/', 1)));
+    const QJsonObject scale = objectAt(version->json, "subresources.scale");
+    QD_TRY(
+        require(!scale.isEmpty(), apiVersion + " has no subresource scale for the target's kind"));
+    const auto pathOf = [&scale](const char *field) {
+        return stringAt(scale, field).mid(1).toStdString();
+    };
+    ScaleTarget target{object, std::nullopt, pathOf("specReplicasPath"), version->name()};
+    // An empty selector would match all pods of the namespace.
+    if (const auto selector = Selector::parse(stringAt(object->json, pathOf("labelSelectorPath")));
+        selector && !selector->isEmpty())
+        target.selector = *selector;
+    return target;
 }
 
-std::vector<ObjectPtr> activePodsOf(const State &state, const Object &workload)
+} // namespace
+
+Result<ScaleTarget> scaleTargetOf(const State &state, const Object &autoscaler)
 {
-    const auto selector = podSelectorOf(workload.json);
-    std::vector<ObjectPtr> pods = state.inNamespace(Kind::Pod, workload.key.ns);
+    const QJsonObject reference = objectAt(autoscaler.json, "spec.scaleTargetRef");
+    const auto key = ownerKey(state, autoscaler, reference);
+    const ObjectPtr object = key && key->ns == autoscaler.key.ns ? state.find(*key) : nullptr;
+    if (!object)
+        return fail(code::notFound, "the target does not exist in this namespace");
+    const Resource &resource = resourceOf(key->kind);
+    if (resource.has(Resource::Custom))
+        return customTargetOf(state, object, stringAt(reference, "apiVersion"));
+    QD_TRY(require(resource.has(Resource::Scale), "the target's kind has no subresource scale"));
+    return ScaleTarget{object, podSelectorOf(object->json)};
+}
+
+std::vector<ObjectPtr> activePodsOf(const State &state, const ScaleTarget &target)
+{
+    const std::optional<Selector> &selector = target.selector;
+    std::vector<ObjectPtr> pods = state.inNamespace(Kind::Pod, target.object->key.ns);
     std::erase_if(pods, [&](const ObjectPtr &pod) {
         return !selector || !selector->matches(pod->labels) || pod->deleting ||
                isPodTerminal(pod->json);
@@ -131,13 +162,10 @@ Scaling decideScaling(
     ScalingHistory &history, qint64 nowMs)
 {
     QJsonObject json = autoscaler.json;
-    const ObjectPtr target = scaleTargetOf(state, autoscaler);
+    const auto target = scaleTargetOf(state, autoscaler);
     if (!target) {
         setCondition(
-            json,
-            makeCondition(
-                "AbleToScale", "False", "FailedGetScale",
-                "the target does not exist, or is not a built-in workload with replicas"),
+            json, makeCondition("AbleToScale", "False", "FailedGetScale", target.error().text()),
             nowMs);
         return {objectAt(json, "status")};
     }
@@ -146,7 +174,7 @@ Scaling decideScaling(
         makeCondition(
             "AbleToScale", "True", "SucceededGetScale", "the target's scale has been read"),
         nowMs);
-    const qint64 current = integerAt(target->json, "spec.replicas");
+    const qint64 current = integerAt(target->object->json, target->replicasPath);
     qint64 desired = 0;
     if (current == 0) {
         setCondition(
@@ -162,9 +190,18 @@ Scaling decideScaling(
         if (history.recommendations.empty()) // a new leader does not scale down at once
             history.recommendations.emplace_back(nowMs, current);
         const QJsonObject spec = objectAt(json, "spec");
-        const qint64 wanted = recommendReplicas(
-            json, {withAveragedSamples(measurements.usage, history), measurements.queried},
-            {activePodsOf(state, *target), current, nowMs});
+        qint64 wanted = current;
+        if (target->selector)
+            wanted = recommendReplicas(
+                json, {withAveragedSamples(measurements.usage, history), measurements.queried},
+                {activePodsOf(state, *target), current, nowMs});
+        else
+            setCondition(
+                json,
+                makeCondition(
+                    "ScalingActive", "False", "InvalidSelector",
+                    "the target's scale has no valid selector"),
+                nowMs);
         history.recommendations.emplace_back(nowMs, wanted);
         desired = std::clamp(
             limitScaling(spec, history, current, wanted, nowMs), integerAt(spec, "minReplicas"),

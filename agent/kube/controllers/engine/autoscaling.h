@@ -2,6 +2,7 @@
 #pragma once
 
 #include "agent/kube/core/state.h"
+#include "shared/formats/kube/labels.h"
 
 /// The decision of a HorizontalPodAutoscaler.
 namespace qd::kube::controllers {
@@ -24,9 +25,17 @@ struct Scaling {
     std::optional<qint64> replicas = {}; ///< empty: no change
 };
 
-/// Null unless it exists and is a built-in kind that can be scaled.
-ObjectPtr scaleTargetOf(const State &state, const Object &autoscaler);
-std::vector<ObjectPtr> activePodsOf(const State &state, const Object &workload);
+/// The subresource `scale` of an autoscaler's target.
+struct ScaleTarget {
+    ObjectPtr object;
+    std::optional<Selector> selector; ///< of its pods; empty if it has none, or an invalid one
+    std::string replicasPath = "spec.replicas";
+    QString version = {}; ///< of a custom kind, to which the path belongs
+};
+
+/// Fails unless the target is in the autoscaler's namespace and has the subresource.
+Result<ScaleTarget> scaleTargetOf(const State &state, const Object &autoscaler);
+std::vector<ObjectPtr> activePodsOf(const State &state, const ScaleTarget &target);
 Scaling decideScaling(
     const State &state, const Object &autoscaler, const Measurements &measurements,
     ScalingHistory &history, qint64 nowMs);

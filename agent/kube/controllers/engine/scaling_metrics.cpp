@@ -211,8 +211,9 @@ bool needsMetricsApi(const QJsonObject &metric)
 }
 
 Result<MetricQuery>
-metricQueryOf(const State &state, const Object &workload, const QJsonObject &metric)
+metricQueryOf(const State &state, const ScaleTarget &scaled, const QJsonObject &metric)
 {
+    const Object &workload = *scaled.object;
     const std::string field = kinds::metricSourceField(stringAt(metric, "type"));
     const QJsonObject source = objectAt(metric, field);
     const QString group = field == "external" ? "external.metrics.k8s.io" : "custom.metrics.k8s.io";
@@ -229,8 +230,8 @@ metricQueryOf(const State &state, const Object &workload, const QJsonObject &met
     if (field == "external") {
         target += name + "?labelSelector=";
     } else if (field == "pods") {
-        target += "pods/%2A/" + name + "?labelSelector=" +
-                  urlEscaped(podSelectorOf(workload.json).value_or(Selector()).toString()) +
+        target += "pods/%2A/" + name +
+                  "?labelSelector=" + urlEscaped(scaled.selector.value_or(Selector()).toString()) +
                   "&metricLabelSelector=";
     } else {
         QD_TRY_ASSIGN(path, describedPathOf(state, workload, objectAt(source, "describedObject")));

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/kube/core/state.h"
+#include "agent/kube/controllers/engine/autoscaling.h"
 
 /// The metrics of a HorizontalPodAutoscaler: where to read each, and how many replicas it calls
 /// for.
@@ -17,9 +17,9 @@ struct MetricQuery {
 
 /// False for CPU and memory, which the nodes measure.
 bool needsMetricsApi(const QJsonObject &metric);
-/// `metric` is an entry of spec.metrics, and `workload` the autoscaler's target.
+/// `metric` is an entry of spec.metrics.
 Result<MetricQuery>
-metricQueryOf(const State &state, const Object &workload, const QJsonObject &metric);
+metricQueryOf(const State &state, const ScaleTarget &scaled, const QJsonObject &metric);
 
 /// The `window` of a PodMetrics item from a node.
 qint64 windowMsOf(const QJsonObject &item);
