@@ -142,6 +142,17 @@ QList<QJsonObject> withOldNodePorts(const QJsonObject &spec, const QJsonObject &
     return ports;
 }
 
+/// The first node port that each port number asks for.
+QHash<qint64, qint64> nodePortsByNumber(const QJsonObject &spec)
+{
+    QHash<qint64, qint64> found;
+    for (const QJsonObject &port : objectsAt(spec, "ports")) {
+        if (qint64 &first = found[integerAt(port, "port")]; first == 0)
+            first = integerAt(port, "nodePort");
+    }
+    return found;
+}
+
 Result<bool>
 allocateNodePorts(const Inputs &in, QJsonObject &spec, const QJsonObject &old, const Taken &taken)
 {
@@ -151,7 +162,12 @@ allocateNodePorts(const Inputs &in, QJsonObject &spec, const QJsonObject &old, c
     unavailable.add({{"spec", spec}});
     bool isNew = false;
     QJsonArray ports;
+    QHash<qint64, qint64> byNumber = nodePortsByNumber(spec);
     for (QJsonObject port : withOldNodePorts(spec, old)) {
+        // As in Kubernetes, the protocols of a port share a node port only in a new Service.
+        qint64 &shared = byNumber[integerAt(port, "port")];
+        if (!in.current && shared != 0 && integerAt(port, "nodePort") == 0)
+            setAt(port, "nodePort", shared);
         const qint64 number = integerAt(port, "nodePort");
         const auto refuse = [&](const QString &why) {
             return rejected(
@@ -168,6 +184,7 @@ allocateNodePorts(const Inputs &in, QJsonObject &spec, const QJsonObject &old, c
                     return fail(code::internal, "failed to allocate a nodePort: range is full");
                 unavailable.nodePorts.insert(*free, 1);
                 setAt(port, "nodePort", *free);
+                shared = *free;
             } else if (number < kMinNodePort || number > kMaxNodePort) {
                 return refuse(QStringLiteral("provided port is not in the valid range. The range "
                                              "of valid ports is %1-%2")

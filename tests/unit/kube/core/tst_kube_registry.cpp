@@ -368,6 +368,23 @@ private Q_SLOTS:
         QVERIFY(!objectsAt(internal->json, "spec.ports").first().contains("nodePort"));
     }
 
+    void theProtocolsOfAPortShareANodePort()
+    {
+        TwoServers servers;
+        const QJsonObject manifest = named(
+            "a", "spec: {type: NodePort, ports: [{name: a, port: 53}, {name: b, port: 443}, "
+                 "{name: c, port: 53, protocol: UDP}, "
+                 "{name: d, port: 443, protocol: UDP, nodePort: 30001}]}");
+        const ObjectPtr created = servers.create(Kind::Service, manifest).value().object;
+        QList<qint64> numbers;
+        for (const QJsonObject &port : objectsAt(created->json, "spec.ports"))
+            numbers += integerAt(port, "nodePort");
+        QVERIFY(numbers[0] > 30001);
+        QCOMPARE(numbers, (QList<qint64>{numbers[0], 30001, numbers[0], 30001}));
+        QVERIFY(servers.run(servers.api->remove(created->key, {})));
+        QVERIFY(servers.create(Kind::Service, manifest));
+    }
+
     void aDeletedServiceFreesItsAddresses()
     {
         TwoServers servers;
