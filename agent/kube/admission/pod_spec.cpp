@@ -147,7 +147,8 @@ void checkVolume(const Field &volume, PodNames &names)
     if (milliOf(sizeLimit.value()) < 0)
         sizeLimit.invalid("must not be negative");
     else if (sizeLimit.isPresent() && volume["emptyDir.medium"].text() != "Memory")
-        sizeLimit.warn("ignored: only the medium Memory can be limited");
+        sizeLimit.warn( // the registry drops it if they are on
+            "ignored: disk limits are off; run qdctl defaults adopt ephemeral-storage-limits");
 }
 
 void checkContainerPorts(const Field &ports, PodNames &names)
@@ -247,6 +248,10 @@ void checkResources(const Field &resources)
             if (milliOf(quantity.value()) < 0)
                 quantity.invalid("must be greater than or equal to 0");
         }
+    }
+    for (const auto &[name, limit] : resources["limits"].entries()) {
+        if (name.startsWith(u"hugepages-") && milliOf(limit.value()) > 0)
+            limit.warn("no node offers huge pages, so the pod cannot be scheduled");
     }
     const Field memory = resources["limits.memory"];
     if (const qint64 bytes = unitsOf(memory.value()); bytes > 0 && bytes < kMinMemoryLimit)

@@ -66,12 +66,11 @@ UnsupportedFields unsupportedByKubelet()
     constexpr auto warn = UnsupportedField::Verdict::Warn;
     const char *const noCertificates = "no certificates are mounted";
     const char *const noClaims = "devices are not allocated";
-    const char *const noHugePages = "huge pages are not supported";
     const char *const linuxOnly = "only Linux is supported";
     UnsupportedFields rules{
         {"volumes[].projected.sources[].clusterTrustBundle", warn, noCertificates},
         {"volumes[].projected.sources[].podCertificate", warn, noCertificates},
-        {"volumes[].emptyDir.medium", warn, noHugePages, {"Memory"}},
+        {"volumes[].emptyDir.medium", warn, "huge pages are not supported", {"Memory"}},
         {"hostnameOverride", warn, "use hostname and subdomain"},
         {"resourceClaims", warn, noClaims},
         {"resources.requests", warn, "set requests on each container"},
@@ -82,8 +81,6 @@ UnsupportedFields unsupportedByKubelet()
          "only privileged containers see all of /proc",
          {"Default"}},
         {"container.resources.claims", warn, noClaims},
-        {"container.resources.limits.hugepages-2Mi", warn, noHugePages},
-        {"container.resources.limits.hugepages-1Gi", warn, noHugePages},
         {"container.resizePolicy", warn, "containers cannot be resized"},
         {"container.restartPolicyRules", warn, "the pod's restartPolicy applies"},
         {"containers[].restartPolicy", warn, "the pod's restartPolicy applies"},

@@ -2,6 +2,7 @@
 #include "agent/kube/registry/engine/decision.h"
 
 #include "agent/kube/admission/validation.h"
+#include "agent/kube/core/cluster_switches.h"
 #include "agent/kube/core/pool_services.h"
 #include "agent/kube/core/settings.h"
 #include "agent/kube/kinds/custom_resources.h"
@@ -204,6 +205,18 @@ void enforceStrictRules(Kind kind, const QJsonObject &previous, admission::Findi
     }
 }
 
+/// Validation cannot know whether these fields apply, because that depends on the cluster.
+void dropWarningsAboutObeyedFields(
+    const Inputs &in, const QJsonObject &object, QStringList &warnings)
+{
+    warnings.removeIf([&](const QString &each) {
+        if (each.contains(u".emptyDir.sizeLimit: ignored"))
+            return isSwitchedOn(in.state, "ephemeral-storage-limits");
+        return each.startsWith(u"spec.loadBalancerIP: ignored") &&
+               wantsPoolAddress(poolModeOf(in.state), object);
+    });
+}
+
 /// Validation, and then the checks that depend on other objects. Returns the warnings.
 Result<QStringList>
 check(const Inputs &in, const Versioned &as, const QJsonObject &object, const WriteOptions &options)
@@ -245,9 +258,7 @@ check(const Inputs &in, const Versioned &as, const QJsonObject &object, const Wr
     if (kind == Kind::Service && options.requester) {
         QD_TRY(checkCapturedTraffic(in, object, *options.requester));
     }
-    if (kind == Kind::Service && wantsPoolAddress(poolModeOf(in.state), object))
-        findings.warnings.removeIf(
-            [](const QString &each) { return each.contains(u"spec.loadBalancerIP"); });
+    dropWarningsAboutObeyedFields(in, object, findings.warnings);
     QD_TRY(kinds::checkLimitRanges(write));
     QD_TRY_ASSIGN(warnings, admitByPodSecurity(in, object));
     return findings.warnings + *warnings;

@@ -165,14 +165,29 @@ private Q_SLOTS:
             Kind::Pod, named("b", "spec: {hostUsers: false, containers: [{name: a, image: b}]}"));
         QCOMPARE(firstInvalidField(refused), "spec.hostUsers");
         QCOMPARE(servers.create(Kind::Pod, named("c", kPlainPod)).value().warnings, QStringList());
-        const auto limited = servers.create(
-            Kind::Pod, named(
-                           "d", "spec: {containers: [{name: a, image: b}], volumes: [{name: a, "
-                                "emptyDir: {sizeLimit: 1Mi}},"
-                                " {name: b, emptyDir: {medium: Memory, sizeLimit: 1Mi}}]}"));
-        QCOMPARE(limited.value().warnings.size(), 1);
-        QVERIFY(
-            limited->warnings.first().startsWith("spec.volumes[0].emptyDir.sizeLimit: ignored"));
+    }
+
+    void onlyWhatIsIgnoredIsCalledSo()
+    {
+        TwoServers servers;
+        const QByteArray limited = "spec: {containers: [{name: a, image: b}], volumes: [{name: a, "
+                                   "emptyDir: {sizeLimit: 1Mi}},"
+                                   " {name: b, emptyDir: {medium: Memory, sizeLimit: 1Mi}}]}";
+        QCOMPARE(servers.create(Kind::Pod, named("a", limited)).value().warnings, QStringList());
+        QVERIFY(servers.merge(
+            {Kind::Namespace, {}, "kube-system"},
+            "metadata: {annotations: {quarterdeck/ephemeral-storage-limits: null}}"));
+        const QStringList warnings =
+            servers.create(Kind::Pod, named("b", limited)).value().warnings;
+        QCOMPARE(warnings.size(), 1);
+        QVERIFY(warnings.first().startsWith("spec.volumes[0].emptyDir.sizeLimit: ignored"));
+
+        const QByteArray huge = "spec: {containers: [{name: a, image: b, "
+                                "resources: {limits: {cpu: 1, hugepages-2Mi: 4Mi}}}]}";
+        QCOMPARE(
+            servers.create(Kind::Pod, named("c", huge)).value().warnings,
+            QStringList{"spec.containers[0].resources.limits[hugepages-2Mi]: no node offers huge "
+                        "pages, so the pod cannot be scheduled"});
     }
 
     void updatesKeepSpecAndStatusApart()
