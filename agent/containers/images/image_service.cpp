@@ -239,7 +239,7 @@ ImageService::Private::pull(api::ImagePull request, control::ProgressStream *str
     if (runtime == kDockerRuntime) {
         auto shared = m_dockerPulls.run(name, pullWithDocker(name));
         QD_CO_TRY(co_await shared);
-    } else if (const auto digest = co_await m_native.obtain(name, PullPolicy::Always); !digest) {
+    } else if (const auto digest = co_await m_native.pullOnRequest(name); !digest) {
         co_return fail(digest.error());
     } else if (const auto runnable = m_store.checkRunnable(*digest, name); !runnable) {
         warnings.append(runnable.error().text());
@@ -501,6 +501,11 @@ ImageService::prepareWith(QString name, PullPolicy policy, RegistryAuths auths, 
 Task<api::PinReply> ImageService::resolve(api::PinRequest request)
 {
     return d->native().resolve(std::move(request));
+}
+
+Task<QString> ImageService::replacementOf(QString name, QString pin)
+{
+    return d->native().replacementOf(std::move(name), std::move(pin));
 }
 
 Result<UnpackedImage> ImageService::findUnpacked(const QString &digest)

@@ -22,6 +22,9 @@ public:
     prepareWith(QString name, PullPolicy policy, RegistryAuths auths, QString pin = QString());
     /// Gets an image for a deployment, and tells its pin.
     Task<api::PinReply> resolve(api::PinRequest request);
+    /// The pin of the image that a user has pulled on this node after `pin` was deployed; empty if
+    /// there is none.
+    Task<QString> replacementOf(QString name, QString pin);
     /// The image with this digest, if it is on this node. It needs no store.
     Result<UnpackedImage> findUnpacked(const QString &digest);
     /// Lets Docker finish its start with the images that it has, although the catalog is unknown.

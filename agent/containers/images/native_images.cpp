@@ -127,6 +127,8 @@ Task<QString> NativeLibrary::pull(Reference reference, RegistryAuths auths)
     auto image = co_await m_puller.pull(&request);
     if (image) {
         QList<PulledImage> &pulled = m_store.record().pulled;
+        // A pod that has followed a user's pull must not return to its older pin.
+        image->replaces = findPulled(name).value_or(PulledImage()).replaces;
         pulled.removeIf([&name](const PulledImage &each) { return each.name == name; });
         image->usedSeconds = nowSeconds();
         pulled.append(*image);

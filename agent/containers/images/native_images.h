@@ -28,6 +28,10 @@ public:
     /// As prepare(), for a caller that starts no container. Gives the image's digest.
     Task<QString> obtain(QString name, PullPolicy policy, RegistryAuths auths = RegistryAuths());
     Task<api::PinReply> resolve(api::PinRequest request);
+    /// As obtain() with the policy Always, for a user's `image pull`. `name` is normalized.
+    Task<QString> pullOnRequest(QString name);
+    /// As in ImageService.
+    Task<QString> replacementOf(QString name, QString pin);
     /// `name` is normalized, or a digest. Gives a warning if files have to stay; code::conflict if
     /// the name does.
     Task<QString> remove(QString name, QString importedDigest);
@@ -48,6 +52,7 @@ private:
 
     Task<QString> obtainPinned(QString name, QString pin, PullPolicy policy, RegistryAuths auths);
     QString pinOf(const QString &name, const QString &digest) const;
+    Task<> noteReplaced(QString name, QStringList digests);
     Task<QString> unpackImported(ImportedImage image);
     Task<QString> pull(Reference reference, RegistryAuths auths);
     std::optional<PulledImage> findPulled(const QString &name) const;

@@ -5,6 +5,9 @@
 namespace qd::images {
 namespace {
 
+/// Of PulledImage::replaces; the oldest are dropped.
+constexpr qsizetype kMaxReplacedDigests = 64;
+
 QString nameWithDigest(const Reference &reference, const QString &digest)
 {
     return Reference{reference.registry, reference.repository, {}, digest}.shortName();
@@ -44,6 +47,61 @@ NativeLibrary::obtainPinned(QString name, QString pin, PullPolicy policy, Regist
     co_return digest;
 }
 
+Task<QString> NativeLibrary::pullOnRequest(QString name)
+{
+    QD_CO_TRY_ASSIGN(reference, parseReference(name));
+    QStringList earlier = (usedDigests() - namedDigests()).values(); // their tags have moved
+    for (const PulledImage &image : std::as_const(m_store.record().pulled)) {
+        const QString key = image.manifest.isEmpty() ? image.digest : image.manifest;
+        if (image.name == name || image.name == nameWithDigest(*reference, key))
+            earlier << image.digest << image.manifest;
+    }
+    QD_CO_TRY_ASSIGN(digest, co_await obtain(name, PullPolicy::Always));
+    if (!m_catalog.find(name) && reference->digest.isEmpty())
+        QD_CO_TRY(co_await noteReplaced(name, earlier));
+    co_return digest;
+}
+
+Task<> NativeLibrary::noteReplaced(QString name, QStringList digests)
+{
+    for (PulledImage &image : m_store.record().pulled) {
+        if (image.name != name)
+            continue;
+        QStringList all = digests + image.replaces;
+        all.removeDuplicates();
+        all.removeIf([&image](const QString &each) {
+            return each.isEmpty() || each == image.digest || each == image.manifest;
+        });
+        image.replaces = all.mid(0, kMaxReplacedDigests);
+        image.isRequested = true;
+    }
+    const auto saved = co_await m_store.saveRecord();
+    m_isRecordDirty = m_isRecordDirty || !saved; // as after a pull, the next eviction pass retries
+    co_return {};
+}
+
+Task<QString> NativeLibrary::replacementOf(QString name, QString pin)
+{
+    QD_CO_TRY_ASSIGN(reference, parseReference(name));
+    const QStringList digests = pin.split(u' ');
+    const auto pulled = findPulled(reference->shortName());
+    if (!pulled || m_catalog.find(pulled->name) || digests.contains(pulled->digest) ||
+        digests.contains(pulled->manifest))
+        co_return QString();
+    const QString replacement = pinOf(pulled->name, pulled->digest);
+    if (pulled->replaces.contains(digests.first()) || pulled->replaces.contains(digests.last()))
+        co_return replacement;
+    // An image that came here after the pull is newer. Of one that was never here, only the
+    // registry knows: it is older if the tag still means what the user has pulled.
+    if (!pulled->isRequested || m_store.roots().contains(digests.first()))
+        co_return QString();
+    const auto current = co_await m_puller.currentManifest(*reference);
+    if (!current || *current != pulled->manifest)
+        co_return QString();
+    QD_CO_TRY(co_await noteReplaced(pulled->name, digests));
+    co_return replacement;
+}
+
 Task<api::PinReply> NativeLibrary::resolve(api::PinRequest request)
 {
     QD_CO_TRY_ASSIGN(reference, parseReference(request.image));
@@ -54,6 +112,10 @@ Task<api::PinReply> NativeLibrary::resolve(api::PinRequest request)
     const PullPolicy policy = request.policy == u"Always"  ? PullPolicy::Always
                               : request.policy == u"Never" ? PullPolicy::Never
                                                            : PullPolicy::Missing;
+    if (request.followsPull && !request.isExact && !request.pin.isEmpty()) {
+        QD_CO_TRY_ASSIGN(newer, co_await replacementOf(name, request.pin));
+        request.pin = newer->isEmpty() ? request.pin : *newer;
+    }
     const QString old = request.previous.section(u' ', 0, 0);
     const ImageStore::Pin held = m_store.pin(old);
     api::PinReply reply{request.pin, request.previous == old ? pinOf(name, old) : request.previous};

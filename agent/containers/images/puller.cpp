@@ -125,6 +125,15 @@ Task<PulledImage> Puller::pull(Request *request)
     co_return fail(firstError.value_or(control::cancelledError()));
 }
 
+Task<QString> Puller::currentManifest(Reference reference)
+{
+    Skopeo settings(nullptr);
+    const QMap<QString, QString> noSecrets;
+    QD_CO_TRY_ASSIGN(authFile, co_await settings.useCredentials(&m_clusterStore, noSecrets));
+    QD_CO_TRY_ASSIGN(head, co_await probeManifest(reference, *authFile));
+    co_return head->digest;
+}
+
 Task<PulledImage> Puller::pullAs(Request *request, const QMap<QString, QString> *auths)
 {
     const Reference &reference = request->reference;

@@ -25,6 +25,8 @@ public:
     Puller(ImageStore &store, store::StoreClient &clusterStore);
 
     Task<PulledImage> pull(Request *request);
+    /// The digest that the registry now gives for the name, with the cluster's credentials.
+    Task<QString> currentManifest(Reference reference);
     /// Deletes the layers that failed pulls have left for the next attempt.
     void discardPartial() { m_partial.clear(); }
     void discardPartial(const QString &name) { m_partial.remove(name); }

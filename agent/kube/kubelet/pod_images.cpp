@@ -30,6 +30,9 @@ bindingPin(images::ImageService *store, QJsonObject pod, QString image, QString 
         co_return pin;
     if (!pin.contains(u' ') || policy == u"Always")
         co_return QString();
+    QD_CO_TRY_ASSIGN(pulled, co_await store->replacementOf(image, pin));
+    if (!pulled->isEmpty())
+        co_return pulled;
     if (restartStampOf(pod) == u"never")
         co_return pin;
     const api::PinRequest request{image, "Never", pin}; // the name may now be an imported one

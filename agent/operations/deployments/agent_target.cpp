@@ -189,6 +189,7 @@ Task<deploy::ImagePins> AgentTarget::pull(deploy::ImageNeed need)
     QD_CO_TRY(co_await authorize("create", "pods", namespaceOf(pod)));
     QD_CO_TRY_ASSIGN(auths, co_await credentialsOf(pod));
     api::PinRequest request{need.image, need.policy, need.pin, need.isExact, need.previous, *auths};
+    request.followsPull = need.restarts;
     const auto pullOn = [&](const ObjectPtr &node) {
         return control::callPeer(
             control::NodeLookup(m_setup.context.agent), scheduling::machineIdOf(node->json),

@@ -38,6 +38,26 @@ QStringList noteUse(Execution &run, const QJsonObject &workload, const QList<QJs
     return nodes;
 }
 
+bool isLatest(const QString &image)
+{
+    return image.endsWith(u":latest") || !image.section(u'/', -1).contains(u':');
+}
+
+/// After `image pull` and a restart, the pods run `pin`, but on another node they would return to
+/// the template's.
+bool hasOutdatedPin(const ImageNeed &need, const QString &pin)
+{
+    const QJsonObject pod = podOf(need.workload);
+    const QString bound = kube::imagePinsOf(pod).value(need.image).toString();
+    const auto isBound = [&need](const QJsonObject &container) {
+        const QString policy = stringAt(container, "imagePullPolicy");
+        return stringAt(container, "image") == need.image &&
+               (policy.isEmpty() ? !isLatest(need.image) : policy != u"Always");
+    };
+    return bound.contains(u' ') && pin.contains(u' ') && !kube::isSameImage(bound, pin) &&
+           std::ranges::any_of(containersOf(pod), isBound);
+}
+
 ImageNeed
 needOf(const Order &order, const Execution &run, const Change &change, const QJsonObject &container)
 {
@@ -49,11 +69,10 @@ needOf(const Order &order, const Execution &run, const Change &change, const QJs
     need.isExact =
         order.plan.application.images.contains(key) && !order.options.renews(nameOf(change.object));
     need.pin = order.plan.application.images.value(key, run.pulled.value(key, need.previous));
-    const bool isLatest = image.endsWith(u":latest") || !image.section(u'/', -1).contains(u':');
     if (need.policy == u"Never")
         return need;
     const bool asks = order.options.renews(nameOf(change.object)) || need.policy == u"Always" ||
-                      (need.policy.isEmpty() && isLatest && need.restarts);
+                      (need.policy.isEmpty() && isLatest(image) && need.restarts);
     need.policy = asks && !need.isExact ? "Always" : "IfNotPresent";
     return need;
 }
@@ -80,7 +99,8 @@ Task<> pullEach(Target *target, QList<ImageNeed> *queue, Execution *run)
         run->images.insert(key, isSame ? pins->previous : pins->pin);
         if (!need.previous.isEmpty())
             run->oldImages.insert(key, pins->previous);
-        if (need.restarts || (!isSame && (!need.previous.isEmpty() || !need.isExact)))
+        if (need.restarts || hasOutdatedPin(need, run->images[key]) ||
+            (!isSame && (!need.previous.isEmpty() || !need.isExact)))
             run->pinned += identityOf(need.workload);
     }
     co_return {};

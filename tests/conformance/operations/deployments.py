@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Any
 
 import sample_images
-from kube_case import IDLE, KubeCase, condition, container, manifest, wait_for_api, workload
+from kube_case import IDLE, KubeCase, condition, container, is_ready, manifest, wait_for_api, workload
 from qdtest import SOURCE, main, program, proves, wait_for
 from real_kubernetes import RealKubernetes
 
@@ -428,6 +428,58 @@ class TwoNodes(DeploymentCase):
         registry.cleanup.close()
         self.api.patch("Deployment", "web", {"spec": {"template": {"spec": on("node-2")}}}, self.ns)
         wait_for(lambda: "Using the tag's image" in json.dumps(self.api.list("Event", self.ns)), 60, "the warning")
+        self.assertEqual(self.shell("cat /text"), "one")
+
+    @proves()
+    def test_a_restart_gets_what_a_user_has_pulled_since(self) -> None:
+        registry = self.registry()
+
+        def push(text: str) -> str:
+            return registry.push(sample_images.image("pulled:1", {"/text": text}))
+
+        def deploy(*, node: str = "node-1", script: str = IDLE, **options: Any) -> str:
+            self.deploy([workload("Deployment", "web", container(script=script, image=name),
+                                  pod_spec={"nodeSelector": {"kubernetes.io/hostname": node}})], **options)
+            return self.shell("cat /text")
+
+        def after(*command: str) -> str:
+            before = self.pod()["metadata"]["uid"]
+            self.kubectl("-n", self.ns, *command)
+            self.wait_pods("app=web", 1, lambda pod: pod["metadata"]["uid"] != before and is_ready(pod), self.ns, 90)
+            return self.shell("cat /text")
+
+        def on(node: str) -> str:
+            selector = {"nodeSelector": {"kubernetes.io/hostname": node}}
+            return after("patch", "deploy/web", "-p", json.dumps({"spec": {"template": {"spec": selector}}}))
+
+        def pull(text: str, node: str = "node-1") -> None:
+            self.cluster.ctl("image", "pull", push(text), "--node", node)
+        wait_for(lambda: all(is_ready(node) and not node["spec"].get("taints") for node in self.api.list("Node")), 60,
+                 "both nodes take pods")
+        name = push("one")
+        self.assertEqual(deploy(), "one")
+        pull("two")
+        self.assertEqual(deploy(), "one")  # nothing has changed
+        self.assertEqual(after("delete", "pod", "--all"), "two")
+        pull("three")
+        self.assertEqual(after("rollout", "restart", "deploy/web"), "three")
+        self.assertEqual(deploy(), "three")
+        self.assertEqual(on("node-2"), "three")  # the deployment has recorded it
+        self.assertEqual(on("node-1"), "three")
+
+        pull("four", "node-2")
+        push("five")
+        self.assertEqual(deploy(pullsNewest=True), "five")
+        self.assertEqual(on("node-2"), "five")  # an earlier pull does not count
+        push("six")
+        self.assertEqual(deploy(pullsNewest=True), "six")
+        pull("seven", "node-2")
+        self.assertEqual(on("node-2"), "seven")  # this node never had "six"
+
+        pull("eight", "node-2")
+        self.assertEqual(deploy(node="node-2", script=f"true; {IDLE}"), "eight")
+        self.assertEqual(on("node-1"), "eight")
+        self.deploy({"revision": 1})
         self.assertEqual(self.shell("cat /text"), "one")
 
 

@@ -34,9 +34,12 @@ struct PulledImage {
     QString digest;
     qint64 sizeBytes = 0;
     qint64 createdSeconds = 0;
-    qint64 usedSeconds = 0; ///< when it was last pulled or in use, since 1970
-    QString manifest = {};  ///< the digest that the registry gave for the name; may be empty
-    QD_FIELDS(name, digest, sizeBytes, createdSeconds, usedSeconds, manifest)
+    qint64 usedSeconds = 0;   ///< when it was last pulled or in use, since 1970
+    QString manifest = {};    ///< the digest that the registry gave for the name; may be empty
+    bool isRequested = false; ///< a user has pulled it, rather than a pod or a deployment
+    /// Digests of the images and manifests that were here before a user pulled this name.
+    QStringList replaces = {};
+    QD_FIELDS(name, digest, sizeBytes, createdSeconds, usedSeconds, manifest, isRequested, replaces)
 };
 
 /// An unpacked layer. The counts are valid if there is a blob.

@@ -19,7 +19,8 @@ struct PinRequest {
     bool isExact = false; ///< otherwise an import takes precedence, and a lost image is no error
     QString previous;     ///< the pin of an image to keep for a rollback
     QList<RegistryAuth> auths;
-    QD_FIELDS(image, policy, pin, isExact, previous, auths)
+    bool followsPull = false; ///< the pods are replaced, so they get what a user has pulled since
+    QD_FIELDS(image, policy, pin, isExact, previous, auths, followsPull)
 };
 
 struct PinReply {
