@@ -13,6 +13,7 @@
 #include <QJsonDocument>
 #include <QJsonObject>
 #include <QLoggingCategory>
+#include <clocale>
 #include <csignal>
 #include <sys/prctl.h>
 
@@ -25,6 +26,21 @@ void belongToSupervisor()
     prctl(PR_SET_PDEATHSIG, SIGKILL);
     std::signal(SIGINT, SIG_IGN);
     std::signal(SIGTERM, SIG_DFL);
+}
+
+/// JavaScriptCore takes its language from LC_CTYPE, and English for "C". For "C.UTF-8", which Qt
+/// also chooses in place of "C", it would sort by code point and print numbers without separators.
+/// Qt's own conversions are UTF-8 in any locale.
+void preferEnglishToPosix()
+{
+    QByteArray language;
+    for (const char *variable : {"LC_ALL", "LC_MESSAGES", "LANG"}) {
+        if (language.isEmpty())
+            language = qgetenv(variable);
+    }
+    language = language.split('.').first();
+    if (language.isEmpty() || language == "C" || language == "POSIX")
+        std::setlocale(LC_CTYPE, "C"); // NOLINT(concurrency-mt-unsafe): no other thread runs yet
 }
 
 /// With --prompt, standard input carries commands, of which the first is then the script.
@@ -165,6 +181,7 @@ int main(int argc, char **argv)
     qd::ignoreLocaleWarning();
     belongToSupervisor();
     QCoreApplication app(argc, argv);
+    preferEnglishToPosix();
     QCoreApplication::setApplicationName(QStringLiteral("qdctl"));
     QCoreApplication::setApplicationVersion(QStringLiteral(QD_VERSION));
     // The supervisor would report these warnings as the reason for a nonzero exit status.

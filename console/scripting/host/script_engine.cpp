@@ -24,7 +24,7 @@ QStringList builtInFiles(const ScriptOptions &options)
     QStringList files{"runtime",       "web_library",     "qt_additions", "encodings",
                       "url",           "argument_checks", "formatting",   "system_calls",
                       "promise_calls", "kube_calls",      "kv_calls",     "fleet_calls",
-                      "admin_calls",   "workflow_calls",  "extensions"};
+                      "admin_calls",   "workflow_calls",  "extensions",   "dates"};
     if (options.dryRun)
         files.append("dry_run");
     files.append({"prelude", "async_library", "fetch"});

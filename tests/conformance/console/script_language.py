@@ -289,6 +289,32 @@ class ScriptLanguage(Case):
         self.assertEqual(self.lines("export {};" + code), expected)
 
     @proves()
+    def test_a_server_without_a_language_gets_english(self) -> None:
+        code = "print(['B', 'a', 'é', 'z'].sort((a, b) => a.localeCompare(b)).join(''), (1234.5).toLocaleString())"
+        for variables in ({"LC_ALL": "C.UTF-8"}, {"LC_ALL": "C"}, {"LANG": "C.utf8"}, {}):
+            unset = dict.fromkeys(("LC_ALL", "LC_CTYPE", "LC_MESSAGES", "LANG"), "")
+            self.assertEqual(self.lines(code, **{**unset, **variables}), ["aBéz 1,234.5"], variables)
+
+    @proves()
+    def test_dates_are_read_as_by_node(self) -> None:
+        """The results are those of node 20."""
+        cases = {
+            "2024-03-10 12:00:00 UTC": "12:00:00.000", "Sun 2024-03-10 12:00:00 UTC": "12:00:00.000",
+            " 2024-03-10 12:00 gmt\n": "12:00:00.000", "2024-03-10 12:00:00.123456789 +0000 UTC": "12:00:00.123",
+            "2024-03-10 12:00:00.5 +01:00": "11:00:00.500", "2024-03-10 12:00:00 EST": "17:00:00.000",
+            "2024-03-10 12:00:00 Z": "12:00:00.000", "2024.3.10, 1:00 PM": "07:30:00.000",
+            "Mar 10 2024 12:00:00.25 UTC": "12:00:00.250", "2024-03-10": "00:00:00.000",
+            "2024-03-32 12:00 UTC": None, "2024-13-10 12:00 UTC": None, "2024-03-10 12:00:00 CET": None, "": None}
+        code = f"""for (const text of {json.dumps(list(cases))})
+            print(Object.is(Date.parse(text), +new Date(text)), JSON.stringify(new Date(text)));"""
+        self.assertEqual(self.lines(code, TZ="Asia/Kolkata"),
+                         [f'true "2024-03-10T{time}Z"' if time else "true null" for time in cases.values()])
+        self.assertEqual(self.lines("""class Day extends Date {}
+            print(Date.name, Date.length, typeof Date(), new Date(0).constructor === Date, new Day(5) instanceof Day,
+                  +structuredClone(new Date(new Date(7))), new Date(2024, 2, 10).getDate(), new Date() > 0)"""),
+                         ["Date 7 string true true 7 10 true"])
+
+    @proves()
     def test_only_the_host_links_an_engine(self) -> None:
         for name in ("qdctl", "quarterdeckd", "quarterdeck-script"):
             libraries = subprocess.check_output(["ldd", program(name)], text=True)
