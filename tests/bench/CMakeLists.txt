@@ -19,3 +19,6 @@ qd_python_test(bench_disk SCRIPT cluster/disk.py ARGS --settle 1 --seconds 2 TIM
 qd_python_test(bench_scale_pods SCRIPT scale/bench.py ARGS --pods --workers 10 --units 2 TIMEOUT 180 LABEL bench AREA pods)
 qd_python_test(bench_scale SCRIPT scale/bench.py ARGS --workers 10 --units 2 --seconds 1 --presence-ttl 5 TIMEOUT 180
     LABEL bench AREA fleet)
+set_property(TEST bench_store bench_units bench_cluster bench_containers bench_pods bench_disk bench_scale_pods bench_scale
+    APPEND PROPERTY ENVIRONMENT QD_BENCH_SHORT_RUN=1)
+qd_python_test(bench_verdict SCRIPT test_report.py TIMEOUT 60 AREA base)

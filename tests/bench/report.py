@@ -2,7 +2,14 @@
 """Figures beside each other, with what we want of each."""
 import dataclasses
 import json
+import os
+import sys
 from dataclasses import dataclass
+from pathlib import Path
+
+# The figures of docs/performance.md that miss their target. The release check lists each of them.
+KNOWN_MISSES = json.loads(Path(__file__).with_name("known_misses.json").read_text(encoding="utf-8"))
+NEW_MISS_STATUS, KNOWN_MISS_STATUS = 1, 4  # as in the release check
 
 
 @dataclass(frozen=True)
@@ -50,7 +57,8 @@ class Report:
     """Prints each figure as it comes, and in the end how many targets were met. A name without a target is told only."""
 
     def __init__(self, peer, targets):
-        self.targets = targets
+        # The short runs of the full tier only show that a benchmark works.
+        self.targets = {} if os.environ.get("QD_BENCH_SHORT_RUN") else targets
         self.figures = []
         self.began = ticks()
         print(f"{'':<44} {'ours':>10} {peer:>10} {'ratio':>9} {'target':>9}", flush=True)
@@ -64,7 +72,7 @@ class Report:
         print(f"{figure.name:<44} {number(figure.ours):>10} {beside} {said}".rstrip(), flush=True)
 
     def end(self, path=None):
-        """With a path the figures are written there, too."""
+        """With a path the figures are written there, too. Exits unless every target was met."""
         judged = [figure for figure in self.figures if figure.name in self.targets]
         met = sum(self.targets[figure.name].met(figure) for figure in judged)
         stolen, passed = (now - then for now, then in zip(ticks(), self.began))
@@ -72,6 +80,12 @@ class Report:
         if path:
             with open(path, "w", encoding="utf-8") as file:
                 json.dump([dataclasses.asdict(figure) for figure in self.figures], file, indent=1)
+        known = {miss["figure"]["name"] for miss in KNOWN_MISSES}
+        missed = {figure.name for figure in judged if not self.targets[figure.name].met(figure)}
+        for name in sorted(missed):
+            print(f"{'known miss' if name in known else 'NEW MISS'}: {name}")
+        if missed:
+            sys.exit(NEW_MISS_STATUS if missed - known else KNOWN_MISS_STATUS)
 
 
 def number(value):

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tests tools/release_check: its decisions, and whole runs on a small repository with stand-in stages."""
+import json
 import os
 import shutil
 import signal
@@ -98,6 +99,17 @@ class Decisions(Case):
         for status, output in ((1, MISS.replace("YAML", "XML")), (2, MISS.replace("1 failed", "2 failed")), (139, MISS),
                                (1, MISS.replace("time bound missed", "wrong")), (1, MISS.partition("Totals")[0])):
             self.assertEqual(plan.judge(job, status, output, "")[0], State.FAILED)
+
+    def test_each_missed_target_of_a_benchmark_is_in_the_table(self):
+        tree = mock.Mock(root=Path(SOURCE), keyed=lambda job, _: replace(job, key="a"))
+        [stage] = (stage for stage in stages.STAGES if stage.name == "targets")
+        history = [Attempt("a", State.PASSED)]
+        rows = [table.Row(stage.name, {job.name: plan.verdict(job, history) for job in stage.jobs(tree)})]
+        misses = json.loads(Path(SOURCE, "tests/bench/known_misses.json").read_text())
+        for miss in misses:
+            figure = miss["figure"]
+            self.assertIn(f"known miss: {miss['benchmark']}: {figure['name']}: {figure['ours']:g}", table.render(rows))
+        self.assertEqual(table.exit_status(rows), 4 if misses else 0)
 
     def test_a_failure_pattern_overrides_the_exit_status(self):
         self.assertEqual(plan.judge(replace(TEST, failure_patterns=["SKIP"]), 0, "SKIP", "")[0], State.FAILED)

@@ -35,6 +35,7 @@ class Job:
     failure_patterns: Sequence[str] = ()
     has_time_bounds: bool = False
     known_misses: str = ""  # a pattern for the Qt test cases that are known to miss their time bound
+    recorded_miss: str = ""  # a benchmark's figure and the target that it misses; such a job does not run
 
 
 @dataclass(frozen=True)
@@ -50,6 +51,8 @@ class Attempt:
 def verdict(job: Job, history: Sequence[Attempt]) -> Attempt:
     """The result of a job, given its attempts under all keys, oldest first."""
     assert job.key
+    if job.recorded_miss:
+        return Attempt(job.key, State.KNOWN_MISS, log="docs/performance.md", detail=job.recorded_miss)
     # Each attempt of a build overwrites the files of the one before.
     attempts = [attempt for attempt in (history[-1:] if job.output else history)
                 if attempt.key == job.key and attempt.state != State.NOT_RUN]

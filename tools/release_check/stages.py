@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """What a release must pass."""
+import json
 import re
 from collections.abc import Sequence
 from dataclasses import replace
@@ -11,7 +12,7 @@ from .jobs import Stage, Tree
 from .plan import Job
 
 PACKAGES = "build/packages"
-# For each test, the cases that miss a documented target. They run with the same bound.
+# For each Qt test, the cases that miss a documented target. They run with the same bound.
 KNOWN_MISSES: dict[str, str] = {}
 BUILD_PROGRAMS = '-DBUILD_TESTING=OFF && exec ninja -j "${QD_JOBS:-$(nproc)}" -k 0 -C'
 # At the path of the release build, which is in the precompiled headers, ccache serves the files that do not differ.
@@ -97,8 +98,28 @@ def features(*needs: str) -> Stage:
     return Stage("features", needs, jobs)
 
 
+def recorded_misses(listing: str) -> list[Job]:
+    """One row for each entry of the benchmarks' list."""
+    jobs = []
+    for miss in json.loads(listing):
+        figure = miss["figure"]
+        measured = f"{figure['ours']:g}" + (f" against {figure['peer']:g}" if "peer" in figure else "")
+        jobs.append(Job(f"{miss['benchmark']}: {figure['name']}", [], key="0",
+                        recorded_miss=f"{measured}, target {miss['target']}"))
+    return jobs
+
+
+def targets(tree: Tree) -> list[Job]:
+    """The benchmarks take hours and need an idle machine, so this stage reports their recorded results."""
+    check = Job("list", ["python3", "tests/bench/test_report.py"],
+                environment={"PYTHONPATH": "tests/support", "QD_BUILD_DIR": str(tree.root / "build/release")})
+    return [tree.keyed(check, re.compile(r"tests/bench/|docs/performance\.md").match),
+            *recorded_misses((tree.root / "tests/bench/known_misses.json").read_text())]
+
+
 STAGES: list[Stage] = [
     Stage("tools", [], tools),
+    Stage("targets", [], targets),
     Stage("build-released", ["tools"], releases),
     preset_build("release"),
     product_build("packages", "build-release", PACKAGES, "sh", "-c", PACKAGE),

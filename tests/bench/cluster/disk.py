@@ -20,6 +20,7 @@ from report import Figure, Report, Target  # noqa: E402
 
 VOTER = "idle voter, MB written per day"
 WORKER = "idle worker, MB written per day"
+TARGETS = {VOTER: Target(most=50), WORKER: Target(most=5)}
 UNIT = "[Service]\nExecStart=/bin/sleep infinity\n[X-Fleet]\nGlobal=true\n"
 
 
@@ -60,7 +61,7 @@ def main() -> None:
         time.sleep(options.seconds)
         *voters, worker, peer = [(written(pids) - then) * 86_400 / options.seconds / 1e6
                                  for pids, then in zip(groups, before)]
-        report = Report("etcd", {VOTER: Target(most=50), WORKER: Target(most=5)})
+        report = Report("etcd", TARGETS)
         report.tell(Figure(VOTER, max(voters), peer))
         report.tell(Figure(WORKER, worker))
         report.end(options.json)
