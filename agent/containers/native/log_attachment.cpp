@@ -2,13 +2,12 @@
 #include "agent/containers/native/log_attachment.h"
 
 #include <QPointer>
-#include <algorithm>
 
 namespace qd::nativeruntime {
 namespace {
 
-/// How long after a container's exit its last lines may still be on their way to the journal.
-constexpr qint64 kJournalDelayMs = 10'000;
+/// The lines of an older exit are not awaited: an idle journal would seem to be behind for ever.
+constexpr qint64 kMaxAwaitedExitAgeMs = 600'000;
 
 } // namespace
 
@@ -51,11 +50,11 @@ void LogAttachment::noteStatus(const monitor::Status &status, const Clock &clock
         return;
     m_exitCode = status.exitCode;
     const qint64 ageMs = clock.wallUs() / 1000 - status.finishedMs;
-    const qint64 patienceMs =
-        status.wasLost ? 0 : std::clamp<qint64>(kJournalDelayMs - ageMs, 0, kJournalDelayMs);
-    const QString message = QString::fromStdString(monitor::exitMessage(status));
-    QMetaObject::invokeMethod(m_reader, [reader = m_reader, message, patienceMs] {
-        reader->expectEnd(message, int(patienceMs));
+    const bool isAwaited = !status.wasLost && ageMs < kMaxAwaitedExitAgeMs;
+    const QString message =
+        isAwaited ? QString::fromStdString(monitor::exitMessage(status)) : QString();
+    QMetaObject::invokeMethod(m_reader, [reader = m_reader, message, exitMs = status.finishedMs] {
+        reader->expectEnd(message, exitMs);
     });
 }
 

@@ -10,6 +10,10 @@ namespace qd::nativeruntime {
 namespace {
 
 constexpr qsizetype kLogBatchBytes = 64 * 1024;
+/// How long after a container's exit its last lines may still be on their way to the journal's
+/// writer. That keeps their order, but on a busy node it can be much further behind.
+constexpr int kJournalDelayMs = 10'000;
+constexpr int kMaxJournalChecks = 5;
 
 /// The entries that the monitor wrote with one of these priorities.
 JournalQuery monitorQuery(const QString &unit, std::initializer_list<int> priorities)
@@ -46,18 +50,40 @@ LogReader::LogReader(QString journalDirectory, QString unit, const LogSelection 
     , m_unit(std::move(unit))
     , m_selection(selection)
 {
-    m_patience.setSingleShot(true);
-    connect(&m_patience, &QTimer::timeout, this, &LogReader::advance);
+    connect(&m_patience, &QTimer::timeout, this, &LogReader::checkOnJournal);
 }
 
-void LogReader::expectEnd(const QString &exitMessage, int patienceMs)
+void LogReader::expectEnd(const QString &exitMessage, qint64 exitMs)
 {
     m_hasExited = true;
+    m_exitMs = exitMs;
     JournalQuery query = monitorQuery(m_unit, {monitor::kMonitorPriority});
     query.matches.append(QStringLiteral("MESSAGE=") + exitMessage);
     query.follow = true;
-    if (patienceMs > 0 && open(m_exitEntry, query))
-        m_patience.start(patienceMs);
+    if (!exitMessage.isEmpty() && !hasJournalPassedExit() && open(m_exitEntry, query))
+        m_patience.start(kJournalDelayMs);
+    advance();
+}
+
+/// Also true for a journal that stores nothing.
+bool LogReader::hasJournalPassedExit() const
+{
+    JournalQuery query;
+    query.newestFirst = true;
+    const auto reader = JournalReader::open(m_journalDirectory, query);
+    return !reader || (*reader)->next() != JournalReader::Step::Entry ||
+           (*reader)->seenUs() / 1000 > m_exitMs + kJournalDelayMs;
+}
+
+/// It takes two checks, because a journal that resumes after a stall gives old lines a new time.
+void LogReader::checkOnJournal()
+{
+    if (!isJournalComplete()) {
+        const bool isEntryLost = std::exchange(m_hasPassedExit, hasJournalPassedExit());
+        m_isJournalBehind = !m_hasPassedExit && ++m_checks == kMaxJournalChecks;
+        if (isEntryLost || m_isJournalBehind)
+            m_patience.stop();
+    }
     advance();
 }
 
@@ -150,10 +176,14 @@ void LogReader::advance()
     }
     const bool isLast =
         step == JournalReader::Step::End && (m_hasExited ? isComplete : !m_selection.follow);
-    if (isLast || !chunks.isEmpty()) {
-        m_isRequested = false;
-        Q_EMIT chunksRead(chunks, isLast);
-    }
+    if (!isLast && chunks.isEmpty())
+        return;
+    m_isRequested = false;
+    if (chunks.isEmpty() && m_isJournalBehind)
+        Q_EMIT failed(
+            {code::deadline, "it is behind, so the last lines may be missing; try again"});
+    else
+        Q_EMIT chunksRead(chunks, isLast && !m_isJournalBehind);
 }
 
 } // namespace qd::nativeruntime

@@ -32,9 +32,11 @@ class LogReader : public QObject {
 public:
     LogReader(QString journalDirectory, QString unit, const LogSelection &selection);
 
-    /// The container has exited, so the log ends. The journal is written asynchronously: reading
-    /// waits up to `patienceMs` for the entry `exitMessage`, which follows all output.
-    void expectEnd(const QString &exitMessage, int patienceMs);
+    /// The container has exited, so the log ends. The journal is written asynchronously, so reading
+    /// waits for the entry `exitMessage`, which follows all output, unless that is empty. The entry
+    /// counts as lost once the journal has reached a time well after `exitMs`. If the journal stays
+    /// behind, the log ends with failed().
+    void expectEnd(const QString &exitMessage, qint64 exitMs);
     /// Responds with chunksRead() or failed(), once; when following, perhaps much later.
     void readMore();
 
@@ -50,6 +52,8 @@ private:
 
     Result<void> open(Cursor &cursor, const JournalQuery &query);
     Result<JournalQuery> outputQuery() const;
+    bool hasJournalPassedExit() const;
+    void checkOnJournal();
     bool isJournalComplete();
     void advance();
 
@@ -58,7 +62,11 @@ private:
     const LogSelection m_selection;
     Cursor m_output;
     Cursor m_exitEntry;
-    QTimer m_patience{this};
+    QTimer m_patience{this}; ///< runs while the exit's entry is awaited
+    qint64 m_exitMs = 0;
+    int m_checks = 0;
+    bool m_hasPassedExit = false; ///< at the last check
+    bool m_isJournalBehind = false;
     qint64 m_entriesRead = 0;
     bool m_hasExited = false;
     bool m_isInLine = false;

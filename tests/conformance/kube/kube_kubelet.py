@@ -2,6 +2,7 @@
 """A node's admission, probes, devices and disk limits. The full tier adds the slow cases, and uses a worker."""
 import contextlib
 import ctypes
+import functools
 import http.server
 import json
 import os
@@ -12,7 +13,7 @@ import struct
 import subprocess
 import threading
 from collections.abc import Callable
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import ThreadPoolExecutor, wait
 from pathlib import Path
 
 from device_plugin import DIRECTORY, DevicePlugin
@@ -273,6 +274,34 @@ class Slow(KubeletCase):
             self.assertEqual(status["reason"], "Evicted")
             self.assertIn(text, status["message"])
         self.assertTrue(is_ready(self.api.get("Pod", "modest")))
+
+    def end_while_the_journal_stands(self, name: str) -> Callable[[], None]:
+        """Returns a function that lets the journal continue."""
+        script = "trap 'echo last; exit' USR1; echo first; sleep 9999 & wait"
+        self.start(name, container(script=script), restartPolicy="Never")
+        wait_for(lambda: self.api.logs(name), 30, "the first line")
+        resume = functools.partial(os.kill, self.cluster.engine_pid(NUMBER), signal.SIGCONT)
+        self.addCleanup(resume)
+        os.kill(self.cluster.engine_pid(NUMBER), signal.SIGSTOP)
+        self.kubectl("exec", name, "--", "kill", "-USR1", "1", check=False)  # it may end with the container
+        self.wait_object("Pod", name, lambda each: each["status"]["containerStatuses"][0]["state"]["terminated"])
+        return resume
+
+    @proves()
+    def test_the_log_of_an_ended_pod_waits_for_a_slow_journal(self) -> None:
+        resume = self.end_while_the_journal_stands("late")
+        with ThreadPoolExecutor() as pool:
+            log = pool.submit(self.kubectl, "logs", "late")
+            wait([log], timeout=12)  # a journal that is well is never that far behind
+            resume()
+            self.assertEqual(log.result().stdout, "first\nlast\n")
+
+    @proves()
+    def test_a_log_that_lacks_its_end_fails(self) -> None:
+        self.end_while_the_journal_stands("stuck")
+        log = self.kubectl("logs", "stuck", check=False)
+        self.assertRegex(log.stdout, "^first\nerror: .*the last lines may be missing")
+        self.assertNotEqual(log.returncode, 0)
 
     @proves()
     def test_a_container_of_the_last_release_keeps_its_probes(self) -> None:
