@@ -12,13 +12,15 @@ from qdtest import main, proves, wait_for
 SECRET = "/v2/keys/registry/secrets/default/password"
 V3_PUT = json.dumps({"key": base64.b64encode(b"/registry/x").decode()})
 # Each request with the status that root gets.
-REQUESTS = ((2379, f"GET {SECRET}", "", 200), (4001, f"GET {SECRET}", "", 200),
-            (2379, "PUT /v2/keys/coreos.com/updateengine/x", "value=1", 200), (2379, "POST /v3/kv/put", V3_PUT, 200),
-            (49153, "DELETE /fleet/v1/units/absent.service", "", 404))
+REQUESTS = (("127.0.0.1 2379", f"GET {SECRET}", "", 200),
+            ("127.0.0.1 4001", f"GET {SECRET}", "", 200),
+            ("127.0.0.1 2379", "PUT /v2/keys/coreos.com/updateengine/x", "value=1", 200),
+            ("127.0.0.1 2379", "POST /v3/kv/put", V3_PUT, 200),
+            ("127.0.0.31 49153", "DELETE /fleet/v1/units/absent.service", "", 404))
 # Prints the status of each. The client's input stays open until the response has arrived.
 SCRIPT = "; ".join(
     rf"""{{ printf '{line} HTTP/1.0\r\nContent-Length: {len(body)}\r\n\r\n{body}'; sleep 1; }} | """
-    f"busybox nc 127.0.0.1 {port} | head -n1 | cut -d' ' -f2" for port, line, body, _ in REQUESTS)
+    f"busybox nc {address} | head -n1 | cut -d' ' -f2" for address, line, body, _ in REQUESTS)
 GRANTED = [str(status) for *_, status in REQUESTS]
 DENIED = ["403"] * len(REQUESTS)
 

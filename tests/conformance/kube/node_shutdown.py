@@ -34,13 +34,14 @@ class Shutdown(KubeCase):
     def test_a_reboot_waits_for_the_pods_in_order(self) -> None:
         self.log = pathlib.Path(self.cluster.dir, "stops")
         self.log.mkdir()
-        project = pathlib.Path(self.cluster.dir, "compose.yaml")
+        project = pathlib.Path(self.cluster.dir, "shop", "compose.yaml")
+        project.parent.mkdir()
         project.write_text(json.dumps({"name": "shop", "services": {
             "db": self.service("db", 1),
             "migrate": {"image": "busybox", "command": ["true"], "depends_on": ["db"]},
             "app": self.service("app", 2, depends_on={"migrate": {"condition": "service_completed_successfully"}}),
             "web": self.service("web", 1, depends_on=["app"])}}))
-        self.cluster.ctl("compose", "-f", str(project), "up", timeout=120)
+        self.cluster.ctl("compose", "-f", str(project), "up", timeout=60)
         self.add_pod("slow", 12, terminationGracePeriodSeconds=86400, shareProcessNamespace=True,
                      initContainers=[container("sidecar", script("sidecar", 0), restartPolicy="Always")])
         self.add_pod("stuck", 999, terminationGracePeriodSeconds=1)

@@ -102,8 +102,6 @@ class OverlayOutsiders(KubeCase):
     def test_3_the_rules_return_beside_the_set_of_a_newer_nft(self):
         self.node.sh(f"{sys.executable} {newer_nft.__file__}")
         self.addCleanup(self.node.sh, "nft flush ruleset")
-        for table in ("quarterdeck", "quarterdeck-guard"):
-            self.node.sh(f"nft 'delete table ip {table}; list tables ip' || nft 'delete table ip {table}'")
         self.assert_open()
         self.assertEqual(self.problems("overlay.firewall"), [])
 
