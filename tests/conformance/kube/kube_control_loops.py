@@ -135,6 +135,8 @@ class OutsidePrograms(KubeCase):
         self.api.create(manifest(
             "EndpointSlice", "adapter", {"kubernetes.io/service-name": "adapter"}, addressType="IPv4",
             ports=[{"port": server.server_port}], endpoints=[{"addresses": [ADAPTER_ADDRESS]}]))
+        for kind in ("Service", "EndpointSlice"):
+            self.addCleanup(self.api.delete, kind, "adapter")
         for group, version in (root.split("/")[2:] for root in (CUSTOM, EXTERNAL)):
             name = f"{version}.{group}"
             self.api.create(manifest("APIService", name, spec={
