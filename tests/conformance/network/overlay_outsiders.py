@@ -124,7 +124,7 @@ class OverlayOutsiders(KubeCase):
             self.assertEqual(*([line for line in text.splitlines() if "jump" not in line]
                                for text in (rules, self.node.sh("/run/nft --handle --stateless list table ip mangle"))))
         finally:
-            self.node.sh("umount $(command -v nft)")
+            self.cluster.in_node(2, "sh", "-c", "umount $(command -v nft)")
         wait_for(lambda: not has_fallback() and not self.problems("overlay.firewall"), 30, "the table is back")
         self.assert_open()
 
