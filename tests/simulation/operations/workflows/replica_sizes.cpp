@@ -53,9 +53,20 @@ Task<> setField(kube::Key key, const char *path, QString value, Agent *agent)
     co_return {};
 }
 
+/// As kubectl, with the API's validation.
+Task<> updateRequest(QString size, Agent *agent)
+{
+    QD_CO_TRY(co_await agent->cache.sync());
+    QJsonObject claim = agent->cache.state().find(kDbClaim)->json;
+    kube::setAt(claim, "spec.resources.requests.storage", size);
+    const kube::WriteOptions options;
+    QD_CO_TRY(co_await agent->api->update(kDbClaim.kind, claim, options));
+    co_return {};
+}
+
 Task<> resizeClaim(const QString &size)
 {
-    return onNode(0, std::bind_front(setField, kDbClaim, "spec.resources.requests.storage", size));
+    return onNode(0, std::bind_front(updateRequest, size));
 }
 
 /// As `volume replicate --size` did in release 0.3, whatever the disks.

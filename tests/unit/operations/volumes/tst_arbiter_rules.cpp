@@ -539,7 +539,7 @@ private Q_SLOTS:
         cluster.lose("a");
         const VolumePlace place = afterAcceptLoss(cluster).value();
         QCOMPARE(place.current.node, "b");
-        QCOMPARE(oldCopiesOf(place), "a outdated, c redundant");
+        QCOMPARE(oldCopiesOf(place), "a outdated, c outdated");
         QVERIFY(!place.move && place.replication->peer.isEmpty());
         QCOMPARE(place.replication->newest, Newest::Declared);
         QCOMPARE(place.replication->phase, Phase::Offline);

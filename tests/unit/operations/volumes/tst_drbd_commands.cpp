@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/operations/volumes/drbd.h"
-#include "agent/operations/volumes/drbd_script.h"
 #include "shared/os/files.h"
 #include "shared/os/process.h"
 #include "tests/support/proof.h"
@@ -10,6 +9,10 @@
 #include <QRegularExpression>
 #include <QTemporaryDir>
 #include <QTest>
+
+#ifndef Q_MOC_RUN // moc miscounts the braces in the script
+#include "agent/operations/volumes/drbd_script.h"
+#endif
 
 using namespace qd;
 using namespace qd::volumes;

@@ -160,7 +160,9 @@ private Q_SLOTS:
                 .next.has_value();
         };
         QVERIFY(endsAfter(60'000));
-        cluster.editPlace("data", [](VolumePlace &place) { place.move = {{"b", "b", "r1"}}; });
+        cluster.editPlace("data", [](VolumePlace &place) {
+            place.move = kinds::VolumeMove{{"b", "b", "r1"}};
+        });
         QVERIFY(!endsAfter(60'000));
         cluster.editPlace("data", [](VolumePlace &place) {
             place.note = "no other node can hold a copy";

@@ -314,8 +314,9 @@ private Q_SLOTS:
         QCOMPARE(reports.size(), 13);
         for (const QJsonObject &attributes : places) {
             QJsonObject stored = ReplicatedCluster().volume()->json;
-            QJsonObject written = stored;
             setAt(stored, "spec.csi.volumeAttributes", attributes);
+            QJsonObject written = stored;
+            removeAt(written, "spec.csi.volumeAttributes.moves");
             VolumePlace::of(stored).storeIn(written);
             QCOMPARE(objectAt(written, "spec.csi.volumeAttributes"), attributes);
         }
