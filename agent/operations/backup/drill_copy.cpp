@@ -153,8 +153,10 @@ Task<> DrillNode::erase(api::Name request)
         [state](const CancelFlag &) { return trash::loadItems(state); });
     QD_CO_TRY_ASSIGN(stored, co_await loading);
     for (const trash::Item &item : std::as_const(stored->items)) {
-        if (item.name.startsWith(request.name + u'/'))
-            QD_CO_TRY(co_await m_context.trash.purge(item.id, "the drill has ended"));
+        if (!item.name.startsWith(request.name + u'/'))
+            continue;
+        QD_CO_TRY(co_await m_context.trash.purge(item.id, "the drill has ended"));
+        QD_CO_TRY(co_await m_context.trash.publish());
     }
     co_return {};
 }
@@ -211,6 +213,7 @@ Task<> createCopy(Job job, OpenTarget *open, DrillCopy copy)
 Task<> awaitHealthyCopy(kube::Context context, Drill drill)
 {
     deploy::Execution run;
+    run.deployment.options.rollsBack = false; // so a pod may crash until its database is up
     run.deadlineMs = context.clock.monotonicMs() + qint64(drill.timeoutSeconds) * 1000;
     for (;;) {
         QList<deploy::Observation> seen = observeDrill(context.state(), drill.ns);

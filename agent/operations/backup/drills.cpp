@@ -2,6 +2,7 @@
 #include "agent/operations/backup/drills.h"
 
 #include "agent/cluster/control/event_sink.h"
+#include "agent/cluster/control/node_lookup.h"
 #include "agent/cluster/control/progress_stream.h"
 #include "agent/fleet/service.h"
 #include "agent/kube/scheduling/engine/fit.h"
@@ -161,6 +162,7 @@ void Drills::decide(operations::Step &step)
     bool isTurnFree = std::ranges::none_of(m_drills.all(), [](const Drill &each) {
         return each.phase == Drill::Restoring || each.phase == Drill::Starting;
     });
+    const control::NodeLookup members(m_job.context.agent);
     constexpr qint64 forever = operations::Step::kForever;
     for (const auto &[key, drill] : m_drills.all().asKeyValueRange()) {
         const qint64 dueMs = drill.dueMs(step.wallMs);
@@ -171,9 +173,14 @@ void Drills::decide(operations::Step &step)
                 step.act(drill.name, advance(key, drill, [now = step.wallMs](Drill &each) {
                              each.interrupt(now);
                          }));
-        } else if (drill.phase == Drill::Starting && drill.isWithdrawn) {
-            step.act(
-                drill.name, advance(key, drill, [](Drill &each) { each.phase = Drill::Removing; }));
+        } else if (
+            drill.phase == Drill::Starting &&
+            (drill.isWithdrawn || !members.find(drill.machineId))) {
+            // Its node may be that of the cluster from which this one was restored.
+            step.act(drill.name, advance(key, drill, [](Drill &each) {
+                         each.phase = Drill::Removing;
+                         each.repeats = true;
+                     }));
         } else if (drill.phase == Drill::Starting) {
             step.sustain(drill.name + " starting", verify(key, drill));
         } else if (drill.isWithdrawn) {

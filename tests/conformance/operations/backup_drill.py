@@ -17,7 +17,7 @@ SHOP = {"name": "shop", "volumes": {"data": None}, "services": {
     "db": {"image": "busybox", "restart": "always", "volumes": ["data:/data"], "stop_grace_period": "1s",
            "command": ["sh", "-c", "[ ! -e /data/damaged ] || exit 3; echo up >/data/index.html; "
                        + SERVE.format(5432, "/data")]},
-    "web": {"image": "busybox", "restart": "always", "volumes": ["/run/shop-media:/media"], "ports": ["8080:80"],
+    "web": {"image": "busybox", "restart": "always", "volumes": ["${MEDIA}:/media"], "ports": ["8080:80"],
             "stop_grace_period": "1s",
             "command": ["sh", "-c", "hostname >>/media/starts; " + SERVE.format(80, "/media")],
             "healthcheck": {"interval": "2s", "test": "wget -qO- http://db:5432/"}}}}
@@ -61,6 +61,7 @@ class Drills(BackupCase):
 
     @proves()
     def test_1_mistakes_are_refused(self) -> None:
+        self.file(".env", f"MEDIA={self.cluster.dir}/media\n")
         self.ctl("compose", "-f", self.file("compose.yaml", json.dumps(SHOP)), "up")
         self.refused("no target", "backup", "drill", "run", "shop")
         self.backup("target", self.directory, *self.secret)
@@ -104,7 +105,7 @@ class Drills(BackupCase):
 
         output, errors = run.communicate(timeout=120)
         self.assertEqual(run.returncode, 0, errors)
-        self.assertIn("Deployment/web ran without the node's /run/shop-media", output)
+        self.assertIn(f"Deployment/web ran without the node's {self.cluster.dir}/media", output)
         self.assertRegex(output, rf"Restored and started on \d{{4}}-\d\d-\d\d, from the backup {backup}")
         self.assertEqual(self.shell("shop", "web", "cat /media/starts").stdout, starts)
         self.assertEqual(self.shell("shop", "db", "cat /data/note").stdout, "live\n")

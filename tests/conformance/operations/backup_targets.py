@@ -53,7 +53,7 @@ class FrozenS3(BackupCase):
         self.addCleanup(creation.kill)
         self.assertIn("Saving the store", creation.stderr.readline())
         server.send_signal(signal.SIGSTOP)
-        self.assertEqual(creation.wait(260), 1)
+        self.assertEqual(creation.wait(260), 3)  # as for any target that cannot be reached
         self.assertIn("the target does not respond", creation.stderr.read())
         self.await_problems("backup.failed")
         server.send_signal(signal.SIGCONT)
