@@ -120,7 +120,9 @@ Task<bool> NodeTrash::freeSpace(QString path)
     }
     Result<bool> outcome = false;
     for (const Item &item : items) {
-        if (!item.isEphemeral && warn(device) < kMinWarningMs) {
+        // An item that arrives during a warning gets the whole time too.
+        const qint64 ageMs = std::abs(nowMs() - item.deletedMs);
+        if (!item.isEphemeral && std::min(warn(device), ageMs) < kMinWarningMs) {
             co_await sleepFor(kDiskCheckInterval);
             co_return true;
         }

@@ -229,7 +229,7 @@ class Changes(AppCase):
         self.assertRegex(failed.stderr, "The rollback failed too.*run qdctl app rollback ledger/ledger 2 --restore")
         self.app("rollback", "ledger", "--restore")  # that revision is the default
         self.assertEqual(self.sh("ledger", "cat /one/*"), "row")
-        self.assertEqual(self.app("history", "ledger")["items"][0]["note"], "Rollback to 2")
+        self.assertIn("second", self.cluster.ctl("app", "logs", "ledger").stdout)
 
     @proves()
     def test_an_update_restores_the_data_and_that_outlasts_the_trash(self) -> None:

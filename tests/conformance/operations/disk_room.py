@@ -150,6 +150,15 @@ class Work(RoomCase):
 
 
 class Full(RoomCase):
+    @classmethod
+    def setUpClass(cls) -> None:
+        super().setUpClass()
+        # After each shortage, the node would take no new pod for 5 minutes.
+        cls.cluster.in_node(1, "sh", "-c", "mkdir -p /etc/quarterdeck; "
+                                           "echo 'eviction-hard = \"off\"' >/etc/quarterdeck/agent.toml")
+        cls.cluster.restart_agent(1)
+        wait_for(lambda: cls.cluster.ctl("app", "list", check=False).returncode == 0, 60, "the API is back")
+
     def fill_completely(self) -> None:
         self.disk.fill()
         wait_for(lambda: call(self.cluster.endpoint(1), "GET", "/health")[0] == 503, 20, "the store's alarm")
