@@ -82,6 +82,17 @@ Task<api::VolumeSnapshot> saveWithHook(operations::Context context, VolumeToSave
     co_return saved;
 }
 
+/// False for a volume that is lost, awaited or on another node.
+bool hasCurrentCopy(const operations::Context &context, const QString &state, const QString &name)
+{
+    const auto volume = volumes::findVolume(context.kubernetes.state(), name);
+    if (!volume || kube::kinds::managingNodeOf(**volume) != context.kubernetes.nodeName)
+        return false;
+    const auto current = kube::kinds::VolumePlace::of((*volume)->json).current;
+    return QFileInfo::exists(
+        kube::kubelet::managedVolumePath(state, kube::kinds::directoryNameOf(name, current.id)));
+}
+
 } // namespace
 
 Task<QString> repositoryDigest(const QString &directory)
@@ -216,8 +227,7 @@ Task<> NodeSteps::fetch(api::VolumeBackupStep step)
     const QString parent = QFileInfo(paths->staging).path();
     QD_CO_TRY(makeDirectory(parent));
     // The data that it replaces goes to the trash. A lost volume needs no room there.
-    const bool replaces =
-        volumes::findVolume(m_context.kubernetes.state(), step.volume).has_value();
+    const bool replaces = hasCurrentCopy(m_context, m_stateDirectory, step.volume);
     const auto use = replaces ? control::RoomUse::Volume : control::RoomUse::Replaceable;
     QD_CO_TRY_ASSIGN(room, co_await control::reserveRoom(parent, step.source.sizeBytes, use));
     const Repository repository(step.repository, m_stateDirectory + kWorkDirectory);
