@@ -4,6 +4,7 @@
 #include "agent/containers/native/blocking.h"
 #include "agent/containers/native/root_directory.h"
 #include "agent/containers/service/limit_support.h"
+#include "agent/host/trash/item_files.h"
 #include "shared/os/bundle.h"
 #include "shared/os/files.h"
 #include "shared/os/text_file.h"
@@ -94,6 +95,8 @@ prepareMounts(const Layout &layout, const Record &record, const RootDirectory &i
         Mount &mount = mounts[i];
         if (mount.source.startsWith(u'/'))
             continue;
+        if (mount.source.isEmpty())
+            trash::prepareArea(layout.stateDirectory, trash::kContainerTrash);
         mount.source =
             mount.source.isEmpty() ? layout.ownVolume(record.id, i) : layout.volume(mount.source);
         const auto created = createVolume(mount.source, image, mount, data + "/new-volume");

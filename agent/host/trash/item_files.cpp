@@ -32,6 +32,18 @@ Result<void> renameDurably(const QString &from, const QString &to)
     return syncPath(QFileInfo(from).path());
 }
 
+QString unusedPathOf(const QString &area)
+{
+    return area + ".unused";
+}
+
+Result<void> openArea(const QString &area)
+{
+    if (!QFileInfo::exists(area) && QFileInfo::exists(unusedPathOf(area)))
+        return renameDurably(unusedPathOf(area), area);
+    return makeDirectory(area);
+}
+
 QString placeholderName(const QString &id)
 {
     return "recovered-" + id;
@@ -105,10 +117,17 @@ Result<void> saveRecord(const QString &place, const Item &item)
     return replaceFile(place + ".json", kItemFormat.encode(item), 0600);
 }
 
+void prepareArea(const QString &stateDirectory, const QString &area)
+{
+    const QString path = stateDirectory + u'/' + area;
+    if (!QFileInfo::exists(path) && !QFileInfo::exists(unusedPathOf(path)))
+        ignore(makeDirectory(unusedPathOf(path))); // moveIn() tries again, and reports a failure
+}
+
 Result<void> moveIn(const QString &directory, const QString &place, const Item &item)
 {
     QD_TRY(checkUnmounted(directory));
-    QD_TRY(makeDirectory(QFileInfo(place).path()));
+    QD_TRY(openArea(QFileInfo(place).path()));
     // A deletion must work on a full disk, and a rename needs no space.
     if (auto saved = saveRecord(place, item); !saved && saved.error().code != code::noSpace)
         return saved;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/kubelet/volume_reclaimer.h"
 
+#include "agent/host/trash/item_files.h"
 #include "agent/host/trash/node_trash.h"
 #include "agent/kube/kinds/csi.h"
 #include "agent/kube/kinds/volume_place.h"
@@ -50,6 +51,11 @@ bool VolumeReclaimer::isDue(const ObjectPtr &volume) const
 
 void VolumeReclaimer::note(const ObjectPtr &volume)
 {
+    // A node may also hold only a copy of another node's volume.
+    if (volume && volume->key.kind == kinds::kVolume &&
+        (kinds::managingNodeOf(*volume) == m_context.nodeName ||
+         QFileInfo::exists(managedVolumePath(m_stateDirectory, {}))))
+        trash::prepareArea(m_stateDirectory, trash::kVolumeTrash);
     if (isDue(volume) && !m_running.contains(volume->key.name))
         run(volume->key).spawn(this, ignore);
 }

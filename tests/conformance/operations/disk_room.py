@@ -2,6 +2,7 @@
 """A node with a small disk: our own work reserves its room, only applications displace the trash, and deleting works."""
 import json
 import os
+import shutil
 import subprocess
 import tempfile
 from pathlib import Path
@@ -141,12 +142,31 @@ class Work(RoomCase):
         refused = self.cluster.ctl("app", "restore", "shop", check=False, timeout=200)
         self.assertIn("not enough disk space (30.0 MiB needed", refused.stderr)
 
+        # Lost data does not go to the trash, so its restore needs no room there.
+        self.cluster.ctl("app", "stop", "shop")
+        shutil.rmtree(Path(self.disk.folder, self.cluster.items("volume", "list")[0]["directory"]))
+        self.disk.fill(leave=100 * MIB)
+        self.cluster.ctl("app", "restore", "shop", timeout=200)
+
         self.disk.empty()
         self.cluster.ctl("app", "restore", "shop", timeout=200)
         self.entry("shop/data")
         self.disk.fill(leave=100 * MIB)
         refused = self.cluster.ctl("image", "import", self.local_file("image.tar", 15), check=False)
         self.assertIn("not enough disk space", refused.stderr)
+
+
+class FirstDeletion(RoomCase):
+    @proves()
+    def test_it_needs_no_new_directory(self) -> None:
+        """On tmpfs, a directory takes no block, so this disk runs out of inodes."""
+        volumes = f"{self.disk.folder}/kube/volumes"
+        self.cluster.in_node(1, "mount", "--mkdir", "-t", "tmpfs", "-o", "size=40m,nr_inodes=1500", "none", volumes)
+        self.compose("first", "up")
+        self.sh("first", "echo row >/data/rows; i=0; while touch /data/$((i += 1)); do :; done")
+        self.compose("first", "down", "-v")
+        directory = self.entry("first/first")["directories"][0].removeprefix("node-1:")
+        self.assertEqual(self.cluster.in_node(1, "cat", f"{self.disk.folder}/{directory}/rows").stdout, "row\n")
 
 
 class Full(RoomCase):
