@@ -15,8 +15,9 @@ using namespace kube;
 namespace {
 
 constexpr qint64 kReplacementPollMs = 250;
-/// A leader of version 0.3 knows no replacements, so after this time their author acts too.
-constexpr qint64 kLeaderPatienceMs = 3'000;
+/// A leader of version 0.3 knows no replacements, so after this time their author stands in. It is
+/// longer than a change of leader takes.
+constexpr qint64 kLeaderPatienceMs = 15'000;
 
 QString replacementKey(const QString &id)
 {
@@ -111,14 +112,16 @@ void Replacements::decide(operations::Step &step)
         Watch &watch = m_watches[id] = watches.value(id, {step.monotonicMs, step.monotonicMs});
         const auto guard = m_context.agent.store.getLocal({record.guardKey});
         const bool isGuarded = guard && guard->node.value.startsWith(record.guardValue.toUtf8());
-        const ReplacementPlan plan =
-            planReplacement(state, {id, record, isGuarded, step.monotonicMs - watch.busyMs});
+        watch.standsIn |= !isLeader && record.author == m_context.agent.machineId &&
+                          step.monotonicMs - watch.currentMs > kLeaderPatienceMs;
+        const ReplacementPlan plan = planReplacement(
+            state, {id, record, isGuarded, step.monotonicMs - watch.busyMs, !watch.standsIn});
+        const bool hasWork = plan.next || !plan.writes.isEmpty() || !plan.podsToStop.empty();
         if (plan.isBusy)
             watch.busyMs = step.monotonicMs;
-        const bool isOverdue = record.author == m_context.agent.machineId &&
-                               step.monotonicMs - watch.seenMs > kLeaderPatienceMs;
-        if ((isLeader || isOverdue) &&
-            (plan.next || !plan.writes.isEmpty() || !plan.podsToStop.empty()))
+        if (!hasWork)
+            watch.currentMs = step.monotonicMs;
+        else if (isLeader || watch.standsIn)
             step.act(record.subject + u' ' + id, carryOut(id, m_records.indexOf(id), plan));
     }
     for (const auto &[id, error] : m_records.errors().asKeyValueRange()) {

@@ -23,8 +23,9 @@ public:
 
 private:
     struct Watch {
-        qint64 seenMs = 0;
-        qint64 busyMs = 0; ///< see ReplacementInput::idleMs
+        qint64 currentMs = 0;  ///< when no work was last waiting for the leader
+        qint64 busyMs = 0;     ///< see ReplacementInput::idleMs
+        bool standsIn = false; ///< this node is the author, and does the leader's work
     };
 
     void decide(operations::Step &step);

@@ -79,6 +79,15 @@ private:
         return {};
     }
 
+    void release()
+    {
+        for (const ReplacedVolume &part : m_record.parts) {
+            auto place = kinds::VolumePlace::of(volumeOf(part)->json);
+            if (std::exchange(place.holder, {}) == m_input.id)
+                m_plan.writes.append({volumeOf(part), place});
+        }
+    }
+
     void stop()
     {
         for (const ReplacedVolume &part : m_record.parts) {
@@ -88,7 +97,7 @@ private:
         // The application keeps running on its present data until the new data is at hand.
         for (const ReplacedVolume &part : m_record.parts) {
             if (!isAvailable(m_state, part.node, part.machineId))
-                return;
+                return release();
         }
         Objects volumes;
         for (const ReplacedVolume &part : m_record.parts) {
@@ -105,7 +114,7 @@ private:
         // one whose template names its node, and so comes back at once; the switch ends those.
         bool isInUse = false;
         for (const ObjectPtr &pod : podsOf(m_state, volumes)) {
-            if (stringAt(pod->json, "status.phase") != u"Running")
+            if (!m_input.isHoldObeyed || stringAt(pod->json, "status.phase") != u"Running")
                 continue;
             const bool isLost = !reachableNode(m_state, pod->nodeName);
             if (!pod->deleting ||

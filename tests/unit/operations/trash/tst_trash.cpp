@@ -240,9 +240,9 @@ private Q_SLOTS:
         QList<Item> items{{"old", reason::kDeleted, "quiet/data"}};
         while (items.size() < kMaxItems)
             items.append({QString::number(items.size()), reason::kDeleted, "busy/data"});
-        QVERIFY(!surplusOf(items));
+        QVERIFY(!surplusOf(items, {}));
         items.append({"new", reason::kDeleted, "busy/data"});
-        QCOMPARE(surplusOf(items)->id, "1");
+        QCOMPARE(surplusOf(items, {})->id, "1");
     }
 
     void aRestoredVolumeOfADriverIsRetained()
@@ -278,13 +278,11 @@ private Q_SLOTS:
         test::ScheduledCluster cluster;
         const auto putVolume = [&cluster](const QString &machineId, const QString &lineage) {
             QJsonObject json = looseJson("'metadata': {'name': 'v'}");
-            kinds::VolumePlace{.current = {"a", machineId, "c"}, .lineage = lineage}.storeIn(json);
+            kinds::VolumePlace{.current = {machineId, machineId, "c"}, .lineage = lineage}.storeIn(
+                json);
             cluster.state.put(makeObject(kinds::kVolume, json, 0));
         };
-        cluster.state.put(makeObject(
-            Kind::Node,
-            looseJson("'metadata': {'name': 'a'}, 'status': {'nodeInfo': {'machineID': 'up'}}"),
-            0));
+        cluster.addNode("up");
         Contents contents;
         contents.items["1"] = {"m", {.id = "moved", .reason = reason::kMoved, .lineage = "l"}};
         contents.items["2"] = {"m", {.id = "misfiled by 0.3", .reason = reason::kMoved}};

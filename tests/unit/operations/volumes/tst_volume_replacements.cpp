@@ -71,6 +71,17 @@ private Q_SLOTS:
         QCOMPARE(planReleases(cluster.state, {}).size(), 2);
     }
 
+    void besideAnOlderLeaderPodsStopOnlyAfterTheSwitch()
+    {
+        Restoring cluster;
+        const auto plan = [&cluster] {
+            return planReplacement(cluster.state, {"id", cluster.record, true, 0, false});
+        };
+        QVERIFY(plan().podsToStop.empty());
+        cluster.step();
+        QCOMPARE(plan().next.value().stage, Replacement::Switching);
+    }
+
     void displacedDataIsNeverRedundant()
     {
         for (const int variant : {0, 1, 2}) {
@@ -129,9 +140,12 @@ private Q_SLOTS:
         for (const bool isUnique : {false, true}) {
             Restoring cluster;
             cluster.record.isUnique = isUnique;
+            cluster.step(); // holds the volumes
             cluster.setReady(Restoring::nodeKey("b"), "Unknown");
             cluster.runUntil(Replacement::Done);
             QCOMPARE(cluster.record.stage, isUnique ? Replacement::Stopping : Replacement::Failed);
+            for (const PlaceWrite &write : planReleases(cluster.state, {{"id", cluster.record}}))
+                cluster.apply(write);
             QVERIFY(!cluster.place("data").isHeld());
         }
     }
