@@ -13,6 +13,7 @@ target_link_libraries(qd-simulate-operations PRIVATE qd_operations_simulator)
 
 set(options LABEL simulation AREA operations CPU_BOUND)
 qd_add_test(NAME operations_simulation COMMAND qd-simulate-operations --sweep --sample 1 --seeds 8 ${options})
+qd_add_test(NAME operations_simulation_sequences COMMAND qd-simulate-operations --workflows sequences --seeds 10 ${options})
 if(QD_SANITIZE) # all cases would take about an hour
     set(sample --sample 20)
 endif()
@@ -23,6 +24,8 @@ set(seeds $<IF:$<CONFIG:Release>,2500,100>)
 foreach(first 0 2500 5000 7500)
     qd_add_test(NAME operations_simulation_seeds_${first} COMMAND qd-simulate-operations --first ${first} --seeds ${seeds}
         --failures 5 TIMEOUT 600 FULL ${options})
+    qd_add_test(NAME operations_simulation_sequences_${first} COMMAND qd-simulate-operations --workflows sequences
+        --first ${first} --seeds ${seeds} --failures 5 TIMEOUT 1800 FULL ${options})
 endforeach()
 
 # The mutated sources come first, and the linker ignores the originals. An optimizer would have inlined those.

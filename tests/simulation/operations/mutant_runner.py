@@ -86,8 +86,9 @@ class Runner:
         sys.exit(f"{name} has not been built in {self.build}")
 
     def compile(self, path: str) -> str:
-        directory = f" -o {Path(path).parent}/CMakeFiles/"
-        command = next((each["command"] for each in self.commands if directory in each["command"]
+        # An engine directory may belong to the library of its parent.
+        command = next((each["command"] for directory in Path(path).parents[:2] for each in self.commands
+                        if f" -o {directory}/CMakeFiles/" in each["command"]
                         and "cmake_pch" not in each["file"] and "_autogen" not in each["file"]), None)
         if not command:
             sys.exit(f"The build compiles nothing beside {path}")

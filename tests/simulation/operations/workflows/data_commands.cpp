@@ -11,6 +11,7 @@
 #include "shared/protocol/api/methods/volumes.h"
 #include "shared/protocol/deployment/runner.h"
 #include "tests/simulation/operations/agent.h"
+#include "tests/simulation/operations/disk.h"
 #include "tests/simulation/operations/network.h"
 #include "tests/simulation/operations/workflows/deployments.h"
 #include "tests/simulation/operations/workflows/drbd_model.h"
@@ -266,6 +267,17 @@ Task<> displaceRedundantCopies(Tokens *)
     co_return {};
 }
 
+/// A disk has just enough free space for its trash, so our own work must be refused there.
+Task<> squeezeDisk(Tokens *)
+{
+    const int node = between(0, kNodes - 1);
+    const int ms = between(5'000, 30'000);
+    setFreeSpace(node, qint64(2560 + 16) << 20);
+    world().calmAtMs = std::max(world().calmAtMs, nowMs() + ms);
+    after(ms, outside(), [node] { setFreeSpace(node, kDiskBytes); });
+    co_return {};
+}
+
 template <class Record>
 QList<Record> recordsBelow(const QString &root, const api::RecordFormat &format)
 {
@@ -326,14 +338,19 @@ const QList<DataCommand> &dataCommands()
         {"prune", 2, pruneAny},
         {"erase", 1, eraseAny},
         {"accept-loss", 2, acceptLossOfBlog},
+        {"squeeze", 2, squeezeDisk},
         {"displace", 2, displaceRedundantCopies}};
     return all;
 }
 
+Task<> updateBlog()
+{
+    return updateWithBackup(nullptr);
+}
+
 Task<> installBlog(bool isReplicated)
 {
-    const api::BackupTarget target{
-        "s3:https://storage.invalid/blog", "a long password", "id", "secret"};
+    const api::BackupTarget target{kBlogBackups, "a long password", "id", "secret"};
     const api::BackupPolicyChange policy{
         .keepLast = 2, .keepDaily = 0, .keepWeekly = 0, .keepMonthly = 0};
     const deploy::Options options;

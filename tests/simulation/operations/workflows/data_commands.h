@@ -7,6 +7,8 @@
 /// "files". Each picks its own arguments, and may be refused.
 namespace qd::opsim {
 
+inline const QString kBlogBackups = QStringLiteral("s3:https://storage.invalid/blog");
+
 struct DataCommand {
     const char *name;
     int weight;
@@ -16,6 +18,8 @@ struct DataCommand {
 const QList<DataCommand> &dataCommands();
 /// Deploys the application, and takes its first backup.
 Task<> installBlog(bool isReplicated);
+/// Takes a backup first.
+Task<> updateBlog();
 /// Does what the lists and errors advise, until the token is in its claim again.
 Task<> bringBack(Tokens *tokens, int token);
 /// What the cluster is still working on; empty if nothing.

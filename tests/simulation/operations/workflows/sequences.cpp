@@ -1,8 +1,13 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/operations/backup/service.h"
+#include "agent/operations/deployments/service.h"
 #include "agent/operations/trash/service.h"
+#include "agent/operations/volumes/assignment.h"
+#include "agent/operations/volumes/replacements.h"
 #include "agent/operations/volumes/volumes.h"
-#include "tests/simulation/operations/agent.h"
+#include "shared/protocol/api/methods/backup.h"
+#include "tests/simulation/operations/network.h"
+#include "tests/simulation/operations/scenario.h"
 #include "tests/simulation/operations/workflows/data_commands.h"
 #include "tests/simulation/operations/workflows/data_tools.h"
 #include "tests/simulation/operations/workflows/deployments.h"
@@ -11,19 +16,21 @@
 namespace qd::opsim {
 namespace {
 
+void useDataFeatures(Agent &agent)
+{
+    agent.use(volumes::start);
+    agent.use(trash::start);
+    agent.use(backup::start);
+    serveDeployments(agent);
+}
+
 /// Searches for a sequence of commands that breaks this rule: a command can reach every state of a
 /// volume that another has displaced, unless the user has erased it.
 ///
 /// No token may ever leave the disks. At the end, each must be in a listed copy that is not
 /// redundant, and commands must bring a displaced one back.
 class Sequences final : public Workflow {
-    void extend(Agent &agent) override
-    {
-        agent.use(volumes::start);
-        agent.use(trash::start);
-        agent.use(backup::start);
-        serveDeployments(agent);
-    }
+    void extend(Agent &agent) override { useDataFeatures(agent); }
 
     Task<> prepare() override
     {
@@ -113,6 +120,109 @@ class Sequences final : public Workflow {
     quint64 m_checkedChanges = 0;
 };
 
+/// Rules of restores that random sequences rarely reach.
+class RestoreGuards final : public Scenario {
+    void extend(Agent &agent) override { useDataFeatures(agent); }
+
+    Task<> prepare() override
+    {
+        installDataTools();
+        g_containerProgram = std::bind_front(&Tokens::write, &m_tokens);
+        return installBlog(false);
+    }
+
+    static kube::ObjectPtr volume()
+    {
+        return volumes::findVolume(world().objects(), "blog/db").value();
+    }
+    static kube::kinds::VolumeCopy currentCopy()
+    {
+        return kube::kinds::VolumePlace::of(volume()->json).current;
+    }
+
+    static Task<> replaceWithMissingCopy(Agent *agent)
+    {
+        kube::kinds::VolumeCopy missing = currentCopy();
+        missing.id = "missing";
+        const volumes::Replacement record{
+            .parts = {volumes::partFor(*volume(), missing)},
+            .stage = volumes::Replacement::Stopping};
+        QD_CO_TRY(co_await volumes::storeReplacement(*agent->context, "id", record));
+        const auto replaced = co_await volumes::awaitReplacement(*agent->context, "id", 60'000);
+        expect(!replaced && currentCopy() != missing, "a volume has switched to a missing copy");
+        co_return {};
+    }
+
+    /// Its node was only cut off, and has acknowledged writes meanwhile.
+    Task<> restoreWhileTheNodeReturns()
+    {
+        const kube::kinds::VolumeCopy before = currentCopy();
+        Machine &home = *std::ranges::find(world().machines, before.node, &Machine::name);
+        world().programs["restic"] =
+            [&home, restic = world().programs["restic"]](const os::Command &command) {
+                if (command.arguments.contains("restore") && std::exchange(home.isCutOff, false))
+                    currentProcess().pausedUntilMs = nowMs() + 9'000;
+                return restic(command);
+            };
+        const api::BackupRestore request{.name = "blog/db"};
+        home.isCutOff = true;
+        while (home.isCutOff) {
+            co_await sleepFor(std::chrono::seconds(5));
+            ignore(co_await command(api::kBackupRestore, request)); // until the node counts as lost
+        }
+        auto ended = until([] { return pendingDataWork().isEmpty(); });
+        QD_CO_TRY(co_await ended);
+        expect(currentCopy() == before, "a restore has displaced the data of a node that is up");
+        co_return {};
+    }
+
+    /// The leader has not heard that the deployment's record was deleted just before its backup.
+    Task<> updateWithoutRecord()
+    {
+        const auto repositories = listSnapshots(kBlogBackups + "/cluster");
+        m_recordIndexes = {recordIndex()};
+        QD_CO_TRY(co_await updateBlog());
+        co_await sleepFor(std::chrono::seconds(15));
+        expect(m_recordIndexes.isEmpty(), "the record was not deleted");
+        expect(
+            listSnapshots(kBlogBackups + "/cluster") == repositories,
+            "a deployment has copied data without its record");
+        co_return {};
+    }
+
+    static QString recordKey() { return deployments::kRecordRoot + "/blog/blog"; }
+    static quint64 recordIndex()
+    {
+        return world()
+            .log.truth.getLocal({recordKey()})
+            .value_or(store::Event())
+            .node.modifiedIndex;
+    }
+
+    void check() override
+    {
+        constexpr int versions = 3; // the earlier record, the new one, and that after its pulls
+        if (m_recordIndexes.isEmpty())
+            return;
+        m_recordIndexes.insert(recordIndex());
+        if (m_recordIndexes.size() == versions) {
+            m_recordIndexes.clear();
+            world().log.commitUnheard(store::deleteRequest(recordKey()));
+        }
+    }
+
+    Task<> run() override
+    {
+        QD_CO_TRY(co_await updateWithoutRecord());
+        QD_CO_TRY(co_await onNode(follower(), replaceWithMissingCopy));
+        co_return co_await restoreWhileTheNodeReturns();
+    }
+
+    Tokens m_tokens;
+    QSet<quint64> m_recordIndexes; ///< while the record is to be deleted
+};
+
+const bool kHasRestoreGuards = addScenario<RestoreGuards>("restore-guards");
 const bool kHasSequences = addWorkflow<Sequences>("sequences", kOnlyByName);
 
 } // namespace

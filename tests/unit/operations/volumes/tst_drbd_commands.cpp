@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/operations/volumes/drbd.h"
+#include "agent/operations/volumes/rsync.h"
 #include "shared/os/files.h"
 #include "shared/os/process.h"
 #include "tests/support/proof.h"
@@ -21,6 +22,7 @@ using Phase = kube::kinds::Replication::Phase;
 namespace {
 
 QStringList g_commands;
+int g_failure = 4;
 QString g_failing; ///< the start of the commands that fail
 
 } // namespace
@@ -34,7 +36,8 @@ QString qd::os::findProgram(const QString &name)
 Task<os::Output> qd::os::run(Command command)
 {
     g_commands += command.arguments.join(u' ');
-    co_return Output{!g_failing.isEmpty() && g_commands.last().startsWith(g_failing) ? 4 : 0};
+    co_return Output{
+        !g_failing.isEmpty() && g_commands.last().startsWith(g_failing) ? g_failure : 0};
 }
 
 Task<> Drbd::check()
@@ -224,6 +227,23 @@ private Q_SLOTS:
         QCOMPARE(bystander.state(), QProcess::Running);
         bystander.kill();
         QVERIFY(bystander.waitForFinished());
+    }
+
+    void onlyAnEarlyPassOfRsyncMayMissFiles()
+    {
+        const auto reset = qScopeGuard([] { g_failure = 4; });
+        g_failing = "rsync";
+        for (const int status : {23, 24}) {
+            g_failure = status;
+            for (const bool isLast : {false, true}) {
+                std::optional<Result<void>> outcome;
+                QObject owner;
+                receiveDirectory(-1, path("staging"), isLast, true)
+                    .spawn(&owner, [&](const Result<void> &done) { outcome = done; });
+                QTRY_VERIFY(outcome.has_value());
+                QCOMPARE(outcome->has_value(), !isLast);
+            }
+        }
     }
 };
 
