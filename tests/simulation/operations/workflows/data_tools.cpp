@@ -91,7 +91,7 @@ os::Output restic(const os::Command &command)
     } else if (verb == u"forget") {
         for (const QString &word : words)
             snapshots.remove(word);
-    } else if (verb != u"init") {
+    } else if (verb != u"init" && verb != u"prune") { // snapshots share no data here
         violated("no stand-in for " + words.join(u' '));
     }
     if (!world().noteEffect(currentProcess(), "ran restic " + verb + " in " + location))
