@@ -3,12 +3,16 @@
 import json
 import shutil
 import subprocess
+import sys
 import uuid
 from pathlib import Path
 
 from backup import BackupCase
 from kube_case import container, wait_for_api, workload
 from qdtest import main, program, proves, wait_for
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "console"))
+from console import ConsoleCase  # noqa: E402
 
 CLAIM = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Mi"}}}
 
@@ -167,7 +171,7 @@ class LateWorker(SurvivorCase):
                  == ["meanwhile\n"], 60, "the displaced data is fenced")
 
 
-class ResetVoter(SurvivorCase):
+class ResetVoter(ConsoleCase, SurvivorCase):
     @proves()
     def test_a_voter_keeps_its_volumes_through_a_reset_and_a_restore(self) -> None:
         self.ctl("node", "uncordon", "node-1")
@@ -186,7 +190,10 @@ class ResetVoter(SurvivorCase):
         self.await_offers(("default/data-db-0", "ready"))
         self.assertIn("node-1 has data that is newer", self.backup("status")["error"])
         self.assert_never_restored()
-        self.ctl("volume", "adopt", "default/data-db-0")
+        self.console(["await text: live", "key G", "key B", "await No routes", "key 5", "await row: ready",
+                      "click row ready", "picture offer", "click button Use this data", "await field: Claim",
+                      "key Return", "await The volume has the surviving data"],
+                     "--config", self.config_directory(), "--profile", "local").finish()
         self.await_note("db", "new")
         self.await_offers()
 
