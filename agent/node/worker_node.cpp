@@ -245,8 +245,13 @@ Task<> WorkerNode::renewCertificate()
 void WorkerNode::handleRefusal(const Error &error)
 {
     // Only its own cluster removes a worker. A restored one that does not know it has another ID.
-    if (error.detail.value(QStringLiteral("cluster"), m_worker.clusterId) != m_worker.clusterId)
+    if (error.detail.value(QStringLiteral("cluster"), m_worker.clusterId) != m_worker.clusterId) {
+        const QString advice = "the cluster was restored from a backup, and does not know this "
+                               "worker; join it again, which keeps its volumes";
+        if (std::exchange(m_lastError, advice) != advice)
+            qCWarning(lcNode).noquote() << advice;
         return;
+    }
     // A promotion ends with the revocation of the worker's certificate.
     if (error.detail.value(QStringLiteral("reason")) != security::reason::revoked || m_promotion ||
         std::exchange(m_worker.removed, true))

@@ -1,8 +1,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Compose projects, moved tags and --drive files of d7ef3b7e keep working (docs/compatibility.md)."""
+"""Compose projects, moved tags and --drive files of d7ef3b7e keep working, and so does a worker of baea79e2 that
+survives a restore (docs/compatibility.md)."""
 import json
 import subprocess
 import sys
+import unittest.mock
 from pathlib import Path
 
 import sample_images
@@ -14,6 +16,7 @@ sys.path += [f"{SOURCE}/tests/conformance/{area}" for area in ("console", "opera
 from compose import ComposeCase  # noqa: E402
 from console import ConsoleCase  # noqa: E402
 from deployments import DeploymentCase, web  # noqa: E402
+from survivors import SurvivorCase  # noqa: E402
 
 SWITCH = "quarterdeck/docker-defaults"
 WEB = {"image": "sick", "ports": ["8081:80"], "volumes": ["./web.conf:/web.conf"], "devices": ["/dev/absent"],
@@ -138,6 +141,20 @@ class MovedTags(DeploymentCase):
             self.deploy(web(image=image, imagePullPolicy="IfNotPresent", env=[{"name": text, "value": "1"}]))
             self.import_images(sample_images.image(image, {"/text": text}))
             self.assertEqual(text_after(command), text)
+
+
+class SurvivingWorker(SurvivorCase):
+    @classmethod
+    def setUpClass(cls) -> None:
+        with unittest.mock.patch("qdtest.BUILD", str(released_builds.require("baea79e2"))):
+            super().setUpClass()
+
+    def test_it_is_adopted_with_its_data(self) -> None:
+        self.assertIn("the worker node-2 still runs", self.replace_voter())
+        self.await_note("db", "new")
+        self.await_note("cache", "new")
+        self.assert_never_restored()
+        self.await_offers()  # it cannot list the volume that the backup lacks
 
 
 if __name__ == "__main__":

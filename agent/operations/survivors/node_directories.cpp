@@ -48,9 +48,15 @@ Task<api::Items<QString>> NodeDirectories::list()
         left.removeAll(pod->uid);
     if (!left.isEmpty())
         co_return fail(code::conflict, "Its pods from before the restore are still stopping");
-    const QDir root(kube::kubelet::managedVolumePath(m_context.agent.workloads.stateDirectory, {}));
-    co_return api::Items<QString>{
-        root.entryList(QDir::Dirs | QDir::NoDotAndDotDot).mid(0, backup::kMaxSurveyedDirectories)};
+    api::Items<QString> names;
+    for (const QString &prefix : {QString(), kFencedPrefix}) {
+        const QDir parent(
+            kube::kubelet::managedVolumePath(m_context.agent.workloads.stateDirectory, prefix));
+        const QStringList found = parent.entryList(QDir::Dirs | QDir::NoDotAndDotDot);
+        for (const QString &name : found.mid(0, backup::kMaxSurveyedDirectories))
+            names.items.append(prefix + name);
+    }
+    co_return names;
 }
 
 Task<> NodeDirectories::rename(api::DirectoryRename request)

@@ -6,6 +6,9 @@
 
 namespace qd::survivors {
 
+/// Precedes the name of a fenced copy in the list of a node's directories.
+inline const QString kFencedPrefix = QStringLiteral(".fenced/");
+
 /// Serves the leader's requests about the directories on this node.
 class NodeDirectories : public operations::Feature {
 public:

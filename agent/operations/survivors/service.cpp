@@ -4,6 +4,7 @@
 #include "agent/cluster/access/service.h"
 #include "agent/cluster/control/event_sink.h"
 #include "agent/cluster/control/peers.h"
+#include "agent/host/trash/engine/items.h"
 #include "agent/operations/backup/engine/volume_choice.h"
 #include "agent/operations/backup/greeting.h"
 #include "agent/operations/survivors/node_directories.h"
@@ -46,6 +47,10 @@ private:
     {
         return objects().find({kube::kinds::kVolume, {}, offer.volume});
     }
+    bool isMember(const QString &machineId) const
+    {
+        return !volumes::nodeNameOfMachine(objects(), machineId).isEmpty();
+    }
     /// Null unless the offer's machine is a ready node.
     kube::ObjectPtr nodeOf(const FormerCopy &offer) const;
     api::SurvivingCopy rowOf(const FormerCopy &offer) const;
@@ -58,6 +63,7 @@ private:
     Task<> adopt(api::SurvivorAdoption request);
     Task<> switchTo(FormerCopy offer, kube::ObjectPtr volume);
     Task<> decline(api::SurvivorId request);
+    Task<> setAside(FormerCopy copy);
     Task<> settle(FormerCopy offer, QString kind, QString message);
 
     operations::Records<Survivors> m_record{
@@ -170,6 +176,12 @@ Task<> Service::survey(kube::ObjectPtr node)
     if (!listed && listed.error().code == code::unsupported)
         directories = co_await findPresumed(machineId);
     QD_CO_TRY(directories);
+    // A copy that was fenced after the backup is listed as such again.
+    QStringList fenced = directories->filter(kFencedPrefix);
+    fenced.replaceInStrings(kFencedPrefix, QString());
+    const QList<FormerCopy> unlisted = backup::unrecordedCopies(objects(), *node, fenced);
+    for (const FormerCopy &copy : unlisted)
+        QD_CO_TRY(co_await setAside(copy));
     auto note = m_record.edit([&](Survivors &stored) {
         stored.noteSurvey(objects(), *node, *directories);
         return Result<void>();
@@ -231,15 +243,19 @@ Task<> Service::switchTo(FormerCopy offer, kube::ObjectPtr volume)
 {
     kube::kinds::VolumeCopy copy{
         volumes::nodeNameOfMachine(objects(), offer.machineId), offer.machineId, offer.copyId};
-    // Under its old ID, an image would overwrite the other half of its replica, which may be newer.
-    if (volume->key.name != offer.volume || kube::kinds::isImageId(offer.copyId)) {
+    // Replacing data takes a new ID, by which the pods of the previous copy are found. So does an
+    // image, which would otherwise overwrite the other half of its replica.
+    if (!backup::awaitsData(volume) || volume->key.name != offer.volume ||
+        kube::kinds::isImageId(offer.copyId)) {
         copy.id = renamedId(offer);
         const api::DirectoryRename request{
             offer.directory(), kube::kinds::directoryNameOf(volume->key.name, copy.id)};
-        const control::NodeLookup nodes(m_context.agent);
-        QD_CO_TRY(co_await control::callPeer(
-            &nodes.links(), offer.machineId, api::kNodeVolumeRename.name, api::toMap(request),
-            control::kPeerDeadlineMs));
+        const auto renamed = co_await control::callPeer(
+            &m_context.agent.links, offer.machineId, api::kNodeVolumeRename.name,
+            api::toMap(request), control::kPeerDeadlineMs);
+        if (!renamed && renamed.error().code == code::unsupported)
+            co_return fail(code::unsupported, "Upgrade the agent on " + offer.node + " first");
+        QD_CO_TRY(renamed);
     }
     QD_CO_TRY(co_await volumes::reassign(m_context.kubernetes, volume, copy));
     co_return co_await settle(
@@ -247,32 +263,53 @@ Task<> Service::switchTo(FormerCopy offer, kube::ObjectPtr volume)
         backup::claimNameOf(*volume) + " continues with the data in " + offer.id());
 }
 
-/// The copy is fenced. Without a volume to list it, it goes to its node's trash.
 Task<> Service::decline(api::SurvivorId request)
 {
     QD_CO_TRY_ASSIGN(record, co_await current());
     QD_CO_TRY_ASSIGN(offer, record->findOffer(objects(), request.id));
-    if (const kube::ObjectPtr volume = volumeOf(*offer)) {
-        const kube::kinds::OldCopy old{{offer->node, offer->machineId, offer->copyId}};
+    // A machine that is no member cannot be asked. Its directory is offered again if it joins.
+    if (volumeOf(*offer) || isMember(offer->machineId))
+        QD_CO_TRY(co_await setAside(*offer));
+    co_return co_await settle(*offer, "volume.declined", offer->id() + " is set aside");
+}
+
+/// The copy is fenced. Without a volume to list it, it goes to its node's trash.
+Task<> Service::setAside(FormerCopy copy)
+{
+    if (const kube::ObjectPtr volume = volumeOf(copy)) {
+        const kube::kinds::OldCopy old{{copy.node, copy.machineId, copy.copyId}};
         const auto list = volumes::placeMutation([old](kube::kinds::VolumePlace &place) {
             if (place.current != old.copy) // it may have been adopted meanwhile
                 place.old.append(old);
             return Result<void>();
         });
         QD_CO_TRY(co_await m_context.kubernetes.api.mutate(volume->key, volume->uid, list));
-    } else if (nodeOf(*offer)) {
-        const QCborMap copy = api::toMap(api::VolumeCopy{offer->volume, offer->copyId});
-        for (const char *method : {api::kNodeVolumeFence.name, api::kNodeVolumeDelete.name})
-            QD_CO_TRY(co_await control::callPeer(
-                &m_context.agent.links, offer->machineId, method, copy, control::kPeerDeadlineMs));
+        co_return {};
     }
-    co_return co_await settle(*offer, "volume.declined", offer->id() + " is set aside");
+    // Its claim is unknown, so a restore from the trash creates one with these values.
+    const trash::Item item{
+        .reason = trash::reason::kPruned,
+        .name = "default/" + copy.volume,
+        .volume = copy.volume,
+        .capacity = "1Gi",
+        .accessModes = QStringList{"ReadWriteOnce"}};
+    const QCborMap request =
+        api::toMap(api::VolumeCopy{copy.volume, copy.copyId, trash::kItemFormat.encode(item)});
+    for (const char *method : {api::kNodeVolumeFence.name, api::kNodeVolumeDelete.name}) {
+        const auto done = co_await control::callPeer(
+            &m_context.agent.links, copy.machineId, method, request, control::kPeerDeadlineMs);
+        if (!done)
+            co_return fail(done.error().during("Cannot move " + copy.id() + " to the trash"));
+    }
+    co_return {};
 }
 
 Task<> Service::settle(FormerCopy offer, QString kind, QString message)
 {
-    auto forget = m_record.edit([&offer](Survivors &stored) {
+    auto forget = m_record.edit([&](Survivors &stored) {
         stored.copies.removeAll(offer);
+        if (!isMember(offer.machineId))
+            stored.surveyed.removeAll(offer.machineId);
         return Result<void>();
     });
     QD_CO_TRY(co_await forget);

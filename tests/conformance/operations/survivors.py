@@ -8,7 +8,7 @@ import uuid
 from pathlib import Path
 
 from backup import BackupCase
-from kube_case import container, wait_for_api, workload
+from kube_case import container, workload
 from qdtest import main, program, proves, wait_for
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "console"))
@@ -129,16 +129,33 @@ class OnTheWorker(SurvivorCase):
 class RunningWorker(SurvivorCase):
     @proves()
     def test_a_running_worker_is_adopted_with_its_data(self) -> None:
+        self.ctl("volume", "restore", "default/data-db-0", "--replace")
+        self.await_note("db", "old")
+        self.write("db", "newest")
+        wait_for(lambda: any(row["fenced"] for row in self.cluster.items("volume", "list")), 60, "the fenced copy")
         self.assertIn("the worker node-2 still runs", self.replace_voter())
-        wait_for_api(lambda: self.api.get("Node", "node-2"), 90, "the worker returns")
-        self.await_note("db", "new")
         self.await_note("cache", "new")
-        self.assert_never_restored()
 
-        self.ctl("volume", "decline", self.await_offers(("", "ready"))[""])
+        # The backup names neither the volume's directory nor, as such, its fenced copy.
+        offers = self.await_offers(("default/data-db-0", "ready"), ("", "ready"))
+        self.ctl("volume", "adopt", offers["default/data-db-0"])
+        self.await_note("db", "newest")
+        self.assert_never_restored()
+        (fenced,) = wait_for(lambda: sum((row["fenced"] for row in self.cluster.items("volume", "list")), []), 60,
+                             "the fenced copy is listed")
+        self.assertEqual((self.node(2) / "state" / fenced.partition(":")[2] / "note").read_text(), "new\n")
+
+        self.cluster.crash(2)
+        self.refused("Cannot move .* to the trash", "volume", "decline", offers[""])
+        self.cluster.start_node(2)
+        self.await_offers(("", "ready"))
+        self.ctl("volume", "decline", offers[""])
         self.await_offers()
-        self.assertEqual([note.read_text() for note in self.node(2).glob("state/kube/volumes/.trash/*/note")],
-                         ["new\n"])
+        claim = "default/" + offers[""].partition(":")[2]
+        wait_for(lambda: claim in [entry["name"] for entry in self.cluster.items("trash", "list")], 30, "the entry")
+        self.ctl("trash", "restore", claim)
+        (restored,) = [row for row in self.cluster.items("volume", "list") if row["claim"] == claim]
+        self.assertEqual((self.node(2) / "state" / restored["directory"] / "note").read_text(), "new\n")
 
 
 class LateWorker(SurvivorCase):
@@ -150,8 +167,12 @@ class LateWorker(SurvivorCase):
         self.write("db", "meanwhile")
         self.await_offers()
 
-        self.cluster.start_node(2)
-        self.await_offers(("default/data-db-0", "waiting"))
+        # The command would wait until the node is a member.
+        boot = [program("quarterdeckd"), "local", "start", "--dir", self.cluster.dir, "--node", "2"]
+        with subprocess.Popen(boot) as start:
+            self.await_offers(("default/data-db-0", "waiting"))
+            wait_for(lambda: "join it again" in self.cluster.agent_log(2), 30, "the worker's advice")
+            start.kill()
         self.refused("join it", "volume", "adopt", "default/data-db-0")
         self.assertFalse(json.loads((self.node(2) / "state/worker/worker.json").read_text())["removed"])
 

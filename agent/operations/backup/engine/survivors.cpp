@@ -99,14 +99,12 @@ void Survivors::noteSurvey(
     const QString machineId = kube::scheduling::machineIdOf(node.json);
     const QList<FormerCopy> presumed = copies;
     copies.removeIf([&](const FormerCopy &copy) { return copy.machineId == machineId; });
-    for (const QString &name : directories.mid(0, kMaxSurveyedDirectories)) {
-        FormerCopy copy{name.section(u'@', 0, 0), node.key.name, machineId, name.section(u'@', 1)};
-        copy.wasCurrent = std::ranges::any_of(presumed, [&](const FormerCopy &each) {
-            return each.wasCurrent && each.machineId == machineId && each.directory() == name;
+    for (FormerCopy copy : unrecordedCopies(objects, node, directories)) {
+        copy.wasCurrent = std::ranges::any_of(presumed, [&copy](const FormerCopy &each) {
+            return each.wasCurrent && each.machineId == copy.machineId &&
+                   each.directory() == copy.directory();
         });
-        if (kube::isDnsSubdomain(copy.volume) && matchesWhole(copy.copyId, "[0-9a-z]{0,32}") &&
-            copy.directory() == name && !isRecorded(objects, copy))
-            copies.append(copy);
+        copies.append(copy);
     }
     noteResponse(machineId);
     responding.removeAll(machineId);
@@ -116,6 +114,21 @@ void Survivors::noteSurvey(
         members.append(kube::scheduling::machineIdOf(entry.second->json));
     surveyed.removeIf([&](const QString &id) { return id == machineId || !members.contains(id); });
     surveyed.append(machineId);
+}
+
+QList<FormerCopy>
+unrecordedCopies(const kube::State &objects, const kube::Object &node, const QStringList &names)
+{
+    const QString machineId = kube::scheduling::machineIdOf(node.json);
+    QList<FormerCopy> copies;
+    for (const QString &name : names) {
+        const FormerCopy copy{
+            name.section(u'@', 0, 0), node.key.name, machineId, name.section(u'@', 1)};
+        if (kube::isDnsSubdomain(copy.volume) && matchesWhole(copy.copyId, "[0-9a-z]{0,32}") &&
+            copy.directory() == name && !isRecorded(objects, copy))
+            copies.append(copy);
+    }
+    return copies.mid(0, kMaxSurveyedDirectories);
 }
 
 QString adviceFor(const FormerCopy &offer, bool hasJoined, bool hasVolume)

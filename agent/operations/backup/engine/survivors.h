@@ -66,6 +66,10 @@ struct Survivors {
         const kube::State &objects, const kube::Object &node, const QStringList &directories);
 };
 
+/// Those of a Node's directories, given by name, that no volume lists.
+QList<FormerCopy>
+unrecordedCopies(const kube::State &objects, const kube::Object &node, const QStringList &names);
+
 /// What the user should do about an offer.
 QString adviceFor(const FormerCopy &offer, bool hasJoined, bool hasVolume);
 
