@@ -24,14 +24,17 @@ constexpr char kContainerId[] = "[0-9a-f]{64}|/container-[0-9a-f]{32}";
 /// On a hybrid hierarchy, a native container has no cgroup v2 but that of its unit.
 constexpr char kContainerUnit[] = R"(/container-[^/]+-[0-9a-f]{8}\.service)";
 
-bool isOtherContainer(const QString &cgroup, const QRegularExpression &pattern)
+/// `cgroups` has a path on each line. The trusted slice counts only above the container's cgroup,
+/// because the container may choose the names below it.
+bool isOtherContainer(const QString &cgroups, const QRegularExpression &pattern)
 {
     static const QString own = QString::fromUtf8(readOrEmpty("/proc/self/cgroup"));
-    if (cgroup.contains(u"/trusted.slice/"))
-        return false;
-    for (auto matches = pattern.globalMatch(cgroup); matches.hasNext();) {
-        if (!own.contains(matches.next().captured()))
-            return true;
+    for (const QString &path : cgroups.split(u'\n')) {
+        const QString untrusted = path.left(path.indexOf(u"/trusted.slice/"));
+        for (auto matches = pattern.globalMatch(untrusted); matches.hasNext();) {
+            if (!own.contains(matches.next().captured()))
+                return true;
+        }
     }
     return false;
 }

@@ -38,10 +38,10 @@ class HostNetwork(KubeCase):
     def setUp(self) -> None:
         self.wait_ready("guest")
 
-    def in_unit(self, name: str, *options: str) -> list[str]:
+    def in_unit(self, name: str, *options: str, prelude: str = ":") -> list[str]:
         script = f"{self.cluster.dir}/requests.sh"
         with open(script, "w", encoding="ascii") as file:
-            file.write(f"{{ {SCRIPT}; }} >/run/part; mv /run/part /run/{name}")
+            file.write(f"{prelude} && {{ {SCRIPT}; }} >/run/part; mv /run/part /run/{name}")
         self.cluster.in_node(1, "systemd-run", "--unit", name, *options, "sh", script)
         return wait_for(lambda: self.cluster.in_node(1, "cat", f"/run/{name}", check=False).stdout.split(), 30, name)
 
@@ -79,6 +79,13 @@ class HostNetwork(KubeCase):
     def test_a_cgroup_like_dockers_is_refused_outside_the_trusted_slice(self) -> None:
         self.assertEqual(self.in_unit("docker-" + "a" * 64), DENIED)
         self.assertEqual(self.in_unit("docker-" + "b" * 64, "--slice", "trusted.slice"), GRANTED)
+
+    @proves()
+    def test_a_container_cannot_make_its_own_trusted_slice(self) -> None:
+        move = ("cd /sys/fs/cgroup; test ! -d unified || cd unified; "
+                "group=.$(sed -n s/^0:://p /proc/self/cgroup)/trusted.slice/x; "
+                "mkdir -p $group && echo $$ >$group/cgroup.procs")
+        self.assertEqual(self.in_unit("docker-" + "c" * 64, "--property", "Delegate=yes", prelude=move), DENIED)
 
     @proves()
     def test_without_cgroup_v2_the_holder_of_the_socket_decides(self) -> None:
