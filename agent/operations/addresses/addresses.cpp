@@ -20,8 +20,6 @@ using AddressState = FloatingAddress::State;
 constexpr qint64 kDownGraceMs = 4'000;
 /// A candidate bids at least twice in this time.
 constexpr qint64 kSuccessorSilenceMs = 1'500;
-/// A restarted agent yields for this long, so that it does not win back what it has handed over.
-constexpr qint64 kYieldMs = 2'000;
 constexpr qint64 kRefreshMs = 1'000;
 constexpr qsizetype kMaxObstacleLength = 200;
 constexpr qsizetype kMaxShownObstacles = 3;
@@ -46,15 +44,12 @@ private:
         Obstacles obstacles;
         qint64 receivedMs = 0;
         bool isWorker = false;
-        qint64 session = 0;
-        qint64 yieldsUntilMs = 0;
     };
 
     Task<> catchUp();
     Result<api::AddressLeaseReply>
     vote(const QString &node, bool isWorker, const api::AddressLease &request);
-    bool yields(const QString &node, const Report &report) const;
-    bool hasSuccessor(const Allocation &allocation, const QString &node) const;
+    bool hasSuccessor(const Allocation &allocation) const;
     Task<FloatingAddress> setApi(QString request);
     QList<AddressPool> poolRows() const;
     QList<FloatingAddress> addressRows() const;
@@ -159,17 +154,11 @@ Addresses::vote(const QString &node, bool isWorker, const api::AddressLease &req
     }
     voters.sort();
     QSet<QString> allowed;
-    Report report{{}, nowMs(), isWorker, request.session};
-    if (const auto last = m_reports.constFind(node); last != m_reports.cend())
-        report.yieldsUntilMs =
-            last->session == request.session ? last->yieldsUntilMs : nowMs() + kYieldMs;
+    Report report{{}, nowMs(), isWorker};
     for (const Allocation &each : std::as_const(m_table.allocations)) {
         if (!each.allows(node, isWorker))
             continue;
-        // What a restarted agent has won for lack of a successor, it keeps.
-        const bool isLastResort = request.held.contains(each.address) ? isVacating(m_context, node)
-                                                                      : yields(node, report);
-        if (!isLastResort || !hasSuccessor(each, node))
+        if (!isVacating(m_context, node) || !hasSuccessor(each))
             allowed.insert(each.address);
         if (request.obstacles.contains(each.address))
             report.obstacles.insert(
@@ -179,18 +168,13 @@ Addresses::vote(const QString &node, bool isWorker, const api::AddressLease &req
     return m_arbiter.vote(node, request, allowed, voters, nowMs());
 }
 
-bool Addresses::yields(const QString &node, const Report &report) const
-{
-    return isVacating(m_context, node) || nowMs() < report.yieldsUntilMs;
-}
-
-/// Whether another candidate is bidding that does not yield, and has reported no obstacle.
-bool Addresses::hasSuccessor(const Allocation &allocation, const QString &node) const
+/// Whether a candidate that is not drained is bidding, and has reported no obstacle.
+bool Addresses::hasSuccessor(const Allocation &allocation) const
 {
     for (auto it = m_reports.begin(); it != m_reports.end(); ++it) {
-        if (it.key() != node && nowMs() <= it->receivedMs + kSuccessorSilenceMs &&
+        if (nowMs() <= it->receivedMs + kSuccessorSilenceMs &&
             allocation.allows(it.key(), it->isWorker) &&
-            !it->obstacles.contains(allocation.address) && !yields(it.key(), *it))
+            !it->obstacles.contains(allocation.address) && !isVacating(m_context, it.key()))
             return true;
     }
     return false;

@@ -13,6 +13,8 @@ constexpr qint64 kBidIntervalMs = 600;
 /// For the remaining voters, once a quorum has replied.
 constexpr qint64 kBidGraceMs = 30;
 constexpr qint64 kBidJitterMs = 80;
+/// Another candidate bids at least twice in this time.
+constexpr qint64 kYieldMs = 2'000;
 
 } // namespace
 
@@ -31,12 +33,15 @@ api::AddressLeaseReply Arbiter::vote(
         return nowMs >= vote.castMs + kVoteMs ||
                (isOwn(vote) && vote.sequence < request.sequence && !claimed.contains(entry.first));
     });
+    noteBidder(node, request, allowed, nowMs);
     api::AddressLeaseReply reply{voters, {}, kBidIntervalMs};
     for (qsizetype i = 0; i < claimed.size(); ++i) {
         const QString &address = claimed.at(i);
         if (!allowed.contains(address))
             continue;
         const bool isHeld = i < request.held.size();
+        if (!isHeld && yields(node, address, nowMs))
+            continue;
         const auto cast = m_votes.find(address);
         if (cast != m_votes.end() && !isOwn(cast->second)) {
             const Vote &other = cast->second; // a mere bidder will soon win or withdraw
@@ -51,6 +56,33 @@ api::AddressLeaseReply Arbiter::vote(
         }
     }
     return reply;
+}
+
+void Arbiter::noteBidder(
+    const QString &node, const api::AddressLease &request, const QSet<QString> &allowed,
+    qint64 nowMs)
+{
+    std::erase_if(
+        m_bidders, [nowMs](const auto &each) { return nowMs >= each.second.heardMs + kYieldMs; });
+    Bidder &bidder = m_bidders.try_emplace(node, Bidder{request.session, 0, 0, {}}).first->second;
+    if (bidder.session != request.session)
+        bidder = {request.session, 0, nowMs + kYieldMs, {}};
+    bidder.heardMs = nowMs;
+    if (!request.wanted.isEmpty()) // between its bids, a claimant withdraws them
+        bidder.wanted = request.wanted;
+    bidder.wanted.removeIf([&](const QString &address) {
+        return !allowed.contains(address) || request.obstacles.contains(address);
+    });
+}
+
+/// An agent that has just restarted leaves an address to another bidder. Otherwise it could win
+/// back what it has handed over, before it can serve it again.
+bool Arbiter::yields(const QString &node, const QString &address, qint64 nowMs) const
+{
+    const auto isSuccessor = [&](const auto &each) {
+        return nowMs >= each.second.yieldsUntilMs && each.second.wanted.contains(address);
+    };
+    return nowMs < m_bidders.at(node).yieldsUntilMs && std::ranges::any_of(m_bidders, isSuccessor);
 }
 
 QString Arbiter::holderOf(const QString &address, qint64 nowMs) const

@@ -35,7 +35,19 @@ private:
         qint64 castMs = 0;
         bool isHeld = false;
     };
-    std::map<QString, Vote> m_votes; ///< by address
+    struct Bidder {
+        qint64 session = 0;
+        qint64 heardMs = 0;
+        qint64 yieldsUntilMs = 0;
+        QStringList wanted; ///< in its latest bid
+    };
+    void noteBidder(
+        const QString &node, const api::AddressLease &request, const QSet<QString> &allowed,
+        qint64 nowMs);
+    bool yields(const QString &node, const QString &address, qint64 nowMs) const;
+
+    std::map<QString, Vote> m_votes;     ///< by address
+    std::map<QString, Bidder> m_bidders; ///< by node
     QStringList m_voters;
     /// After a start or a change of the voters, there may be a holder that this voter does not
     /// know. Until then, it only confirms holders.

@@ -42,6 +42,15 @@ public:
         }
     }
     void freeze(int node, qint64 durationMs) { m_nodes[node].thawsMs = now + durationMs; }
+    /// The agent releases the address as it stops, and the next one starts soon.
+    void handOver(int node)
+    {
+        m_nodes[node].presentUntilMs = 0;
+        m_nodes[node].claimant.setWanted({});
+        request(node);
+        run(20);
+        restart(node);
+    }
     void injectFault()
     {
         const int node = holder >= 0 && below(2) == 0 ? holder : int(below(kNodes));
@@ -195,6 +204,30 @@ private Q_SLOTS:
             simulation.run(3000);
             QVERIFY2(simulation.moves == 2, qPrintable(QString("seed %1").arg(seed)));
         }
+    }
+
+    void aRestartedAgentDoesNotWinTheAddressBack()
+    {
+        for (quint64 seed = 1; seed <= 100; ++seed) {
+            LeaseSimulation simulation(seed, kMaxKernelLingerMs);
+            simulation.run(5000 + 7 * qint64(seed));
+            simulation.handOver(simulation.holder);
+            simulation.run(1200);
+            QVERIFY2(simulation.moves == 2, qPrintable(QString("seed %1").arg(seed)));
+        }
+    }
+
+    void aRestartedAgentWithoutASuccessorGetsTheAddress()
+    {
+        Arbiter arbiter;
+        const auto bid = [&arbiter](qint64 session, const QStringList &wanted, qint64 nowMs) {
+            return arbiter.vote("a", {session, nowMs, {}, wanted, {}}, {"ip"}, {"v"}, nowMs)
+                .granted;
+        };
+        bid(1, {}, 0);
+        QCOMPARE(bid(1, {"ip"}, kVoteMs), QStringList{"ip"});
+        bid(1, {}, kVoteMs + 10);
+        QCOMPARE(bid(2, {"ip"}, kVoteMs + 20), QStringList{"ip"});
     }
 
     void votesOnlyForCandidates()
