@@ -2,6 +2,7 @@
 #include "agent/operations/backup/drill_copy.h"
 
 #include "agent/cluster/control/disk_room.h"
+#include "agent/cluster/control/local_rows.h"
 #include "agent/cluster/control/peers.h"
 #include "agent/host/trash/item_files.h"
 #include "agent/host/trash/node_trash.h"
@@ -15,6 +16,7 @@
 #include "shared/base/invalid.h"
 #include "shared/formats/kube/drill.h"
 #include "shared/net/rpc/serve.h"
+#include "shared/protocol/api/methods/metrics.h"
 
 #include <QDir>
 
@@ -25,6 +27,7 @@ namespace {
 constexpr qint64 kDrillSettleMs = 10'000;
 constexpr std::chrono::milliseconds kDrillPoll{500};
 constexpr qsizetype kMaxDrillCandidates = 10;
+constexpr qint64 kSpareMemoryBytes = 256 << 20; ///< above the default threshold for evictions
 
 /// First those that run the application, which have its images and its architecture.
 QList<kube::ObjectPtr> candidateNodes(const kube::State &state, const Drill &drill)
@@ -46,14 +49,16 @@ QList<kube::ObjectPtr> candidateNodes(const kube::State &state, const Drill &dri
 
 Task<kube::ObjectPtr> chooseDrillNode(Job job, DrillNode *nodes, Drill drill, DrillPlan plan)
 {
-    qint64 bytes = 0;
+    control::LocalRows<NodeUsage> usage(job.context.agent.methods, api::kNodeUsage);
+    ignore(co_await usage.refresh()); // without measurements, the pods' requests count
+    api::DrillRoom room{0, memoryOf(job.objects(), drill.name, usage.rows().values())};
     for (const DrillVolume &volume : std::as_const(plan.volumes))
-        bytes += volume.source ? volume.source->data.sizeBytes : 0;
+        room.sizeBytes += volume.source ? volume.source->data.sizeBytes : 0;
     QStringList refusals;
     const QList<kube::ObjectPtr> candidates = candidateNodes(job.objects(), drill);
     for (const kube::ObjectPtr &node : candidates) {
         const QString machineId = kube::scheduling::machineIdOf(node->json);
-        const auto checked = co_await nodes->checkOn(machineId, bytes);
+        const auto checked = co_await nodes->checkOn(machineId, room);
         if (checked)
             co_return node;
         refusals.append(node->key.name + ": " + checked.error().text());
@@ -61,8 +66,9 @@ Task<kube::ObjectPtr> chooseDrillNode(Job job, DrillNode *nodes, Drill drill, Dr
     if (refusals.isEmpty())
         refusals.append(drill.node.isEmpty() ? "none is ready" : drill.node + " is not ready");
     co_return fail(
-        code::conflict,
-        "No node can take a copy of " + formatSize(bytes) + ": " + refusals.join("; "));
+        code::conflict, "No node can take a copy of " + formatSize(room.sizeBytes) +
+                            " on disk and " + formatSize(room.memoryBytes) +
+                            " in memory: " + refusals.join("; "));
 }
 
 bool hasVolumesIn(const Manifest &manifest, const QString &ns)
@@ -100,10 +106,9 @@ DrillNode::DrillNode(const operations::Context &context)
     rpc::serveTask(methods, api::kNodeBackupEraseDrill, this, &DrillNode::erase, &m_tasks);
 }
 
-Task<> DrillNode::checkOn(const QString &machineId, qint64 sizeBytes)
+Task<> DrillNode::checkOn(const QString &machineId, const api::DrillRoom &request)
 {
     const control::NodeLookup nodes(m_context.agent);
-    const api::DrillRoom request{sizeBytes};
     if (machineId == nodes.self())
         return check(request);
     return control::callPeer(
@@ -124,6 +129,10 @@ Task<> DrillNode::eraseOn(const QString &machineId, const QString &ns)
 Task<> DrillNode::check(api::DrillRoom request)
 {
     QD_CO_TRY(requireRestic());
+    const NodeUsage usage = m_context.figures.usage ? m_context.figures.usage() : NodeUsage();
+    if (const qint64 free = usage.memoryCapacityBytes - usage.memoryBytes;
+        usage.memoryBytes >= 0 && free < request.memoryBytes + kSpareMemoryBytes)
+        co_return fail(code::limit, "only " + formatSize(free) + " of memory is free");
     const QString volumes =
         kube::kubelet::managedVolumePath(m_context.agent.workloads.stateDirectory, {});
     // For the whole copy, which must not push anything out of the trash while it runs. Each
@@ -237,6 +246,8 @@ Task<> deleteCopy(Job job, DrillNode *nodes, Drill drill)
         QD_CO_TRY(co_await deleteObject(context, ns));
         co_await sleepFor(kDrillPoll);
     }
+    if (const auto priority = context.state().find({priorityClassKind(), {}, drill.ns}))
+        QD_CO_TRY(co_await deleteObject(context, priority));
     for (auto left = volumesOfCopy(context.state(), drill.ns); !left.empty();
          left = volumesOfCopy(context.state(), drill.ns)) {
         for (const kube::ObjectPtr &volume : left) {

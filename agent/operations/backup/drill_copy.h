@@ -14,7 +14,7 @@ public:
     explicit DrillNode(const operations::Context &context);
 
     /// These run on the node with this machine ID.
-    Task<> checkOn(const QString &machineId, qint64 sizeBytes);
+    Task<> checkOn(const QString &machineId, const api::DrillRoom &request);
     Task<> eraseOn(const QString &machineId, const QString &ns);
 
 private:

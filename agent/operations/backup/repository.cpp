@@ -357,13 +357,8 @@ Task<QStringList> Repository::snapshotTags(QString snapshot) const
 
 Task<> Repository::verify(QString snapshot) const
 {
-    os::Command command{{"dump", "--no-lock", "--no-cache", snapshot, "/"}, kTransferMs};
-    command.childSetup = [] {
-        if (const int null = open("/dev/null", O_WRONLY | O_CLOEXEC); null >= 0)
-            dup2(null, STDOUT_FILENO);
-    };
-    QD_CO_TRY(co_await run(command));
-    co_return {};
+    const FileDescriptor null = openFile("/dev/null", O_WRONLY);
+    co_return co_await dump(snapshot, QStringLiteral("/"), null.get());
 }
 
 Task<> Repository::restore(QString snapshot, QString directory, QString only) const

@@ -15,6 +15,7 @@ PREFIX = "quarterdeck-drill-"
 SERVE = "trap 'exit 0' TERM; httpd -f -p {} -h {} & wait"
 SHOP = {"name": "shop", "volumes": {"data": None}, "services": {
     "db": {"image": "busybox", "restart": "always", "volumes": ["data:/data"], "stop_grace_period": "1s",
+           "mem_limit": "64m",
            "command": ["sh", "-c", "[ ! -e /data/damaged ] || exit 3; echo up >/data/index.html; "
                        + SERVE.format(5432, "/data")]},
     "web": {"image": "busybox", "restart": "always", "volumes": ["${MEDIA}:/media"], "ports": ["8080:80"],
@@ -54,7 +55,7 @@ class Drills(BackupCase):
         return [each["rule"] for each in json.loads(self.ctl("cluster", "health", "--json").stdout)["problems"]]
 
     def assert_nothing_is_left(self) -> None:
-        self.assertNotIn(PREFIX, self.kubectl("get", "namespaces,persistentvolumes").stdout)
+        self.assertNotIn(PREFIX, self.kubectl("get", "namespaces,persistentvolumes,priorityclasses").stdout)
         self.assertEqual(self.cluster.items("trash", "list"), [])
         for pattern in (f"{PREFIX}*", ".staging/*", ".trash/*"):
             self.assertEqual(list(Path(self.cluster.dir).glob(f"node-*/state/kube/volumes/{pattern}")), [])
@@ -88,6 +89,10 @@ class Drills(BackupCase):
         self.api.create(workload("Deployment", "hold", container(readinessProbe={
             "exec": {"command": ["test", "-e", "/tmp/go"]}, "periodSeconds": 1}), namespace=ns,
             pod_spec={"nodeName": db["spec"]["nodeName"]}))
+        self.assertEqual((db["spec"]["priority"], db["spec"]["preemptionPolicy"]), (-2**31, "Never"))
+        self.assertEqual(db["spec"]["containers"][0]["resources"]["requests"], {"memory": "0"})
+        self.assertEqual([self.shell(ns, name, "cat /proc/1/oom_score_adj").stdout for name in ("db", "web")],
+                         ["999\n", "1000\n"])
         for host in ("db", "db.shop.svc.cluster.local"):
             self.assertEqual(self.shell(ns, "web", f"wget -qO- http://{host}:5432/note").stdout, "saved\n")
         node = live["status"]["hostIP"]
@@ -174,11 +179,13 @@ class Drills(BackupCase):
         live = self.api.get("Pod", "notes-0")["spec"]["nodeName"]
         other = "node-2" if live == "node-1" else "node-1"
         self.kubectl("exec", "notes-0", "--", "truncate", "-s", "100M", "/data/large")
+        self.api.create(workload("Deployment", "huge", container(resources={"requests": {"memory": "900Gi"}})))
         self.backup("create")
+        self.refused("900.0 GiB in memory: node-.: only .* is free", "backup", "drill", "run", "default/huge")
         volumes = Path(self.cluster.dir, other, "state/kube/volumes")
         self.cluster.in_node(int(other[-1]), "sh", "-c", f"mkdir -p {volumes}; mount -t tmpfs -o size=64m t {volumes}")
-        self.refused(f"No node can take a copy of .*{other}: .*space", "backup", "drill", "run", "default/notes",
-                     "--node", other)
+        self.refused(rf"of 100.0 MiB on disk and [1-9]\S* .iB in memory: {other}: .*space",  # as measured
+                     "backup", "drill", "run", "default/notes", "--node", other)
         self.assert_nothing_is_left()
 
 

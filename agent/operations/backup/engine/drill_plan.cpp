@@ -11,11 +11,13 @@
 #include "shared/formats/kube/application.h"
 #include "shared/formats/kube/compose_options.h"
 #include "shared/formats/kube/drill.h"
+#include "shared/formats/kube/pod.h"
 
 namespace qd::backup {
 namespace {
 
 constexpr qsizetype kMaxDrillNotes = 30;
+constexpr int kLowestPriority = std::numeric_limits<int>::min();
 
 QList<kube::Kind> drillWorkloadKinds()
 {
@@ -74,6 +76,12 @@ public:
         if (!ns || m_workloads.empty())
             return lacks("workloads of " + m_input.name);
         addNamespace(*ns);
+        const QJsonObject metadata{{"name", m_input.ns}, {"uid", m_input.ns}};
+        add(priorityClassKind(), {{"apiVersion", "scheduling.k8s.io/v1"},
+                                  {"kind", "PriorityClass"},
+                                  {"metadata", metadata},
+                                  {"value", kLowestPriority},
+                                  {"preemptionPolicy", "Never"}});
         // All of the namespace's: an application often uses some that it has not labelled.
         using enum kube::Kind;
         for (const kube::Kind kind : {ServiceAccount, ConfigMap, Secret, Service}) {
@@ -181,6 +189,7 @@ private:
         const std::string path = podPathOf(saved, "spec");
         const ConfinedPod pod = confinePod(kube::objectAt(json, path));
         kube::setAt(json, path, pod.spec);
+        kube::setAt(json, path + ".priorityClassName", m_input.ns);
         if (!pod.removed.isEmpty())
             note(saved.key, "ran without " + pod.removed.join(", "));
         kube::setEntry(
@@ -244,6 +253,31 @@ std::vector<kube::ObjectPtr> drillWorkloads(const kube::State &state, const QStr
         }
     }
     return workloads;
+}
+
+kube::Kind priorityClassKind()
+{
+    return std::ranges::find(kube::resources(), QString("PriorityClass"), &kube::Resource::kindName)
+        ->kind;
+}
+
+qint64 memoryOf(const kube::State &state, const QString &name, const QList<NodeUsage> &usage)
+{
+    QHash<QString, qint64> used;
+    for (const NodeUsage &node : usage) {
+        for (const WorkloadUsage &each : node.workloads)
+            used.insert(each.kind + u'/' + each.name, each.memoryBytes);
+    }
+    QList<QJsonObject> pods;
+    for (const kube::ObjectPtr &workload : drillWorkloads(state, name))
+        collectPods(state, *workload, pods);
+    const QString prefix = "pod/" + name.section(u'/', 0, 0) + u'/';
+    qint64 bytes = 0;
+    for (const QJsonObject &pod : std::as_const(pods))
+        bytes += std::max(
+            kube::podRequests(pod).memoryBytes,
+            used.value(prefix + kube::stringAt(pod, "metadata.name")));
+    return bytes;
 }
 
 Result<DrillPlan> planDrill(const DrillInput &input)

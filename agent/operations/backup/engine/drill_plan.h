@@ -4,6 +4,7 @@
 #include "agent/kube/core/state.h"
 #include "agent/operations/backup/engine/records.h"
 #include "shared/protocol/deployment/steps.h"
+#include "shared/protocol/model/usage.h"
 
 /// The copy of an application that a drill starts. Pure.
 ///
@@ -32,6 +33,11 @@ struct DrillInput {
 
 /// The workloads that run all the time or once, of "NAMESPACE" or "NAMESPACE/APPLICATION".
 std::vector<kube::ObjectPtr> drillWorkloads(const kube::State &state, const QString &name);
+
+/// What the live pods of those use, or request if that is more.
+qint64 memoryOf(const kube::State &state, const QString &name, const QList<NodeUsage> &usage);
+/// A copy has one of these, with the name of its namespace, so that it yields to every other pod.
+kube::Kind priorityClassKind();
 
 /// code::notFound if the backup lacks the application, or data that it should have.
 Result<DrillPlan> planDrill(const DrillInput &input);

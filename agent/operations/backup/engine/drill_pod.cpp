@@ -41,10 +41,10 @@ public:
             if (spec.take(QLatin1String(field)).toBool())
                 m_removed.append(field);
         }
-        // Without a priority, the copy preempts nothing that the original does not.
         for (const char *field :
              {"affinity", "ephemeralContainers", "nodeName", "nodeSelector", "preemptionPolicy",
-              "priority", "priorityClassName", "resourceClaims", "topologySpreadConstraints"})
+              "priority", "priorityClassName", "resourceClaims", "resources",
+              "topologySpreadConstraints"})
             spec.remove(QLatin1String(field));
         spec.insert(u"terminationGracePeriodSeconds", 1); // its data is about to be deleted
         editList(spec, "volumes", &PodConfiner::confineVolume);
@@ -99,7 +99,7 @@ private:
     {
         editList(container, "volumeMounts", &PodConfiner::confineMount);
         editList(container, "ports", &PodConfiner::confinePort);
-        for (const char *path : {"volumeDevices", "resources.claims", "lifecycle.preStop"})
+        for (const char *path : {"volumeDevices", "lifecycle.preStop"})
             kube::removeAt(container, path);
         // The node makes these requests, so the pod's isolation would not stop them.
         for (const std::string handler :
@@ -107,12 +107,19 @@ private:
             kube::removeAt(container, handler + ".httpGet.host");
             kube::removeAt(container, handler + ".tcpSocket.host");
         }
-        for (const char *path : {"resources.limits", "resources.requests"}) {
-            for (const QString &device : kube::objectAt(container, path).keys().filter("/")) {
-                kube::setEntry(container, path, device, QJsonValue::Undefined);
-                m_removed.append(device);
+        // Without requests, the kubelet and the kernel choose the copy first when memory is short.
+        // A request that is absent would default to the limit.
+        QJsonObject limits = kube::objectAt(container, "resources.limits");
+        QJsonObject requests;
+        for (const QString &name : limits.keys()) {
+            if (name.contains(u'/')) { // a device
+                limits.remove(name);
+                m_removed.append(name);
+            } else {
+                requests.insert(name, name.startsWith(u"hugepages-") ? limits.value(name) : "0");
             }
         }
+        container.insert(u"resources", QJsonObject{{"limits", limits}, {"requests", requests}});
         if (kube::boolAt(container, "securityContext.privileged")) {
             kube::removeAt(container, "securityContext.privileged");
             m_removed.append("privileged mode");

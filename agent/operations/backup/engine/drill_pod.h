@@ -12,7 +12,7 @@ struct ConfinedPod {
 };
 
 /// A pod's spec without anything that reaches its node or other storage, and without its rules of
-/// placement. Pure.
+/// placement, its priority and its requests. Pure.
 ConfinedPod confinePod(QJsonObject spec);
 
 } // namespace qd::backup

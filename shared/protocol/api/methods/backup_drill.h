@@ -25,7 +25,8 @@ struct DrillProgress {
 
 struct DrillRoom {
     qint64 sizeBytes = 0;
-    QD_FIELDS(sizeBytes)
+    qint64 memoryBytes = 0;
+    QD_FIELDS(sizeBytes, memoryBytes)
 };
 
 inline constexpr Method<DrillChange, JsonLines> kBackupRunDrill{

@@ -23,37 +23,37 @@ void put(kube::State &state, kube::Kind kind, const QString &name, const QByteAr
     state.put(kube::makeObject(kind, json, 1));
 }
 
-/// Everything by which a copy could reach the original has "LIVE" or "4242" in it.
+/// Everything by which a copy could reach the original has "prod" or "4242" in it.
 kube::State savedShop()
 {
     kube::State state;
-    put(state, kube::Kind::Namespace, "shop", R"({"metadata": {"labels": {"team": "LIVE"}}})");
+    put(state, kube::Kind::Namespace, "shop", R"({"metadata": {"labels": {"team": "prod"}}})");
     put(state, kube::Kind::Deployment, "web", R"({"spec": {"template": {"spec": {
-        "hostNetwork": true, "hostPID": true, "nodeName": "LIVE", "priorityClassName": "LIVE",
-        "nodeSelector": {"a": "LIVE"},
-        "volumes": [{"name": "a", "hostPath": {"path": "/srv/LIVE"}},
-                    {"name": "b", "nfs": {"server": "LIVE"}}, {"name": "c", "csi": {"driver": "LIVE"}},
-                    {"name": "LIVE", "hostPath": {"path": "/run/docker.sock"}},
+        "hostNetwork": true, "hostPID": true, "nodeName": "prod", "priorityClassName": "prod",
+        "nodeSelector": {"a": "prod"},
+        "volumes": [{"name": "a", "hostPath": {"path": "/srv/prod"}},
+                    {"name": "b", "nfs": {"server": "prod"}}, {"name": "c", "csi": {"driver": "prod"}},
+                    {"name": "prod", "hostPath": {"path": "/run/docker.sock"}},
                     {"name": "d", "persistentVolumeClaim": {"claimName": "data"}}],
         "initContainers": [{"securityContext": {"privileged": true}}],
-        "containers": [{"ports": [{"containerPort": 80, "hostPort": 4242, "hostIP": "LIVE"}],
-                        "volumeMounts": [{"name": "a"}, {"name": "LIVE"}],
-                        "readinessProbe": {"httpGet": {"host": "LIVE", "port": 80}},
-                        "lifecycle": {"postStart": {"httpGet": {"host": "LIVE"}}},
-                        "resources": {"limits": {"LIVE/gpu": 1}},
+        "containers": [{"ports": [{"containerPort": 80, "hostPort": 4242, "hostIP": "prod"}],
+                        "volumeMounts": [{"name": "a"}, {"name": "prod"}],
+                        "readinessProbe": {"httpGet": {"host": "prod", "port": 80}},
+                        "lifecycle": {"postStart": {"httpGet": {"host": "prod"}}},
+                        "resources": {"limits": {"prod/gpu": 1}},
                         "securityContext": {"capabilities": {"add": ["NET_ADMIN", "CHOWN"]}}}]}}}})");
     put(state, kube::Kind::Deployment, "other",
-        R"({"spec": {"template": {"spec": {"a": "LIVE"}}}})");
+        R"({"spec": {"template": {"spec": {"a": "prod"}}}})");
     put(state, kube::Kind::Service, "web", R"({
-        "metadata": {"annotations": {"quarterdeck/address-pool": "LIVE"}},
-        "spec": {"type": "LoadBalancer", "clusterIP": "LIVE", "externalIPs": ["LIVE"],
-                 "loadBalancerIP": "LIVE", "ports": [{"port": 80, "nodePort": 4242}]}})");
-    put(state, kube::Kind::NetworkPolicy, "LIVE");
+        "metadata": {"annotations": {"quarterdeck/address-pool": "prod"}},
+        "spec": {"type": "LoadBalancer", "clusterIP": "prod", "externalIPs": ["prod"],
+                 "loadBalancerIP": "prod", "ports": [{"port": 80, "nodePort": 4242}]}})");
+    put(state, kube::Kind::NetworkPolicy, "prod");
     put(state, kube::kinds::kClaim, "data",
-        R"({"spec": {"volumeName": "LIVE", "storageClassName": "LIVE"}})");
-    put(state, kube::kinds::kVolume, "LIVE", R"({"spec": {
+        R"({"spec": {"volumeName": "prod", "storageClassName": "prod"}})");
+    put(state, kube::kinds::kVolume, "prod", R"({"spec": {
         "claimRef": {"namespace": "shop", "name": "data", "uid": "data"},
-        "csi": {"driver": "local.quarterdeck", "volumeAttributes": {"node": "LIVE"}}}})");
+        "csi": {"driver": "local.quarterdeck", "volumeAttributes": {"node": "prod"}}}})");
     return state;
 }
 
@@ -64,18 +64,18 @@ class TestBackupDrill : public QObject {
 private Q_SLOTS:
     void theCopyHasNoWayToTheOriginal()
     {
-        const Manifest manifest{.volumes = {{"LIVE", "shop/data"}}};
+        const Manifest manifest{.volumes = {{"prod", "shop/data"}}};
         const auto plan = planDrill({savedShop(), manifest, "shop/web", kCopy, "all"});
         QVERIFY(plan);
-        QCOMPARE(plan->objects.size(), 4); // the namespace, Service, claim and Deployment
+        QCOMPARE(plan->objects.size(), 5); // the namespace, priority, Service, claim and Deployment
         QCOMPARE(plan->volumes.size(), 1);
         QByteArray text = kube::toCompactJson(plan->volumes.first().json);
         for (const kube::ObjectPtr &object : plan->objects)
             text += object->encoded();
-        for (const char *word : {"LIVE", "4242", "host", "privileged", "NET_ADMIN", "LoadBalancer"})
+        for (const char *word : {"prod", "4242", "host", "privileged", "NET_ADMIN", "LoadBalancer"})
             QVERIFY2(!text.contains(word), word);
         QVERIFY(text.contains("CHOWN") && text.contains(R"("claimName":"data")"));
-        QVERIFY(plan->notes.value(0).contains("hostNetwork, hostPID, the node's /srv/LIVE"));
+        QVERIFY(plan->notes.value(0).contains("hostNetwork, hostPID, the node's /srv/prod"));
         QVERIFY(kube::drill::owns({}, kube::stringAt(plan->volumes.first().json, "metadata.name")));
         QVERIFY(!kube::drill::owns("shop", kCopy) && !kube::drill::owns({}, "quarterdeck-drill-a"));
     }
