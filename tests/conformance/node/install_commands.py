@@ -125,6 +125,27 @@ class Machine(Case):
         self.assertFalse(os.path.exists("/var/lib/quarterdeck"))
 
     @proves()
+    def test_reset_can_keep_the_volumes_of_a_node_that_it_forgets(self):
+        # The program finds its script beside it, as in an installation.
+        installed, state = "/run/installed/bin/quarterdeckd", Path("/var/lib/quarterdeck")
+        shell(f"install -D {SOURCE}/resources/systemd/quarterdeck-reset -t /run/installed/lib/quarterdeck; "
+              f"install -D /dev/null {installed}; mount --bind {program('quarterdeckd')} {installed}")
+        self.addCleanup(shell, f"umount {installed}; rm -rf /run/installed {state}")
+
+        def agent(*words):
+            return subprocess.run([installed, *words], capture_output=True, text=True, check=False)
+        init = ("init", "--address", "127.0.0.1", "--machine-id", "1" * 32)
+        self.assertEqual(agent(*init).returncode, 0)
+        shell(f"mkdir -p {state}/kube/volumes/pvc-1 /run/quarterdeck; echo precious >{state}/kube/volumes/pvc-1/note")
+        self.assertIn("reset --keep-volumes", agent(*init).stderr)
+        self.assertEqual(agent("reset", "--keep-volumes", "--delete-data").returncode, 2)
+        self.assertEqual(agent("reset", "--keep-volumes").returncode, 0)
+        self.assertFalse(os.path.exists("/run/quarterdeck"))
+        self.assertEqual(len(list(state.glob("former-*/pki/ca.key"))), 1)
+        self.assertEqual(agent(*init).returncode, 0)
+        self.assertEqual((state / "kube/volumes/pvc-1/note").read_text(), "precious\n")
+
+    @proves()
     def test_reset_removes_only_what_the_node_added(self):
         def reset(*flags):
             return subprocess.run([f"{SOURCE}/resources/systemd/quarterdeck-reset", *flags], check=False).returncode
