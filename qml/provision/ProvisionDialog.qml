@@ -18,7 +18,8 @@ UiDialog {
         "create": [qsTr("Create a cluster"), qsTr("Create"),
                    qsTr("Sets up Linux machines over SSH. Three voters tolerate one failure.")],
         "restore": [qsTr("Restore a cluster"), qsTr("Restore…"),
-                    qsTr("Builds a cluster from a backup over SSH, on blank machines or its workers.")],
+                    qsTr("Builds a cluster from a backup over SSH, on blank machines or its "
+                         + "workers.")],
         "add": [qsTr("Add nodes"), qsTr("Add"), qsTr("Sets up Linux machines over SSH.")],
         "replace": [qsTr("Replace %1").arg(dialog.node), qsTr("Replace node"),
                     qsTr("A new machine takes the role. The old node is drained and removed.")],

@@ -148,9 +148,10 @@ private Q_SLOTS:
     void version1OfTheSurvivorsOpensWhole()
     {
         const QByteArray stored =
-            R"({"copies":[{"copyId":"","machineId":"w","node":"w","volume":"db","wasCurrent":true}],)"
-            R"("responding":["a"],"restoredMs":1,"silent":[{"address":"192.0.2.2","controlPort":7443,)"
-            R"("id":"w","isWorker":true,"name":"w"}],"surveyed":["b"],"version":1})";
+            R"({"copies":[{"copyId":"","machineId":"w","node":"w","volume":"db",)"
+            R"("wasCurrent":true}],"responding":["a"],"restoredMs":1,"silent":[{)"
+            R"("address":"192.0.2.2","controlPort":7443,"id":"w","isWorker":true,"name":"w"}],)"
+            R"("surveyed":["b"],"version":1})";
         QCOMPARE(
             kSurvivorsFormat.encode(kSurvivorsFormat.decode<Survivors>(stored).value()), stored);
     }
