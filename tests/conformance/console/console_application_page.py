@@ -8,7 +8,7 @@ from pathlib import Path
 import sample_images
 from console import Console, ConsoleCase
 from kube_case import IDLE, IMAGE, KubeCase, container, service, workload
-from qdtest import main, proves
+from qdtest import main, proves, wait_for
 
 SERVE = "echo $0 started; echo $0 >/tmp/index.html; trap exit TERM; httpd -f -p 8080 -h /tmp & wait"
 
@@ -154,6 +154,12 @@ class Live(KubeCase, PageCase):
                   "click #applications.undelete", "await kept until", "picture deleted", "click #submitButton",
                   "await Healthy, blog")
         self.assertEqual(self.in_store("cat /data/word"), "saved\n")
+        for words in (["down", "-v"], ["up"]):
+            self.cluster.ctl("compose", "-f", f"{self.cluster.dir}/compose.yaml", *words, timeout=120)
+        self.finish(self.start("go applications", "click #applications.undelete", "await The old data goes to",
+                               "picture redeployed", "click #submitButton", "await Restored blog/blog"))
+        wait_for(lambda: self.cluster.ctl("app", "exec", "blog", "-s", "store", "--", "cat", "/data/word",
+                                          check=False).stdout == "saved\n", 60, "it runs on the old data")
 
     @proves()
     def test_7_a_newer_image_is_one_click_and_git_is_followed(self) -> None:
