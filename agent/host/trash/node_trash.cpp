@@ -107,13 +107,18 @@ Task<bool> NodeTrash::freeSpace(QString path)
         co_return true;
     }
     const quint64 device = control::deviceOf(path);
-    if (!itemsOn(device, true).isEmpty() && co_await purgeRedundant(device))
-        co_return true;
+    if (!itemsOn(device, true).isEmpty()) {
+        const auto purged = co_await purgeRedundant(device);
+        if (purged) // otherwise they are mounted, and something else must go
+            co_return true;
+    }
     const QList<Item> items = itemsOn(device, false);
     if (items.isEmpty())
         co_return false;
+    const bool hasSpare = m_room.spareBytes(device) > 0;
+    const auto released = co_await m_room.releaseSpare(device);
     // The files of unused images are deleted in the background, so the warning starts again.
-    if (m_room.spareBytes(device) > 0 && co_await m_room.releaseSpare(device)) {
+    if (hasSpare && released) {
         m_warnings.remove(device);
         co_await sleepFor(kDiskCheckInterval);
         co_return true;

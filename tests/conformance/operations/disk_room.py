@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A node with a small disk: our own work reserves its room, only applications displace the trash, and deleting works."""
+"""A node with a small disk: our work reserves its room, only applications displace the trash, and deleting works."""
 import json
 import os
 import shutil
@@ -31,7 +31,7 @@ class RoomCase(KubeCase):
         cls.addClassCleanup(subprocess.run, ["rm", "-rf", cls.cluster.dir])
         cls.addClassCleanup(cls.disk.unmount)
         cls.addClassCleanup(cls.cluster.stop)
-        cls.cluster.start("--presence-ttl", str(cls.SINGLE_NODE_PRESENCE_TTL))
+        cls.cluster.start("--presence-ttl", str(cls.SINGLE_NODE_PRESENCE_TTL), *cls.FLAGS)
         cls.import_images(sample_images.image(IMAGE))
         cls.api = cls.client()
         wait_for(lambda: cls.api.request("GET", path_of("Namespace", "default")).code == 200, 30, "the API is active")
@@ -154,6 +154,45 @@ class Work(RoomCase):
         self.disk.fill(leave=100 * MIB)
         refused = self.cluster.ctl("image", "import", self.local_file("image.tar", 15), check=False)
         self.assertIn("not enough disk space", refused.stderr)
+
+
+class UnusedImages(RoomCase):
+    registry: sample_images.Registry
+
+    @classmethod
+    def setUpClass(cls) -> None:
+        cls.registry = cls.enterClassContext(sample_images.Registry())
+        cls.FLAGS = ("--host-ports", cls.registry.host.split(":")[1])
+        super().setUpClass()
+        settings = Path(cls.cluster.dir, "registries.conf")
+        settings.write_text(f'[[registry]]\nlocation = "{cls.registry.host}"\ninsecure = true\n')
+        cls.cluster.in_node(1, "mount", "--bind", str(settings), "/etc/containers/registries.conf")
+
+    def pull(self, image: str) -> None:
+        self.cluster.ctl("image", "pull", image, "--runtime", "native", timeout=200)
+        wait_for(lambda: not os.listdir(f"{self.disk.folder}/images/staging"), 30, "its download is deleted")
+
+    def has_image(self) -> bool:
+        return "large:1" in self.cluster.ctl("image", "list").stdout
+
+    @proves()
+    def test_they_go_before_unique_data_and_only_if_that_helps(self) -> None:
+        kept = self.fill_trash("old")
+        self.compose("site", "up")
+        image = self.registry.push(sample_images.image("large:1", {"/large": os.urandom(40 * MIB)}))
+        self.pull(image)
+        self.disk.fill(leave=100 * MIB)
+        refused = self.compose("site", "cp", self.local_file("huge", 200), "web:/data", check=False)
+        self.assertIn("not enough disk space", refused.stderr)
+        self.assertTrue(self.has_image())
+        self.compose("site", "cp", self.local_file("fits", 40), "web:/data")
+        wait_for(lambda: not self.has_image(), 10, "the image has made way")
+
+        self.disk.empty()
+        self.pull(image)
+        self.disk.fill(leave=50 * MIB)
+        wait_for(lambda: not self.has_image() and self.disk.free() > 80 * MIB, 30, "the image makes way")
+        self.assertTrue(kept.exists())
 
 
 class FirstDeletion(RoomCase):
