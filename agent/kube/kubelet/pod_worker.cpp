@@ -473,10 +473,9 @@ Task<> PodWorker::start(Action action)
     access->usesHostIpc = boolAt(pod, "spec.hostIPC");
     access->usesHostPids = boolAt(pod, "spec.hostPID");
     access->pidNamespacePath = *pids;
-    run.pod = nativeruntime::PodMember{m_uid,           name,        action.attempt,
-                                       action.failures, m_sandboxId, *access};
+    run.pod =
+        withNodeStop({m_uid, name, action.attempt, action.failures, m_sandboxId, *access}, pod);
     run.pod->hasFullProbes = true;
-    planNodeStop(*run.pod, pod);
     if (name == composepod::serviceOf(pod))
         run.pod->imageProbes = planImageProbes(composepod::optionsOf(pod), image.config);
     if (const auto started = co_await m_node.runtime.runInPod(run); !started) {
@@ -516,9 +515,7 @@ Task<> PodWorker::startPause()
             run.launch.mounts.append({path, path, true});
     }
     run.sandbox.network = QStringLiteral("none");
-    run.pod = nativeruntime::PodMember{m_uid, kPauseContainer};
-    run.pod->stopSeconds = 0; // it ignores the stop signal
-    run.pod->stopLevel = nodestop::kPauseLevel;
+    run.pod = stoppedLast({m_uid, kPauseContainer});
     QD_CO_TRY(makeDirectory(run.imageRoot, 0755));
     co_return co_await m_node.runtime.runInPod(run);
 }

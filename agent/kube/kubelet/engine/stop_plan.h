@@ -9,7 +9,8 @@ namespace qd::kube::kubelet {
 
 /// Sets how a container stops when the node shuts down. The agent has ended by then, so the
 /// container's unit must know this from its start.
-inline void planNodeStop(nativeruntime::PodMember &member, const QJsonObject &pod)
+inline nativeruntime::PodMember
+withNodeStop(nativeruntime::PodMember member, const QJsonObject &pod)
 {
     const qint64 seconds = integerAt(pod, "spec.terminationGracePeriodSeconds", member.stopSeconds);
     member.stopSeconds = int(std::clamp<qint64>(seconds, 1, nodestop::kMaxGraceSeconds));
@@ -20,6 +21,15 @@ inline void planNodeStop(nativeruntime::PodMember &member, const QJsonObject &po
             stringAt(init, "restartPolicy") == u"Always")
             member.stopLevel = nodestop::kSidecarLevel;
     }
+    return member;
+}
+
+/// For the holder of a shared PID namespace, which ignores the stop signal.
+inline nativeruntime::PodMember stoppedLast(nativeruntime::PodMember member)
+{
+    member.stopSeconds = 0;
+    member.stopLevel = nodestop::kPauseLevel;
+    return member;
 }
 
 } // namespace qd::kube::kubelet
