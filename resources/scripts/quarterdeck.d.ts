@@ -1569,6 +1569,18 @@ interface Backup {
     readonly sequence: number;
 }
 
+interface BackupDrill {
+    readonly name: string;
+    readonly state: string;
+    readonly message: string;
+    readonly schedule: string;
+    readonly nextRun: Time;
+    readonly lastSuccess: Time;
+    readonly backup: string;
+    readonly error: string;
+    readonly notes: string[];
+}
+
 interface BackupStatus {
     readonly id: string;
     readonly target: string;
@@ -2376,6 +2388,8 @@ interface Collections {
     backups: {row: Backup, parameters: {}};
     /** The settings and state of backups. Role: viewer. */
     backupStatus: {row: BackupStatus, parameters: {}};
+    /** The restore drills and their results. Role: viewer. */
+    backupDrills: {row: BackupDrill, parameters: {}};
     /** The issuer of the ingress's certificates, in one row. Role: viewer. */
     certificateIssuer: {row: CertificateIssuer, parameters: {}};
     /** The certificates that routes name. Role: viewer. */
@@ -2530,10 +2544,10 @@ interface Api {
         backup(request?: {ns?: string, claims?: string[], id?: string}, node?: string): Backup;
         /** Replace the data of these claims with that of a backup. Role: operator. */
         restore(request?: {ns?: string, claims?: string[], id?: string}, node?: string): Backup;
-        /** List a namespace's deleted applications. Role: operator. */
+        /** List the deleted applications of one namespace, or all. Role: operator. */
         deleted(request?: {ns?: string, name?: string}, node?: string): {items: TrashEntry[]};
         /** Restore a deleted application, by its ID in the trash. Role: operator. */
-        undelete(request?: {ns?: string, name?: string}, node?: string): {name: string, restored: string[], notes: string[]};
+        undelete(request?: {ns?: string, name?: string, replace?: boolean}, node?: string): {name: string, restored: string[], notes: string[]};
         /** Look for newer images of the workload KIND/NAME. Role: operator. */
         images(request?: {ns?: string, name?: string}, node?: string): {items: {container: string, image: string, current: string, latest: string, error: string}[]};
         /** Deploy each new commit of a Git repository, or stop that. Role: operator. */
@@ -2592,6 +2606,20 @@ interface Api {
         restore(request: {id?: string, name?: string, node?: string, replace?: boolean}, onLine: (line: any) => void, node?: string): Stoppable;
         /** Restore the missing objects and volumes of a namespace from a backup. Role: admin. */
         restoreNamespace(request: {id?: string, name?: string, as?: string, application?: string, node?: string}, onLine: (line: any) => void, node?: string): Stoppable;
+        /** Start a copy of an application from its newest backup, without a network, and remove it. Role: admin. */
+        runDrill(request: {name?: string, schedule?: string, timeoutSeconds?: number, node?: string}, onLine: (line: any) => void, node?: string): Stoppable;
+        /** Set when an application's restore drill runs. Role: admin. */
+        scheduleDrill(request?: {name?: string, schedule?: string, timeoutSeconds?: number, node?: string}, node?: string): BackupDrill;
+        /** End a restore drill, and forget its schedule and result. Role: admin. */
+        removeDrill(request?: {name?: string}, node?: string): {};
+        /** List the restore drills and their results. Role: viewer. */
+        drills(request?: {}, node?: string): {items: BackupDrill[]};
+        /** List a directory of a volume in a backup, or without a name, the backup's volumes. Role: operator. */
+        files(request: {id?: string, name?: string, path?: string, recursive?: boolean}, onLine: (line: any) => void, node?: string): Stoppable;
+        /** Read a file of a volume in a backup, or a directory as a tar archive. Role: operator. */
+        readFile(request: {id?: string, name?: string, path?: string, recursive?: boolean}, onLine: (line: any) => void, node?: string): Stoppable;
+        /** Delete a backup, and free its space at the target. Role: admin. */
+        delete(request: {id?: string}, onLine: (line: any) => void, node?: string): Stoppable;
     };
     readonly certificate: {
         /** Replace the issuer of the ingress's certificates. Role: admin. */
@@ -2627,7 +2655,7 @@ interface Api {
         /** Create a token for joining or pairing. Role: admin. */
         token(request?: {kind?: string, role?: string, ttl?: number, name?: string, reusable?: boolean}, node?: string): {token: string, expires: Time};
         /** Get the cluster's problems, with causes and remedies. Role: viewer. */
-        health(request?: {}, node?: string): {status: string, problems: HealthProblem[], time: Time};
+        health(request?: {}, node?: string): {status: string, problems: HealthProblem[], time: Time, advice: HealthProblem[]};
         /** Get whether the node is in contact with a quorum. Role: viewer. */
         quorum(request?: {}, node?: string): QuorumStatus;
     };
@@ -2648,6 +2676,12 @@ interface Api {
         attach(request: {name?: string, node?: string}, onLine: (line: any) => void, node?: string): Stoppable;
         /** Run a command in a container. Role: operator. */
         exec(request: {name?: string, node?: string, command?: string[], environment?: string[], user?: string, input?: boolean, terminal?: boolean, columns?: number, rows?: number}, onLine: (line: any) => void, node?: string): Stoppable;
+    };
+    readonly defaults: {
+        /** List the defaults of new clusters, and what they affect. Role: viewer. */
+        list(request?: {}, node?: string): {items: {name: string, release: string, effect: string, state: string, affected: string[], affectedCount: number}[]};
+        /** Turn on a default of new clusters. Role: admin. */
+        adopt(request?: {name?: string}, node?: string): {};
     };
     readonly doctor: {
         /** Read the node's clock. Role: viewer. */
@@ -2942,6 +2976,12 @@ interface Api {
         reset(request?: {node?: string, retry?: boolean}, node?: string): NodeUpdate;
     };
     readonly volume: {
+        /** List the copies that are newer than the restored backup. Role: viewer. */
+        survivors(request?: {}, node?: string): {items: {id: string, volume: string, state: string, message: string}[]};
+        /** Make a surviving copy the data of a volume. Role: admin. */
+        adopt(request?: {id?: string, into?: string}, node?: string): {};
+        /** Set a surviving copy aside, and keep the backup's data. Role: admin. */
+        decline(request?: {id?: string}, node?: string): {};
         /** List the volumes that are directories on nodes. Role: viewer. */
         list(request?: {}, node?: string): {items: LocalVolume[]};
         /** Start moving a volume, with its pods' other volumes. Role: operator. */
