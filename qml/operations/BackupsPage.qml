@@ -92,6 +92,13 @@ OperationsPage {
                 ]
             },
             RequestAction {
+                text: qsTr("Cancel operation")
+                method: "backup.cancel"
+                description: qsTr("Ends the backup, verification or restore in progress.")
+                doneText: qsTr("The operation is cancelled")
+                applies: () => settings.row?.activity
+            },
+            RequestAction {
                 text: qsTr("Disable backups")
                 method: "backup.disable"
                 description: qsTr("The cluster forgets the target and its password. The backups "
@@ -133,13 +140,6 @@ OperationsPage {
                 doneText: qsTr("The backup is complete")
                 forOperators: true
                 applies: () => settings.row?.target
-            },
-            RequestAction {
-                text: qsTr("Cancel operation")
-                method: "backup.cancel"
-                description: qsTr("Ends the backup, verification or restore in progress.")
-                doneText: qsTr("The operation is cancelled")
-                applies: () => settings.row?.activity
             },
             RequestAction {
                 text: qsTr("Verify backup")

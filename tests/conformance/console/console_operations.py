@@ -3,7 +3,7 @@
 import os
 
 from console import ConsoleCase
-from kube_case import KubeCase, container, manifest, pod
+from kube_case import KubeCase, container, manifest, pod, workload
 from local_cluster import LocalCluster
 from qdtest import main, proves
 
@@ -42,6 +42,24 @@ class Defaults(ConsoleCase, KubeCase):
                      "--config", self.config_directory(), "--profile", "local").finish()
         annotations = self.api.get("Namespace", "kube-system")["metadata"]["annotations"]
         self.assertEqual(annotations["quarterdeck/ephemeral-storage-limits"], "on")
+
+
+class Backups(ConsoleCase, KubeCase):
+    @proves()
+    def test_a_drill_shows_its_result_and_a_backup_is_deleted(self) -> None:
+        password = os.path.join(self.cluster.dir, "password")
+        with open(password, "w", encoding="ascii") as file:
+            file.write("sesame")
+        self.cluster.ctl("backup", "target", f"{self.cluster.dir}/backups", "--password-file", password)
+        self.cluster.ctl("backup", "create")
+        self.api.create(workload("Deployment", "web", replicas=0))
+        self.console(["await text: live", "key G", "key B", "await No routes", "key 4", "await No drills",
+                      "click button Run drill", "await field: Application", "type default/web", "key Return",
+                      "await has no workloads of default/web", "key Escape", "await row: failed",
+                      "click row complete", "click button Delete backup", "await This cannot be undone",
+                      "click #submitButton", "await The backup is deleted", "await No backups"],
+                     "--config", self.config_directory(), "--profile", "local").finish()
+        self.assertEqual(self.cluster.items("backup", "list"), [])
 
 
 class Trash(ConsoleCase, KubeCase):

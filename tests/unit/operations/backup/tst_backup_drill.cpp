@@ -32,7 +32,8 @@ kube::State savedShop()
         "hostNetwork": true, "hostPID": true, "nodeName": "prod", "priorityClassName": "prod",
         "nodeSelector": {"a": "prod"},
         "volumes": [{"name": "a", "hostPath": {"path": "/srv/prod"}},
-                    {"name": "b", "nfs": {"server": "prod"}}, {"name": "c", "csi": {"driver": "prod"}},
+                    {"name": "b", "nfs": {"server": "prod"}},
+                    {"name": "c", "csi": {"driver": "prod"}},
                     {"name": "prod", "hostPath": {"path": "/run/docker.sock"}},
                     {"name": "d", "persistentVolumeClaim": {"claimName": "data"}}],
         "initContainers": [{"securityContext": {"privileged": true}}],
@@ -41,7 +42,8 @@ kube::State savedShop()
                         "readinessProbe": {"httpGet": {"host": "prod", "port": 80}},
                         "lifecycle": {"postStart": {"httpGet": {"host": "prod"}}},
                         "resources": {"limits": {"prod/gpu": 1}},
-                        "securityContext": {"capabilities": {"add": ["NET_ADMIN", "CHOWN"]}}}]}}}})");
+                        "securityContext": {"capabilities": {"add": ["NET_ADMIN", "CHOWN"]}}}]
+        }}}})");
     put(state, kube::Kind::Deployment, "other",
         R"({"spec": {"template": {"spec": {"a": "prod"}}}})");
     put(state, kube::Kind::Service, "web", R"({
