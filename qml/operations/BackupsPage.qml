@@ -227,7 +227,8 @@ OperationsPage {
             RequestAction {
                 text: qsTr("Remove drill")
                 method: "backup.removeDrill"
-                description: qsTr("Ends a run in progress, and forgets the schedule and the result.")
+                description: qsTr("Ends a run in progress, and forgets the schedule and the "
+                                  + "result.")
                 doneText: qsTr("The drill is removed")
                 needsRow: true
                 initial: row => ({"name": row.name})

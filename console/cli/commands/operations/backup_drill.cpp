@@ -77,7 +77,7 @@ QList<Applet> backupDrillApplets()
         "Later runs keep the options.";
     run.options = schedule.options = {
         numberOption("timeout", "SECONDS", "for the copy to become healthy (default: 600)"),
-        singleOption("node", "NODE", "where the copy runs (default: a node that has room)")};
+        singleOption("node", "NODE", "where the copy runs (default: a node with capacity)")};
     return {
         run, schedule,
         makeApplet(
