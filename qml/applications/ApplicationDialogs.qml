@@ -212,7 +212,9 @@ Item {
             if (!choice.items?.length)
                 return choice.errorText ? "" : choice.items ? qsTr("There is nothing to restore.")
                                                             : qsTr("Loading…");
-            return replaces ? qsTr("It restarts with this data. The old data goes to the trash.")
+            if (isBackup)
+                return qsTr("It restarts with this data. The old data goes to the trash.");
+            return replaces ? qsTr("It restarts with this data. The old data is kept as a copy.")
                             : qsTr("It returns with its volumes and its configuration.");
         }
         actText: qsTr("Restore")
