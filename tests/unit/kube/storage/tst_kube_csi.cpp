@@ -164,7 +164,7 @@ private Q_SLOTS:
             const QList<trash::Item> items{
                 {.volume = "older", .deletedMs = -1},
                 trashItemOf(*m_state.find(volume), trash::reason::kDeleted)};
-            QCOMPARE(trash::inPurgeOrder(items).first().volume, first);
+            QCOMPARE(trash::inPurgeOrder(items, {}).first().volume, first);
         }
     }
 
