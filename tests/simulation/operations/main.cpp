@@ -19,7 +19,7 @@ constexpr int kSeedsPerCluster = 20;
 constexpr qint64 kMaxRunMs = 1'200'000;
 /// Without faults, a wish must have finished or be reported within this time.
 constexpr qint64 kMaxSettleMs = 180'000;
-/// A sweep's case kPowerCutCases + N cuts the power of the node that has made the Nth effect.
+/// A sweep's case kPowerCutCases + N cuts the power of each node with unsynced files at effect N.
 constexpr int kPowerCutCases = 100'000;
 
 /// In memory that the children share.
@@ -143,10 +143,14 @@ void runOnce(const Files &files, int maxDelayMs)
 /// The fault of a sweep's case, if it belongs to this effect. False: the response is lost.
 bool strikeInCase(int number, int effect, int actor)
 {
+    bool isUnsynced = false;
+    for (int node = 0; node < kNodes; ++node) {
+        isUnsynced |= hasUnsyncedFiles(node);
+        if (number == kPowerCutCases + effect && hasUnsyncedFiles(node))
+            world().inject(Fault::PowerCut, node, 1'000);
+    }
     if (number == 0)
-        g_totals->isUnsynced.set(effect, hasUnsyncedFiles(actor));
-    if (number == kPowerCutCases + effect)
-        world().inject(Fault::PowerCut, actor, 1'000);
+        g_totals->isUnsynced.set(effect, isUnsynced);
     if (effect != (number + 2) / 3)
         return true;
     if (number % 3 == 1)
@@ -157,7 +161,7 @@ bool strikeInCase(int number, int effect, int actor)
 }
 
 /// Each write and effect has three cases: its agent restarts at once; the leader is gone for longer
-/// than its lease; the response is lost. If its node has unsynced files, a fourth cuts its power.
+/// than its lease; the response is lost. If a node has unsynced files, a fourth cuts its power.
 void sweep(const QString &directory, const QString &name, int onlyCase, int sample)
 {
     const Files files = prepareCluster(directory, {name});

@@ -85,14 +85,17 @@ class Runner:
                 return path
         sys.exit(f"{name} has not been built in {self.build}")
 
+    def library_of(self, path: str) -> tuple[str, list[str]]:
+        """The directory of the library that has this source, and its compiler command."""
+        for directory in Path(path).parents:
+            for each in self.commands:
+                is_generated = "cmake_pch" in each["file"] or "_autogen" in each["file"]
+                if f" -o {directory}/CMakeFiles/" in each["command"] and not is_generated:
+                    return str(directory), shlex.split(each["command"])
+        sys.exit(f"The build does not compile {path}")
+
     def compile(self, path: str) -> str:
-        # An engine directory may belong to the library of its parent.
-        command = next((each["command"] for directory in Path(path).parents[:2] for each in self.commands
-                        if f" -o {directory}/CMakeFiles/" in each["command"]
-                        and "cmake_pch" not in each["file"] and "_autogen" not in each["file"]), None)
-        if not command:
-            sys.exit(f"The build compiles nothing beside {path}")
-        words = shlex.split(command)
+        _, words = self.library_of(path)
         source = self.work / path if (self.work / path).exists() else SOURCE / path
         output = str(self.work / (path.replace("/", "_") + ".o"))
         launcher = ["ccache"] if shutil.which("ccache") else []
@@ -101,15 +104,16 @@ class Runner:
             sys.exit(f"The mutated {path} does not compile")
         return output
 
-    def link(self, name: str, objects: list[str]) -> None:
+    def link(self, name: str, objects: dict[str, str]) -> None:
+        """`objects` are by source. The program gets those whose library it uses."""
         target = str(self.original(name).resolve().relative_to(self.build))
         program = self.work / Path(target).name  # it may hold several tests
         if not program.exists():
             line = subprocess.check_output(["ninja", "-t", "commands", "-s", target], cwd=self.build, text=True)
             words = next(shlex.split(each) for each in line.split("&&") if f" -o {target}" in each)
             words[words.index("-o") + 1] = str(program)
-            subprocess.run([words[0], "-Wl,--allow-multiple-definition", *objects, *words[1:]], cwd=self.build,
-                           check=True)
+            used = [each for path, each in objects.items() if f"{self.library_of(path)[0]}/lib" in line]
+            subprocess.run([words[0], "-Wl,--allow-multiple-definition", *used, *words[1:]], cwd=self.build, check=True)
         if program.name != name:
             (self.work / name).symlink_to(program)
 
@@ -119,7 +123,7 @@ class Runner:
             (self.work / path).parent.mkdir(parents=True, exist_ok=True)
             (self.work / path).write_text(text)
         sources = {edit.caller or str(Path(edit.path).with_suffix(".cpp")) for edit in edits}
-        objects = [self.compile(path) for path in sorted(sources)]
+        objects = {path: self.compile(path) for path in sorted(sources)}
         for name in {test.split()[0] for edit in edits for test in edit.tests}:
             self.link(name, objects)
 
@@ -150,13 +154,11 @@ class Runner:
         return False
 
     def run(self, edits: list[Edit]) -> bool:
-        """Switchable edits of the same programs share one build."""
-        batches: dict[object, list[Edit]] = {}
-        for edit in edits:
-            programs = frozenset(test.split()[0].startswith("tst_") for test in edit.tests)
-            batches.setdefault(programs if edit.is_switchable() else edit, []).append(edit)
+        """The switchable edits share one build."""
+        batches = [[edit for edit in edits if edit.is_switchable()]]
+        batches += [[edit] for edit in edits if not edit.is_switchable()]
         noticed = 0
-        for batch in batches.values():
+        for batch in filter(None, batches):
             self.prepare(batch)
             noticed += sum(self.is_noticed(edit) for edit in batch)
         print(f"{noticed} of {len(edits)} mutants noticed")

@@ -44,6 +44,8 @@ void SimStore::submit(
 
 void SimStore::get(const store::GetRequest &request, store::EventHandler done)
 {
+    if (isLoading)
+        return after(100, m_process, [=, this] { get(request, done); });
     const auto respond = [this, request, done] {
         // What the watches have queued comes first.
         after(0, m_process, [done, read = getLocal(request)] { done(read); });

@@ -41,6 +41,8 @@ public:
     /// Ends every watch, as a snapshot from the leader does.
     void installSnapshot();
 
+    bool isLoading = false; ///< reads wait until it is cleared
+
 private:
     friend class SimLog;
     /// The outcome of the last entry.

@@ -94,6 +94,18 @@ Task<> actsOnceAndWithinItsTerm(Agent *agent)
     co_return {};
 }
 
+Task<> waitsForItsRecords(Agent *agent)
+{
+    agent->rawStore.isLoading = true;
+    Eager eager(agent, Eager::Input::Records);
+    co_await sleepFor(500ms);
+    expect(eager.steps == 0, "a step has run before its records were read");
+    agent->rawStore.isLoading = false;
+    co_await sleepFor(500ms);
+    expect(eager.starts > 0, "no action has begun");
+    co_return {};
+}
+
 Task<> writesRecordsConditionally(Agent *agent)
 {
     const operations::Records<Tally> records(agent->store, kTallyKey, kTallyFormat);
@@ -128,50 +140,56 @@ class RuntimeGuards final : public Scenario {
         const QList<Check> checks{
             std::bind_front(actsOnlyAfterAQuorumRead, Eager::Input::Records),
             std::bind_front(actsOnlyAfterAQuorumRead, Eager::Input::Objects),
-            actsOnceAndWithinItsTerm, writesRecordsConditionally};
+            actsOnceAndWithinItsTerm, waitsForItsRecords, writesRecordsConditionally};
         for (const Check &check : checks)
             QD_CO_TRY(co_await onNode(follower(), check));
         co_return {};
     }
 };
 
-/// A deployment's record is deleted just after its first change, and the leader has not heard of
-/// it.
-class ForgottenDeployment final : public Scenario {
+/// A deployment's record changes just after its first write, and the leader has not heard of it.
+/// Either a user has deleted it, or another leader has stored a step.
+template <bool IsDeleted>
+class OvertakenDeployment final : public Scenario {
     void extend(Agent &agent) override { m_deploy->extend(agent); }
     Task<> prepare() override { return m_deploy->prepare(); }
 
     Task<> run() override
     {
         const TaskHandle user = m_deploy->run().spawn(qApp, ignore);
-        auto forgotten = until([this] { return m_isForgotten; });
-        QD_CO_TRY(co_await forgotten);
+        while (!m_isOvertaken)
+            co_await sleepFor(1ms);
         user.cancel(); // it would start another one
-        co_await sleepFor(5s);
+        // After its backoff, the leader may continue from the record that it then reads.
+        co_await sleepFor(IsDeleted ? 5'000ms : 80ms);
         const kube::ObjectPtr web = world().objects().find({kube::Kind::Deployment, "blog", "web"});
         expect(
             kube::stringAt(web->json, "spec.template.spec.hostname") == u"old",
-            "a deployment has gone on without its record");
-        expect(!world().log.truth.getLocal({recordKey()}), "a deleted record has come back");
+            "a deployment has gone on from an outdated record");
+        expect(
+            !IsDeleted || !world().log.truth.getLocal({m_key}), "a deleted record has come back");
         co_return {};
     }
 
     void check() override
     {
-        if (!m_isForgotten && world().log.truth.getLocal({"/registry/configmaps/blog/new"})) {
-            world().log.commitUnheard(store::deleteRequest(recordKey()));
-            m_isForgotten = true;
-        }
+        SimLog &log = world().log;
+        if (m_isOvertaken || !log.truth.getLocal({"/registry/configmaps/blog/new"}))
+            return;
+        log.commitUnheard(
+            IsDeleted ? store::deleteRequest(m_key)
+                      : store::putRequest(m_key, log.truth.getLocal({m_key})->node.value));
+        m_isOvertaken = true;
     }
 
-    static QString recordKey() { return deployments::kRecordRoot + "/blog/blog"; }
-
+    const QString m_key = deployments::kRecordRoot + "/blog/blog";
     std::unique_ptr<Workflow> m_deploy = workflowTypes().value("deploy").make();
-    bool m_isForgotten = false;
+    bool m_isOvertaken = false;
 };
 
 const bool kHasRuntimeGuards = addScenario<RuntimeGuards>("runtime-guards");
-const bool kHasDeployGuards = addScenario<ForgottenDeployment>("deploy-guards");
+const bool kHasDeletedGuard = addScenario<OvertakenDeployment<true>>("deploy-guards-deleted");
+const bool kHasOvertakenGuard = addScenario<OvertakenDeployment<false>>("deploy-guards-overtaken");
 
 } // namespace
 } // namespace qd::opsim
