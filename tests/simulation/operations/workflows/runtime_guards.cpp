@@ -147,7 +147,7 @@ class RuntimeGuards final : public Scenario {
     }
 };
 
-/// A deployment's record changes just after its first write, and the leader has not heard of it.
+/// A deployment's record changes just before its second change, and the leader has not heard of it.
 /// Either a user has deleted it, or another leader has stored a step.
 template <bool IsDeleted>
 class OvertakenDeployment final : public Scenario {
@@ -174,11 +174,15 @@ class OvertakenDeployment final : public Scenario {
     void check() override
     {
         SimLog &log = world().log;
-        if (m_isOvertaken || !log.truth.getLocal({"/registry/configmaps/blog/new"}))
+        const auto first = log.truth.getLocal({"/registry/configmaps/blog/new"});
+        if (m_isOvertaken || !first)
+            return;
+        // Until the leader has stored that step, its conditional write would stop it.
+        const store::Node record = log.truth.getLocal({m_key})->node;
+        if (record.modifiedIndex < first->node.modifiedIndex)
             return;
         log.commitUnheard(
-            IsDeleted ? store::deleteRequest(m_key)
-                      : store::putRequest(m_key, log.truth.getLocal({m_key})->node.value));
+            IsDeleted ? store::deleteRequest(m_key) : store::putRequest(m_key, record.value));
         m_isOvertaken = true;
     }
 
