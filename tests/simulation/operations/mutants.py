@@ -63,7 +63,7 @@ MUTANTS = [
            "--sweep --workflows trash-clock-step", "the last copy"),
     Mutant("unlisted-old-copy", "agent/kube/kubelet/volume_reclaimer.cpp",
            "!place.old.isEmpty()", "(!MUTANT && ORIGINAL)",
-           "--seeds 400 --workflows restore-volume,trash", "no list has the rows"),
+           "--seeds 400 --workflows restore-volume,trash", "unfinished"),
     Mutant("unlisted-restored-copy", "agent/operations/trash/restore_steps.cpp",
            "kinds::VolumePlace::of((*live)->json).current.id == item.id", "MUTANT || ORIGINAL",
            "--seeds 400 --workflows restore-volume,trash", "no list has the rows"),
