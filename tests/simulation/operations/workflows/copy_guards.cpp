@@ -148,6 +148,17 @@ Task<> switchesOnlyFromWhatItHasRead(kube::ObjectPtr read, Agent *agent)
         "a late restore has displaced a newer copy");
 }
 
+/// As a switch whose agent has crashed before it could delete the pods.
+Task<> leaveStalePods(Agent *agent)
+{
+    const kube::Mutation mark = [](QJsonObject &json) {
+        volumes::markStalePods(world().objects(), *notesVolume(), notesPlace().current, json);
+        return Result<void>();
+    };
+    QD_CO_TRY(co_await agent->api->mutate(notesVolume()->key, notesVolume()->uid, mark));
+    co_return {};
+}
+
 class CopyGuards final : public Scenario {
     void extend(Agent &agent) override
     {
@@ -174,7 +185,24 @@ class CopyGuards final : public Scenario {
         const auto lateSwitch = std::bind_front(switchesOnlyFromWhatItHasRead, original);
         QD_CO_TRY(co_await onNode(world().log.leader(), lateSwitch));
         QD_CO_TRY(co_await setKey(kPodHoldKey, ""));
-        co_return co_await retiring();
+        QD_CO_TRY(co_await retiring());
+        co_return co_await outlivedByItsPod();
+    }
+
+    /// The pod has run on the first copy all along.
+    static Task<> outlivedByItsPod()
+    {
+        const Container container = containers().first();
+        VolumePlace place = notesPlace();
+        createCopy(nodeOfCopy(place.current), place.current.id);
+        place.old = {{container.mounts.first().copy, OldCopy::Fate::Redundant}};
+        QD_CO_TRY(co_await setPlace(place));
+        co_await sleepFor(10s);
+        expect(!container.mounts.first().path().isEmpty(), "a mounted copy was removed");
+        QD_CO_TRY(co_await onNode(world().log.leader(), leaveStalePods));
+        co_await sleepFor(10s);
+        expect(!containers().contains(container.pod->uid), "a pod writes to an outdated copy");
+        co_return {};
     }
 
     static Task<> fencing()
