@@ -185,6 +185,15 @@ Result<void> releaseDevice(ModelDevice &device)
     return {};
 }
 
+Result<void> createImage(const volumes::Assignment &role)
+{
+    QD_TRY(control::checkFreeSpace(currentMachine().directory, role.record.bytes));
+    writeTree(
+        kube::kubelet::managedVolumePath(currentMachine().directory + "/state", role.name()),
+        {{"disk", QByteArray::number(role.record.bytes)}, {"meta", {}}});
+    return {};
+}
+
 Result<void> extendImage(ModelDevice &device, qint64 bytes)
 {
     QD_TRY(control::checkFreeSpace(device.image(), bytes - device.backingBytes));
@@ -209,13 +218,8 @@ Result<void> applyOperation(volumes::Operation operation, int slot, const volume
 {
     using enum volumes::Operation;
     const std::pair key(currentProcess().node, slot);
-    if (operation == Create) {
-        QD_TRY(control::checkFreeSpace(currentMachine().directory, role.record.bytes));
-        writeTree(
-            kube::kubelet::managedVolumePath(currentMachine().directory + "/state", role.name()),
-            {{"disk", QByteArray::number(role.record.bytes)}, {"meta", {}}});
-        return {};
-    }
+    if (operation == Create)
+        return createImage(role);
     QD_TRY(require(
         operation != Attach || nowMs() >= g_badDiskUntilMs.at(key.first), "Input/output error"));
     QD_TRY(require(operation == Attach || g_devices.contains(key), "Unknown resource"));

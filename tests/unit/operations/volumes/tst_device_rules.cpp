@@ -87,7 +87,8 @@ struct Rule {
 
 // clang-format off
 #define RULE(name, when, then) \
-    Rule{name, [](const Situation &s) -> bool { return when; }, [](const Situation &s) -> bool { return then; }}
+    Rule{name, [](const Situation &s) -> bool { return when; }, \
+         [](const Situation &s) -> bool { return then; }}
 
 const QList<Rule> kGrantRules{
     RULE("only a primary with its current peer, and without a grant, vouches",
@@ -148,13 +149,14 @@ const QList<Rule> kDataRules{
     RULE("only its peer or a user clears a suspect copy",
          s.before.report.isSuspect && !s.report.isSuspect,
          s.isActive() && s.device.disk == Disk::UpToDate && (s.hasPeer() || s.isDeclared())),
-    RULE("only a file system on a working disk counts as mounted, and a new one once it is complete",
+    RULE("only a complete file system on a working disk counts as mounted",
          s.report.isMounted(),
          s.device.isMounted && s.device.disk != Disk::None &&
              (!s.record.isNew() || s.before.fileSystemBytes > 0)),
     RULE("an empty image never replaces one that has data",
          s.does(Op::Create),
-         !s.input.hasImage && (s.record.isNew() || (!s.role.isPrimary && !s.record.isPeerCurrent()))),
+         !s.input.hasImage &&
+             (s.record.isNew() || (!s.role.isPrimary && !s.record.isPeerCurrent()))),
     RULE("only a primary declares two images equal, and only new ones",
          s.does(Op::Initialize),
          s.role.isPrimary && s.record.isNew() && s.isConnected() &&
