@@ -28,7 +28,8 @@ inline constexpr Rule kRules[] = {
      QT_TRANSLATE_NOOP("Health", "Make some of them workers with qdctl node demote.")},
     {"cluster.twoVoters", "node",
      QT_TRANSLATE_NOOP("Health", "The cluster stops if either of its two voters fails"),
-     QT_TRANSLATE_NOOP("Health", "Add a third voter, or make one a worker with qdctl node demote.")},
+     QT_TRANSLATE_NOOP("Health", "Add a third voter, or make one a worker with qdctl node "
+                                 "demote.")},
     {"node.lost", "node", QT_TRANSLATE_NOOP("Health", "%1 is unreachable"),
      QT_TRANSLATE_NOOP("Health", "Start it. If it is gone for good, qdctl node remove %1 gives up "
                                  "the node and its volumes.")},
