@@ -118,9 +118,9 @@ class StoredState(Case):
     # Named to run last: it replaces what node 1's unit engine knows about the fleet units.
     def test_y_encryption_is_a_default_that_it_adopts(self):
         def lacking():
-            return [row["name"] for row in self.cluster.items("defaults", "list") if row["state"] == "off"]
+            return [row["name"] for row in self.cluster.items("cluster", "defaults", "list") if row["state"] == "off"]
         self.assertEqual(lacking(), ["encryption"])
-        self.cluster.ctl("defaults", "adopt", "--all")
+        self.cluster.ctl("cluster", "defaults", "adopt", "--all")
         self.assertEqual(lacking(), [])
         wait_for(lambda: {row["state"] for row in self.cluster.items("encryption", "status")} == {"on"}, 60,
                  "every voter encrypts")

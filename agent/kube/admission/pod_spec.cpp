@@ -148,7 +148,8 @@ void checkVolume(const Field &volume, PodNames &names)
         sizeLimit.invalid("must not be negative");
     else if (sizeLimit.isPresent() && volume["emptyDir.medium"].text() != "Memory")
         sizeLimit.warn( // the registry drops it if they are on
-            "ignored: disk limits are off; run qdctl defaults adopt ephemeral-storage-limits");
+            "ignored: disk limits are off; run qdctl cluster defaults adopt "
+            "ephemeral-storage-limits");
 }
 
 void checkContainerPorts(const Field &ports, PodNames &names)

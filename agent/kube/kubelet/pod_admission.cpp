@@ -61,8 +61,8 @@ Result<void> PodWorker::checkConfinement(const QJsonObject &container) const
         !isSwitchedOn(m_node.context.state(), "ephemeral-storage-limits"))
         record(
             {true, "LimitNotEnforced",
-             "Disk limits are off in this cluster; to enforce them, run: qdctl defaults adopt "
-             "ephemeral-storage-limits"});
+             "Disk limits are off in this cluster; to enforce them, run: qdctl cluster defaults "
+             "adopt ephemeral-storage-limits"});
     return {};
 }
 

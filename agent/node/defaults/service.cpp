@@ -152,7 +152,7 @@ Task<> Service::adopt(api::Name request)
     if (!row)
         co_return fail(
             code::notFound,
-            "Unknown default \"" + request.name + "\"; qdctl defaults list has the names");
+            "Unknown default \"" + request.name + "\"; qdctl cluster defaults list has the names");
     QD_CO_TRY(co_await m_context.kubernetes.cache.sync());
     QD_CO_TRY_ASSIGN(state, stateOf(*row));
     if (*state == kOn)

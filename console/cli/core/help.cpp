@@ -156,7 +156,7 @@ QList<HelpSection> declaredSections()
           {"top", {}},
           {"capture", {}}}},
         {"cluster, nodes and users",
-         {{"cluster", "Check the cluster's health and issue tokens."},
+         {{"cluster", "Check the cluster's health, issue tokens and adopt defaults."},
           {"doctor", {}},
           {"node", "List, cordon, drain and remove nodes."},
           {"raft", "Inspect Raft, transfer leadership and restart agents."},

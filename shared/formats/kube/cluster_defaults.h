@@ -7,7 +7,7 @@
 /// could stop a workload or a script.
 ///
 /// To add some, add a row, and ask isAdopted() where it applies. The namespace kube-system gets the
-/// row's switch when it is created, and `qdctl defaults` and the console list and adopt it.
+/// row's switch when it is created, and `qdctl cluster defaults` and the console list and adopt it.
 namespace qd::kube {
 
 struct ClusterDefault {

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""`qdctl defaults`: what an upgraded cluster lacks, what that affects, and adopting it (docs/reference/defaults.md)."""
+"""`qdctl cluster defaults`: what an upgraded cluster lacks, what that affects, and adopting it."""
 import re
 from pathlib import Path
 
@@ -13,7 +13,7 @@ SWITCHES = ("application-problems", "docker-defaults", "ephemeral-storage-limits
 
 class Defaults(KubeCase):
     def rows(self) -> dict[str, dict]:
-        return {row["name"]: row for row in self.cluster.items("defaults", "list")}
+        return {row["name"]: row for row in self.cluster.items("cluster", "defaults", "list")}
 
     def lacking(self) -> dict[str, list[str]]:
         return {name: row["affected"] for name, row in self.rows().items() if row["state"] == "off"}
@@ -59,23 +59,24 @@ class Defaults(KubeCase):
             "docker-defaults": ["Service/default/web"], "ephemeral-storage-limits": ["Pod/default/limited"],
             "fs-group": ["PersistentVolume/disk"], "node-admission": ["Deployment/default/pinned"],
             "preemption": ["Deployment/default/batch"], "standard-kubelet-port": ["Pod/default/port"]})
-        self.assertIn("preemption affects Deployment/default/batch", self.cluster.ctl("defaults", "list").stdout)
+        self.assertIn("preemption affects Deployment/default/batch",
+                      self.cluster.ctl("cluster", "defaults", "list").stdout)
 
     @proves()
     def test_3_adopting_writes_what_the_annotations_do(self) -> None:
         before = self.lacking()
         self.assertIn('Unknown default "banana"',
-                      self.cluster.ctl("defaults", "adopt", "preemption", "banana", check=False).stderr)
+                      self.cluster.ctl("cluster", "defaults", "adopt", "preemption", "banana", check=False).stderr)
         for words in ([], ["preemption", "--all"]):
-            self.assertEqual(self.cluster.ctl("defaults", "adopt", *words, check=False).returncode, 2)
+            self.assertEqual(self.cluster.ctl("cluster", "defaults", "adopt", *words, check=False).returncode, 2)
         self.assertEqual(self.lacking(), before)
 
-        self.assertIn("Deployment/default/batch", self.cluster.ctl("defaults", "adopt", "preemption").stderr)
+        self.assertIn("Deployment/default/batch", self.cluster.ctl("cluster", "defaults", "adopt", "preemption").stderr)
         self.kubectl("annotate", "namespace", "kube-system", "quarterdeck/node-admission=on")
         self.cluster.ctl("run", "-e", 'cluster.api.defaults.adopt({name: "fs-group"})')
         self.assertEqual(before.keys() - self.lacking().keys(), {"preemption", "node-admission", "fs-group"})
 
-        self.cluster.ctl("defaults", "adopt", "--all")
+        self.cluster.ctl("cluster", "defaults", "adopt", "--all")
         self.assertEqual(self.lacking(), {})
         annotations = self.api.get("Namespace", "kube-system")["metadata"]["annotations"]
         self.assertEqual({annotations[f"quarterdeck/{name}"] for name in SWITCHES}, {"on"})

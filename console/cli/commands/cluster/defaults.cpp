@@ -61,8 +61,8 @@ void adoptDefaults(Invocation &run)
         for (const QString &name : named) { // before anything changes
             if (std::ranges::count(rows.items, name, &api::DefaultStatus::name) == 0)
                 return run.fail(
-                    {code::notFound,
-                     "Unknown default \"" + name + "\"; qdctl defaults list has the names"});
+                    {code::notFound, "Unknown default \"" + name +
+                                         "\"; qdctl cluster defaults list has the names"});
         }
         QStringList chosen;
         QStringList consequences;
@@ -86,19 +86,20 @@ QD_COMMAND(126)
 QList<Applet> defaultsApplets()
 {
     return {
-        {.words = {"defaults", "list"},
+        {.words = {"cluster", "defaults", "list"},
          .summary = "Show which defaults of new clusters this one lacks, and what they affect.",
-         .examples = {"qdctl defaults list"},
+         .examples = {"qdctl cluster defaults list"},
          .run = listDefaults},
-        {.words = {"defaults", "adopt"},
+        {.words = {"cluster", "defaults", "adopt"},
          .summary = "Turn on defaults that an upgrade has left off.",
          .details = "It prints their effects and the affected workloads first. Upgrade every node\n"
                     "before you adopt one: an older agent ignores it.",
-         .arguments = {{"NAME", "as in `qdctl defaults list`", Argument::Count::Any}},
+         .arguments = {{"NAME", "as in `qdctl cluster defaults list`", Argument::Count::Any}},
          .options =
              {{"all", {}, "adopt every default that is off"},
               {"yes", {}, "do not ask for confirmation", QLatin1Char('y')}},
-         .examples = {"qdctl defaults adopt preemption", "qdctl defaults adopt --all"},
+         .examples =
+             {"qdctl cluster defaults adopt preemption", "qdctl cluster defaults adopt --all"},
          .run = adoptDefaults}};
 }
 

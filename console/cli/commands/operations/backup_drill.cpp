@@ -71,7 +71,7 @@ QList<Applet> backupDrillApplets()
     Applet schedule = makeApplet(
         "backup drill schedule", api::kBackupScheduleDrill.help,
         {application, {"WHEN", "as systemd's OnCalendar=, in UTC unless it names a zone; or off"}},
-        "shop \"Sun 05:00\"", scheduleDrill);
+        "shop weekly", scheduleDrill);
     run.details = schedule.details =
         "A drill starts a copy that has no network, waits until it is healthy, and removes it.\n"
         "Later runs keep the options.";
