@@ -13,12 +13,13 @@ namespace qd::fuzz {
 Target backupValuesTarget()
 {
     const auto seeds = [] {
+        const QByteArray pod =
+            R"({"hostPID":true,"volumes":[{"name":"a","hostPath":{"path":"/a"}}],)"
+            R"("containers":[{"resources":{"limits":{"a/b":1}}}]})";
         return QByteArrayList{
             "/photos/./a/../b", "rchar: 5\nwchar: 6\n7 (a) S 1 7 7 0 -1 4 9 0 0 0 20 3",
             R"({"path":"/v/a","type":"file","size":1,"mode":420,"mtime":"2027-01-01T08:14:21.5Z"})",
-            R"({"hostPID":true,"volumes":[{"name":"a","hostPath":{"path":"/a"}}],)"
-            R"("containers":[{"resources":{"limits":{"a/b":1}}}]})",
-            backup::kDrillFormat.encode(backup::Drill{.name = "a/b", .schedule = "weekly"})};
+            pod, backup::kDrillFormat.encode(backup::Drill{.name = "a/b", .schedule = "weekly"})};
     };
     const auto run = [](const QByteArray &input) {
         const auto path = backup::cleanVolumePath(QString::fromUtf8(input));

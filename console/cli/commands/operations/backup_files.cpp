@@ -156,8 +156,7 @@ QStringList lossesOfDeletion(const QString &id, QList<Backup> backups)
     const auto found = std::ranges::find(backups, id, &Backup::id);
     if (found == backups.end())
         return {};
-    const Backup doomed = *found;
-    backups.erase(found);
+    const Backup doomed = backups.takeAt(found - backups.begin());
     QStringList losses(
         "The backup " + id + " (" + ageText(doomed.created) + ") will be deleted permanently.");
     QStringList unique = doomed.volumes;
