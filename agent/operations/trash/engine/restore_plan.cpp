@@ -75,6 +75,10 @@ Result<void> planItem(const State &state, const Item &item, Restore &restore)
     const ObjectPtr volume = state.find({kinds::kVolume, {}, item.volume});
     if (volume && kinds::VolumePlace::of(volume->json).current.id == item.id)
         return {}; // from an earlier attempt
+    // Its claims are marked only after its pods have ended.
+    if (const ObjectPtr ns = state.find({Kind::Namespace, {}, claimNamed(item.name).ns});
+        ns && ns->deleting)
+        return fail(code::conflict, saved_objects::describe(ns->key) + " is still being deleted");
     const ObjectPtr claim = state.find(claimNamed(item.name));
     if (claim && claim->deleting)
         return invalid("The claim " + item.name + " is being deleted, and a pod still uses it");
@@ -83,6 +87,10 @@ Result<void> planItem(const State &state, const Item &item, Restore &restore)
     // An interrupted restore from a backup has created the volume, but not yet its claim.
     const bool isReserved = volume && kinds::claimKeyOf(*volume) == claimNamed(item.name) &&
                             stringAt(volume->json, "spec.claimRef.uid").isEmpty();
+    if (!claim && volume && kinds::isReclaimable(*volume))
+        return invalid(
+            "The deleted volume of " + item.name +
+            " has fenced copies; first run qdctl volume prune " + item.volume);
     if (!claim && !isReserved)
         return require(!volume, "The volume " + item.volume + " still exists");
     const ObjectPtr bound = claim ? kinds::boundVolumeOf(state, *claim) : volume;

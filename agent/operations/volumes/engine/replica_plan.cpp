@@ -74,7 +74,9 @@ public:
             (currentPeerOf(*m_volume).isEmpty() || isServing())) {
             // Unless the primary is known to be good, the peer's copy may be the last good one.
             const bool isSpare = m_record.isNew() || isServing();
-            if (isSpare || m_sides.primary || !m_state.find({Kind::Node, {}, m_place.current.node}))
+            // Without a slot, as just after a restore from the trash, no node will ever report.
+            if (isSpare || m_sides.primary || m_record.slot < 0 ||
+                !m_state.find({Kind::Node, {}, m_place.current.node}))
                 m_place.endReplication(
                     isSpare ? OldCopy::Fate::Redundant : OldCopy::Fate::Outdated);
             return m_place;

@@ -311,6 +311,9 @@ Task<> stepTowards(ListedCopy copy, QString claim)
     if (error.startsWith(u"A new claim ")) {
         const kube::Key blocking = trash::claimNamed(error.section(u' ', 3, 3));
         QD_CO_TRY(co_await deleteObject(blocking));
+    } else if (error.contains(u"run qdctl volume prune ")) {
+        const api::Name named{error.section(u' ', -1)};
+        QD_CO_TRY(co_await send(api::kVolumePrune, named));
     } else if (error.contains(u"a pod still uses it")) {
         const api::TrashRestore keep{claim};
         QD_CO_TRY(co_await send(api::kTrashRestore, keep));

@@ -91,6 +91,20 @@ private Q_SLOTS:
         QCOMPARE(parts, (QStringList{"a/db 1 db data-db-0 common", "a/web 0 web web common"}));
     }
 
+    void aCopyWaitsUntilItsNamespaceIsDeleted()
+    {
+        test::ScheduledCluster cluster;
+        cluster.put(
+            Kind::Namespace,
+            looseJson("'metadata': {'name': 'a', 'deletionTimestamp': '2027-01-01T00:00:00Z'}"));
+        const Restore wanted{
+            .replace = true, .items = {{"m", {"0123456789ab", reason::kReplaced, "a/data", "v"}}}};
+        const auto early = planRestore(cluster.state, {}, wanted);
+        QVERIFY(!early && early.error().code == code::conflict);
+        cluster.remove({Kind::Namespace, {}, "a"});
+        QVERIFY(planRestore(cluster.state, {}, wanted).has_value());
+    }
+
     void aVolumeThatAwaitsItsClaimCanBeReplaced()
     {
         const NodeItem deleted{"m", {"0123456789ab", reason::kDeleted, "a/data", "v", "old"}};

@@ -442,6 +442,17 @@ private Q_SLOTS:
         QCOMPARE(oldCopiesOf(cluster.place()), "b outdated");
     }
 
+    void aDeletedImageThatWasNeverAttachedNeedsNoReport()
+    {
+        ReplicatedCluster cluster;
+        cluster.editRecord(
+            [](Record &record) { record = {.id = record.id, .newest = Newest::Declared}; });
+        cluster.input.reports.clear();
+        cluster.deleteClaim();
+        cluster.pass(2);
+        QVERIFY(!cluster.place().replication);
+    }
+
     void aDeletedVolumeKeepsItsRecordWhileItMoves()
     {
         ReplicatedCluster cluster;
