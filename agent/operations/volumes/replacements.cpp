@@ -74,7 +74,8 @@ Task<> endPreparation(operations::Context context, QString id, Result<void> outc
 Task<> awaitReplacement(operations::Context context, QString id, qint64 timeoutMs)
 {
     const Clock &clock = context.agent.clock;
-    for (const qint64 startMs = clock.monotonicMs(); clock.monotonicMs() - startMs < timeoutMs;) {
+    const qint64 startMs = clock.monotonicMs();
+    for (qint64 workingMs = startMs; clock.monotonicMs() - startMs < timeoutMs;) {
         auto record = findReplacement(context, id);
         if (!record && record.error().code == code::keyNotFound) // this voter is catching up
             record = Replacement();
@@ -83,6 +84,10 @@ Task<> awaitReplacement(operations::Context context, QString id, qint64 timeoutM
             co_return {};
         if (record->stage >= Replacement::Abandoning)
             co_return invalid("No volume was changed: " + record->message);
+        if (record->message.isEmpty())
+            workingMs = clock.monotonicMs();
+        else if (clock.monotonicMs() - workingMs > kLeaderPatienceMs)
+            co_return fail(code::conflict, "The restore continues. It waits: " + record->message);
         co_await sleepFor(std::chrono::milliseconds(kReplacementPollMs));
     }
     co_return fail(code::deadline, "The volumes have yet to switch; that continues");
@@ -135,7 +140,19 @@ void Replacements::decide(operations::Step &step)
         step.act("held volumes", write(releases));
 }
 
+/// Stores why a step fails, for the caller that awaits it.
 Task<> Replacements::carryOut(QString id, quint64 index, ReplacementPlan plan)
+{
+    Replacement record = m_records.all().value(id);
+    const auto done = co_await perform(id, index, plan);
+    const QString message = done ? QString() : done.error().text();
+    if (record.mayHold() && !(done && plan.next) &&
+        std::exchange(record.message, message) != message)
+        QD_CO_TRY(co_await m_records.put(id, record, index));
+    co_return done;
+}
+
+Task<> Replacements::perform(QString id, quint64 index, ReplacementPlan plan)
 {
     const Context &context = m_context.kubernetes;
     QD_CO_TRY(co_await write(plan.writes));

@@ -14,7 +14,7 @@ Result<Replacement> findReplacement(const operations::Context &context, const QS
 Task<> storeReplacement(operations::Context context, QString id, Replacement record);
 /// Ends the stage Preparing. With an error, the replacement is abandoned.
 Task<> endPreparation(operations::Context context, QString id, Result<void> outcome);
-/// code::badInput if it was abandoned, and nothing has changed. code::deadline if it continues.
+/// code::badInput if it was abandoned, and nothing has changed. After other errors, it continues.
 Task<> awaitReplacement(operations::Context context, QString id, qint64 timeoutMs);
 
 class Replacements {
@@ -30,6 +30,7 @@ private:
 
     void decide(operations::Step &step);
     Task<> carryOut(QString id, quint64 index, ReplacementPlan plan);
+    Task<> perform(QString id, quint64 index, ReplacementPlan plan);
     Task<> write(QList<PlaceWrite> writes);
     Task<> sendToTrash(ReplacedVolume part);
     /// Empty if each copy exists.

@@ -199,8 +199,8 @@ class Restores(BackupCase):
         await_binding()
 
     @proves()
-    def test_7_the_old_pod_is_replaced_after_a_crash_that_follows_the_switch(self):
-        # A webhook that nothing serves holds the restore between its switch and the pod's deletion.
+    def test_7_a_restore_says_why_its_pod_stays_and_outlasts_a_crash(self):
+        # A webhook that nothing serves holds the restore at the pod's deletion.
         self.api.create(manifest("ValidatingWebhookConfiguration", "hold", webhooks=[{
             "name": "hold.example.com", "sideEffects": "None", "admissionReviewVersions": ["v1"],
             "clientConfig": {"url": "https://127.0.0.1:9/"},

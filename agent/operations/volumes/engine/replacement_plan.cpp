@@ -60,7 +60,7 @@ private:
     {
         m_plan.next = m_record;
         m_plan.next->stage = stage;
-        if (!message.isEmpty())
+        if (stage != Replacement::Failed) // which keeps the reason for abandoning it
             m_plan.next->message = message;
     }
 

@@ -42,7 +42,7 @@ struct Replacement {
     /// The author is preparing as long as this store key has a value that begins so.
     QString guardKey = {};
     QString guardValue = {};
-    QString message = {}; ///< why it was abandoned
+    QString message = {}; ///< why it was abandoned, or why its last step has failed
     QD_FIELDS(subject, author, parts, fences, isUnique, stage, guardKey, guardValue, message)
 
     bool isRunning() const { return stage != Done && stage != Failed; }
