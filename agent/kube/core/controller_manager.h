@@ -5,8 +5,8 @@
 
 namespace qd::kube {
 
-/// The field manager of all built-in components. Tools such as Argo CD are told by this name to
-/// leave an autoscaler's replicas alone.
+/// The field manager of all built-in components. Users configure tools such as Argo CD with this
+/// name, so that they leave an autoscaler's replicas alone.
 inline constexpr QLatin1String kControllerManager("kube-controller-manager");
 
 } // namespace qd::kube
