@@ -77,6 +77,9 @@ void NodeProxy::decide(operations::Step &step)
         m_row = {};
         return m_rows.assignLocal({});
     }
+    m_stepMs = step.monotonicMs;
+    if (m_holds.expire(m_stepMs))
+        m_desired.reset();
     step.act({}, hasTable ? serve() : remove());
     if (m_controller.error().isEmpty())
         step.repeatIn(kProbeIntervalMs);
@@ -102,7 +105,7 @@ Task<> NodeProxy::serve()
     co_return applied;
 }
 
-Result<NodeProxy::Desired> NodeProxy::readDesired() const
+Result<NodeProxy::Desired> NodeProxy::readDesired()
 {
     const QByteArray stored = value("table");
     QD_TRY_ASSIGN(table, kFormat.decode<Table>(stored));
@@ -112,7 +115,9 @@ Result<NodeProxy::Desired> NodeProxy::readDesired() const
         if (!pem.isEmpty() && m_isAccepted.value(digest, true))
             pems.insert(digest, pem);
     }
-    QD_TRY_ASSIGN(configuration, render(*table, pems, m_context.view.state(), m_haproxy.bindIp()));
+    m_holds.observe(*table, m_context.view.state(), m_stepMs);
+    QD_TRY_ASSIGN(
+        configuration, render(*table, pems, m_context.view.state(), m_haproxy.bindIp(), m_holds));
     Configuration own = *configuration;
     if (isInstalledArchive()) { // a new ID causes a reload, which starts the new archive's HAProxy
         own.id += u' ' + runningVersion();

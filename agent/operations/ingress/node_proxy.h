@@ -34,7 +34,7 @@ private:
     void decide(operations::Step &step);
     Task<> serve();
     Task<> remove();
-    Result<Desired> readDesired() const;
+    Result<Desired> readDesired();
     Task<> apply();
     Task<> reload(Desired desired);
     Task<> findRejected(Desired desired);
@@ -45,6 +45,8 @@ private:
     Haproxy m_haproxy;
     Haproxy::Info m_info;             ///< empty while it does not respond
     std::optional<Desired> m_desired; ///< empty after a change of its inputs
+    Holds m_holds;
+    qint64 m_stepMs = 0; ///< monotonic
     QByteArray m_savedText;
     QHash<QString, bool> m_isAccepted; ///< HAProxy's verdicts on certificates, by digest
     bool m_hasSynced = false;

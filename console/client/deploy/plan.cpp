@@ -2,7 +2,10 @@
 #include "console/client/deploy/client_target.h"
 #include "console/client/deploy/revisions.h"
 #include "console/client/deploy/sources.h"
+#include "console/client/deploy/startable.h"
+#include "console/client/deploy/update_order.h"
 #include "shared/base/invalid.h"
+#include "shared/formats/kube/cluster_defaults.h"
 #include "shared/formats/kube/compose_options.h"
 #include "shared/formats/kube/image_pins.h"
 #include "shared/formats/kube/labels.h"
@@ -168,6 +171,34 @@ QStringList postponeRestarts(Application &app, const Application &last)
         return {};
     return {"The pods of an earlier release keep running as they are. The next change to a service "
             "replaces them all"};
+}
+
+/// Reads only what matters to this application.
+Task<UpdateFacts> readUpdateFacts(Client client, Application app, Application last)
+{
+    UpdateFacts facts;
+    const auto isRoute = [](const QJsonObject &each) {
+        return stringAt(each, "kind") == u"Ingress";
+    };
+    if (std::ranges::any_of(app.objects, isRoute)) {
+        auto reading = client.get(kube::resourceOf(kube::Kind::Namespace), {}, "kube-system");
+        const auto switches = co_await reading;
+        if (switches)
+            facts.isAdopted = kube::isAdopted(*switches, "seamless-updates");
+        else if (hasReason(switches.error(), "Forbidden")) // existing routes keep their behaviour
+            facts.isAdopted = !hasRouteWithoutHandover(last);
+        else if (!hasReason(switches.error(), "NotFound"))
+            co_return fail(switches.error());
+    }
+    const auto asks = [](const QJsonObject &each) {
+        return !kube::annotationOf(each, kUpdateOrderAnnotation).isEmpty();
+    };
+    if (std::ranges::any_of(app.objects, asks)) {
+        const auto claims = co_await ownedObjects(client, app, claimResource()); // for a warning
+        for (const QJsonObject &claim : claims.value_or(QList<QJsonObject>()))
+            facts.claims += stringAt(claim, "metadata.name");
+    }
+    co_return facts;
 }
 
 Task<Change> planObject(Survey *cluster, Plan &plan, QJsonObject object)
@@ -386,7 +417,10 @@ Task<Plan> plan(Client client, Application application)
     QD_CO_TRY(prepare(application));
     QD_CO_TRY_ASSIGN(history, co_await revisions(client, application));
     const QStringList postponed = postponeRestarts(application, history->value(0).application);
-    Plan result{application, {}, postponed, history->value(0).number};
+    auto reading = readUpdateFacts(client, application, history->value(0).application);
+    QD_CO_TRY_ASSIGN(facts, co_await reading);
+    QD_CO_TRY_ASSIGN(shortfalls, chooseUpdateOrders(application, *facts));
+    Plan result{application, {}, postponed + *shortfalls, history->value(0).number};
     Survey cluster(client, application.ns);
     if (history->isEmpty()) {
         QD_CO_TRY_ASSIGN(kept, co_await keptSecrets(client, application));
@@ -429,6 +463,8 @@ Task<Plan> plan(Client client, Application application)
     QD_CO_TRY(co_await checkImageVolumes(client, result));
     QD_CO_TRY(co_await planPruning(client, result, *history, false));
     keepClaims(result, {.externalClaims = externalClaimsOf(application.objects)});
+    QD_CO_TRY(co_await checkPodsAreAdmitted(&cluster, result));
+    QD_CO_TRY(co_await checkPortsAreFree(&cluster, result));
     co_return result;
 }
 

@@ -82,6 +82,14 @@ inline constexpr ClusterDefault kClusterDefaults[] = {
      QT_TRANSLATE_NOOP("Defaults", "Pod traffic between public addresses is encrypted. The nodes "
                                    "need UDP port 8285."),
      {}, ClusterDefault::Storage::WireGuard},
+    {"docker-host", "0.4",
+     QT_TRANSLATE_NOOP("Defaults", "Compose projects share volumes and directories, and mounted "
+                                   "files keep their owners. A setting that cannot work stops a "
+                                   "deployment.")},
+    {"seamless-updates", "0.4",
+     QT_TRANSLATE_NOOP("Defaults", "From its next deployment, a service with a domain and no "
+                                   "writable volume starts its new version before the old stops."),
+     {"Ingress", defaults::routesOfRenderedServices}},
 };
 // clang-format on
 

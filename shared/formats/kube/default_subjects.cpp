@@ -40,6 +40,14 @@ Objects earlierComposeServices(Objects services)
     });
 }
 
+Objects routesOfRenderedServices(Objects ingresses)
+{
+    return keepIf(std::move(ingresses), [](const QJsonObject &ingress) {
+        const QString source = annotationOf(ingress, "app.quarterdeck/source");
+        return source == u"compose" || source == u"form";
+    });
+}
+
 Objects unlabelledVoters(Objects nodes)
 {
     return keepIf(std::move(nodes), [](const QJsonObject &node) {

@@ -15,6 +15,7 @@ inline constexpr const char *kTemplateKinds =
 
 Objects unservedBalancers(Objects services);
 Objects earlierComposeServices(Objects services);
+Objects routesOfRenderedServices(Objects ingresses);
 Objects unlabelledVoters(Objects nodes);
 Objects volumesKeepingGroups(Objects volumes);
 Objects templatesNamingNodes(Objects workloads);

@@ -41,7 +41,8 @@ Result<Order> Order::decode(const QJsonObject &json, const QString &ns, const QS
         chosen, api::fromCbor<Options>(QCborMap::fromJsonObject(objectAt(json, "options"))));
     const int base = json[u"baseRevision"].toInt(-1);
     QD_TRY(require(base >= 0 && base < INT_MAX / 2, "Invalid revision"));
-    QD_TRY(require(chosen->restoreFrom.size() <= 64, "Invalid backup ID"));
+    QD_TRY(require(
+        chosen->restoreFrom.size() <= 64 && chosen->takenBackup.size() <= 64, "Invalid backup ID"));
     Order order{
         {applicationFrom(objectAt(json, "application")), {}, {}, base},
         *chosen,

@@ -18,9 +18,10 @@ struct Options {
     QString restoreFrom = {};   ///< a backup whose data the new revision starts with
     int timeoutSeconds = 600;   ///< to become healthy, without pulls and backups
     QStringList pullsOnly = {}; ///< limits pullsNewest to these workloads, by nameOf()
+    QString takenBackup = {};   ///< with backsUp: the client has taken it, before its upload
     QD_FIELDS(
         rollsBack, pullsNewest, onlyPrepares, backsUp, restoresData, restoreFrom, timeoutSeconds,
-        pullsOnly)
+        pullsOnly, takenBackup)
 
     bool renews(const QString &workload) const
     {

@@ -114,6 +114,11 @@ struct Attempt {
 
     Task<bool> copyData(QString backup)
     {
+        if (backup.isEmpty() && !order.options.takenBackup.isEmpty()) {
+            record.backup = order.options.takenBackup;
+            record.notes += "Took the backup " + record.backup;
+            co_return true;
+        }
         if (run.claims.isEmpty()) {
             record.notes += "It has no volumes to back up or restore";
             co_return true;

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/formats/kube/compose_pod.h"
+#include "shared/formats/kube/handover.h"
 #include "shared/formats/kube/pod.h"
 #include "shared/protocol/deployment/plan.h"
 
@@ -121,6 +122,14 @@ Status statusWithPods(const QJsonObject &object, const QList<QJsonObject> &pods)
         const Status cause = podStatus(pod);
         if (cause.state >= Status::Failing && stringAt(pod, "metadata.deletionTimestamp").isEmpty())
             return {std::max(own.state, Status::Failing), cause.text};
+    }
+    for (const QJsonObject &pod : pods) {
+        const int port = kube::handoverOf(pod).value_or(kube::Handover()).port;
+        if (own.state == Status::Waiting && port > 0 && !kube::isPodReady(pod) &&
+            stringAt(pod, "status.phase") == u"Running" &&
+            stringAt(pod, "metadata.deletionTimestamp").isEmpty() &&
+            !containersOf(pod).value(0).contains(u"readinessProbe"))
+            return {own.state, QStringLiteral("Not yet serving on port %1").arg(port)};
     }
     return own;
 }

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/kube/controllers/engine/handovers.h"
 #include "agent/kube/controllers/engine/objects.h"
 #include "agent/kube/controllers/engine/workload.h"
 #include "shared/formats/kube/compose_pod.h"
@@ -55,6 +56,7 @@ public:
     void run();
 
 private:
+    void allowOverlap();
     bool addCurrentRevision();
     void updateCurrentRevision();
     void scale(Revision &revision, qint64 replicas);
@@ -112,6 +114,20 @@ Rollout::Rollout(const Input &input, Plan &plan)
     for (Revision &revision : m_revisions) {
         if (templateWithoutHash(revision.json) == podTemplate)
             m_current = &revision;
+    }
+    if (!m_isRolling && m_replicas > 0 && startsFirst(input.state, m_deployment))
+        allowOverlap();
+}
+
+/// One pod at a time. Without room for another, an old one has to stop first after all.
+void Rollout::allowOverlap()
+{
+    m_isRolling = true;
+    m_maxSurge = 1;
+    for (const Revision &old : m_revisions) {
+        if (m_current && &old != m_current && old.replicas > 0 &&
+            waitsForRoom(m_input, *m_current->stored, *old.stored))
+            m_maxUnavailable = 1;
     }
 }
 
@@ -312,6 +328,8 @@ void Rollout::writeRevisions()
 {
     for (auto it = m_revisions.rbegin(); it != m_revisions.rend(); ++it) {
         const qint64 before = it->stored ? integerAt(it->stored->json, "spec.replicas") : 0;
+        if (it->replicas > 0)
+            passHandover(m_json, it->json, &*it == m_current);
         QList<Notice> events;
         if (before != it->replicas) {
             events.push_back(

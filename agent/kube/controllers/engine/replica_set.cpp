@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/controllers/engine/compose_services.h"
+#include "agent/kube/controllers/engine/handovers.h"
 #include "agent/kube/controllers/engine/objects.h"
 #include "agent/kube/controllers/engine/workload.h"
 #include "shared/formats/kube/compose_pod.h"
@@ -51,7 +52,7 @@ void createReplicas(const Input &input, qint64 replicas, qint64 missing, Plan &p
     }
     if (quickFailures > std::max(kMaxQuickFailures, replicas))
         return plan.requeueAt(oldestMs + kQuickFailureWindowMs);
-    const QJsonObject pod = podFromTemplate(*plan.subject);
+    const QJsonObject pod = withHandover(*plan.subject, podFromTemplate(*plan.subject));
     for (; missing > 0 && !plan.isFull(); --missing)
         plan.createPod(withServiceState(input.state, plan, pod));
 }
@@ -100,6 +101,7 @@ void reconcileReplicaSet(const Input &input, Plan &plan)
         removeReplicas(input, counts.active - replicas, plan);
     trimFinishedReplicas(input, plan);
     maintainServicePods(input, plan);
+    maintainHandovers(input, plan);
 }
 
 } // namespace qd::kube::controllers

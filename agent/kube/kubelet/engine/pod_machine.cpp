@@ -3,6 +3,7 @@
 
 #include "agent/kube/kubelet/engine/node_admission.h"
 #include "shared/formats/kube/compose_pod.h"
+#include "shared/formats/kube/handover.h"
 #include "shared/formats/kube/pod.h"
 
 #include <algorithm>
@@ -29,6 +30,19 @@ qint64 backOffMs(qint64 firstMs, int failures)
                ? 0
                : std::min(
                      firstMs << std::min(failures - 1, kMaxDoublings), PodMachine::kMaxBackOffMs);
+}
+
+/// What stands in for the health check of a container that has none. It never restarts it.
+QJsonObject listeningProbes(const QJsonObject &pod, const QJsonObject &container)
+{
+    const int port = handoverOf(pod).value_or(Handover()).port;
+    if (port == 0 || container.contains(u"readinessProbe"))
+        return {};
+    const QJsonObject probe{
+        {"tcpSocket", QJsonObject{{"port", port}}},
+        {"periodSeconds", 1},
+        {"failureThreshold", std::numeric_limits<int>::max()}};
+    return {{"startupProbe", probe}};
 }
 
 } // namespace
@@ -106,6 +120,7 @@ void PodMachine::retryNow()
 Step PodMachine::step(const Observation &observation)
 {
     if (observation.nowMs < m_seen.nowMs) { // the clock was set back
+        m_drainedAtMs = 0;
         retryNow();
         for (Slot &slot : m_slots) {
             for (Probe &probe : slot.supervision.probes)
@@ -121,9 +136,15 @@ Step PodMachine::step(const Observation &observation)
     if (!isDeleted && outcome().isEmpty())
         checkDeadline();
     if (isDeleted || isEnding() || !outcome().isEmpty()) {
-        const qint64 endAtMs = m_seen.nowMs + graceMs();
+        if (graceMs() == 0)
+            m_drainedAtMs = 0;
+        else if (
+            isDeleted && !isEnding() && handoverOf(m_pod) && isPodReady({{"status", m_status}}))
+            m_drainedAtMs = m_seen.nowMs + kDrainMs;
+        const qint64 endAtMs = std::max(m_seen.nowMs, m_drainedAtMs) + graceMs();
         m_endAtMs = std::min(m_endAtMs.value_or(endAtMs), endAtMs);
-        advanceEnd();
+        if (isDue(m_drainedAtMs))
+            advanceEnd();
     }
     for (Slot &slot : m_slots)
         supervise(slot);
@@ -150,8 +171,12 @@ void PodMachine::observe(Slot &slot)
         runs.prepend(*lost);
     slot.current = runs.isEmpty() ? std::nullopt : std::optional(runs.first());
     slot.previous = runs.size() < 2 ? std::nullopt : std::optional(runs.at(1));
+    if (slot.current && slot.role == Role::App && slot.current->imageProbes.isEmpty())
+        slot.current->imageProbes = listeningProbes(m_pod, slot.spec);
     if (slot.current && slot.current->id != slot.supervision.runId)
         adopt(slot, *slot.current);
+    if (slot.current && slot.probe("startupProbe").isEmpty()) // a handover can be revoked
+        slot.supervision.hasStarted = true;
     removeRuns(runs.mid(2));
 }
 

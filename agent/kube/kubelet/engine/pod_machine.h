@@ -226,6 +226,7 @@ private:
     QString m_forcedPhase;
     Error m_failure;                 ///< the reason and message if the kubelet has failed the pod
     std::optional<qint64> m_endAtMs; ///< the end of the grace period
+    qint64 m_drainedAtMs = 0;        ///< its start, for a pod with a handover
     Retry m_sandboxRetry;
     QSet<QString> m_removedRuns;
     bool m_isSandboxBusy = false;

@@ -86,7 +86,13 @@ void readBalancerAddresses(Service &service, const QJsonObject &json, const netw
     }
 }
 
-void readSlice(Service &service, const QJsonObject &slice)
+bool isInService(const QJsonObject &endpoint)
+{
+    return boolAt(endpoint, "conditions.serving", true) &&
+           !boolAt(endpoint, "conditions.terminating");
+}
+
+void readSlice(Service &service, const QJsonObject &slice, bool onlyInService)
 {
     std::vector<Endpoint> endpoints;
     for (const QJsonObject &entry : objectsAt(slice, "endpoints")) {
@@ -95,7 +101,7 @@ void readSlice(Service &service, const QJsonObject &slice)
             continue;
         const QJsonObject conditions = objectAt(entry, "conditions");
         endpoints.push_back(
-            {*address, boolAt(conditions, "ready", true),
+            {*address, boolAt(conditions, "ready", true) && (!onlyInService || isInService(entry)),
              boolAt(conditions, "serving", true) && boolAt(conditions, "terminating"),
              stringAt(entry, "nodeName"), stringAt(entry, "hostname")});
     }
@@ -180,9 +186,18 @@ std::vector<Service> ServiceTracker::takeChanges(const State &state)
         const auto slices = m_slices.find(key);
         if (slices == m_slices.end())
             continue;
+        // A Compose service is reachable while it is unhealthy, as under Docker. But a pod that
+        // starts or drains must get no connection that another could serve.
+        const bool onlyInService =
+            (service.isPublished || !service.addressOf.isEmpty()) &&
+            std::ranges::any_of(slices->second, [&state](const Key &sliceKey) {
+                const ObjectPtr slice = state.find(sliceKey);
+                return slice &&
+                       std::ranges::any_of(objectsAt(slice->json, "endpoints"), isInService);
+            });
         for (const Key &sliceKey : slices->second) {
             if (const ObjectPtr slice = state.find(sliceKey))
-                readSlice(service, slice->json);
+                readSlice(service, slice->json, onlyInService);
         }
         for (ServicePort &port : service.ports)
             sortBackends(port.backends);

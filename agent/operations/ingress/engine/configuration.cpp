@@ -41,6 +41,9 @@ global
   ssl-default-bind-ciphers ECDHE+AESGCM:ECDHE+CHACHA20
   ssl-load-extra-files none
   log stdout format short daemon
+.if feature(LUA)
+  lua-load @SCRIPT@
+.endif
 
 defaults
   mode http
@@ -55,6 +58,7 @@ defaults
   timeout http-keep-alive 75s
   timeout server 1d
   timeout tunnel 1h
+  errorfile 503 @PAGE@
 
 frontend public
   bind @IP@:@HTTP@
@@ -81,6 +85,10 @@ frontend public
 frontend relayed
   bind unix@jail/relay.sock user haproxy mode 600
 @ROUTING@
+.if feature(LUA)
+  http-request lua.hold
+  http-request deny deny_status 503 unless { var(txn.released) -m found }
+.endif
   use_backend %[var(txn.backend)]
   default_backend unknown
 
@@ -231,6 +239,17 @@ bool hasSpares(const Configuration::Pool &pool)
     return pool.options.endsWith(u" h2");
 }
 
+/// It reuses no connection, which after a reload would lead to the old process.
+QString holdServerOf(const Configuration::Pool &pool)
+{
+    return QStringLiteral(".if feature(LUA)\n"
+                          "  server %1 unix@/relay.sock backup max-reuse 0 pool-max-conn 0 maxconn "
+                          "%2%3%4\n.endif\n")
+        .arg(
+            kHoldServer, QString::number(kMaxHeldRequests), hasSpares(pool) ? " proto h2" : "",
+            pool.holds ? "" : " disabled");
+}
+
 /// A backend's servers in a running HAProxy.
 struct RunningPool {
     struct Server {
@@ -267,11 +286,11 @@ QMap<QString, RunningPool> parseServers(const QString &dump)
 
 Result<Configuration> render(
     const Table &table, const QMap<QString, QByteArray> &pems, const kube::State &state,
-    const QString &bindIp)
+    const QString &bindIp, const Holds &holds)
 {
     QD_TRY(checkTable(table));
     Configuration result;
-    Entries hosts, exact, prefixes, challenges, solvers, sections;
+    Entries hosts, exact, prefixes, challenges, solvers, sections, holdServers;
     for (const Route &route : table.routes) {
         const QString name = backendName(route);
         hosts.insert(route.host, route.host);
@@ -283,7 +302,9 @@ Result<Configuration> render(
         sections.insert(name, backendSection(result, name, route.backend, table.httpsPort));
         result.pools.insert(
             name, {serversOf(route.backend, state).value_or(QStringList()),
-                   serverOptions(route.backend)});
+                   serverOptions(route.backend), holds.includes(route.backend)});
+        if (!route.backend.service.isEmpty())
+            holdServers.insert(name, holdServerOf(result.pools[name]));
     }
     for (const QString &host : table.challengeHosts)
         challenges.insert(host, "challenge");
@@ -300,12 +321,14 @@ Result<Configuration> render(
         .replace("@CHALLENGES@", addMap(result, challenges))
         .replace("@SOLVERS@", addMap(result, solvers))
         .replace("@CLIENT@", clientRules(result, table.proxies))
+        .replace("@SCRIPT@", addFile(result, holdScript()))
+        .replace("@PAGE@", addFile(result, maintenancePage()))
         .replace("@THUMBPRINT@", table.thumbprint);
     result.id = QStringLiteral("%1 %2 ").arg(table.httpPort).arg(table.httpsPort) +
                 digestOf((text + sections.values().join(QString())).toLatin1());
     text.replace("@ID@", result.id);
     for (const auto &[name, pool] : result.pools.asKeyValueRange()) {
-        text += sections.value(name);
+        text += sections.value(name) + holdServers.value(name);
         for (const QString &server : std::as_const(pool.servers))
             text += "  server " + server + u' ' + server + pool.options + u'\n';
         if (hasSpares(pool))
@@ -324,6 +347,9 @@ ServerChanges serverChanges(const Configuration &desired, const QString &dump)
     qsizetype unused = 0;
     for (const auto &[backend, pool] : desired.pools.asKeyValueRange()) {
         auto [servers, spares] = running.value(backend);
+        if (const auto hold = servers.take(kHoldServer);
+            !hold.name.isEmpty() && hold.isEnabled != pool.holds)
+            changes.commands << (pool.holds ? "enable server " : "disable server ") + hold.name;
         for (const QString &address : pool.servers) {
             auto [name, isEnabled] = servers.take(address);
             if (name.isEmpty() && !spares.isEmpty()) {

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "agent/kube/core/state.h"
-#include "agent/operations/ingress/engine/table.h"
+#include "agent/operations/ingress/engine/holding.h"
 
 /// HAProxy's files and commands. All paths are relative to its working directory.
 namespace qd::ingress {
@@ -11,6 +11,7 @@ struct Configuration {
     struct Pool {
         QStringList servers; ///< each is named after its address
         QString options;
+        bool holds = false; ///< see holding.h
     };
 
     /// The ports, and a digest of all but the servers. HAProxy reports it as its description.
@@ -23,7 +24,7 @@ struct Configuration {
 /// Hosts, paths and URLs go only into data files. A certificate that `pems` lacks is left out.
 Result<Configuration> render(
     const Table &table, const QMap<QString, QByteArray> &pems, const kube::State &state,
-    const QString &bindIp);
+    const QString &bindIp, const Holds &holds = {});
 
 struct ServerChanges {
     QStringList commands; ///< additions first

@@ -119,6 +119,25 @@ struct SimulatedNode {
 class TestPodMachine : public QObject {
     Q_OBJECT
 private Q_SLOTS:
+    void aHandoverAwaitsThePortAndDrainsBeforeTheGracePeriod()
+    {
+        SimulatedNode node("{'containers':[{'name':'a'}]}");
+        const auto annotate = [&node](const char *handover) {
+            setEntry(node.pod, "metadata.annotations", "quarterdeck/handover", handover);
+            node.machine.update(node.pod);
+        };
+        node.failures[Type::StartupProbe] = code::unreachable;
+        annotate("{\"version\":1,\"port\":80}");
+        QCOMPARE(node.run(600), "create, start a");
+        QVERIFY(!isPodReady(node.pod));
+        annotate("{\"version\":1}");
+        node.run();
+        QVERIFY(isPodReady(node.pod));
+        QCOMPARE(node.remove(10), "");
+        QCOMPARE(node.run(2), "");
+        QCOMPARE(node.run(1), "stop a 10");
+    }
+
     void backsOffAndRecovers()
     {
         SimulatedNode node("{'containers':[{'name':'a'}]}");

@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/operations/ingress/engine/holding.h"
+
+#include "agent/operations/ingress/engine/plan.h"
+
+namespace qd::ingress {
+namespace {
+
+// nbsrv() would count the backup server. A process that is stopping learns of no new servers, so
+// it releases its requests, which the backup server takes to its successor. A boolean sample is a
+// number before HAProxy 3.1.
+constexpr const char *kHoldScript = R"(
+local POLL_MS = 50
+local seen = {}
+
+local function now_ms()
+  local now = core.now()
+  return now.sec * 1000 + now.usec // 1000
+end
+
+local function has_server(name)
+  local tick = now_ms() // POLL_MS
+  if seen[name] == tick then return false end
+  local backend = core.backends[name]
+  if not backend or not backend.servers.%1 or backend:get_stats().act > 0 then return true end
+  seen[name] = tick
+  return false
+end
+
+core.register_action("hold", {"http-req"}, function(txn)
+  local name = txn:get_var("txn.backend")
+  for _ = 1, %2 // POLL_MS do
+    local stopping = txn.f:stopping()
+    if not name or stopping == true or stopping == 1 or has_server(name) then
+      txn:set_var("txn.released", true)
+      return
+    end
+    core.msleep(POLL_MS)
+  end
+end)
+)";
+
+constexpr const char *kMaintenanceBody = R"(<!DOCTYPE html>
+<html lang="en">
+<meta name="viewport" content="width=device-width">
+<title>Temporarily unavailable</title>
+<h1>Temporarily unavailable</h1>
+<p>This site is down for maintenance. Please try again in a moment.</p>
+</html>
+)";
+
+QString holdKeyOf(const Backend &backend)
+{
+    return backend.ns + u'/' + backend.service + u':' + backend.port;
+}
+
+} // namespace
+
+QString holdScript()
+{
+    return QString(kHoldScript).arg(kHoldServer).arg(kHoldMs);
+}
+
+QString maintenancePage()
+{
+    return QStringLiteral(
+               "HTTP/1.1 503 Service Unavailable\r\nContent-Type: text/html\r\n"
+               "Cache-Control: no-store\r\nRetry-After: 10\r\nContent-Length: %1\r\n\r\n")
+               .arg(qstrlen(kMaintenanceBody)) +
+           kMaintenanceBody;
+}
+
+void Holds::observe(const Table &table, const kube::State &state, qint64 nowMs)
+{
+    const auto before = std::exchange(m_lostAtMs, {});
+    for (const Route &route : table.routes) {
+        const QString key = holdKeyOf(route.backend);
+        if (route.backend.service.isEmpty() || m_lostAtMs.contains(key))
+            continue;
+        if (serversOf(route.backend, state))
+            m_lostAtMs.insert(key, std::nullopt);
+        else if (before.contains(key) || !m_hasObserved)
+            m_lostAtMs.insert(key, before.value(key).value_or(nowMs));
+    }
+    m_hasObserved = true;
+}
+
+bool Holds::expire(qint64 nowMs)
+{
+    return m_lostAtMs.removeIf([nowMs](decltype(m_lostAtMs)::iterator entry) {
+        return nowMs - entry->value_or(nowMs) >= kHoldMs;
+    }) > 0;
+}
+
+bool Holds::includes(const Backend &backend) const
+{
+    return m_lostAtMs.contains(holdKeyOf(backend));
+}
+
+} // namespace qd::ingress
