@@ -180,6 +180,16 @@ Outcome hostNamespaces(const Subject &pod)
     return shared.isEmpty() ? Outcome() : Violation{"host namespaces", shared.join(", ")};
 }
 
+/// Not a control of Kubernetes, where a claim's name cannot lead to another namespace.
+Outcome sharedClaims(const Subject &pod)
+{
+    const Offenders found =
+        among(objectsAt(pod.spec, "volumes"), where([](const QJsonObject &volume) {
+                  return stringAt(volume, "persistentVolumeClaim.claimName").contains(u'/');
+              }));
+    return found.isEmpty() ? Outcome() : Violation{"shared claims", counted("volume", found.names)};
+}
+
 Outcome hostPathVolumes(const Subject &pod)
 {
     const Offenders found = among(
@@ -392,6 +402,7 @@ constexpr Control kControls[] = {
     {baselineCapabilities, Level::Baseline, 0, 22},
     {hostNamespaces},
     {hostPathVolumes, Level::Baseline, 0, 0},
+    {sharedClaims, Level::Baseline},
     {hostPorts},
     {handlerHosts, Level::Baseline, 34},
     {privileged},

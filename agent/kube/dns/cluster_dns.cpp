@@ -3,6 +3,7 @@
 
 #include "agent/cluster/control/event_sink.h"
 #include "agent/kube/core/pod_firewall.h"
+#include "agent/kube/dns/engine/shared_networks.h"
 #include "agent/kube/dns/server.h"
 #include "agent/kube/proxy/engine/rules.h"
 #include "agent/network/overlay/node_status.h"
@@ -64,8 +65,13 @@ private:
         if (const ObjectPtr pod = m_view.state().find({Kind::Pod, ns, name}))
             client.service =
                 composepod::serviceOf(pod->json.only({"metadata.annotations", "metadata.labels"}));
-        if (!client.service.isEmpty())
+        if (!client.service.isEmpty()) {
             client.ns = ns;
+            client.findPeer = [this,
+                               own = Key{Kind::Service, ns, client.service}](const Name &peer) {
+                return m_networks.find(m_view.state(), own, peer);
+            };
+        }
         if (!drill::isNamespace(ns))
             return;
         client.drillNs = ns;
@@ -111,8 +117,10 @@ private:
 
     void updateZone()
     {
-        for (const proxy::Service &service : m_tracker.takeChanges(m_view.state()))
+        for (const proxy::Service &service : m_tracker.takeChanges(m_view.state())) {
             m_zone.set(service);
+            m_networks.update(m_view.state(), service.key);
+        }
     }
 
     store::KeyMirror::Handlers skyHandlers()
@@ -129,6 +137,7 @@ private:
     store::StoreClient &m_store;
     proxy::ServiceTracker m_tracker;
     Zone m_zone;
+    SharedNetworks m_networks;
     std::optional<store::KeyMirror> m_skyMirror;
     std::unique_ptr<Server> m_server;
 };

@@ -5,6 +5,7 @@
 #include "agent/kube/kinds/csi.h"
 #include "agent/kube/kinds/definition.h"
 #include "agent/kube/kinds/replication.h"
+#include "agent/kube/kinds/shared_claims.h"
 #include "shared/formats/kube/labels.h"
 #include "shared/formats/kube/quantity.h"
 
@@ -145,6 +146,7 @@ void validateClaim(const Field &claim, const QJsonObject &previous)
 
 Result<void> admitClaim(const Write &write)
 {
+    QD_TRY(admitLink(write));
     if (const QString obstacle = builtInObstacle(write.object); !obstacle.isEmpty()) {
         const ObjectPtr next = makeObject(kClaim, write.object, 0);
         const ObjectPtr bound = boundVolumeOf(write.state, *next);

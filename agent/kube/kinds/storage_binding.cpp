@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/kinds/csi.h"
+#include "agent/kube/kinds/shared_claims.h"
 #include "shared/formats/kube/labels.h"
 #include "shared/formats/kube/quantity.h"
 
@@ -40,11 +41,14 @@ bool runsK3sProvisioner(const State &state)
 
 Key claimOfPodVolume(const QJsonObject &pod, const QJsonObject &volume)
 {
+    const QString name = stringAt(volume, "persistentVolumeClaim.claimName");
+    if (name.contains(u'/'))
+        return claimAt(name);
     return {
         kClaim, stringAt(pod, "metadata.namespace"),
         volume.contains(u"ephemeral")
             ? QString(stringAt(pod, "metadata.name") + u'-' + stringAt(volume, "name"))
-            : stringAt(volume, "persistentVolumeClaim.claimName")};
+            : name};
 }
 
 bool isEphemeralClaim(const Object &claim)

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/kinds/volume_place.h"
 
+#include "agent/kube/kinds/shared_claims.h"
 #include "shared/formats/kube/pod.h"
 
 namespace qd::kube::kinds {
@@ -176,10 +177,8 @@ std::vector<ObjectPtr> podsOfVolume(const State &state, const Object &volume)
     const ObjectPtr claim = state.find(claimKeyOf(volume));
     if (!claim || claim->uid != stringAt(volume.json, "spec.claimRef.uid"))
         return {};
-    std::vector<ObjectPtr> pods = state.inNamespace(Kind::Pod, claim->key.ns);
-    std::erase_if(pods, [&](const ObjectPtr &pod) {
-        return !claimsOf(pod->json).contains(claim->key) || isPodTerminal(pod->json);
-    });
+    std::vector<ObjectPtr> pods = podsOfClaim(state, *claim);
+    std::erase_if(pods, [](const ObjectPtr &pod) { return isPodTerminal(pod->json); });
     return pods;
 }
 

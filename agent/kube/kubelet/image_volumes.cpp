@@ -9,6 +9,7 @@
 #include "shared/base/log.h"
 #include "shared/base/string_utils.h"
 #include "shared/formats/kube/compose_pod.h"
+#include "shared/formats/kube/image_volume.h"
 #include "shared/formats/kube/pod.h"
 #include "shared/os/files.h"
 
@@ -123,9 +124,8 @@ VolumeDirectories keepImageVolumes(
     for (nativeruntime::Mount &declared : plan.launch.mounts) {
         if (std::ranges::count(plan.mounts, declared.target, &VolumeMount::target) > 0)
             continue;
-        // The dot keeps it apart from the pod's emptyDir volumes.
-        declared.source = paths.state + "/volumes/" + container + u'.' +
-                          sha256Hex(declared.target.toUtf8()).left(16);
+        declared.source =
+            paths.state + "/volumes/" + composepod::imageVolumeName(container, declared.target);
         kept.insert(declared.target, declared.source);
     }
     return kept;

@@ -88,6 +88,12 @@ Result<void> PodWorker::applyComposeOptions(ContainerPlan &plan) const
         QD_TRY_ASSIGN(equipped, applyDeviceEdits({}, {.devices = devices}));
         plan.launch.hardware.nodes += equipped->hardware.nodes;
     }
+    if (hasOwnInit(m_machine.pod())) {
+        const QString init = QStringLiteral("/.quarterdeck-init");
+        const QJsonObject program{{"path", m_services.layout.monitorProgram}};
+        plan.mounts.append({.volume = {{"hostPath", program}}, .target = init, .readOnly = true});
+        plan.launch.process.arguments = QStringList{init, "init"} + plan.launch.process.arguments;
+    }
     const QJsonObject options = composepod::optionsOf(m_machine.pod());
     if (const qint64 count = integerAt(options, "pidsLimit"); count > 0)
         plan.launch.limits.maxProcesses = count;
@@ -113,9 +119,14 @@ Result<void> PodWorker::applyComposeOptions(ContainerPlan &plan) const
 /// The pod's own sandbox, or that of the service whose network it shares. Never the node's network.
 Result<nativeruntime::SandboxAccess> PodWorker::networkAccess() const
 {
-    const QString service = stringAt(composepod::optionsOf(m_machine.pod()), "networkOf");
-    if (service.isEmpty())
-        return m_sandbox->access();
+    const QJsonObject options = composepod::optionsOf(m_machine.pod());
+    const QString service = stringAt(options, "networkOf");
+    if (service.isEmpty()) {
+        nativeruntime::SandboxAccess access = m_sandbox->access();
+        if (boolAt(options, "noNetwork"))
+            access.namespacePath.clear();
+        return access;
+    }
     for (const ObjectPtr &pod : objects().inNamespace(Kind::Pod, m_key.ns)) {
         if (pod->deleting || composepod::serviceOf(pod->json.only(
                                  {"metadata.annotations", "metadata.labels"})) != service)

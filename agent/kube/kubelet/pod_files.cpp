@@ -234,6 +234,8 @@ QString versionName(const ProjectedFiles &files)
 {
     QCryptographicHash hash(QCryptographicHash::Sha256);
     for (auto file = files.begin(); file != files.end(); ++file) {
+        if (file->isDirectory)
+            continue;
         hash.addData(
             file.key().toUtf8() + '\0' + QByteArray::number(file->mode) + ' ' +
             QByteArray::number(file->content.size()) + ' ');
@@ -247,6 +249,8 @@ writeVersion(const QString &directory, const ProjectedFiles &files, const QJsonO
 {
     auto done = makeDirectory(directory, 0755);
     for (auto file = files.begin(); done && file != files.end(); ++file) {
+        if (file->isDirectory)
+            continue;
         QString path = directory;
         for (const QString &name : file.key().split(u'/')) {
             done = done.and_then([&] { return makeDirectory(path, 0755); });
@@ -263,6 +267,23 @@ writeVersion(const QString &directory, const ProjectedFiles &files, const QJsonO
     return done;
 }
 
+/// Also creates the empty directories.
+Result<void> applyFileAccess(const QString &directory, const ProjectedFiles &files)
+{
+    QD_TRY_ASSIGN(root, nativeruntime::RootDirectory::open(directory));
+    for (auto file = files.begin(); file != files.end(); ++file) {
+        const std::optional<FileAccess> &access = file->access;
+        if (!access)
+            continue;
+        QD_TRY_ASSIGN(opened, root->openOrCreate(file.key()));
+        const QByteArray name = "/proc/self/fd/" + QByteArray::number(opened->get());
+        if (chown(name.constData(), access->user, access->group) != 0 ||
+            chmod(name.constData(), mode_t(access->mode) & ACCESSPERMS) != 0)
+            return systemError(u"Cannot set the permissions of", file.key());
+    }
+    return {};
+}
+
 /// The layout of Kubernetes, on which programs that watch their configuration rely: each name is a
 /// link into "..data", which is a link to the current version.
 Result<void>
@@ -277,6 +298,7 @@ writeProjection(const QString &root, const ProjectedFiles &files, const QJsonObj
             rename(at("..data_tmp").constData(), at("..data").constData()) != 0)
             return systemError(u"Cannot update", root);
     }
+    QD_TRY(applyFileAccess(root + u'/' + version, files));
     QSet<QString> wanted{version, "..data"};
     for (auto file = files.begin(); file != files.end(); ++file) {
         const QString name = file.key().section(u'/', 0, 0);
@@ -318,10 +340,14 @@ Result<void> bindSubPath(const QString &volume, const QString &subPath, const QS
 }
 
 /// runc cannot create a mount point in a projected volume, because that is mounted read-only.
+/// The same holds for a directory that a Compose service mounts with :ro.
 Result<void> createNestedMountPoints(
-    const PodPaths &paths, const VolumeMount &outer, const QList<nativeruntime::Mount> &mounts)
+    const PodPaths &paths, const QJsonObject &pod, const VolumeMount &outer,
+    const QList<nativeruntime::Mount> &mounts)
 {
-    if (!isProjected(outer.volume) || !outer.subPath.isEmpty())
+    const bool isProjectDirectory = outer.readOnly && outer.subPath.startsWith(u"project") &&
+                                    !composepod::serviceOf(pod).isEmpty();
+    if (!isProjected(outer.volume) && !isProjectDirectory)
         return {};
     for (const nativeruntime::Mount &inner : mounts) {
         if (!inner.target.startsWith(outer.target + u'/') || QFileInfo(inner.source).isFile())
@@ -329,7 +355,7 @@ Result<void> createNestedMountPoints(
         const auto created =
             nativeruntime::RootDirectory::open(volumePath(paths, outer.volume))
                 .and_then([&](const auto &root) {
-                    return root.openOrCreate(inner.target.mid(outer.target.size()));
+                    return root.openOrCreate(outer.subPath + inner.target.mid(outer.target.size()));
                 });
         QD_TRY(created);
     }
@@ -479,7 +505,7 @@ Result<QList<nativeruntime::Mount>> prepareRunMounts(
     QD_TRY(created);
     add(paths.message(runId), *target, false);
     for (const VolumeMount &mount : plan.mounts) {
-        QD_TRY(createNestedMountPoints(paths, mount, byTarget.values()));
+        QD_TRY(createNestedMountPoints(paths, pod, mount, byTarget.values()));
     }
     return byTarget.values();
 }

@@ -532,7 +532,7 @@ Task<> PodWorker::removePause()
 /// The file that a container with this target joins; empty if it joins none.
 Task<QString> PodWorker::pidNamespaceOf(QString container)
 {
-    if (boolAt(m_machine.pod(), "spec.shareProcessNamespace"))
+    if (boolAt(m_machine.pod(), "spec.shareProcessNamespace") && !hasOwnInit(m_machine.pod()))
         container = kPauseContainer;
     if (container.isEmpty() || boolAt(m_machine.pod(), "spec.hostPID"))
         co_return QString();
@@ -759,6 +759,7 @@ std::unique_ptr<nativeruntime::NetworkSandbox> PodWorker::makeSandbox() const
 {
     NodeFacts facts = readNodeFacts(m_usesHostNetwork);
     facts.serviceRange = objects().serviceRange();
+    facts.address = m_node.context.nodeIp;
     return std::make_unique<nativeruntime::NetworkSandbox>(
         m_services.layout, m_services.workers, m_services.network, "pod-" + m_uid,
         planPodSandbox(m_machine.pod(), facts));

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/client/compose/sharing.h"
 #include "console/client/compose/workload.h"
 #include "shared/base/string_utils.h"
 #include "shared/formats/kube/cluster_defaults.h"
@@ -82,14 +83,19 @@ QString addController(Workload &w, QJsonObject object)
         kube::setEntry(
             object, "metadata.annotations", kube::composepod::kRestart,
             restarts ? "always" : "on-failure");
+        if (const Value &order = service["deploy"]["update_config"]["order"]; w.context.expect(
+                order, order.accept("start-first|stop-first"), "start-first or stop-first"))
+            kube::setEntry(
+                object, "metadata.annotations", "quarterdeck/update-order", order.text());
     }
     if (isJob && !w.survey.checked.contains(w.key))
         w.options.remove(u"healthcheck");
     // Even if it is empty, it replaces the pods of an earlier release, which may have resolved
     // names to pods' addresses. A Job would run again.
     if (!isJob || !w.options.isEmpty())
-        w.annotations[kube::composepod::kOptions] =
-            QString::fromUtf8(kube::toCompactJson(w.options));
+        w.annotations[kube::composepod::kOptions] = jsonText(w.options);
+    if (jsonText(w.options).size() > kube::composepod::kMaxOptionsLength)
+        w.context.reject(service, w.key + " has more than 4 KiB of NFS options and gateway names");
     append(w.pod, "containers", w.container);
     const QJsonObject metadata{{"labels", w.labels()}, {"annotations", w.annotations}};
     spec["template"] = QJsonObject{{"metadata", metadata}, {"spec", w.pod}};
@@ -124,7 +130,9 @@ QString convertService(Context &context, Survey &survey, const Value &model, con
         return {};
     convertContainer(workload);
     convertNodeAccess(workload);
+    convertHardware(workload);
     convertStorage(workload);
+    placeWithHolders(workload);
     convertNetwork(workload);
     QJsonObject object;
     if (!conditions.isEmpty())
@@ -139,6 +147,11 @@ void append(QJsonObject &object, std::string_view path, const QJsonValue &value)
     kube::setAt(object, path, kube::arrayAt(object, path) + value);
 }
 
+QString jsonText(const QJsonObject &object)
+{
+    return QString::fromUtf8(kube::toCompactJson(object));
+}
+
 void Workload::addObject(const QString &kind, const QString &id, QJsonObject object)
 {
     if (!survey.taken.insert(kind + u'/' + id).second)
@@ -150,15 +163,17 @@ void Workload::addObject(const QString &kind, const QString &id, QJsonObject obj
     object["kind"] = kind;
     kube::setAt(object, "metadata.name", id);
     kube::setAt(object, "metadata.namespace", context.project.ns);
-    kube::setAt(object, "metadata.labels", labels());
+    kube::setEntry(object, "metadata.labels", kProjectLabel, context.project.name);
+    kube::setEntry(object, "metadata.labels", kServiceLabel, name);
     if (context.hasDockerDefaults && (kind == u"Service" || kind == u"PersistentVolumeClaim"))
         kube::setEntry(object, "metadata.annotations", kube::switchKeyOf("docker-defaults"), "on");
     context.project.objects += object;
 }
 
-QString Workload::addSecret(const QString &suffix, const QJsonObject &data)
+QString Workload::addSecret(const QString &suffix, const QJsonObject &data, QJsonObject secret)
 {
-    addObject("Secret", name + u'-' + suffix, {{"data", data}});
+    secret["data"] = data;
+    addObject("Secret", name + u'-' + suffix, secret);
     // Short, so that it is of little use for guessing a password.
     annotations["quarterdeck/checksum-" + suffix] = sha256Hex(kube::toCompactJson(data)).left(6);
     return name + u'-' + suffix;
@@ -175,9 +190,17 @@ Files localFiles()
 {
     const auto info = [](const QString &path) {
         const QFileInfo file(path);
+        const int bits = file.permissions().toInt(); // a hexadecimal digit for each class of users
+        const int mode = (bits >> 12 & 7) << 6 | (bits >> 4 & 7) << 3 | (bits & 7);
         return FileInfo{
-            file.isFile(), file.isDir(), file.isExecutable(), file.size(),
-            file.lastModified().toMSecsSinceEpoch()};
+            file.isFile(),
+            file.isDir(),
+            file.isExecutable(),
+            file.size(),
+            file.lastModified().toMSecsSinceEpoch(),
+            file.exists() ? mode : -1,
+            file.ownerId(),
+            file.groupId()};
     };
     const auto list = [](const QString &path) -> Result<QStringList> {
         if (!QDir(path).isReadable())
@@ -238,12 +261,15 @@ Result<Project> convert(const Options &options, const Files &files)
     if (context.project.isNamedByDirectory && context.directory == kPastedDirectory)
         context.reject({}, "The application needs a name");
     context.project.files = paths;
-    const Value model = options.wantsOnlyName ? Value() : loadProject(context, paths);
+    Value model = options.wantsOnlyName ? Value() : loadProject(context, paths);
+    context.project.model = model.toJson().toObject();
+    resolveBoundVolumes(context, model);
     Survey survey = surveyOf(context, model);
     for (const auto &service : model["services"].map())
         convertService(context, survey, model, service.first);
     if (context.hasDockerDefaults)
         convertRoutes(context, survey, model);
+    annotateClaims(context, survey, model);
     model["name"].text();
     for (const char *section : {"networks", "volumes", "secrets", "configs"}) {
         for (const auto &[name, defined] : model[section].map()) {
@@ -266,7 +292,6 @@ Result<Project> convert(const Options &options, const Files &files)
                    "\"x-quarterdeck-docker-defaults: true\" at the top level");
     if (context.error)
         return fail(*context.error);
-    context.project.model = model.toJson().toObject();
     return context.project;
 }
 

@@ -6,6 +6,7 @@
 #include <QJsonObject>
 #include <QStringList>
 #include <functional>
+#include <memory>
 
 /// Converts Compose files to Kubernetes objects. docs/reference/compose.md has the rules.
 namespace qd::compose {
@@ -27,6 +28,9 @@ struct FileInfo {
     bool isExecutable = false;
     qint64 size = 0;
     qint64 modifiedMs = 0;
+    int mode = -1; ///< the permission bits; negative if they and the owner are unknown
+    qint64 user = 0;
+    qint64 group = 0;
 };
 
 /// The converter's only access to the outside. Paths are absolute and clean.
@@ -41,6 +45,8 @@ Files localFiles();
 
 using Variables = QMap<QString, QString>;
 
+struct Host;
+
 struct Options {
     QString directory; ///< absolute; the base of the relative paths below
     QStringList files; ///< empty: the default file and its override, here or in a parent
@@ -54,6 +60,8 @@ struct Options {
     bool transfers = false;
     /// False: those of 0.2, where they differ. The file's x-quarterdeck-docker-defaults prevails.
     bool hasDockerDefaults = true;
+    /// From deploy::composeHost(). Without it, nothing is shared, and volumes have no drivers.
+    std::shared_ptr<const Host> host = {};
 };
 
 /// For text that was pasted: sets the directory and files of `options`, and returns files that have

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/client/compose/loader.h"
 
+#include "console/client/compose/host.h"
 #include "shared/base/string_utils.h"
+#include "shared/formats/kube/json.h"
 #include "shared/formats/yaml/yaml_graph.h"
 
 #include <QFileInfo>
@@ -82,8 +84,10 @@ void forEachValue(Value &value, const std::function<void(Value &)> &visit)
 }
 
 /// An item of an override replaces the one with the same identity.
-QString identityOf(const Value &item)
+QString identityOf(const Value &item, const QString &list)
 {
+    if (list.startsWith(u"x-"))
+        return QString::fromUtf8(kube::toCompactJson({{list, item.toJson()}}));
     QString identity = item.scalar;
     for (const char *key : {"target", "published", "host_ip", "protocol", "path"})
         identity += item.fields.contains(key) ? u'\n' + item.fields.at(key).scalar : "\n";
@@ -106,9 +110,9 @@ void merge(Value &base, const Value &over, const QString &key = {})
     }
     QSet<QString> replaced;
     for (const Value &item : over.items)
-        replaced.insert(identityOf(item));
+        replaced.insert(identityOf(item, key));
     std::erase_if(
-        base.items, [&](const Value &item) { return replaced.contains(identityOf(item)); });
+        base.items, [&](const Value &item) { return replaced.contains(identityOf(item, key)); });
     base.items.insert(base.items.end(), over.items.begin(), over.items.end());
 }
 
@@ -334,6 +338,9 @@ Value loadProject(Context &context, const QStringList &paths)
     Value model = mergeFiles(context, paths);
     context.hasDockerDefaults =
         context.flag(model["x-quarterdeck-docker-defaults"], context.options.hasDockerDefaults);
+    const auto &host = context.options.host;
+    context.actsAsDockerHost = context.flag(
+        model["x-quarterdeck-docker-host"], context.hasDockerDefaults && host && host->isAdopted);
     if (context.hasDockerDefaults)
         rejectUnknownKeys(context, model);
     QStringList active = context.options.profiles;

@@ -2,6 +2,7 @@
 #include "console/client/compose/workload.h"
 #include "shared/base/string_utils.h"
 #include "shared/formats/kube/compose_options.h"
+#include "shared/formats/kube/compose_sharing.h"
 #include "shared/formats/kube/labels.h"
 
 #include <QRegularExpression>
@@ -69,11 +70,60 @@ void convertResolver(Workload &w)
     for (const Value &host : w.service["extra_hosts"].list()) {
         if (const auto match = entry.match(host.text().toLower()); match.hasMatch())
             hosts[match.captured(2)] += match.captured(1);
+        else if (host.accept(R"([\w.-]{1,253}[=:]host-gateway)"))
+            append(w.options, "gatewayNames", host.text().chopped(qstrlen(":host-gateway")));
         else
             w.context.warn(host, host.text() + " is not supported; expected NAME=ADDRESS");
     }
     for (auto host = hosts.cbegin(); host != hosts.cend(); ++host)
         append(w.pod, "hostAliases", QJsonObject{{"ip", host.key()}, {"hostnames", *host}});
+}
+
+/// A node that does not know the pod's options would give it a network of its own.
+void addNetworkGuard(Workload &w)
+{
+    const QJsonObject guard{{"name", kube::composepod::kSharedNetworkGuard}};
+    append(w.container, "envFrom", QJsonObject{{"configMapRef", guard}});
+}
+
+void leaveNetwork(Workload &w)
+{
+    if (w.service["networks"])
+        w.context.reject(w.service["networks"], "networks conflicts with network_mode");
+    w.options["noNetwork"] = true;
+    addNetworkGuard(w);
+}
+
+/// The name by which other projects know a network. Docker's is PROJECT_KEY, unless it has one.
+QString networkName(Workload &w, const QString &key)
+{
+    const Value &defined = w.model["networks"][key];
+    const Value &external = defined["external"];
+    if (external.kind == Value::Kind::Map) // the syntax of Compose 1
+        return objectName(external["name"].text());
+    const QString fallback = w.context.flag(external) ? key : w.context.project.ns + u'_' + key;
+    return objectName(defined["name"] ? defined["name"].text() : fallback);
+}
+
+/// See sharing::kNetworks. `names` are those that the service has on every network.
+void announceNetworks(Workload &w, QStringList names, QJsonObject &headless)
+{
+    names.removeAll(QString());
+    QJsonObject networks;
+    for (const auto &[key, use] : w.service["networks"].map()) {
+        networks[networkName(w, key)] = QJsonArray::fromStringList(names + use["aliases"].texts());
+        for (const char *family : {"ipv4_address", "ipv6_address"}) {
+            if (!use[family].text().isEmpty())
+                w.context.refuse(
+                    use[family],
+                    "A fixed address is not supported; remove it, and use the name " + w.key);
+        }
+    }
+    if (networks.isEmpty())
+        networks[networkName(w, "default")] = QJsonArray::fromStringList(names);
+    if (networks.keys() != QStringList{w.context.project.ns + "-default"})
+        kube::setEntry(
+            headless, "metadata.annotations", kube::sharing::kNetworks, jsonText(networks));
 }
 
 void joinNetwork(Workload &w, const Value &mode, const QString &owner)
@@ -84,11 +134,10 @@ void joinNetwork(Workload &w, const Value &mode, const QString &owner)
                 w.service[key], key + (" conflicts with network_mode; set it on " + owner));
     }
     w.context.expect(
-        mode, !w.model["services"][owner]["network_mode"].accept("service:.*"),
+        mode, !w.model["services"][owner]["network_mode"].accept("none|service:.*"),
         "a service that has a network");
     w.options["networkOf"] = objectName(owner);
-    const QJsonObject guard{{"name", kube::composepod::kSharedNetworkGuard}};
-    append(w.container, "envFrom", QJsonObject{{"configMapRef", guard}});
+    addNetworkGuard(w);
 }
 
 /// The headless Service cannot get an address later, and other clusters and older nodes need it.
@@ -116,8 +165,8 @@ void convertNetwork(Workload &w)
     const Value &mode = w.service["network_mode"];
     const Value &hostname = w.service["hostname"];
     w.context.expect(
-        mode, mode.accept("|bridge|default|host|service:.+"),
-        "the network mode bridge, host or service:NAME");
+        mode, mode.accept("|bridge|default|host|none|service:.+"),
+        "the network mode bridge, host, none or service:NAME");
     const QString owner = networkOwnerOf(w.model, w.key);
     if (w.model["services"][owner]["network_mode"].text() == u"host") {
         w.pod["hostNetwork"] = true;
@@ -125,7 +174,10 @@ void convertNetwork(Workload &w)
     } else if (owner != w.key) {
         joinNetwork(w, mode, owner);
     } else {
-        convertPorts(w);
+        if (mode.accept("none"))
+            leaveNetwork(w);
+        else
+            convertPorts(w);
         const QString label =
             kube::isDnsLabel(hostname.text()) ? hostname.text() : objectName(hostname.text());
         if (!hostname.text().isEmpty())
@@ -137,8 +189,8 @@ void convertNetwork(Workload &w)
     }
     convertResolver(w);
     w.service["expose"].texts(); // a headless Service leads to every port
-    QStringList aliases{w.key, w.service["container_name"].text(), hostname.scalar};
-    aliases += w.survey.linkAliases.value(w.key);
+    const QStringList names{w.key, w.service["container_name"].text(), hostname.scalar};
+    QStringList aliases = names + w.survey.linkAliases.value(w.key);
     for (const auto &[name, use] : w.service["networks"].map()) {
         aliases += use["aliases"].texts();
         if (name != u"default")
@@ -156,6 +208,7 @@ void convertNetwork(Workload &w)
     if (!aliases.isEmpty())
         kube::setEntry(
             headless, "metadata.annotations", "quarterdeck/dns-aliases", aliases.join(u','));
+    announceNetworks(w, names, headless);
     w.addObject("Service", w.name, headless);
     const Value &endpoints = w.service["deploy"]["endpoint_mode"];
     endpoints.accept("vip");

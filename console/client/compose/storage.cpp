@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/client/compose/host.h"
+#include "console/client/compose/sharing.h"
 #include "console/client/compose/workload.h"
 #include "shared/base/string_utils.h"
+#include "shared/formats/kube/compose_mounts.h"
 
 #include <QCryptographicHash>
 #include <QDir>
@@ -89,6 +92,18 @@ void upload(
     w.uploadItems += QJsonObject{{"key", key}, {"path", path}, {"mode", mode}};
 }
 
+/// Records how a file or directory differs from what a Secret's volume would have.
+void keepAccess(Workload &w, const QString &path, const FileInfo &info, bool isEmptyDirectory)
+{
+    const auto &host = w.context.options.host;
+    const bool isKept =
+        w.context.actsAsDockerHost && info.mode >= 0 && (!host || host->hasLocalPaths);
+    const QJsonArray usual{info.isDirectory || info.isExecutable ? 0755 : 0644, 0, 0};
+    const QJsonArray access = isKept ? QJsonArray{info.mode, info.user, info.group} : usual;
+    if (access != usual || isEmptyDirectory)
+        w.fileAccess[info.isDirectory ? QString(path + u'/') : path] = access;
+}
+
 /// Returns what follows `source` in the path of each file.
 QStringList
 uploadTree(Workload &w, const Value &source, const QString &root, const QString &suffix = {})
@@ -102,6 +117,7 @@ uploadTree(Workload &w, const Value &source, const QString &root, const QString 
         upload(
             w, source, root + suffix, w.context.read(source, path),
             info.isExecutable ? 0755 : 0644);
+        keepAccess(w, root + suffix, info, false);
         return {suffix};
     }
     const auto names = info.isDirectory ? w.context.files.list(path) : QStringList();
@@ -112,6 +128,8 @@ uploadTree(Workload &w, const Value &source, const QString &root, const QString 
         if (!isGitFile(name))
             found += uploadTree(w, source, root, suffix + u'/' + name);
     }
+    if (info.isDirectory)
+        keepAccess(w, root + suffix, info, found.isEmpty());
     return found;
 }
 
@@ -154,6 +172,8 @@ void mountProjectPath(Workload &w, const Value &entry, bool isReadOnly, const QS
             entry, shown + " is replicated too, in 1 GiB for all of the project's directories; "
                            "set x-quarterdeck-size at the top level");
     const QString path = projectPath(w.context, entry["source"]);
+    if (!w.context.files.info(entry["source"].text()).isFile)
+        w.survey.directories[path] = entry["source"].text();
     mount(w, entry["target"], claim(w, kProjectClaim), isReadOnly, path);
 }
 
@@ -186,9 +206,13 @@ void addVolume(Workload &w, const Value &entry, bool isReadOnly)
     const Value &source = entry["source"];
     const Value &defined = source ? w.definition("volumes", source) : source;
     const QString given = defined["name"].otherwise(source).text();
+    if (const QString driven = addDriverVolume(w, source); !driven.isEmpty()) {
+        entry["volume"]["nocopy"].accept("true");
+        return mount(w, entry["target"], driven, isReadOnly, entry["volume"]["subpath"].text());
+    }
+    const QString name = objectName(source ? given : w.name + entry["target"].text());
     const bool isExternal = w.context.flag(defined["external"]);
-    const QString name =
-        claim(w, objectName(source ? given : w.name + entry["target"].text()), isExternal, defined);
+    claim(w, name, borrowVolume(w, source, name) || isExternal, defined);
     if (w.survey.claimOwners.try_emplace(name, given).first->second != given)
         w.context.reject(entry, "Two volumes would share the claim " + name + "; rename one");
     if (w.survey.volumeMounts.value(source.text()) > 1 && source)
@@ -202,6 +226,8 @@ void addNodePath(Workload &w, const Value &entry, bool isReadOnly)
 {
     const QString path = entry["source"].text();
     QJsonObject source{{"path", path}};
+    if (entry["x-must-exist"]) // from resolveBoundVolumes()
+        source["type"] = "Directory";
     if (path.endsWith(u"/docker.sock")) {
         w.context.warn(entry, "This needs Docker on the node, which does not see pods");
         source["type"] = "Socket";
@@ -218,6 +244,14 @@ void addLocalPath(Workload &w, const Value &entry, bool isReadOnly)
 {
     const Value &source = entry["source"];
     const QString shown = QDir(w.context.directory).relativeFilePath(source.text());
+    const auto borrowed = borrowDirectories(w, source);
+    for (const auto &[below, part] : borrowed) {
+        const Value target = entry.make(QDir::cleanPath(entry["target"].text() + below));
+        if (below.isEmpty() || !w.mounts.contains(target.text()))
+            mount(w, target, claim(w, part.link, true), isReadOnly, part.path);
+    }
+    if (borrowed.contains(QString()))
+        return;
     w.context.spend(entry, kValueCost * w.survey.writablePaths.size());
     const bool isWritten = std::ranges::any_of(w.survey.writablePaths, [&](const QString &path) {
         return isPathWithin(path, source.text()) || isPathWithin(source.text(), path);
@@ -226,7 +260,10 @@ void addLocalPath(Workload &w, const Value &entry, bool isReadOnly)
         addTransfer(w, source, isWritten))
         return mountProjectPath(w, entry, isReadOnly, shown);
     const QString root = QString::number(w.uploadItems.size());
+    const QJsonObject earlierAccess = w.fileAccess;
     const QStringList files = uploadTree(w, source, root);
+    if (files.isEmpty()) // the next mount gets the same root
+        w.fileAccess = earlierAccess;
     if (!isReadOnly && !files.isEmpty())
         w.context.warn(
             entry, "Files uploaded from " + shown + " are read-only; add :ro to confirm");
@@ -285,10 +322,14 @@ void addMount(Workload &w, const Value &entry)
 void addGrant(Workload &w, const QString &section, const Value &entry)
 {
     const Value &defined = w.definition(section, entry.make(entry["source"].text()));
-    // Files belong to root, so a mode that is meant for another owner would lock that one out.
+    // On an older node files belong to root, so a mode for another owner would lock that one out.
     const qint64 mode =
         entry["uid"] || entry["gid"] ? 0444 : w.context.number(entry["mode"], 0444, 0) & 0777;
     const QString path = QString::number(w.uploadItems.size());
+    if (w.context.actsAsDockerHost && (entry["uid"] || entry["gid"]))
+        w.fileAccess[path] = QJsonArray{
+            w.context.number(entry["mode"], 0444, 0) & 0777, w.context.number(entry["uid"], 0),
+            w.context.number(entry["gid"], 0)};
     const QString variable = defined["environment"].text();
     const Value &file = defined["file"];
     if (!file && !defined["content"] && !w.context.variables.contains(variable))
@@ -329,8 +370,13 @@ void convertStorage(Workload &w)
             addGrant(w, section, entry);
     }
     if (!w.uploadItems.isEmpty()) {
+        QJsonObject secret;
+        if (!w.fileAccess.isEmpty())
+            kube::setEntry(
+                secret, "metadata.annotations", kube::composepod::kFileAccess,
+                jsonText(w.fileAccess));
         const QJsonObject source{
-            {"secretName", w.addSecret("files", w.uploads)}, {"items", w.uploadItems}};
+            {"secretName", w.addSecret("files", w.uploads, secret)}, {"items", w.uploadItems}};
         w.volumes[kUploads] = {{"name", kUploads}, {"secret", source}};
     }
     w.annotations["quarterdeck/keep-image-volumes"] = "true";

@@ -87,6 +87,14 @@ void Context::reject(const Value &at, const QString &message)
     error->detail = {{"file", problem.file}, {"line", QString::number(at.line)}};
 }
 
+void Context::refuse(const Value &at, const QString &message)
+{
+    if (actsAsDockerHost)
+        reject(at, message);
+    else
+        warn(at, message);
+}
+
 bool Context::spend(const Value &at, qsizetype cost)
 {
     work += cost;
@@ -125,7 +133,6 @@ void Context::audit(const Value &value, const QString &path)
     static const QStringList kinds{"", "a single value", "a list", "a mapping"};
     static const Variables hints{
         {"driver_opts", "; the default driver and options apply"},
-        {"external", "; other projects' services are at SERVICE.PROJECT"},
         {"logging", "; the output goes to the node's journal"}};
     if (!value || value.isHandled || !spend(value, path.size()))
         return;

@@ -68,9 +68,12 @@ struct Context {
     /// Only for variablesOf(). Then an invalid or missing value is no error.
     std::optional<QMap<QString, Variable>> references;
     bool hasDockerDefaults = true;
+    bool actsAsDockerHost = false; ///< Host::isAdopted, or the file's x-quarterdeck-docker-host
 
     void warn(const Value &at, const QString &message);
     void reject(const Value &at, const QString &message);
+    /// For what cannot work, but was no error in 0.3: rejects with actsAsDockerHost, or else warns.
+    void refuse(const Value &at, const QString &message);
     bool spend(const Value &at, qsizetype cost);
     QByteArray read(const Value &at, const QString &path);
     QString readText(const Value &path);

@@ -22,6 +22,16 @@ struct Survey {
     std::set<QString> taken; ///< the names of objects and the published ports so far
     std::map<QString, QString> claimOwners;
     std::map<QString, QString> converted;
+
+    /// A directory that another project holds.
+    struct Loan {
+        QString holder; ///< NAMESPACE/NAME
+        QString path;   ///< in the holder
+    };
+    std::map<QString, Loan> loans;      ///< by projectPath()
+    std::map<QString, QString> holders; ///< by the name of their links
+    Variables directories;              ///< the local ones in the project's claim, by projectPath()
+    QString beside;                     ///< a holder whose node that claim needs
 };
 
 /// One service while it is converted.
@@ -41,7 +51,8 @@ struct Workload {
     QJsonObject uploads;
     QJsonArray uploadItems;
     qsizetype uploadedBytes = 0;
-    QJsonObject options = {}; ///< see composepod::kOptions
+    QJsonObject options = {};    ///< see composepod::kOptions
+    QJsonObject fileAccess = {}; ///< see composepod::kFileAccess
 
     QJsonObject labels() const
     {
@@ -49,12 +60,13 @@ struct Workload {
     }
     void addObject(const QString &kind, const QString &id, QJsonObject object);
     /// Returns its name. A change of the data replaces the pods.
-    QString addSecret(const QString &suffix, const QJsonObject &data);
+    QString addSecret(const QString &suffix, const QJsonObject &data, QJsonObject secret = {});
     /// The top-level definition of a volume, network, secret or config.
     const Value &definition(const QString &section, const Value &reference);
 };
 
 void append(QJsonObject &object, std::string_view path, const QJsonValue &value);
+QString jsonText(const QJsonObject &object);
 
 void convertContainer(Workload &workload);
 /// Returns the name of the image.
@@ -68,6 +80,12 @@ void convertRoutes(Context &context, Survey &survey, const Value &model);
 QString networkOwnerOf(const Value &model, QString key);
 /// Returns the name of the pod's volume.
 QString addProjectClaim(Workload &workload);
+/// The platform and GPUs.
+void convertHardware(Workload &workload);
+/// Turns the mounts of volumes whose `driver_opts` bind a directory into bind mounts.
+void resolveBoundVolumes(Context &context, Value &model);
+/// Returns the name of the pod's volume; empty if this top-level volume is an ordinary claim.
+QString addDriverVolume(Workload &workload, const Value &source);
 void convertStorage(Workload &workload);
 /// The place of a local path in the project's claim; empty for a path on the node.
 QString projectPath(const Context &context, const Value &source);

@@ -77,6 +77,18 @@ QString templateVariable(const QJsonObject &variable)
     return QString::fromLatin1(stringAt(variable, "name").toLatin1()).replace(unusable, "_");
 }
 
+/// A hash stands for the words that a name cannot have.
+QString nameForTitle(const QString &title)
+{
+    static const QRegularExpression punctuation(R"([\W_]+)");
+    static const QRegularExpression otherScript(R"((?!\p{Latin})\p{L})");
+    const QString words = QString(title).replace(punctuation, " ").trimmed();
+    if (!words.isEmpty() && !title.contains(otherScript))
+        return compose::objectName(words);
+    const QString stem = words.isEmpty() ? QStringLiteral("app") : words;
+    return compose::objectName(stem + u'-' + sha256Hex(title.toUtf8()).left(6));
+}
+
 QString containerAsCompose(const QJsonObject &entry, const QString &name)
 {
     QJsonObject file;
@@ -150,9 +162,7 @@ Result<QJsonObject> templateInput(const QJsonObject &entry)
         kube::toCompactJson(entry).size() <= kMaxTemplateBytes, "The template is too long"));
     QD_TRY(require(type >= ContainerTemplate && type <= EdgeStack, "Unknown type of template"));
     QD_TRY(require(stringAt(entry, "platform") != u"windows", "This template needs Windows"));
-    static const QRegularExpression punctuation(R"([\W_]+)");
-    QString name = entry["name"].toString(stringAt(entry, "title"));
-    name = compose::objectName(name.replace(punctuation, " ").trimmed());
+    const QString name = nameForTitle(entry["name"].toString(stringAt(entry, "title")));
     QJsonObject hints;
     kube::StringMap lines;
     for (const QJsonObject &variable : kube::objectsAt(entry, "env")) {

@@ -109,7 +109,7 @@ class OneNode(DataCase):
         self.kubectl("-n", self.ns, "annotate", "pod", first, "controller.kubernetes.io/pod-deletion-cost=-1")
         self.compose("up")
         kept = self.shell("db", "cat /db/a")
-        self.assertNotEqual(kept.strip(), first)
+        self.assertEqual(kept, "survivor-db-2\n")
         self.compose("up", V="2")
         self.assertEqual(self.shell("db", "cat /db/a"), kept)
 

@@ -2,6 +2,7 @@
 // quarterdeck-monitor: the main process of a native container's unit. The agent starts it.
 #include "agent/containers/native/monitor/commands.h"
 #include "agent/containers/native/monitor/freezer.h"
+#include "agent/containers/native/monitor/init_command.h"
 #include "agent/containers/native/monitor/process.h"
 #include "agent/containers/native/monitor/protocol.h"
 
@@ -71,6 +72,8 @@ int main(int argc, char **argv)
     if (words.size() > 2 && words[0] == "freeze")
         return freeze(
             std::chrono::milliseconds(atoi(words[1].c_str())), {words.begin() + 2, words.end()});
+    if (words.size() > 1 && words[0] == "init")
+        return qd::monitor::runAsInit(argv + 2);
     if (words.size() == 1 && words[0] == "pause") { // PID 1 of a pod's shared namespace
         prctl(PR_SET_DUMPABLE, 0);
         signal(SIGCHLD, SIG_IGN); // reaps orphans

@@ -4,6 +4,7 @@
 #include "agent/kube/kinds/replication.h"
 #include "shared/base/shutdown.h"
 #include "shared/formats/kube/compose_options.h"
+#include "shared/formats/kube/labels.h"
 #include "shared/formats/kube/pod.h"
 
 namespace qd::kube::controllers {
@@ -93,7 +94,11 @@ newOwnClaim(const State &state, const Object &workload, const Object &pod, const
 void giveOwnClaim(const State &state, const ObjectPtr &pod, Plan &plan)
 {
     Q_ASSERT(composepod::ownVolumeOf(pod->json).isEmpty());
-    for (int number = 0;; ++number) {
+    // The claim's number follows from the host name, which withHostname() later derives from it.
+    const QString hostname = stringAt(pod->json, "spec.hostname");
+    const bool isNumbered = stringAt(plan.subject->json, "spec.template.spec.hostname").isEmpty() &&
+                            matchesWhole(hostname, R"(.*-[1-9]\d{0,3})");
+    for (int number = isNumbered ? hostname.section(u'-', -1).toInt() - 1 : 0;; ++number) {
         const QString name = ownClaimPrefix(pod->json) + QString::number(number);
         const ObjectPtr claim = state.find({kinds::kClaim, pod->key.ns, name});
         if (!claim)
@@ -152,6 +157,66 @@ bool keepsSucceededReplicas(const Object &set)
     return composepod::endsOnSuccess(set.json) && integerAt(set.json, "spec.replicas", 1) > 0;
 }
 
+/// On a claim: the host name under which the service's first replica has written its data.
+QString hostnameKeyOf(const QJsonObject &pod)
+{
+    return "hostname.quarterdeck/" + composepod::serviceOf(pod);
+}
+
+/// A pod of an earlier release has its own name as its host name. Its successors inherit that.
+void recordHostname(const State &state, const Object &pod, Plan &plan)
+{
+    if (!stringAt(pod.json, "spec.hostname").isEmpty() ||
+        integerAt(plan.subject->json, "spec.replicas") != 1)
+        return;
+    const QString key = hostnameKeyOf(pod.json);
+    for (const Key &each : kinds::claimsOf(pod.json)) {
+        const ObjectPtr claim = state.find(each);
+        if (!claim || each.ns != pod.key.ns || !annotationOf(claim->json, key).isEmpty())
+            continue;
+        QJsonObject json = claim->json;
+        setEntry(json, "metadata.annotations", key, pod.key.name);
+        plan.update(claim, json);
+    }
+}
+
+/// PROJECT-SERVICE-NUMBER, as Docker names the container. Replicas count from 1.
+QString replicaHostname(const State &state, const QJsonObject &pod, int number)
+{
+    for (const Key &key : number == 1 ? kinds::claimsOf(pod) : QList<Key>()) {
+        const ObjectPtr claim = state.find(key);
+        if (claim && isDnsLabel(annotationOf(claim->json, hostnameKeyOf(pod))))
+            return annotationOf(claim->json, hostnameKeyOf(pod));
+    }
+    constexpr qsizetype kMaxStemLength = 56;
+    const QString project = stringMapAt(pod, "metadata.labels").value("app.kubernetes.io/instance");
+    const QString stem = project + u'-' + composepod::serviceOf(pod);
+    return stem.left(kMaxStemLength) + u'-' + QString::number(number);
+}
+
+/// Programs such as RabbitMQ file their data under the host name, so a pod takes its predecessor's.
+/// Names are distinct only within the workload: a new version may start beside the old one.
+QJsonObject withHostname(const State &state, const Plan &plan, QJsonObject pod)
+{
+    if (!stringAt(pod, "spec.hostname").isEmpty())
+        return pod;
+    QSet<QString> taken;
+    for (const ObjectPtr &other : state.dependentsOf(plan.subject->uid)) {
+        if (!other->deleting && !isPodTerminal(other->json))
+            taken << stringAt(other->json, "spec.hostname") << other->key.name;
+    }
+    for (const Action &action : plan.actions)
+        taken << stringAt(action.json, "spec.hostname");
+    // A replica's own claim decides, so that the name stays with its data.
+    const QString own = stringAt(composepod::ownVolumeOf(pod), "persistentVolumeClaim.claimName");
+    int number = own.section(u'-', -1).toUShort() + 1;
+    while (taken.contains(replicaHostname(state, pod, number)))
+        ++number;
+    if (const QString name = replicaHostname(state, pod, number); isDnsLabel(name))
+        setAt(pod, "spec.hostname", name);
+    return pod;
+}
+
 void maintainServicePod(const State &state, const ObjectPtr &pod, Plan &plan)
 {
     const QString name =
@@ -161,6 +226,8 @@ void maintainServicePod(const State &state, const ObjectPtr &pod, Plan &plan)
     if (const ObjectPtr claim = state.find({kinds::kClaim, pod->key.ns, name}))
         plan.update(claim, withPinning(state, pod->json, claim->json));
     plan.update(pod, withStopLevel(state, plan.subject, withRestartRule(*plan.subject, pod->json)));
+    if (plan.actions.empty())
+        recordHostname(state, *pod, plan);
 }
 
 void markSpareClaims(const State &state, Plan &plan)
@@ -196,26 +263,9 @@ QJsonObject onProjectNode(const State &state, const QString &ns, const QJsonObje
     return withClaimVolume(pod, anchor->key.name, anchor->key.name);
 }
 
-} // namespace
-
-qint64 succeededReplicas(const Input &input, const Object &set)
+QJsonObject withInheritedClaims(const State &state, const Plan &plan, const QJsonObject &pod)
 {
-    if (!keepsSucceededReplicas(set))
-        return 0;
-    qint64 count = 0;
-    for (const auto &[name, pod] : input.index.podsOf(set))
-        count += pod.phase == PodInfo::Phase::Succeeded && !pod.deleting;
-    return std::max(count, annotationOf(set.json, composepod::kSucceeded).toLongLong());
-}
-
-QJsonObject withServiceState(const State &state, const Plan &plan, QJsonObject pod)
-{
-    if (composepod::serviceOf(pod).isEmpty() || !composepod::ownVolumeOf(pod).isEmpty())
-        return pod;
     const QString &ns = plan.subject->key.ns;
-    pod = withStopLevel(state, plan.subject, pod);
-    if (composepod::endsOnSuccess(plan.subject->json))
-        setEntry(pod, "metadata.annotations", composepod::kRestart, "on-failure");
     std::vector<ObjectPtr> claims = state.inNamespace(kinds::kClaim, ns);
     std::stable_partition(claims.begin(), claims.end(), [](const ObjectPtr &claim) {
         return annotationOf(claim->json, kSpareClaim) != u"true";
@@ -236,6 +286,28 @@ QJsonObject withServiceState(const State &state, const Plan &plan, QJsonObject p
         objectAt(pod, "spec.nodeSelector").isEmpty())
         return withClaimVolume(pod, anchor->key.name, anchor->key.name);
     return onProjectNode(state, ns, pod);
+}
+
+} // namespace
+
+qint64 succeededReplicas(const Input &input, const Object &set)
+{
+    if (!keepsSucceededReplicas(set))
+        return 0;
+    qint64 count = 0;
+    for (const auto &[name, pod] : input.index.podsOf(set))
+        count += pod.phase == PodInfo::Phase::Succeeded && !pod.deleting;
+    return std::max(count, annotationOf(set.json, composepod::kSucceeded).toLongLong());
+}
+
+QJsonObject withServiceState(const State &state, const Plan &plan, QJsonObject pod)
+{
+    if (composepod::serviceOf(pod).isEmpty() || !composepod::ownVolumeOf(pod).isEmpty())
+        return pod;
+    pod = withStopLevel(state, plan.subject, pod);
+    if (composepod::endsOnSuccess(plan.subject->json))
+        setEntry(pod, "metadata.annotations", composepod::kRestart, "on-failure");
+    return withHostname(state, plan, withInheritedClaims(state, plan, pod));
 }
 
 void maintainServicePods(const Input &input, Plan &plan)

@@ -10,7 +10,7 @@ namespace qd::kube::controllers {
 
 /// The replicas that have succeeded and stay ended, even if their pods are gone.
 qint64 succeededReplicas(const Input &input, const Object &set);
-/// Adds a new pod's restart rule, and the claims that its predecessor was given.
+/// Adds a new pod's restart rule, and the claims and host name that its predecessor was given.
 QJsonObject withServiceState(const State &state, const Plan &plan, QJsonObject pod);
 /// Gives the subject's existing pods their claims and restart rule. It adds only to an empty plan,
 /// so that a refused claim holds up nothing else.

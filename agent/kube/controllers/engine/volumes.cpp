@@ -3,6 +3,7 @@
 #include "agent/kube/controllers/engine/pod_volumes.h"
 #include "agent/kube/core/controller_manager.h"
 #include "agent/kube/kinds/csi.h"
+#include "agent/kube/kinds/shared_claims.h"
 #include "agent/kube/kinds/volume_place.h"
 #include "agent/kube/scheduling/engine/volume_needs.h"
 #include "shared/formats/kube/compose_pod.h"
@@ -20,9 +21,8 @@ constexpr qint64 kNoticeIntervalMs = 1'800'000;
 /// A pod on a node that uses the claim; null if there is none.
 ObjectPtr consumerOf(const State &state, const Object &claim)
 {
-    for (const ObjectPtr &pod : state.inNamespace(Kind::Pod, claim.key.ns)) {
-        if (!pod->nodeName.isEmpty() && !isPodTerminal(pod->json) &&
-            kinds::claimsOf(pod->json).contains(claim.key))
+    for (const ObjectPtr &pod : kinds::podsOfClaim(state, claim)) {
+        if (!pod->nodeName.isEmpty() && !isPodTerminal(pod->json))
             return pod;
     }
     return nullptr;
@@ -31,18 +31,16 @@ ObjectPtr consumerOf(const State &state, const Object &claim)
 /// A short Job may never be seen running.
 bool hasRunWith(const State &state, const Object &claim)
 {
-    return std::ranges::any_of(
-        state.inNamespace(Kind::Pod, claim.key.ns), [&](const ObjectPtr &pod) {
-            const QString phase = stringAt(pod->json, "status.phase");
-            // A pod that is older may have had an earlier claim of this name.
-            const bool hasSucceeded =
-                phase == u"Succeeded" && stringAt(pod->json, "metadata.creationTimestamp") >=
-                                             stringAt(claim.json, "metadata.creationTimestamp");
-            // A running pod may have been given a claim whose directory does not exist yet.
-            return (phase == u"Running" || hasSucceeded) &&
-                   !isConditionTrue(pod->json, composepod::kNeedsClaim) &&
-                   kinds::claimsOf(pod->json).contains(claim.key);
-        });
+    return std::ranges::any_of(kinds::podsOfClaim(state, claim), [&](const ObjectPtr &pod) {
+        const QString phase = stringAt(pod->json, "status.phase");
+        // A pod that is older may have had an earlier claim of this name.
+        const bool hasSucceeded =
+            phase == u"Succeeded" && stringAt(pod->json, "metadata.creationTimestamp") >=
+                                         stringAt(claim.json, "metadata.creationTimestamp");
+        // A running pod may have been given a claim whose directory does not exist yet.
+        return (phase == u"Running" || hasSucceeded) &&
+               !isConditionTrue(pod->json, composepod::kNeedsClaim);
+    });
 }
 
 /// An object that is created from an export names a claim that it has never had here. Releasing
@@ -238,6 +236,19 @@ void findOrProvisionVolume(const State &state, qint64 nowMs, Plan &plan)
         plan.notices.append(pendingNotice(state, claim, provisioner));
 }
 
+/// A holder lists its links' namespaces, and a link shows whether its holder exists.
+void addSharingWork(const State &state, const Change &change, std::vector<Work> &work)
+{
+    for (const ObjectPtr &version : {change.before, change.after}) {
+        if (version && !kinds::holderOf(*version).name.isEmpty())
+            work.push_back({Controller::Claim, kinds::holderOf(*version)});
+    }
+    if (change.before && change.after)
+        return;
+    for (const ObjectPtr &link : kinds::linksTo(state, change.object().key))
+        work.push_back({Controller::Claim, link->key});
+}
+
 void addPendingClaims(const State &state, std::vector<Work> &work)
 {
     for (const auto &[key, claim] : state.all(kinds::kClaim)) {
@@ -254,6 +265,12 @@ void reconcileClaim(const Input &input, Plan &plan)
     if (claim.deleting) {
         if (!consumerOf(input.state, claim))
             plan.update(plan.subject, withoutFinalizer(claim.json, kinds::kClaimFinalizer));
+    } else if (const Key holder = kinds::holderOf(claim); !holder.name.isEmpty()) {
+        QJsonObject json = claim.json;
+        setAt(json, "status.phase", input.state.find(holder) ? "Bound" : "Lost");
+        plan.update(plan.subject, json);
+    } else if (const auto shared = kinds::withNewBorrowers(input.state, claim)) {
+        plan.update(plan.subject, *shared);
     } else if (const ObjectPtr volume = kinds::boundVolumeOf(input.state, claim)) {
         bindClaim(input.state, volume, plan);
     } else if (stringAt(claim.json, "status.phase") == u"Bound") {
@@ -299,6 +316,7 @@ void addStorageWork(const State &state, const Change &change, std::vector<Work> 
         for (const Key &claim : kinds::claimsOf(object.json))
             work.push_back({Controller::Claim, claim});
     } else if (change.kind() == kinds::kClaim) {
+        addSharingWork(state, change, work);
         for (const QString &name :
              {stringAt(object.json, "spec.volumeName"), QString("pvc-" + object.uid)})
             work.push_back({Controller::Volume, {kinds::kVolume, {}, name}});

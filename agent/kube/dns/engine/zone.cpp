@@ -185,13 +185,32 @@ std::optional<Records> Zone::find(const Name &name, Type type, qint64 nowUs) con
     return !stored && isApex ? Records() : stored;
 }
 
+/// Clients of Docker's resolver, such as nginx, use no search list, and musl uses none for a name
+/// with a dot. The project's own names come first, then those on its networks, then
+/// SERVICE.PROJECT.
+Name Zone::complete(const Client &client, const Name &name) const
+{
+    const auto exists = [this](const Name &full) {
+        return m_stable.contains(full) || m_records.contains(full);
+    };
+    const Name own = domains().services + Name{client.ns.toLatin1()};
+    const Name bare = isAtOrBelow(name, own) ? name.mid(own.size()) : name;
+    if (exists(own + bare))
+        return own + bare;
+    if (const auto peer = client.findPeer ? client.findPeer(bare) : std::nullopt)
+        return domains().services + Name{peer->ns.toLatin1(), peer->name.toLatin1()};
+    // A namespace called "local" must not capture complete names.
+    for (const Name *suffix : {&domains().services, &domains().cluster}) {
+        if (apexOf(name).isEmpty() && exists(*suffix + name))
+            return *suffix + name;
+    }
+    return name;
+}
+
 std::optional<Records>
 Zone::findFor(const Client &client, const Name &name, Type type, qint64 nowUs) const
 {
-    // Clients of Docker's resolver, such as nginx, use no search list.
-    Name full = client.ns.isEmpty() ? name : domains().services + Name{client.ns.toLatin1()} + name;
-    if (!m_stable.contains(full) && !m_records.contains(full))
-        full = name;
+    Name full = client.ns.isEmpty() ? name : complete(client, name);
     if (!client.originalNs.isEmpty() &&
         isAtOrBelow(full, domains().services + Name{client.originalNs.toLatin1()}))
         full[domains().services.size()] = client.drillNs.toLatin1();

@@ -22,6 +22,8 @@ struct Client {
     /// Its queries never leave the node.
     QString drillNs = {};
     QString originalNs = {};
+    /// The Service that has a name on one of the client's networks. May be null.
+    std::function<std::optional<Key>(const Name &)> findPeer = {};
 };
 
 /// The names for which the cluster is authoritative.
@@ -46,6 +48,8 @@ private:
 
     /// Empty if the name does not exist.
     std::optional<Records> find(const Name &name, Type type, qint64 nowUs) const;
+    /// The name in the zone that a Compose service means; else the name itself.
+    Name complete(const Client &client, const Name &name) const;
     /// As find(), with the stable addresses and bare names of Compose services.
     std::optional<Records>
     findFor(const Client &client, const Name &name, Type type, qint64 nowUs) const;

@@ -2,10 +2,13 @@
 #include "agent/kube/kubelet/engine/claimed_volume.h"
 
 #include "agent/kube/kinds/csi.h"
+#include "agent/kube/kinds/shared_claims.h"
 #include "agent/kube/kinds/volume_place.h"
 #include "agent/kube/scheduling/engine/volume_needs.h"
 #include "shared/base/invalid.h"
 #include "shared/base/string_utils.h"
+#include "shared/formats/kube/compose_mounts.h"
+#include "shared/formats/kube/compose_options.h"
 
 namespace qd::kube::kubelet {
 namespace {
@@ -16,6 +19,14 @@ ClaimedVolume exportedVolume(const QJsonObject &source, const QStringList &optio
         .nfs = NfsExport{
             stringAt(source, "server"), stringAt(source, "path"), boolAt(source, "readOnly"),
             options}};
+}
+
+QStringList nfsOptionsOf(const QJsonObject &pod, const QJsonObject &volume)
+{
+    const StringMap byVolume = stringMapAt(composepod::optionsOf(pod), "nfsOptions");
+    QStringList options = byVolume.value(stringAt(volume, "name")).split(u',');
+    options.removeIf(std::not_fn(composepod::isPlainNfsOption));
+    return options;
 }
 
 ClaimedVolume
@@ -95,7 +106,9 @@ resolveClaims(const State &state, const QJsonObject &pod, const QString &stateDi
     ClaimedVolumes resolved;
     for (const QJsonObject &each : objectsAt(pod, "spec.volumes")) {
         if (each.contains(u"nfs"))
-            resolved.insert(stringAt(each, "name"), exportedVolume(objectAt(each, "nfs"), {}));
+            resolved.insert(
+                stringAt(each, "name"),
+                exportedVolume(objectAt(each, "nfs"), nfsOptionsOf(pod, each)));
         const Key key = kinds::claimOfPodVolume(pod, each);
         const QString &name = key.name;
         if (name.isEmpty())
@@ -105,7 +118,7 @@ resolveClaims(const State &state, const QJsonObject &pod, const QString &stateDi
             claim->controllerUid != stringAt(pod, "metadata.uid"))
             return fail(code::conflict, "PVC " + name + " was not created for this pod");
         const ObjectPtr volume = claim ? kinds::boundVolumeOf(state, *claim) : nullptr;
-        if (!volume || !node)
+        if (!volume || !node || !kinds::isOpenTo(*claim, stringAt(pod, "metadata.namespace")))
             return fail(code::notFound, "persistentvolumeclaim \"" + name + "\" is not bound");
         if (!scheduling::reachOf(*volume).selects(scheduling::NodeTraits::of(node->json)))
             return fail(

@@ -46,6 +46,13 @@ QStringList planUlimits(
     return lowered;
 }
 
+bool hasOwnInit(const QJsonObject &pod)
+{
+    return boolAt(pod, "spec.shareProcessNamespace") && !composepod::serviceOf(pod).isEmpty() &&
+           arrayAt(pod, "spec.containers").size() == 1 &&
+           arrayAt(pod, "spec.initContainers").isEmpty();
+}
+
 QList<DeviceRequest> takeDevices(ContainerPlan &plan)
 {
     QList<DeviceRequest> devices;
@@ -63,7 +70,8 @@ QList<DeviceRequest> takeDevices(ContainerPlan &plan)
 
 QJsonObject withoutNetworkGuard(const QJsonObject &pod, QJsonObject container)
 {
-    if (stringAt(composepod::optionsOf(pod), "networkOf").isEmpty())
+    const QJsonObject options = composepod::optionsOf(pod);
+    if (stringAt(options, "networkOf").isEmpty() && !boolAt(options, "noNetwork"))
         return container;
     QJsonArray sources;
     for (const QJsonObject &source : objectsAt(container, "envFrom")) {

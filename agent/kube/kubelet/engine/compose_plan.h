@@ -15,10 +15,15 @@ QStringList planUlimits(
     nativeruntime::Process &process, const QJsonObject &options,
     const QMap<QString, qint64> &ceilings);
 
+/// Whether the pod is a service with `init: true`, which the converter expresses as a shared PID
+/// namespace. Its PID 1 must have the service's user and output, so it gets no container "POD".
+bool hasOwnInit(const QJsonObject &pod);
+
 /// Removes the mounts that stand for devices.
 QList<DeviceRequest> takeDevices(ContainerPlan &plan);
 
-/// The container without its reference to composepod::kSharedNetworkGuard, if the pod shares one.
+/// The container without its reference to composepod::kSharedNetworkGuard, if the pod shares a
+/// network or has none.
 QJsonObject withoutNetworkGuard(const QJsonObject &pod, QJsonObject container);
 
 } // namespace qd::kube::kubelet

@@ -190,6 +190,10 @@ QString podResolvConf(const QJsonObject &pod, const NodeFacts &node)
         const QStringList own{
             stringAt(pod, "metadata.namespace") + u'.' + services, services, kClusterDomain};
         resolver = {{dnsAddress(node.serviceRange)}, own + resolver.searches, {"ndots:5"}};
+        // The node's search domains must not capture outside names. The cluster's DNS completes
+        // its own names for a Compose service, if it can tell the pod by its address.
+        if (!composepod::serviceOf(pod).isEmpty() && !boolAt(pod, "spec.hostNetwork"))
+            resolver.options = QStringList{"ndots:1"};
     }
     resolver.servers += stringsAt(pod, "spec.dnsConfig.nameservers");
     resolver.searches += stringsAt(pod, "spec.dnsConfig.searches");
@@ -235,6 +239,8 @@ nativeruntime::SandboxSpec planPodSandbox(const QJsonObject &pod, const NodeFact
         std::ranges::transform(words, words.begin(), asWord);
         spec.extraHosts += words.join(u'\t') + u'\n';
     }
+    for (const QString &name : stringsAt(composepod::optionsOf(pod), "gatewayNames"))
+        spec.extraHosts += node.address + u'\t' + asWord(name) + u'\n';
     if (boolAt(pod, "spec.hostNetwork"))
         return spec;
     spec.network = QStringLiteral("bridge");

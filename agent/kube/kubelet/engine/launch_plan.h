@@ -13,6 +13,7 @@ struct NodeFacts {
     quint64 capabilities = 0; ///< the agent's bounding set
     qint64 memoryBytes = 0;
     network::Subnet serviceRange = network::kDefaultServiceRange;
+    QString address = {};
 };
 
 struct VolumeMount {

@@ -5,6 +5,9 @@
 #include "agent/kube/core/static_pod.h"
 #include "agent/kube/kinds/storage.h"
 #include "agent/kube/kubelet/engine/pod_machine.h"
+#include "shared/formats/kube/compose_mounts.h"
+#include "shared/formats/kube/compose_pod.h"
+#include "shared/formats/kube/compose_sharing.h"
 #include "shared/formats/kube/quantity.h"
 
 namespace qd::kube::kubelet {
@@ -236,6 +239,31 @@ Result<void> projectData(
     return {};
 }
 
+/// Every file and directory gets an access, so that removing an entry restores the usual one.
+void addFileAccess(ProjectedFiles &files, const PodInputs &inputs, const QJsonObject &reference)
+{
+    const ObjectPtr secret = inputs.state.find(referencedKey(inputs.pod, Kind::Secret, reference));
+    if (!secret || composepod::serviceOf(inputs.pod).isEmpty() ||
+        integerAt(inputs.pod, "spec.securityContext.fsGroup", -1) >= 0)
+        return;
+    const QJsonObject given =
+        sharing::objectIn(annotationOf(secret->json, composepod::kFileAccess));
+    constexpr int kMaxDepth = 32;
+    for (const QString &path : files.keys() + given.keys()) {
+        for (int depth = 0; depth < std::min<qsizetype>(path.count(u'/'), kMaxDepth); ++depth) {
+            if (const QString parent = path.section(u'/', 0, depth);
+                parent != u"." && !files.contains(parent))
+                files.insert(parent, {.mode = 0755, .isDirectory = true});
+        }
+    }
+    for (auto file = files.begin(); file != files.end(); ++file) {
+        const QJsonArray access = given[file.key() + (file->isDirectory ? "/" : "")].toArray();
+        file->access = FileAccess{
+            access.at(0).toInt(file->mode), quint32(access.at(1).toInteger()),
+            quint32(access.at(2).toInteger())};
+    }
+}
+
 /// The runAsUser of all containers; negative if one has none or they differ.
 qint64 commonUserOf(const QJsonObject &pod)
 {
@@ -345,6 +373,8 @@ Result<ProjectedFiles> projectVolume(const PodInputs &inputs, const QJsonObject 
                 stringAt(item, "path"), {value->toUtf8(), int(integerAt(item, "mode", mode))});
         }
     }
+    if (volume.contains(u"secret"))
+        addFileAccess(files, inputs, objectAt(volume, "secret"));
     ProjectedFiles normalized;
     for (auto file = files.cbegin(); file != files.cend(); ++file) {
         QStringList names = file.key().split(u'/', Qt::SkipEmptyParts);

@@ -31,10 +31,20 @@ QString expandVariables(const QString &text, const Variables &variables);
 /// Service variables, envFrom and env.
 Result<Variables> containerVariables(const PodInputs &inputs, const QJsonObject &container);
 
+struct FileAccess {
+    int mode = 0;
+    quint32 user = 0;
+    quint32 group = 0;
+};
+
 struct ProjectedFile {
     QByteArray content;
     int mode = 0;
     qint64 owner = -1; ///< a user ID; negative: root
+    /// Of a Compose service's files. It prevails, and changes in place: a new version of the volume
+    /// would empty the directories that a running container has mounted.
+    std::optional<FileAccess> access = {};
+    bool isDirectory = false;
 };
 /// By relative path.
 using ProjectedFiles = QMap<QString, ProjectedFile>;

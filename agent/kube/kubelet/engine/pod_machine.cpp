@@ -23,6 +23,11 @@ struct ProbeKind {
 constexpr ProbeKind kProbeKinds[] = {
     {"startupProbe", "Startup"}, {"livenessProbe", "Liveness"}, {"readinessProbe", "Readiness"}};
 
+/// Docker's back-off, for Compose services.
+constexpr qint64 kDockerMinBackOffMs = 200;
+constexpr qint64 kDockerMaxBackOffMs = 60'000;
+constexpr qint64 kDockerStableRunMs = 10'000;
+
 qint64 backOffMs(qint64 firstMs, int failures)
 {
     constexpr int kMaxDoublings = 16;
@@ -550,13 +555,17 @@ int PodMachine::failuresOf(const Slot &slot) const
     if (!slot.current)
         return 0;
     const Run &run = *slot.current;
-    const bool wasStable = run.startedMs > 0 && run.finishedMs - run.startedMs >= kStableRunMs;
+    const qint64 stableMs =
+        composepod::serviceOf(m_pod).isEmpty() ? kStableRunMs : kDockerStableRunMs;
+    const bool wasStable = run.startedMs > 0 && run.finishedMs - run.startedMs >= stableMs;
     return wasStable || run.image != slot.image() || run.sandbox != m_seen.sandbox ? 0
                                                                                    : run.failures;
 }
 
 qint64 PodMachine::restartDelayMs(const Slot &slot) const
 {
+    if (!composepod::serviceOf(m_pod).isEmpty())
+        return std::min(backOffMs(kDockerMinBackOffMs, failuresOf(slot)), kDockerMaxBackOffMs);
     return backOffMs(kMinBackOffMs, failuresOf(slot));
 }
 

@@ -213,7 +213,7 @@ QJsonObject PodMachine::waitingState(const Slot &slot) const
     if (!slot.problem.code.isEmpty()) {
         state = {{"reason", slot.problem.code}, {"message", slot.problem.message}};
     } else if (slot.hasExited()) {
-        const qint64 seconds = restartDelayMs(slot) / 1000;
+        const qint64 seconds = (restartDelayMs(slot) + 999) / 1000;
         const QString delay = (seconds < 60 ? QString() : QString::number(seconds / 60) + u'm') +
                               QString::number(seconds % 60) + u's';
         state = {

@@ -10,6 +10,7 @@
 #include "agent/kube/kinds/rbac.h"
 #include "agent/kube/kinds/resource_limits.h"
 #include "agent/kube/kinds/runtime_class.h"
+#include "agent/kube/kinds/shared_claims.h"
 #include "agent/kube/registry/engine/controller_fields.h"
 #include "agent/kube/registry/engine/generated_fields.h"
 #include "agent/kube/registry/engine/pod_admission.h"
@@ -291,6 +292,7 @@ generate(const Inputs &in, const Versioned &as, Body &body, const WriteOptions &
         if (options.user.name.isEmpty()) // from a template of version 0.1
             removeAt(object, "spec.ephemeralContainers");
         kinds::applyLimitDefaults(in.state, object);
+        QD_TRY(kinds::resolveLinks(in.state, in.key, object));
         setIfAbsent(object, "spec.serviceAccountName", "default");
         QD_TRY_ASSIGN(notes, applyServiceAccount(in, object));
         QD_TRY_ASSIGN(runtimeNotes, kinds::applyRuntimeClass(in.state, object));

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/kinds/custom_resources.h"
 #include "agent/kube/kinds/disruption_budget.h"
+#include "agent/kube/kinds/shared_claims.h"
 #include "agent/kube/registry/engine/decision.h"
 #include "shared/formats/kube/pod.h"
 #include "shared/formats/kube/status.h"
@@ -32,7 +33,7 @@ Result<void> checkDeletable(const Inputs &in, const DeleteOptions &options)
         return mismatch(
             "ResourceVersion", QString::number(options.resourceVersion),
             QString::number(in.current->resourceVersion));
-    return {};
+    return kinds::checkNotBorrowed(in.state, in.key);
 }
 
 QStringList finalizersForDeletion(const Object &object, Propagation propagation)

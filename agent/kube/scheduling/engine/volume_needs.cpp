@@ -3,8 +3,10 @@
 
 #include "agent/kube/core/owners.h"
 #include "agent/kube/kinds/csi.h"
+#include "agent/kube/kinds/shared_claims.h"
 #include "agent/kube/kinds/volume_place.h"
 #include "agent/kube/scheduling/engine/csi_needs.h"
+#include "shared/formats/kube/compose_sharing.h"
 
 namespace qd::kube::scheduling {
 namespace {
@@ -56,6 +58,10 @@ nodesForClaim(const State &state, const Key &key, const ClaimUsers &users)
     if (const QString provisioner = kinds::provisionerOf(state, *claim);
         !isReserved && !provisioner.isEmpty()) {
         NodeConstraints any;
+        const Key beside = kinds::claimAt(annotationOf(claim->json, sharing::kBeside));
+        const ObjectPtr other = state.find(beside);
+        if (const ObjectPtr volume = other ? kinds::boundVolumeOf(state, *other) : nullptr)
+            any = reachOf(*volume);
         if (provisioner == kinds::kReplicatedProvisioner ||
             annotationOf(claim->json, kinds::kReplicatedMark) == u"true")
             any.nodeSelector.requirements.append(

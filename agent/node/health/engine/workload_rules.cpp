@@ -5,6 +5,7 @@
 #include "agent/kube/kinds/api_service.h"
 #include "agent/kube/kinds/storage.h"
 #include "agent/kube/kinds/workloads.h"
+#include "shared/formats/kube/compose_pod.h"
 #include "shared/formats/kube/labels.h"
 #include "shared/formats/kube/pod.h"
 
@@ -111,6 +112,8 @@ public:
             if (stringAt(entry.second->json, "status.phase") == u"Lost")
                 addFailing(entry.first, Severity::Error, "It has lost its PersistentVolume");
         }
+        for (const auto &entry : m_state.all(Kind::Pod))
+            checkSlowCrashes(*entry.second);
         for (const auto &entry : m_state.all(kinds::kCronJob))
             checkLatestJob(*entry.second);
         for (const auto &entry : m_state.all(Kind::Node))
@@ -148,6 +151,29 @@ private:
         if (fails)
             addFailing(object.key, Severity::Warning, stringAt(condition, "message"));
         return fails;
+    }
+
+    /// A Compose service that has run for 10 s restarts at once, so it is never seen backing off.
+    /// The problem ends when a run has lasted twice as long as the previous one.
+    void checkSlowCrashes(const Object &pod)
+    {
+        constexpr qint64 kMinRestarts = 3;
+        constexpr qint64 kMinRunMs = 10'000;
+        constexpr qint64 kMaxRunMs = 600'000;
+        if (pod.deleting || !pod.labels.contains(QStringLiteral("app.kubernetes.io/component")) ||
+            composepod::serviceOf(pod.json.only({"metadata.annotations", "metadata.labels"}))
+                .isEmpty())
+            return;
+        const QJsonObject status = objectsAt(pod.json, "status.containerStatuses").value(0);
+        const QJsonObject last = objectAt(status, "lastState.terminated");
+        const qint64 sinceMs = ageMs(last, "finishedAt");
+        const qint64 runMs = ageMs(last, "startedAt") - sinceMs;
+        const bool hasCrashed = matchesWhole(stringAt(last, "reason"), "Error|OOMKilled");
+        if (hasCrashed && integerAt(status, "restartCount") >= kMinRestarts && runMs >= kMinRunMs &&
+            runMs < kMaxRunMs && sinceMs < 2 * runMs)
+            addFailing(
+                pod.key, Severity::Warning,
+                QStringLiteral("It keeps exiting with code %1").arg(integerAt(last, "exitCode")));
     }
 
     void checkPressure(const Object &node)

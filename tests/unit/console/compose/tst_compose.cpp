@@ -296,7 +296,7 @@ private Q_SLOTS:
              {"logging: {driver: gelf}", "devices: [vendor/gpu=all]", "build: .",
               "restart: sometimes", "ports: ['22:22']", "user: $U", "deploy: {mode: global}",
               "volumes: ['./conf:/c']", "volumes: ['./none.conf:/c']", "command: a && b",
-              "extra_hosts: ['h:host-gateway']", "security_opt: ['seccomp:x']"}) {
+              "extra_hosts: ['h:nowhere']", "security_opt: ['seccomp:x']"}) {
             const QString problems = problemsOf(convertService(setting));
             QVERIFY2(problems.startsWith("compose.yaml:4: "), qPrintable(setting + problems));
         }
@@ -328,7 +328,7 @@ private Q_SLOTS:
             {"volumes: ['v:/v']", "not defined"},
             {"env_file: none", "Cannot read"},
             {"mem_limit: lots", "a size"},
-            {"network_mode: none", "network mode"},
+            {"network_mode: container:x", "network mode"},
             {"volumes: ['a_b:/a', 'a-b:/b']\nvolumes: {a_b: , a-b: }", "share the claim"},
             {"ports: [1-65535]", "limit"},
             {"user: " + QByteArray("${U-").repeated(99) + QByteArray(99, '}'), "too deeply"}};

@@ -158,6 +158,25 @@ private Q_SLOTS:
         QCOMPARE(node.exit("a", 1), "start a");
     }
 
+    void aComposeServiceBacksOffAsUnderDocker()
+    {
+        SimulatedNode node("{'containers':[{'name':'a'}]}");
+        setEntry(node.pod, "metadata.annotations", "quarterdeck/keep-image-volumes", "true");
+        setEntry(node.pod, "metadata.labels", "app.kubernetes.io/component", "a");
+        node.machine = PodMachine(node.pod);
+        node.run();
+        QCOMPARE(node.exit("a", 1), "start a");
+        for (const int delay : {1, 1, 1, 2, 4, 7, 13, 26, 52, 60, 60}) { // rounded up
+            QCOMPARE(node.exit("a", 1), "");
+            QCOMPARE(node.run(delay - 1), "");
+            QCOMPARE(node.run(1), "start a");
+        }
+        for (const int exitCode : {0, 0, 1}) {
+            node.run(10);
+            QCOMPARE(node.exit("a", exitCode), "start a");
+        }
+    }
+
     void followsTheRestartPolicy()
     {
         SimulatedNode never("{'restartPolicy':'Never','containers':[{'name':'a'},{'name':'b'}]}");

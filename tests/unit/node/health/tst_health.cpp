@@ -186,6 +186,22 @@ private Q_SLOTS:
         QCOMPARE(clusterProblems(ring.facts).value(0).id, "node.cordoned/n1");
     }
 
+    void aComposeServiceThatRestartsWithoutBackingOffIsReported()
+    {
+        for (const QByteArray reason : {"Error", "Completed"}) {
+            kube::State state;
+            put(state, kube::Kind::Pod, "web",
+                "'metadata': {'labels': {'app.kubernetes.io/component': 'web'},"
+                "'annotations': {'quarterdeck/keep-image-volumes': 'true'}},"
+                "'status': {'containerStatuses': [{'restartCount': 3, 'lastState': {'terminated': {"
+                "'startedAt': '1970-01-01T00:00:10Z', 'finishedAt': '1970-01-01T00:00:40Z',"
+                "'reason': '" +
+                    reason + "'}}}]}");
+            QCOMPARE(workloadProblems(state, 99'000).size(), reason == "Error" ? 1 : 0);
+            QCOMPARE(workloadProblems(state, 100'000).size(), 0);
+        }
+    }
+
     void aDeploymentIsReportedOnceItsPodsAreOverdue()
     {
         kube::State state = neverReady();

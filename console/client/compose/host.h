@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "console/client/compose/compose.h"
+
+namespace qd::compose {
+
+inline const QString kGpuResource = QStringLiteral("nvidia.com/gpu");
+
+/// A claim that exists. shared/formats/kube/compose_sharing.h explains holders and links.
+struct StoredClaim {
+    QString ns;
+    QString name;
+    QString project = {};
+    QString volumeName = {}; ///< empty if the Compose file gave none
+    QString holder = {};     ///< of a link, as NAMESPACE/NAME
+    /// See sharing::kDirectories. Unknown for a claim of an earlier release.
+    std::optional<QMap<QString, QString>> directories = {};
+    QString node = {}; ///< empty if it is not tied to one
+
+    QString id() const { return ns + u'/' + name; }
+};
+
+struct HostNode {
+    QString architecture;
+    qint64 gpus = 0;
+};
+
+/// What Docker would know of its host: the cluster, as far as the user can see it.
+struct Host {
+    /// Those of the project's namespace and of all that it may share with, the oldest first.
+    QList<StoredClaim> claims = {};
+    QList<HostNode> nodes = {}; ///< empty: unknown
+    /// The cluster has the default "docker-host". Without it, what an earlier release deployed with
+    /// a warning or as a separate copy stays so.
+    bool isAdopted = true;
+    /// The project's paths are those of a user's computer, and not of a checkout or of pasted text.
+    bool hasLocalPaths = true;
+
+    /// By NAMESPACE/NAME; null if there is none.
+    const StoredClaim *find(const QString &id) const
+    {
+        const auto found = std::ranges::find(claims, id, &StoredClaim::id);
+        return found == claims.end() ? nullptr : &*found;
+    }
+};
+
+} // namespace qd::compose

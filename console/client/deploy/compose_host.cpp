@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/client/deploy/compose_host.h"
+
+#include "console/client/compose/host.h"
+#include "shared/formats/kube/cluster_defaults.h"
+#include "shared/formats/kube/compose_sharing.h"
+#include "shared/formats/kube/drill.h"
+#include "shared/formats/kube/quantity.h"
+#include "shared/formats/kube/status.h"
+
+namespace qd::deploy {
+namespace {
+
+using kube::stringAt;
+namespace sharing = kube::sharing;
+
+/// In all namespaces; empty if the user may not list them.
+Task<QList<QJsonObject>> visibleObjects(kubeclient::Client client, kube::Resource type)
+{
+    auto listing = client.list(type, {});
+    const auto listed = co_await listing;
+    if (!listed && kube::hasReason(listed.error(), "Forbidden"))
+        co_return QList<QJsonObject>();
+    QD_CO_TRY(listed);
+    co_return listed->items;
+}
+
+compose::StoredClaim storedClaimOf(const QJsonObject &claim, const kube::StringMap &nodesByVolume)
+{
+    compose::StoredClaim stored{
+        .ns = stringAt(claim, "metadata.namespace"),
+        .name = stringAt(claim, "metadata.name"),
+        .project = kube::stringMapAt(claim, "metadata.labels").value(compose::kProjectLabel),
+        .volumeName = kube::annotationOf(claim, sharing::kVolumeName),
+        .holder = sharing::holderOf(claim),
+        .node = nodesByVolume.value(stringAt(claim, "spec.volumeName"))};
+    if (const QString paths = kube::annotationOf(claim, sharing::kDirectories); !paths.isEmpty())
+        stored.directories = kube::stringMapAt({{"paths", sharing::objectIn(paths)}}, "paths");
+    return stored;
+}
+
+/// The namespaces that `ns`, which need not exist yet, may share with.
+QStringList partnersOf(const QString &ns, const QList<QJsonObject> &namespaces)
+{
+    QStringList names;
+    for (const QJsonObject &each : namespaces) {
+        const QString name = stringAt(each, "metadata.name");
+        if (sharing::isUnconfined(kube::stringMapAt(each, "metadata.labels")) &&
+            !kube::drill::isNamespace(name))
+            names += name;
+        else if (name == ns)
+            return {};
+    }
+    return names;
+}
+
+Task<QList<compose::StoredClaim>>
+storedClaims(kubeclient::Client client, QString ns, QStringList partners)
+{
+    auto claims = co_await visibleObjects(client, claimResource());
+    QD_CO_TRY(claims);
+    kube::StringMap nodesByVolume;
+    if (claims->isEmpty()) {
+        auto listing = client.list(claimResource(), {.ns = ns});
+        QD_CO_TRY_ASSIGN(own, co_await listing);
+        *claims = own->items;
+    } else {
+        const kube::Resource type{{}, "PersistentVolume", {}, "persistentvolumes"};
+        QD_CO_TRY_ASSIGN(volumes, co_await visibleObjects(client, type));
+        for (const QJsonObject &volume : std::as_const(*volumes))
+            nodesByVolume[stringAt(volume, "metadata.name")] =
+                stringAt(volume, "spec.csi.volumeAttributes.node");
+    }
+    std::ranges::stable_sort(*claims, {}, [](const QJsonObject &claim) {
+        return stringAt(claim, "metadata.creationTimestamp");
+    });
+    QList<compose::StoredClaim> stored;
+    for (const QJsonObject &claim : std::as_const(*claims)) {
+        const QString home = stringAt(claim, "metadata.namespace");
+        if (home == ns ||
+            (partners.contains(home) && stringAt(claim, "metadata.deletionTimestamp").isEmpty()))
+            stored += storedClaimOf(claim, nodesByVolume);
+    }
+    co_return stored;
+}
+
+} // namespace
+
+Task<std::shared_ptr<const compose::Host>>
+composeHost(kubeclient::Client client, QString ns, bool hasLocalPaths)
+{
+    using kube::Kind;
+    QD_CO_TRY_ASSIGN(namespaces, co_await visibleObjects(client, resourceOf(Kind::Namespace)));
+    const QStringList partners = partnersOf(ns, *namespaces);
+    const auto claims = co_await storedClaims(client, ns, partners);
+    if (!claims && kube::hasReason(claims.error(), "Forbidden"))
+        co_return std::shared_ptr<const compose::Host>();
+    QD_CO_TRY(claims);
+    compose::Host host{.claims = *claims, .hasLocalPaths = hasLocalPaths};
+    host.isAdopted = std::ranges::any_of(*namespaces, [](const QJsonObject &each) {
+        const QString name = stringAt(each, "metadata.name");
+        return name == u"kube-system" && kube::isAdopted(each, "docker-host");
+    });
+    QD_CO_TRY_ASSIGN(nodes, co_await visibleObjects(client, resourceOf(Kind::Node)));
+    for (const QJsonObject &node : std::as_const(*nodes))
+        host.nodes += compose::HostNode{
+            kube::stringMapAt(node, "metadata.labels").value("kubernetes.io/arch"),
+            kube::unitsOf(kube::objectAt(node, "status.capacity").value(compose::kGpuResource))};
+    co_return std::make_shared<const compose::Host>(host);
+}
+
+} // namespace qd::deploy

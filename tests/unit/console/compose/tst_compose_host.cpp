@@ -1,0 +1,164 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/client/compose/host.h"
+#include "console/client/deploy/catalogue.h"
+#include "shared/formats/kube/json.h"
+#include "tests/support/compose_files.h"
+#include "tests/support/proof.h"
+
+using namespace qd;
+using compose::Host;
+using compose::StoredClaim;
+
+namespace {
+
+/// The error, or else the warnings and the objects without quotes, for the service `a` in /shop.
+QString outcomeOn(const Host &host, const QByteArray &settings)
+{
+    const auto project = test::convertTree(
+        {{"compose.yaml", "services:\n  a:\n    image: i\n    " + settings + '\n'}},
+        {.transfers = true, .host = std::make_shared<Host>(host)});
+    if (!project)
+        return "error " + project.error().text();
+    QString text;
+    for (const compose::Warning &warning : project->warnings)
+        text += "warning " + warning.message;
+    for (const QJsonObject &object : project->objects)
+        text += QString::fromUtf8(kube::toCompactJson(object)).remove(u'"').remove(u'\\');
+    return text;
+}
+
+/// A part that starts with "!" must be absent.
+void expectParts(const QString &outcome, const QStringList &parts)
+{
+    for (const QString &part : parts) {
+        const bool isWanted = !part.startsWith(u'!');
+        QVERIFY2(
+            outcome.contains(part.mid(isWanted ? 0 : 1)) == isWanted,
+            qPrintable(part + " in " + outcome));
+    }
+}
+
+StoredClaim holding(const QString &ns, const QString &directory)
+{
+    return {
+        .ns = ns,
+        .name = compose::kProjectClaim,
+        .directories = compose::Variables{{"project/_parent" + directory, directory}}};
+}
+
+} // namespace
+
+class TestComposeHost : public QObject {
+    Q_OBJECT
+private Q_SLOTS:
+    void aVolumeNeverChangesItsPlace()
+    {
+        const QByteArray file = "volumes: [v:/v, w:/w]\nvolumes: {v: {name: books}, w: }";
+        const StoredClaim other{.ns = "one", .name = "books", .volumeName = "books", .node = "n1"};
+        expectParts(outcomeOn({}, file), {"volume-name:books", "!warning"});
+        expectParts(outcomeOn({{other}}, file), {"shared-from:one/books"});
+        expectParts(outcomeOn({{{"one", "books", "one"}}}, file), {"!shared-from", "!error"});
+        for (const Host &host : {Host{{other, {"shop", "books"}}}, Host{{other}, {}, false}})
+            expectParts(outcomeOn(host, file), {"one/books has a separate copy", "!shared-from"});
+        const StoredClaim link{.ns = "shop", .name = "books", .holder = "two/books"};
+        expectParts(outcomeOn({{other, link}}, file), {"shared-from:two/books", "!warning"});
+        const StoredClaim apart{.ns = "shop", .name = "w", .node = "n2"};
+        expectParts(outcomeOn({{other, apart}}, file), {"error", "volume move shop/w --to n1"});
+    }
+
+    void aDirectoryNeverChangesItsPlace()
+    {
+        const QByteArray file = "volumes: [../media/tv:/tv]";
+        const StoredClaim outer = holding("one", "/media");
+        const QString borrowed = "name:directories-of-one,subPath:project/_parent/media/tv}";
+        expectParts(outcomeOn({{outer}}, file), {borrowed, "!name:project-directories"});
+        expectParts(
+            outcomeOn({{outer, holding("two", "/media/tv/new")}}, file),
+            {borrowed, "mountPath:/tv/new,name:directories-of-two"});
+        expectParts(outcomeOn({{outer, holding("two", "/media/tv")}}, file), {"of-two", "!of-one"});
+        for (const auto &own : {holding("shop", "/media/tv/old"), {"shop", compose::kProjectClaim}})
+            expectParts(outcomeOn({{outer, own}}, file), {"separate copy", "!shared-from"});
+        Host checkout{.claims = {outer}, .hasLocalPaths = false};
+        expectParts(outcomeOn(checkout, file), {"{project/_parent/media/tv:}", "!shared-from"});
+        const QString path = "project/_parent/media/tv";
+        checkout.claims += StoredClaim{
+            "shop", "directories-of-one", "shop", {}, outer.id(), compose::Variables{{path, path}}};
+        expectParts(outcomeOn(checkout, file), {borrowed});
+        expectParts(
+            outcomeOn({{holding("one", "/shop")}}, "volumes: [./data:/data]"),
+            {"separate copy", "!shared-from"});
+    }
+
+    void aDriverWorksOrStopsTheDeployment()
+    {
+        const QMap<QByteArray, QStringList> cases{
+            {"type: none, o: 'bind,ro', device: /srv", {"{path:/srv,type:Directory}", "readOnly"}},
+            {"o: bind, device: /shop/data", {"subPath:project/data"}},
+            {"type: nfs4, o: 'addr=nas,soft', device: ':/x'",
+             {"nfs:{path:/x,server:nas}", "nfsOptions:{0:soft,vers=4}"}},
+            {"type: nfs, device: 'nas:/x'", {"nfs:{path:/x,server:nas}"}},
+            {"type: nfs, device: ':/x'", {"error", "addr=SERVER"}},
+            {"type: nfs, o: sec=krb5, device: 'nas:/x'", {"error", "sec=krb5"}},
+            {"type: tmpfs, o: size=1k", {"medium:Memory,sizeLimit:1024"}},
+            {"type: cifs, o: password=hunter2", {"error", "cifs", "!hunter2"}}};
+        for (const auto &[options, parts] : cases.asKeyValueRange()) {
+            const QByteArray file =
+                "volumes: [v:/v]\nvolumes: {v: {driver_opts: {" + options + "}}}";
+            expectParts(outcomeOn({}, file), parts + QStringList{"!warning", "!claimName:v"});
+            expectParts(outcomeOn({{{"shop", "v"}}}, file), {"keeps its data", "claimName:v"});
+        }
+    }
+
+    void aSettingWorksOrStopsTheDeployment()
+    {
+        Host host{.nodes = {{"amd64", 2}}};
+        const QMap<QByteArray, QString> working{
+            {"platform: linux/x86_64", "kubernetes.io/arch:amd64"},
+            {"gpus: all", "nvidia.com/gpu:2"},
+            {"deploy: {resources: {reservations: {devices: [{capabilities: [gpu], count: 1}]}}}",
+             "nvidia.com/gpu:1"},
+            {"deploy: {update_config: {order: start-first}}", "update-order:start-first"},
+            {"network_mode: none", "needs-a-newer-quarterdeck-node"},
+            {"extra_hosts: ['h:host-gateway']", "gatewayNames:[h]"},
+            {"configs: [{source: c, uid: 7, mode: 0400}]\nconfigs: {c: {content: x}}",
+             "file-access:{0:[256,7,0]}"},
+            {"networks: {n: {aliases: [b]}, default: }\nnetworks: {n: {external: true}}",
+             "networks:{n:[a,b],shop-default:[a]}"}};
+        for (const auto &[settings, part] : working.asKeyValueRange())
+            expectParts(outcomeOn(host, settings), {part, "!warning"});
+        for (const char *settings :
+             {"platform: linux/arm64", "gpus: [{count: 3}]", "gpus: [{device_ids: ['1']}]",
+              "networks: {default: {ipv4_address: 10.0.0.2}}",
+              "volumes: [v:/v]\nvolumes: {v: {external: true}}"}) {
+            for (const bool isAdopted : {true, false}) {
+                host.isAdopted = isAdopted;
+                expectParts(outcomeOn(host, settings), {isAdopted ? "error compose" : "warning"});
+            }
+        }
+    }
+
+    void domainsReachTheModel()
+    {
+        const auto project = test::convertTree(
+            {{"compose.yaml", "services: {a: {image: i, x-quarterdeck-domains: [{name: $D}]}}"},
+             {"compose.override.yaml", "services: {a: {x-quarterdeck-domains: [{name: b.test}]}}"},
+             {".env", "D=a.test"}});
+        QVERIFY(project && project->warnings.isEmpty());
+        QCOMPARE(
+            kube::arrayAt(project->model, "services.a.x-quarterdeck-domains"),
+            (QJsonArray{QJsonObject{{"name", "a.test"}}, QJsonObject{{"name", "b.test"}}}));
+    }
+
+    void titlesInOtherScriptsGetDistinctNames()
+    {
+        QSet<QString> names;
+        for (const char *title : {"博客", "网盘", "Вики 2", "Блог 2", "My Blog"})
+            names += kube::stringAt(
+                deploy::templateInput({{"type", 3}, {"title", title}}).value(), "name");
+        QCOMPARE(names.size(), 5);
+        QVERIFY(names.contains("my-blog"));
+    }
+};
+
+QD_TEST_MAIN(TestComposeHost)
+#include "tst_compose_host.moc"
