@@ -215,6 +215,11 @@ FocusScope {
                         revealRefusal: mayReveal.reason
                     }
                 }
+                ApplicationSettings {
+                    visible: page.tab === "variables" && count > 0
+                    actions: page.actions
+                    rows: page.info.settings ?? []
+                }
                 ApplicationPanel {
                     visible: page.tab === "history"
                     title: qsTr("History")

@@ -170,6 +170,7 @@ UiDialog {
         UnfinishedWork {
             parent: dialog.parent // also while the dialog is closed
             describe: () => flow.needsWindow ? dialog.title : ""
+            outlastsWindow: !dialog.danger
         }
         RowLayout {
             spacing: Theme.md
@@ -208,8 +209,10 @@ UiDialog {
             text: dialog.showsFields ? form.values.note ?? "" : [
                 "", "", qsTr("Select a revision to compare it with the current one."),
                 qsTr("Review the plan. Nothing has changed yet."),
-                flow.needsWindow ? qsTr("Applying the plan. Keep the main window open.")
-                                 : qsTr("Applying the plan. It finishes even if you quit."),
+                dialog.danger ? qsTr("Applying the plan. Keep the main window open.")
+                : flow.needsWindow ? qsTr("Applying the plan. If you close the window, it finishes "
+                                          + "in the background. Keep this computer on.")
+                : qsTr("Applying the plan. It finishes even if you quit."),
                 flow.log ? qsTr("The current state, and the failed container's log.")
                 : flow.error ? "" : qsTr("All steps are complete.")][dialog.stage]
         }

@@ -76,8 +76,8 @@ RowLayout {
     }
     // The input of DeployFlow.plan().
     function collect(): var {
-        const {files, envFiles} = form.values;
-        const fields = files ? {files, envFiles} : {};
+        const {files, envFiles, stored} = form.values;
+        const fields = files ? {files, envFiles, "stored": stored ?? ""} : {};
         for (const [name] of form.entries)
             fields[name] = (form.values[name] ?? "").trim();
         for (const [name] of form.lists)

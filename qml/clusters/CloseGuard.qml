@@ -28,6 +28,8 @@ Item {
                 continue;
             const name = frame.session.profile;
             for (const source of guard.declaredIn(frame)) {
+                if (!session && source.outlastsWindow)
+                    continue;
                 found.push({
                     "line": name ? qsTr("%1: %2").arg(name).arg(source.describe())
                                  : source.describe(),

@@ -6,6 +6,8 @@ import QtQuick
 Item {
     // A function that returns one line about the work, or "" if there is none.
     required property var describe
+    // The program finishes it after its window has closed, so only disconnecting loses it.
+    property bool outlastsWindow: false
 
     // The user has agreed to disconnect.
     signal discarded

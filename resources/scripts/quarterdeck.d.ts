@@ -593,6 +593,11 @@ interface Apps {
     /** Changes environment variables. */
     env(request: AppChange & {service?: string, set?: Record<string, string>, secrets?: Record<string, string>,
         unset?: string[]}): AppReply;
+    /** Adds, changes or removes a domain. `service` is NAME, NAME:PORT or PORT. An empty option is removed. */
+    domain(request: AppChange & {host: string, service?: string, options?: Record<string, string>,
+        remove?: boolean}): AppReply;
+    /** Removes settings, by the IDs in the `settings` of show(), so that the source's values apply again. */
+    reset(request: AppChange & {settings: string[]}): AppReply;
     /** Looks for newer images. */
     check(request: {name: string}): {items: {service: string, image: string, newer: boolean, error: string}[]};
     /** Whether the cluster looks for newer images by itself. */
@@ -639,6 +644,8 @@ interface DeployReply {
     /** NAMESPACE/NAME */
     key: string;
     changes: {object: string, action: "create" | "update" | "replace" | "unchanged" | "delete" | "keep"}[];
+    /** The same in terms of services, images, variables and domains. */
+    summary: string[];
     revision?: number;
     warnings: string[];
     dryRun?: boolean;

@@ -1,1 +1,1 @@
-qd_library(qd_kube_kubelet LINKS qd_kube_core qd_kube_kinds qd_kube_admission qd_kube_schema qd_kube_scheduling_engine qd_kube_nodes_engine qd_fleet qd_nativeruntime qd_images qd_http qd_grpc qd_raft)
+qd_library(qd_kube_kubelet LINKS qd_kube_core qd_kube_kinds qd_kube_admission qd_kube_schema qd_kube_scheduling_engine qd_kube_nodes_engine qd_fleet qd_nativeruntime qd_images qd_http qd_grpc qd_raft qd_uploads)

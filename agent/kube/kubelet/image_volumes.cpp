@@ -5,6 +5,7 @@
 #include "agent/containers/native/root_directory.h"
 #include "agent/kube/kinds/storage.h"
 #include "agent/kube/kubelet/pod_worker.h"
+#include "agent/kube/kubelet/uploaded_files.h"
 #include "shared/async/async.h"
 #include "shared/base/log.h"
 #include "shared/base/string_utils.h"
@@ -253,6 +254,17 @@ Task<> PodWorker::prepareImageVolumes(QString imageRoot, Action start, Container
     while (isService && m_refreshing.isRunning())
         co_await sleepFor(pause);
     const VolumeDirectories kept = keepImageVolumes(m_paths, m_machine.pod(), name, *plan);
+    if (start.attempt == 0 && isService && hasUploadedFiles(m_machine.pod())) {
+        const QJsonObject pod = m_machine.pod();
+        const auto restored =
+            co_await inWorker(m_services.workers, restoreUploadedFiles, m_paths, pod);
+        if (!restored && restored.error().code == code::io)
+            co_return restored;
+        if (!restored)
+            record(
+                {true, "UploadedFiles",
+                 "The uploaded files stay as they are: " + restored.error().text()});
+    }
     if (start.attempt == 0) {
         QD_CO_TRY(co_await fillVolumes(imageRoot, plan->mounts, kept));
         if (isService)

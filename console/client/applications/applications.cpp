@@ -20,6 +20,8 @@ constexpr Operation kOperations[] = {
     {"check", true, "name", checkImages},
     {"watch", true, "name enabled", watchImages},
     {"env", true, "name service set secrets unset wait timeout", setVariables},
+    {"domain", true, "name host service options remove wait timeout", setDomain},
+    {"reset", true, "name settings wait timeout", resetSettings},
     {"update", true, "name services image backup restore wait timeout", update},
     {"rollback", true, "name revision restore wait timeout", rollBack},
     {"backup", true, "name", backUp},
@@ -35,15 +37,15 @@ Result<void> checkField(const QString &name, const QJsonValue &value)
 {
     const auto isText = [](const QVariant &each) { return each.typeId() == QMetaType::QString; };
     const QString start = "Invalid " + name + "; expected ";
-    if (matchesWhole(name, "reveal|wait|enabled|backup|restore|replace"))
+    if (matchesWhole(name, "reveal|wait|enabled|backup|restore|replace|remove"))
         return require(value.isBool(), start + "true or false");
     if (matchesWhole(name, "timeout|replicas|revision"))
         return require(value.toInt(-1) >= 0, start + "a whole number");
-    if (matchesWhole(name, "services|unset"))
+    if (matchesWhole(name, "services|unset|settings"))
         return require(
             value.isArray() && std::ranges::all_of(value.toArray().toVariantList(), isText),
             start + "a list of names");
-    if (matchesWhole(name, "set|secrets"))
+    if (matchesWhole(name, "set|secrets|options"))
         return require(
             value.isObject() &&
                 std::ranges::all_of(value.toObject().toVariantMap().values(), isText),

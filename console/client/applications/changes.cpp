@@ -1,32 +1,53 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // The operations that deploy a new revision.
 #include "console/client/applications/target.h"
-#include "console/client/deploy/deployment.h"
+#include "console/client/definition/domains.h"
+#include "console/client/definition/pipeline.h"
+#include "console/client/definition/settings.h"
 #include "console/client/kube/discovery.h"
 
 namespace qd::applications {
 
 using namespace kube;
+using definition::Draft;
 
 namespace {
 
-/// Scaling and stopping record no revision, and must outlast a change.
-void keepReplicas(deploy::Application &app, const Objects &live)
+/// Stopping, and scaling by other tools, record nothing, and must outlast a change.
+void keepReplicas(QJsonObject &object, const QJsonObject &running, const Objects &claims)
 {
-    for (QJsonObject &object : app.objects) {
-        const auto found = std::ranges::find(live, deploy::nameOf(object), deploy::nameOf);
-        if (found == live.end() ||
-            (replicasOf(*found) > 1 && !singleWriterOf(object, live).isEmpty()))
-            continue;
-        for (const char *path : {"spec.replicas", "spec.suspend"}) {
-            if (!valueAt(object, path).isUndefined())
-                setAt(object, path, valueAt(*found, path));
-        }
+    if (running.isEmpty() || (replicasOf(running) > 1 && !singleWriterOf(object, claims).isEmpty()))
+        return;
+    for (const char *path : {"spec.replicas", "spec.suspend"}) {
+        if (!valueAt(object, path).isUndefined())
+            setAt(object, path, valueAt(running, path));
     }
 }
 
-/// The newest revision, with the images that run now.
-Task<deploy::Application> editable(const Target *target)
+QJsonObject twinIn(const Objects &objects, const QJsonObject &object)
+{
+    return objects.value(
+        std::ranges::find(objects, deploy::nameOf(object), deploy::nameOf) - objects.begin());
+}
+
+/// Keeps the replicas and images that run now, except for the settings with these IDs.
+void keepRunningValues(Draft &draft, const Group &group, const QStringList &changed = {})
+{
+    draft.adjust = [live = group.objects + group.shared, changed](Objects &objects) {
+        for (QJsonObject &object : objects) {
+            const QJsonObject running = twinIn(live, object);
+            const auto changes = [&](QLatin1String field) {
+                return changed.contains(definition::Override{serviceNameOf(object), field}.id());
+            };
+            if (!changes(definition::field::kReplicas) || isStopped(running))
+                keepReplicas(object, running, live);
+            if (!changes(definition::field::kImage) && !podTemplateOf(running).isEmpty())
+                setImage(object, stringAt(mainContainerOf(running), "image"));
+        }
+    };
+}
+
+Task<Draft> editable(const Target *target)
 {
     const QString &source = target->group.source;
     QD_CO_TRY(
@@ -34,25 +55,27 @@ Task<deploy::Application> editable(const Target *target)
     QD_CO_TRY(require(
         !source.isEmpty(), "Another tool has deployed " + target->key() +
                                "; change it there, or deploy its manifests here"));
-    QD_CO_TRY_ASSIGN(revisions, co_await readRevisions(target));
-    QD_CO_TRY(require(!revisions->isEmpty(), target->key() + " has no revision; deploy it again"));
-    deploy::Application app = revisions->first().application;
-    app.images.clear();
-    for (const QJsonObject &live : target->group.objects) {
-        const auto own = std::ranges::find(app.objects, deploy::nameOf(live), deploy::nameOf);
-        if (own != app.objects.end() && !podTemplateOf(live).isEmpty())
-            setImage(*own, stringAt(mainContainerOf(live), "image"));
-    }
-    co_return app;
+    auto draft = co_await definition::open(target->client, target->ns, target->name);
+    QD_CO_TRY(draft);
+    QD_CO_TRY(require(draft->last.number > 0, target->key() + " has no revision; deploy it again"));
+    keepRunningValues(*draft, target->group);
+    co_return draft;
 }
 
-Result<qsizetype> indexOfService(const Target &target, const deploy::Application &app)
+/// Converts the stored Compose files again, with the images that were built for them.
+Task<Draft> withStoredFiles(const Target *target, Draft draft)
 {
-    QD_TRY_ASSIGN(service, target.onlyService());
-    const auto own = std::ranges::find(app.objects, deploy::nameOf(*service), deploy::nameOf);
-    QD_TRY(
-        require(own != app.objects.end(), "The last revision lacks " + deploy::nameOf(*service)));
-    return own - app.objects.begin();
+    QD_CO_TRY_ASSIGN(input, definition::storedInput(draft.definition.source));
+    auto converted = co_await definition::withCompose(target->client, draft, *input);
+    QD_CO_TRY(converted);
+    // A variable may name the image or the replicas, so only what is stopped stays as it is.
+    converted->adjust = [live = target->group.objects](Objects &objects) {
+        for (QJsonObject &object : objects) {
+            if (const QJsonObject running = twinIn(live, object); isStopped(running))
+                keepReplicas(object, running, live);
+        }
+    };
+    co_return co_await definition::withBuiltImages(target->session, *converted);
 }
 
 /// Any operator of a namespace can rewrite its revisions, and nobody reviews this plan.
@@ -89,15 +112,10 @@ Result<QJsonObject> replyOf(Target *target, const deploy::Deployment &deployment
         {"backup", deployment.backup}};
 }
 
-Response deployRevision(Target *target, deploy::Application app, deploy::Options options)
+Response carryOut(Target *target, definition::Proposal proposal, deploy::Options options)
 {
-    keepReplicas(app, target->group.objects + target->group.shared);
-    QD_CO_TRY_ASSIGN(plan, co_await deploy::plan(target->client, app));
-    QD_CO_TRY(require(
-        plan->baseRevision == target->group.revision,
-        app.name + " was deployed meanwhile; try again"));
-    QD_CO_TRY(co_await requireHarmless(target->client, *plan));
-    target->warnings += plan->warnings;
+    QD_CO_TRY(co_await requireHarmless(target->client, proposal.plan));
+    target->warnings += proposal.plan.warnings;
     options.timeoutSeconds = target->timeoutSeconds();
     QObject following;
     auto running = fromCallback<deploy::Deployment>([&](const auto &done) {
@@ -105,28 +123,35 @@ Response deployRevision(Target *target, deploy::Application app, deploy::Options
             if (state.isInCluster && !target->waits())
                 done(state);
         };
-        deploy::runDeployment(target->client, *plan, options, {target->progress, detach})
-            .spawn(&following, done);
+        definition::Executor executor{target->client, {target->progress, detach}};
+        executor.helm = target->direct ? target->direct : &target->session;
+        definition::execute(executor, proposal, options).spawn(&following, done);
     });
     QD_CO_TRY_ASSIGN(deployment, co_await running);
     co_await yield(); // leaves the deployment's task before `following` cancels it
     co_return replyOf(target, *deployment);
 }
 
-Response rollBackRelease(Target *target, deploy::Revision revision, deploy::Revision newest)
+Response deployRevision(Target *target, Draft draft, deploy::Options options)
 {
-    const deploy::Application &app = revision.application;
-    const deploy::Plan plan{
-        app, deploy::compare(newest.application.objects, app.objects), {}, newest.number};
-    QD_CO_TRY(co_await requireHarmless(target->client, plan));
-    if (!stringAt(app.input, "hooks").isEmpty())
+    QD_CO_TRY(require(
+        draft.last.number == target->group.revision,
+        target->name + " was deployed meanwhile; try again"));
+    QD_CO_TRY_ASSIGN(proposal, co_await definition::propose(target->client, draft));
+    if (draft.definition.settings.domains != draft.stored.settings.domains)
+        target->warnings +=
+            target->orWarn(co_await definition::domainWarnings(target->session, *proposal));
+    co_return co_await carryOut(target, *proposal, options);
+}
+
+Response
+rollBackRelease(Target *target, const deploy::Revision &revision, const deploy::Revision &newest)
+{
+    definition::Proposal proposal = definition::proposeChartRollback(revision, newest);
+    proposal.helm.insert(1, "--no-hooks");
+    if (!stringAt(revision.application.input, "hooks").isEmpty())
         target->warnings += QStringLiteral("The chart's hooks were not run");
-    auto running = deploy::runHelmDeployment(
-        target->direct ? *target->direct : target->session, plan,
-        {"rollback", "--no-hooks", app.name, QString::number(revision.number)},
-        {.timeoutSeconds = target->timeoutSeconds()}, {target->progress});
-    QD_CO_TRY_ASSIGN(deployment, co_await running);
-    co_return replyOf(target, *deployment);
+    return carryOut(target, proposal, {});
 }
 
 Response rollBackTemplate(Target *target, QJsonObject old)
@@ -155,35 +180,90 @@ Task<int> revisionAwaitingData(const Target *target, QList<deploy::Revision> all
 
 Response setVariables(Target *target)
 {
-    auto app = co_await editable(target);
-    QD_CO_TRY(app);
-    QD_CO_TRY_ASSIGN(index, indexOfService(*target, *app));
-    QD_CO_TRY(editVariables(*app, *index, target->request));
-    app->note = "Variables of " + serviceNameOf(app->objects.at(*index));
-    if (app->source != u"form")
-        target->warnings += QObject::tr("Change its files too, or deploying them undoes this");
+    auto draft = co_await editable(target);
+    QD_CO_TRY(draft);
+    QD_CO_TRY_ASSIGN(service, target->onlyService());
+    const StringMap hidden = stringMapAt(target->request, "secrets");
+    const StringMap plain = stringMapAt(target->request, "set");
+    const QStringList unset = stringsAt(target->request, "unset");
+    const QStringList names = hidden.keys() + plain.keys() + unset;
+    QD_CO_TRY(require(!names.isEmpty(), "Name a variable to set or unset"));
+    for (const QString &name : names) {
+        QD_CO_TRY(require(names.count(name) == 1, name + " is named twice"));
+        definition::Override change{
+            serviceNameOf(*service), definition::field::kEnv, {}, name, hidden.contains(name)};
+        if (!unset.contains(name))
+            change.value = hidden.value(name, plain.value(name));
+        QD_CO_TRY(definition::setValue(draft->definition, change));
+    }
+    draft->note = "Variables of " + serviceNameOf(*service);
     const deploy::Options options;
-    co_return co_await deployRevision(target, *app, options);
+    co_return co_await deployRevision(target, *draft, options);
+}
+
+Response setDomain(Target *target)
+{
+    auto draft = co_await editable(target);
+    QD_CO_TRY(draft);
+    const definition::Domain domain{
+        target->text("host").toLower(), target->text("service"),
+        stringMapAt(target->request, "options")};
+    if (boolAt(target->request, "remove"))
+        QD_CO_TRY(definition::removeDomain(draft->definition, domain.host));
+    else
+        definition::setDomain(draft->definition, domain);
+    draft->note = "Domain " + domain.host;
+    const deploy::Options options;
+    co_return co_await deployRevision(target, *draft, options);
+}
+
+Response resetSettings(Target *target)
+{
+    auto draft = co_await editable(target);
+    QD_CO_TRY(draft);
+    const QStringList ids = stringsAt(target->request, "settings");
+    QD_CO_TRY(require(!ids.isEmpty(), "Name a setting to remove"));
+    for (const QString &id : ids)
+        QD_CO_TRY(definition::removeSetting(draft->definition.settings, id));
+    keepRunningValues(*draft, target->group, ids);
+    if (draft->definition.settings.variables != draft->stored.settings.variables)
+        draft = co_await withStoredFiles(target, *draft);
+    QD_CO_TRY(draft);
+    draft->note = "Reset of " + ids.join(", ");
+    const deploy::Options options;
+    co_return co_await deployRevision(target, *draft, options);
+}
+
+Task<> recordReplicas(Target *target, QString service, qint64 replicas)
+{
+    if (replicas == 0 || target->group.revision == 0 || target->group.source == u"helm")
+        co_return {};
+    auto draft = co_await definition::open(target->client, target->ns, target->name);
+    QD_CO_TRY(draft);
+    const auto recorded =
+        co_await definition::recordReplicas(target->client, *draft, service, replicas);
+    if (!recorded)
+        target->warnings += "The next deployment will undo this. " + recorded.error().text();
+    co_return {};
 }
 
 Response update(Target *target)
 {
-    auto app = co_await editable(target);
-    QD_CO_TRY(app);
+    auto draft = co_await editable(target);
+    QD_CO_TRY(draft);
     QD_CO_TRY_ASSIGN(services, target->services());
     deploy::Options options{.pullsNewest = true, .backsUp = boolAt(target->request, "backup")};
     options.restoresData = boolAt(target->request, "restore");
     std::ranges::transform(*services, std::back_inserter(options.pullsOnly), deploy::nameOf);
-    app->note = "Update";
+    draft->note = "Update";
     if (const QString image = target->text("image"); !image.isEmpty()) {
-        QD_CO_TRY_ASSIGN(index, indexOfService(*target, *app));
-        setImage(app->objects[*index], image);
-        if (app->source == u"form")
-            app->input["image"] = image;
-        else
-            target->warnings += QObject::tr("Change its files too, or deploying them undoes this");
+        QD_CO_TRY_ASSIGN(service, target->onlyService());
+        const definition::Override change{
+            serviceNameOf(*service), definition::field::kImage, image};
+        QD_CO_TRY(definition::setValue(draft->definition, change));
+        keepRunningValues(*draft, target->group, QStringList(change.id()));
     }
-    QD_CO_TRY_ASSIGN(reply, co_await deployRevision(target, *app, options));
+    QD_CO_TRY_ASSIGN(reply, co_await deployRevision(target, *draft, options));
     if (target->group.hasNewerImage) // the tag may have moved only for another architecture
         target->orWarn(co_await checkImages(target));
     co_return reply;
@@ -216,13 +296,20 @@ Response rollBack(Target *target)
         QD_CO_TRY(require(
             !options.restoreFrom.isEmpty(), "No backup was taken when that revision was replaced"));
     }
-    deploy::Application app = chosen->application;
-    app.note = "Rollback to " + QString::number(chosen->number);
+    const deploy::Application &app = chosen->application;
     if (app.source == u"helm")
         co_return co_await rollBackRelease(target, *chosen, all->first());
     if (app.source == u"deployment")
         co_return co_await rollBackTemplate(target, app.objects.first());
-    co_return co_await deployRevision(target, app, options);
+    auto draft = definition::rollbackTo(*all, chosen - all->begin());
+    QD_CO_TRY(draft);
+    const Objects live = target->group.objects + target->group.shared;
+    draft->adjust = [restore = draft->adjust, live](Objects &objects) {
+        restore(objects);
+        for (QJsonObject &object : objects)
+            keepReplicas(object, twinIn(live, object), live);
+    };
+    co_return co_await deployRevision(target, *draft, options);
 }
 
 } // namespace qd::applications

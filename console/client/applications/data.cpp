@@ -2,6 +2,7 @@
 // Backups, removal and the trash.
 #include "console/client/applications/target.h"
 #include "console/client/compose/compose.h"
+#include "console/client/definition/pipeline.h"
 #include "shared/formats/codec/codec.h"
 #include "shared/protocol/api/methods/backup.h"
 
@@ -149,7 +150,7 @@ Response removeApplication(Target *target)
     deploy::Removal removal{data != u"keep"};
     if (app.source == u"compose" && data != u"all")
         removal.keptClaims += compose::kProjectClaim;
-    QD_CO_TRY_ASSIGN(plan, co_await deploy::planRemoval(target->client, app, removal));
+    QD_CO_TRY_ASSIGN(plan, co_await definition::planRemoval(target->client, app, removal, false));
     target->warnings += plan->warnings;
     if (app.source == u"helm")
         target->warnings += QStringLiteral("The chart's hooks were not run");

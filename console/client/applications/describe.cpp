@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/client/applications/target.h"
+#include "console/client/definition/record.h"
+#include "console/client/definition/settings.h"
 #include "console/client/deploy/deployment.h"
 #include "shared/formats/codec/codec.h"
 #include "shared/formats/kube/labels.h"
@@ -181,6 +183,31 @@ Task<QJsonArray> volumeRows(Target *target)
     co_return rows;
 }
 
+QJsonArray historyRows(const QList<deploy::Revision> &revisions)
+{
+    QJsonArray items;
+    for (const deploy::Revision &each : revisions)
+        items += QJsonObject{
+            {"revision", each.number},
+            {"time", each.time.toString(Qt::ISODate)},
+            {"note", each.application.note},
+            {"backup", each.backup},
+            {"state", undoneTo(revisions.value(items.size() - 1)) > 0 ? "rolledback" : ""},
+            {"images", deploy::imagesOf(each.application.objects)}};
+    return items;
+}
+
+Result<QJsonArray> settingRows(const QList<deploy::Revision> &revisions)
+{
+    QJsonArray rows;
+    if (!matchesWhole(revisions.value(0).application.source, "form|compose|manifests"))
+        return rows;
+    QD_TRY_ASSIGN(defined, definition::definitionIn(revisions));
+    for (const definition::SettingRow &row : definition::rowsOf(defined->settings))
+        rows += api::toMap(row).toJsonObject();
+    return rows;
+}
+
 Task<> readRoutes(Target *target)
 {
     Grouping &grouping = target->grouping;
@@ -268,16 +295,7 @@ Response list(Target *target)
 Response history(Target *target)
 {
     QD_CO_TRY_ASSIGN(revisions, co_await readRevisions(target));
-    QJsonArray items;
-    for (const deploy::Revision &each : *revisions)
-        items += QJsonObject{
-            {"revision", each.number},
-            {"time", each.time.toString(Qt::ISODate)},
-            {"note", each.application.note},
-            {"backup", each.backup},
-            {"state", undoneTo(revisions->value(items.size() - 1)) > 0 ? "rolledback" : ""},
-            {"images", deploy::imagesOf(each.application.objects)}};
-    co_return QJsonObject{{"items", items}};
+    co_return QJsonObject{{"items", historyRows(*revisions)}};
 }
 
 Response show(Target *target)
@@ -302,7 +320,9 @@ Response show(Target *target)
     shown.insert("domains", domainRows(*target));
     shown.insert("variables", target->orWarn(co_await variableRows(target, workloads)));
     shown.insert("volumes", target->orWarn(co_await volumeRows(target)));
-    shown.insert("history", arrayAt(target->orWarn(co_await history(target)), "items"));
+    const auto revisions = target->orWarn(co_await readRevisions(target));
+    shown.insert("history", historyRows(revisions));
+    shown.insert("settings", target->orWarn(settingRows(revisions)));
     const auto last =
         target->orWarn(co_await deploy::deployments(target->client, target->ns, target->name));
     for (const deploy::Deployment &each : last)

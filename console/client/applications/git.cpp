@@ -2,11 +2,7 @@
 #include "console/client/applications/git.h"
 
 #include "console/client/applications/target.h"
-#include "console/client/deploy/deployment.h"
-#include "console/client/deploy/logins.h"
-#include "console/client/deploy/project_origin.h"
-#include "console/client/deploy/sources.h"
-#include "console/client/project/project.h"
+#include "console/client/definition/pipeline.h"
 #include "shared/formats/kube/labels.h"
 #include "shared/formats/kube/status.h"
 #include "shared/formats/kube/yaml.h"
@@ -55,8 +51,8 @@ compose::Files filesWithin(const QString &root)
         }};
 }
 
-/// Manifests come as a project without `files`.
-Result<compose::Project> readCheckout(const Checkout &checkout, bool hasDockerDefaults)
+/// Sets `objects` if it has manifests, and otherwise returns its Compose files.
+Result<definition::ComposeInput> readCheckout(const Checkout &checkout, Objects &objects)
 {
     const compose::Files files = filesWithin(checkout.directory);
     const QFileInfo place(QDir::cleanPath(checkout.directory + u'/' + checkout.path));
@@ -68,29 +64,52 @@ Result<compose::Project> readCheckout(const Checkout &checkout, bool hasDockerDe
         .name = checkout.name,
         .environment = checkout.variables,
         .ns = checkout.ns,
-        .transfers = true,
-        .hasDockerDefaults = hasDockerDefaults};
+        .transfers = true};
+    const definition::ComposeInput input{
+        options, files, definition::setter::kGit, {.origin = definition::origin::kGit}};
     for (const QString &name : *names) {
         if (matchesWhole(name, isFile ? ".*compose.*" : R"((docker-)?compose\.ya?ml)"))
-            return compose::convert(options, files);
+            return input;
     }
-    compose::Project project;
     qsizetype leftBytes = kMaxManifestBytes;
     for (const QString &name : *names) {
         if (!isFile && !matchesWhole(name, R"([^.].*\.(ya?ml|json))"))
             continue;
         QD_TRY_ASSIGN(text, files.read(options.directory + u'/' + name, leftBytes));
         leftBytes -= text->size();
-        const auto objects = deploy::parseManifests(*text);
-        if (!objects)
-            return fail(objects.error().during(name));
-        if (isFile && objects->value(0).contains("services"))
-            return compose::convert(options, files);
-        project.objects += *objects;
+        const auto read = deploy::parseManifests(*text);
+        if (!read)
+            return fail(read.error().during(name));
+        if (isFile && read->value(0).contains("services"))
+            return input;
+        objects += *read;
     }
-    QD_TRY(require(
-        !project.objects.isEmpty(), "It has no Compose file or manifests in /" + checkout.path));
-    return project;
+    QD_TRY(require(!objects.isEmpty(), "It has no Compose file or manifests in /" + checkout.path));
+    return input;
+}
+
+Task<definition::Draft>
+withCheckout(kubeclient::Client client, definition::Draft draft, Checkout checkout)
+{
+    Objects manifests;
+    auto input = readCheckout(checkout, manifests);
+    QD_CO_TRY(input);
+    draft.note = "Commit " + checkout.commit.left(12);
+    if (!manifests.isEmpty()) {
+        draft.definition.source = {"manifests", definition::origin::kGit};
+        draft.definition.objects = manifests;
+        co_return draft;
+    }
+    input->options.profiles = draft.stored.source.compose.profiles;
+    QD_CO_TRY_ASSIGN(converted, co_await definition::withCompose(client, draft, *input));
+    QD_CO_TRY(require(
+        converted->project->builds.isEmpty(),
+        "The cluster builds no images; push them, and remove `build`"));
+    for (const compose::Upload &upload : converted->project->uploads)
+        QD_CO_TRY(require(
+            isPathWithin(QDir::cleanPath(upload.source), checkout.directory),
+            "It is outside the repository: " + upload.source));
+    co_return converted;
 }
 
 /// A commit must not start a stopped application.
@@ -107,31 +126,19 @@ Task<bool> hasStoppedService(kubeclient::Client client, deploy::Application last
 }
 
 Task<deploy::Deployment> deployFiles(
-    kubeclient::Client client, Checkout checkout, deploy::Application last, QStringList *log)
+    kubeclient::Client client, Checkout checkout, definition::Draft opened, QStringList *log)
 {
-    QD_CO_TRY_ASSIGN(isNew, co_await deploy::hasDockerDefaults(client, checkout.ns, checkout.name));
-    QD_CO_TRY_ASSIGN(read, readCheckout(checkout, *isNew));
-    QD_CO_TRY(require(
-        read->builds.isEmpty(), "The cluster builds no images; push them, and remove `build`"));
-    for (const compose::Upload &upload : read->uploads)
-        QD_CO_TRY(require(
-            isPathWithin(QDir::cleanPath(upload.source), checkout.directory),
-            "It is outside the repository: " + upload.source));
-    std::ranges::transform(read->warnings, std::back_inserter(*log), &compose::Warning::text);
-    deploy::Application app{
-        checkout.ns, checkout.name, read->files.isEmpty() ? "manifests" : "compose", read->objects};
-    app.note = "Commit " + checkout.commit.left(12);
-    for (const char *field : {"domain", "service", "logins"}) // from the console
-        setAt(app.input, field, valueAt(last.input, field));
-    if (!stringAt(app.input, "domain").isEmpty())
-        QD_CO_TRY(deploy::addDomain(app));
-    QD_CO_TRY(deploy::addLogins(app));
-    QD_CO_TRY_ASSIGN(plan, co_await deploy::plan(client, app));
-    auto uploading = project::upload(client, *read, *plan, {});
-    QD_CO_TRY_ASSIGN(rest, co_await uploading);
-    *log += plan->warnings + rest->warnings;
-    auto running = deploy::runDeployment(client, *rest, {}, {});
-    co_return co_await running;
+    QD_CO_TRY_ASSIGN(draft, co_await withCheckout(client, opened, checkout));
+    QD_CO_TRY_ASSIGN(proposal, co_await definition::propose(client, *draft));
+    std::ranges::transform(
+        proposal->project.warnings, std::back_inserter(*log), &compose::Warning::text);
+    *log += proposal->plan.warnings;
+    std::ranges::transform(
+        proposal->summary, std::back_inserter(*log), &definition::SummaryLine::text);
+    auto running = definition::execute({client}, *proposal, {});
+    QD_CO_TRY_ASSIGN(ended, co_await running);
+    *log += ended->notes;
+    co_return ended;
 }
 
 } // namespace
@@ -148,10 +155,8 @@ Task<QStringList> deployCommit(kubeclient::Client client, Checkout checkout)
         co_return QStringList(commit + " is deployed");
     if (attempts >= kMaxAttempts)
         co_return invalid(commit + " is not tried again: " + state["error"]);
-    const deploy::Application named{checkout.ns, checkout.name};
-    QD_CO_TRY_ASSIGN(revisions, co_await deploy::revisions(client, named));
-    const deploy::Application last = revisions->value(0).application;
-    QD_CO_TRY_ASSIGN(isHeld, co_await hasStoppedService(client, last));
+    QD_CO_TRY_ASSIGN(draft, co_await definition::open(client, checkout.ns, checkout.name));
+    QD_CO_TRY_ASSIGN(isHeld, co_await hasStoppedService(client, draft->last.application));
     QD_CO_TRY(require(!*isHeld, commit + " waits until all services are started"));
     const auto save = [&](int count, const QString &error) {
         state.insert(
@@ -162,7 +167,7 @@ Task<QStringList> deployCommit(kubeclient::Client client, Checkout checkout)
     };
     QD_CO_TRY(co_await save(attempts + 1, "Interrupted"));
     QStringList log;
-    const auto deployment = co_await deployFiles(client, checkout, last, &log);
+    const auto deployment = co_await deployFiles(client, checkout, *draft, &log);
     if (deployment && deployment->hasSucceeded()) {
         state["commit"] = checkout.commit;
         QD_CO_TRY(co_await save(attempts + 1, QString()));
@@ -172,7 +177,10 @@ Task<QStringList> deployCommit(kubeclient::Client client, Checkout checkout)
     const int count = hasRun ? kMaxAttempts : attempts + 1;
     QString cause = deployment ? deployment->summary() : deployment.error().text();
     cause.remove(checkout.directory + u'/');
-    for (const QString &value : std::as_const(checkout.variables)) { // viewers can read it
+    const QStringList values = checkout.variables.values() +
+                               draft->stored.source.compose.envValues.values() +
+                               definition::valuesOf(draft->stored.settings.variables).values();
+    for (const QString &value : values) { // viewers can read it
         if (value.size() >= kMinMaskedLength)
             cause.replace(value, "***");
     }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/client/applications/grouping.h"
 
-#include "console/client/applications/workloads.h"
+#include "console/client/definition/workloads.h"
 #include "shared/base/host_port.h"
 #include "shared/formats/kube/labels.h"
 

@@ -175,6 +175,7 @@ Response scale(Target *target)
     QJsonObject patch = runningPatch(*service, replicas > 0);
     setAt(patch, "spec.replicas", replicas);
     QD_CO_TRY(co_await patchWorkload(target, *service, patch));
+    QD_CO_TRY(co_await recordReplicas(target, name, replicas));
     QD_CO_TRY(co_await awaitHealthy(target, Objects(1, *service)));
     co_return messageOf(QObject::tr("Scaled %1 to %2").arg(name).arg(replicas));
 }

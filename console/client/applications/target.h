@@ -3,7 +3,7 @@
 
 #include "console/client/applications/applications.h"
 #include "console/client/applications/grouping.h"
-#include "console/client/applications/workloads.h"
+#include "console/client/definition/workloads.h"
 #include "console/client/session/calls.h"
 #include "shared/base/invalid.h"
 #include "shared/net/rpc/unknown_method.h"
@@ -90,6 +90,10 @@ Response checkImages(Target *target);
 Response watchImages(Target *target);
 // changes.cpp
 Response setVariables(Target *target);
+Response setDomain(Target *target);
+Response resetSettings(Target *target);
+/// So that later deployments keep them.
+Task<> recordReplicas(Target *target, QString service, qint64 replicas);
 Response update(Target *target);
 Response rollBack(Target *target);
 // data.cpp

@@ -35,15 +35,22 @@ bool isAnotherProject(const Deployed &deployed, const compose::Project &project)
 
 } // namespace
 
-QList<QJsonObject> objectsWithOrigin(const compose::Project &project)
+void setOrigin(QList<QJsonObject> &objects, const QString &directory)
 {
-    QList<QJsonObject> objects = project.objects;
     for (QJsonObject &object : objects) {
         const QString kind = kube::stringAt(object, "kind");
-        if (kind == u"Service" || kind == claimResource().kindName)
-            kube::setEntry(object, "metadata.annotations", kOriginAnnotation, project.directory);
+        if (!directory.isEmpty() && (kind == u"Service" || kind == claimResource().kindName))
+            kube::setEntry(object, "metadata.annotations", kOriginAnnotation, directory);
     }
-    return objects;
+}
+
+QString originOf(const QList<QJsonObject> &objects)
+{
+    for (const QJsonObject &object : objects) {
+        if (QString directory = kube::annotationOf(object, kOriginAnnotation); !directory.isEmpty())
+            return directory;
+    }
+    return {};
 }
 
 Task<QStringList> checkOrigin(kubeclient::Client client, compose::Project project)

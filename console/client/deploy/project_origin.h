@@ -7,8 +7,9 @@
 /// Where a Compose project comes from: its directory, and the release that first deployed it.
 namespace qd::deploy {
 
-/// The project's objects, with its directory recorded on the Services and claims.
-QList<QJsonObject> objectsWithOrigin(const compose::Project &project);
+/// Records the project's directory, unless that is empty, on its Services and claims.
+void setOrigin(QList<QJsonObject> &objects, const QString &directory);
+QString originOf(const QList<QJsonObject> &objects);
 /// Fails with code::conflict if what is deployed under the project's name is another project.
 /// Returns a warning if it may be.
 Task<QStringList> checkOrigin(kubeclient::Client client, compose::Project project);

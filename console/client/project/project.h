@@ -2,7 +2,7 @@
 #pragma once
 
 #include "console/client/compose/compose.h"
-#include "console/client/deploy/deploy.h"
+#include "console/client/deploy/deployment.h"
 
 /// Takes the files and images of a Compose project from this machine to the cluster. The project is
 /// converted with Options::transfers. docs/reference/compose-commands.md has the rules.
@@ -28,8 +28,10 @@ build(session::Client *session, compose::Project project, BuildOptions options, 
 /// Before applying: uploads the project's files, after creating the plan's namespace and claim.
 /// Returns the plan that remains, with only the upload's warnings. After code::unsupported, the
 /// cluster cannot receive files: convert the project without Options::transfers, and plan again.
-Task<deploy::Plan>
-upload(kubeclient::Client client, compose::Project project, deploy::Plan plan, Progress progress);
+/// A backup that `options` asks for precedes the upload, and is noted there.
+Task<deploy::Plan> upload(
+    kubeclient::Client client, compose::Project project, deploy::Plan plan, Progress progress,
+    deploy::Options *options = nullptr);
 
 struct Copy {
     QString ns;

@@ -37,29 +37,20 @@ selectServices(const compose::Project &project, const QStringList &keys, bool wi
     return names;
 }
 
-Task<deploy::Plan> planServices(
-    kubeclient::Client client, deploy::Application application, QList<QJsonObject> deployed,
-    QStringList services)
+QStringList
+profilesOf(const QStringList &keys, const compose::Options &options, const compose::Files &files)
 {
-    const auto isOthers = [&services](const QJsonObject &object) {
-        const QString service = serviceOf(object);
-        return !services.isEmpty() && !service.isEmpty() && !services.contains(service);
-    };
-    deployed.removeIf(std::not_fn(isOthers));
-    for (const QJsonObject &object : std::exchange(application.objects, {})) {
-        const qsizetype old =
-            std::ranges::find(deployed, deploy::nameOf(object), deploy::nameOf) - deployed.begin();
-        if (!isOthers(object))
-            application.objects += object;
-        else if (old < deployed.size())
-            application.objects += deployed.takeAt(old);
-    }
-    application.objects += deployed;
-    auto plan = co_await deploy::plan(client, application);
-    if (plan)
-        plan->changes.removeIf(
-            [&](const deploy::Change &change) { return isOthers(change.object); });
-    co_return plan;
+    compose::Context context{options, files}; // the conversion reports its errors
+    context.references.emplace();
+    const compose::Value model = compose::mergeFiles(context, compose::locateProject(context));
+    QStringList profiles;
+    for (const QString &key : keys)
+        profiles += model["services"][key]["profiles"].texts();
+    if (!profiles.isEmpty() && options.profiles.isEmpty()) // a given one would hide these
+        profiles += context.variables.value("COMPOSE_PROFILES")
+                        .remove(u' ')
+                        .split(u',', Qt::SkipEmptyParts);
+    return profiles;
 }
 
 } // namespace qd::project

@@ -10,9 +10,8 @@ QString serviceOf(const QJsonObject &object);
 /// The names of these services' objects.
 Result<QStringList>
 selectServices(const compose::Project &project, const QStringList &keys, bool withDependencies);
-/// Changes only `services`, unless that is empty. The revision keeps the others from `deployed`.
-Task<deploy::Plan> planServices(
-    kubeclient::Client client, deploy::Application application, QList<QJsonObject> deployed,
-    QStringList services);
+/// The profiles of these services, which naming them activates.
+QStringList
+profilesOf(const QStringList &keys, const compose::Options &options, const compose::Files &files);
 
 } // namespace qd::project

@@ -2,7 +2,7 @@
 #include "console/client/deploy/deployment.h"
 #include "console/client/deploy/revisions.h"
 #include "console/client/project/file_tool.h"
-#include "console/client/project/upload_plan.h"
+#include "console/client/project/upload_history.h"
 #include "shared/async/file_worker.h"
 #include "shared/formats/kube/json.h"
 #include "shared/formats/kube/upload_mark.h"
@@ -10,7 +10,6 @@
 
 #include <QCryptographicHash>
 #include <QFileInfo>
-#include <QTemporaryFile>
 
 namespace qd::project {
 namespace {
@@ -22,7 +21,6 @@ constexpr const char *kLedgerPath = "./uploads";
 constexpr qint64 kMaxHashedBytes = 256 << 10;
 const QString kOneNode = "Those that mount uploaded files must share a node with their volumes; "
                          "small files with :ro need no upload";
-const QStringList kWriteClaim{"/claim", ".", "upload"};
 
 struct Scan {
     LocalFiles files;
@@ -85,44 +83,20 @@ scanProject(const compose::Project &project, const QString &uploaded, const Canc
     return found;
 }
 
-Task<Ledger> loadLedger(FileTool tool)
+Task<> synchronize(Scan *local, QList<ServiceFiles> services, Progress progress, FileTool tool)
 {
-    QByteArray bytes;
-    tree::Decoder decoder{[](const tree::Entry &) { return tree::Failure(); }};
-    decoder.onContent = [&bytes](std::string_view part, bool) {
-        bytes.append(QByteArrayView(part));
-        return tree::Failure{bytes.size() > kMaxLedgerBytes ? "Too many files were uploaded" : ""};
-    };
-    auto reading =
-        tool.receive("read", "/claim/uploads", std::bind_front(&tree::Decoder::feed, &decoder));
-    const auto read = co_await reading;
-    if (!read && read.error().text().endsWith(u"/claim/uploads: No such file or directory"))
-        co_return Ledger();
-    QD_CO_TRY(read);
-    co_return decodeLedger(bytes);
-}
-
-Task<> storeLedger(FileTool tool, QByteArray bytes)
-{
-    QTemporaryFile file;
-    if (!file.open() || file.write(bytes) != bytes.size() || !file.flush())
-        co_return fail(code::io, "Cannot write a temporary file: " + file.errorString());
-    std::vector<tree::Entry> entries;
-    const auto add = [&entries](const tree::Entry &entry) {
-        entries.push_back(entry);
-        return tree::Failure();
-    };
-    QD_CO_TRY(resultOf(tree::scan(file.fileName().toStdString(), kLedgerPath, add)));
-    auto sending = tool.send(kWriteClaim, entries, {});
-    co_return co_await sending;
-}
-
-Task<> synchronize(Scan *local, Progress progress, FileTool tool)
-{
-    QD_CO_TRY_ASSIGN(ledger, co_await loadLedger(tool));
+    QD_CO_TRY_ASSIGN(stored, co_await readClaimFile(tool, kLedgerPath, kMaxLedgerBytes));
+    auto ledger = *stored ? decodeLedger(**stored) : Ledger();
+    QD_CO_TRY(ledger);
+    for (ServiceFiles &each : services)
+        QD_CO_TRY(co_await loadHistory(tool, &each));
     RemoteFiles remote;
     tree::Decoder listing{[&](const tree::Entry &entry) {
-        if (local->files.contains(entry.path) || ledger->contains(entry.path))
+        const auto tracks = [&entry](const ServiceFiles &each) {
+            return each.tracked.contains(entry.path);
+        };
+        if (local->files.contains(entry.path) || ledger->contains(entry.path) ||
+            std::ranges::any_of(services, tracks))
             remote[entry.path] = entry;
         return tree::Failure();
     }};
@@ -130,15 +104,20 @@ Task<> synchronize(Scan *local, Progress progress, FileTool tool)
     QD_CO_TRY(co_await reading);
     if (!listing.hasEnded)
         co_return fail(code::io, "The list of the cluster's files is incomplete");
+    for (const ServiceFiles &each : std::as_const(services))
+        noteRollbacks(*ledger, each.history, remote);
     const UploadPlan plan = planUpload(local->files, remote, *ledger);
+    for (const ServiceFiles &each : std::as_const(services))
+        QD_CO_TRY(co_await recordUpload(
+            tool, each, configurationEntries(each, plan, local->files), &remote));
     if (!plan.entries.empty()) {
-        QD_CO_TRY(co_await storeLedger(tool, encodeLedger(plan.before)));
+        QD_CO_TRY(co_await writeClaimFile(tool, kLedgerPath, encodeLedger(plan.before)));
         QD_CO_TRY(co_await tool.send(kWriteClaim, plan.entries, progress));
     }
     local->warnings += plan.warnings;
     if (plan.hasConflicts)
         local->digest.clear();
-    co_return co_await storeLedger(tool, encodeLedger(plan.after));
+    co_return co_await writeClaimFile(tool, kLedgerPath, encodeLedger(plan.after));
 }
 
 /// The first pod decides the node of a new claim, so it goes where the claim's services can run.
@@ -190,16 +169,20 @@ markClaim(const kubeclient::Client &client, const QString &ns, const QString &di
         kube::toCompactJson(patch));
 }
 
-/// Running services see an upload at once, so an image that cannot be pulled must prevent it.
-Task<> pullChangedImages(kubeclient::Client client, deploy::Plan plan)
+/// Running services see an upload at once, so the pulls and the backup come first.
+Task<> prepareUpload(kubeclient::Client client, deploy::Plan plan, deploy::Options *options)
 {
+    const bool backsUp = options && (options->backsUp || options->restoresData);
     const auto changesImage = [](const deploy::Change &change) {
         return deploy::imagesOf({change.object}) != deploy::imagesOf({change.before});
     };
-    if (plan.baseRevision == 0 || std::ranges::none_of(plan.changes, changesImage))
+    if (!backsUp && (plan.baseRevision == 0 || std::ranges::none_of(plan.changes, changesImage)))
         co_return {};
-    auto pulling = deploy::runDeployment(client, plan, {.onlyPrepares = true}, {});
-    QD_CO_TRY_ASSIGN(ended, co_await pulling);
+    auto preparing =
+        deploy::runDeployment(client, plan, {.onlyPrepares = true, .backsUp = backsUp}, {});
+    QD_CO_TRY_ASSIGN(ended, co_await preparing);
+    if (backsUp)
+        options->takenBackup = ended->backup;
     co_return deploy::outcomeOf(*ended);
 }
 
@@ -210,8 +193,9 @@ bool isProjectClaim(const deploy::Change &change)
 
 } // namespace
 
-Task<deploy::Plan>
-upload(kubeclient::Client client, compose::Project project, deploy::Plan plan, Progress progress)
+Task<deploy::Plan> upload(
+    kubeclient::Client client, compose::Project project, deploy::Plan plan, Progress progress,
+    deploy::Options *options)
 {
     plan.warnings.clear();
     auto claim = std::ranges::find_if(plan.changes, isProjectClaim);
@@ -225,7 +209,7 @@ upload(kubeclient::Client client, compose::Project project, deploy::Plan plan, P
         co_return fail(local.error().during("Cannot upload the project's files"));
     if (local->digest == uploaded)
         co_return plan;
-    QD_CO_TRY(co_await pullChangedImages(client, plan));
+    QD_CO_TRY(co_await prepareUpload(client, plan, options));
     claim = std::ranges::find_if(plan.changes, isProjectClaim); // the list may have been shared
     for (deploy::Change &change : plan.changes) {
         if (stringAt(change.object, "kind") != u"Namespace" && !isProjectClaim(change))
@@ -242,8 +226,9 @@ upload(kubeclient::Client client, compose::Project project, deploy::Plan plan, P
             progress("Comparing files", 0, 0);
         const QJsonArray mounts = QJsonArray()
                                   << QJsonObject{{"name", "0"}, {"mountPath", "/claim"}};
-        auto sending =
-            withToolPod(client, ns, *spec, mounts, std::bind_front(synchronize, &*local, progress));
+        auto sending = withToolPod(
+            client, ns, *spec, mounts,
+            std::bind_front(synchronize, &*local, servicesWithHistory(project, plan), progress));
         const auto sent = co_await sending;
         if (!sent && sent.error().code == code::conflict)
             co_return fail(code::conflict, sent.error().text() + ' ' + kOneNode);

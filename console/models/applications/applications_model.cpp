@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/models/applications/applications_model.h"
 
-#include "console/client/applications/workloads.h"
+#include "console/client/definition/workloads.h"
 #include "console/client/kube/open_context.h"
 #include "console/models/applications/links.h"
 #include "shared/base/string_utils.h"

@@ -1,26 +1,24 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/models/applications/deploy_flow.h"
 
-#include "console/client/deploy/editing.h"
-#include "console/client/deploy/logins.h"
-#include "console/client/deploy/project_origin.h"
+#include "console/client/definition/fields.h"
 #include "console/client/deploy/sources.h"
 #include "console/client/kube/discovery.h"
 #include "console/client/project/project.h"
+#include "console/models/common/background_work.h"
 #include "console/models/common/guarded_client.h"
 #include "console/models/common/manifest_text.h"
 #include "console/models/common/recorded_workflow.h"
 #include "shared/base/invalid.h"
 #include "shared/base/string_utils.h"
 #include "shared/base/visible.h"
-#include "shared/formats/kube/yaml.h"
-#include "shared/os/text_file.h"
 #include "shared/protocol/api/methods/certificates.h"
 #include "shared/protocol/api/methods/ingress.h"
 
 namespace qd::models {
 namespace {
 
+using definition::Proposal;
 using deploy::Change;
 using kube::stringAt;
 
@@ -101,6 +99,13 @@ Task<bool> matchesCluster(kubeclient::Client client, deploy::Revision revision)
     });
 }
 
+Task<Proposal>
+proposeRemoval(kubeclient::Client client, deploy::Application app, deploy::Removal removal)
+{
+    QD_CO_TRY_ASSIGN(plan, co_await definition::planRemoval(client, app, removal, false));
+    co_return Proposal{*plan};
+}
+
 } // namespace
 
 void DeployFlow::setClient(session::Client *client)
@@ -119,9 +124,8 @@ void DeployFlow::reset()
     m_task.cancel();
     m_stage = Editing;
     m_error = m_activity = m_backup = QString();
-    m_warnings = m_notices = m_helm = QStringList();
+    m_warnings = m_notices = QStringList();
     m_needsIngress = m_needsIssuer = m_wantsAbort = false;
-    m_project = {};
     m_deployment = {};
     m_domains.clear();
     m_steps.clear();
@@ -138,6 +142,10 @@ void DeployFlow::run(Task<> task, Stage during, Stage after)
     Q_EMIT changed();
     m_task = std::move(task).spawn(this, [this, after](const Result<void> &result) {
         m_stage = result || after == Finished ? after : Editing;
+        for (qsizetype at = 0; m_stage == Review && at < m_proposal.summary.size(); ++at) {
+            const auto &[subject, change, isLoss] = m_proposal.summary.at(at);
+            m_steps.insert(at, stepOf(subject, isLoss ? Tone::Warn : Tone::Neutral, change));
+        }
         for (const QString &warning : m_stage == Review ? m_warnings : QStringList())
             m_steps.prepend(stepOf(tr("Note"), Tone::Warn, warning));
         m_activity.clear();
@@ -163,77 +171,49 @@ void DeployFlow::showTransfer(const QString &step, qint64 doneBytes, qint64 tota
     Q_EMIT changed();
 }
 
-Task<deploy::Application> DeployFlow::convertCompose(deploy::Application app, bool rebuilds)
+Task<definition::Draft> DeployFlow::withBuilds(definition::Draft draft, bool rebuilds)
 {
-    QD_CO_TRY_ASSIGN(source, deploy::composeSource(app.input));
-    compose::Options options = source->options;
-    options.transfers = m_canUpload && !stringAt(app.input, "file").isEmpty();
-    options.wantsOnlyName = true;
-    QD_CO_TRY_ASSIGN(named, compose::convert(options, source->files));
-    QD_CO_TRY_ASSIGN(isNew, co_await deploy::hasDockerDefaults(m_kube, named->ns, named->name));
-    options.wantsOnlyName = false;
-    options.hasDockerDefaults = *isNew;
-    QD_CO_TRY_ASSIGN(converted, compose::convert(options, source->files));
-    if (!converted->builds.isEmpty() && stringAt(app.input, "file").isEmpty())
-        co_return invalid(tr("Pasted text cannot build images. Choose the project's file."));
-    QD_CO_TRY_ASSIGN(doubts, co_await deploy::checkOrigin(m_kube, *converted));
-    m_notices += *doubts;
     auto building = project::build(
-        session()->client(), *converted, {.always = rebuilds},
+        session()->client(), *draft.project, {.always = rebuilds},
         std::bind_front(&DeployFlow::showTransfer, this));
     QD_CO_TRY_ASSIGN(built, co_await building);
-    m_project = *built;
-    app.name = built->name;
-    app.ns = built->ns;
-    app.objects = deploy::objectsWithOrigin(*built);
+    draft.project = *built;
     for (const compose::Warning &warning : built->warnings)
         m_warnings += warning.text();
     for (const compose::Upload &upload : built->uploads)
         m_warnings += tr("%1 gets its files from %2").arg(upload.service, upload.source);
-    co_return app;
+    co_return draft;
 }
 
 void DeployFlow::plan(const QString &source, const QVariantMap &fields, const QString &editedKey)
 {
     m_editedKey = editedKey;
+    if (m_shownKey != editedKey)
+        m_shownKey.clear();
     m_isRemoval = false;
-    deploy::Application app{fields["namespace"].toString(), fields["name"].toString(), source};
-    app.input = QJsonObject::fromVariantMap(fields);
-    run(review(planSource(app)), Loading, Review);
+    run(review(planSource(source, QJsonObject::fromVariantMap(fields))), Loading, Review);
 }
 
-Task<deploy::Plan> DeployFlow::planSource(deploy::Application app)
+Task<Proposal> DeployFlow::planSource(QString source, QJsonObject fields)
 {
-    const bool rebuilds = app.input.take("rebuild").toBool();
-    QD_CO_TRY(require(!app.name.isEmpty() || app.source == u"compose", tr("Enter a name.")));
-    if (app.source == u"helm") {
-        QD_CO_TRY_ASSIGN(planned, co_await deploy::planHelm(*m_direct, app));
-        m_helm = deploy::helmUpgrade(planned->application);
-        co_return planned;
+    const bool rebuilds = fields.take("rebuild").toBool();
+    const QString name = stringAt(fields, "name");
+    QD_CO_TRY(require(!name.isEmpty() || source == u"compose", tr("Enter a name.")));
+    if (source == u"helm") {
+        const deploy::Application release{stringAt(fields, "namespace"), name, source, {}, fields};
+        co_return co_await definition::proposeChart(*m_direct, release);
     }
-    if (app.source == u"form") {
-        QD_CO_TRY_ASSIGN(kept, co_await deploy::keptSecrets(m_kube, app));
-        QD_CO_TRY_ASSIGN(reused, deploy::reuseSecrets(app, *kept));
-        if (!reused->isEmpty())
-            m_warnings += tr("Reusing the secrets that were kept with the volume: %1")
-                              .arg(reused->join(", "));
-        QD_CO_TRY(deploy::addFormObjects(app));
-    } else if (app.source == u"compose") {
-        QD_CO_TRY_ASSIGN(converted, co_await convertCompose(app, rebuilds));
-        app = *converted;
-    } else {
-        const QString path = stringAt(app.input, "file");
-        auto text = path.isEmpty() ? QByteArray() : readTextFile(path, kube::kMaxManifestBytes);
-        QD_CO_TRY_ASSIGN(read, text.and_then(deploy::parseManifests));
-        QD_CO_TRY_ASSIGN(typed, deploy::parseManifests(stringAt(app.input, "manifests").toUtf8()));
-        app.objects = *read + *typed;
-    }
-    QD_CO_TRY(deploy::addLogins(app));
-    if (!deploy::domainsOf(app).isEmpty()) {
-        QD_CO_TRY_ASSIGN(warnings, deploy::addDomain(app));
-        m_warnings += *warnings;
-    }
-    co_return co_await deploy::plan(m_kube, app);
+    const definition::DialogInput input{source, fields, m_shownKey, m_canUpload};
+    auto draft = co_await definition::draftOf(m_kube, input);
+    if (draft && draft->project && stringAt(fields, "file").isEmpty())
+        draft = co_await definition::withBuiltImages(*session()->client(), *draft);
+    else if (draft && draft->project)
+        draft = co_await withBuilds(*draft, rebuilds);
+    QD_CO_TRY(draft);
+    m_notices += draft->doubts;
+    if (draft->stored.source.kind.isEmpty()) // for a correction after its first deployment fails
+        m_shownKey = draft->definition.key();
+    co_return co_await definition::propose(m_kube, *draft);
 }
 
 void DeployFlow::planRemoval(ApplicationsModel *list, const QString &key, const QString &data)
@@ -245,35 +225,38 @@ void DeployFlow::planRemoval(ApplicationsModel *list, const QString &key, const 
     if (group.source == u"compose" && data != u"all")
         removal.keptClaims += compose::kProjectClaim;
     m_isRemoval = true;
-    run(review(deploy::planRemoval(m_kube, app, removal)), Loading, Review);
+    run(review(proposeRemoval(m_kube, app, removal)), Loading, Review);
 }
 
-Task<> DeployFlow::review(Task<deploy::Plan> planning)
+Task<> DeployFlow::review(Task<Proposal> planning)
 {
     QD_CO_TRY_ASSIGN(planned, co_await planning);
-    m_plan = *planned;
-    m_warnings += m_plan.warnings;
+    m_proposal = *planned;
+    m_warnings += m_proposal.plan.warnings;
     const QStringList verbs{tr("Create"),    tr("Change"), tr("Replace"),
                             tr("Unchanged"), tr("Delete"), tr("Keep")};
     const QList tones{Tone::Busy, Tone::Busy, Tone::Warn, Tone::Neutral, Tone::Bad, Tone::Neutral};
     bool keepsOwned = false;
-    for (const auto &[action, object, before, after, disowns] : std::as_const(m_plan.changes)) {
+    for (const auto &[action, object, before, after, disowns] :
+         std::as_const(m_proposal.plan.changes)) {
         m_steps += stepOf(deploy::nameOf(object), tones[action], verbs[action]);
         keepsOwned |= action == Change::Keep && deploy::ownerOf(object) == key();
     }
-    if (m_plan.application.source == u"helm" && m_isRemoval) {
+    if (m_proposal.plan.application.source == u"helm" && m_isRemoval) {
         if (keepsOwned)
             m_warnings += tr("To keep its data, the release is removed without helm's hooks.");
         else
-            m_helm = QStringList{"uninstall", "--ignore-not-found", m_plan.application.name};
+            m_proposal.helm =
+                QStringList{"uninstall", "--ignore-not-found", m_proposal.plan.application.name};
     }
-    if (!m_plan.application.note.isEmpty() || m_helm.value(0) == u"uninstall") { // from a revision
-        QD_CO_TRY_ASSIGN(audit, co_await auditRevision(m_kube, m_plan));
+    if (!m_proposal.plan.application.note.isEmpty() ||
+        m_proposal.helm.value(0) == u"uninstall") { // from a revision
+        QD_CO_TRY_ASSIGN(audit, co_await auditRevision(m_kube, m_proposal.plan));
         m_steps += *audit;
     }
     if (m_isRemoval)
         co_return {};
-    if (key() != m_editedKey && (isUpdate() || !m_plan.replaces.isEmpty()))
+    if (key() != m_editedKey && (isUpdate() || !m_proposal.plan.replaces.isEmpty()))
         m_notices += tr("The name is taken: this replaces the application %1. To keep that, go "
                         "back and choose another name.")
                          .arg(key());
@@ -286,7 +269,7 @@ Task<> DeployFlow::review(Task<deploy::Plan> planning)
 Task<> DeployFlow::reviewDomains()
 {
     session::Client &client = *session()->client();
-    const QList<deploy::Domain> domains = deploy::domainsOf(m_plan.application);
+    const kube::StringMap domains = m_proposal.routes;
     if (domains.isEmpty())
         co_return {};
     const auto ingress = co_await callAgent(client, api::kIngressStatus);
@@ -304,10 +287,10 @@ Task<> DeployFlow::reviewDomains()
         m_steps += stepOf(tr("Ingress"), Tone::Busy, tr("Enable on all voters"));
     if (m_needsIssuer)
         m_steps += stepOf(tr("Issuer"), Tone::Busy, tr("Use the cluster's own"));
-    for (const deploy::Domain &domain : domains) {
-        const QString step = domains.size() == 1 ? QString("HTTPS") : "HTTPS: " + domain.host;
-        m_steps += stepOf(step, Tone::Busy, domain.host);
-        m_domains.emplace_back(step, m_plan.application.ns + u'/' + domain.objectName);
+    for (const auto &[host, route] : domains.asKeyValueRange()) {
+        const QString step = domains.size() == 1 ? QString("HTTPS") : "HTTPS: " + host;
+        m_steps += stepOf(step, Tone::Busy, host);
+        m_domains.emplace_back(step, m_proposal.plan.application.ns + u'/' + route);
     }
     if (issuer->kind != u"acme")
         m_warnings += tr("The cluster signs the certificate. Browsers need its CA to trust it.");
@@ -317,7 +300,7 @@ Task<> DeployFlow::reviewDomains()
 QStringList DeployFlow::deletedVolumes() const
 {
     QStringList names;
-    for (const Change &change : m_plan.changes) {
+    for (const Change &change : m_proposal.plan.changes) {
         if (change.action == Change::Delete &&
             stringAt(change.object, "kind").startsWith(u"PersistentVolume"))
             names += stringAt(change.object, "metadata.name");
@@ -348,7 +331,7 @@ void DeployFlow::apply(bool rollsBack, bool backsUp, bool restoresData)
     deploy::Options options{.rollsBack = rollsBack, .backsUp = backsUp};
     options.restoresData = restoresData && backsUp && rollsBack;
     options.restoreFrom = restoresData ? m_backup : QString();
-    const ScriptCall call = deploymentCall(m_plan, options, m_isRemoval);
+    const ScriptCall call = deploymentCall(m_proposal.plan, options, m_isRemoval);
     if (m_stage == Review)
         run(recorded(session()->client(), call, execute(options)), Running, Finished);
 }
@@ -367,31 +350,30 @@ void DeployFlow::abort()
 
 Task<> DeployFlow::rollOut(deploy::Options options, deploy::Progress progress)
 {
-    const project::Progress transfer = std::bind_front(&DeployFlow::showTransfer, this);
-    const auto plan = co_await project::upload(m_kube, m_project, m_plan, transfer);
-    if (!plan && plan.error().code == code::unsupported) {
-        m_canUpload = false;
-        co_return invalid(tr("This cluster cannot receive files. Go back and plan again, to use "
-                             "small read-only copies."));
-    }
-    QD_CO_TRY(plan);
-    if (m_helm.value(0) == u"upgrade")
-        QD_CO_TRY(co_await deploy::prepareHelm(m_kube, m_plan.application));
-    const auto follow = [this, warnings = plan->warnings](const deploy::Deployment &deployment) {
+    std::optional<BackgroundWork> work(std::in_place);
+    const auto follow = [this, &work](const deploy::Deployment &deployment) {
+        if (deployment.isInCluster)
+            work.reset();
         m_deployment = deployment;
         m_activity = deployment.summary();
-        for (const QString &note : warnings + deployment.notes) {
+        for (const QString &note : deployment.notes) {
             if (const QVariant step = stepOf(tr("Note"), Tone::Warn, note); !m_steps.contains(step))
                 m_steps.prepend(step);
         }
         Q_EMIT changed();
     };
     const deploy::Observer observer{std::move(progress), follow, [this] { return m_wantsAbort; }};
-    m_deployment.id = "starting"; // from here on, cancelling the task may not stop it
-    auto running = m_helm.isEmpty()
-                       ? deploy::runDeployment(m_kube, *plan, options, observer)
-                       : deploy::runHelmDeployment(*m_direct, *plan, m_helm, options, observer);
-    QD_CO_TRY_ASSIGN(ended, co_await running);
+    const definition::Executor executor{
+        m_kube, observer, std::bind_front(&DeployFlow::showTransfer, this), m_direct,
+        [this] { m_deployment.id = "starting"; }};
+    const auto ended = co_await definition::execute(executor, m_proposal, options);
+    if (!ended && definition::isUploadError(ended.error()) &&
+        ended.error().code == code::unsupported) {
+        m_canUpload = false;
+        co_return invalid(tr("This cluster cannot receive files. Go back and plan again, to use "
+                             "small read-only copies."));
+    }
+    QD_CO_TRY(ended);
     follow(*ended);
     co_return require(ended->hasSucceeded(), ended->summary());
 }
@@ -416,10 +398,11 @@ Task<> DeployFlow::execute(deploy::Options options)
         QD_CO_TRY(co_await rollOut(options, progress));
     const QDeadlineTimer deadline(std::chrono::minutes(15));
     if (m_isRemoval) {
-        if (!m_helm.isEmpty())
-            QD_CO_TRY(co_await deploy::runHelm(*m_direct, m_plan.application, m_helm));
-        QD_CO_TRY(co_await deploy::apply(m_kube, m_plan, progress, deadline));
-        QD_CO_TRY(co_await deploy::waitUntilReady(m_kube, m_plan, progress, deadline));
+        if (!m_proposal.helm.isEmpty())
+            QD_CO_TRY(
+                co_await deploy::runHelm(*m_direct, m_proposal.plan.application, m_proposal.helm));
+        QD_CO_TRY(co_await deploy::apply(m_kube, m_proposal.plan, progress, deadline));
+        QD_CO_TRY(co_await deploy::waitUntilReady(m_kube, m_proposal.plan, progress, deadline));
     }
     m_activity.clear();
     while (!m_domains.isEmpty()) {
@@ -442,13 +425,17 @@ void DeployFlow::loadFields(const QString &key, const QString &source)
 
 Task<> DeployFlow::readFields(deploy::Application application)
 {
-    QD_CO_TRY_ASSIGN(input, co_await deploy::inputToEdit(m_kube, application));
+    QD_CO_TRY_ASSIGN(input, co_await definition::fieldsToEdit(m_kube, application));
+    m_shownKey = application.ns + u'/' + application.name;
     QVariantMap fields = input->toVariantMap();
     const auto isSet = [&](const QString &name) {
         return !fields.value(name).toString().isEmpty();
     };
     if (std::ranges::none_of(QStringList{"image", "file", "compose", "manifests", "chart"}, isSet))
         fields["note"] = tr("Its source is not stored. Enter it again to use the same volumes.");
+    else if (isSet("stored"))
+        fields["note"] = tr("This is the cluster's copy of the files. Their next deployment "
+                            "replaces edits of the text, and keeps the other fields.");
     else if (isSet("file") && isSet("compose"))
         fields["note"] = tr("This text replaces the file's, and can read files on this computer. "
                             "Review it: any operator of the namespace can change it.");
@@ -490,11 +477,11 @@ Task<> DeployFlow::readHistory(deploy::Application application)
 
 void DeployFlow::rollBack(int step)
 {
-    if (m_stage != History)
+    if (m_stage != History || step < 0 || step >= m_history.size())
         return;
     const deploy::Application app = m_history.value(step).application;
     if (app.source != u"deployment")
-        return run(review(planRollback(m_history.value(step), m_history[0])), Loading, Review);
+        return run(review(planRollback(step)), Loading, Review);
     const kube::Resource &type = kube::resourceOf(kube::Kind::Deployment);
     const QByteArray patch = R"([{"op":"replace","path":"/spec/template","value":)" +
                              kube::toCompactJson(kube::objectAt(app.objects[0], "spec.template")) +
@@ -506,24 +493,23 @@ void DeployFlow::rollBack(int step)
     });
 }
 
-Task<deploy::Plan> DeployFlow::planRollback(deploy::Revision revision, deploy::Revision newest)
+Task<Proposal> DeployFlow::planRollback(int step)
 {
-    deploy::Application &app = revision.application;
-    app.note = "Rollback to " + QString::number(revision.number);
+    const deploy::Revision revision = m_history.at(step);
     const auto next = std::ranges::find(m_history, revision.number + 1, &deploy::Revision::number);
     m_backup = next == m_history.end() ? QString() : next->backup;
-    if (app.source != u"helm")
-        co_return co_await deploy::plan(m_kube, app);
-    m_helm << "rollback" << app.name << QString::number(revision.number);
-    co_return deploy::Plan{
-        app, deploy::compare(newest.application.objects, app.objects), {}, newest.number};
+    if (revision.application.source == u"helm")
+        co_return definition::proposeChartRollback(revision, m_history.first());
+    QD_CO_TRY_ASSIGN(draft, definition::rollbackTo(m_history, step));
+    co_return co_await definition::propose(m_kube, *draft);
 }
 
 QVariantList DeployFlow::diffOf(int step) const
 {
     const auto objects = [this](int at) { return m_history.value(at).application.objects; };
-    const qsizetype index = step - m_warnings.size();
-    QList<Change> changes = index < 0 ? m_plan.changes : m_plan.changes.mid(index, 1);
+    const qsizetype index = step - m_warnings.size() - m_proposal.summary.size();
+    QList<Change> changes =
+        index < 0 ? m_proposal.plan.changes : m_proposal.plan.changes.mid(index, 1);
     if (m_stage == History)
         changes = deploy::compare(objects(step == 0 ? 1 : 0), objects(step));
     QList<DiffLine> lines;

@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "console/client/compose/compose.h"
-#include "console/client/deploy/deployment.h"
-#include "console/client/deploy/revisions.h"
+#include "console/client/definition/pipeline.h"
 #include "console/models/applications/applications_model.h"
 
 namespace qd::models {
@@ -27,19 +25,22 @@ class DeployFlow : public qd::models::FeatureModel {
     Q_PROPERTY(QString backup MEMBER m_backup NOTIFY changed)
     Q_PROPERTY(bool isUpdate READ isUpdate NOTIFY changed)
     Q_PROPERTY(bool canUndo READ canUndo NOTIFY changed)
-    /// Quitting or reset() would interrupt the change.
+    /// Disconnecting or reset() would interrupt the change.
     Q_PROPERTY(bool needsWindow READ needsWindow NOTIFY changed)
 public:
     enum Stage { Editing, Loading, History, Review, Running, Finished };
     Q_ENUM(Stage)
 
-    QString key() const { return m_plan.application.ns + u'/' + m_plan.application.name; }
+    QString key() const
+    {
+        return m_proposal.plan.application.ns + u'/' + m_proposal.plan.application.name;
+    }
     QStringList deletedVolumes() const;
     QString log() const;
-    bool isUpdate() const { return !m_isRemoval && m_plan.baseRevision > 0; }
+    bool isUpdate() const { return !m_isRemoval && m_proposal.plan.baseRevision > 0; }
     bool canUndo() const;
     bool needsWindow() const;
-    Q_INVOKABLE int baseRevision() const { return m_plan.baseRevision; }
+    Q_INVOKABLE int baseRevision() const { return m_proposal.plan.baseRevision; }
     /// Abandons what is in progress.
     Q_INVOKABLE void reset();
     /// `editedKey` is the application that the user means to change, if any.
@@ -70,12 +71,12 @@ private:
     void run(Task<> task, Stage during, Stage after);
     void setStep(const QString &name, Tone::Value tone, const QString &note);
     Task<> readHistory(deploy::Application application);
-    Task<deploy::Plan> planSource(deploy::Application app);
-    Task<deploy::Plan> planRollback(deploy::Revision revision, deploy::Revision newest);
-    Task<> review(Task<deploy::Plan> planning);
+    Task<definition::Proposal> planSource(QString source, QJsonObject fields);
+    Task<definition::Proposal> planRollback(int step);
+    Task<> review(Task<definition::Proposal> planning);
     Task<> reviewDomains();
     Task<> readFields(deploy::Application application);
-    Task<deploy::Application> convertCompose(deploy::Application app, bool rebuilds);
+    Task<definition::Draft> withBuilds(definition::Draft draft, bool rebuilds);
     void showTransfer(const QString &step, qint64 doneBytes, qint64 totalBytes);
     Task<> execute(deploy::Options options);
     Task<> rollOut(deploy::Options options, deploy::Progress progress);
@@ -87,8 +88,7 @@ private:
     QStringList m_warnings;
     QVariantList m_steps;
     QList<deploy::Revision> m_history;
-    deploy::Plan m_plan;
-    QStringList m_helm; ///< the arguments, if helm executes the plan
+    definition::Proposal m_proposal;
     bool m_needsIngress = false;
     bool m_needsIssuer = false;
     bool m_isRemoval = false;
@@ -96,11 +96,11 @@ private:
     bool m_canUpload = true;
     int m_proposedRevision = 0;
     QString m_editedKey;
+    QString m_shownKey; ///< the application whose settings are all in the fields
     QStringList m_notices;
     QString m_activity;
     QString m_backup;
     QList<std::pair<QString, QString>> m_domains; ///< the step, and NAMESPACE/NAME of the Ingress
-    compose::Project m_project;
     deploy::Deployment m_deployment;
     TaskHandle m_task;
 };

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/models/applications/deploy_sources.h"
 
-#include "console/client/compose/value.h"
+#include "console/client/compose/loader.h"
+#include "console/client/definition/fields.h"
 #include "console/client/deploy/catalogue.h"
-#include "console/client/deploy/editing.h"
 #include "console/client/deploy/sources.h"
 #include "shared/base/string_utils.h"
 #include "shared/formats/kube/yaml.h"
@@ -45,14 +45,17 @@ QJsonObject withoutDefaults(QJsonObject values, const QJsonObject &defaults)
 
 QVariantMap DeploySources::inspectCompose(const QVariantMap &fields)
 {
-    auto source = deploy::composeSource(QJsonObject::fromVariantMap(fields));
+    auto source = definition::composeInputOf(QJsonObject::fromVariantMap(fields));
     if (!source)
         return {{"error", source.error().text()}};
     compose::Options &options = source->options;
-    const auto text = source->files.read(source->path, compose::kMaxFileBytes);
+    const compose::Files files = source->filesFor(options);
+    compose::Context context{options, files}; // the conversion reports its errors
+    const QString path = compose::locateProject(context).value(0);
+    const auto text = files.read(path, compose::kMaxFileBytes);
     QVariantMap found{{"text", QString::fromUtf8(decodeText(text.value_or("")).value_or(""))}};
-    const bool isLocal = options.transfers = !fields["file"].toString().isEmpty();
-    if (const auto variables = compose::variablesOf(options, source->files)) {
+    const bool isLocal = !fields["file"].toString().isEmpty();
+    if (const auto variables = compose::variablesOf(options, files)) {
         QVariantMap rows;
         for (const compose::Variable &each : *variables) {
             const QString fallback =
@@ -65,21 +68,21 @@ QVariantMap DeploySources::inspectCompose(const QVariantMap &fields)
         found["variables"] = rows;
     }
     options.wantsOnlyName = true;
-    if (const auto named = compose::convert(options, source->files))
+    if (const auto named = compose::convert(options, files))
         found["name"] = named->name;
     else
         options.name = "unnamed"; // to find the other errors
     options.wantsOnlyName = false;
     QVariantList marks;
     const auto mark = [&](const compose::Warning &at, const char *severity) {
-        if (at.file == QDir(options.directory).relativeFilePath(source->path))
+        if (at.file == QDir(options.directory).relativeFilePath(path))
             marks +=
                 QVariantMap{{"line", at.line}, {"severity", severity}, {"message", at.message}};
     };
-    if (const auto project = compose::convert(options, source->files)) {
+    if (const auto project = compose::convert(options, files)) {
         for (const compose::Warning &warning : project->warnings)
             mark(warning, "Warning");
-        found["hasBuilds"] = !project->builds.isEmpty();
+        found["hasBuilds"] = isLocal && !project->builds.isEmpty();
     } else {
         const Error &error = project.error();
         mark(

@@ -3,7 +3,8 @@
 
 #include "console/client/applications/applications.h"
 #include "console/client/compose/compose.h"
-#include "console/client/deploy/sources.h"
+#include "console/client/definition/fields.h"
+#include "console/client/definition/form.h"
 
 namespace qd::models {
 namespace {
@@ -44,14 +45,14 @@ ScriptCall sourceCall(const deploy::Application &app)
         std::copy(app.objects.cbegin(), app.objects.cend(), std::back_inserter(list));
         return {"apps.deploy", {{"objects", list}}};
     }
-    for (const deploy::Domain &domain : deploy::domainsOf(app))
+    for (const definition::Domain &domain : definition::domainsIn(input))
         list += withoutDefaults({{"domain", domain.host}, {"service", domain.service}});
     QJsonObject variables;
-    const auto given = deploy::parseVariables(input, "variables").value_or(kube::StringMap());
+    const auto given = definition::parseVariables(input["variables"].toString(), "variables")
+                           .value_or(kube::StringMap());
     for (const auto &[name, value] : given.asKeyValueRange())
         variables[name] = value;
-    const QStringList profiles =
-        input["profiles"].toString().replace(u',', u' ').split(u' ', Qt::SkipEmptyParts);
+    const QStringList profiles = definition::profilesIn(input);
     return {
         "compose.up",
         {{"file", input["file"]},

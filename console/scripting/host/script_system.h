@@ -28,6 +28,7 @@ public:
 
     bool isIdle() const { return m_requests.isEmpty(); }
     void cancelAll();
+    const Permissions &permissions() const { return m_permissions; }
     Result<QString> permitPath(const PermissionKind &kind, const Result<QString> &resolved);
     Result<void> permitHost(const QUrl &url, int defaultPort);
 

@@ -2,12 +2,9 @@
 #include "console/scripting/host/workflows.h"
 
 #include "console/client/applications/applications.h"
-#include "console/client/deploy/deployment.h"
-#include "console/client/deploy/editing.h"
-#include "console/client/deploy/logins.h"
-#include "console/client/deploy/project_origin.h"
-#include "console/client/deploy/revisions.h"
-#include "console/client/deploy/sources.h"
+#include "console/client/definition/fields.h"
+#include "console/client/definition/form.h"
+#include "console/client/definition/pipeline.h"
 #include "console/client/doctor/bundle.h"
 #include "console/client/doctor/examine.h"
 #include "console/client/project/project.h"
@@ -27,21 +24,15 @@ namespace {
 using kube::stringAt;
 using kube::stringsAt;
 
-/// Without the fields that only steer this deployment, a request is the Deploy dialog's input.
-deploy::Application applicationOf(const QString &source, QJsonObject request)
+QString namespaceIn(const QJsonObject &request)
 {
-    const QList<QJsonObject> objects = kube::objectsAt(request, "objects");
-    for (const char *option :
-         {"objects", "plan", "rollBack", "backUp", "restoreData", "pull", "timeout"})
-        request.remove(QLatin1String(option));
-    return {
-        request.value("namespace").toString("default"), stringAt(request, "name"), source, objects,
-        request};
+    return request.value("namespace").toString("default");
 }
 
 Task<QJsonObject>
-carryOut(session::Client &session, deploy::Plan plan, QJsonObject request, compose::Project project)
+carryOut(session::Client &session, definition::Proposal proposal, QJsonObject request)
 {
+    deploy::Plan &plan = proposal.plan;
     static const QStringList verbs{"create", "update", "replace", "unchanged", "delete", "keep"};
     const deploy::Application &app = plan.application;
     QJsonArray changes;
@@ -49,6 +40,10 @@ carryOut(session::Client &session, deploy::Plan plan, QJsonObject request, compo
         changes += QJsonObject{
             {"object", deploy::nameOf(change.object)}, {"action", verbs[change.action]}};
     QJsonObject reply{{"key", QString(app.ns + u'/' + app.name)}, {"changes", changes}};
+    QJsonArray summary;
+    for (const definition::SummaryLine &line : std::as_const(proposal.summary))
+        summary += line.text();
+    reply["summary"] = summary;
     if (!request.value("plan").toBool()) {
         const kubeclient::Client client(kubeclient::sessionTransport(session));
         const deploy::Options options{
@@ -57,107 +52,113 @@ carryOut(session::Client &session, deploy::Plan plan, QJsonObject request, compo
             .backsUp = request.value("backUp").toBool(),
             .restoresData = request.value("restoreData").toBool(),
             .timeoutSeconds = int(qBound(1.0, request.value("timeout").toDouble(600), 86'400.0))};
-        auto uploading = project::upload(client, project, plan, {});
-        QD_CO_TRY_ASSIGN(rest, co_await uploading);
-        const bool isHelm = app.source == u"helm";
-        if (isHelm)
-            QD_CO_TRY(co_await deploy::prepareHelm(client, app));
-        auto running =
-            isHelm
-                ? deploy::runHelmDeployment(session, *rest, deploy::helmUpgrade(app), options, {})
-                : deploy::runDeployment(client, *rest, options, {});
+        auto running = definition::execute({.client = client, .helm = &session}, proposal, options);
         QD_CO_TRY_ASSIGN(ended, co_await running);
         QD_CO_TRY(deploy::outcomeOf(*ended));
-        plan.warnings += rest->warnings + ended->notes;
+        plan.warnings += ended->notes;
         reply["revision"] = ended->revision;
     }
     reply["warnings"] = QJsonArray::fromStringList(plan.warnings);
     co_return reply;
 }
 
-Task<QJsonObject>
-deployApplication(deploy::Application app, QJsonObject request, session::Client &session)
+Task<QJsonObject> deployChart(QJsonObject request, session::Client &session)
 {
-    const kubeclient::Client client(kubeclient::sessionTransport(session));
-    auto planning =
-        app.source == u"helm" ? deploy::planHelm(session, app) : deploy::plan(client, app);
-    QD_CO_TRY_ASSIGN(plan, co_await planning);
-    auto running = carryOut(session, *plan, request, {});
-    co_return co_await running;
+    const deploy::Application release{
+        namespaceIn(request), stringAt(request, "name"), "helm", {}, request};
+    QD_CO_TRY_ASSIGN(proposal, co_await definition::proposeChart(session, release));
+    co_return co_await carryOut(session, *proposal, request);
 }
 
-/// The project with Docker's defaults and with those of 0.2. At least one is valid.
-Task<QJsonObject> deployProject(
-    Result<compose::Project> current, Result<compose::Project> former, QJsonObject request,
-    session::Client &session)
+Task<QJsonObject> deployObjects(QJsonObject request, session::Client &session)
 {
     const kubeclient::Client client(kubeclient::sessionTransport(session));
-    const compose::Project &named = current ? *current : *former;
-    QD_CO_TRY_ASSIGN(isNew, co_await deploy::hasDockerDefaults(client, named.ns, named.name));
-    QD_CO_TRY_ASSIGN(converted, *isNew ? current : former);
-    QD_CO_TRY_ASSIGN(doubts, co_await deploy::checkOrigin(client, *converted));
-    // A Dockerfile would run programs on this machine, so only earlier builds are used.
-    auto building = project::build(&session, *converted, {.dryRun = true}, {});
-    QD_CO_TRY_ASSIGN(project, co_await building);
-    for (const compose::Build &each : project->builds)
-        QD_CO_TRY(require(
-            each.image != each.repository,
-            each.service + " has no image; run qdctl compose build first"));
-    deploy::Application app = applicationOf("compose", request);
-    app.ns = project->ns;
-    app.name = project->name;
-    app.objects = deploy::objectsWithOrigin(*project);
-    QD_CO_TRY_ASSIGN(history, co_await deploy::revisions(client, app));
-    const QJsonObject last = history->value(0).application.input;
-    for (const QString &kept : QStringList{"domain", "service", "domains", "logins"}) {
-        if (last.contains(kept) && !request.contains(kept == u"logins" ? kept : "domains"))
-            app.input[kept] = last[kept];
-    }
-    QD_CO_TRY(deploy::addLogins(app));
-    QD_CO_TRY_ASSIGN(
-        notes, deploy::domainsOf(app).isEmpty() ? Result<QStringList>() : deploy::addDomain(app));
-    auto plan = co_await deploy::plan(client, app);
-    QD_CO_TRY(plan);
-    plan->warnings += *doubts + *notes;
-    for (const compose::Warning &warning : project->warnings)
-        plan->warnings += warning.text();
-    co_return co_await carryOut(session, *plan, request, *project);
+    auto draft = co_await definition::open(client, namespaceIn(request), stringAt(request, "name"));
+    QD_CO_TRY(draft);
+    draft->definition.source = {"manifests"};
+    draft->definition.objects = kube::objectsAt(request, "objects");
+    QD_CO_TRY_ASSIGN(proposal, co_await definition::propose(client, *draft));
+    co_return co_await carryOut(session, *proposal, request);
 }
 
-Result<Workflow> prepareCompose(QJsonObject request, ScriptSystem &system)
-{
-    const auto permit = [&system](const QString &path) {
-        return system.permitPath(kRead, resolvePath(path));
-    };
-    const QFileInfo file(stringAt(request, "file"));
-    const bool isOnDisk = !file.filePath().isEmpty();
-    if (isOnDisk) {
-        QD_TRY(permit(file.isDir() ? file.filePath() : file.path()));
-        request["file"] = file.absoluteFilePath();
-    }
-    auto source = deploy::composeSource(request);
-    QD_TRY(source);
-    Result<QString> permitted; // the converter may turn a denial into a warning
-    if (isOnDisk) {
-        QD_TRY_ASSIGN(variables, deploy::parseVariables(request, "variables"));
-        source->options.environment = *variables; // without those of this process
-        source->options.transfers = true;
-        source->files.read = [&, read = source->files.read](const QString &path, qsizetype limit) {
+/// Lets a conversion read only what `permit` allows.
+struct ReadGuard {
+    std::function<Result<QString>(const QString &path)> permit;
+    Result<QString> permitted = {}; ///< the converter may turn a denial into a warning
+
+    /// The guard must outlive the result.
+    definition::ComposeInput around(definition::ComposeInput input)
+    {
+        input.files.read = [this, read = input.files.read](const QString &path, qsizetype limit) {
             permitted = permitted ? permit(path) : permitted;
             return permitted.and_then([&](const QString &) { return read(path, limit); });
         };
+        return input;
     }
-    const auto project = compose::convert(source->options, source->files);
-    QD_TRY(permitted);
-    source->options.hasDockerDefaults = false;
-    auto former = compose::convert(source->options, source->files);
-    if (!permitted)
-        former = fail(permitted.error());
-    if (!former)
+    Result<void> check(const compose::Project &project) const
+    {
+        QD_TRY(permitted);
+        for (const compose::Upload &upload : project.uploads)
+            QD_TRY(permit(upload.source));
+        return {};
+    }
+};
+
+/// Stored variables may lead to other files than the script's thread has asked for.
+Task<QJsonObject> deployProject(
+    definition::ComposeInput given, QStringList readable, QJsonObject request,
+    session::Client &session)
+{
+    ReadGuard guard{[&readable](const QString &path) -> Result<QString> {
+        QD_TRY_ASSIGN(resolved, resolvePath(path));
+        if (!allowsPath(readable, *resolved))
+            return fail(
+                code::denied, "Permission denied; the script needs --allow-read=" + *resolved);
+        return resolved;
+    }};
+    const definition::ComposeInput input = guard.around(given);
+    const kubeclient::Client client(kubeclient::sessionTransport(session));
+    auto draft = co_await definition::open(client, input);
+    if (draft) {
+        definition::takeSettings(
+            draft->definition.settings, request, definition::Coverage::Everything);
+        draft = co_await definition::withCompose(client, *draft, input);
+    }
+    QD_CO_TRY(guard.check(draft ? *draft->project : compose::Project()));
+    QD_CO_TRY(draft);
+    draft->warnings += draft->doubts;
+    // A Dockerfile would run programs on this machine.
+    QD_CO_TRY_ASSIGN(built, co_await definition::withBuiltImages(session, *draft));
+    QD_CO_TRY_ASSIGN(proposal, co_await definition::propose(client, *built));
+    co_return co_await carryOut(session, *proposal, request);
+}
+
+Result<Workflow> prepareCompose(const QJsonObject &request, ScriptSystem &system, bool isDryRun)
+{
+    ReadGuard guard{
+        [&system](const QString &path) { return system.permitPath(kRead, resolvePath(path)); }};
+    const QFileInfo file(stringAt(request, "file"));
+    const bool isOnDisk = !file.filePath().isEmpty();
+    if (isOnDisk)
+        QD_TRY(guard.permit(file.isDir() ? file.filePath() : file.path()));
+    auto input = definition::composeInputOf(request);
+    QD_TRY(input);
+    input->setBy = definition::setter::kScript;
+    if (isOnDisk) {
+        QD_TRY_ASSIGN(
+            variables, definition::parseVariables(stringAt(request, "variables"), "variables"));
+        input->options.environment = *variables; // without those of this process
+        input->ambient.clear();
+    }
+    compose::Options options = input->options;
+    const compose::Files files = guard.around(*input).filesFor(options);
+    const auto project = compose::convert(options, files);
+    QD_TRY(guard.check(project.value_or(compose::Project())));
+    options.hasDockerDefaults = false;
+    // In a real run, the cluster's defaults or stored variables may cure an error.
+    if (isDryRun && !compose::convert(options, files))
         QD_TRY(project);
-    for (const compose::Upload &upload : project.value_or(compose::Project()).uploads)
-        QD_TRY(permit(upload.source));
-    return Workflow(std::bind_front(deployProject, project, former, request));
+    return Workflow(std::bind_front(deployProject, *input, system.permissions().read, request));
 }
 
 Result<Workflow> prepareChart(const QJsonObject &request, ScriptSystem &system)
@@ -176,7 +177,7 @@ Result<Workflow> prepareChart(const QJsonObject &request, ScriptSystem &system)
         while (entries.hasNext())
             QD_TRY(system.permitPath(kRead, resolvePath(entries.next())));
     }
-    return Workflow(std::bind_front(deployApplication, applicationOf("helm", request), request));
+    return Workflow(std::bind_front(deployChart, request));
 }
 
 Task<QJsonObject> provisionMachines(
@@ -284,12 +285,11 @@ Result<Workflow> prepareWorkflow(
 {
     const QString verb = name.section(u'.', 1);
     if (name == u"compose.up")
-        return prepareCompose(request, system);
+        return prepareCompose(request, system, options.dryRun);
     if (name == u"helm.upgrade")
         return prepareChart(request, system);
     if (name == u"apps.deploy")
-        return Workflow(
-            std::bind_front(deployApplication, applicationOf("manifests", request), request));
+        return Workflow(std::bind_front(deployObjects, request));
     if (name.startsWith(u"apps."))
         return Workflow(
             [=](session::Client &client) { return applications::call({client}, verb, request); });

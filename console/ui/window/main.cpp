@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // quarterdeck: the console's window.
+#include "console/models/common/background_work.h"
 #include "console/models/common/preferences.h"
 #include "console/ui/window/automation/driver.h"
 #include "console/ui/window/automation/scenes.h"
@@ -133,7 +134,7 @@ int show(models::Connector &connector, const window::Options &options, window::L
             return complain(begun.error());
     }
     // The nodes that the window hosts go with it.
-    QObject::connect(qApp, &QGuiApplication::lastWindowClosed, &stage.clusters(), [&] {
+    const auto quit = [&] {
         const bool driven =
             options.driveFile.isEmpty() || stage.window()->property("driven").toBool();
         const int status = driven ? 0 : 1;
@@ -145,6 +146,9 @@ int show(models::Connector &connector, const window::Options &options, window::L
         nodes->down([status](const Result<void> &result) {
             endWith(result ? status : complain(result.error()));
         });
+    };
+    QObject::connect(qApp, &QGuiApplication::lastWindowClosed, &stage.clusters(), [&] {
+        models::BackgroundWork::whenNoneIsLeft(&stage.clusters(), quit);
     });
     return QCoreApplication::exec();
 }

@@ -31,12 +31,6 @@ Failure check(bool hasSucceeded, const char *action, const std::string &path)
     return {std::string("Cannot ") + action + ' ' + path + ": " + strerror(cause)};
 }
 
-Stamp stampOf(const struct stat &about)
-{
-    const auto seconds = std::clamp<int64_t>(about.st_mtim.tv_sec, 0, INT64_MAX / kSecondNs - 1);
-    return {about.st_size, seconds * kSecondNs + about.st_mtim.tv_nsec};
-}
-
 Failure walk(Entry entry, const Visitor &visit, const std::string &skipped, bool isRoot)
 {
     struct stat about {};
@@ -80,6 +74,12 @@ bool isValid(const Entry &entry)
 }
 
 } // namespace
+
+Stamp stampOf(const struct stat &about)
+{
+    const auto seconds = std::clamp<int64_t>(about.st_mtim.tv_sec, 0, INT64_MAX / kSecondNs - 1);
+    return {about.st_size, seconds * kSecondNs + about.st_mtim.tv_nsec};
+}
 
 Failure scan(
     const std::string &source, const std::string &path, const Visitor &visit,
@@ -206,8 +206,12 @@ Failure Unpacker::openDestination()
         path.replace(name, std::string::npos, ".");
         m_base = FileDescriptor(open(path.c_str(), O_DIRECTORY | O_CLOEXEC));
     }
-    if (!m_base.isValid() || (m_options.ownsDestination && flock(m_base.get(), LOCK_EX) != 0))
-        return check(false, "write to", m_options.destination);
+    const int lock = LOCK_EX | (m_options.waitsForLock ? 0 : LOCK_NB);
+    if (!m_base.isValid() || (m_options.ownsDestination && flock(m_base.get(), lock) != 0)) {
+        Failure failure = check(false, "write to", m_options.destination);
+        m_base.reset(); // the unfinished file belongs to the lock's holder
+        return failure;
+    }
     discard();
     return {};
 }

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <functional>
 #include <string>
+#include <sys/stat.h>
 #include <vector>
 
 /// A tree of files as a stream: for each entry a Header, its path and its content, then an End.
@@ -28,6 +29,7 @@ struct Stamp {
     bool operator==(const Stamp &) const = default;
 };
 inline constexpr Stamp kAnyStamp{-2, 0};
+Stamp stampOf(const struct stat &about);
 
 struct Access {
     int64_t mode = 0;
@@ -100,6 +102,7 @@ public:
         std::string name;        ///< of the root in that directory; "." for the directory itself
         bool keepsOwners = false;
         bool ownsDestination = false; ///< locks it, and keeps the unfinished file there
+        bool waitsForLock = true;
     };
 
     explicit Unpacker(Options options);

@@ -200,6 +200,15 @@ class Live(IngressCase, ApplicationsCase):
         self.assertIsNone(self.api.get("Deployment", "greeter", "charts"))
 
     @proves()
+    def test_a_helm_update_finishes_with_the_window_closed(self) -> None:
+        self.play(*deploy("Helm", name="late", namespace="closed", chart=self.chart(), values="word: one"), *PLAN,
+                  *APPLY, "await Healthy, late", "click button Edit…", *fill(values="word: two"), *PLAN,
+                  "click button Apply")
+        self.assertEqual(self.api.get("ConfigMap", "word", "closed")["data"], {"word": "two"})
+        release = self.api.get("Secret", "sh.helm.release.v1.late.v2", "closed")
+        self.assertEqual(release["metadata"]["labels"]["status"], "deployed")
+
+    @proves()
     def test_helm_in_the_tab_of_a_kubeconfig(self) -> None:
         self.play("key Ctrl+Shift+P", "await Section", "key O", "await Open a kubeconfig", f"type {self.kubeconfig()}",
                   "key Return", "await Context: test", "click button Connect", "gone Users and security",

@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/client/deploy/catalogue.h"
-#include "console/client/deploy/logins.h"
 #include "console/client/deploy/revisions.h"
-#include "console/client/deploy/sources.h"
 #include "shared/formats/kube/json.h"
 #include "shared/protocol/deployment/steps.h"
 #include "tests/fuzz/target.h"
+#include "tests/support/form_definition.h"
 
 namespace qd::fuzz {
 namespace {
@@ -23,6 +22,21 @@ Finding runOrder(const deploy::Order &order, qsizetype failing)
     return {{}, run.deployment.phase.toUtf8()};
 }
 
+/// A definition that can be rendered gives the same objects once it is stored.
+Finding storeDefinitionAgain(const deploy::Revision &revision)
+{
+    const auto read = definition::definitionIn({revision});
+    if (!read)
+        return {{}, read.error().code.toUtf8()};
+    definition::Draft draft{*read, *read};
+    const auto app = test::applicationOf(draft);
+    if (!app || app->source != u"compose")
+        return {{}, "not rendered"};
+    const auto again = test::definitionOf(*app).and_then(definition::render);
+    return {
+        again && again->objects == app->objects ? "" : "storing changes a definition", "rendered"};
+}
+
 /// The input is read as a deployment's order or a catalogue; or else as a stored revision, and its
 /// `input` as the form.
 Finding readDeployForm(const QByteArray &input)
@@ -32,7 +46,8 @@ Finding readDeployForm(const QByteArray &input)
         return runOrder(*order, input.size() % 10);
     if (const auto templates = deploy::parseCatalogue(input)) {
         const auto fields = deploy::templateInput(templates->value(0));
-        const bool isUsable = !fields || deploy::parseVariables(*fields, "variables");
+        const bool isUsable = !fields || definition::parseVariables(
+                                             kube::stringAt(*fields, "variables"), "variables");
         return {
             isUsable ? "" : "a template has invalid variables", fields ? "template" : "refused"};
     }
@@ -41,20 +56,25 @@ Finding readDeployForm(const QByteArray &input)
     const auto revision = deploy::decodeRevision(secret);
     if (!revision)
         return {{}, revision.error().code.toUtf8()};
-    deploy::Application app{"shop", "web", "form", {}, revision->application.input};
-    const auto made =
-        deploy::addFormObjects(app).and_then([&] { return deploy::addLogins(app); }).and_then([&] {
-            return deploy::addDomain(app);
-        });
+    if (!revision->application.source.isEmpty())
+        return storeDefinitionAgain(*revision);
+    const auto made = test::formApplication(revision->application.input);
     if (!made)
         return {{}, made.error().text().left(12).toUtf8()};
-    const bool isRouted = deploy::nameOf(app.objects.last()).startsWith(u"Ingress/web-https");
+    const deploy::Application &app = *made;
+    const bool isRouted = definition::domainsIn(app.input).isEmpty() ||
+                          deploy::nameOf(app.objects.last()).startsWith(u"Ingress/web-https");
     return {isRouted ? "" : "the domain has no Ingress", QByteArray::number(app.objects.size())};
 }
 
 QByteArrayList deployFormSeeds()
 {
+    definition::Draft draft{{"shop", "web", {"compose"}}};
+    draft.definition.objects = test::formApplication({{"image", "a"}, {"ports", "80"}})->objects;
+    draft.definition.settings.overrides += definition::Override{"web", "env", "1", "A"};
+    draft.definition.settings.domains += definition::Domain{"a.test", {}, {{"timeout", "1"}}};
     return {
+        kube::toCompactJson(deploy::toJson(*test::applicationOf(draft))),
         R"({"baseRevision":1,"application":{"objects":[{}]},"options":{"restoreFrom":"b"},)"
         R"("changes":[{"action":1,"object":{"spec":{"template":{"spec":{}}}}},{"action":4}]})",
         R"({"version":1,"input":{"image":"a","ports":"80:81,53/udp","domain":"a.test",)"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/client/project/upload_plan.h"
+#include "console/client/project/upload_history.h"
 #include "tests/fuzz/target.h"
 
 #include <QDir>
@@ -7,13 +7,21 @@
 namespace qd::fuzz {
 namespace {
 
-/// The input is a ledger of uploads, or a stream of files.
+/// The input is a ledger or a history of uploads, or a stream of files.
 Finding readFileTree(const QByteArray &input)
 {
     if (const auto ledger = project::decodeLedger(input)) {
         const bool isKept =
             project::decodeLedger(project::encodeLedger(*ledger)).value() == *ledger;
         return {isKept ? "" : "a ledger changes when it is stored", "ledger"};
+    }
+    if (auto history = uploads::History::decode(input)) {
+        const auto empty = [](const QString &) { return tree::Stamp(); };
+        const auto changes = history->changesFor(history->versions.first().checksum, empty);
+        history->add("a", "c", {}, empty);
+        return {
+            uploads::History::decode(history->encode()) ? "" : "a history becomes invalid",
+            changes ? "history" : "conflict"};
     }
     QByteArray way;
     bool escapes = false;
@@ -36,6 +44,8 @@ QByteArrayList fileTreeSeeds()
                                tree::encode({});
     return {
         QByteArray::fromStdString(stream),
+        R"({"current":"b","contents":{"h":"eA=="},"versions":[{"checksum":"b","files":[)"
+        R"({"path":"./project/f"}]},{"files":[{"path":"./project/f","size":1,"hash":"h"}]}]})",
         project::encodeLedger({{"./a", {{1, 2}, {}, {}, "hash"}}})};
 }
 

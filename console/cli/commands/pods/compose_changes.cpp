@@ -5,11 +5,8 @@
 #include "console/cli/core/workload_output.h"
 #include "console/client/applications/applications.h"
 #include "console/client/compose/loader.h"
-#include "console/client/deploy/deployment.h"
-#include "console/client/deploy/logins.h"
+#include "console/client/definition/pipeline.h"
 #include "console/client/deploy/project_origin.h"
-#include "console/client/deploy/revisions.h"
-#include "console/client/deploy/sources.h"
 #include "console/client/project/file_tool.h"
 #include "console/client/project/selection.h"
 #include "shared/base/string_utils.h"
@@ -61,8 +58,8 @@ struct ProjectChange {
     compose::Project project;
     kubeclient::Client client{kubeclient::sessionTransport(run->client())};
     QStringList services = {}; ///< empty: all
-    compose::Options source = composeOptions(*run);
-    deploy::Application last = {};
+    definition::ComposeInput source = definition::localInput(composeOptions(*run));
+    definition::Draft draft = {};
 
     bool has(const char *option) const { return run->values().has(option); }
     int timeoutSeconds() const
@@ -80,42 +77,39 @@ struct ProjectChange {
     Task<> confirmOrigin() const
     {
         QD_CO_TRY_ASSIGN(doubts, co_await deploy::checkOrigin(client, project));
-        if (!confirmLosses(*run, *doubts, "Is it the same project?"))
-            co_return fail(code::cancelled, "Cancelled");
-        co_return {};
+        co_return confirm(*doubts);
     }
 
-    Result<void> convert()
+    Result<void> confirm(const QStringList &doubts) const
     {
-        QD_TRY_ASSIGN(converted, compose::convert(source, compose::localFiles()));
-        project = *converted;
+        if (!confirmLosses(*run, doubts, "Is it the same project?"))
+            return fail(code::cancelled, "Cancelled");
+        return {};
+    }
+
+    Task<> convert()
+    {
+        QD_CO_TRY_ASSIGN(opened, co_await definition::open(client, project.ns, project.name));
+        QD_CO_TRY_ASSIGN(converted, co_await definition::withCompose(client, *opened, source));
+        draft = *converted;
+        project = *draft.project;
+        // Naming a service does not activate its whole profile for later deployments.
+        draft.definition.source.compose.profiles = run->values().all("with-profile");
         for (const compose::Warning &warning : std::as_const(project.warnings))
             run->out().error("Warning: " + warning.text());
-        return {};
+        co_return {};
     }
 
     Task<> begin(bool withDependencies)
     {
-        QD_CO_TRY_ASSIGN(
-            isNew, co_await deploy::hasDockerDefaults(client, project.ns, project.name));
-        source.hasDockerDefaults = *isNew;
-        const deploy::Application application{project.ns, project.name, "compose"};
-        QD_CO_TRY_ASSIGN(history, co_await deploy::revisions(client, application));
-        last = history->value(0).application;
-        QD_CO_TRY_ASSIGN(typed, deploy::parseVariables(last.input, "variables"));
-        if (!typed->isEmpty()) {
-            run->out().note(visible(
-                "Using the console's values of " + typed->keys().join(u", ") +
-                ", unless they are in the environment"));
-            const compose::Variables own = std::exchange(source.environment, *typed);
-            source.environment.insert(own);
-        }
-        QD_CO_TRY(convert());
+        if (const QStringList named = run->values().all("SERVICE"); !named.isEmpty())
+            source.options.profiles += project::profilesOf(named, source.options, source.files);
+        QD_CO_TRY(co_await convert());
         QD_CO_TRY_ASSIGN(
             selected,
             project::selectServices(project, run->values().all("SERVICE"), withDependencies));
         services = *selected;
-        co_return co_await confirmOrigin();
+        co_return confirm(draft.doubts);
     }
 
     Task<> build(project::BuildOptions options)
@@ -130,31 +124,12 @@ struct ProjectChange {
         co_return {};
     }
 
-    /// Keeps what the console has added to the last revision, which is not in the files.
-    Task<deploy::Plan> plan(QStringList only) const
+    Task<definition::Proposal> plan(const QStringList &only) const
     {
-        deploy::Application application{project.ns, project.name, "compose"};
-        application.objects = deploy::objectsWithOrigin(project);
-        application.input = last.input;
-        application.input.remove(u"compose");
-        application.input["file"] = project.files.value(0);
-        application.input["files"] = QJsonArray::fromStringList(project.files);
-        application.input["profiles"] = source.profiles.join(u' ');
-        QJsonArray envFiles;
-        for (const QString &file : source.envFiles)
-            envFiles += QDir(source.directory).absoluteFilePath(file);
-        application.input["envFiles"] = envFiles;
-        const QString domain = kube::stringAt(application.input, "domain");
-        const auto warnings =
-            domain.isEmpty() ? Result<QStringList>() : deploy::addDomain(application);
-        if (!warnings)
-            co_return fail(
-                warnings.error().during("Cannot keep " + domain + "; edit it in the console"));
-        QD_CO_TRY(deploy::addLogins(application));
-        auto planned = co_await project::planServices(client, application, last.objects, only);
-        if (planned)
-            planned->warnings += *warnings;
-        co_return planned;
+        definition::Draft selected = draft;
+        selected.project = project;
+        selected.services = only;
+        return definition::propose(client, selected);
     }
 
     void print(const deploy::Plan &planned) const
@@ -166,29 +141,30 @@ struct ProjectChange {
             run->out().line(visible(deploy::nameOf(change.object)) + ": " + verbs[change.action]);
     }
 
-    Task<deploy::Plan> upload(deploy::Plan planned)
-    {
-        project.uploads.removeIf(
-            [this](const compose::Upload &each) { return !isSelected(each.service); });
-        auto uploading = project::upload(client, project, planned, transferProgress(run));
-        const auto rest = co_await uploading;
-        if (rest || rest.error().code != code::unsupported)
-            co_return rest;
-        run->out().error("Warning: " + rest.error().text());
-        source.transfers = false;
-        QD_CO_TRY(convert());
-        co_return co_await plan(services);
-    }
-
-    Task<> execute(deploy::Plan planned, deploy::Options options) const
+    Task<> execute(definition::Proposal planned, deploy::Options options) const
     {
         options.timeoutSeconds = timeoutSeconds();
-        const deploy::Observer observer{progress()};
-        QD_CO_TRY_ASSIGN(ended, co_await deploy::runDeployment(client, planned, options, observer));
+        const definition::Executor executor{client, {progress()}, transferProgress(run)};
+        QD_CO_TRY_ASSIGN(ended, co_await definition::execute(executor, planned, options));
         printWarnings(run->out(), ended->notes);
         if (!ended->backup.isEmpty())
             run->out().line("Backup: " + visible(ended->backup));
         co_return deploy::outcomeOf(*ended);
+    }
+
+    /// A cluster that cannot receive files gets small read-only copies.
+    Task<> deployFiles(definition::Proposal planned, deploy::Options options)
+    {
+        const auto done = co_await execute(planned, options);
+        if (done || !definition::isUploadError(done.error()) ||
+            done.error().code != code::unsupported)
+            co_return done;
+        run->out().error("Warning: " + done.error().text());
+        source.options.transfers = false;
+        QD_CO_TRY(co_await convert());
+        QD_CO_TRY_ASSIGN(again, co_await plan(services));
+        printWarnings(run->out(), again->plan.warnings);
+        co_return co_await execute(*again, options);
     }
 
     Task<> pull(QStringList only, bool wantsNewest) const
@@ -291,16 +267,20 @@ Task<> composeUp(Invocation *run, compose::Project project)
     QD_CO_TRY(co_await up.begin(!up.has("no-deps")));
     QD_CO_TRY(co_await up.provideImages());
     QD_CO_TRY_ASSIGN(planned, co_await up.plan(up.services));
-    up.print(*planned);
+    up.print(planned->plan);
+    for (const definition::SummaryLine &line : planned->summary)
+        run->out().note(visible(line.text()));
+    QD_CO_TRY_ASSIGN(unserved, co_await definition::domainWarnings(run->client(), *planned));
+    printWarnings(run->out(), *unserved);
     if (up.has("dry-run"))
         co_return {};
-    QD_CO_TRY_ASSIGN(plan, co_await up.upload(*planned));
-    printWarnings(run->out(), plan->warnings);
     const deploy::Options options{
         .rollsBack = up.has("rollback") || up.has("restore"),
         .backsUp = up.has("backup"),
         .restoresData = up.has("restore")};
-    const auto done = co_await up.execute(*plan, options);
+    const auto done = co_await up.deployFiles(*planned, options);
+    if (!done && definition::isUploadError(done.error()))
+        co_return done;
     if (!done)
         co_return co_await failWithEvents(up.client, project.ns, done.error().text());
     const auto warnings = co_await volumeWarnings(up.client, project.ns);
@@ -322,7 +302,8 @@ Task<> composeDown(Invocation *run, compose::Project project)
         co_return fail(code::badInput, "--directories needs --volumes");
     QD_CO_TRY(co_await down.confirmOrigin());
     const deploy::Application application{project.ns, project.name, "compose"};
-    QD_CO_TRY_ASSIGN(plan, co_await deploy::planRemoval(down.client, application, removal));
+    QD_CO_TRY_ASSIGN(
+        plan, co_await definition::planRemoval(down.client, application, removal, true));
     down.print(*plan);
     if (down.has("dry-run"))
         co_return {};

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/client/applications/workloads.h"
+#include "console/client/definition/workloads.h"
 #include "console/client/deploy/sources.h"
 #include "console/models/applications/links.h"
 #include "shared/os/text_file.h"
+#include "tests/support/form_definition.h"
 
 #include <QRandomGenerator>
 #include <QTest>
@@ -43,11 +44,7 @@ const QByteArray kReady = "replicas: 1, updatedReplicas: 1, readyReplicas: 1";
 Result<Application> fromForm(QJsonObject fields)
 {
     kube::setIfAbsent(fields, "image", "nginx");
-    Application app{"shop", "web", "form", {}, fields};
-    QD_TRY(addFormObjects(app));
-    if (fields.contains("domain"))
-        QD_TRY(addDomain(app));
-    return app;
+    return test::formApplication(fields);
 }
 
 } // namespace
@@ -73,9 +70,11 @@ private Q_SLOTS:
             const QString field = QStringList{"set", "secrets", "unset"}.at(random.bounded(3));
             const QJsonObject old = rowsOf(app).value(name);
             const bool sets = field != u"unset";
-            const QJsonValue content =
-                sets ? QJsonValue(QJsonObject{{name, value}}) : QJsonArray{name};
-            const auto edited = applications::editVariables(app, indexIn(app), {{field, content}});
+            definition::Draft draft{test::definitionOf(app).value()};
+            const auto edited = definition::setValue(
+                draft.definition, {"web", "env", sets ? std::optional(value) : std::nullopt, name,
+                                   field == u"secrets"});
+            app = test::applicationOf(draft).value();
             QCOMPARE(edited.has_value(), sets || !old.isEmpty());
             const QJsonObject row = rowsOf(app).value(name);
             QCOMPARE(row["value"].toString(), sets ? value : QString());
@@ -118,7 +117,7 @@ private Q_SLOTS:
             {"variables", "A=1\nA=2", "twice"},
             {"domain", "a b", "Invalid domain"},
             {"domain", "a.test", "TCP port"},
-            {"variables", QString(kMaxFormBytes, u'x'), "too long"}};
+            {"variables", QString(definition::kMaxFormBytes, u'x'), "too long"}};
         for (const QStringList &each : cases) {
             const auto app = fromForm({{each[0], each[1]}});
             QVERIFY2(!app && app.error().text().contains(each[2]), qPrintable(each[2]));

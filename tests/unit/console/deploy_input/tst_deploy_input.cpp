@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/client/deploy/catalogue.h"
-#include "console/client/deploy/editing.h"
 #include "console/client/deploy/logins.h"
 #include "console/client/deploy/revisions.h"
-#include "console/client/deploy/sources.h"
+#include "tests/support/form_definition.h"
 
 #include <QFile>
 #include <QRandomGenerator>
@@ -23,12 +22,7 @@ QJsonObject yaml(const QByteArray &fields)
 
 Result<Application> formOf(const QByteArray &fields)
 {
-    Application app{"shop", "web", "form", {}, yaml("image: nginx, " + fields)};
-    QD_TRY(addFormObjects(app));
-    QD_TRY(addLogins(app));
-    if (!domainsOf(app).isEmpty())
-        QD_TRY(addDomain(app));
-    return app;
+    return test::formApplication(yaml("image: nginx, " + fields));
 }
 
 QJsonObject named(const Application &app, const QString &name)
@@ -43,8 +37,10 @@ QJsonObject podOf(const Application &app)
 
 Result<compose::Project> projectOf(const QJsonObject &input)
 {
-    QD_TRY_ASSIGN(source, composeSource(input));
-    return compose::convert(source->options, source->files);
+    auto source = definition::composeInputOf(input);
+    QD_TRY(source);
+    const compose::Files files = source->filesFor(source->options);
+    return compose::convert(source->options, files);
 }
 
 } // namespace
@@ -70,8 +66,9 @@ private Q_SLOTS:
         QVERIFY(file.open(QIODevice::ReadOnly));
         const Revision old = decodeRevision(kube::parseJsonObject(file.readAll()).value()).value();
         QVERIFY(old.backup.isEmpty() && old.application.images.isEmpty());
-        Application app{"shop", "site", "form", {}, old.application.input};
-        QVERIFY(addFormObjects(app) && addLogins(app) && addDomain(app));
+        const auto migrated = definition::definitionIn({old}).value();
+        QCOMPARE(definition::render(migrated).value().objects, old.application.objects);
+        Application app = test::formApplication(definition::fieldsOf(migrated), "site").value();
         QCOMPARE(app.objects.size(), old.application.objects.size());
         for (QJsonObject &object : app.objects) {
             if (nameOf(object) == u"PersistentVolumeClaim/site") // it now records its mount path
@@ -86,10 +83,12 @@ private Q_SLOTS:
         const QByteArray further = "volumes: [{name: logs, volume: /log, size: 2Gi, copies: '2'}]";
         const QByteArray both = "name: web, volume: /data, size: 1Gi, copies: '', " + further;
         QCOMPARE(nameOf(formOf(further).value().objects[0]), "PersistentVolumeClaim/web-logs");
-        QJsonObject input{{"name", "web"}};
+        definition::Form form;
         for (const QJsonObject &claim : formOf(both).value().objects.first(2))
-            restoreVolumeFields(input, claim);
-        QCOMPARE(input, yaml(both));
+            definition::restoreVolume(form, "web", claim);
+        QCOMPARE(
+            api::toMap(form),
+            api::toMap(definition::fromJson<definition::Form>(yaml(both)).value()));
     }
 
     void eachDomainHasItsOwnRoute()
@@ -98,16 +97,15 @@ private Q_SLOTS:
                                 "domains: [{domain: c.test, service: '90'}]")
                              .value();
         QStringList routes;
-        for (const Domain &domain : domainsOf(app)) {
-            const auto rules =
-                kube::objectsAt(named(app, "Ingress/" + domain.objectName), "spec.rules");
-            const auto ports =
-                kube::objectsAt(named(app, "Service/" + domain.objectName), "spec.ports");
+        const kube::StringMap names = test::definitionOf(app).value().routes;
+        for (const QString &name : names) {
+            const auto rules = kube::objectsAt(named(app, "Ingress/" + name), "spec.rules");
+            const auto ports = kube::objectsAt(named(app, "Service/" + name), "spec.ports");
             routes << stringAt(rules.value(0), "host")
                    << QString::number(ports.value(0)["port"].toInt());
         }
         QCOMPARE(routes.join(u' '), "a.test 3000 b.test 3000 c.test 90");
-        QCOMPARE(domainsOf(app).first().objectName, "web-https");
+        QCOMPARE(names["a.test"], "web-https");
     }
 
     void loginsAreOnlyInTheirSecret()

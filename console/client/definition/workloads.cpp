@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/client/applications/workloads.h"
+#include "console/client/definition/workloads.h"
 
 #include "shared/base/invalid.h"
 #include "shared/formats/kube/compose_pod.h"
@@ -36,19 +36,6 @@ StringMap dataOf(const Objects &sources, const QString &name)
     return data;
 }
 
-/// So that the form's Edit does not undo the change. `field` is where the variable now belongs.
-void editFormLine(
-    QJsonObject &input, const QString &name, const QString &field, const QString &value)
-{
-    for (const QString each : {"variables", "secrets"}) {
-        QStringList lines = input[each].toString().split(u'\n', Qt::SkipEmptyParts);
-        lines.removeIf([&](const QString &line) { return line.trimmed().startsWith(name + u'='); });
-        if (each == field)
-            lines += name + u'=' + value;
-        input[each] = lines.join(u'\n');
-    }
-}
-
 void setMainContainer(QJsonObject &workload, const QJsonObject &container)
 {
     const std::string path = templatePathOf(workload) + ".spec.containers";
@@ -59,6 +46,14 @@ void setMainContainer(QJsonObject &workload, const QJsonObject &container)
 }
 
 } // namespace
+
+qsizetype indexOfWorkload(const Objects &objects, const QString &service)
+{
+    const auto found = std::ranges::find_if(objects, [&service](const QJsonObject &each) {
+        return serviceNameOf(each) == service && !podTemplateOf(each).isEmpty();
+    });
+    return found == objects.end() ? -1 : found - objects.begin();
+}
 
 QString serviceNameOf(const QJsonObject &workload)
 {
@@ -87,6 +82,10 @@ QJsonObject mainContainerOf(const QJsonObject &workload)
 void setImage(QJsonObject &workload, const QString &image)
 {
     QJsonObject container = mainContainerOf(workload);
+    // No registry has the images that were built or imported for a service.
+    const QLatin1String imported("quarterdeck.invalid/");
+    if (image.startsWith(imported) != stringAt(container, "image").startsWith(imported))
+        container["imagePullPolicy"] = image.startsWith(imported) ? "Never" : "IfNotPresent";
     container["image"] = image;
     setMainContainer(workload, container);
 }
@@ -188,76 +187,57 @@ QMap<QString, QJsonObject> variablesOf(const QJsonObject &workload, const Object
     return rows;
 }
 
-Result<void> editVariables(deploy::Application &app, qsizetype index, const QJsonObject &request)
+Result<void> setVariable(
+    Objects &objects, qsizetype index, const QString &source, const definition::Override &change)
 {
-    QJsonObject workload = app.objects.at(index);
+    const QString &name = change.name;
+    QD_TRY(require(
+        matchesWhole(name, R"([A-Za-z_][\w.-]{0,252})"), "Invalid variable \"" + name + u'"'));
+    QJsonObject workload = objects.at(index);
     QJsonObject container = mainContainerOf(workload);
-    const auto before = variablesOf(workload, app.objects);
     // The form and the Compose converter give each service a Secret of its own.
-    const QString own =
-        serviceNameOf(workload) +
-        StringMap{{"form", ""}, {"compose", "-env"}}.value(app.source, ".variables");
+    const QString own = serviceNameOf(workload) +
+                        StringMap{{"form", ""}, {"compose", "-env"}}.value(source, ".variables");
     const QString ownName = "Secret/" + own;
-    const StringMap oldSecrets = dataOf(app.objects, ownName);
+    const StringMap oldSecrets = dataOf(objects, ownName);
     StringMap secrets = oldSecrets;
-    const StringMap hidden = stringMapAt(request, "secrets");
-    const StringMap plain = stringMapAt(request, "set");
-    const QStringList unset = stringsAt(request, "unset");
-    const QStringList names = hidden.keys() + plain.keys() + unset;
-    QD_TRY(require(!names.isEmpty(), "Name a variable to set or unset"));
+    secrets.remove(name);
     QJsonArray entries = arrayAt(container, "env");
-    for (const QString &name : names) {
-        const QString value = hidden.value(name, plain.value(name));
-        QD_TRY(require(
-            matchesWhole(name, R"([A-Za-z_][\w.-]{0,252})"), "Invalid variable \"" + name + u'"'));
-        QD_TRY(require(names.count(name) == 1, name + " is named twice"));
-        QD_TRY(require(
-            !unset.contains(name) || before.contains(name),
-            "The application does not set " + name));
-        QD_TRY(
-            require(app.source != u"form" || !value.contains(u'\n'), name + " must be one line"));
-        qsizetype at = entries.size(); // later variables may refer to it
-        for (qsizetype i = at - 1; i >= 0; --i) {
-            if (entries.at(i)["name"] == name)
-                entries.removeAt(at = i);
-        }
-        secrets.remove(name);
-        const bool isSecret =
-            hidden.contains(name) || app.source == u"compose" || boolAt(before[name], "secret");
-        const QString field = unset.contains(name) ? "" : isSecret ? "secrets" : "variables";
-        if (field == u"secrets")
-            secrets[name] = value;
-        else if (field == u"variables")
-            entries.insert(
-                at, QJsonObject{{"name", name}, {"value", QString(value).replace("$", "$$")}});
-        if (app.source == u"form")
-            editFormLine(app.input, name, field, value);
+    qsizetype at = entries.size(); // later variables may refer to it
+    for (qsizetype i = at - 1; i >= 0; --i) {
+        if (entries.at(i)["name"] == name)
+            entries.removeAt(at = i);
     }
+    if (change.value && (change.isSecret || source == u"compose"))
+        secrets[name] = *change.value;
+    else if (change.value)
+        entries.insert(
+            at, QJsonObject{{"name", name}, {"value", QString(*change.value).replace("$", "$$")}});
     setAt(container, "env", entries.isEmpty() ? QJsonValue(QJsonValue::Undefined) : entries);
     if (secrets != oldSecrets) {
         QJsonObject data;
-        for (const auto &[name, value] : secrets.asKeyValueRange())
-            data[name] = QString::fromLatin1(value.toUtf8().toBase64());
-        if (std::ranges::count(app.objects, ownName, deploy::nameOf) == 0) {
-            app.objects += QJsonObject{{"apiVersion", "v1"}, {"kind", "Secret"}};
-            setAt(app.objects.last(), "metadata.name", own);
+        for (const auto &[key, value] : secrets.asKeyValueRange())
+            data[key] = QString::fromLatin1(value.toUtf8().toBase64());
+        if (std::ranges::count(objects, ownName, deploy::nameOf) == 0) {
+            objects += QJsonObject{{"apiVersion", "v1"}, {"kind", "Secret"}};
+            setAt(objects.last(), "metadata.name", own);
+            if (source == u"compose") // `up SERVICE` selects by label
+                setAt(objects.last(), "metadata.labels", objectAt(workload, "metadata.labels"));
             container["envFrom"] = arrayAt(container, "envFrom") +
                                    QJsonObject{{"secretRef", QJsonObject{{"name", own}}}};
         }
-        std::ranges::find(app.objects, ownName, deploy::nameOf)->insert("data", data);
+        std::ranges::find(objects, ownName, deploy::nameOf)->insert("data", data);
         setEntry(
             workload, templatePathOf(workload) + ".metadata.annotations",
-            app.source == u"form" ? "quarterdeck/checksum" : "quarterdeck/checksum-env",
+            source == u"form" ? "quarterdeck/checksum" : "quarterdeck/checksum-env",
             QString(sha256Hex(toCompactJson(data)).left(6)));
     }
     setMainContainer(workload, container);
-    app.objects[index] = workload;
-    const auto after = variablesOf(workload, app.objects);
-    for (const QString &name : unset)
-        QD_TRY(require(
-            !after.contains(name),
-            name + " comes from " + stringAt(after[name], "from") + "; remove it there"));
-    return {};
+    objects[index] = workload;
+    const auto after = variablesOf(workload, objects);
+    return require(
+        change.value || !after.contains(name),
+        name + " comes from " + stringAt(after[name], "from") + "; remove it there");
 }
 
 } // namespace qd::applications

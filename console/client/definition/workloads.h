@@ -1,14 +1,17 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "console/client/definition/definition.h"
 #include "console/client/deploy/deploy.h"
 #include "shared/formats/kube/application.h"
 
 /// Reads and edits the workloads of an application, which are its services. Pure.
 namespace qd::applications {
 
-using Objects = QList<QJsonObject>;
+using definition::Objects;
 
+/// -1 if no workload has this name.
+qsizetype indexOfWorkload(const Objects &objects, const QString &service);
 QString serviceNameOf(const QJsonObject &workload);
 qint64 replicasOf(const QJsonObject &workload);
 qint64 readyOf(const QJsonObject &workload);
@@ -25,7 +28,8 @@ QString singleWriterOf(const QJsonObject &workload, const Objects &claims);
 QStringList variableSourcesOf(const QJsonObject &workload);
 /// The main container's variables by name, as in `show` with `reveal`.
 QMap<QString, QJsonObject> variablesOf(const QJsonObject &workload, const Objects &sources);
-/// Applies the request of `env` to the workload at `index`. What was a secret stays one.
-Result<void> editVariables(deploy::Application &app, qsizetype index, const QJsonObject &request);
+/// Sets or unsets a variable of the workload at `index`. `source` is the kind of their source.
+Result<void> setVariable(
+    Objects &objects, qsizetype index, const QString &source, const definition::Override &change);
 
 } // namespace qd::applications

@@ -1,0 +1,154 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+// The commands of `qdctl app` that edit, export and import an application's definition.
+#include "console/cli/commands/pods/compose_changes.h"
+#include "console/cli/core/workload_output.h"
+#include "console/client/applications/applications.h"
+#include "console/client/definition/bundle.h"
+#include "console/client/definition/pipeline.h"
+#include "shared/base/invalid.h"
+
+namespace qd::cli {
+namespace {
+
+deploy::Progress notedProgress(Invocation *run)
+{
+    return [run](const QString &object, const deploy::Status &status) {
+        if (!run->json())
+            run->out().note(visible(object + ": " + status.text));
+    };
+}
+
+Task<QJsonObject> callForApp(Invocation *run, const QString &operation, QJsonObject request = {})
+{
+    request["name"] = run->values().text("APP");
+    return applications::call({run->client(), notedProgress(run)}, operation, request);
+}
+
+Task<QJsonObject> changeDomain(Invocation *run)
+{
+    const Values &values = run->values();
+    QJsonObject request{{"host", values.text("HOST")}, {"service", values.text("service")}};
+    request["remove"] = run->applet().words.last() == u"remove";
+    for (const QString &word : values.all("option")) {
+        QD_CO_TRY(require(word.contains(u'='), "Expected --option NAME=VALUE"));
+        kube::setEntry(request, "options", word.section(u'=', 0, 0), word.section(u'=', 1));
+    }
+    auto changing = callForApp(run, "domain", request);
+    co_return co_await changing;
+}
+
+Task<QJsonObject> resetApp(Invocation *run)
+{
+    return callForApp(
+        run, "reset", {{"settings", QJsonArray::fromStringList(run->values().all("SETTING"))}});
+}
+
+QJsonObject replyWith(const QString &message, const QStringList &warnings)
+{
+    return {{"message", message}, {"warnings", QJsonArray::fromStringList(warnings)}};
+}
+
+Task<QJsonObject> exportApp(Invocation *run)
+{
+    auto showing = callForApp(run, "show");
+    QD_CO_TRY_ASSIGN(app, co_await showing);
+    const kubeclient::Client client(kubeclient::sessionTransport(run->client()));
+    QD_CO_TRY_ASSIGN(
+        draft, co_await definition::open(
+                   client, kube::stringAt(*app, "namespace"), kube::stringAt(*app, "name")));
+    const QString directory = run->values().text("DIRECTORY");
+    QD_CO_TRY_ASSIGN(warnings, definition::writeBundle(draft->definition, directory));
+    co_return replyWith(
+        "Exported to " + directory + ", with its secrets and without its volumes", *warnings);
+}
+
+Task<QJsonObject> importApp(Invocation *run)
+{
+    const Values &values = run->values();
+    const kubeclient::Client client(kubeclient::sessionTransport(run->client()));
+    auto draft =
+        co_await definition::readBundle(client, values.text("DIRECTORY"), values.text("namespace"));
+    if (draft && draft->project)
+        draft = co_await definition::withBuiltImages(run->client(), *draft);
+    QD_CO_TRY(draft);
+    const QString key = draft->definition.key();
+    if (!draft->stored.source.kind.isEmpty() && !values.has("replace"))
+        co_return fail(
+            code::conflict, key + " exists; pass --replace to replace its source and settings");
+    QD_CO_TRY_ASSIGN(proposal, co_await definition::propose(client, *draft));
+    QD_CO_TRY_ASSIGN(unserved, co_await definition::domainWarnings(run->client(), *proposal));
+    for (const definition::SummaryLine &line : proposal->summary)
+        run->out().note(visible(line.text()));
+    auto running =
+        definition::execute({client, {notedProgress(run)}, transferProgress(run)}, *proposal, {});
+    QD_CO_TRY_ASSIGN(ended, co_await running);
+    QD_CO_TRY(deploy::outcomeOf(*ended));
+    co_return replyWith("Deployed " + key, proposal->plan.warnings + *unserved + ended->notes);
+}
+
+Applet definitionApplet(Task<QJsonObject> (*action)(Invocation *), Applet applet)
+{
+    applet.options +=
+        singleOption("kubeconfig", "FILE", "connect with this file, such as an invitation");
+    applet.json = true;
+    applet.run = [action](Invocation &run) {
+        action(&run).spawn(&run, [&run](const Result<QJsonObject> &reply) {
+            if (!reply)
+                return run.fail(reply.error());
+            printWarnings(run.out(), kube::stringsAt(*reply, "warnings"));
+            if (run.json())
+                run.out().json(*reply);
+            else
+                run.out().line(visible(kube::stringAt(*reply, "message")));
+            run.finish();
+        });
+    };
+    return applet;
+}
+
+} // namespace
+
+QD_COMMAND(654)
+QList<Applet> appDefinitionApplets()
+{
+    const Argument app{"APP", "NAMESPACE/NAME, or a name that only one application has"};
+    const Argument host{"HOST", "such as shop.example.com"};
+    return {
+        definitionApplet(
+            changeDomain,
+            {.words = {"app", "domain", "add"},
+             .summary = "Serve an application at a domain, or change that domain.",
+             .arguments = {app, host},
+             .options =
+                 {singleOption(
+                      "service", "NAME[:PORT]", "where it leads, if there is a choice", u's'),
+                  {"option", "NAME=VALUE", "such as timeout=10m; an empty value removes it"}},
+             .examples = {"qdctl app domain add shop shop.example.com --service web:80"}}),
+        definitionApplet(
+            changeDomain, {.words = {"app", "domain", "remove"},
+                           .summary = "Remove a domain from an application.",
+                           .arguments = {app, host},
+                           .examples = {"qdctl app domain remove shop shop.example.com"}}),
+        definitionApplet(
+            resetApp,
+            {.words = {"app", "reset"},
+             .summary = "Remove settings, so that the source's values apply again.",
+             .arguments = {app, {"SETTING", "as qdctl app show lists it", Argument::Count::Many}},
+             .examples = {"qdctl app reset shop web.replicas web.env.MODE"}}),
+        definitionApplet(
+            exportApp, {.words = {"app", "export"},
+                        .summary = "Write an application's source and settings as files.",
+                        .arguments = {app, {"DIRECTORY", "a new directory"}},
+                        .examples = {"qdctl app export shop shop-files"}}),
+        definitionApplet(
+            importApp,
+            {.words = {"app", "import"},
+             .summary = "Deploy an exported application.",
+             .arguments = {Argument{"DIRECTORY", "from qdctl app export"}},
+             .options =
+                 {singleOption("namespace", "NAME", "another namespace than it had", u'n'),
+                  {"replace", {}, "replace an application of the same name"}},
+             .examples = {"qdctl app import shop-files"}})};
+}
+
+} // namespace qd::cli

@@ -1,0 +1,1 @@
+qd_library(qd_definition LINKS qd_base qd_api qd_compose qd_deploy qd_kube qd_kube_client qd_project qd_session qd_uploads Qt6::Core)

@@ -1,0 +1,14 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "console/client/definition/draft.h"
+
+/// An application as plain files, to deploy it on another cluster.
+namespace qd::definition {
+
+/// Creates `directory` for its owner alone, because the files have secrets. Returns warnings.
+Result<QStringList> writeBundle(const Definition &definition, const QString &directory);
+/// Replaces the whole definition. An empty `ns` means that of the export.
+Task<Draft> readBundle(kubeclient::Client client, QString directory, QString ns);
+
+} // namespace qd::definition

@@ -1,0 +1,333 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/client/definition/fields.h"
+
+#include "console/client/compose/value.h"
+#include "console/client/definition/form.h"
+#include "console/client/definition/pipeline.h"
+#include "console/client/definition/record.h"
+#include "console/client/definition/stored_files.h"
+#include "console/client/deploy/logins.h"
+#include "console/client/deploy/sources.h"
+#include "shared/base/invalid.h"
+#include "shared/base/string_utils.h"
+#include "shared/formats/kube/status.h"
+#include "shared/formats/kube/yaml.h"
+#include "shared/os/text_file.h"
+
+#include <QFileInfo>
+#include <QProcessEnvironment>
+
+namespace qd::definition {
+
+using namespace kube;
+
+namespace {
+
+bool fitsInLine(const QString &name, const QString &value)
+{
+    return matchesWhole(name + u'=' + value, R"([A-Za-z_][\w.-]*=[^\r\n]*)");
+}
+
+/// Of the first stored Compose file, as an editor shows it.
+QString storedText(const Source &source)
+{
+    const auto bytes = replayFiles(source.compose.files)
+                           .read(source.compose.paths.value(0), compose::kMaxFileBytes);
+    return QString::fromUtf8(decodeText(bytes.value_or("")).value_or(""));
+}
+
+Result<ComposeInput> chosenFileInput(const QJsonObject &fields)
+{
+    const QFileInfo file(stringAt(fields, "file"));
+    QD_TRY(require(
+        file.isFile() || file.isDir(), "Cannot find " + file.filePath() + " on this computer"));
+    compose::Options options{.directory = file.absoluteFilePath(), .transfers = true};
+    if (!file.isDir())
+        options.files += std::exchange(options.directory, file.absolutePath());
+    for (const char *suffix : {".override.yaml", ".override.yml"}) {
+        const QString other = file.absolutePath() + u'/' + file.completeBaseName() + suffix;
+        if (options.files.size() == 1 && QFileInfo::exists(other))
+            options.files += other;
+    }
+    if (stringsAt(fields, "files").value(0) == file.filePath()) { // as in the last deployment
+        options.files = stringsAt(fields, "files");
+        options.envFiles = stringsAt(fields, "envFiles");
+    }
+    ComposeInput input = localInput(options);
+    input.source.path = file.absoluteFilePath();
+    const auto system = QProcessEnvironment::systemEnvironment();
+    for (const QString &name : system.keys())
+        input.ambient.insert(name, system.value(name));
+    return input;
+}
+
+/// Shows the cluster's copy of a source whose files are not on this computer.
+void showStoredSource(QJsonObject &fields, const Definition &definition)
+{
+    const Source &source = definition.source;
+    const bool isHere =
+        source.origin == origin::kDisk && QFileInfo::exists(source.path) &&
+        (source.computer.isEmpty() || source.computer == QSysInfo::machineHostName());
+    if (isHere || source.origin == origin::kText)
+        return;
+    fields.remove(u"file");
+    if (source.kind == u"manifests") {
+        QStringList documents;
+        for (const QJsonObject &object : definition.objects)
+            documents += toYaml(object);
+        fields["manifests"] = documents.join("---\n");
+    } else if (source.kind == u"compose") {
+        fields["compose"] = storedText(source);
+        if (!source.compose.files.isEmpty())
+            fields["stored"] = QString::fromUtf8(toCompactJson(api::toMap(source).toJsonObject()));
+    }
+}
+
+Task<QJsonObject> chartFields(kubeclient::Client client, deploy::Application app)
+{
+    QD_CO_TRY_ASSIGN(history, co_await deploy::revisions(client, app));
+    QJsonObject fields = history->value(0).application.input;
+    fields["name"] = app.name;
+    fields["namespace"] = app.ns;
+    const auto secret =
+        co_await client.get(resourceOf(Kind::Secret), app.ns, deploy::loginSecretName(app));
+    if (!secret && !hasReason(secret.error(), "NotFound"))
+        co_return fail(secret.error());
+    fields["logins"] = deploy::loginsIn(secret.value_or(QJsonObject()));
+    for (const deploy::Revision &revision : *history) { // a rollback or a failure has another note
+        if (stringAt(fields, "chart").isEmpty())
+            fields["chart"] = revision.application.note.section(": " + deploy::kChartNote, 1);
+    }
+    co_return fields;
+}
+
+Task<Draft> withForm(kubeclient::Client client, Draft draft, QJsonObject fields)
+{
+    Definition &definition = draft.definition;
+    auto form = fromJson<Form>(fields);
+    QD_CO_TRY(form);
+    const deploy::Application app{definition.ns, definition.name, "form"};
+    QD_CO_TRY_ASSIGN(kept, co_await deploy::keptSecrets(client, app));
+    const auto secret = std::ranges::find(*kept, QString("Secret/" + app.name), deploy::nameOf);
+    QD_CO_TRY_ASSIGN(reused, reuseSecrets(*form, secret == kept->end() ? QJsonObject() : *secret));
+    if (!reused->isEmpty())
+        draft.warnings += QObject::tr("Reusing the secrets that were kept with the volume: %1")
+                              .arg(reused->join(", "));
+    QD_CO_TRY_ASSIGN(objects, convertForm(app.name, *form));
+    definition.source = {.kind = "form", .origin = origin::kText, .form = *form};
+    definition.objects = *objects;
+    co_return draft;
+}
+
+Result<void> takeManifests(Definition &definition, const QJsonObject &fields)
+{
+    const QString path = stringAt(fields, "file");
+    const QString text = stringAt(fields, "manifests");
+    auto content = path.isEmpty() ? QByteArray() : readTextFile(path, kMaxManifestBytes);
+    QD_TRY_ASSIGN(read, content.and_then(deploy::parseManifests));
+    QD_TRY_ASSIGN(typed, deploy::parseManifests(text.toUtf8()));
+    definition.source = {
+        "manifests", path.isEmpty() ? origin::kText : origin::kDisk, QSysInfo::machineHostName(),
+        path, text};
+    definition.objects = *read + *typed;
+    return {};
+}
+
+Task<Draft> composeDraft(kubeclient::Client client, DialogInput dialog)
+{
+    auto input = composeInputOf(dialog.fields);
+    QD_CO_TRY(input);
+    input->options.transfers &= dialog.canUpload;
+    auto draft = co_await open(client, *input);
+    QD_CO_TRY(draft);
+    const bool isShown = draft->definition.key() == dialog.shownKey;
+    const bool usesVolumeData =
+        std::ranges::count(input->source.compose.files, kInVolume, &SourceFile::size) > 0;
+    QD_CO_TRY(require(
+        isShown || !usesVolumeData,
+        "Under another name, it would lack its uploaded files; choose the project's file"));
+    const Coverage coverage = isShown ? Coverage::Everything : Coverage::Additions;
+    takeSettings(draft->definition.settings, dialog.fields, coverage);
+    QD_CO_TRY(takeTypedVariables(draft->definition.settings, dialog.fields, coverage));
+    draft->keepsInactive =
+        !isShown || input->options.profiles == draft->stored.source.compose.profiles;
+    co_return co_await withCompose(client, *draft, *input);
+}
+
+} // namespace
+
+QJsonObject fieldsOf(const Definition &definition)
+{
+    const Source &source = definition.source;
+    QJsonObject fields{{"file", source.path}, {source.kind, source.text}};
+    if (source.kind == u"form") {
+        fields = api::toMap(source.form).toJsonObject();
+    } else if (source.kind == u"compose") {
+        fields["files"] = QJsonArray::fromStringList(source.compose.paths);
+        fields["envFiles"] = QJsonArray::fromStringList(source.compose.envFiles);
+        fields["profiles"] = source.compose.profiles.join(u' ');
+        QStringList lines;
+        const StringMap values = valuesOf(definition.settings.variables);
+        for (const auto &[name, value] : values.asKeyValueRange()) {
+            if (fitsInLine(name, value))
+                lines += name + u'=' + value;
+        }
+        fields["variables"] = lines.join(u'\n');
+    }
+    fields["name"] = definition.name;
+    fields["namespace"] = definition.ns;
+    fields["logins"] = api::Wire<QList<Login>>::encode(definition.settings.logins).toJsonValue();
+    QList<Domain> domains = definition.settings.domains;
+    // The form has no field for the service of its first domain.
+    if (!domains.isEmpty() && (source.kind != u"form" || domains.first().service.isEmpty())) {
+        fields["domain"] = domains.first().host;
+        fields["service"] = domains.takeFirst().service;
+    }
+    QJsonArray rows;
+    for (const Domain &domain : std::as_const(domains))
+        rows += QJsonObject{{"domain", domain.host}, {"service", domain.service}};
+    fields["domains"] = rows;
+    return fields;
+}
+
+QList<Domain> domainsIn(const QJsonObject &fields)
+{
+    QList<Domain> domains;
+    for (const QJsonObject &row : Objects{fields} + objectsAt(fields, "domains")) {
+        const QString text = stringAt(row, "domain").toLower().replace(u',', u' ').simplified();
+        const QStringList hosts = text.split(u' ', Qt::SkipEmptyParts);
+        const bool isList = hosts.filter(".") == hosts; // otherwise the space is a mistake
+        for (const QString &host : isList ? hosts : QStringList{text})
+            domains += Domain{host, stringAt(row, "service").trimmed()};
+    }
+    return domains;
+}
+
+QList<Login> loginsIn(const QJsonObject &fields)
+{
+    QList<Login> logins;
+    for (const QJsonObject &row : objectsAt(fields, "logins"))
+        logins += Login{
+            stringAt(row, "registry").trimmed(), stringAt(row, "user"), stringAt(row, "password")};
+    return logins;
+}
+
+QStringList profilesIn(const QJsonObject &fields)
+{
+    return stringAt(fields, "profiles").replace(u',', u' ').split(u' ', Qt::SkipEmptyParts);
+}
+
+Result<ComposeInput> composeInputOf(const QJsonObject &fields)
+{
+    QD_TRY_ASSIGN(variables, parseVariables(stringAt(fields, "variables"), "variables"));
+    const QString text = stringAt(fields, "compose");
+    QD_TRY(require(text.size() <= compose::kMaxFileBytes, "The Compose text is too long"));
+    Result<ComposeInput> input = ComposeInput{.source = {.origin = origin::kText}};
+    if (!stringAt(fields, "file").isEmpty())
+        input = chosenFileInput(fields);
+    else if (text.trimmed().isEmpty())
+        return invalid("Paste a Compose file, or choose one");
+    else if (const QString stored = stringAt(fields, "stored"); !stored.isEmpty())
+        input = parseJsonObject(stored.toUtf8()).and_then(fromJson<Source>).and_then(storedInput);
+    QD_TRY(input);
+    if (!input->isReplay || text != storedText(input->source))
+        input->source.text = text;
+    input->setBy.clear();
+    compose::Options &options = input->options;
+    options.name = stringAt(fields, "name");
+    options.ns = stringAt(fields, "namespace");
+    options.profiles = profilesIn(fields);
+    options.environment = input->ambient;
+    for (const auto &[name, value] : variables->asKeyValueRange()) {
+        if (!value.isEmpty())
+            options.environment.insert(name, value);
+    }
+    return input;
+}
+
+void takeSettings(Settings &settings, const QJsonObject &fields, Coverage coverage)
+{
+    const bool replaces = coverage == Coverage::Everything;
+    if (fields.contains(u"domain") || fields.contains(u"domains")) {
+        QList<Domain> domains = domainsIn(fields);
+        for (const Domain &old : std::as_const(settings.domains)) {
+            const auto same = std::ranges::find(domains, old.host, &Domain::host);
+            if (same != domains.end())
+                same->options = old.options; // they have no field
+            else if (!replaces)
+                domains += old;
+        }
+        settings.domains = domains;
+    }
+    if (fields.contains(u"logins")) {
+        for (const Login &old : std::exchange(settings.logins, loginsIn(fields))) {
+            if (!replaces &&
+                std::ranges::count(settings.logins, old.registry, &Login::registry) == 0)
+                settings.logins += old;
+        }
+    }
+}
+
+Result<void> takeTypedVariables(Settings &settings, const QJsonObject &fields, Coverage coverage)
+{
+    QD_TRY_ASSIGN(typed, parseVariables(stringAt(fields, "variables"), "variables"));
+    const StringMap shown = valuesOf(settings.variables);
+    settings.variables.removeIf([&](const Variable &each) {
+        const QString value = typed->value(each.name);
+        if (typed->contains(each.name) && value == shown[each.name])
+            return false;
+        if (!value.isEmpty())
+            return each.setBy == setter::kConsole;
+        return coverage == Coverage::Everything && fitsInLine(each.name, shown[each.name]);
+    });
+    for (const auto &[name, value] : typed->asKeyValueRange()) {
+        if (!value.isEmpty() && value != shown.value(name))
+            settings.variables += Variable{name, value};
+    }
+    return {};
+}
+
+Task<QJsonObject> fieldsToEdit(kubeclient::Client client, deploy::Application app)
+{
+    if (app.source == u"helm")
+        co_return co_await chartFields(client, app);
+    QD_CO_TRY_ASSIGN(draft, co_await open(client, app.ns, app.name));
+    Definition definition = draft->definition;
+    definition.source.kind = app.source;
+    if (app.source == u"form") {
+        Form &form = definition.source.form;
+        const auto live = co_await client.get(resourceOf(Kind::Deployment), app.ns, app.name);
+        if (!live && !hasReason(live.error(), "NotFound"))
+            co_return fail(live.error());
+        if (live) {
+            form.replicas = QString::number(integerAt(*live, "spec.replicas", 1));
+        } else if (draft->last.number == 0) {
+            QD_CO_TRY_ASSIGN(
+                claims, co_await deploy::ownedObjects(client, app, deploy::claimResource()));
+            for (const QJsonObject &claim : *claims)
+                restoreVolume(form, app.name, claim);
+        }
+    }
+    QJsonObject fields = fieldsOf(definition);
+    showStoredSource(fields, definition);
+    co_return fields;
+}
+
+Task<Draft> draftOf(kubeclient::Client client, DialogInput input)
+{
+    if (input.kind == u"compose")
+        co_return co_await composeDraft(client, input);
+    auto draft =
+        co_await open(client, stringAt(input.fields, "namespace"), stringAt(input.fields, "name"));
+    QD_CO_TRY(draft);
+    const bool isShown = draft->definition.key() == input.shownKey;
+    takeSettings(
+        draft->definition.settings, input.fields,
+        isShown ? Coverage::Everything : Coverage::Additions);
+    if (input.kind == u"form")
+        co_return co_await withForm(client, *draft, input.fields);
+    QD_CO_TRY(takeManifests(draft->definition, input.fields));
+    co_return draft;
+}
+
+} // namespace qd::definition

@@ -1,0 +1,228 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/client/definition/settings.h"
+
+#include "console/client/definition/domains.h"
+#include "console/client/definition/form.h"
+#include "console/client/definition/workloads.h"
+#include "console/client/deploy/logins.h"
+#include "shared/base/invalid.h"
+
+namespace qd::definition {
+
+using namespace applications;
+using namespace kube;
+
+namespace {
+
+QJsonObject workloadIn(const Objects &objects, const Override &change)
+{
+    return objects.value(indexOfWorkload(objects, change.service));
+}
+
+/// Does nothing while the service is not deployed.
+Result<void> applyOverride(Objects &objects, const Definition &definition, const Override &change)
+{
+    const qsizetype index = indexOfWorkload(objects, change.service);
+    if (index < 0)
+        return {};
+    QJsonObject &workload = objects[index];
+    // Any operator of the namespace can rewrite the settings, and an admin may deploy them.
+    QD_TRY(require(
+        valueAt(workload, "metadata.namespace").toString(definition.ns) == definition.ns,
+        change.service + " is in another namespace; change it in the source"));
+    const QString value = change.value.value_or(QString());
+    if (change.field == field::kEnv)
+        return setVariable(objects, index, definition.source.kind, change);
+    if (change.field == field::kImage)
+        setImage(workload, value);
+    else if (change.field == field::kReplicas)
+        setAt(workload, "spec.replicas", value.toInt());
+    else if (change.field == field::kHostname)
+        setAt(workload, templatePathOf(workload) + ".spec.hostname", value);
+    else
+        return invalid("Unknown setting " + change.id() + "; update this client");
+    return {};
+}
+
+Result<Objects> withOverrides(const Definition &definition)
+{
+    Objects objects = definition.objects;
+    for (const Override &change : definition.settings.overrides)
+        QD_TRY(applyOverride(objects, definition, change));
+    return objects;
+}
+
+/// Empty if the override still applies.
+QString whySuperseded(const Override &change, const Definition &now, const Definition &before)
+{
+    const QJsonObject workload = workloadIn(now.objects, change);
+    if (workload.isEmpty())
+        return now.source.compose.services.contains(change.service) ? "" : "the service is gone";
+    if (now.source.kind != before.source.kind)
+        return "the source is of another kind";
+    if (change.field == field::kReplicas) {
+        const qint64 replicas = change.value.value_or(QString()).toLongLong();
+        if (matchesWhole(stringAt(workload, "kind"), ".*Job|DaemonSet"))
+            return "the service has no replicas";
+        if (replicas > std::max(replicasOf(workload), 1LL) &&
+            !singleWriterOf(workload, now.objects).isEmpty())
+            return "the replicas would all write to one volume";
+    }
+    const bool wasDeployed = !workloadIn(before.objects, change).isEmpty();
+    return wasDeployed && valueIn(now.objects, change) != valueIn(before.objects, change)
+               ? "the source changes that value"
+               : "";
+}
+
+QString whySuperseded(const Domain &domain, const Definition &now, const Definition &before)
+{
+    const auto declaredIn = [&domain](const Source &source) {
+        const auto found = std::ranges::find(source.domains, domain.host, &Domain::host);
+        return found == source.domains.end() ? Domain() : *found;
+    };
+    if (declaredIn(now.source) != declaredIn(before.source))
+        return "the source changes that domain";
+    const QString ingress = "Ingress/" + before.routes.value(domain.host);
+    if (std::ranges::count(now.objects, ingress, deploy::nameOf) > 0)
+        return "the source has its Ingress";
+    // With the same kind of source, a missing service is more likely a mistake: render() fails.
+    return now.source.kind != before.source.kind && !isRoutable(now, domain)
+               ? "the new source lacks its service"
+               : "";
+}
+
+} // namespace
+
+std::optional<QString> valueIn(const Objects &objects, const Override &change)
+{
+    const QJsonObject workload = workloadIn(objects, change);
+    QJsonValue value;
+    if (change.field == field::kEnv)
+        value = variablesOf(workload, objects).value(change.name).value("value");
+    else if (change.field == field::kImage)
+        value = mainContainerOf(workload).value("image");
+    else if (change.field == field::kReplicas)
+        value = valueAt(workload, "spec.replicas");
+    else
+        value = valueAt(podTemplateOf(workload), "spec.hostname");
+    return value.isUndefined() ? std::nullopt : std::optional(value.toVariant().toString());
+}
+
+Result<void> setValue(Definition &definition, Override change)
+{
+    auto current = withOverrides(definition);
+    QD_TRY(current);
+    const QJsonObject workload = workloadIn(*current, change);
+    QD_TRY(require(!workload.isEmpty(), "The last revision lacks " + change.service));
+    const auto isSecretIn = [&change](const Objects &objects) {
+        const auto variables = variablesOf(workloadIn(objects, change), objects);
+        return boolAt(variables.value(change.name), "secret");
+    };
+    const bool isVariable = change.field == field::kEnv;
+    if (isVariable) {
+        QD_TRY(require(
+            change.value || valueIn(*current, change),
+            "The application does not set " + change.name));
+        change.isSecret |= isSecretIn(*current); // what was a secret stays one
+    }
+    QD_TRY(applyOverride(*current, definition, change));
+    if (definition.source.kind == u"form") {
+        QD_TRY(fillIn(definition.source.form, change));
+        if (isVariable) // in the order that the next edit of the form will give them
+            current = convertForm(definition.name, definition.source.form);
+        QD_TRY(current);
+        definition.objects = *current;
+        return {};
+    }
+    QList<Override> &overrides = definition.settings.overrides;
+    const auto old = std::ranges::find(overrides, change.id(), &Override::id);
+    const qsizetype at = old - overrides.begin();
+    if (old != overrides.end())
+        overrides.removeAt(at);
+    const bool hides = change.value && change.isSecret && !isSecretIn(definition.objects);
+    if (hides || change.value != valueIn(definition.objects, change))
+        overrides.insert(at, change);
+    return {};
+}
+
+QList<SettingRow> rowsOf(const Settings &settings)
+{
+    StringMap rows;
+    for (const Variable &each : settings.variables)
+        rows["variable." + each.name] = "(" + each.setBy + ")";
+    for (const Override &each : settings.overrides)
+        rows[each.id()] =
+            each.value && each.field == field::kEnv ? "(set)" : each.value.value_or("(unset)");
+    for (const Domain &each : settings.domains) {
+        QStringList words{each.service};
+        for (const auto &[name, value] : each.options.asKeyValueRange())
+            words += name + u'=' + value;
+        rows["domain." + each.host] = words.join(u' ').trimmed();
+    }
+    for (const Login &each : settings.logins)
+        rows["login." + each.registry] = each.user;
+    QList<SettingRow> list;
+    for (const auto &[id, value] : rows.asKeyValueRange())
+        list += SettingRow{id, value};
+    return list;
+}
+
+Result<void> removeSetting(Settings &settings, const QString &id)
+{
+    const qsizetype removed =
+        settings.variables.removeIf(
+            [&](const auto &each) { return "variable." + each.name == id; }) +
+        settings.overrides.removeIf([&](const auto &each) { return each.id() == id; }) +
+        settings.domains.removeIf([&](const auto &each) { return "domain." + each.host == id; }) +
+        settings.logins.removeIf([&](const auto &each) { return "login." + each.registry == id; });
+    QStringList ids;
+    for (const SettingRow &row : rowsOf(settings))
+        ids += row.id;
+    return require(
+        removed > 0,
+        "Unknown setting \"" + id + "\". Available: " + (ids.isEmpty() ? "none" : ids.join(", ")));
+}
+
+QStringList reconcile(Definition &definition, const Definition &before)
+{
+    QStringList warnings;
+    const auto drops = [&warnings](const QString &id, const QString &cause) {
+        if (!cause.isEmpty())
+            warnings += "The setting " + id + " ends: " + cause;
+        return !cause.isEmpty();
+    };
+    Settings settings = definition.settings;
+    // What this same change has set is newer than its source, and stays.
+    settings.overrides.removeIf([&](const Override &each) {
+        return before.settings.overrides.contains(each) &&
+               drops(each.id(), whySuperseded(each, definition, before));
+    });
+    settings.domains.removeIf([&](const Domain &each) {
+        return before.settings.domains.contains(each) &&
+               drops("domain." + each.host, whySuperseded(each, definition, before));
+    });
+    const QString secret = "Secret/" + deploy::loginSecretName({definition.ns, definition.name});
+    if (std::ranges::count(definition.objects, secret, deploy::nameOf) > 0) {
+        for (const Login &each : std::exchange(settings.logins, {}))
+            drops("login." + each.registry, "the source has its Secret");
+    }
+    if (definition.source.kind != u"compose") {
+        for (const Variable &each : std::exchange(settings.variables, {}))
+            drops("variable." + each.name, "the source is of another kind");
+    }
+    definition.settings = settings;
+    warnings.removeDuplicates();
+    return warnings;
+}
+
+Result<Rendered> render(const Definition &definition)
+{
+    QD_TRY_ASSIGN(objects, withOverrides(definition));
+    deploy::Application app{definition.ns, definition.name, definition.source.kind, *objects};
+    app.input["logins"] = api::Wire<QList<Login>>::encode(definition.settings.logins).toJsonValue();
+    QD_TRY(deploy::addLogins(app));
+    QD_TRY_ASSIGN(warnings, addDomains(app.objects, definition));
+    return Rendered{app.objects, *warnings};
+}
+
+} // namespace qd::definition

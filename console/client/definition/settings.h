@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "console/client/definition/definition.h"
+
+/// Edits an application's settings, and renders its objects. Pure.
+namespace qd::definition {
+
+/// The value that the override would replace; none if it is not set.
+std::optional<QString> valueIn(const Objects &objects, const Override &change);
+/// Sets one value of a service. A value that the source has anyway leaves no setting.
+Result<void> setValue(Definition &definition, Override change);
+
+/// One setting, without secrets.
+struct SettingRow {
+    QString id; ///< an Override's, or variable.NAME, domain.HOST or login.REGISTRY
+    QString value;
+    QD_FIELDS(id, value)
+};
+QList<SettingRow> rowsOf(const Settings &settings);
+Result<void> removeSetting(Settings &settings, const QString &id);
+
+/// Drops the settings of `before` that the new source supersedes. Returns a warning for each.
+QStringList reconcile(Definition &definition, const Definition &before);
+
+struct Rendered {
+    Objects objects;
+    QStringList warnings;
+};
+/// The only way from a definition to the objects that are deployed.
+Result<Rendered> render(const Definition &definition);
+
+} // namespace qd::definition

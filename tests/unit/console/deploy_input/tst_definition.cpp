@@ -1,0 +1,301 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/client/definition/bundle.h"
+#include "console/client/definition/domains.h"
+#include "console/client/definition/summary.h"
+#include "console/client/definition/workloads.h"
+#include "shared/os/replace_file.h"
+#include "tests/support/form_definition.h"
+
+#include <QRandomGenerator>
+#include <QTemporaryDir>
+#include <QTest>
+
+using namespace qd;
+using namespace qd::definition;
+
+namespace {
+
+const QString kWeb = "services:\n  web:\n    image: web:1\n    ports: ['8080:80']\n"
+                     "    environment: {KEY: '${KEY:-}', MODE: slow}\n";
+
+/// The revisions of the application shop, without a cluster.
+struct Shop {
+    QTemporaryDir root;
+    QList<deploy::Revision> history;
+    QStringList warnings;
+
+    ComposeInput
+    files(const QString &directory, const StringMap &contents, const StringMap &shell = {}) const
+    {
+        for (const auto &[name, text] : contents.asKeyValueRange()) {
+            const QString path = root.filePath(directory + u'/' + name);
+            if (!QDir().mkpath(QFileInfo(path).path()) || !replaceFile(path, text.toUtf8()))
+                qFatal("Cannot write a file");
+        }
+        return localInput(
+            {.directory = root.filePath(directory),
+             .name = "shop",
+             .environment = shell,
+             .transfers = true});
+    }
+    ComposeInput commit(const QString &text, const StringMap &secret = {}) const
+    {
+        ComposeInput input =
+            files(QString::number(history.size()), {{"compose.yaml", text}}, secret);
+        input.setBy = setter::kGit;
+        input.source = {.origin = origin::kGit};
+        return input;
+    }
+    Draft open() const
+    {
+        const Definition now =
+            history.isEmpty() ? Definition{"shop", "shop"} : definitionIn(history).value();
+        return {now, now, history.value(0)};
+    }
+    Result<void> record(Draft draft)
+    {
+        QD_TRY_ASSIGN(app, test::applicationOf(draft));
+        warnings = draft.warnings;
+        history.prepend(
+            deploy::decodeRevision(deploy::encodeRevision(*app, int(history.size()) + 1)).value());
+        return {};
+    }
+    Result<void> up(const ComposeInput &input, const QStringList &services = {})
+    {
+        Draft draft = open();
+        draft.services = services;
+        QD_TRY(convertCompose(draft, input));
+        return record(draft);
+    }
+    Result<void> up(const QString &text) { return up(files("a", {{"compose.yaml", text}})); }
+    Result<void> set(const Override &change)
+    {
+        Draft draft = open();
+        QD_TRY(setValue(draft.definition, change));
+        return record(draft);
+    }
+    Result<void> route(const Domain &domain)
+    {
+        Draft draft = open();
+        setDomain(draft.definition, domain);
+        return record(draft);
+    }
+    /// As Edit does on another computer.
+    Result<void> edit(const QString &variables = {})
+    {
+        Draft draft = open();
+        QJsonObject fields = fieldsOf(draft.definition);
+        if (!variables.isEmpty())
+            fields["variables"] = variables;
+        takeSettings(draft.definition.settings, fields, Coverage::Everything);
+        QD_TRY(takeTypedVariables(draft.definition.settings, fields, Coverage::Everything));
+        QD_TRY_ASSIGN(input, storedInput(draft.definition.source));
+        QD_TRY(convertCompose(draft, *input));
+        return record(draft);
+    }
+    Objects objects(int age = 0) const { return history.at(age).application.objects; }
+    QString value(const QString &field, const QString &name = {}) const
+    {
+        return valueIn(objects(), {"web", field, {}, name}).value_or("unset");
+    }
+    QJsonObject object(const QString &name) const
+    {
+        const Objects all = objects();
+        return all.value(std::ranges::find(all, name, deploy::nameOf) - all.begin());
+    }
+};
+
+} // namespace
+
+class TestDefinition : public QObject {
+    Q_OBJECT
+
+private Q_SLOTS:
+    void anUnchangedSourceChangesNothingAfterAnySequence()
+    {
+        QRandomGenerator random(73);
+        Shop shop;
+        QString mode = "slow";
+        QString key = "first";
+        QVERIFY(shop.up(shop.files("a", {{"compose.yaml", kWeb}, {".env", "KEY=first"}})));
+        for (int round = 0; round < 120; ++round) {
+            const QString word = "w" + QString::number(round);
+            const int choice = random.bounded(8);
+            const std::function<Result<void>()> actions[] = {
+                [&] { return shop.up(kWeb); },
+                [&] { return shop.up(shop.commit(kWeb)); },
+                [&] { return shop.edit(); },
+                [&] { return shop.edit("KEY=" + (key = word)); },
+                [&] {
+                    return shop.set({"web", field::kEnv, mode = word, "MODE"});
+                },
+                [&] {
+                    return shop.set({"web", field::kImage, word});
+                },
+                [&] {
+                    return shop.set({"web", field::kReplicas, QString::number(round + 1)});
+                },
+                [&] {
+                    return shop.route({"d" + word.right(1) + ".test", {}, {{"timeout", "5m"}}});
+                }};
+            const auto done = actions[choice]();
+            QVERIFY2(done, done ? "" : qPrintable(done.error().text()));
+            if (choice < 3)
+                QCOMPARE(shop.objects(), shop.objects(1));
+            QCOMPARE(shop.value("env", "MODE"), mode);
+            QCOMPARE(shop.value("env", "KEY"), key);
+        }
+    }
+
+    void aSettingEndsWhenTheSourceChangesItsValue()
+    {
+        Shop shop;
+        QVERIFY(shop.up(kWeb) && shop.set({"web", field::kImage, "web:2"}));
+        QVERIFY(
+            shop.set({"web", field::kEnv, {}, "MODE"}) && shop.set({"web", field::kReplicas, "3"}));
+        const QString newer = QString(kWeb).replace("web:1", "web:3");
+        QVERIFY(shop.up(newer));
+        QCOMPARE(
+            shop.warnings,
+            QStringList("The setting web.image ends: the source changes that value"));
+        QCOMPARE(shop.value("image"), "web:3");
+        QCOMPARE(shop.value("env", "MODE"), "unset");
+        QCOMPARE(shop.value("replicas"), "3");
+        QVERIFY(shop.up(QString(newer + "    volumes: [/data]\n")));
+        QCOMPARE(shop.value("replicas"), "1");
+    }
+
+    void aShellsVariablesAreStoredOnlyIfUsedAndEndWithTheShell()
+    {
+        Shop shop;
+        const QString text = QString(kWeb).replace("MODE: slow", "MODE: ") + "# TOKEN\n";
+        QVERIFY(shop.up(shop.files(
+            "a", {{"compose.yaml", text}},
+            {{"KEY", "k"}, {"MODE", "m"}, {"TOKEN", "private"}, {"PATH", "private"}})));
+        QVERIFY(!kube::toCompactJson(shop.history[0].application.input).contains("private"));
+        QVERIFY(shop.up(shop.commit(text)) && shop.edit());
+        QCOMPARE(shop.objects(), shop.objects(2));
+        QVERIFY(shop.up(text));
+        QCOMPARE(shop.value("env", "KEY"), "");
+    }
+
+    void aTypedValueYieldsOnlyToAChange()
+    {
+        Shop shop;
+        QVERIFY(shop.up(shop.commit(kWeb, {{"KEY", "git"}})) && shop.edit("KEY=typed"));
+        QVERIFY(shop.up(shop.commit(kWeb, {{"KEY", "git"}})));
+        QCOMPARE(shop.value("env", "KEY"), "typed");
+        QVERIFY(shop.up(shop.files(
+            "a", {{"compose.yaml", kWeb}, {".env", "KEY=changeme"}}, {{"KEY", "once"}})));
+        QCOMPARE(shop.value("env", "KEY"), "once");
+        QVERIFY(shop.up(kWeb));
+        QCOMPARE(shop.value("env", "KEY"), "typed");
+        QVERIFY(shop.up(shop.files("a", {{".env", "KEY=rotated"}})));
+        QCOMPARE(shop.value("env", "KEY"), "rotated");
+    }
+
+    void storedFilesConvertWithoutTheOriginalsAndHoldNoData()
+    {
+        Shop shop;
+        const QString text = kWeb + "    env_file: more.env\n    volumes: ['./conf:/c:ro', "
+                                    "'./data:/d', './one:/o', './new:/n']\n";
+        QVERIFY(shop.up(shop.files(
+            "a", {{"compose.yaml", text},
+                  {"more.env", "A=1"},
+                  {"conf/a", "mounted"},
+                  {"data/db", "rows"},
+                  {"one", "1"}})));
+        const QByteArray stored = kube::toCompactJson(deploy::toJson(shop.history[0].application));
+        QCOMPARE(stored.count(QByteArray("mounted").toBase64()), 1);
+        QVERIFY(!stored.contains("data/db"));
+        QVERIFY(QDir(shop.root.filePath("a")).removeRecursively() && shop.edit());
+        QCOMPARE(shop.objects(), shop.objects(1));
+
+        Definition defined = shop.open().definition;
+        QCOMPARE(writeBundle(defined, shop.root.filePath("out")).value().size(), 1);
+        QVERIFY(
+            QFile::exists(shop.root.filePath("out/conf/a")) &&
+            !writeBundle(defined, shop.root.filePath("out")));
+        defined.source.compose.files.last().path = "/a/../../escaped";
+        QVERIFY(!writeBundle(defined, shop.root.filePath("other")));
+    }
+
+    void inactiveAndUnselectedServicesStay()
+    {
+        Shop shop;
+        const QString text =
+            kWeb + "  tool: {image: t, profiles: [x], volumes: ['v:/v'], x-quarterdeck-domains: "
+                   "{host: t.test, port: 1}}\nvolumes: {v: }";
+        ComposeInput all = shop.files("a", {{"compose.yaml", text}});
+        all.options.profiles += "x";
+        QVERIFY(shop.up(all, {"web"}));
+        QVERIFY(
+            shop.object("Deployment/tool").isEmpty() &&
+            shop.object("Ingress/shop-https").isEmpty());
+        QVERIFY(shop.up(all) && shop.up(text));
+        QVERIFY(std::ranges::is_permutation(shop.objects(), shop.objects(1)));
+        QVERIFY(shop.up(kWeb) && shop.object("Deployment/tool").isEmpty());
+    }
+
+    void declaredDomainsHaveOptionsAndLastingNames()
+    {
+        Shop shop;
+        const auto declare = [&](const char *value) {
+            return shop.up(QString(kWeb + "    x-quarterdeck-domains: " + value));
+        };
+        QVERIFY(declare("[a.test, {host: B.test, port: 81, timeout: 600, ssl-redirect: false}]"));
+        const QString second = "Ingress/" + shop.open().definition.routes["b.test"];
+        QCOMPARE(kube::annotationOf(shop.object(second), "quarterdeck/timeout"), "600");
+        QVERIFY(declare("b.test") && !shop.object(second).isEmpty());
+        for (const char *mistake :
+             {"[{port: 1}]", "{host: a.test, timeuot: 1}", "{host: a.test, timeout: soon}",
+              "{host: a.test, port: http}", "[[a.test]]", "https://a.test", "[a.test, a.test]"})
+            QVERIFY2(!declare(mistake), mistake);
+    }
+
+    void anEarlierReleasesChangesBecomeSettings()
+    {
+        Shop shop;
+        QVERIFY(shop.up(kWeb) && shop.route({"a.test"}) && shop.route({"b.test"}));
+        QVERIFY(
+            shop.set({"web", field::kEnv, "fast", "MODE"}) &&
+            shop.set({"web", field::kImage, "web:2"}));
+        // Such a client copies the input, and with it a definition that is out of date.
+        for (const int age : {0, 1})
+            shop.history[age].application.input = shop.history[2].application.input;
+        shop.history[0].application.note = "Update";
+        shop.history[1].application.note = "Variables of web";
+        QVERIFY(!hasDefinition(shop.history[0].application) && shop.up(kWeb));
+        QCOMPARE(shop.objects(), shop.objects(1));
+        kube::setAt(shop.history[0].application.input, "definition.version", 2);
+        QVERIFY(!definitionIn(shop.history));
+    }
+
+    void aRollbackRestoresTheSettingsButNotTheReplicas()
+    {
+        Shop shop;
+        QVERIFY(
+            shop.up(kWeb) && shop.set({"web", field::kImage, "web:2"}) &&
+            shop.set({"web", field::kReplicas, "2"}));
+        QVERIFY(shop.record(rollbackTo(shop.history, 2).value()) && shop.up(kWeb));
+        QCOMPARE(shop.objects(), shop.objects(1));
+        QCOMPARE(QString(shop.value("image") + u' ' + shop.value("replicas")), "web:1 2");
+    }
+
+    void aSummaryNamesVariablesWithoutTheirValues()
+    {
+        Shop shop;
+        QVERIFY(
+            shop.up(kWeb) && shop.edit("KEY=sesame") && shop.route({"a.test"}) &&
+            shop.set({"web", field::kImage, "web:2"}));
+        QStringList lines;
+        for (const SummaryLine &line : summarize(deploy::compare(shop.objects(), shop.objects(3))))
+            lines += line.text();
+        QCOMPARE(
+            lines.join("; "), "web: image web:1, was web:2; web: empties KEY; web: its containers "
+                              "are replaced; a.test: the domain is removed");
+    }
+};
+
+QTEST_GUILESS_MAIN(TestDefinition)
+#include "tst_definition.moc"
