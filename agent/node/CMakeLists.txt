@@ -1,7 +1,7 @@
 qd_library(qd_node
     LINKS qd_base qd_options qd_model qd_codec qd_rpc qd_security qd_raft qd_wal qd_store qd_replica qd_peer qd_control qd_etcd qd_http
           qd_fleet qd_fleet_methods qd_fleet_http qd_journal_reader qd_membership qd_update qd_config
-          qd_appc
+          qd_appc qd_automations
           qd_install
           qd_images
           qd_enginelink

@@ -27,6 +27,7 @@
 #include "agent/node/kubelet_access.h"
 #include "agent/node/metrics/service.h"
 #include "agent/node/registered_features.h"
+#include "agent/operations/automations/webhook.h"
 #include "agent/operations/core/context.h"
 #include "agent/operations/core/feature.h"
 #include "agent/operations/core/leader.h"
@@ -175,6 +176,11 @@ void startApiServer(Kubernetes &all, const control::FeatureContext &agent, const
         [access = core.access] { return access->credentials(); }};
     all.server =
         std::make_unique<kube::server::Server>(all.context, agent, setup, all.streams.get());
+    all.server->isWebhook = [&all](QByteArrayView path) {
+        return automations::findWebhook(all.context.state(), path) != nullptr;
+    };
+    all.server->serveWebhook =
+        std::bind_front(automations::serveWebhook, std::ref(agent.store), all.context);
     QObject::connect(
         core.access, &access::Service::rulesChanged, all.server.get(),
         &kube::server::Server::recheck);

@@ -52,7 +52,19 @@ Item {
         (row.name ? variableValue : variableName).edit();
     }
     function followGit(): void {
+        dialogs.editGit({});
+    }
+    // `followed` is the field `git` of the operation `show`.
+    function editGit(followed: var): void {
         dialogs.begin(git, "follow", "");
+        git.errorText = "";
+        git.schedule = followed.schedule ?? "";
+        repository.text = followed.repository ?? "";
+        branch.text = followed.ref ?? "";
+        path.text = followed.path ?? "";
+        login.text = followed.secret ?? "";
+        fingerprint.text = followed.fingerprint ?? "";
+        gitNote.text = PlainText.visible(followed.error ?? "");
         repository.edit();
     }
     // "restore" lists the application's backups, and "undelete" the deleted applications.
@@ -153,13 +165,17 @@ Item {
     FormDialog {
         id: git
 
+        property string schedule
+        readonly property bool isSsh: /^\s*(ssh:|[\w.-]+@)/.test(repository.text)
+
         title: qsTr("Deploy %1 from Git").arg(dialogs.key)
         text: qsTr("The cluster deploys each new commit, and rolls it back if it is not healthy.")
         actText: qsTr("Follow")
         allowed: repository.text.trim() !== ""
         onSubmitted: dialogs.finish(git, {"repository": repository.text.trim(),
                                           "ref": branch.text.trim(), "path": path.text.trim(),
-                                          "secret": login.text.trim()})
+                                          "secret": login.text.trim(), "schedule": git.schedule,
+                                          "fingerprint": isSsh ? fingerprint.text.trim() : ""})
         fields: [
             FormField {
                 id: repository
@@ -192,6 +208,32 @@ Item {
                 width: git.availableWidth
                 label: qsTr("Secret with GIT_USERNAME, GIT_PASSWORD and variables (optional)")
                 onAccepted: git.submit()
+            },
+            FormField {
+                id: fingerprint
+
+                width: git.availableWidth
+                visible: git.isSsh
+                label: qsTr("Fingerprint of the server's host key")
+                example: "SHA256:…"
+                onAccepted: git.submit()
+            },
+            UiButton {
+                objectName: "application.deployKey"
+                visible: git.isSsh
+                text: qsTr("Copy deploy key")
+                onClicked: dialogs.requests.send("deploykey", {name: dialogs.key}, (error, got) => {
+                    git.errorText = error;
+                    gitNote.text = PlainText.visible(got.key ?? "");
+                    if (!error)
+                        PlainText.copy(got.key);
+                })
+            },
+            SelectableText {
+                id: gitNote
+
+                width: git.availableWidth
+                visible: text !== ""
             }
         ]
     }

@@ -161,5 +161,9 @@ Grid {
                 }
             ]
         }
+        ApplicationTasks {
+            actions: overview.actions
+            info: overview.info
+        }
     }
 }

@@ -618,8 +618,27 @@ interface Apps {
     undelete(request: {name: string, replace?: boolean}): AppReply;
     /** Deploys from a Git repository whenever it changes. */
     follow(request: {name: string, repository: string, ref?: string, path?: string, schedule?: string,
-        secret?: string}): AppReply;
+        secret?: string, fingerprint?: string, wait?: boolean, timeout?: number}): AppReply;
     unfollow(request: {name: string}): AppReply;
+    /** The public SSH key with which it reads Git. */
+    deploykey(request: {name: string, replace?: boolean}): {key: string};
+    /** Turns the webhook for pushes on or off. `replace` generates another secret. */
+    webhook(request: {name: string, enabled?: boolean, replace?: boolean}): {url?: string, secret?: string};
+    /** Deploys newer images on a schedule. `window` is in minutes; `backup` is on by default. */
+    autoupdate(request: {name: string, enabled?: boolean, services?: string[], schedule?: string, window?: number,
+        backup?: boolean, restore?: boolean}): AppReply;
+    /** Runs a command in a service on a schedule. */
+    schedule(request: {name: string, task: string, schedule: string, command: string[], service?: string,
+        timeout?: number}): AppReply;
+    /** A task is "git", "update", or the name of a scheduled command. */
+    unschedule(request: {name: string, task: string}): AppReply;
+    tasks(request: {name: string}): {items: {task: string, schedule: string, services: string[], command: string[],
+        state: string, message: string, lastRun: string, nextRun: string}[]};
+    /** Newest first. */
+    runs(request: {name: string, task: string}): {items: {number: number, state: string, trigger: string,
+        started: string, finished: string, message: string, output: string}[]};
+    /** Runs a task now. */
+    trigger(request: AppChange & {task: string}): AppReply & {output?: string};
 }
 
 interface DeployRequest {

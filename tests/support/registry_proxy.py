@@ -41,6 +41,9 @@ class RegistryProxy(http.server.ThreadingHTTPServer):
                 self.respond(401, {"WWW-Authenticate": f'Bearer realm="http://{proxy.host}/token",service="test"'})
                 return
             proxy.requests.append((self.command, url.path))
+            if proxy.manifests_at and "/manifests/" in url.path:
+                self.respond(307, {"Location": proxy.manifests_at + self.path})
+                return
             faults = proxy.faults.get(os.path.basename(url.path) if self.command == "GET" else "HEAD")
             fault = faults.pop(0) if faults else None
             if isinstance(fault, int):
@@ -67,6 +70,7 @@ class RegistryProxy(http.server.ThreadingHTTPServer):
         self.origin = origin
         self.host = f"127.0.0.1:{self.server_address[1]}"
         self.login = ""
+        self.manifests_at = ""  # the origin to which it redirects requests for manifests
         self.retry_after, self.fault_body = "0", b""
         self.requests: list[tuple[str, str]] = []
         self.faults: dict[str, list[int | str]] = {}

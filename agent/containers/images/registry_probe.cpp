@@ -3,6 +3,7 @@
 
 #include "agent/containers/images/engine/documents.h"
 #include "shared/base/retry_after.h"
+#include "shared/base/string_utils.h"
 #include "shared/base/visible.h"
 #include "shared/net/http/network_reply.h"
 #include "shared/os/home_directory.h"
@@ -71,7 +72,7 @@ QNetworkRequest probeRequest(const PullSource &source)
         "https://" + host + "/v2/" + name.repository + "/manifests/" + name.tag + name.digest));
     request.setTransferTimeout(timeoutMs);
     request.setAttribute(
-        QNetworkRequest::RedirectPolicyAttribute, QNetworkRequest::SameOriginRedirectPolicy);
+        QNetworkRequest::RedirectPolicyAttribute, QNetworkRequest::ManualRedirectPolicy);
     QSslConfiguration tls = QSslConfiguration::defaultConfiguration();
     for (const QString &parent :
          QStringList{homeDirectory() + "/.config/containers", "/etc/containers", "/etc/docker"}) {
@@ -84,6 +85,7 @@ QNetworkRequest probeRequest(const PullSource &source)
     return request;
 }
 
+/// Follows redirects. Qt would either refuse another origin, or send it the credentials.
 Task<http::FinishedReply>
 sendProbe(QNetworkAccessManager *network, QNetworkRequest request, bool isHead)
 {
@@ -93,8 +95,36 @@ sendProbe(QNetworkAccessManager *network, QNetworkRequest request, bool isHead)
                       "application/vnd.oci.image.index.v1+json, "
                       "application/vnd.docker.distribution.manifest.v2+json, "
                       "application/vnd.docker.distribution.manifest.list.v2+json");
-    return http::readReply(
-        isHead ? network->head(request) : network->get(request), kMaxConfigFileBytes);
+    constexpr int maxRequests = 12;
+    const QNetworkRequest first = request;
+    const auto originOf = [](const QUrl &url) { return url.resolved(QUrl("/")); };
+    for (int count = 1;; ++count) {
+        const QUrl url = request.url();
+        const bool isForeign = originOf(url) != originOf(first.url());
+        if (isForeign)
+            request.setRawHeader("Authorization", QByteArray());
+        auto reply = co_await http::readReply(
+            isHead ? network->head(request) : network->get(request), kMaxConfigFileBytes);
+        const QUrl next = url.resolved(QUrl::fromEncoded(reply->headers.value("location")));
+        if (reply->status / 100 == 3 && count < maxRequests &&
+            (next.scheme() == u"https" || next.scheme() == url.scheme())) {
+            request.setUrl(next);
+            continue;
+        }
+        if (isForeign) // it must not choose where the credentials go
+            reply->headers.remove("www-authenticate");
+        if (count == 1 || reply->status != 200 || reply->headers.contains("docker-content-digest"))
+            co_return reply;
+        // An object store reports no digest. Its signed URL may be valid for only one method.
+        if (std::exchange(isHead, false)) {
+            request = first;
+            continue;
+        }
+        if (reply->error == QNetworkReply::NoError && !reply->isTooLarge)
+            reply->headers.insert(
+                "docker-content-digest", "sha256:" + sha256Hex(reply->body).toLatin1());
+        co_return reply;
+    }
 }
 
 /// The Authorization header that a challenge asks for; empty if there is none to give.

@@ -75,6 +75,14 @@ QByteArray bearerTokenIn(QByteArrayView request)
     return {};
 }
 
+/// Likewise the path of a POST; empty for another method.
+QByteArrayView postedPathIn(QByteArrayView request)
+{
+    constexpr QByteArrayView method = "POST ";
+    const qsizetype end = request.startsWith(method) ? request.indexOf(' ', method.size()) : -1;
+    return end < 0 ? QByteArrayView() : request.first(end).sliced(method.size());
+}
+
 /// Go's WebSocket library must send an origin, and Kubernetes' clients give it this one. A page
 /// cannot change the User-Agent of a WebSocket, so it cannot pass for such a program.
 bool hasPlaceholderOrigin(const http::Request &request)
@@ -115,7 +123,8 @@ Server::Server(
         if (!client.isEncrypted())
             return true; // loopback only
         if (client.certificate().isEmpty())
-            return m_authenticator.isSignedHere(bearerTokenIn(input));
+            return m_authenticator.isSignedHere(bearerTokenIn(input)) ||
+                   isWebhook(postedPathIn(input));
         const auto peer =
             m_setup.access.gate.identify({QSslCertificate(client.certificate(), QSsl::Der)});
         return peer && peer->identity.kind != security::Identity::Kind::Worker &&
@@ -194,6 +203,12 @@ void Server::noteAuthorityChange()
 
 void Server::accept(const http::Request &request, const http::Answer &answer)
 {
+    if (isWebhook(request.path)) {
+        serveWebhook(request).spawn(&m_calls, [answer](const Result<http::Response> &response) {
+            answer.send(response ? *response : http::text(503, response.error().text().toUtf8()));
+        });
+        return;
+    }
     if (hasPlaceholderOrigin(request)) {
         http::Request plain = request;
         std::erase_if(plain.fields, [](const http::Field &field) {

@@ -42,6 +42,9 @@ public:
 
     /// Serves and authorizes /quarterdeck-deployments/v1, given the caller's certificate, if any.
     std::function<Task<http::Response>(CallPtr, QByteArray)> deployments;
+    /// The paths of Git webhooks, whose requests prove themselves with a signature.
+    std::function<bool(QByteArrayView path)> isWebhook = [](QByteArrayView) { return false; };
+    std::function<Task<http::Response>(const http::Request &)> serveWebhook;
 
 private:
     struct Credentials {

@@ -37,6 +37,18 @@ QStringList unitLines(const Definition &definition, const QString &directory)
     return lines;
 }
 
+/// In lower case, because Git ignores HTTP_PROXY.
+QMap<QString, QString> proxyVariables()
+{
+    QMap<QString, QString> variables;
+    for (const QByteArray name : {"http_proxy", "https_proxy", "all_proxy", "no_proxy"}) {
+        const QString value = qEnvironmentVariable(name, qEnvironmentVariable(name.toUpper()));
+        if (!value.isEmpty())
+            variables.insert(name, value);
+    }
+    return variables;
+}
+
 } // namespace
 
 security::Identity identityOf(const Definition &definition)
@@ -113,7 +125,8 @@ Task<Job> Launcher::prepare(Record record)
         .addresses = voterAddresses(),
         .ca = ca->certificatePem(),
         .certificate = *certificate,
-        .key = payload->key.toLatin1()};
+        .key = payload->key.toLatin1(),
+        .proxy = proxyVariables()};
     job.definition.script = payload->script;
     co_return job;
 }

@@ -2,12 +2,11 @@
 #include "agent/operations/automations/service.h"
 
 #include "agent/cluster/access/service.h"
+#include "agent/operations/automations/app_tasks.h"
 #include "agent/operations/automations/dispatcher.h"
-#include "agent/operations/automations/follower.h"
 #include "agent/operations/core/confined_caller.h"
 #include "shared/base/invalid.h"
 #include "shared/base/string_utils.h"
-#include "shared/formats/kube/application.h"
 #include "shared/net/rpc/serve.h"
 #include "shared/protocol/api/methods/automation_source.h"
 
@@ -16,7 +15,7 @@ namespace {
 
 /// A row's state also depends on the time.
 constexpr int kRefreshMs = 5'000;
-constexpr qsizetype kMaxFollowers = 10; ///< of a confined user
+constexpr qsizetype kMaxTasks = 10; ///< of a confined user
 
 Result<void> requireRole(const rpc::Caller &caller, const Definition &definition)
 {
@@ -32,8 +31,8 @@ Task<Definition> storedDefinition(Catalog *catalog, rpc::Caller caller, QString 
     QD_CO_TRY(co_await catalog->records.sync());
     QD_CO_TRY_ASSIGN(record, catalog->find(name));
     QD_CO_TRY(requireRole(caller, record->definition));
-    if (record->definition.file == applications::kFollowerFile) // it may hold its author's token
-        co_return fail(code::denied, name + " has no script; change it with qdctl app follow");
+    if (applications::taskOf(record->definition)) // it may hold its author's token
+        co_return fail(code::denied, name + " has no script; change it with qdctl app");
     QD_CO_TRY_ASSIGN(payload, co_await catalog->payload(name, record->revision));
     Definition definition = record->definition;
     definition.script = payload->script;
@@ -61,9 +60,13 @@ private:
     Task<Payload> payloadFor(Definition definition, QString oldRevision);
     Task<> pause(rpc::Caller caller, QString name, bool paused);
     Task<> remove(rpc::Caller caller, QString name);
+    Task<AutomationRun> runNow(rpc::Caller caller, QString name);
+    Task<> createTask(rpc::Caller caller, Definition task);
+    Task<> schedule(rpc::Caller caller, api::AppTask wish);
+    Task<api::Items<api::AppTaskStatus>> tasks(api::AppTaskName wanted);
     Task<> follow(rpc::Caller caller, api::AppRepository wish);
     Task<api::AppRepository> followed(api::AppName application);
-    Task<> removeOrphan(Definition follower);
+    Task<> removeOrphan(Definition task);
     Task<api::AutomationVerdict> renew(api::AutomationLease lease);
     qint64 nowMs() const { return m_context.kubernetes.nowMs(); }
 
@@ -120,14 +123,7 @@ void Service::serveMethods()
         });
     });
     rpc::serve(methods, api::kAutomationRun, [this](const auto &call) {
-        const auto run = std::make_shared<AutomationRun>();
-        const auto request = [this, run](Record &record) {
-            return requestRun(record, nowMs()).map([&run](const auto &queued) { *run = queued; });
-        };
-        change(call.caller(), call->name, request)
-            .spawn(&m_tasks, [call, run](const Result<void> &done) {
-                call.reply(done.map([&run] { return *run; }));
-            });
+        runNow(call.caller(), call->name).spawn(&m_tasks, call);
     });
     rpc::serve(methods, api::kAutomationPause, [this](const auto &call) {
         pause(call.caller(), call->name, true).spawn(&m_tasks, call);
@@ -141,6 +137,13 @@ void Service::serveMethods()
     rpc::serve(methods, api::kAppFollow, [this](const auto &call) {
         follow(call.caller(), call.request()).spawn(&m_tasks, call);
     });
+    rpc::serve(methods, api::kAppSchedule, [this](const auto &call) {
+        schedule(call.caller(), call.request()).spawn(&m_tasks, call);
+    });
+    rpc::serve(methods, api::kAppTrigger, [this](const auto &call) {
+        runNow(call.caller(), applications::automationNameOf(call.request())).spawn(&m_tasks, call);
+    });
+    rpc::serveTask(methods, api::kAppTasks, this, &Service::tasks, &m_tasks);
     rpc::serveTask(methods, api::kAppRepository, this, &Service::followed, &m_tasks);
     rpc::serveTask(methods, api::kAutomationRenew, this, &Service::renew, &m_tasks);
     rpc::serve(methods, api::kAutomationFinish, [this](const auto &call) {
@@ -290,53 +293,90 @@ Task<> Service::remove(rpc::Caller caller, QString name)
     co_return co_await m_catalog.remove(name);
 }
 
+Task<AutomationRun> Service::runNow(rpc::Caller caller, QString name)
+{
+    AutomationRun run;
+    const Change request = [this, &run](Record &record) {
+        return requestRun(record, nowMs()).map([&run](const auto &queued) { run = queued; });
+    };
+    QD_CO_TRY(co_await change(caller, name, request));
+    co_return run;
+}
+
+Task<> Service::createTask(rpc::Caller caller, Definition task)
+{
+    QD_CO_TRY(co_await m_catalog.records.sync());
+    const auto others = std::ranges::count_if(m_catalog.records.all(), [&](const Record &each) {
+        return each.creator == caller.text() && each.definition.name != task.name;
+    });
+    if (operations::isConfined(caller) && others >= kMaxTasks)
+        co_return fail(
+            code::limit, "You can have at most 10 tasks, including those that follow Git");
+    QD_CO_TRY_ASSIGN(definition, withRightsOf(m_context, caller, task));
+    QD_CO_TRY(co_await create(caller, *definition));
+    co_return {};
+}
+
+Task<> Service::schedule(rpc::Caller caller, api::AppTask wish)
+{
+    const QString name = applications::automationNameOf({wish.ns, wish.name, wish.task});
+    if (wish.schedule.isEmpty())
+        co_return co_await remove(caller, name);
+    QD_CO_TRY_ASSIGN(definition, applications::automationOf(wish));
+    co_return co_await createTask(caller, *definition);
+}
+
+Task<api::Items<api::AppTaskStatus>> Service::tasks(api::AppTaskName wanted)
+{
+    QD_CO_TRY(co_await m_catalog.records.sync());
+    api::Items<api::AppTaskStatus> found;
+    for (const auto &[name, record] : m_catalog.records.all().asKeyValueRange()) {
+        const auto task = applications::taskOf(record.definition);
+        if (!task || task->ns != wanted.ns || task->name != wanted.name)
+            continue;
+        if (wanted.task.isEmpty())
+            found.items.append({*task, rowNamed(name), {}});
+        else if (wanted.task == task->task)
+            found.items.append({*task, rowNamed(name), m_catalog.runs(name)});
+    }
+    co_return found;
+}
+
 Task<> Service::follow(rpc::Caller caller, api::AppRepository wish)
 {
-    const QString name = followerName(wish.ns, wish.name);
-    QD_CO_TRY(co_await m_catalog.records.sync());
+    const QString name =
+        applications::automationNameOf({wish.ns, wish.name, applications::kGitTask});
     if (wish.repository.isEmpty()) {
+        QD_CO_TRY(co_await m_catalog.records.sync());
         QD_CO_TRY(
             require(m_catalog.records.indexOf(name) != 0, wish.name + " does not follow Git"));
         co_return co_await remove(caller, name);
     }
-    const auto others = std::ranges::count_if(m_catalog.records.all(), [&](const Record &each) {
-        return each.creator == caller.text() && each.definition.name != name;
-    });
-    if (operations::isConfined(caller) && others >= kMaxFollowers)
-        co_return fail(code::limit, "At most 10 of your applications can follow Git");
-    QD_CO_TRY_ASSIGN(definition, followerOf(m_context, caller, wish));
-    QD_CO_TRY(co_await create(caller, *definition));
-    const Change runNow = [this](Record &record) {
-        return requestRun(record, nowMs()).map([](const auto &) {});
-    };
-    co_return co_await change(caller, name, runNow);
+    QD_CO_TRY_ASSIGN(definition, applications::automationOf(wish));
+    QD_CO_TRY(co_await createTask(caller, *definition));
+    QD_CO_TRY(co_await runNow(caller, name));
+    co_return {};
 }
 
 Task<api::AppRepository> Service::followed(api::AppName application)
 {
-    const QString name = followerName(application.ns, application.name);
+    const QString name =
+        applications::automationNameOf({application.ns, application.name, applications::kGitTask});
     QD_CO_TRY(co_await m_catalog.records.sync());
     QD_CO_TRY_ASSIGN(record, m_catalog.records.get(name));
-    const Definition &given = record->definition;
-    if (given.git.isEmpty())
+    if (record->definition.git.isEmpty())
         co_return api::AppRepository{application.ns, application.name};
-    co_return api::AppRepository{
-        application.ns,
-        application.name,
-        given.git,
-        given.gitRef,
-        given.arguments.value(2),
-        given.schedule,
-        given.secrets.value(0).section(u'/', 1),
-        record->paused ? "The automation " + name + " is paused" : rowNamed(name).message};
+    api::AppRepository found = applications::repositoryOf(record->definition);
+    found.error = record->paused ? "The automation " + name + " is paused" : rowNamed(name).message;
+    co_return found;
 }
 
-Task<> Service::removeOrphan(Definition follower)
+Task<> Service::removeOrphan(Definition task)
 {
     QD_CO_TRY(co_await m_context.kubernetes.cache.sync());
     const rpc::Caller cluster{{}, security::Role::Admin};
-    if (isOrphaned(m_context.kubernetes.state(), follower))
-        QD_CO_TRY(co_await remove(cluster, follower.name));
+    if (isOrphaned(m_context.kubernetes.state(), task))
+        QD_CO_TRY(co_await remove(cluster, task.name));
     co_return {};
 }
 

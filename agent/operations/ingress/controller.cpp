@@ -5,6 +5,7 @@
 #include "agent/fleet/service.h"
 #include "agent/kube/kinds/definition.h"
 #include "agent/kube/kinds/ingress.h"
+#include "agent/operations/ingress/engine/webhooks.h"
 #include "shared/formats/kube/status.h"
 #include "shared/net/rpc/serve.h"
 #include "shared/protocol/api/methods/ingress.h"
@@ -189,7 +190,9 @@ Task<> Controller::reconcile(bool leads)
     }
     QD_CO_TRY_ASSIGN(owners, m_owners.get());
     const QList<Source> sources =
-        ingressSources(kubernetes.state(), settings->classes.value_or(QStringList())) +
+        withWebhooks(
+            ingressSources(kubernetes.state(), settings->classes.value_or(QStringList())),
+            kubernetes.state()) +
         unitSources();
     m_sourceNames.clear();
     for (const Source &source : sources)

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/client/applications/target.h"
+#include "console/client/applications/tasks.h"
 
 #include "console/client/kube/open_context.h"
 #include "shared/formats/kube/labels.h"
@@ -30,7 +30,16 @@ constexpr Operation kOperations[] = {
     {"remove", true, "name data wait timeout", removeApplication},
     {"deleted", false, "namespace", deleted, false},
     {"undelete", true, "name replace", undelete, false},
-    {"follow", true, "name repository ref path schedule secret", follow, false},
+    {"follow", true, "name repository ref path schedule secret fingerprint wait timeout", follow,
+     false},
+    {"deploykey", true, "name replace", deployKey, false},
+    {"webhook", true, "name enabled replace", webhook, false},
+    {"autoupdate", true, "name enabled services schedule window backup restore", autoUpdate, false},
+    {"schedule", true, "name task schedule service command timeout", scheduleCommand},
+    {"unschedule", true, "name task", unscheduleTask, false},
+    {"tasks", false, "name", listTasks, false},
+    {"runs", false, "name task", listRuns, false},
+    {"trigger", true, "name task wait timeout", triggerTask, false},
     {"unfollow", true, "name", unfollow, false}};
 
 Result<void> checkField(const QString &name, const QJsonValue &value)
@@ -39,9 +48,9 @@ Result<void> checkField(const QString &name, const QJsonValue &value)
     const QString start = "Invalid " + name + "; expected ";
     if (matchesWhole(name, "reveal|wait|enabled|backup|restore|replace|remove"))
         return require(value.isBool(), start + "true or false");
-    if (matchesWhole(name, "timeout|replicas|revision"))
+    if (matchesWhole(name, "window|timeout|replicas|revision"))
         return require(value.toInt(-1) >= 0, start + "a whole number");
-    if (matchesWhole(name, "services|unset|settings"))
+    if (matchesWhole(name, "command|services|unset|settings"))
         return require(
             value.isArray() && std::ranges::all_of(value.toArray().toVariantList(), isText),
             start + "a list of names");

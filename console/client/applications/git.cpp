@@ -19,23 +19,6 @@ namespace {
 constexpr int kMaxAttempts = 12;
 constexpr qsizetype kMinMaskedLength = 6;
 
-QJsonObject gitStateOf(const QString &ns, const QString &name, const StringMap &data)
-{
-    QJsonObject state{{"apiVersion", "v1"}, {"kind", "ConfigMap"}, {"data", toJsonObject(data)}};
-    state["metadata"] = QJsonObject{{"namespace", ns}, {"name", gitStateName(name)}};
-    setEntry(state, "metadata.annotations", deploy::kOwnerAnnotation, QString(ns + u'/' + name));
-    return state;
-}
-
-/// Unlike the other operations, these also accept an application that does not exist yet.
-Task<> locate(Target *target)
-{
-    const auto found = co_await findApplication(target);
-    if (found || found.error().code != code::notFound)
-        co_return found;
-    co_return require(!target->ns.isEmpty(), found.error().text() + "; name it as NAMESPACE/NAME");
-}
-
 compose::Files filesWithin(const QString &root)
 {
     const compose::Files disk = compose::localFiles();
@@ -143,14 +126,14 @@ Task<deploy::Deployment> deployFiles(
 
 } // namespace
 
-Task<QStringList> deployCommit(kubeclient::Client client, Checkout checkout)
+Task<QStringList> deployCommit(kubeclient::Client client, Checkout checkout, Task<QString> cloning)
 {
-    const QString commit = "Commit " + checkout.commit.left(12);
+    QString commit = "Commit " + checkout.commit.left(12);
     QD_CO_TRY_ASSIGN(
         stored,
         co_await client.get(resourceOf(Kind::ConfigMap), checkout.ns, gitStateName(checkout.name)));
     StringMap state = stringMapAt(*stored, "data");
-    const int attempts = state["tried"] == checkout.commit ? state["attempts"].toInt() : 0;
+    int attempts = state["tried"] == checkout.commit ? state["attempts"].toInt() : 0;
     if (attempts > 0 && state["error"].isEmpty())
         co_return QStringList(commit + " is deployed");
     if (attempts >= kMaxAttempts)
@@ -158,6 +141,12 @@ Task<QStringList> deployCommit(kubeclient::Client client, Checkout checkout)
     QD_CO_TRY_ASSIGN(draft, co_await definition::open(client, checkout.ns, checkout.name));
     QD_CO_TRY_ASSIGN(isHeld, co_await hasStoppedService(client, draft->last.application));
     QD_CO_TRY(require(!*isHeld, commit + " waits until all services are started"));
+    QD_CO_TRY_ASSIGN(cloned, co_await cloning);
+    if (*cloned != checkout.commit) { // another push has followed the poll
+        checkout.commit = *cloned;
+        commit = "Commit " + checkout.commit.left(12);
+        attempts = 0;
+    }
     const auto save = [&](int count, const QString &error) {
         state.insert(
             {{"tried", checkout.commit}, {"attempts", QString::number(count)}, {"error", error}});
@@ -186,41 +175,6 @@ Task<QStringList> deployCommit(kubeclient::Client client, Checkout checkout)
     }
     QD_CO_TRY(co_await save(count, cause));
     co_return invalid(commit + ": " + cause);
-}
-
-Response follow(Target *target)
-{
-    QD_CO_TRY(co_await locate(target));
-    const api::AppRepository request{
-        target->ns,
-        target->name,
-        target->text("repository"),
-        target->text("ref"),
-        target->text("path"),
-        target->text("schedule"),
-        target->text("secret")};
-    QD_CO_TRY(require(isDnsLabel(request.name), "Invalid name; expected a-z, 0-9 and -"));
-    QD_CO_TRY(require(
-        request.repository.startsWith(u"http"), "Enter the repository's http or https URL"));
-    QD_CO_TRY(require(target->group.source != u"helm", "A Helm release cannot follow Git"));
-    QJsonObject home{{"apiVersion", "v1"}, {"kind", "Namespace"}};
-    setAt(home, "metadata.name", request.ns);
-    const kubeclient::WriteOptions options{.force = true};
-    const auto stored = co_await target->client.getStored(home, request.ns); // may be forbidden
-    if (!stored && hasReason(stored.error(), "NotFound"))
-        QD_CO_TRY(co_await target->client.create(home, options));
-    const QJsonObject state = gitStateOf(request.ns, request.name, {{"attempts", "0"}});
-    QD_CO_TRY(co_await target->client.apply(state, options));
-    QD_CO_TRY(co_await target->call(api::kAppFollow, request));
-    co_return messageOf(QObject::tr("%1 follows %2").arg(target->key(), request.repository));
-}
-
-Response unfollow(Target *target)
-{
-    QD_CO_TRY(co_await locate(target));
-    const api::AppRepository request{target->ns, target->name};
-    QD_CO_TRY(co_await target->call(api::kAppFollow, request));
-    co_return messageOf(QObject::tr("%1 no longer follows Git").arg(target->key()));
 }
 
 } // namespace qd::applications

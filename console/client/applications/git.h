@@ -16,7 +16,8 @@ struct Checkout {
 };
 
 /// One run of a follower. Deploys the commit, unless that has been done or has failed for good.
-/// Returns what to log.
-Task<QStringList> deployCommit(kubeclient::Client client, Checkout checkout);
+/// Only to deploy does it start `cloning`, which fills the directory and gives its commit. Returns
+/// what to log.
+Task<QStringList> deployCommit(kubeclient::Client client, Checkout checkout, Task<QString> cloning);
 
 } // namespace qd::applications

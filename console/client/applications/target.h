@@ -103,8 +103,5 @@ Response restore(Target *target);
 Response removeApplication(Target *target);
 Response deleted(Target *target);
 Response undelete(Target *target);
-// git.cpp
-Response follow(Target *target);
-Response unfollow(Target *target);
 
 } // namespace qd::applications

@@ -42,7 +42,8 @@ struct Job {
     QByteArray ca;
     QByteArray certificate;
     QByteArray key;
-    QD_FIELDS(definition, run, token, secrets, checkout, addresses, ca, certificate, key)
+    QMap<QString, QString> proxy = {}; ///< the agent's variables, such as https_proxy, for Git
+    QD_FIELDS(definition, run, token, secrets, checkout, addresses, ca, certificate, key, proxy)
 };
 
 } // namespace qd::automations

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """`qdctl app`, with real containers, a registry and a Git repository."""
 import base64
+import contextlib
 import json
 import os
 import subprocess
@@ -123,7 +124,14 @@ class Running(AppCase):
         self.assertEqual([len(self.api.list(kind, "pair")) for kind in ("Deployment", "Service")], [2, 1])
 
 
-class Changes(AppCase):
+class SourcesCase(AppCase):
+    """With a registry, a Git server and a backup target."""
+    MORE_PORTS: tuple[int, ...] = ()
+
+    @classmethod
+    def agent_environment(cls) -> contextlib.AbstractContextManager:
+        return contextlib.nullcontext()
+
     @classmethod
     def setUpClass(cls) -> None:
         cls.registry = cls.enterClassContext(sample_images.Registry())
@@ -132,8 +140,9 @@ class Changes(AppCase):
         cls.web = WebServer()
         cls.addClassCleanup(cls.web.shutdown)
         cls.web.routes["git"] = cls.serve_git
-        cls.FLAGS = ("--host-ports", f"{cls.proxy.server_port},{cls.web.server_port}")
-        super().setUpClass()
+        cls.FLAGS = ("--host-ports", ",".join(map(str, (cls.proxy.server_port, cls.web.server_port, *cls.MORE_PORTS))))
+        with cls.agent_environment():
+            super().setUpClass()
         password = Path(cls.cluster.dir, "password")
         password.write_text("correct horse battery")
         cls.cluster.ctl("backup", "target", f"{cls.cluster.dir}/backups", "--password-file", str(password), timeout=300)
@@ -172,6 +181,8 @@ class Changes(AppCase):
         self.registry.push(sample_images.image(name, {"/version": text}))
         return f"{self.proxy.host}/{name}"
 
+
+class Changes(SourcesCase):
     @proves("APP10")
     def test_variables_change_and_a_fatal_one_is_undone(self) -> None:
         script = f"echo mode $$MODE; [ $$MODE != fatal ] || exit 3; {IDLE}"

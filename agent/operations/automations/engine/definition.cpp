@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/operations/automations/engine/definition.h"
 
+#include "shared/base/git_url.h"
 #include "shared/base/host_port.h"
 #include "shared/base/invalid.h"
 #include "shared/base/string_utils.h"
@@ -55,7 +56,9 @@ Result<void> checkRepository(const Definition &given)
     QD_TRY(require(
         !matchesWhole(given.git, "https?://[^/]*@.*"),
         "Keep credentials out of the Git URL; use a Secret with GIT_USERNAME and GIT_PASSWORD"));
-    QD_TRY(checkItems("Git URL (expected http or https)", {given.git}, "https?://[!-~]+"));
+    QD_TRY(checkItems(
+        "Git URL (expected http, https or SSH)", {given.git},
+        sshServerOf(given.git) ? ".+" : "https?://[!-~]+"));
     return checkItems("Git branch or tag", {given.gitRef}, "(\\w[\\w./+-]*)?");
 }
 

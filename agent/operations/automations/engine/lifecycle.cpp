@@ -16,6 +16,8 @@ constexpr qint64 kGraceMs = 60'000;
 constexpr qint64 kStableMs = 60'000;
 constexpr qint64 kFirstDelayMs = 5'000;
 constexpr qint64 kMaxDelayMs = 300'000;
+/// Between the starts of runs that webhooks cause.
+constexpr qint64 kPushIntervalMs = 3'000;
 constexpr int kAttemptsAfterInterruption = 2;
 constexpr qsizetype kMaxSeenEvents = 100;
 
@@ -182,6 +184,19 @@ Result<AutomationRun> requestRun(Record &record, qint64 nowMs)
     if (record.queue.size() >= kMaxQueuedRuns)
         return fail(code::limit, "50 runs are already queued");
     return enqueue(record, "manual", nowMs);
+}
+
+Result<void> notePush(Record &record, qint64 nowMs)
+{
+    if (record.paused)
+        return fail(code::conflict, "The automation " + record.definition.name + " is paused");
+    if (!record.queue.isEmpty())
+        return {};
+    const auto &previous = record.current ? record.current : record.last;
+    const qint64 earliestMs =
+        previous ? previous->started.toMSecsSinceEpoch() + kPushIntervalMs : 0;
+    enqueue(record, "webhook", std::clamp(earliestMs, nowMs, nowMs + kPushIntervalMs));
+    return {};
 }
 
 Notices

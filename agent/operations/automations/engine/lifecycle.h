@@ -51,6 +51,8 @@ using Notices = QList<ClusterEvent>;
 void define(Record &record, const Definition &definition, qint64 nowMs);
 void setPaused(Record &record, bool paused, qint64 nowMs);
 Result<AutomationRun> requestRun(Record &record, qint64 nowMs);
+/// Ensures that a run starts after now. Any number of pushes, or of their replays, share one.
+Result<void> notePush(Record &record, qint64 nowMs);
 
 /// Ends a run that has lost its lease, and queues the runs that are due. `lease` is the value of
 /// the lease key, read no earlier than the record. `events` are sorted by time.

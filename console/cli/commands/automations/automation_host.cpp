@@ -3,13 +3,13 @@
 #include "console/cli/automation/alert_relay.h"
 #include "console/cli/automation/checkout.h"
 #include "console/cli/automation/run_lease.h"
+#include "console/cli/automation/task_run.h"
 #include "console/cli/core/invocation.h"
 #include "console/client/session/remote_client.h"
 #include "console/client/session/user_profiles.h"
 #include "console/scripting/script_supervisor.h"
 #include "shared/async/retry.h"
 #include "shared/base/json_text.h"
-#include "shared/formats/kube/application.h"
 #include "shared/net/security/verify.h"
 #include "shared/os/bundle.h"
 #include "shared/os/text_file.h"
@@ -135,26 +135,26 @@ Task<> AutomationHost::runScript()
                          .arg(m_job.run.trigger));
     QD_CO_TRY(saveProfile());
     QObject owner;
-    const auto begin = [this, &owner](const Result<QString> &commit) {
+    const auto begin = [this](const Result<QString> &commit) {
         if (!commit)
-            return end(automations::kFailed, "Cannot clone: " + commit.error().text());
-        if (m_job.definition.file == applications::kFollowerFile) {
-            deployCheckout(&m_client, m_job, *commit).spawn(&owner, [this](const auto &lines) {
-                if (!lines)
-                    return end(automations::kFailed, log(lines.error().text()));
-                log(lines->join(u'\n'));
-                end(automations::kSucceeded, {});
-            });
-            return;
-        }
+            return end(automations::kFailed, commit.error().text());
         configure(*commit);
         const api::AutomationDefinition &definition = m_job.definition;
         m_script.startText(definition.script, definition.file, definition.arguments);
     };
-    if (m_job.definition.git.isEmpty())
+    const auto endTask = [this](const Result<void> &done) {
+        if (done)
+            return end(automations::kSucceeded, {});
+        const bool isSkipped = done.error().code == kTaskSkipped;
+        end(isSkipped ? automations::kCancelled : automations::kFailed, log(done.error().text()));
+    };
+    if (const auto task = applications::taskOf(m_job.definition))
+        runAppTask(&m_client, m_job, *task, std::bind_front(&AutomationHost::log, this))
+            .spawn(&owner, endTask);
+    else if (m_job.definition.git.isEmpty())
         begin(QString());
     else
-        cloneRepository(&m_client, m_job).spawn(&owner, begin);
+        cloneRepository(m_job).spawn(&owner, begin);
     co_return co_await m_lease.keep();
 }
 

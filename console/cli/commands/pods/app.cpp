@@ -338,17 +338,7 @@ struct AppCommands {
             appApplet(
                 "undelete shop", "Bring an application back from the trash.",
                 {{"APP", "its name, or its ID in the trash"}},
-                {{"replace", {}, "if it is deployed again, replace its data and Secrets"}, yes}),
-            appApplet(
-                "follow shop/shop https://git.example.org/shop.git",
-                "Deploy each new commit of a Git repository.",
-                {app, {"REPOSITORY", "its http or https URL"}},
-                {singleOption("ref", "NAME", "a branch or tag"),
-                 singleOption("path", "PATH", "a Compose file, a manifest or a directory"),
-                 singleOption("schedule", "WHEN", "a calendar event (default: every 5 minutes)"),
-                 singleOption(
-                     "secret", "NAME", "a Secret with the Git login and Compose's variables")}),
-            appApplet("unfollow shop", "Stop following a Git repository.", {app})};
+                {{"replace", {}, "if it is deployed again, replace its data and Secrets"}, yes})};
     }
 };
 

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "shared/protocol/api/methods/trash.h"
+#include "shared/protocol/model/automation.h"
 #include "shared/protocol/model/backup.h"
 
 /// Each method touches only the namespace `ns`, so users who are confined to it can call it too.
@@ -35,11 +36,42 @@ struct AppRepository {
     QString name;
     QString repository; ///< empty: none
     QString ref = {};
-    QString path = {};     ///< of a Compose file, a manifest or a directory
-    QString schedule = {}; ///< empty: every 5 minutes
-    QString secret = {};   ///< with GIT_USERNAME, GIT_PASSWORD and Compose's variables
-    QString error = {};    ///< of the last run
-    QD_FIELDS(ns, name, repository, ref, path, schedule, secret, error)
+    QString path = {};        ///< of a Compose file, a manifest or a directory
+    QString schedule = {};    ///< empty: every 5 minutes
+    QString secret = {};      ///< with GIT_USERNAME, GIT_PASSWORD and Compose's variables
+    QString error = {};       ///< of the last run
+    QString fingerprint = {}; ///< of an SSH server's host key: "SHA256:..."
+    QD_FIELDS(ns, name, repository, ref, path, schedule, secret, error, fingerprint)
+};
+
+struct AppTaskName {
+    QString ns;
+    QString name;
+    QString task; ///< "git", "update", or the name of a command
+    QD_FIELDS(ns, name, task)
+};
+
+/// What the cluster does for an application on a schedule.
+struct AppTask {
+    QString ns;
+    QString name;
+    QString task;              ///< as in AppTaskName
+    QString schedule = {};     ///< a calendar event; empty: remove the task
+    QStringList services = {}; ///< one for a command; for "update", empty means all
+    QStringList command = {};
+    int timeoutSeconds = 0; ///< 0: an hour
+    int windowMinutes = 0;  ///< of "update": how late it may start
+    bool backup = false;    ///< "update" backs up first
+    bool restore = false;   ///< and its rollback restores that backup
+    QD_FIELDS(
+        ns, name, task, schedule, services, command, timeoutSeconds, windowMinutes, backup, restore)
+};
+
+struct AppTaskStatus {
+    AppTask settings;
+    Automation automation;
+    QList<AutomationRun> runs; ///< oldest first; only if the request names the task
+    QD_FIELDS(settings, automation, runs)
 };
 
 struct AppUndelete {
@@ -68,5 +100,12 @@ inline constexpr Method<AppRepository, void> kAppFollow{
     "app.follow", Access::Operator, "Deploy each new commit of a Git repository, or stop that."};
 inline constexpr Method<AppName, AppRepository> kAppRepository{
     "app.repository", Access::Viewer, "Get the Git repository that an application follows."};
+inline constexpr Method<AppTask, void> kAppSchedule{
+    "app.schedule", Access::Operator,
+    "Update images or run a command on a schedule, or stop that."};
+inline constexpr Method<AppTaskName, Items<AppTaskStatus>> kAppTasks{
+    "app.tasks", Access::Viewer, "List an application's tasks, or get one with its runs."};
+inline constexpr Method<AppTaskName, AutomationRun> kAppTrigger{
+    "app.trigger", Access::Operator, "Run a task of an application now."};
 
 } // namespace qd::api

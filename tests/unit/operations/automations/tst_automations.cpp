@@ -44,6 +44,20 @@ ClusterEvent eventAt(qint64 ms, const QString &kind, const QString &subject = "w
 class TestAutomations : public QObject {
     Q_OBJECT
 private Q_SLOTS:
+    void pushesShareOneRunThatStartsAfterThem()
+    {
+        Record record = defined({});
+        QVERIFY(notePush(record, kStart) && canStart(record, kStart));
+        startRun(record, "token", "node-1", kStart);
+        for (int push = 0; push < 100; ++push)
+            QVERIFY(notePush(record, kStart + push));
+        QCOMPARE(record.queue.size(), 1);
+        finishRun(record, {.state = kSucceeded}, kStart + 500);
+        QCOMPARE(nextDueMs(record), kStart + 3'000);
+        setPaused(record, true, kStart + 500);
+        QVERIFY(!notePush(record, kStart + 500));
+    }
+
     void anInvalidDefinitionNamesItsCause()
     {
         const QList<std::pair<Definition, QString>> cases{

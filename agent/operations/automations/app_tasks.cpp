@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/operations/automations/app_tasks.h"
+
+#include "agent/cluster/access/service.h"
+#include "agent/kube/server/engine/token.h"
+#include "agent/operations/core/confined_caller.h"
+#include "shared/base/invalid.h"
+#include "shared/formats/kube/labels.h"
+
+namespace qd::automations {
+namespace {
+
+Result<QByteArray> tokenOf(const operations::Context &context, const QString &user)
+{
+    const kube::Key key{
+        kube::Kind::ServiceAccount, user.section(u':', 2, 2), user.section(u':', 3)};
+    const kube::ObjectPtr account = context.kubernetes.state().find(key);
+    const auto expiryMs =
+        kube::parseTime(account ? kube::annotationOf(account->json, "quarterdeck/expires") : "");
+    QD_TRY(require(expiryMs.has_value(), "Only invited users can follow Git or schedule tasks"));
+    QD_TRY_ASSIGN(ca, context.access->installedCa());
+    QD_TRY_ASSIGN(keys, kube::server::tokenKeysOf(ca->keyPem()));
+    return kube::server::signToken(
+        {key.ns,
+         key.name,
+         account->uid,
+         {kube::server::kApiAudience},
+         context.kubernetes.nowMs() / 1000,
+         *expiryMs / 1000},
+        *keys);
+}
+
+} // namespace
+
+Result<Definition>
+withRightsOf(const operations::Context &context, const rpc::Caller &author, Definition definition)
+{
+    const auto task = applications::taskOf(definition);
+    QD_TRY(require(
+        task && kube::isDnsLabel(task->ns) && kube::isDnsLabel(task->name), "Invalid name"));
+    // Only a qdctl that does not know the task runs the script.
+    definition.script = "throw new Error('Upgrade this node to run this task') /*\n";
+    definition.replace = true;
+    if (operations::isConfined(author)) {
+        QD_TRY_ASSIGN(token, tokenOf(context, author.origin));
+        definition.role = "viewer";
+        definition.script += *token;
+    }
+    definition.script += "\n*/";
+    return definition;
+}
+
+bool isOrphaned(const kube::State &state, const Definition &definition)
+{
+    const auto task = applications::taskOf(definition);
+    return task && !state.find(
+                       {kube::Kind::ConfigMap, task->ns,
+                        applications::taskStateName({task->ns, task->name, task->task})});
+}
+
+} // namespace qd::automations

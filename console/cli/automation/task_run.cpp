@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/cli/automation/task_run.h"
+
+#include "console/client/applications/applications.h"
+#include "console/client/kube/http_transport.h"
+#include "console/client/kube/open_context.h"
+#include "console/client/session/kube_access.h"
+#include "shared/formats/kube/json.h"
+
+namespace qd::cli {
+namespace {
+
+Task<kubeclient::Endpoint> tokenEndpoint(session::Client *client, QByteArray token)
+{
+    QD_CO_TRY_ASSIGN(access, co_await fromFuture(session::kubeAccess(*client)));
+    QSslConfiguration tls;
+    tls.setPeerVerifyMode(QSslSocket::VerifyPeer);
+    tls.setCaCertificates(QSslCertificate::fromData(access->authorityPem));
+    co_return kubeclient::Endpoint{
+        .host = access->host,
+        .port = access->port,
+        .tls = tls,
+        .serverName = access->serverName,
+        .token = token};
+}
+
+} // namespace
+
+Task<> runAppTask(session::Client *client, automations::Job job, api::AppTask task, TaskLog log)
+{
+    auto transport = kubeclient::sessionTransport(*client);
+    session::Client *author = client;
+    if (const QByteArray token = job.definition.script.section(u'\n', 1, 1).toLatin1();
+        !token.isEmpty()) {
+        transport =
+            kubeclient::httpTransport([client, token] { return tokenEndpoint(client, token); });
+        author =
+            kubeclient::contextClient({.ns = task.ns}, transport, {.isInvited = true}).release();
+        author->setParent(client);
+    }
+    const TaskRun run{*author, kubeclient::Client(transport), job, task, log};
+    if (task.task == applications::kGitTask)
+        co_return co_await followGit(&run);
+    if (task.task == applications::kUpdateTask)
+        co_return co_await updateImages(&run);
+    co_return co_await runInService(&run);
+}
+
+Task<QJsonObject> TaskRun::call(const QString &operation, QJsonObject request) const
+{
+    request.insert("name", QString(task.ns + u'/' + task.name));
+    return applications::call({session}, operation, request);
+}
+
+Task<QString> TaskRun::readState(QString key) const
+{
+    const QString name = applications::taskStateName({task.ns, task.name, task.task});
+    QD_CO_TRY_ASSIGN(
+        state, co_await server.get(kube::resourceOf(kube::Kind::ConfigMap), task.ns, name));
+    co_return kube::stringMapAt(*state, "data").value(key);
+}
+
+Task<> TaskRun::saveState(QString key, QString value) const
+{
+    auto patching = server.patch(
+        kube::resourceOf(kube::Kind::ConfigMap), task.ns,
+        applications::taskStateName({task.ns, task.name, task.task}), kube::PatchType::Merge,
+        kube::toCompactJson({{"data", QJsonObject{{key, value}}}}));
+    QD_CO_TRY(co_await patching);
+    co_return {};
+}
+
+} // namespace qd::cli

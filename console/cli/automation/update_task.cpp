@@ -1,0 +1,121 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+// One run of the task that follows the tags of an application's images.
+#include "console/cli/automation/task_run.h"
+#include "console/client/applications/tried_images.h"
+#include "console/client/deploy/deployment.h"
+#include "shared/base/invalid.h"
+#include "shared/formats/kube/json.h"
+#include "shared/formats/unitfile/calendar.h"
+
+#include <QTimeZone>
+
+namespace qd::cli {
+namespace {
+
+using applications::kTriedImagesFormat;
+using applications::kTriedImagesKey;
+using applications::TriedImages;
+
+/// Waits for the application's last deployment, and stores what it means for the open attempts.
+Task<deploy::Deployment> settleAttempts(const TaskRun *run, TriedImages *tried)
+{
+    QD_CO_TRY_ASSIGN(all, co_await deploy::deployments(run->server, run->task.ns, run->task.name));
+    Result<deploy::Deployment> last = all->value(0);
+    if (last->isRunning())
+        last = co_await deploy::followDeployment(run->server, *last, deploy::Observer());
+    QD_CO_TRY(last);
+    tried->settle(*last);
+    QD_CO_TRY(co_await run->saveState(kTriedImagesKey, kTriedImagesFormat.encode(*tried)));
+    co_return last;
+}
+
+/// The digests of the newer images, by service. A failed check adds to `problems`.
+Task<kube::StringMap> findNewerImages(const TaskRun *run, QStringList *problems)
+{
+    const QStringList &chosen = run->task.services;
+    QStringList missing = chosen;
+    QD_CO_TRY_ASSIGN(shown, co_await run->call("show"));
+    for (const QJsonObject &service : kube::objectsAt(*shown, "services")) {
+        const QString name = kube::stringAt(service, "name");
+        missing.removeAll(name);
+        // Nothing would show whether the new image works.
+        if (kube::boolAt(service, "stopped") && (chosen.isEmpty() || chosen.contains(name)))
+            co_return fail(kTaskSkipped, "Skipped: " + name + " is stopped");
+    }
+    if (!missing.isEmpty())
+        *problems += "The application no longer has " + missing.join(", ");
+    QD_CO_TRY_ASSIGN(checked, co_await run->call("check"));
+    kube::StringMap newer;
+    for (const QJsonObject &image : kube::objectsAt(*checked, "items")) {
+        const QString service = kube::stringAt(image, "service");
+        if (!chosen.isEmpty() && !chosen.contains(service))
+            continue;
+        if (const QString error = kube::stringAt(image, "error"); !error.isEmpty())
+            *problems += "Cannot check " + kube::stringAt(image, "image") + ": " + error;
+        else if (kube::boolAt(image, "newer"))
+            newer[service] += kube::stringAt(image, "latest");
+    }
+    co_return newer;
+}
+
+} // namespace
+
+bool isInUpdateWindow(const api::AppTask &task, qint64 nowMs)
+{
+    const qint64 nowUs = nowMs * 1000;
+    const auto calendar = unitfile::parseCalendar(task.schedule);
+    if (!calendar)
+        return false;
+    constexpr qint64 minuteUs = 60'000'000;
+    const auto openedUs =
+        unitfile::nextElapse(*calendar, nowUs - task.windowMinutes * minuteUs, QTimeZone::utc());
+    return openedUs && *openedUs <= nowUs + minuteUs; // the leader's clock may be ahead
+}
+
+Task<> updateImages(const TaskRun *run)
+{
+    QD_CO_TRY_ASSIGN(stored, co_await run->readState(kTriedImagesKey));
+    auto tried = stored->isEmpty() ? TriedImages()
+                                   : kTriedImagesFormat.decode<TriedImages>(stored->toUtf8());
+    QD_CO_TRY(tried);
+    QD_CO_TRY_ASSIGN(last, co_await settleAttempts(run, &*tried));
+    if (run->job.run.trigger != u"manual" &&
+        !isInUpdateWindow(run->task, QDateTime::currentMSecsSinceEpoch()))
+        co_return fail(kTaskSkipped, "Skipped: the window has closed");
+    QStringList problems;
+    QD_CO_TRY_ASSIGN(newer, co_await findNewerImages(run, &problems));
+    QStringList services;
+    for (const auto &[service, digests] : newer->asKeyValueRange()) {
+        const applications::TriedImage *const before = tried->find(service, digests);
+        if (!before) {
+            tried->begin(service, digests, *last);
+            services += service;
+        } else if (before->error.isEmpty()) {
+            run->log(service + " was rolled back from its newest image, and stays as it is");
+        } else {
+            problems += "The newest image of " + service + " is not tried again: " + before->error;
+        }
+    }
+    if (services.isEmpty()) {
+        run->log("Nothing to update");
+        co_return require(problems.isEmpty(), problems.join("; "));
+    }
+    QD_CO_TRY(co_await run->saveState(kTriedImagesKey, kTriedImagesFormat.encode(*tried)));
+    run->log("Updating " + services.join(", "));
+    const QJsonObject request{
+        {"services", QJsonArray::fromStringList(services)},
+        {"backup", run->task.backup},
+        {"restore", run->task.restore}};
+    const auto updated = co_await run->call("update", request);
+    if (updated)
+        run->log((kube::stringsAt(*updated, "warnings") << kube::stringAt(*updated, "message"))
+                     .join(u'\n'));
+    else
+        problems.prepend(updated.error().text());
+    const auto settled = co_await settleAttempts(run, &*tried);
+    if (!settled)
+        problems += settled.error().text();
+    co_return require(problems.isEmpty(), problems.join("; "));
+}
+
+} // namespace qd::cli

@@ -1,0 +1,36 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "shared/protocol/api/stored_record.h"
+#include "shared/protocol/deployment/record.h"
+
+/// Which images automatic updates have tried. Pure.
+namespace qd::applications {
+
+/// In the task's ConfigMap.
+inline constexpr QLatin1String kTriedImagesKey("triedImages");
+inline constexpr api::RecordFormat kTriedImagesFormat{"automatic updates", 1, 256 << 10};
+
+/// The last attempt to update a service. It is stored before the deployment starts, so that no
+/// crash can make the cluster deploy the same images twice.
+struct TriedImage {
+    QString service;
+    QString digests; ///< of its containers' newer images
+    /// The ID of the deployment before the attempt; absent once the outcome is known.
+    std::optional<QString> after = {};
+    QString error = {};
+    QD_FIELDS(service, digests, after, error)
+};
+
+struct TriedImages {
+    QList<TriedImage> items;
+    QD_FIELDS(items)
+
+    const TriedImage *find(const QString &service, const QString &digests) const;
+    void begin(const QString &service, const QString &digests, const deploy::Deployment &last);
+    /// Gives the open attempts the outcome of the application's last deployment, which has ended.
+    /// One that has changed nothing is forgotten, because repeating it does no harm.
+    void settle(const deploy::Deployment &last);
+};
+
+} // namespace qd::applications
