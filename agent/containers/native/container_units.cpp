@@ -63,7 +63,7 @@ QVariantList transientArguments(const TransientService &service)
     const QString stopVariable =
         QStringLiteral("%1=%2").arg(monitor::kStopSecondsVariable).arg(service.stopSeconds);
     const auto stopUs = qulonglong(service.stopSeconds + nodestop::kCleanUpSeconds) * 1'000'000;
-    const QList<Setting> settings{
+    QList<Setting> settings{
         setting("Description", service.description),
         setting("Type", QStringLiteral("exec")),
         setting("ExecStart", command),
@@ -78,6 +78,11 @@ QVariantList transientArguments(const TransientService &service)
         setting("StandardOutput", QStringLiteral("journal")),
         setting("SyslogIdentifier", QStringLiteral("container")),
         setting("LogRateLimitBurst", kLogBurst)};
+    QByteArrayList fields;
+    for (const QString &field : service.logFields)
+        fields += field.toUtf8();
+    if (!fields.isEmpty())
+        settings += setting("LogExtraFields", fields);
     return weightedUnitArguments(
         service.unit, settings + stopOrder(service.stopLevel), service.cpuWeight);
 }

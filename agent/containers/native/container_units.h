@@ -14,7 +14,8 @@ struct TransientService {
     QStringList command; ///< passed as it is: specifiers and variables are not expanded
     int cpuWeight = 0;   ///< 0: the default
     int stopSeconds = monitor::kDefaultStopSeconds;
-    int stopLevel = 0; ///< see shared/base/shutdown.h
+    int stopLevel = 0;          ///< see shared/base/shutdown.h
+    QStringList logFields = {}; ///< NAME=VALUE
 };
 
 /// Starts and stops the containers' units. It connects to the unit engine on first use.

@@ -113,6 +113,13 @@ Task<> Instance::attach(bool withInput)
     return exclusively(openStreams(withInput));
 }
 
+FileDescriptor Instance::openOnlyInput() const
+{
+    FileDescriptor input = m_link.openInput();
+    m_link.send("release-input");
+    return input;
+}
+
 void Instance::resizeTerminal(int columns, int rows) const
 {
     m_link.send("resize " + QByteArray::number(columns) + ' ' + QByteArray::number(rows));
@@ -229,6 +236,7 @@ Task<> Instance::launch()
     if (m_record.pod) {
         service.stopSeconds = m_record.pod->stopSeconds;
         service.stopLevel = m_record.pod->stopLevel;
+        service.logFields = m_record.pod->logFields;
     }
     // The network is connected while runc creates the container.
     const auto connected = std::make_shared<std::optional<Result<void>>>();

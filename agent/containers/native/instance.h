@@ -55,6 +55,8 @@ public:
     /// Redirects the copy of the output to takeOutput(), and opens takeInput() if asked to.
     Task<> attach(bool withInput);
     FileDescriptor takeInput() { return std::move(m_input); }
+    /// The container's input ends when the result is closed. Invalid if it has none, or has exited.
+    FileDescriptor openOnlyInput() const;
     void resizeTerminal(int columns, int rows) const;
     /// Call this on monitorExited().
     Task<> handleMonitorExit();

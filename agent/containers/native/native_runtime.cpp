@@ -191,7 +191,8 @@ Task<> NativeRuntime::runInPod(Record record)
     const InstancePointer instance = add(record);
     if (record.pod)
         Q_EMIT podChanged(record.pod->uid);
-    const auto created = co_await complete(instance, instance->create(instance, false));
+    const bool attaches = record.pod && record.pod->holdsOutput;
+    const auto created = co_await complete(instance, instance->create(instance, attaches));
     m_images.usageChanged();
     co_return created;
 }
@@ -203,6 +204,16 @@ Task<std::unique_ptr<containers::Attachment>> NativeRuntime::attach(QString id, 
     QD_CO_TRY(co_await complete(*found, instance.attach(withInput)));
     co_return std::make_unique<RunAttachment>(
         instance, instance.takeOutput(), instance.takeInput());
+}
+
+Result<std::unique_ptr<containers::Attachment>> NativeRuntime::attachFromStart(const QString &id)
+{
+    QD_TRY_ASSIGN(found, find(id));
+    Instance &instance = **found;
+    FileDescriptor output = instance.takeOutput();
+    if (!output.isValid())
+        return fail(code::conflict, "The container's output is not held; read its log instead");
+    return std::make_unique<RunAttachment>(instance, std::move(output), instance.openOnlyInput());
 }
 
 Task<> NativeRuntime::act(QString id, api::ContainerAction action)

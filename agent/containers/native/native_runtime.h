@@ -55,6 +55,8 @@ public:
     readLog(const QString &id, const LogSelection &selection);
     /// The streams of the main process from now on. It ends an earlier attachment.
     Task<std::unique_ptr<containers::Attachment>> attach(QString id, bool withInput);
+    /// All streams of a container with `holdsOutput`, even after its exit. It works once.
+    Result<std::unique_ptr<containers::Attachment>> attachFromStart(const QString &id);
 
 Q_SIGNALS:
     void podChanged(const QString &uid);

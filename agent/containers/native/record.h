@@ -24,9 +24,11 @@ struct PodMember {
     /// For the node's shutdown; see shared/base/shutdown.h.
     int stopSeconds = monitor::kDefaultStopSeconds;
     int stopLevel = 0;
+    QStringList logFields = {}; ///< NAME=VALUE, for each of its lines in the journal
+    bool holdsOutput = false;   ///< for NativeRuntime::attachFromStart()
     QD_FIELDS(
         uid, container, attempt, failures, sandbox, access, hasFullProbes, imageProbes, stopSeconds,
-        stopLevel)
+        stopLevel, logFields, holdsOutput)
 };
 
 struct Record {

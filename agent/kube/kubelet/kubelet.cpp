@@ -14,7 +14,9 @@
 #include "agent/kube/kubelet/static_pods.h"
 #include "agent/kube/kubelet/storage_monitor.h"
 #include "agent/kube/kubelet/volume_reclaimer.h"
+#include "agent/kube/kubelet/workload_logs.h"
 #include "shared/base/log.h"
+#include "shared/formats/kube/pod_output.h"
 #include "shared/formats/kube/status.h"
 
 #include <QDir>
@@ -499,6 +501,12 @@ Task<LocalPods::AttachmentPtr> Kubelet::exec(QString uid, QString container, Exe
 {
     if (const auto worker = find(uid))
         QD_CO_TRY(co_await m_node.pauses->awaitEnd((*worker)->machine().pod()));
+    if (options.command == QStringList(kFirstAttachCommand)) {
+        for (const nativeruntime::Instance *run : m_node.runtime.podContainers(uid)) {
+            if (const auto &member = run->record().pod; member && member->container == container)
+                co_return m_node.runtime.attachFromStart(run->record().id);
+        }
+    }
     const QString id = runningContainers(uid).value(container);
     if (id.isEmpty())
         co_return fail(
@@ -558,6 +566,7 @@ std::unique_ptr<NodePods> start(
             context, runtime, images, [&fleet] { return fleet.podHold(); }, std::move(tokens)},
         agent, settings);
     QObject::connect(&fleet, &fleet::Service::stateChanged, kubelet.get(), &Kubelet::followHold);
+    serveWorkloadLogs(context, agent, runtime, kubelet.get());
     return kubelet;
 }
 

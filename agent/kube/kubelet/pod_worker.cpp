@@ -14,6 +14,7 @@
 #include "agent/kube/kubelet/handlers.h"
 #include "agent/kube/kubelet/nfs_volumes.h"
 #include "agent/kube/kubelet/volume_ownership.h"
+#include "agent/kube/kubelet/workload_logs.h"
 #include "shared/async/async.h"
 #include "shared/base/log.h"
 #include "shared/base/random.h"
@@ -21,6 +22,7 @@
 #include "shared/formats/kube/compose_options.h"
 #include "shared/formats/kube/labels.h"
 #include "shared/formats/kube/pod.h"
+#include "shared/formats/kube/pod_output.h"
 #include "shared/formats/kube/status.h"
 #include "shared/os/files.h"
 
@@ -476,6 +478,8 @@ Task<> PodWorker::start(Action action)
     run.pod =
         withNodeStop({m_uid, name, action.attempt, action.failures, m_sandboxId, *access}, pod);
     run.pod->hasFullProbes = true;
+    run.pod->logFields = logFieldsOf(objects(), m_node.runtime, pod, name);
+    run.pod->holdsOutput = annotationOf(pod, kHoldsOutput) == u"true";
     if (name == composepod::serviceOf(pod))
         run.pod->imageProbes = planImageProbes(composepod::optionsOf(pod), image.config);
     if (const auto started = co_await m_node.runtime.runInPod(run); !started) {

@@ -11,9 +11,9 @@ Result<void> checkServedByWorker(const QString &name)
         "agent", "cloudconfig", "container", "doctor", "journal",
         "pod",   "rebootlock",  "trace",     "update", "worker",
     };
-    static const QSet<QString> clusterWide{
-        "container.list", "rebootlock.queues", "update.history", "update.instances",
-        "update.status"};
+    static const QSet<QString> clusterWide{"container.list", "rebootlock.queues",
+                                           "update.history", "update.instances",
+                                           "update.status",  "pod.logNodes"};
     static const QSet<QString> local{
         "cluster.quorum", "containerUsage", "image.collect", "image.delete", "image.fetch",
         "image.pull",     "image.readBlob", "image.sync",    "localUsage",   "metrics.history",

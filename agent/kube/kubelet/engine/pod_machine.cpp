@@ -5,6 +5,7 @@
 #include "shared/formats/kube/compose_pod.h"
 #include "shared/formats/kube/handover.h"
 #include "shared/formats/kube/pod.h"
+#include "shared/formats/kube/pod_output.h"
 
 #include <algorithm>
 
@@ -541,7 +542,7 @@ bool PodMachine::willRestart(const Slot &slot) const
     const bool wasInterrupted =
         slot.current->wasInterrupted ||
         (slot.current->reason == u"StartError" && slot.previous && slot.previous->wasInterrupted);
-    if (wasInterrupted && !composepod::serviceOf(m_pod).isEmpty())
+    if (wasInterrupted && !composepod::serviceOf(m_pod).isEmpty() && !isOneOff(m_pod))
         return true;
     if (slot.current->exitCode != 0)
         return policy != u"Never";

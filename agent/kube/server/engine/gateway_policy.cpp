@@ -84,6 +84,8 @@ constexpr auto kRules = std::to_array<GatewayRule>({
     {"ingress.routes", GatewayRule::Read, ownRoute},
     {"ingress.status", GatewayRule::Read, redact},
     {"metrics.history", GatewayRule::Read, nullptr, podTarget},
+    {"pod.logNodes", GatewayRule::Read, nullptr, nsTarget},
+    {"pod.logs", GatewayRule::Read, nullptr, nsTarget},
     {"volume.list", GatewayRule::Read, ownVolume},
 });
 
@@ -128,6 +130,9 @@ Result<GatewayRule> admitToGateway(
     if (rule == kRules.end())
         return fail(
             code::unsupported, "This needs access to the whole cluster. Ask an administrator.");
+    if (name == u"pod.logs" &&
+        !isAllowed(state, user, {"get", {}, "pods/log", {}, nsTarget(request)}))
+        return fail(code::denied, "You may not read the logs of this namespace.");
     const QStringList own = gatewayNamespaces(state, user, rule->use);
     if (rule->target ? own.contains(rule->target(request)) : !own.isEmpty())
         return *rule;
