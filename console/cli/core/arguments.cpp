@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/cli/core/arguments.h"
 
+#include "console/cli/core/compose_words.h"
 #include "shared/options/gnu_parser.h"
 #include "shared/options/suggest.h"
 
@@ -123,6 +124,8 @@ private:
         const QString name = m_line.group.join(QLatin1Char(' '));
         m_line.group.removeLast();
         m_isUnknownCommand = true;
+        if (refusesDockerWord(word))
+            return;
         const QString help = (QStringList{QStringLiteral("qdctl")} + m_line.group +
                               QStringList{QStringLiteral("--help")})
                                  .join(QLatin1Char(' '));
@@ -133,10 +136,11 @@ private:
     QList<Option> known() const
     {
         QList<Option> out = m_line.applet ? m_line.applet->options : QList<Option>();
-        // As in Docker, the project's options may precede the subcommand. `ps` has no others.
+        // As in Docker, the project's options may precede the subcommand.
         if (m_line.group == QStringList{"compose"})
-            out =
-                std::ranges::find(m_applets, QStringList{"compose", "ps"}, &Applet::words)->options;
+            out = composeProjectOptions();
+        if (m_line.group.value(0) == u"compose")
+            out += composeIgnoredOptions();
         for (const Option &option : commonOptions()) {
             if (option.name != kJson || !m_line.applet || m_line.applet->json)
                 out.append(option);
@@ -144,10 +148,21 @@ private:
         return out;
     }
 
+    bool refusesDockerWord(const QString &word)
+    {
+        const QString refusal = composeRefusal(m_line.group.value(1), word);
+        if (m_line.group.value(0) != u"compose" || refusal.isEmpty())
+            return false;
+        wrong(refusal);
+        return true;
+    }
+
     void rejectOption(const options::Token &token, const QList<Option> &table)
     {
         const bool isLong = token.text.startsWith(QLatin1String("--"));
         const QString written = isLong ? QStringLiteral("--") + token.name : token.text;
+        if (refusesDockerWord(written))
+            return;
         QStringList names;
         for (const Option &option : table)
             names.append(dashed(option));

@@ -54,7 +54,10 @@ void Program::run(const QStringList &words)
                             ? openKubeconfig(m_line.values.text("kubeconfig"))
                             : m_open(m_line.values.text(kConfig), m_line.values.text(kProfile));
     if (!opened) {
-        m_out.error(explain(opened.error()));
+        QString message = explain(opened.error());
+        if (m_line.applet->words.first() == u"compose" && m_line.values.has(kProfile))
+            message = ended(message) + " For a Compose profile, use --with-profile";
+        m_out.error(message);
         // Of several profiles one must be named: that is a matter of the command line.
         end(opened.error().code == code::badInput ? exit_status::usage : exit_status::failed);
         return;

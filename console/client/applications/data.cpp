@@ -3,6 +3,7 @@
 #include "console/client/applications/target.h"
 #include "console/client/compose/compose.h"
 #include "console/client/definition/pipeline.h"
+#include "console/client/project/one_off.h"
 #include "shared/formats/codec/codec.h"
 #include "shared/protocol/api/methods/backup.h"
 
@@ -160,6 +161,8 @@ Response removeApplication(Target *target)
             kept += deploy::nameOf(change.object);
     }
     const QDeadlineTimer deadline(target->timeoutSeconds() * 1000LL);
+    if (app.source == u"compose")
+        QD_CO_TRY(co_await project::removeOneOffs(target->client, target->ns, target->name));
     QD_CO_TRY(co_await deploy::apply(target->client, *plan, target->progress, deadline));
     if (target->waits())
         QD_CO_TRY(

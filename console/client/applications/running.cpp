@@ -2,6 +2,8 @@
 // The operations that change live workloads, and record no revision.
 #include "console/client/applications/target.h"
 #include "console/client/compose/compose.h"
+#include "console/client/project/one_off.h"
+#include "shared/formats/kube/compose_pod.h"
 #include "shared/formats/kube/labels.h"
 #include "shared/protocol/deployment/claims.h"
 
@@ -60,13 +62,50 @@ Task<> awaitNoPods(const Target *target, QJsonObject workload)
     co_return {};
 }
 
+bool isComposeService(const QJsonObject &workload)
+{
+    return !composepod::serviceOf(podTemplateOf(workload)).isEmpty();
+}
+
+/// A Compose service that has ended runs again only if the request names it: it may be a setup.
+bool runsAgain(const Target *target, const QJsonObject &workload)
+{
+    return !arrayAt(target->request, "services").isEmpty() && isComposeService(workload) &&
+           project::hasEnded(workload) && !isStopped(workload);
+}
+
+/// A Job runs only once, so a copy replaces it. If that is interrupted, the application reports it
+/// as missing, and the next deployment creates it.
+Task<> runAgain(const Target *target, QJsonObject workload)
+{
+    if (stringAt(workload, "kind") != u"Job") {
+        QD_CO_TRY(co_await patchWorkload(target, workload, project::withRestartStamp({})));
+        co_return {};
+    }
+    QJsonObject copy;
+    for (const char *path :
+         {"apiVersion", "kind", "metadata.name", "metadata.namespace", "metadata.labels",
+          "metadata.annotations", "spec"})
+        setAt(copy, path, valueAt(workload, path));
+    removeAt(copy, "spec.selector");
+    for (const QString key : {"controller-uid", "job-name"}) {
+        for (const QString prefix : {"", "batch.kubernetes.io/"})
+            setEntry(copy, "spec.template.metadata.labels", prefix + key, QJsonValue::Undefined);
+    }
+    QD_CO_TRY(co_await project::removeAndWait(target->client, Objects(1, workload)));
+    auto creation = target->client.apply(copy);
+    QD_CO_TRY(co_await creation);
+    co_return {};
+}
+
 /// A service that fails does not keep the later ones from being changed.
 Response setRunning(Target *target, bool runs)
 {
     QD_CO_TRY_ASSIGN(services, target->services());
     Objects changing = *services;
-    changing.removeIf(
-        [runs](const QJsonObject &each) { return runningPatch(each, runs).isEmpty(); });
+    changing.removeIf([target, runs](const QJsonObject &each) {
+        return runningPatch(each, runs).isEmpty() && !(runs && runsAgain(target, each));
+    });
     if (changing.isEmpty())
         co_return messageOf(
             runs ? QObject::tr("Nothing is stopped") : QObject::tr("Nothing is running"));
@@ -78,8 +117,12 @@ Response setRunning(Target *target, bool runs)
     }
     Result<void> settled;
     for (const Objects &wave : std::as_const(waves)) {
-        for (const QJsonObject &each : wave)
-            QD_CO_TRY(co_await patchWorkload(target, each, runningPatch(each, runs)));
+        for (const QJsonObject &each : wave) {
+            if (runs && runsAgain(target, each))
+                QD_CO_TRY(co_await runAgain(target, each));
+            else
+                QD_CO_TRY(co_await patchWorkload(target, each, runningPatch(each, runs)));
+        }
         if (runs && settled)
             settled = co_await awaitHealthy(target, wave);
         for (const QJsonObject &each : wave) {
@@ -108,7 +151,7 @@ Task<> awaitHealthy(const Target *target, Objects workloads)
 {
     deploy::Plan plan{{target->ns, target->name}};
     for (const QJsonObject &each : std::as_const(workloads)) {
-        if (stringAt(each, "kind") != u"Job")
+        if (stringAt(each, "kind") != u"Job" || isComposeService(each))
             plan.changes.append({deploy::Change::Update, each});
     }
     const QDeadlineTimer deadline(target->timeoutSeconds() * 1000LL);
@@ -131,12 +174,14 @@ Response start(Target *target)
 Response restart(Target *target)
 {
     QD_CO_TRY_ASSIGN(services, target->services());
-    QJsonObject stamp;
-    setEntry(
-        stamp, "spec.template.metadata.annotations", "kubectl.kubernetes.io/restartedAt",
-        QDateTime::currentDateTimeUtc().toString(Qt::ISODateWithMs));
+    const QJsonObject stamp = project::withRestartStamp({});
+    Objects ended;
     Objects restarted;
     for (const QJsonObject &each : *services) {
+        if (runsAgain(target, each)) {
+            ended += each;
+            continue;
+        }
         const QJsonObject stopping = runningPatch(each, false);
         if (isStopped(each)) {
             QD_CO_TRY(co_await patchWorkload(target, each, runningPatch(each, true)));
@@ -154,8 +199,14 @@ Response restart(Target *target)
         }
         restarted += each;
     }
-    QD_CO_TRY(require(!restarted.isEmpty(), target->warnings.join("; ")));
+    QD_CO_TRY(require(!restarted.isEmpty() || !ended.isEmpty(), target->warnings.join("; ")));
     QD_CO_TRY(co_await awaitHealthy(target, restarted));
+    const QList<Objects> waves = wavesOf(ended); // last, because a migration needs its database
+    for (const Objects &wave : waves) {
+        for (const QJsonObject &each : wave)
+            QD_CO_TRY(co_await runAgain(target, each));
+        QD_CO_TRY(co_await awaitHealthy(target, wave));
+    }
     co_return messageOf(QObject::tr("Restarted %1").arg(target->key()));
 }
 

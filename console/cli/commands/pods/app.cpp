@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/cli/commands/pods/service_logs.h"
 #include "console/cli/core/confirm.h"
 #include "console/cli/core/pod_streams.h"
 #include "console/cli/core/workload_output.h"
 #include "console/client/applications/applications.h"
-#include "shared/async/run_all.h"
 #include "shared/base/invalid.h"
 #include "shared/base/string_utils.h"
 #include "shared/formats/kube/json.h"
@@ -27,6 +27,12 @@ Cell appCell(const QJsonObject &row, const QString &path)
         return value.toInteger() > 0 ? formatSize(value.toInteger()) : QString();
     if (value.isDouble() && matchesWhole(path, "created|deleted|.*expires"))
         return QDateTime::fromMSecsSinceEpoch(value.toInteger()).toUTC().toString(Qt::ISODate);
+    if (path == u"pods") {
+        qint64 restarts = 0;
+        for (const QJsonObject &pod : kube::objectsAt(row, "pods"))
+            restarts += kube::integerAt(pod, "restarts");
+        return restarts;
+    }
     if (path == u"current" || path == u"latest")
         return shortId(text);
     return path == u"value" && text.isEmpty() && row["secret"].toBool() ? QString("********")
@@ -64,11 +70,12 @@ void printApp(Output &out, const QJsonObject &app)
                 out.coloured(cell.text, cell.tone));
     }
     const std::pair<const char *, const char *> tables[] = {
-        {"services", "service=name kind health image newer=newerImage status"},
+        {"services", "service=name kind health image newer=newerImage restarts=pods status"},
         {"variables", kVariableColumns},
         {"domains",
          "domain=host state certificate=certificate.state expires=certificate.expires message"},
         {"volumes", "volume=name state used=usedBytes capacity node copies backup=lastBackup"},
+        {"settings", "setting=id value"},
         {"history", kHistoryColumns}};
     for (const auto &[field, columns] : tables) {
         if (const auto rows = kube::objectsAt(app, field); !rows.isEmpty()) {
@@ -178,34 +185,25 @@ Task<> reachAppPods(Invocation *run, QString verb)
         {{"name", values.text("APP")}, {"service", values.text("service")}});
     QD_CO_TRY_ASSIGN(app, co_await showing);
     const QString ns = kube::stringAt(*app, "namespace");
-    const auto services = kube::objectsAt(*app, "services");
-    QMap<QString, QStringList> pods; // by container
-    for (const QJsonObject &service : services) {
-        for (const QJsonObject &pod : kube::objectsAt(service, "pods")) {
-            if (verb == u"logs"
-                    ? !matchesWhole(pod["status"].toString(), "Pending|.*(Creating|Init|Pull).*")
-                    : pod["status"] == "Running")
-                pods[pod["containers"][0].toString()] += pod["name"].toString();
-        }
+    LoggedServices services;
+    for (const QJsonObject &service : kube::objectsAt(*app, "services")) {
+        QList<LoggedPod> &pods = services[service["name"].toString()];
+        for (const QJsonObject &pod : kube::objectsAt(service, "pods"))
+            pods += LoggedPod{
+                pod["name"].toString(), pod["containers"][0].toString(), pod["status"].toString()};
     }
-    QD_CO_TRY(require(!pods.isEmpty(), "No pod is running"));
-    if (verb == u"exec") {
-        QD_CO_TRY(require(services.size() == 1, "Choose a service with --service"));
-        const kubeclient::ExecOptions options{
-            pods.firstKey(), values.all("COMMAND"), values.has("interactive"), values.has("tty")};
-        QD_CO_TRY_ASSIGN(status, co_await execInPod(run, ns, pods.first().first(), options));
-        run->finish(*status);
-        co_return {};
-    }
-    std::vector<Task<>> logs;
-    for (const auto &[container, names] : pods.asKeyValueRange())
-        logs.push_back(printPodLogs(
-            run, ns, names,
-            {.container = container,
-             .follow = values.has("follow"),
-             .tailLines = int(qMin<qint64>(values.number("tail", -1), INT_MAX))}));
-    const auto all = runAllOrFail(std::move(logs));
-    co_return co_await all;
+    QD_CO_TRY(require(!services.isEmpty(), "No pod is running"));
+    if (verb == u"logs")
+        co_return co_await printServiceLogs(run, ns, services);
+    QD_CO_TRY(require(services.size() == 1, "Choose a service with --service"));
+    const QList<LoggedPod> pods = services.first();
+    const auto pod = std::ranges::find(pods, QString("Running"), &LoggedPod::status);
+    QD_CO_TRY(require(pod != pods.end(), "No pod is running"));
+    const kubeclient::ExecOptions options{
+        pod->container, values.all("COMMAND"), values.has("interactive"), values.has("tty")};
+    QD_CO_TRY_ASSIGN(status, co_await execInPod(run, ns, pod->name, options));
+    run->finish(*status);
+    co_return {};
 }
 
 /// `example` starts with the verb.
@@ -253,11 +251,8 @@ struct AppCommands {
                 "show shop", "Show an application's health, services, domains and volumes.", {app},
                 {reveal}),
             appApplet(
-                "logs shop -f", "Print the logs of an application's pods.", {app},
-                {service,
-                 {"follow", {}, "keep printing new lines", u'f'},
-                 {"tail", "N", "start with the last N lines", u'n', {}, true}},
-                "logs", reachAppPods),
+                "logs shop -f", "Print an application's logs, also of crashed and replaced pods.",
+                {app}, QList{service} + serviceLogOptions(), "logs", reachAppPods),
             appApplet(
                 "exec shop -s web -it -- sh", "Run a command in a service's first pod.",
                 {app, {"COMMAND", "with its arguments, after --", Many}},

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/cli/commands/pods/compose_changes.h"
-#include "console/cli/core/applets.h"
+#include "console/cli/commands/pods/compose_command.h"
+#include "console/cli/core/compose_words.h"
 #include "console/cli/core/container_options.h"
 #include "console/cli/core/pod_streams.h"
 #include "console/cli/core/workload_output.h"
 #include "console/client/compose/loader.h"
-#include "shared/base/string_utils.h"
-#include "shared/formats/kube/json.h"
+#include "console/client/project/selection.h"
+#include "shared/formats/kube/pod_output.h"
 #include "shared/formats/kube/yaml.h"
 #include "shared/formats/tree/tool.h"
 
@@ -19,23 +19,25 @@ Task<> composeConfig(Invocation *run, compose::Project project)
 {
     for (const compose::Warning &warning : std::as_const(project.warnings))
         run->out().error("Warning: " + warning.text());
+    const Values &values = run->values();
+    if (values.has("services") || values.has("volumes") || values.has("images")) {
+        const QJsonObject section =
+            kube::objectAt(project.model, values.has("volumes") ? "volumes" : "services");
+        for (const QString &key : section.keys()) {
+            const QString name = values.has("images") ? section[key]["image"].toString() : key;
+            if (!name.isEmpty())
+                run->out().line(visible(name));
+        }
+        co_return {};
+    }
+    if (values.has("quiet"))
+        co_return {};
     QJsonArray items;
     std::copy(project.objects.cbegin(), project.objects.cend(), std::back_inserter(items));
     const QJsonObject list{{"apiVersion", "v1"}, {"kind", "List"}, {"items", items}};
     const QJsonObject &shown = run->values().has("model") ? project.model : list;
     run->succeed(shown, kube::toYaml(shown).chopped(1));
     co_return {};
-}
-
-Task<> composePs(Invocation *run, compose::Project project)
-{
-    const QString selector = compose::kProjectLabel + u'=' + project.name;
-    CommandLine line = parse({"pod", "list", "-n", project.ns, "-l", selector}, applets());
-    if (run->json())
-        line.values.add("json", {});
-    auto *list = run->keep(std::make_unique<Invocation>(line, run->out(), &run->client()));
-    QObject::connect(list, &Invocation::finished, run, &Invocation::finish);
-    return fromCallback<void>([list](const auto &) { list->applet().run(*list); });
 }
 
 int replicaIndex(const Values &values, int fallback)
@@ -93,25 +95,10 @@ Task<> composeCopy(Invocation *run, compose::Project project)
     co_return {};
 }
 
-Task<> composeLogs(Invocation *run, compose::Project project)
-{
-    const kubeclient::Client client(kubeclient::sessionTransport(run->client()));
-    kubeclient::LogOptions options{.follow = run->values().has("follow")};
-    options.tailLines = int(qMin<qint64>(run->values().number("tail", -1), INT_MAX));
-    kubeclient::Query query{project.ns, compose::kProjectLabel + u'=' + project.name};
-    if (const QString service = run->values().text("SERVICE"); !service.isEmpty())
-        query.labelSelector += u',' + compose::kServiceLabel + u'=' + compose::objectName(service);
-    QD_CO_TRY_ASSIGN(pods, co_await client.list(kube::resourceOf(kube::Kind::Pod), query));
-    if (pods->items.isEmpty())
-        co_return fail(code::notFound, "No matching pods in the project " + project.name);
-    QStringList names;
-    for (const QJsonObject &pod : pods->items)
-        names += kube::stringAt(pod, "metadata.name");
-    co_return co_await printPodLogs(run, project.ns, names, options);
-}
-
 Result<compose::Project> loadFor(const QString &verb, compose::Options options)
 {
+    if (matchesWhole(verb, "ls|version"))
+        return compose::Project();
     options.wantsOnlyName = !matchesWhole(verb, "down|config");
     if (!options.wantsOnlyName) { // objects that kubectl can apply to any cluster
         options.transfers = options.hasDockerDefaults = false;
@@ -131,31 +118,6 @@ Result<compose::Project> loadFor(const QString &verb, compose::Options options)
             "These objects need the uploads or builds of qdctl compose up"};
     }
     return project;
-}
-
-Applet composeApplet(
-    const QString &verb, Task<> (*action)(Invocation *, compose::Project), const QString &summary)
-{
-    Applet applet{.words = {"compose", verb}, .summary = summary};
-    applet.options = {
-        {"file", "FILE", "a Compose file; may be repeated", verb == u"logs" ? u'\0' : u'f'},
-        singleOption("project-name", "NAME", "the project's name and namespace", u'p'),
-        singleOption("namespace", "NAME", "another namespace than the project's name"),
-        singleOption("kubeconfig", "FILE", "connect with this file, in place of a profile"),
-        {"env-file", "FILE", "read variables from this file instead of .env"},
-        {"with-profile", "NAME", "activate a Compose profile; may be repeated"}};
-    applet.examples = QStringList{"qdctl compose " + verb, "qdctl compose -f shop.yaml " + verb};
-    applet.needsCluster = verb != u"config";
-    applet.json = verb == u"config" || verb == u"ps";
-    applet.run = [verb, action](Invocation &run) {
-        const auto project = loadFor(verb, composeOptions(run));
-        if (!project)
-            return run.fail(project.error());
-        action(&run, *project).spawn(&run, [&run](const Result<void> &done) {
-            done ? run.finish() : run.fail(done.error());
-        });
-    };
-    return applet;
 }
 
 QList<Applet> composeContainerApplets()
@@ -187,51 +149,148 @@ QList<Applet> composeContainerApplets()
 
 } // namespace
 
+Applet composeApplet(
+    const QString &verb, ComposeAction action, const QString &summary, const QList<Option> &options)
+{
+    Applet applet{.words = {"compose", verb}, .summary = summary};
+    applet.arguments = {{"SERVICE", "only these services", Argument::Count::Any}};
+    for (Option option : composeProjectOptions()) {
+        if (std::ranges::count(options, option.letter, &Option::letter) > 0) // as in logs -f
+            option.letter = {};
+        applet.options += option;
+    }
+    applet.options += options;
+    applet.examples = QStringList{"qdctl compose " + verb, "qdctl compose -f shop.yaml " + verb};
+    applet.json = false;
+    applet.run = [verb, action](Invocation &run) {
+        const auto project = loadFor(verb, composeOptions(run));
+        if (!project)
+            return run.fail(project.error());
+        action(&run, *project).spawn(&run, [&run](const Result<void> &done) {
+            done ? run.finish() : run.fail(done.error());
+        });
+    };
+    return applet;
+}
+
+Option composeWaitOption()
+{
+    return {"wait-timeout", "SECONDS", "the maximum wait (default: 600)", {}, {}, true};
+}
+
+Option composeStopOption()
+{
+    return {"timeout", "SECONDS", "shorten the services' stop_grace_period", u't', {}, true};
+}
+
+Result<compose::Project> loadComposeFiles(const Invocation &run)
+{
+    return loadFor("config", composeOptions(run));
+}
+
+QStringList namedServices(const Invocation &run)
+{
+    QStringList names;
+    for (const QString &key : run.values().all("SERVICE"))
+        names += compose::objectName(key);
+    return names;
+}
+
+Task<DeployedServices> readDeployedServices(Invocation *run, compose::Project project)
+{
+    using kube::Kind;
+    const kubeclient::Client client(kubeclient::sessionTransport(run->client()));
+    const kubeclient::Query query{project.ns, compose::kProjectLabel + u'=' + project.name};
+    const QStringList wanted = namedServices(*run);
+    DeployedServices deployed;
+    QStringList known;
+    for (const Kind kind : {Kind::Deployment, Kind::Job, Kind::Pod}) {
+        QD_CO_TRY_ASSIGN(listing, co_await client.list(kube::resourceOf(kind), query));
+        deployed.revision = listing->resourceVersion.toLongLong();
+        for (const QJsonObject &object : listing->items) {
+            known += kube::stringMapAt(object, "metadata.labels")
+                         .value(kube::kOneOffLabel, project::serviceOf(object));
+            if (!wanted.isEmpty() && !wanted.contains(known.last()))
+                continue;
+            if (kind == Kind::Pod)
+                deployed.pods += object;
+            else
+                deployed.workloads.insert(kube::stringAt(object, "metadata.name"), object);
+        }
+    }
+    known.removeDuplicates();
+    for (const QString &name : wanted) {
+        if (!known.contains(name) &&
+            !loadComposeFiles(*run).value_or(compose::Project()).services.contains(name))
+            co_return fail(
+                code::notFound, "Unknown service \"" + name + "\". Deployed: " + known.join(", "));
+    }
+    co_return deployed;
+}
+
 QD_COMMAND(655)
 QList<Applet> composeApplets()
 {
-    const QList<Option> changing{
-        {"dry-run", {}, "only validate and print the changes"},
-        {"wait-timeout", "SECONDS", "the maximum wait (default: 600)", {}, {}, true}};
-    Applet up = composeApplet("up", composeUp, "Deploy a project and wait until it is ready.");
-    up.options << changing << Option{"detach", {}, "has no effect: logs are not attached", u'd'};
-    up.options << Option{"no-deps", {}, "leave the dependencies of SERVICE as they are"}
-               << Option{"build", {}, "build images even if the cluster has them"}
-               << Option{"no-build", {}, "do not build missing images"}
-               << Option{"remove-orphans", {}, "has no effect: it is the default without SERVICE"}
-               << Option{"wait", {}, "has no effect: it always waits"};
-    up.options
-        << Option{"pull", "POLICY", "always: follow tags", {}, {"always", "missing", "policy"}}
-        << Option{"rollback", {}, "return to the last revision if this one is not healthy"}
-        << Option{"backup", {}, "back up the project first"}
-        << Option{"restore", {}, "as --backup --rollback, and the rollback restores that backup"};
-    Applet build = composeApplet("build", composeBuild, "Build images here, and import them.");
-    build.options << Option{"no-cache", {}, "do not use the builder's cache"}
-                  << Option{"pull", {}, "pull newer base images"}
-                  << Option{"build-arg", "NAME=VALUE", "set a build argument; may be repeated"};
-    QList<Applet> all{
-        up, build, composeApplet("pull", composePull, "Pull the newest images for the next up.")};
-    for (const auto &[verb, summary] :
-         {std::pair("restart", "Restart services as they are deployed."),
-          {"stop", "Stop services, and keep them deployed."},
-          {"start", "Start stopped services."}}) {
-        all += composeApplet(verb, composeControl, summary);
-        all.last().options += changing.last();
-    }
-    for (Applet &applet : all)
-        applet.arguments = {{"SERVICE", "only these services", Argument::Count::Any}};
-    Applet down = composeApplet("down", composeDown, "Remove a project, but keep its volumes.");
-    down.options
-        << changing << Option{"volumes", {}, "also delete its volumes, except external ones", u'v'}
-        << Option{"directories", {}, "with -v, also delete relative directories such as ./data"};
-    Applet logs = composeApplet("logs", composeLogs, "Print the logs of a project.");
-    logs.arguments = {{"SERVICE", "only this service", Argument::Count::Optional}};
-    logs.options << Option{"follow", {}, "keep printing new lines", u'f'}
-                 << Option{"tail", "N", "start with the last N lines", u'n', {}, true};
-    Applet config = composeApplet("config", composeConfig, "Print a project's Kubernetes objects.");
-    config.options << Option{"model", {}, "print the merged Compose files instead"};
-    return all << down << composeApplet("ps", composePs, "List the pods of a project.") << logs
-               << composeContainerApplets() << config;
+    const Option dryRun{"dry-run", {}, "only validate and print the changes"};
+    const Option quiet{"quiet", {}, "has no effect", u'q'};
+    const QList<Option> creating{
+        dryRun,
+        composeWaitOption(),
+        {"build", {}, "build images even if the cluster has them"},
+        {"no-build", {}, "do not build missing images"},
+        {"pull", "POLICY", "always: follow tags", {}, {"always", "missing", "policy"}},
+        {"no-recreate", {}, "do not change the services that are deployed"},
+        {"remove-orphans", {}, "remove services that are not in the files, also with SERVICE"},
+        {"yes", {}, "do not ask for confirmation", u'y'}};
+    const QList<Option> starting{
+        composeStopOption(),
+        {"detach", {}, "has no effect: logs are not attached", u'd'},
+        {"wait", {}, "has no effect: it always waits"},
+        {"no-deps", {}, "leave the dependencies of SERVICE as they are"},
+        {"no-start", {}, "the same as compose create"},
+        {"force-recreate", {}, "replace the pods of unchanged services too"},
+        {"scale", "SERVICE=N", "set a service's replicas; may be repeated"},
+        {"rollback", {}, "return to the last revision if this one is not healthy"},
+        {"backup", {}, "back up the project first"},
+        {"restore", {}, "as --backup --rollback, and the rollback restores that backup"}};
+    Applet config = composeApplet(
+        "config", composeConfig, "Print a project's Kubernetes objects.",
+        {{"model", {}, "print the merged Compose files instead"},
+         {"services", {}, "print only the names of the services"},
+         {"volumes", {}, "print only the names of the volumes"},
+         {"images", {}, "print only the images"},
+         {"quiet", {}, "only validate", u'q'}});
+    config.arguments.clear();
+    config.needsCluster = false;
+    config.json = true;
+    const QList<Applet> changing{
+        composeApplet(
+            "up", composeUp, "Deploy a project and wait until it is ready.", creating + starting),
+        composeApplet("create", composeUp, "Deploy the missing services, stopped.", creating),
+        composeApplet(
+            "build", composeBuild, "Build images here, and import them.",
+            {{"no-cache", {}, "do not use the builder's cache"},
+             {"pull", {}, "pull newer base images"},
+             {"build-arg", "NAME=VALUE", "set a build argument; may be repeated"},
+             {"with-dependencies", {}, "also build the dependencies of SERVICE"},
+             quiet}),
+        composeApplet(
+            "pull", composePull, "Pull the newest images for the next up.",
+            {{"include-deps", {}, "also pull for the dependencies of SERVICE"},
+             {"ignore-buildable", {}, "leave out the services that have a build"},
+             {"ignore-pull-failures", {}, "only warn about an image that cannot be pulled"},
+             {"policy", "POLICY", "missing: do not follow tags", {}, {"always", "missing"}},
+             quiet}),
+        composeApplet(
+            "down", composeDown, "Remove a project, but keep its volumes.",
+            {dryRun,
+             composeWaitOption(),
+             composeStopOption(),
+             {"volumes", {}, "also delete its volumes, except external ones", u'v'},
+             {"directories", {}, "with -v, also delete relative directories such as ./data"},
+             {"remove-orphans", {}, "has no effect: it is the default without SERVICE"},
+             {"rmi", "WHICH", "only warns that images are kept", {}, {"all", "local"}}})};
+    return changing + composeContainerApplets() << config;
 }
 
 } // namespace qd::cli

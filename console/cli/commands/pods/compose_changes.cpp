@@ -1,14 +1,18 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/cli/commands/pods/compose_changes.h"
 
+#include "console/cli/commands/pods/compose_command.h"
 #include "console/cli/core/confirm.h"
 #include "console/cli/core/workload_output.h"
-#include "console/client/applications/applications.h"
 #include "console/client/compose/loader.h"
 #include "console/client/definition/pipeline.h"
+#include "console/client/definition/settings.h"
+#include "console/client/definition/workloads.h"
 #include "console/client/deploy/project_origin.h"
 #include "console/client/project/file_tool.h"
+#include "console/client/project/one_off.h"
 #include "console/client/project/selection.h"
+#include "shared/base/invalid.h"
 #include "shared/base/string_utils.h"
 #include "shared/formats/kube/pod.h"
 
@@ -51,6 +55,34 @@ Task<QStringList> volumeWarnings(kubeclient::Client client, QString ns)
         }
     }
     co_return warnings;
+}
+
+/// No service has this name. It keeps a selection from being empty, which would mean all.
+const QString kNoService = QStringLiteral("-");
+
+bool changesWorkload(const deploy::Change &change)
+{
+    return change.action < deploy::Change::Delete && !deploy::podOf(change.object).isEmpty();
+}
+
+/// Makes the plan start what it would leave alone: stopped Jobs, the named services that have
+/// ended, and with `isForced` those that run.
+void addRestarts(deploy::Plan &plan, const QStringList &named, bool isForced)
+{
+    for (deploy::Change &change : plan.changes) {
+        if (!changesWorkload(change) || change.before.isEmpty())
+            continue;
+        const bool isJob = kube::stringAt(change.object, "kind") == u"Job";
+        const bool isNamed = named.contains(project::serviceOf(change.object));
+        const bool restarts = (isForced && (isNamed || named.isEmpty())) ||
+                              (isNamed && project::hasEnded(change.before));
+        if (isJob && (restarts || applications::isStopped(change.before))) {
+            change.action = deploy::Change::Replace;
+        } else if (restarts) {
+            change.action = deploy::Change::Update;
+            change.after = change.object = project::withRestartStamp(change.object);
+        }
+    }
 }
 
 struct ProjectChange {
@@ -114,7 +146,8 @@ struct ProjectChange {
 
     Task<> build(project::BuildOptions options)
     {
-        options.forwardsOutput = true;
+        options.forwardsOutput =
+            run->applet().words.last() != u"run"; // its output is the command's
         project.warnings.clear();
         auto building = project::build(&run->client(), project, options, transferProgress(run));
         QD_CO_TRY_ASSIGN(built, co_await building);
@@ -124,12 +157,115 @@ struct ProjectChange {
         co_return {};
     }
 
-    Task<definition::Proposal> plan(const QStringList &only) const
+    Task<definition::Proposal> plan(QStringList only) const
     {
         definition::Draft selected = draft;
         selected.project = project;
         selected.services = only;
-        return definition::propose(client, selected);
+        QD_CO_TRY_ASSIGN(scales, parseComposeScale(run->values().all("scale")));
+        for (const auto &[service, count] : scales->asKeyValueRange()) {
+            if (only != services && !only.contains(service)) // a plan for pulling
+                continue;
+            QD_CO_TRY(require(
+                isSelected(service) && applications::indexOfWorkload(project.objects, service) >= 0,
+                "Cannot scale " + service + ": it is not among the services to deploy"));
+            QD_CO_TRY(definition::settle(selected));
+            const definition::Override scale{
+                service, definition::field::kReplicas, QString::number(count)};
+            QD_CO_TRY(definition::setValue(selected.definition, scale));
+        }
+        co_return co_await definition::propose(client, selected);
+    }
+
+    /// A deployment deletes a selected service that is not in the files.
+    void selectOrphans()
+    {
+        if (services.isEmpty() || !has("remove-orphans"))
+            return;
+        for (const QJsonObject &object : std::as_const(draft.stored.objects)) {
+            if (const QString name = project::serviceOf(object); !project.services.contains(name))
+                services += name;
+        }
+    }
+
+    /// Narrows the selection to the services that are not deployed. Returns the stopped others.
+    Task<QStringList> selectMissing()
+    {
+        QD_CO_TRY_ASSIGN(planned, co_await plan(services));
+        services = QStringList(kNoService);
+        QStringList stopped;
+        for (const deploy::Change &change : planned->plan.changes) {
+            if (changesWorkload(change) && change.before.isEmpty())
+                services += project::serviceOf(change.object);
+            else if (changesWorkload(change) && applications::isStopped(change.before))
+                stopped += project::serviceOf(change.object);
+        }
+        co_return stopped;
+    }
+
+    /// A deployment would wait for the workloads, so it only records them. If this is interrupted,
+    /// they are still missing for the next `create` or `up`.
+    Task<> createStopped(definition::Proposal planned) const
+    {
+        QD_CO_TRY(co_await pull(pulledServices("IfNotPresent"), false));
+        QList<deploy::Change> workloads = planned.plan.changes;
+        workloads.removeIf(std::not_fn(changesWorkload));
+        planned.plan.changes.removeIf(changesWorkload);
+        const deploy::Options options{.rollsBack = false};
+        QD_CO_TRY(co_await execute(planned, options));
+        for (deploy::Change &change : workloads) {
+            const QJsonObject patch = applications::runningPatch(change.object, false);
+            for (const char *path : {"metadata.annotations", "spec"}) {
+                const QJsonObject part = kube::objectAt(patch, path);
+                for (const QString &key : part.keys())
+                    kube::setEntry(change.object, path, key, part[key]);
+            }
+            auto applying = client.apply(change.object);
+            QD_CO_TRY(co_await applying);
+        }
+        co_return {};
+    }
+
+    /// Deploys what `run` needs of `whole`: all but its own service.
+    Task<> deployAround(QString service, deploy::Plan whole)
+    {
+        services.replace(services.indexOf(service), kNoService);
+        const bool hasClaims = std::ranges::any_of(project.objects, [](const QJsonObject &object) {
+            return kube::stringAt(object, "kind") == deploy::claimResource().kindName;
+        });
+        if (draft.last.number == 0 && services.size() == 1 && !hasClaims) { // no revision is empty
+            for (const deploy::Change &change : std::as_const(whole.changes)) {
+                if (change.action != deploy::Change::Create ||
+                    !project::serviceOf(change.object).isEmpty() ||
+                    !matchesWhole(kube::stringAt(change.object, "kind"), "Namespace|Secret"))
+                    continue;
+                auto applying = client.apply(change.object);
+                QD_CO_TRY(co_await applying);
+            }
+            co_return {};
+        }
+        // Files that only add a tool must not become the application's source.
+        if (!draft.stored.source.compose.paths.isEmpty() &&
+            draft.stored.source.compose.paths != project.files) {
+            draft.definition.source = draft.stored.source;
+            draft.definition.settings.variables = draft.stored.settings.variables;
+        }
+        selectOrphans();
+        auto planned = co_await plan(services);
+        QD_CO_TRY(planned);
+        planned->project.uploads.clear();
+        addRestarts(planned->plan, {}, false);
+        const auto isSettled = [](const deploy::Change &change) {
+            return change.action == deploy::Change::Keep ||
+                   (change.action == deploy::Change::Unchanged &&
+                    deploy::statusOf(change.before).state == deploy::Status::Done);
+        };
+        // Without a deployment, several commands can start at once.
+        if (draft.last.number > 0 && std::ranges::all_of(planned->plan.changes, isSettled))
+            co_return {};
+        printWarnings(run->out(), planned->plan.warnings);
+        const deploy::Options options{.rollsBack = false};
+        co_return co_await execute(*planned, options);
     }
 
     void print(const deploy::Plan &planned) const
@@ -174,6 +310,15 @@ struct ProjectChange {
         QD_CO_TRY_ASSIGN(planned, co_await plan(only));
         const deploy::Options options{.pullsNewest = wantsNewest, .onlyPrepares = true};
         co_return co_await execute(*planned, options);
+    }
+
+    Task<> remove(deploy::Plan planned) const
+    {
+        QD_CO_TRY(co_await project::removeToolPods(client, project.ns));
+        QD_CO_TRY(co_await project::removeOneOffs(client, project.ns, project.name));
+        const QDeadlineTimer deadline(timeoutSeconds() * 1000LL);
+        QD_CO_TRY(co_await deploy::apply(client, planned, progress(), deadline));
+        co_return co_await deploy::waitUntilReady(client, planned, progress(), deadline);
     }
 
     bool isSelected(const QString &service) const
@@ -264,9 +409,24 @@ Task<> composeUp(Invocation *run, compose::Project project)
     ProjectChange up{run, project};
     if (up.has("build") && up.has("no-build"))
         co_return fail(code::badInput, "--build and --no-build cannot be combined");
+    const bool starts = run->applet().words.last() == u"up" && !up.has("no-start");
+    const bool recreates = starts && !up.has("no-recreate");
+    QD_CO_TRY(require(
+        recreates || !up.has("force-recreate"),
+        "--force-recreate cannot be combined with --no-recreate or --no-start"));
     QD_CO_TRY(co_await up.begin(!up.has("no-deps")));
+    const QString ready = up.services.isEmpty() ? "Project " + project.name + " is ready."
+                                                : "Ready: " + up.services.join(u", ") + u'.';
     QD_CO_TRY(co_await up.provideImages());
-    QD_CO_TRY_ASSIGN(planned, co_await up.plan(up.services));
+    if (!recreates) {
+        QD_CO_TRY_ASSIGN(stopped, co_await up.selectMissing());
+        if (starts && !stopped->isEmpty() && !up.has("dry-run"))
+            QD_CO_TRY(co_await controlServices(run, project, "start", *stopped));
+    }
+    up.selectOrphans();
+    auto planned = co_await up.plan(up.services);
+    QD_CO_TRY(planned);
+    addRestarts(planned->plan, namedServices(*run), up.has("force-recreate"));
     up.print(planned->plan);
     for (const definition::SummaryLine &line : planned->summary)
         run->out().note(visible(line.text()));
@@ -274,27 +434,34 @@ Task<> composeUp(Invocation *run, compose::Project project)
     printWarnings(run->out(), *unserved);
     if (up.has("dry-run"))
         co_return {};
+    if (!starts)
+        co_return co_await up.createStopped(*planned);
     const deploy::Options options{
         .rollsBack = up.has("rollback") || up.has("restore"),
         .backsUp = up.has("backup"),
         .restoresData = up.has("restore")};
-    const auto done = co_await up.deployFiles(*planned, options);
+    const auto done = co_await withStopTimeout(run, project, up.deployFiles(*planned, options));
     if (!done && definition::isUploadError(done.error()))
         co_return done;
     if (!done)
         co_return co_await failWithEvents(up.client, project.ns, done.error().text());
     const auto warnings = co_await volumeWarnings(up.client, project.ns);
     printWarnings(run->out(), warnings ? *warnings : QStringList{warnings.error().text()});
-    run->out().line(
-        (up.services.isEmpty() ? "Project " + project.name + " is ready"
-                               : "Ready: " + up.services.join(u", ")) +
-        u'.');
+    run->out().line(ready);
     co_return {};
 }
 
 Task<> composeDown(Invocation *run, compose::Project project)
 {
     ProjectChange down{run, project};
+    if (down.has("rmi"))
+        run->out().error("Warning: The images are kept; remove them with qdctl image remove");
+    if (down.has("SERVICE")) {
+        for (const QString option : {"volumes", "directories", "dry-run", "remove-orphans"})
+            QD_CO_TRY(require(
+                !run->values().has(option), "--" + option + " cannot be combined with services"));
+        co_return co_await composeRemove(run, project);
+    }
     deploy::Removal removal{down.has("volumes"), {}, project.externalClaims};
     if (!down.has("directories"))
         removal.keptClaims += compose::kProjectClaim;
@@ -307,44 +474,60 @@ Task<> composeDown(Invocation *run, compose::Project project)
     down.print(*plan);
     if (down.has("dry-run"))
         co_return {};
-    QD_CO_TRY(co_await project::removeToolPods(down.client, project.ns));
-    const QDeadlineTimer deadline(down.timeoutSeconds() * 1000LL);
-    const deploy::Progress progress = down.progress();
-    auto done = co_await deploy::apply(down.client, *plan, progress, deadline);
-    if (done)
-        done = co_await deploy::waitUntilReady(down.client, *plan, progress, deadline);
+    const auto done = co_await withStopTimeout(run, project, down.remove(*plan));
     if (!done)
         co_return co_await failWithEvents(down.client, project.ns, done.error().text());
     run->out().line("Project " + project.name + " is down.");
     co_return {};
 }
 
-Task<> composeControl(Invocation *run, compose::Project project)
+Task<> confirmComposeOrigin(Invocation *run, compose::Project project)
 {
     const ProjectChange change{run, project};
-    QD_CO_TRY(co_await change.confirmOrigin());
-    QJsonArray services;
-    for (const QString &key : run->values().all("SERVICE"))
-        services += compose::objectName(key);
-    const QJsonObject request{
-        {"name", project.ns + u'/' + project.name},
-        {"services", services},
-        {"timeout", change.timeoutSeconds()}};
-    const applications::Context context{run->client(), change.progress()};
-    QD_CO_TRY_ASSIGN(
-        reply, co_await applications::call(context, run->applet().words.last(), request));
-    run->out().line(visible(kube::stringAt(*reply, "message")));
-    co_return {};
+    co_return co_await change.confirmOrigin();
+}
+
+Task<compose::Project> prepareComposeRun(Invocation *run, compose::Project project)
+{
+    ProjectChange change{run, project};
+    QD_CO_TRY(co_await change.begin(!change.has("no-deps")));
+    QD_CO_TRY(co_await change.provideImages());
+    QD_CO_TRY_ASSIGN(whole, co_await change.plan(change.services));
+    auto uploading =
+        project::upload(change.client, whole->project, whole->plan, transferProgress(run));
+    QD_CO_TRY_ASSIGN(uploaded, co_await uploading);
+    printWarnings(run->out(), uploaded->warnings);
+    QD_CO_TRY(co_await change.deployAround(namedServices(*run).first(), *uploaded));
+    change.project.objects.clear();
+    for (const deploy::Change &each : whole->plan.changes) {
+        if (each.action < deploy::Change::Delete)
+            change.project.objects += each.object;
+    }
+    co_return change.project;
 }
 
 Task<> composePull(Invocation *run, compose::Project project)
 {
     ProjectChange change{run, project};
-    QD_CO_TRY(co_await change.begin(false));
+    QD_CO_TRY(co_await change.begin(change.has("include-deps")));
+    const QList<compose::Build> builds = change.project.builds;
     const project::BuildOptions existing{.dryRun = true};
     QD_CO_TRY(co_await change.build(existing));
-    const QStringList services = change.pulledServices("Always|IfNotPresent");
-    QD_CO_TRY(co_await change.pull(services, true));
+    QStringList services = change.pulledServices("Always|IfNotPresent");
+    for (const compose::Build &each : builds) {
+        if (change.has("ignore-buildable"))
+            services.removeAll(each.service);
+    }
+    const bool wantsNewest = run->values().text("policy") != u"missing";
+    if (change.has("ignore-pull-failures")) {
+        for (const QString &service : std::as_const(services)) {
+            if (const auto pulled = co_await change.pull(QStringList(service), wantsNewest);
+                !pulled)
+                run->out().error("Warning: " + visible(pulled.error().text()));
+        }
+    } else {
+        QD_CO_TRY(co_await change.pull(services, wantsNewest));
+    }
     run->out().line(
         services.isEmpty() ? "Nothing to pull."
                            : "Pulled. The next `qdctl compose up` uses the images.");
@@ -354,7 +537,7 @@ Task<> composePull(Invocation *run, compose::Project project)
 Task<> composeBuild(Invocation *run, compose::Project project)
 {
     ProjectChange change{run, project};
-    QD_CO_TRY(co_await change.begin(false));
+    QD_CO_TRY(co_await change.begin(change.has("with-dependencies")));
     project::BuildOptions options{true, false, change.services};
     for (const char *option : {"no-cache", "pull"}) {
         if (change.has(option))

@@ -13,8 +13,11 @@ project::Progress transferProgress(Invocation *run);
 
 Task<> composeUp(Invocation *run, compose::Project project);
 Task<> composeDown(Invocation *run, compose::Project project);
-/// restart, stop and start.
-Task<> composeControl(Invocation *run, compose::Project project);
+/// Fails if the deployed project seems to be another one of the same name.
+Task<> confirmComposeOrigin(Invocation *run, compose::Project project);
+/// Provides the image, volumes and dependencies of SERVICE, but does not deploy it. Returns the
+/// project with the objects that `up SERVICE` would apply.
+Task<compose::Project> prepareComposeRun(Invocation *run, compose::Project project);
 Task<> composePull(Invocation *run, compose::Project project);
 Task<> composeBuild(Invocation *run, compose::Project project);
 

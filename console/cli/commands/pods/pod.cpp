@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/formats/kube/pod.h"
+#include "console/cli/commands/pods/pod_table.h"
 #include "console/cli/core/stale_output.h"
 #include "console/cli/core/workload_output.h"
 #include "console/cli/engine/rolling_update.h"
@@ -26,33 +27,6 @@ QString namespaceOption(Invocation &run, const QString &fallback)
         return ns;
     run.wrongUsage(QStringLiteral("Invalid namespace \"%1\"").arg(ns));
     return {};
-}
-
-void printPods(Invocation &run, const QList<QJsonObject> &pods)
-{
-    const qsizetype firstColumn = run.values().has("all-namespaces") ? 0 : 1;
-    Table table(
-        QStringList{"NAMESPACE", "NAME", "READY", "STATUS", "RESTARTS", "AGE", "IP", "NODE"}.mid(
-            firstColumn));
-    const qint64 now = QDateTime::currentMSecsSinceEpoch();
-    for (const QJsonObject &pod : pods) {
-        const kube::PodSummary summary = kube::summarizePod(pod);
-        const bool isHealthy = summary.status == u"Running" && kube::isPodReady(pod);
-        const auto created = kube::parseTime(kube::stringAt(pod, "metadata.creationTimestamp"));
-        const QList<Cell> row{
-            kube::stringAt(pod, "metadata.namespace"),
-            kube::stringAt(pod, "metadata.name"),
-            QStringLiteral("%1/%2").arg(summary.readyContainers).arg(summary.containers),
-            stateCell(
-                summary.status, isHealthy ? Tone::Good : Tone::Plain, {},
-                session::stalenessOf(run.client())),
-            summary.restarts,
-            kube::formatAge(now - created.value_or(now)),
-            kube::stringAt(pod, "status.podIP"),
-            kube::stringAt(pod, "spec.nodeName")};
-        table.add(row.mid(firstColumn));
-    }
-    table.print(run.out());
 }
 
 void listPods(Invocation &run)
@@ -234,6 +208,33 @@ void rollingUpdate(Invocation &run)
 }
 
 } // namespace
+
+void printPods(Invocation &run, const QList<QJsonObject> &pods)
+{
+    const qsizetype firstColumn = run.values().has("all-namespaces") ? 0 : 1;
+    Table table(
+        QStringList{"NAMESPACE", "NAME", "READY", "STATUS", "RESTARTS", "AGE", "IP", "NODE"}.mid(
+            firstColumn));
+    const qint64 now = QDateTime::currentMSecsSinceEpoch();
+    for (const QJsonObject &pod : pods) {
+        const kube::PodSummary summary = kube::summarizePod(pod);
+        const bool isHealthy = summary.status == u"Running" && kube::isPodReady(pod);
+        const auto created = kube::parseTime(kube::stringAt(pod, "metadata.creationTimestamp"));
+        const QList<Cell> row{
+            kube::stringAt(pod, "metadata.namespace"),
+            kube::stringAt(pod, "metadata.name"),
+            QStringLiteral("%1/%2").arg(summary.readyContainers).arg(summary.containers),
+            stateCell(
+                summary.status, isHealthy ? Tone::Good : Tone::Plain, {},
+                session::stalenessOf(run.client())),
+            summary.restarts,
+            kube::formatAge(now - created.value_or(now)),
+            kube::stringAt(pod, "status.podIP"),
+            kube::stringAt(pod, "spec.nodeName")};
+        table.add(row.mid(firstColumn));
+    }
+    table.print(run.out());
+}
 
 QD_COMMAND(650)
 QList<Applet> podApplets()

@@ -1,0 +1,116 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/cli/commands/pods/compose_command.h"
+#include "console/cli/core/completion.h"
+#include "console/cli/core/container_options.h"
+#include "console/cli/core/pod_streams.h"
+#include "console/cli/core/workload_output.h"
+#include "console/client/compose/loader.h"
+#include "console/client/project/one_off.h"
+#include "shared/base/invalid.h"
+#include "shared/formats/kube/pod_output.h"
+
+#include <unistd.h>
+
+namespace qd::cli {
+namespace {
+
+Result<project::OneOff> oneOffOf(const Values &values)
+{
+    project::OneOff request{compose::objectName(values.text("SERVICE"))};
+    request.name = values.has("name") ? compose::objectName(values.text("name"))
+                                      : request.service + "-run-" + randomHex(3);
+    if (values.has("entrypoint")) {
+        const ShellWords split = splitShellLine(values.text("entrypoint") + u' ');
+        QD_TRY(require(!split.isQuoteOpen, "--entrypoint has a quote that is not closed"));
+        request.entrypoint = split.words.first(split.words.size() - 1);
+    }
+    QD_TRY_ASSIGN(environment, environmentOf(values));
+    request.environment = *environment;
+    request.command = values.all("COMMAND");
+    request.user = values.text("user");
+    request.directory = values.text("workdir");
+    request.ports = values.all("publish");
+    request.hasServicePorts = values.has("service-ports");
+    request.isAttached = !values.has("detach");
+    request.hasTerminal = request.isAttached && !values.has("no-tty") && !values.has("no-TTY") &&
+                          isatty(STDIN_FILENO) != 0 && isatty(STDOUT_FILENO) != 0;
+    return request;
+}
+
+Task<> composeRun(Invocation *run, compose::Project project)
+{
+    const Values &values = run->values();
+    auto request = oneOffOf(values);
+    QD_CO_TRY(request);
+    QD_CO_TRY_ASSIGN(prepared, co_await prepareComposeRun(run, project));
+    // The objects do not tell a cleared entrypoint from one that is set.
+    const QJsonValue entrypoint = prepared->model["services"][values.text("SERVICE")]["entrypoint"];
+    if (entrypoint.isArray() && entrypoint[0].toString().isEmpty() && !request->command.isEmpty())
+        request->entrypoint = request->entrypoint.value_or(QStringList());
+    const kubeclient::Client client(kubeclient::sessionTransport(run->client()));
+    QD_CO_TRY_ASSIGN(pod, co_await project::createOneOff(client, prepared->objects, *request));
+    const auto remove =
+        std::bind_front(project::removeAndWait, client, QList<QJsonObject>(1, *pod));
+    run->onInterrupt([run, remove, isFirst = true]() mutable {
+        if (!std::exchange(isFirst, false))
+            return run->finish(exit_status::interrupted);
+        remove().spawn(run, [run](const Result<void> &done) {
+            done ? run->finish(exit_status::interrupted) : run->fail(done.error());
+        });
+    });
+    const QDeadlineTimer deadline(qMin<qint64>(values.number("wait-timeout", 600), INT_MAX) * 1000);
+    if (const auto started = co_await project::awaitOneOff(client, *pod, deadline); !started) {
+        QD_CO_TRY(co_await remove());
+        co_return started;
+    }
+    if (!request->isAttached) {
+        run->out().line(request->name);
+        co_return {};
+    }
+    const kubeclient::ExecOptions options{
+        request->service, QStringList(kube::kFirstAttachCommand), true, request->hasTerminal};
+    const auto exitCode = co_await execInPod(run, project.ns, request->name, options);
+    if (!exitCode) // a lost connection must not cut a migration short
+        co_return fail(exitCode.error().during(
+            "Cannot follow " + request->name + ", which may still run; see compose logs"));
+    if (const auto removed = co_await remove(); !removed)
+        run->out().error("Warning: " + removed.error().text());
+    finishWithExitCode(*run, std::optional(*exitCode));
+    co_return {};
+}
+
+} // namespace
+
+QD_COMMAND(655)
+Applet composeRunApplet()
+{
+    Applet applet = composeApplet(
+        "run", composeRun, "Run a command in a new container of a service.",
+        {{"detach", {}, "print the pod's name, and do not wait", u'd'},
+         {"entrypoint", "COMMAND", "replace the entrypoint"},
+         environmentOption(),
+         containerUserOption(),
+         singleOption("workdir", "DIR", "the working directory", u'w'),
+         singleOption("name", "NAME", "the pod's name"),
+         {"publish", "PORT:PORT", "publish a port on the pod's node; may be repeated", u'p'},
+         {"service-ports", {}, "publish the service's ports there", u'P'},
+         {"no-deps", {}, "do not start the service's dependencies"},
+         {"build", {}, "build the image first"},
+         {"pull", "POLICY", "always: follow tags", {}, {"always", "missing", "policy"}},
+         composeWaitOption(),
+         {"no-tty", {}, "do not use a pseudo-terminal", u'T'},
+         {"no-TTY", {}, "the same"},
+         {"rm", {}, "has no effect: without --detach, the pod is always removed"},
+         {"remove-orphans", {}, "also remove the services that are not in the files"},
+         {"interactive", {}, "has no effect: input is always connected", u'i'},
+         {"tty", {}, "has no effect: it is the default on a terminal", u't'}});
+    applet.details = "Options must precede SERVICE.";
+    applet.arguments = {
+        {"SERVICE", "the service"},
+        {"COMMAND", "replaces the service's command", Argument::Count::Rest}};
+    applet.examples = QStringList{"qdctl compose run --rm web ./manage.py migrate"};
+    applet.exits = QStringList{"N the command's exit status"};
+    return applet;
+}
+
+} // namespace qd::cli

@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "console/client/project/project.h"
+
+/// Commands that run once: those of `compose run`, and services that end.
+namespace qd::project {
+
+/// How a command of `compose run` differs from its service.
+struct OneOff {
+    QString service; ///< the name of its objects
+    QString name;    ///< of the pod
+    std::optional<QStringList> entrypoint = {};
+    QStringList command = {};
+    QStringList environment = {}; ///< NAME=VALUE
+    QString user = {};
+    QString directory = {};
+    QStringList ports = {}; ///< [ADDRESS:]PUBLISHED:TARGET[/PROTOCOL]
+    bool hasServicePorts = false;
+    bool isAttached = true;
+    bool hasTerminal = false;
+};
+
+/// The pod, followed by its Secrets. `objects` are the project's. Pure.
+///
+/// The service is not affected: no Service or controller selects the pod, and it has its own copies
+/// of the Secrets, whose values may be newer than the deployed ones.
+Result<QList<QJsonObject>> oneOffObjects(const QList<QJsonObject> &objects, const OneOff &request);
+/// Creates those objects, on the node where the service runs. The Secrets go with the pod.
+Task<QJsonObject>
+createOneOff(kubeclient::Client client, QList<QJsonObject> objects, OneOff request);
+/// Until the pod's container has started; it may also have ended.
+Task<> awaitOneOff(kubeclient::Client client, QJsonObject pod, QDeadlineTimer deadline);
+/// Those of a project, running or not.
+Task<> removeOneOffs(kubeclient::Client client, QString ns, QString name);
+
+/// Whether a stored workload has run to its end, and so does not start again by itself.
+bool hasEnded(const QJsonObject &workload);
+/// Changes the template of a workload, or of a patch, so that its pods are replaced.
+QJsonObject withRestartStamp(QJsonObject workload);
+/// Deletes stored pods and Jobs, and waits until they are gone.
+Task<> removeAndWait(kubeclient::Client client, QList<QJsonObject> objects);
+
+} // namespace qd::project
