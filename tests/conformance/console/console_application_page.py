@@ -182,6 +182,27 @@ class Live(KubeCase, PageCase):
             "picture git", "key Return", "click #application.unfollow", "await Deploy each new commit",
             "click #application.open", "await Forwarded by this console"))
 
+    @proves()
+    def test_8_tasks_are_scheduled_run_and_removed(self) -> None:
+        path = Path(self.cluster.dir, "cron.yaml")
+        path.write_text(json.dumps({"name": "cron", "services": {
+            "web": {"image": IMAGE, "pull_policy": "never", "restart": "always", "command": ["sh", "-c", IDLE]}}}))
+        self.cluster.ctl("compose", "-f", str(path), "up", timeout=120)
+        self.cluster.ctl("app", "follow", "cron", "ssh://git@127.0.0.1:1/cron.git", check=False)
+        self.finish(self.start(
+            *page("cron/cron"), "click #application.webhook", "await arrives at a domain", "picture webhook",
+            "key Escape", "gone Copy secret", "click #application.editTask.git", "click #application.deployKey",
+            "await ssh-ed25519", "picture ssh", "key Escape", "gone Copy deploy key",
+            "click #application.autoupdate", "await A rollback also", "type never", "key Return",
+            "await Invalid schedule", "picture update", "key Ctrl+A", "type 0 3 * * sun", "key Return",
+            "await #application.editTask.update", "click #application.schedule", "await Scheduled command",
+            "type cleanup", "key Return", "type echo rows-$((6*7)); exit 2", "picture command", "key Return",
+            "await The task cleanup", "gone The task cleanup",
+            "click #application.runs.cleanup", "await It has not run yet",
+            "click #submitButton", "await status 2: rows-42", "picture runs", "key Escape", "gone Run now",
+            "gone Started the task", "picture tasks", "click #application.editTask.cleanup",
+            "click #application.unschedule", "gone #application.editTask.cleanup"))
+
 
 if __name__ == "__main__":
     main()
