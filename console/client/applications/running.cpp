@@ -79,7 +79,8 @@ bool runsAgain(const Target *target, const QJsonObject &workload)
 Task<> runAgain(const Target *target, QJsonObject workload)
 {
     if (stringAt(workload, "kind") != u"Job") {
-        QD_CO_TRY(co_await patchWorkload(target, workload, project::withRestartStamp({})));
+        QD_CO_TRY(
+            co_await patchWorkload(target, workload, project::withRestartStamp(QJsonObject())));
         co_return {};
     }
     QJsonObject copy;

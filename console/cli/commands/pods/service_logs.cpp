@@ -80,7 +80,8 @@ struct LogMerger {
 
     Task<> findNodes()
     {
-        QD_CO_TRY_ASSIGN(nodes, co_await fromFuture(run->call(api::kPodLogNodes, {query.ns})));
+        const api::LogNodesRequest request{query.ns};
+        QD_CO_TRY_ASSIGN(nodes, co_await fromFuture(run->call(api::kPodLogNodes, request)));
         for (const api::LogNode &node : nodes->items) {
             api::LogNode &known = sources[node.id].node;
             // A node whose last pod has just gone may still have new lines.
@@ -95,9 +96,9 @@ struct LogMerger {
         request.node = source->node.id;
         Result<api::PodLogPage> page =
             fail(code::nodeUnreachable, "The node " + shortId(request.node) + " is down");
+        const session::CallOptions options{.deadlineMs = kLogPageDeadlineMs};
         if (!source->node.isDown)
-            page = co_await fromFuture(
-                run->call(api::kPodLogs, request, {.deadlineMs = kLogPageDeadlineMs}));
+            page = co_await fromFuture(run->call(api::kPodLogs, request, options));
         if (!std::exchange(source->isFailing, !page) && !page) {
             if (!lacksLogHistory(page.error()))
                 run->out().error("Warning: Lines may be missing: " + visible(page.error().text()));
