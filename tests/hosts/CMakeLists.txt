@@ -30,6 +30,7 @@ if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64") # the cross build
 endif()
 qd_hosts_test(docker28 400)
 qd_hosts_test(applications 900)
+qd_hosts_test(adoption 3000)
 qd_hosts_test(newer 900)
 qd_hosts_test(portable 2400 ARGS Cluster)
 qd_hosts_test(portable_firewalld 900 ARGS Firewalld)

@@ -35,7 +35,7 @@ def apt_sources(release: str) -> list[str]:
 
 
 @contextlib.contextmanager
-def _locked(name: str) -> Iterator[Path]:
+def locked(name: str) -> Iterator[Path]:
     """The cache entry `name`, which no other run uses meanwhile."""
     CACHE.mkdir(parents=True, exist_ok=True)
     with (CACHE / f"{name}.lock").open("w") as lock:
@@ -43,8 +43,8 @@ def _locked(name: str) -> Iterator[Path]:
         yield CACHE / name
 
 
-def _bootstrap(name: str, release: str, packages: str, removed: Sequence[str] = ()) -> Path:
-    with _locked(name) as path:
+def bootstrap(name: str, release: str, packages: str, removed: Sequence[str] = ()) -> Path:
+    with locked(name) as path:
         if not path.exists():
             settings = subprocess.check_output(["apt-config", "dump"], text=True).splitlines()
             # The machine's sources need its settings: a snapshot's Release files expire, for example.
@@ -62,13 +62,13 @@ def _bootstrap(name: str, release: str, packages: str, removed: Sequence[str] = 
 
 def root(release: str = OWN_RELEASE) -> Path:
     """A directory with the essential packages, apt and systemd. Copy it before you change it."""
-    return _bootstrap(f"{release}-root", release, BASE_PACKAGES)
+    return bootstrap(f"{release}-root", release, BASE_PACKAGES)
 
 
 def bare_root(release: str) -> Path:
     """Like root(), with sshd and sudo, and without apt and dpkg. It stands for any distribution."""
-    return _bootstrap(f"{release}-bare", release, f"{BASE_PACKAGES},mount,openssh-server,passwd,sudo",
-                      PACKAGE_MANAGER)
+    return bootstrap(f"{release}-bare", release, f"{BASE_PACKAGES},mount,openssh-server,passwd,sudo",
+                     PACKAGE_MANAGER)
 
 
 def private_apt(directory: Path, release: str, status: Path = Path(os.devnull)) -> list[str]:
@@ -87,7 +87,7 @@ def private_apt(directory: Path, release: str, status: Path = Path(os.devnull)) 
 
 def download(names: Sequence[str], release: str) -> list[Path]:
     """The files of these packages, without their dependencies."""
-    with _locked(f"{release}-{'+'.join(names)}") as path:
+    with locked(f"{release}-{'+'.join(names)}") as path:
         if not path.exists():
             options = private_apt(CACHE / f"{release}-apt", release)
             with tempfile.TemporaryDirectory(dir=CACHE) as scratch:
@@ -119,7 +119,7 @@ def _add_to_mirror(package: Path, directory: Path) -> None:
 def mirror(requirements: Iterable[str], release: str = OWN_RELEASE) -> Path:
     """A flat apt repository with everything that root() lacks to satisfy `requirements`, written as in Depends."""
     status = root(release) / "var/lib/dpkg/status"
-    with _locked(f"{release}-mirror") as path:
+    with locked(f"{release}-mirror") as path:
         record = path / "requirements"
         satisfied = set(record.read_text().splitlines()) if record.exists() else set()
         wanted = satisfied | set(requirements)

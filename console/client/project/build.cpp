@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/client/api/workload_streams.h"
 #include "console/client/deploy/revisions.h"
-#include "console/client/project/project.h"
+#include "console/client/project/image_import.h"
 #include "console/client/session/calls.h"
 #include "shared/base/string_utils.h"
 #include "shared/formats/kube/json.h"
@@ -45,22 +45,6 @@ struct Builder {
     compose::Project &project;
     BuildOptions options;
     Progress progress;
-
-    Task<> importImage(QString archive, QString name) const
-    {
-        QD_CO_TRY_ASSIGN(transfer, session::ImageTransfer::importFile(session, archive, name));
-        auto finished = fromCallback<api::ImageProgress>([&](const auto &done) {
-            QObject::connect(transfer->get(), &session::ImageTransfer::finished, done);
-        });
-        QObject::connect(
-            transfer->get(), &session::ImageTransfer::progress, [&](const api::ImageProgress &now) {
-                progress("Importing " + name, now.doneBytes, now.totalBytes);
-            });
-        QD_CO_TRY_ASSIGN(last, co_await finished);
-        for (const QString &warning : last->warnings)
-            project.warnings += compose::Warning{project.files.value(0), 1, warning};
-        co_return {};
-    }
 
     /// Imported images are never collected, so those that no revision can return to are removed.
     Task<> prune(Versions earlier) const
@@ -123,7 +107,9 @@ struct Builder {
         QD_CO_TRY(co_await runBuilder(command));
         const int number = earlier.isEmpty() ? 1 : earlier.lastKey() + 1;
         const QString name = build.repository + u':' + QString::number(number) + u'-' + id.left(12);
-        QD_CO_TRY(co_await importImage(archive, name));
+        QD_CO_TRY_ASSIGN(warnings, co_await importImage(session, archive, name, progress));
+        for (const QString &warning : *warnings)
+            project.warnings += compose::Warning{project.files.value(0), 1, warning};
         const auto pruned = co_await prune(earlier);
         if (!pruned)
             project.warnings += compose::Warning{
@@ -149,6 +135,21 @@ void useBuiltImage(compose::Project &project, const QString &declared, const QSt
 }
 
 } // namespace
+
+Task<QStringList>
+importImage(session::Client &session, QString archive, QString name, Progress progress)
+{
+    QD_CO_TRY_ASSIGN(transfer, session::ImageTransfer::importFile(session, archive, name));
+    auto finished = fromCallback<api::ImageProgress>([&](const auto &done) {
+        QObject::connect(transfer->get(), &session::ImageTransfer::finished, done);
+    });
+    QObject::connect(
+        transfer->get(), &session::ImageTransfer::progress, [&](const api::ImageProgress &now) {
+            progress("Importing " + name, now.doneBytes, now.totalBytes);
+        });
+    QD_CO_TRY_ASSIGN(last, co_await finished);
+    co_return last->warnings;
+}
 
 Task<compose::Project>
 build(session::Client *session, compose::Project project, BuildOptions options, Progress progress)

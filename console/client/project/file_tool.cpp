@@ -105,6 +105,12 @@ FileTool::send(QStringList arguments, std::vector<tree::Entry> entries, Progress
     co_return sent;
 }
 
+Task<> FileTool::checkRoom(const QString &directory, qint64 bytes) const
+{
+    const QString room = tree::kRoomOption + QString::number(bytes);
+    return writeEntries(*this, {directory, ".", "copy", room}, {}, {});
+}
+
 Task<> withToolPod(
     kubeclient::Client client, QString ns, QJsonObject spec, QJsonArray mounts,
     std::function<Task<>(FileTool)> work)

@@ -21,6 +21,8 @@ struct FileTool {
     Task<> receive(QString verb, QString path, Sink sink) const;
     /// `arguments` are those of "write".
     Task<> send(QStringList arguments, std::vector<tree::Entry> entries, Progress progress) const;
+    /// Fails as a send() of that many bytes to `directory` would fail for lack of room.
+    Task<> checkRoom(const QString &directory, qint64 bytes) const;
 };
 
 /// Runs `work` in a temporary pod that has only the tool. `spec` has its volumes and placement.

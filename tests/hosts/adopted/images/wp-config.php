@@ -1,0 +1,10 @@
+<?php
+define('DB_HOST', 'db');
+define('DB_NAME', 'wordpress');
+define('DB_USER', 'wordpress');
+define('DB_PASSWORD', getenv('DB_PASSWORD'));
+define('WP_CONTENT_DIR', '/var/lib/wordpress/wp-content');
+define('WP_HTTP_BLOCK_EXTERNAL', true);
+define('DISABLE_WP_CRON', true);
+$table_prefix = 'wp_';
+require_once ABSPATH . 'wp-settings.php';
