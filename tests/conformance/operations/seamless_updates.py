@@ -94,7 +94,8 @@ class Updates(IngressCase, BothSidesCase):
             self.wait_pods("app.kubernetes.io/component=web", replicas, namespace=self.name)
         results = collections.Counter(each.result() for each in requests)
         print(self.name, dict(results))
-        self.assertEqual(set(results), {"1", "2"})
+        first = {each.result(): number / RATE for number, each in reversed(list(enumerate(requests)))}
+        self.assertEqual(set(results), {"1", "2"}, f"the second of each result's first request: {first}")
         return len(requests)
 
     def assert_stored_once(self, count: int) -> None:

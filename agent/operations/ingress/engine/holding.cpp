@@ -9,9 +9,14 @@ namespace {
 // nbsrv() would count the backup server. A process that is stopping learns of no new servers, so
 // it releases its requests, which the backup server takes to its successor. A boolean sample is a
 // number before HAProxy 3.1.
+//
+// Requests leave in turns. All at once, they would overflow the new server's listen queue, and
+// TCP's backoff would then delay some of them beyond any timeout.
 constexpr const char *kHoldScript = R"(
 local POLL_MS = 50
-local seen = {}
+local TURN_MS = 10
+local seen = {} -- by backend: the last tick at which it had no server
+local turns = {} -- by backend: when the last of its requests leaves
 
 local function now_ms()
   local now = core.now()
@@ -27,16 +32,26 @@ local function has_server(name)
   return false
 end
 
+local function is_stopping(txn)
+  local stopping = txn.f:stopping()
+  return stopping == true or stopping == 1
+end
+
+local function await_turn(name)
+  local now = now_ms()
+  turns[name] = math.max(turns[name] or 0, now) + TURN_MS
+  core.msleep(turns[name] - now)
+end
+
 core.register_action("hold", {"http-req"}, function(txn)
   local name = txn:get_var("txn.backend")
-  for _ = 1, %2 // POLL_MS do
-    local stopping = txn.f:stopping()
-    if not name or stopping == true or stopping == 1 or has_server(name) then
-      txn:set_var("txn.released", true)
-      return
-    end
+  local deadline = now_ms() + %2
+  while name and not is_stopping(txn) and not has_server(name) do
+    if now_ms() >= deadline then return end
     core.msleep(POLL_MS)
+    if has_server(name) then await_turn(name) end
   end
+  txn:set_var("txn.released", true)
 end)
 )";
 
