@@ -192,6 +192,31 @@ private:
         return rows;
     }
 
+    /// The IDs of those that a running restore needs. Its own ID does not show that: it may be of a
+    /// part of an entry or of several, and it brings back what its objects use.
+    QSet<QString> neededByRestores(const QList<Entry> &candidates) const
+    {
+        QSet<QString> parts; // the UIDs of objects, and the IDs of items
+        const Contents contents = m_catalog.contents();
+        for (const Restore &each : contents.restores) {
+            if (!each.isRunning())
+                continue;
+            for (const Deleted &record : objectsToRestore(state(), contents, each))
+                parts += record.uid;
+            for (const NodeItem &source : each.items)
+                parts += source.item.id;
+        }
+        const auto isPart = [&parts](const QString &id) { return parts.contains(id); };
+        const auto idOf = [](const NodeItem &source) { return source.item.id; };
+        QSet<QString> needed;
+        for (const Entry &entry : candidates) {
+            if (std::ranges::any_of(entry.objects, isPart, &Deleted::uid) ||
+                std::ranges::any_of(entry.items, isPart, idOf))
+                needed += entry.id;
+        }
+        return needed;
+    }
+
     bool isRestoring(const QString &id) const
     {
         return m_catalog.restores.all().contains(id) &&
@@ -224,9 +249,12 @@ private:
         const QStringList ids = m_catalog.restores.all().keys();
         for (const QString &id : ids)
             QD_CO_TRY(co_await advanceRestore(m_context, &m_catalog, id));
-        const QList<Entry> surplus = m_isFull ? surplusEntries(entries()) : QList<Entry>();
+        if (!m_isFull)
+            co_return {};
+        const QList<Entry> surplus = surplusEntries(entries());
+        const QSet<QString> needed = neededByRestores(surplus);
         for (const Entry &entry : surplus) {
-            if (isRestoring(entry.id))
+            if (needed.contains(entry.id) || isRestoring(entry.id))
                 continue;
             QD_CO_TRY(co_await forgetObjects(&m_catalog, uidsOf(entry)));
             m_context.agent.events.record(
@@ -421,10 +449,14 @@ private:
             chosen = QList<Entry>{*entry};
         }
         const QList<TrashEntry> rows = rowsOf(chosen);
+        // Naming an entry is the way to give up its restore.
+        const QSet<QString> needed = request.all ? neededByRestores(chosen) : QSet<QString>();
         Result<api::Items<TrashEntry>> outcome = replyOf(rows);
         for (qsizetype i = 0; i < rows.size(); ++i) {
             Result<void> purged = fail(code::conflict, "Its state is " + rows[i].state);
-            if (rows[i].state != u"deleting" && (rows[i].state != u"restoring" || !request.all))
+            if (needed.contains(chosen[i].id))
+                purged = fail(code::conflict, "A running restore needs it");
+            else if (rows[i].state != u"deleting")
                 purged = co_await purge(chosen[i]);
             if (!purged)
                 outcome = fail(purged.error().during(rows[i].name + " stays in the trash"));
