@@ -229,6 +229,19 @@ private Q_SLOTS:
         QVERIFY(bystander.waitForFinished());
     }
 
+    void theLastPassOfRsyncTrustsNothingOfTheEarlierOnes()
+    {
+        std::optional<Result<void>> outcome;
+        QObject owner;
+        g_commands.clear();
+        receiveDirectory(-1, path("staging"), true, true)
+            .spawn(&owner, [&](const Result<void> &done) { outcome = done; });
+        QTRY_VERIFY(outcome.has_value());
+        QVERIFY(g_commands.value(0).endsWith("-links +1 -delete"));
+        QVERIFY(g_commands.value(1).contains(" --checksum "));
+        QVERIFY(g_commands.value(1).contains(" --delete "));
+    }
+
     void onlyAnEarlyPassOfRsyncMayMissFiles()
     {
         const auto reset = qScopeGuard([] { g_failure = 4; });
