@@ -4,6 +4,8 @@
 #include "agent/kube/kinds/shared_claims.h"
 #include "shared/formats/kube/pod.h"
 
+#include <QCache>
+
 namespace qd::kube::kinds {
 namespace {
 
@@ -37,15 +39,11 @@ void pinToCopy(QJsonObject &volume, const VolumeCopy &copy)
     setEntry(volume, "metadata.annotations", kUsedAnnotation, "true");
 }
 
-} // namespace
-
-VolumePlace VolumePlace::of(const QJsonObject &volume)
+/// All of a place but its current copy.
+VolumePlace decodeMoves(const QString &text)
 {
-    const QJsonObject attributes = objectAt(volume, kPlacePath);
-    VolumePlace place{.current = readVolumeCopy(attributes)};
-    if (!attributes.contains(u"moves"))
-        return place;
-    const auto record = parseJsonObject(stringAt(attributes, "moves").toUtf8());
+    VolumePlace place;
+    const auto record = parseJsonObject(text.toUtf8());
     const qint64 version = record ? integerAt(*record, "version") : 0;
     place.isNewerFormat = version != kPlaceVersion && version != kReplicatedPlaceVersion;
     if (!place.isNewerFormat && record->contains(u"replication")) {
@@ -70,6 +68,29 @@ VolumePlace VolumePlace::of(const QJsonObject &volume)
             {readVolumeCopy(each), fate < 0 ? OldCopy::Fate::Outdated : OldCopy::Fate(fate),
              stringAt(each, "replacement"), int(integerAt(each, "parts"))});
     }
+    return place;
+}
+
+/// Every controller reads a volume's place several times in each step.
+VolumePlace cachedMoves(const QString &text)
+{
+    constexpr qsizetype maxCharacters = 64 << 10;
+    thread_local QCache<QString, VolumePlace> recent(maxCharacters);
+    if (const VolumePlace *const known = recent.object(text))
+        return *known;
+    VolumePlace place = decodeMoves(text);
+    recent.insert(text, new VolumePlace(place), text.size());
+    return place;
+}
+
+} // namespace
+
+VolumePlace VolumePlace::of(const QJsonObject &volume)
+{
+    const QJsonObject attributes = objectAt(volume, kPlacePath);
+    const QJsonValue moves = valueAt(attributes, "moves");
+    VolumePlace place = moves.isUndefined() ? VolumePlace() : cachedMoves(moves.toString());
+    place.current = readVolumeCopy(attributes);
     return place;
 }
 
