@@ -26,13 +26,14 @@ QString stalePodsRecord(const State &state, const Object &volume, const kinds::V
 {
     if (kinds::VolumePlace::of(volume.json).current.machineId == target.machineId)
         return target.id + " *";
-    QStringList words{target.id};
+    QStringList uids;
     for (const ObjectPtr &pod : kinds::podsOfVolume(state, volume)) {
         // It ran on an earlier machine of that name. The others there await the new copy.
         if (pod->nodeName == target.node && stringAt(pod->json, "status.phase") == u"Running")
-            words.append(pod->uid);
+            uids.append(pod->uid);
     }
-    return words.join(u' ');
+    // A volume's first copy has no ID, and an empty record would count as none.
+    return target.id + u' ' + uids.join(u' ');
 }
 
 Result<void> checkMounted(const CopyPaths &paths)

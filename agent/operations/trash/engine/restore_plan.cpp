@@ -31,6 +31,41 @@ QMultiHash<QString, const Deleted *> indexOf(const Contents &contents)
     return index;
 }
 
+/// The name of a pod that has the claim and is not stopping, so that a deletion of the claim would
+/// not finish. Empty if there is none.
+QString lastingUserOf(const State &state, const Object &claim)
+{
+    const ObjectPtr volume = kinds::boundVolumeOf(state, claim);
+    if (!volume)
+        return {};
+    for (const ObjectPtr &pod : kinds::podsOfVolume(state, *volume)) {
+        if (!pod->deleting && !pod->nodeName.isEmpty())
+            return pod->key.name;
+    }
+    return {};
+}
+
+/// The way past a new claim that has the name of the one whose `volume` still exists.
+QString adviceOnNewClaim(const State &state, const Object &claim, const Object &volume)
+{
+    const QString start = "A new claim " + claim.key.ns + u'/' + claim.key.name + " exists";
+    const QString pod = lastingUserOf(state, claim);
+    if (pod.isEmpty())
+        return start + "; delete it first";
+    if (!kinds::isReclaimable(volume))
+        return start + "; first delete it, and then its pod " + pod;
+    // Without its fenced copies the volume goes to the trash, from where --replace can take it.
+    return start + ", and the deleted one has fenced copies; first run qdctl volume prune " +
+           volume.key.name;
+}
+
+QString describeDeletion(const State &state, const Object &object)
+{
+    const QString pod = object.key.kind == kinds::kClaim ? lastingUserOf(state, object) : QString();
+    const QString text = saved_objects::describe(object.key) + " is still being deleted";
+    return pod.isEmpty() ? text : text + ", until its pod " + pod + " ends or is deleted";
+}
+
 Result<void>
 planClaim(const State &state, const Contents &contents, const Deleted &claim, Restore &restore)
 {
@@ -47,7 +82,7 @@ planClaim(const State &state, const Contents &contents, const Deleted &claim, Re
                 "A CSI driver is deleting the data of " + name +
                 ". To try to keep it, set the reclaim policy of " + claim.volume + " to Retain");
         if (!awaitsNode(state, *volume) && !volume->deleting)
-            return require(!live, "A new claim " + name + " exists; delete it first");
+            return live ? invalid(adviceOnNewClaim(state, *live, *volume)) : Result<void>();
         if (node.isEmpty() || state.find({Kind::Node, {}, node}))
             return fail(
                 code::conflict, "The volume of " + name + " has yet to be released on " + node);
@@ -78,7 +113,7 @@ Result<void> planItem(const State &state, const Item &item, Restore &restore)
     // Its claims are marked only after its pods have ended.
     if (const ObjectPtr ns = state.find({Kind::Namespace, {}, claimNamed(item.name).ns});
         ns && ns->deleting)
-        return fail(code::conflict, saved_objects::describe(ns->key) + " is still being deleted");
+        return fail(code::conflict, describeDeletion(state, *ns));
     const ObjectPtr claim = state.find(claimNamed(item.name));
     if (claim && claim->deleting)
         return invalid("The claim " + item.name + " is being deleted, and a pod still uses it");
@@ -199,8 +234,7 @@ Result<Restore> planRestore(const State &state, const Contents &contents, Restor
     restore.objects.clear();
     for (const Deleted &record : records) {
         if (const ObjectPtr live = state.find(record.key); live && live->deleting)
-            return fail(
-                code::conflict, saved_objects::describe(record.key) + " is still being deleted");
+            return fail(code::conflict, describeDeletion(state, *live));
         restore.objects += record.uid;
     }
     for (const Deleted &record : records) {

@@ -308,7 +308,7 @@ Task<> stepTowards(ListedCopy copy, QString claim)
     const api::TrashRestore request{.name = *id, .replace = true, .partial = true};
     const auto restored = co_await send(api::kTrashRestore, request);
     const QString error = restored ? QString() : restored.error().message;
-    if (error.startsWith(u"A new claim ")) {
+    if (error.startsWith(u"A new claim ") && error.contains(u"delete it")) {
         const kube::Key blocking = trash::claimNamed(error.section(u' ', 3, 3));
         QD_CO_TRY(co_await deleteObject(blocking));
     } else if (error.contains(u"run qdctl volume prune ")) {

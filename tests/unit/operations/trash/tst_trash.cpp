@@ -6,6 +6,7 @@
 #include "agent/operations/trash/engine/entries.h"
 #include "agent/operations/trash/engine/redundancy.h"
 #include "agent/operations/trash/engine/restore_plan.h"
+#include "agent/operations/volumes/assignment.h"
 #include "shared/base/random.h"
 #include "tests/unit/kube/scheduling/scheduled_cluster.h"
 
@@ -121,6 +122,58 @@ private Q_SLOTS:
         setAt(volume, "spec.claimRef.name", "other");
         cluster.put(kinds::kVolume, volume);
         QVERIFY(plan().error().message.contains("still exists"));
+    }
+
+    void theAdviceOnANewClaimConsidersItsPod()
+    {
+        Bin bin;
+        const QString uid = bin.add(kinds::kClaim, "a/data", 0);
+        bin.contents.objects[uid].volume = "old";
+        test::ScheduledCluster cluster;
+        cluster.addNode("n");
+        const auto put = [&cluster](Kind kind, const QJsonObject &json) {
+            cluster.state.put(makeObject(kind, json, 0));
+        };
+        const auto putVolume = [&put](const Item &item) {
+            QJsonObject json = volumeFor({"n", item}, "n")->json;
+            setAt(json, "spec.claimRef.uid", item.claimUid);
+            put(kinds::kVolume, json);
+            return json;
+        };
+        const auto refusal = [&] {
+            const auto plan = planRestore(cluster.state, bin.contents, {.objects = {uid}});
+            return plan ? QString() : plan.error().message;
+        };
+        QJsonObject old = putVolume({"1", {}, "a/data", "old", uid});
+        auto place = kinds::VolumePlace::of(old);
+        place.old.append({{"n", "n", "0"}, kinds::OldCopy::Fate::Fenced});
+        place.storeIn(old);
+        setAt(old, "status.phase", "Released");
+        put(kinds::kVolume, old);
+        const Item successor{"2", {}, "a/data", "new", "uid"};
+        putVolume(successor);
+        QJsonObject claim = claimFor(successor)->json;
+        put(kinds::kClaim, claim);
+        QVERIFY(refusal().endsWith("delete it first"));
+
+        put(Kind::Pod,
+            looseJson("'metadata': {'namespace': 'a', 'name': 'web'}, 'spec': {'nodeName': 'n', "
+                      "'volumes': [{'persistentVolumeClaim': {'claimName': 'data'}}]}"));
+        QVERIFY(refusal().endsWith("qdctl volume prune old"));
+        setAt(old, "spec.persistentVolumeReclaimPolicy", "Retain");
+        put(kinds::kVolume, old);
+        QVERIFY(refusal().endsWith("and then its pod web"));
+        setAt(claim, "metadata.deletionTimestamp", formatTime(0));
+        put(kinds::kClaim, claim);
+        QVERIFY(refusal().contains("until its pod web ends"));
+    }
+
+    void aSwitchToACopyWithoutAnIdMarksItsStalePods()
+    {
+        const ObjectPtr volume = volumeFor({"m", {"1", {}, "a/data", "v"}}, "n");
+        QJsonObject json = volume->json;
+        volumes::markStalePods({}, *volume, {"other", "other", {}}, json);
+        QVERIFY(volumes::hasStalePods(*makeObject(kinds::kVolume, json, 0)));
     }
 
     void twoDeletionsOfOneNameNeedAnId()
