@@ -19,10 +19,10 @@ constexpr qsizetype kMaxCommandLineBytes = 16 << 10;
 Task<QJsonObject> awaitReadyPod(const TaskRun *run)
 {
     const QString name = run->task.services.value(0);
-    const QJsonObject request{{"service", name}};
     for (const QDeadlineTimer deadline(kReadyPodWait); !deadline.hasExpired();) {
-        QD_CO_TRY_ASSIGN(shown, co_await run->call("show", request));
-        const QJsonObject service = kube::objectsAt(*shown, "services").value(0);
+        QD_CO_TRY_ASSIGN(services, co_await run->services());
+        QD_CO_TRY(require(services->contains(name), "The application no longer has " + name));
+        const QJsonObject service = services->value(name);
         if (kube::boolAt(service, "stopped"))
             co_return fail(kTaskSkipped, "Skipped: " + name + " is stopped");
         for (const QJsonObject &pod : kube::objectsAt(service, "pods")) {

@@ -52,6 +52,19 @@ Task<QJsonObject> TaskRun::call(const QString &operation, QJsonObject request) c
     return applications::call({session}, operation, request);
 }
 
+Task<QMap<QString, QJsonObject>> TaskRun::services() const
+{
+    const auto shown = co_await call("show");
+    if (!shown && shown.error().code != code::notFound)
+        co_return fail(shown.error());
+    QMap<QString, QJsonObject> rows;
+    for (const QJsonObject &row : kube::objectsAt(shown.value_or(QJsonObject()), "services"))
+        rows.insert(kube::stringAt(row, "name"), row);
+    if (rows.isEmpty())
+        co_return fail(kTaskSkipped, "Skipped: " + task.name + " is down");
+    co_return rows;
+}
+
 Task<QString> TaskRun::readState(QString key) const
 {
     const QString name = applications::taskStateName({task.ns, task.name, task.task});

@@ -27,6 +27,8 @@ struct TaskRun {
 
     /// An operation of applications::call() on the task's application.
     Task<QJsonObject> call(const QString &operation, QJsonObject request = {}) const;
+    /// The rows of the operation `show`, by name. After `compose down`, it skips the run.
+    Task<QMap<QString, QJsonObject>> services() const;
     /// A key of the task's ConfigMap. Both fail once the application has been removed.
     Task<QString> readState(QString key) const;
     Task<> saveState(QString key, QString value) const;

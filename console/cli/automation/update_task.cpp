@@ -32,23 +32,22 @@ Task<deploy::Deployment> settleAttempts(const TaskRun *run, TriedImages *tried)
 /// The digests of the newer images, by service. A failed check adds to `problems`.
 Task<kube::StringMap> findNewerImages(const TaskRun *run, QStringList *problems)
 {
-    const QStringList &chosen = run->task.services;
-    QStringList missing = chosen;
-    QD_CO_TRY_ASSIGN(shown, co_await run->call("show"));
-    for (const QJsonObject &service : kube::objectsAt(*shown, "services")) {
-        const QString name = kube::stringAt(service, "name");
-        missing.removeAll(name);
-        // Nothing would show whether the new image works.
-        if (kube::boolAt(service, "stopped") && (chosen.isEmpty() || chosen.contains(name)))
-            co_return fail(kTaskSkipped, "Skipped: " + name + " is stopped");
+    QD_CO_TRY_ASSIGN(services, co_await run->services());
+    QStringList chosen;
+    for (const QString &name :
+         run->task.services.isEmpty() ? services->keys() : run->task.services) {
+        if (!services->contains(name))
+            *problems += "The application no longer has " + name;
+        else if (kube::boolAt(services->value(name), "stopped")) // its image could not be verified
+            run->log("Skipped: " + name + " is stopped");
+        else
+            chosen += name;
     }
-    if (!missing.isEmpty())
-        *problems += "The application no longer has " + missing.join(", ");
     QD_CO_TRY_ASSIGN(checked, co_await run->call("check"));
     kube::StringMap newer;
     for (const QJsonObject &image : kube::objectsAt(*checked, "items")) {
         const QString service = kube::stringAt(image, "service");
-        if (!chosen.isEmpty() && !chosen.contains(service))
+        if (!chosen.contains(service))
             continue;
         if (const QString error = kube::stringAt(image, "error"); !error.isEmpty())
             *problems += "Cannot check " + kube::stringAt(image, "image") + ": " + error;

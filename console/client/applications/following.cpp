@@ -96,7 +96,9 @@ Response follow(Target *target)
         if (request.fingerprint.isEmpty() && before->repository == request.repository)
             request.fingerprint = before->fingerprint;
     }
-    const StringMap untried{{"attempts", "0"}};
+    StringMap untried{{"attempts", "0"}};
+    if (target->group.revision == 0) // as after `compose down`
+        untried.insert("commit", QString());
     QD_CO_TRY(co_await saveTaskState(target, kGitTask, untried));
     QD_CO_TRY(co_await target->call(api::kAppFollow, request));
     QJsonObject reply =

@@ -141,6 +141,9 @@ Task<QStringList> deployCommit(kubeclient::Client client, Checkout checkout, Tas
     QD_CO_TRY_ASSIGN(draft, co_await definition::open(client, checkout.ns, checkout.name));
     QD_CO_TRY_ASSIGN(isHeld, co_await hasStoppedService(client, draft->last.application));
     QD_CO_TRY(require(!*isHeld, commit + " waits until all services are started"));
+    const bool isDown = draft->last.number == 0 && !state.value("commit").isEmpty();
+    QD_CO_TRY(require(
+        !isDown, commit + " waits, because the project is down; to deploy it, follow again"));
     QD_CO_TRY_ASSIGN(cloned, co_await cloning);
     if (*cloned != checkout.commit) { // another push has followed the poll
         checkout.commit = *cloned;

@@ -36,6 +36,13 @@ QString taskStateName(const api::AppTaskName &task)
     return task.task == kGitTask ? gitStateName(task.name) : "quarterdeck." + task.name + ".tasks";
 }
 
+bool isTaskState(const QJsonObject &object, const QString &application)
+{
+    const QString name = kube::stringAt(object, "metadata.name");
+    return kube::stringAt(object, "kind") == u"ConfigMap" &&
+           (name == gitStateName(application) || name == taskStateName({.name = application}));
+}
+
 Result<api::AutomationDefinition> automationOf(const api::AppTask &task)
 {
     api::AutomationDefinition definition{

@@ -13,6 +13,7 @@ inline constexpr QLatin1String kUpdateTask("update");
 QString automationNameOf(const api::AppTaskName &task);
 /// The ConfigMap with a task's state. It goes with the application, and the task ends without it.
 QString taskStateName(const api::AppTaskName &task);
+bool isTaskState(const QJsonObject &object, const QString &application);
 
 /// These leave the script and the role to the agent.
 Result<api::AutomationDefinition> automationOf(const api::AppTask &task);

@@ -82,6 +82,16 @@ class Tasks(SourcesCase, IngressCase):
         self.app(*self.follow("proxied", "http://127.0.0.9:1/git/proxied"))
         self.assertEqual(self.word("proxied"), "one")
 
+    @proves()
+    def test_a_commit_does_not_start_a_project_that_is_down(self) -> None:
+        follow = self.follow("down", self.commit("down", "compose.yaml", {"services": {"web": SERVER}}))
+        self.app(*follow)
+        self.cluster.ctl("compose", "-f", f"{self.cluster.dir}/git/down/compose.yaml", "down", timeout=300)
+        self.commit("down", "compose.yaml", {"services": {"other": SERVER}})
+        self.refused("the project is down", "trigger", "down/down", "git")
+        self.app(*follow)
+        self.assertEqual(list(self.pods("down")), ["other"])
+
     @contextlib.contextmanager
     def ssh_server(self, name: str):
         """Yields the fingerprint of its new host key."""
@@ -227,6 +237,8 @@ class Tasks(SourcesCase, IngressCase):
         for task, when, error in (("update", "daily", "Invalid task name"), ("tidy", "0 3 * * *", "Invalid schedule")):
             self.refused(error, "schedule", "cron", task, when, "true")
         schedule("*:*:0/5", 'printf "$A; it\'s"')
+        self.cluster.ctl("compose", "-f", f"{self.cluster.dir}/cron/compose.yaml", "down", timeout=300)
+        self.refused("Skipped: cron is down", "trigger", "cron/cron", "tidy")
         self.up("cron", web={**SERVER, "environment": {"A": "two"}})
         wait_for(lambda: "two; it's" in self.cluster.ctl("app", "runs", "cron", "tidy", "--output").stdout, 60,
                  "it runs in the new pod")
@@ -244,9 +256,10 @@ class Tasks(SourcesCase, IngressCase):
     @proves()
     def test_the_tasks_of_a_confined_user_end_with_the_access(self) -> None:
         invitation = self.cluster.ctl("access", "invite", "ana", "--role=operator", "--namespace=own").stdout
-        self.up("own", web={**SERVER, "image": self.push("own:1", "first"), "volumes": ["one:/one"]})
+        self.up("own", web={**SERVER, "image": self.push("own:1", "first"), "volumes": ["one:/one"]}, idle=SERVER)
+        self.app("stop", "own", "idle")
         self.user = ("--kubeconfig", self.file("ana", invitation))
-        self.app("schedule", "own", "version", NEVER, "cat", "/version")
+        self.app("schedule", "own", "version", NEVER, "-s", "web", "cat", "/version")
         self.push("own:1", "second")
         self.app("autoupdate", "own", "--schedule=*:*:0/10")
         wait_for(lambda: any(run["state"] == "succeeded" for run in self.app("runs", "own", "update")["items"]), 120,
