@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Root file systems of real applications, from Debian's and npm's packages. They are built once, and cached."""
+import shutil
 import subprocess
 from pathlib import Path
 
@@ -19,6 +20,7 @@ def root_archive(name: str) -> Path:
         if not path.exists():
             root = debian_root.bootstrap(f"image-{name}", debian_root.OWN_RELEASE, PACKAGES[name], UNUSED)
             if name == "node-red":
+                assert shutil.which("npm"), "Install npm, which downloads Node-RED"
                 subprocess.run(["npm", "install", "--ignore-scripts", "--omit=optional", "--no-audit", "--no-fund",
                                 f"--prefix={root}/opt/node-red", NODE_RED], check=True)
             partial = path.with_suffix(".partial")

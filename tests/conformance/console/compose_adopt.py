@@ -5,7 +5,7 @@ import subprocess
 
 import sample_images
 from compose_sides import DOCKER_COMPOSE, IDLE, BothSidesCase
-from qdtest import main, program
+from qdtest import main, program, proves
 
 SERVER = {"image": "busybox", "command": ["sh", "-c", IDLE], "restart": "always"}
 SIMPLE = {"services": {"web": {**SERVER, "volumes": ["data:/data"]}}, "volumes": {"data": None}}
@@ -45,6 +45,7 @@ class Adopt(BothSidesCase):
         self.assertEqual(self.sh("qdctl compose exec web cat /data/row"), "old")
         return output
 
+    @proves()
     def test_every_kind_of_mount_image_and_variable(self) -> None:
         web = {**SERVER, "image": "local:${TAG}", "environment": ["URL=db://${KEY:?}@db", "PASSED"],
                "volumes": ["data:/data", "/anonymous", "outer:/outer", "./near:/near", "/srv/far:/far", "./empty:/e"]}
@@ -66,6 +67,7 @@ class Adopt(BothSidesCase):
         self.sh("qdctl compose down; qdctl compose up")
         self.assertEqual(self.sh(f"qdctl compose exec web {survey}"), before)
 
+    @proves()
     def test_a_moved_tag_arrives_only_with_a_pull(self) -> None:
         registry = self.enterContext(sample_images.Registry(port=5000))
         self.cluster.in_node(1, "sh", "-c", 'mkdir -p /etc/containers; echo "$0" >/etc/containers/registries.conf',
@@ -79,6 +81,7 @@ class Adopt(BothSidesCase):
             self.sh(f"qdctl {command}")
             self.assertEqual(self.sh("qdctl compose exec web cat /version"), version, command)
 
+    @proves()
     def test_a_refusal_stops_nothing(self) -> None:
         self.start("refused", SIMPLE)
         process = "docker inspect -f {{.State.Pid}} " + self.web
@@ -94,6 +97,7 @@ class Adopt(BothSidesCase):
         self.sh(f"docker exec {self.web} rm /data/sparse")
         self.assert_adopts()
 
+    @proves()
     def test_a_failure_restarts_the_original(self) -> None:
         script = f"test -e /.dockerenv -o -e /data/works || {{ echo damaged >/data/row; exit 1; }}; {IDLE}"
         web = SIMPLE["services"]["web"] | {"command": ["sh", "-c", script]}
@@ -105,6 +109,7 @@ class Adopt(BothSidesCase):
         self.sh(f"docker exec {self.web} touch /data/works")
         self.assert_adopts()
 
+    @proves()
     def test_a_killed_run_can_be_repeated(self) -> None:
         self.start("killed", SIMPLE)
         for step in ("VERB=update AT=1", "VERB=stop AT=1", "VERB=ps AT=2"):
@@ -112,6 +117,7 @@ class Adopt(BothSidesCase):
         self.sh("mkfifo log; qdctl compose adopt >log 2>&1 & { grep -q Deployment/web; kill -KILL $!; } <log; wait")
         self.assert_adopts()
 
+    @proves()
     def test_a_second_run_never_overwrites_newer_data(self) -> None:
         self.start("twice", SIMPLE)
         way_back = "; ".join(re.findall(r"(?m)^    (.*)", self.assert_adopts()))
