@@ -118,13 +118,21 @@ class Commands(ComposeCase):
         self.assertEqual(self.api.list("Pod", "once"), [])
 
     @proves()
+    def test_a_timeout_extends_the_grace_period(self) -> None:
+        script = "trap 'sleep 4; echo saved; exit' TERM; sleep 1000 & wait"
+        self.project("slow", db=server(script, stop_grace_period="1s"))
+        self.compose("up")
+        self.compose("stop", "-t", "60")
+        wait_for(lambda: self.lines() == ["saved"], 10, "its last line")
+
+    @proves()
     def test_queries_and_refusals(self) -> None:
         self.project("asked", web=server(command="sleep 1000", stop_grace_period="10m", volumes=["data:/data"]))
         self.compose("--ansi", "never", "up", "--quiet-pull")
         self.assertRegex(self.compose("ls"), r"asked +asked +healthy")
         self.assertRegex(self.compose("images"), r"[0-9a-f]{12} +web +busybox")
         self.assertEqual(self.compose("volumes", "-q") + self.compose("config", "--services"), "data\nweb\n")
-        self.assertIn("stop_grace_period", self.compose("stop", "-t", "601", status=1))
+        self.assertIn("Cannot scale", self.compose("up", "--scale", "web=2", status=1))
         self.assertIn("Only SIGKILL", self.compose("kill", "-s", "HUP", status=1))
         self.assertIn("--volumes", self.compose("down", "-v", "web", status=1))
         self.compose("kill")  # within the test's timeout, which is less than the grace period

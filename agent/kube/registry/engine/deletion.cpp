@@ -5,6 +5,7 @@
 #include "agent/kube/registry/engine/decision.h"
 #include "shared/formats/kube/pod.h"
 #include "shared/formats/kube/status.h"
+#include "shared/formats/kube/stop_timeout.h"
 
 #include <limits>
 
@@ -59,7 +60,9 @@ qint64 gracePeriodOf(const Object &object, const DeleteOptions &options)
 {
     if (object.key.kind != Kind::Pod || object.nodeName.isEmpty() || isPodTerminal(object.json))
         return 0;
-    const qint64 usual = integerAt(object.json, "spec.terminationGracePeriodSeconds", 30);
+    const qint64 own = integerAt(object.json, "spec.terminationGracePeriodSeconds", 30);
+    const qint64 extended = annotationOf(object.json, kStopTimeoutAnnotation).toLongLong();
+    const qint64 usual = extended > 0 ? std::max(own, extended) : own;
     const qint64 seconds = options.gracePeriodSeconds.value_or(usual);
     return seconds < 0 ? 1 : std::min<qint64>(seconds, std::numeric_limits<qint32>::max());
 }

@@ -180,7 +180,7 @@ Option composeWaitOption()
 
 Option composeStopOption()
 {
-    return {"timeout", "SECONDS", "shorten the services' stop_grace_period", u't', {}, true};
+    return {"timeout", "SECONDS", "replaces the services' stop_grace_period", u't', {}, true};
 }
 
 Result<compose::Project> loadComposeFiles(const Invocation &run)

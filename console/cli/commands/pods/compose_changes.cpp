@@ -119,14 +119,31 @@ struct ProjectChange {
         return {};
     }
 
+    /// Naming a service does not activate its whole profile for later deployments. But the services
+    /// of an earlier profile stay deployed, so Git and the console must still update them.
+    void recordProfiles()
+    {
+        definition::ComposeProject &now = draft.definition.source.compose;
+        const definition::ComposeProject &before = draft.stored.source.compose;
+        now.profiles = run->values().all("with-profile");
+        if (draft.last.number == 0 || before.profiles.isEmpty() || before.profiles == now.profiles)
+            return;
+        now.profiles = before.profiles + now.profiles;
+        now.profiles.removeDuplicates();
+        for (const definition::SourceFile &file : before.files) { // such as their env files
+            if (!now.files.isEmpty() && QFileInfo::exists(file.path) &&
+                std::ranges::count(now.files, file.path, &definition::SourceFile::path) == 0)
+                now.files += file;
+        }
+    }
+
     Task<> convert()
     {
         QD_CO_TRY_ASSIGN(opened, co_await definition::open(client, project.ns, project.name));
         QD_CO_TRY_ASSIGN(converted, co_await definition::withCompose(client, *opened, source));
         draft = *converted;
         project = *draft.project;
-        // Naming a service does not activate its whole profile for later deployments.
-        draft.definition.source.compose.profiles = run->values().all("with-profile");
+        recordProfiles();
         for (const compose::Warning &warning : std::as_const(project.warnings))
             run->out().error("Warning: " + warning.text());
         co_return {};
@@ -170,6 +187,15 @@ struct ProjectChange {
                 isSelected(service) && applications::indexOfWorkload(project.objects, service) >= 0,
                 "Cannot scale " + service + ": it is not among the services to deploy"));
             QD_CO_TRY(definition::settle(selected));
+            const QList<QJsonObject> &objects = project.objects;
+            const QJsonObject workload = objects[applications::indexOfWorkload(objects, service)];
+            const QString limit = workload["kind"] == "Job"
+                                      ? QString("It runs only once")
+                                      : applications::singleWriterOf(workload, objects);
+            QD_CO_TRY(require(
+                limit.isEmpty() || (workload["kind"] != "Job" &&
+                                    count <= std::max(applications::replicasOf(workload), 1LL)),
+                "Cannot scale " + service + ". " + limit));
             const definition::Override scale{
                 service, definition::field::kReplicas, QString::number(count)};
             QD_CO_TRY(definition::setValue(selected.definition, scale));

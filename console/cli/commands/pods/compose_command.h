@@ -33,7 +33,7 @@ struct DeployedServices {
 /// Those of the argument SERVICE, or else all. Each must be deployed or in the files.
 Task<DeployedServices> readDeployedServices(Invocation *run, compose::Project project);
 
-/// Runs `work`, and shortens the grace period of the pods that it stops to the option --timeout.
+/// Runs `work`, and sets the grace period of the pods that it stops to the option --timeout.
 Task<> withStopTimeout(Invocation *run, compose::Project project, Task<> work);
 /// `verb` is start, stop or restart. No names mean all.
 Task<> controlServices(

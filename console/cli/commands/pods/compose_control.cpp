@@ -10,6 +10,7 @@
 #include "shared/formats/kube/pod.h"
 #include "shared/formats/kube/pod_output.h"
 #include "shared/formats/kube/status.h"
+#include "shared/formats/kube/stop_timeout.h"
 
 namespace qd::cli {
 namespace {
@@ -117,14 +118,20 @@ Task<> withStopTimeout(Invocation *run, compose::Project project, Task<> work)
     QObject owner; // ends the second task with this one
     if (run->values().has("timeout") || run->applet().words.last() == u"kill") {
         const qint64 seconds = run->values().number("timeout", 0);
+        const kubeclient::Client client(kubeclient::sessionTransport(run->client()));
+        QJsonObject extension;
+        kube::setEntry(
+            extension, "metadata.annotations", kube::kStopTimeoutAnnotation,
+            QString::number(seconds));
         QD_CO_TRY_ASSIGN(deployed, co_await readDeployedServices(run, project));
         for (const QJsonObject &pod : deployed->pods) {
-            const qint64 grace = kube::integerAt(pod, "spec.terminationGracePeriodSeconds");
-            QD_CO_TRY(require(
-                seconds <= grace || kube::isPodTerminal(pod),
-                QStringLiteral("%1 has only %2 s to stop; raise its stop_grace_period first")
-                    .arg(kube::workloadNameOf(pod))
-                    .arg(grace)));
+            if (seconds <= kube::integerAt(pod, "spec.terminationGracePeriodSeconds"))
+                continue;
+            const auto patched = co_await client.patch(
+                kube::resourceOf(kube::Kind::Pod), project.ns, kube::stringAt(pod, "metadata.name"),
+                kube::PatchType::Merge, kube::toCompactJson(extension));
+            if (!patched && !kube::hasReason(patched.error(), "NotFound"))
+                co_return fail(patched.error());
         }
         hurryStoppingPods(run, project, std::max<qint64>(seconds, 1))
             .spawn(&owner, [run](const Result<void> &ended) {
