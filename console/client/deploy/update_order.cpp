@@ -23,6 +23,8 @@ QStringList routedServices(const Application &app)
 {
     QStringList names;
     for (const QJsonObject &object : app.objects) {
+        if (!kube::annotationOf(object, "quarterdeck/redirect").isEmpty())
+            continue; // its backend gets no requests
         for (const QJsonObject &rule : objectsAt(object, "spec.rules")) {
             for (const QJsonObject &path : objectsAt(rule, "http.paths"))
                 names += stringAt(path, "backend.service.name");

@@ -124,7 +124,12 @@ class Updates(IngressCase, BothSidesCase):
 
     @proves()
     def test_with_a_volume(self) -> None:
-        self.deploy("stored", volumes=["data:/data"])
+        self.deploy("stored", volumes=["data:/data"], labels={})
+        before = self.pods()
+        self.cluster.ctl("app", "domain", "add", "stored", self.host, "--service", "web:80",
+                         "--option", "ssl-redirect=false")
+        self.responds(200, self.host)
+        self.assertEqual(self.pods(), before)
         self.assert_stored_once(self.update_and_restart())
 
     @proves()

@@ -60,6 +60,8 @@ private Q_SLOTS:
         QVERIFY(hasRouteWithoutHandover(app));
         QCOMPARE(choose(app, "stop-first", true), "stop 81");
         QVERIFY(choose(app, "first", true).startsWith("Invalid update order of web"));
+        kube::setEntry(app.objects.last(), "metadata.annotations", "quarterdeck/redirect", "a");
+        QCOMPARE(choose(app, "", true), "none");
         app.objects.removeLast();
         QCOMPARE(choose(app, "start-first", false), "start 81");
         QCOMPARE(choose(app, "", true), "none");
