@@ -42,6 +42,7 @@ struct DataPlanner {
     QMap<QString, QString> holders; ///< of the claims that are links
     QMap<QString, int> replicas;    ///< the containers seen so far, by service
     QStringList usedVolumes;
+    QStringList usedNetworks;
 
     /// The claim that the controllers would give this replica. Its next pod takes it.
     QString addOwnClaim(const QJsonObject &workload, int replica)
@@ -84,6 +85,7 @@ struct DataPlanner {
         const QJsonObject pod = deploy::podOf(workload);
         const QString service = kube::composepod::serviceOf(pod);
         const int replica = replicas[service]++;
+        usedNetworks += container.networks;
         // Only a claim keeps a service near its paths, and its ports at this machine's addresses.
         if (!kube::composepod::nodeDataOf(pod).isEmpty() || kube::boolAt(pod, "spec.hostNetwork") ||
             applications::mainContainerOf(workload).contains(u"ports"))
@@ -112,9 +114,14 @@ struct DataPlanner {
         }
     }
 
-    /// A container that stays would go on with files that the project no longer sees.
+    /// A container that stays sees neither the project's new files nor its services' names.
     void checkOtherUser(const DockerContainer &other)
     {
+        for (const QString &network : other.networks) {
+            if (usedNetworks.contains(network))
+                plan.differences +=
+                    "The container " + other.name + " would no longer share the network " + network;
+        }
         for (const VolumeCopy &copy : plan.volumes + plan.directories) {
             const auto overlaps = [&copy](const Mount &mount) {
                 return isPathWithin(mount.source, copy.source) ||

@@ -75,6 +75,9 @@ DockerContainer containerFrom(const QJsonObject &json)
         {"command", stringsAt(json, "Config.Cmd").join(u' ')},
         {"entrypoint", stringsAt(json, "Config.Entrypoint").join(u' ')},
         {"healthcheck.test", stringsAt(json, "Config.Healthcheck.Test").join(u' ')}};
+    out.networks = kube::objectAt(json, "NetworkSettings.Networks").keys();
+    out.networks.removeIf(
+        [](const QString &name) { return matchesWhole(name, "bridge|host|none"); });
     const QJsonObject bindings = kube::objectAt(json, "HostConfig.PortBindings");
     for (const QString &port : bindings.keys()) {
         for (const QJsonObject &each : kube::objectsAt(bindings, port.toStdString()))

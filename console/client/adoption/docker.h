@@ -34,6 +34,7 @@ struct DockerContainer {
     compose::Variables settings; ///< by their keys in a Compose file; a list's items are joined
     QStringList ports;           ///< ADDRESS:PUBLISHED:TARGET/PROTOCOL
     QList<Mount> mounts;
+    QStringList networks; ///< without Docker's built-in ones
     QString hostnameFile; ///< Docker's; empty before the first start
 };
 

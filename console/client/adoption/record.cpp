@@ -2,6 +2,7 @@
 #include "console/client/adoption/record.h"
 
 #include "console/client/definition/record.h"
+#include "console/client/project/unfinished_adoption.h"
 #include "shared/base/string_utils.h"
 
 namespace qd::adoption {
@@ -9,7 +10,9 @@ namespace qd::adoption {
 QJsonObject encodeRecord(const Record &record, const QString &application)
 {
     QJsonObject stored{{"apiVersion", "v1"}, {"kind", "ConfigMap"}};
-    kube::setAt(stored, "metadata.name", QString("quarterdeck." + application + ".adoption"));
+    kube::setAt(stored, "metadata.name", project::adoptionRecordName(application));
+    if (record.stage == stage::kCopying || record.stage == stage::kCopied)
+        kube::setEntry(stored, "metadata.annotations", project::kUnfinishedAdoption, "true");
     const QByteArray text = kube::toCompactJson(api::toMap(record).toJsonObject());
     kube::setAt(stored, "data.record", QString::fromUtf8(text));
     return stored;

@@ -89,8 +89,8 @@ class Adopt(BothSidesCase):
         self.assertIn("with -p: refused", self.sh("qdctl compose adopt -p refuesd", 1))
         self.assertIn("refused-web-1:/data is mounted, but not in the files",
                       self.sh("sed s,:/data,:/moved, compose.yaml >new.yaml; qdctl compose adopt -f new.yaml", 1))
-        self.sh("docker run -d --name guest -v refused_data:/data busybox sleep 1000")
-        self.assertIn("guest would no longer share", self.sh("qdctl compose adopt", 1))
+        self.sh("docker run -d --name guest --network refused_default -v refused_data:/data busybox sleep 1000")
+        self.assertRegex(self.sh("qdctl compose adopt", 1), "guest .* network refused_default; .* refused-web-1:/data")
         self.sh(f"docker rm -f guest; docker exec {self.web} truncate -s 8000G /data/sparse")
         self.assertIn("not enough disk space", self.sh("qdctl compose adopt", 1).lower())
         self.assertEqual((self.sh(process), self.state()), (before, "running always"))
@@ -114,6 +114,7 @@ class Adopt(BothSidesCase):
         self.start("killed", SIMPLE)
         for step in ("VERB=update AT=1", "VERB=stop AT=1", "VERB=ps AT=2"):
             self.sh(f"{step} THEN='kill -KILL $PPID' qdctl compose adopt", 137)
+            self.assertIn("is unfinished", self.sh("qdctl compose up", 1))
         self.sh("mkfifo log; qdctl compose adopt >log 2>&1 & { grep -q Deployment/web; kill -KILL $!; } <log; wait")
         self.assert_adopts()
 
