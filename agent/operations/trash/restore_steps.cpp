@@ -348,8 +348,13 @@ Task<> advanceRestore(operations::Context context, const Catalog *catalog, QStri
         after.step = Restore::Failed;
     else if (after.message == before->message)
         co_return {};
-    if (after.step == Restore::Failed && volumes::findReplacement(context, run.replacementId()))
-        QD_CO_TRY(co_await volumes::endPreparation(context, run.replacementId(), performed));
+    if (after.step == Restore::Failed && !after.replacing.isEmpty()) {
+        // This node's replica may still lack the record that this step has stored.
+        const auto ended =
+            co_await volumes::endPreparation(context, run.replacementId(), performed);
+        if (!ended && ended.error().code != code::keyNotFound)
+            co_return ended;
+    }
     const qint64 ttl = after.step == Restore::Done ? kOutcomeSeconds : kRetentionSeconds;
     QD_CO_TRY(co_await catalog->restores.put(id, after, index, ttl));
     if (after.step == Restore::Done)

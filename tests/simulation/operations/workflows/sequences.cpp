@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/operations/backup/service.h"
 #include "agent/operations/deployments/service.h"
+#include "agent/operations/trash/engine/records.h"
 #include "agent/operations/trash/service.h"
 #include "agent/operations/volumes/assignment.h"
 #include "agent/operations/volumes/replacements.h"
@@ -153,6 +154,30 @@ class RestoreGuards final : public Scenario {
         co_return {};
     }
 
+    /// The item is missing, and the leader learns that before its replica has the replacement.
+    static Task<> failAheadOfTheReplica()
+    {
+        const trash::Item item{"0123456789ab", trash::reason::kMoved, "blog/db"};
+        trash::Restore restore{.name = item.name, .items = {{currentCopy().machineId, item}}};
+        restore.step = trash::Restore::Volumes;
+        restore.replacing += item.id;
+        const auto isStored = [key = QString(volumes::kReplacementRoot + u'/' + item.id)] {
+            return world().log.truth.getLocal({key}).has_value();
+        };
+        // It runs after an entry is sent to the replicas, and before the response to its write.
+        world().onEffect = [isStored, leader = world().leader()](int) {
+            world().machines.at(leader).isSlow = !isStored();
+            return true;
+        };
+        QD_CO_TRY(
+            co_await setKey(trash::kRestoreRoot + u'/' + item.id, trash::kFormat.encode(restore)));
+        QD_CO_TRY(co_await until(isStored));
+        world().onEffect = nullptr;
+        co_await sleepFor(std::chrono::seconds(10));
+        expect(pendingDataWork().isEmpty(), "after a failed restore, " + pendingDataWork());
+        co_return {};
+    }
+
     /// Its node was only cut off, and has acknowledged writes meanwhile.
     Task<> restoreWhileTheNodeReturns()
     {
@@ -215,6 +240,7 @@ class RestoreGuards final : public Scenario {
     {
         QD_CO_TRY(co_await updateWithoutRecord());
         QD_CO_TRY(co_await onNode(follower(), replaceWithMissingCopy));
+        QD_CO_TRY(co_await failAheadOfTheReplica());
         co_return co_await restoreWhileTheNodeReturns();
     }
 
