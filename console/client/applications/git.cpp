@@ -3,6 +3,7 @@
 
 #include "console/client/applications/target.h"
 #include "console/client/definition/pipeline.h"
+#include "console/client/definition/relocation.h"
 #include "shared/formats/kube/labels.h"
 #include "shared/formats/kube/status.h"
 #include "shared/formats/kube/yaml.h"
@@ -83,7 +84,7 @@ withCheckout(kubeclient::Client client, definition::Draft draft, Checkout checko
         draft.definition.objects = manifests;
         co_return draft;
     }
-    input->options.profiles = draft.stored.source.compose.profiles;
+    QD_CO_TRY(definition::continueInCheckout(draft, *input));
     QD_CO_TRY_ASSIGN(converted, co_await definition::withCompose(client, draft, *input));
     QD_CO_TRY(require(
         converted->project->builds.isEmpty(),

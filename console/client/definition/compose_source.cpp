@@ -2,6 +2,7 @@
 #include "console/client/definition/compose_source.h"
 
 #include "console/client/compose/loader.h"
+#include "console/client/definition/relocation.h"
 #include "console/client/definition/stored_files.h"
 #include "console/client/deploy/project_origin.h"
 #include "shared/base/invalid.h"
@@ -222,6 +223,9 @@ Result<void> convertCompose(Draft &draft, const ComposeInput &input)
         project->uploads.clear();
     }
     const bool isCheckout = source.origin == origin::kGit; // in a new directory each time
+    if (isCheckout)
+        keepWhatGitLacks(*project, draft.stored.objects);
+    QD_TRY(checkMountsStay(*project, draft.stored));
     deploy::setOrigin(
         project->objects, isCheckout ? deploy::originOf(draft.stored.objects) : project->directory);
     draft.definition.source = source;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/client/definition/pipeline.h"
 
+#include "console/client/definition/kept_record.h"
 #include "console/client/definition/record.h"
 #include "console/client/definition/settings.h"
 #include "console/client/definition/workloads.h"
@@ -8,9 +9,9 @@
 #include "console/client/deploy/project_origin.h"
 #include "console/client/deploy/sources.h"
 #include "console/client/project/selection.h"
+#include "console/client/project/unfinished_adoption.h"
 #include "console/client/session/calls.h"
 #include "shared/formats/kube/labels.h"
-#include "shared/formats/kube/status.h"
 #include "shared/protocol/api/methods/certificates.h"
 #include "shared/protocol/api/methods/ingress.h"
 
@@ -22,24 +23,13 @@ using kubeclient::Client;
 
 namespace {
 
-/// Of the Secret that has the last revision of a project that is down.
-QString keptName(const QString &application)
-{
-    return "quarterdeck." + application + ".settings";
-}
-
 Task<Draft> withKeptSettings(Client client, Draft draft)
 {
-    const Definition &named = draft.definition;
-    const auto secret =
-        co_await client.get(resourceOf(Kind::Secret), named.ns, keptName(named.name));
-    if (!secret && hasReason(secret.error(), "NotFound"))
+    QD_CO_TRY_ASSIGN(revision, co_await keptRevision(client, draft.stored.ns, draft.stored.name));
+    if (revision->record.isEmpty())
         co_return draft;
-    auto revision = secret.and_then(deploy::decodeRevision);
-    QD_CO_TRY(revision);
-    revision->application.name = named.name;
     QD_CO_TRY_ASSIGN(kept, definitionIn({*revision}));
-    co_return Draft{*kept, *kept, {}, *secret};
+    co_return Draft{*kept, *kept, {}, revision->record};
 }
 
 /// Earlier releases scaled only the live workloads.
@@ -70,6 +60,39 @@ Task<> amend(Client client, deploy::Revision revision)
     if (!replaced)
         co_return fail(replaced.error().during("Cannot store the settings"));
     co_return {};
+}
+
+/// After a pull, the images that a project had before `down` are no longer wanted.
+Task<> forgetKeptImages(Client client, deploy::Plan pulled)
+{
+    auto kept = co_await keptRevision(client, pulled.application.ns, pulled.application.name);
+    QD_CO_TRY(kept);
+    const auto wasPulled = [&pulled](StringMap::iterator pin) {
+        return std::ranges::any_of(pulled.changes, [&pin](const Change &change) {
+            return pin.key().startsWith(deploy::imageKey(change.object, {}));
+        });
+    };
+    if (kept->application.images.removeIf(wasPulled) > 0)
+        QD_CO_TRY(co_await amend(client, *kept));
+    co_return {};
+}
+
+/// RabbitMQ and others keep their data under the host name. The pods of an earlier release get a
+/// lasting one only when they are replaced anyway.
+void giveFormHostname(Draft &draft)
+{
+    Definition &definition = draft.definition;
+    const qsizetype index = applications::indexOfWorkload(definition.objects, definition.name);
+    const QJsonObject pod = deploy::podOf(definition.objects.value(index));
+    const auto isUnchanged = [&pod](const QJsonObject &stored) {
+        QJsonObject old = deploy::podOf(stored);
+        setAt(
+            old, "spec.imagePullSecrets", valueAt(pod, "spec.imagePullSecrets")); // from a setting
+        return old == pod;
+    };
+    if (definition.source.kind == u"form" && !arrayAt(pod, "spec.volumes").isEmpty() &&
+        std::ranges::none_of(draft.stored.objects, isUnchanged))
+        setAt(definition.objects[index], "spec.template.spec.hostname", definition.name);
 }
 
 /// Names the settings that make the application differ from the source that is being deployed.
@@ -118,6 +141,9 @@ Task<Draft> open(Client client, ComposeInput input)
 
 Task<Draft> withCompose(Client client, Draft draft, ComposeInput input)
 {
+    if (draft.last.number == 0)
+        QD_CO_TRY(co_await project::refuseUnfinishedAdoption(
+            client, draft.definition.ns, draft.definition.name));
     QD_CO_TRY_ASSIGN(
         isNew,
         co_await deploy::hasDockerDefaults(client, draft.definition.ns, draft.definition.name));
@@ -150,6 +176,9 @@ Task<Draft> withBuiltImages(session::Client &session, Draft draft)
 Task<Proposal> propose(Client client, Draft draft)
 {
     QD_CO_TRY_ASSIGN(held, settle(draft));
+    QD_CO_TRY_ASSIGN(completed, co_await withReturningServices(client, draft));
+    draft = *completed;
+    giveFormHostname(draft);
     const Definition &definition = draft.definition;
     auto rendered = render(definition);
     if (!rendered && draft.project &&
@@ -176,7 +205,8 @@ Task<Proposal> propose(Client client, Draft draft)
         return held->contains(deploy::nameOf(change.object)) ||
                isUnselected(project::serviceOf(change.object));
     });
-    if (!draft.kept.isEmpty()) // the revision, which comes first, takes over
+    if (!draft.kept.isEmpty() &&
+        draft.services.isEmpty()) // the revision, which comes first, takes over
         plan->changes.append({Change::Delete, draft.kept, draft.kept});
     plan->warnings += draft.warnings + rendered->warnings + storeIn(plan->application, definition);
     plan->warnings.removeDuplicates();
@@ -255,6 +285,8 @@ Task<deploy::Deployment> execute(Executor executor, Proposal proposal, deploy::O
                              *executor.helm, *plan, proposal.helm, options, executor.observer);
     auto ended = co_await running;
     QD_CO_TRY(ended);
+    if (options.pullsNewest && options.onlyPrepares && ended->hasSucceeded())
+        QD_CO_TRY(co_await forgetKeptImages(client, *plan));
     ended->notes = plan->warnings + ended->notes;
     if (ended->backup.isEmpty()) // only files have changed
         ended->backup = options.takenBackup;
@@ -277,39 +309,6 @@ Task<> recordReplicas(Client client, Draft draft, QString service, qint64 replic
     setAt(app.objects[index], "spec.replicas", replicas);
     storeIn(app, draft.definition);
     co_return co_await amend(client, draft.last);
-}
-
-Task<deploy::Plan>
-planRemoval(Client client, deploy::Application app, deploy::Removal removal, bool isTemporary)
-{
-    auto plan = co_await deploy::planRemoval(client, app, removal);
-    if (!plan || app.source != u"compose" || removal.deletesVolumes)
-        co_return plan;
-    const bool hasClaims = std::ranges::any_of(plan->changes, [](const Change &change) {
-        return stringAt(change.object, "kind") == deploy::claimResource().kindName;
-    });
-    if (!hasClaims && !isTemporary)
-        co_return plan;
-    const auto draft = co_await open(client, app.ns, app.name);
-    if (!draft && draft.error().code == code::badInput) { // it must still be possible to remove it
-        plan->warnings += "The settings are not kept: " + draft.error().text();
-        co_return plan;
-    }
-    QD_CO_TRY(draft);
-    const bool exists = plan->changes.removeIf([&app](const Change &change) {
-        return deploy::nameOf(change.object) == "Secret/" + keptName(app.name);
-    }) > 0;
-    Settings lasting = draft->definition.settings;
-    lasting.variables.removeIf([](const Variable &each) { return each.setBy == setter::kShell; });
-    if (draft->last.number == 0 || (!exists && rowsOf(lasting).isEmpty()))
-        co_return plan;
-    deploy::Application last = draft->last.application;
-    plan->warnings += storeIn(last, draft->definition);
-    QJsonObject secret = deploy::encodeRevision(last, 0);
-    secret["metadata"] = QJsonObject{{"namespace", app.ns}, {"name", keptName(app.name)}};
-    setEntry(secret, "metadata.annotations", deploy::kOwnerAnnotation, draft->definition.key());
-    plan->changes.prepend({Change::Create, secret, {}, secret});
-    co_return plan;
 }
 
 } // namespace qd::definition

@@ -4,6 +4,7 @@
 #include "console/client/project/file_tool.h"
 #include "console/client/project/upload_history.h"
 #include "shared/async/file_worker.h"
+#include "shared/base/string_utils.h"
 #include "shared/formats/kube/json.h"
 #include "shared/formats/kube/upload_mark.h"
 #include "shared/os/files.h"
@@ -46,6 +47,15 @@ Result<void> scanSource(
     };
     if (access(qPrintable(source.source), F_OK) != 0 && errno == ENOENT)
         return {};
+    // A checkout has only the placeholder of an ignored directory, which counts as empty too.
+    if (!source.isWritable && QFileInfo(source.source).isDir()) {
+        const auto names = compose::localFiles().list(source.source);
+        const auto isPlaceholder = [](const QString &name) {
+            return matchesWhole(name, R"(\.(gitkeep|gitignore|keep))");
+        };
+        if (names && std::ranges::all_of(*names, isPlaceholder))
+            return {};
+    }
     return resultOf(
         tree::scan(source.source.toStdString(), root, add, directory.toStdString() + "/.git"));
 }

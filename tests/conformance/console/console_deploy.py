@@ -187,6 +187,7 @@ class Deploying(KubeCase, DeployCase):
         pod = wait_for(lambda: [each["spec"] for each in self.api.list("Pod") if "96Mi" in json.dumps(each)],
                        60, "a pod")[0]
         self.assertEqual(pod["containers"][0]["readinessProbe"]["httpGet"]["path"], "/up")
+        self.assertEqual(pod["hostname"], "site")
         self.assertIn("httpd", pod["containers"][0]["command"][-1])
         self.assertEqual(pod["imagePullSecrets"], [{"name": "site-registry-login"}])
         self.api.patch("Deployment", "site", {"spec": {"replicas": 0}})

@@ -104,6 +104,21 @@ class Settings(DefinitionCase):
         self.assertEqual(self.sh("typo", "cat /one.conf /conf/*"), "second+row+new")
 
     @proves()
+    def test_settings_stay_with_kept_data_until_their_source_changes(self) -> None:
+        web = {**WEB, "volumes": ["./media:/media:ro"]}
+        self.write("parts", web=web, db=WEB)
+        media = Path(self.file("parts/media/film", "x" * 2**20))
+        self.compose("parts", "up")
+        self.app("env", "parts", "-s", "web", "KEY=set", "MODE=fast")
+        self.compose("parts", "down", "-v")
+        self.write("parts", web={**web, "environment": {"KEY": "edited"}}, db=WEB)
+        media.rename(media.with_name(".gitkeep"))
+        self.compose("parts", "up", "db")
+        self.assertIn("web.env.KEY ends", self.compose("parts", "up"))
+        self.assertEqual(self.sh("parts", "echo $KEY $MODE /media/*"), "edited fast /media/film")
+        self.assertIsNone(self.api.get("Secret", "quarterdeck.parts.settings", "parts"))
+
+    @proves()
     def test_a_backup_precedes_the_upload(self) -> None:
         self.write("large", web={**WEB, "volumes": ["./data:/data"]})
         self.file("large/data/padding", "x" * 2**20)

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/client/definition/bundle.h"
 #include "console/client/definition/domains.h"
+#include "console/client/definition/relocation.h"
 #include "console/client/definition/summary.h"
 #include "console/client/definition/workloads.h"
 #include "shared/os/replace_file.h"
@@ -60,10 +61,12 @@ struct Shop {
             deploy::decodeRevision(deploy::encodeRevision(*app, int(history.size()) + 1)).value());
         return {};
     }
-    Result<void> up(const ComposeInput &input, const QStringList &services = {})
+    Result<void> up(ComposeInput input, const QStringList &services = {})
     {
         Draft draft = open();
         draft.services = services;
+        if (input.source.origin == origin::kGit)
+            QD_TRY(continueInCheckout(draft, input));
         QD_TRY(convertCompose(draft, input));
         return record(draft);
     }
@@ -218,6 +221,38 @@ private Q_SLOTS:
             !writeBundle(defined, shop.root.filePath("out")));
         defined.source.compose.files.last().path = "/a/../../escaped";
         QVERIFY(!writeBundle(defined, shop.root.filePath("other")));
+    }
+
+    void aCheckoutKeepsOrNamesWhatGitLacks()
+    {
+        Shop shop;
+        const QString text = kWeb + "    volumes: ['./key:/key:ro', './data:/data']\n";
+        const QString more = "services: {web: {image: 'web:2'}}";
+        ComposeInput first = shop.files(
+            "a", {{"compose.yaml", text},
+                  {"prod.yaml", more},
+                  {"prod.env", "KEY=real"},
+                  {"key", "k"},
+                  {"data/db", "rows"}});
+        first.options.files = QStringList{"compose.yaml", "prod.yaml"};
+        first.options.envFiles += "prod.env";
+        QVERIFY(
+            QFile::setPermissions(shop.root.filePath("a/key"), QFile::ReadOwner) && shop.up(first));
+        QVERIFY(shop.up(shop.commit(text)).error().text().contains("lacks prod.yaml"));
+        shop.files("1", {{"prod.yaml", more}, {".env", "KEY=example"}});
+        QVERIFY(shop.up(shop.commit(text)).error().text().contains("lacks key"));
+        shop.files("1", {{"key", "k"}});
+        QVERIFY(shop.up(shop.commit(text)));
+        QCOMPARE(shop.objects(), shop.objects(1));
+    }
+
+    void anAbsoluteMountCannotSwitchToOtherData()
+    {
+        Shop shop;
+        const QString text = kWeb + "    volumes: ['" + shop.root.filePath("a/data") + ":/d']\n";
+        QVERIFY(shop.up(text));
+        QVERIFY(shop.up(shop.commit(text)).error().text().endsWith("mount ./data"));
+        QVERIFY(shop.up(shop.commit(kWeb + "    volumes: ['./data:/d']\n")));
     }
 
     void inactiveAndUnselectedServicesStay()

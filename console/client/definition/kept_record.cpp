@@ -1,0 +1,121 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/client/definition/kept_record.h"
+
+#include "console/client/definition/pipeline.h"
+#include "console/client/definition/record.h"
+#include "console/client/definition/settings.h"
+#include "shared/formats/kube/image_pins.h"
+#include "shared/formats/kube/status.h"
+#include "shared/protocol/api/app_task.h"
+
+namespace qd::definition {
+
+using namespace kube;
+using deploy::Change;
+using kubeclient::Client;
+
+namespace {
+
+/// Of the Secret that has the last revision of a project that is down.
+QString keptName(const QString &application)
+{
+    return "quarterdeck." + application + ".settings";
+}
+
+/// The pins of images that were adopted from Docker. No node has those under their tags, so the
+/// next `up` would start the old data on whatever the registry has by then.
+StringMap adoptedImages(const Draft &draft, const deploy::Plan &removal)
+{
+    const auto &overrides = draft.definition.settings.overrides;
+    const bool isAdopted =
+        std::ranges::count(overrides, QString(field::kHostname), &Override::field) > 0 ||
+        std::ranges::any_of(removal.changes, [](const Change &change) {
+            return !annotationOf(deploy::podOf(change.before), kImageHoldAnnotation).isEmpty();
+        });
+    StringMap pins = isAdopted ? draft.last.application.images : StringMap();
+    pins.removeIf([](StringMap::iterator pin) { return pin->contains(u' '); }); // from a registry
+    return pins;
+}
+
+} // namespace
+
+Task<deploy::Revision> keptRevision(Client client, QString ns, QString name)
+{
+    const auto secret = co_await client.get(resourceOf(Kind::Secret), ns, keptName(name));
+    if (!secret && hasReason(secret.error(), "NotFound"))
+        co_return deploy::Revision();
+    auto revision = secret.and_then(deploy::decodeRevision);
+    if (revision)
+        revision->application.name = name;
+    co_return revision;
+}
+
+Task<Draft> withReturningServices(Client client, Draft draft)
+{
+    if (!draft.project || draft.stored.source.kind.isEmpty())
+        co_return draft;
+    QD_CO_TRY_ASSIGN(kept, co_await keptRevision(client, draft.stored.ns, draft.stored.name));
+    draft.kept = kept->record;
+    if (draft.kept.isEmpty())
+        co_return draft;
+    const auto isDeployed = [&draft](const QString &name) {
+        return std::ranges::count(draft.last.application.objects, name, deploy::nameOf) > 0;
+    };
+    auto before = definitionIn({*kept});
+    QD_CO_TRY(before);
+    before->objects.removeIf([&](const auto &each) { return isDeployed(deploy::nameOf(each)); });
+    before->settings.domains.clear();
+    draft.warnings += reconcile(draft.definition, *before);
+    for (const auto &[key, pin] : kept->application.images.asKeyValueRange()) {
+        if (!isDeployed(key.section(u' ', 0, 0)) && !draft.images.contains(key))
+            draft.images.insert(key, pin);
+    }
+    co_return draft;
+}
+
+Task<deploy::Plan>
+planRemoval(Client client, deploy::Application app, deploy::Removal removal, bool isTemporary)
+{
+    auto plan = co_await deploy::planRemoval(client, app, removal);
+    if (!plan || app.source != u"compose")
+        co_return plan;
+    const bool returns = isTemporary && !removal.deletesVolumes;
+    if (returns) // its tasks wait for the next deployment
+        plan->changes.removeIf([&app](const Change &change) {
+            return applications::isTaskState(change.object, app.name);
+        });
+    const bool keepsData = std::ranges::any_of(plan->changes, [](const Change &change) {
+        return change.action == Change::Keep &&
+               stringAt(change.object, "kind") == deploy::claimResource().kindName;
+    });
+    if (!returns && !keepsData && removal.externalClaims.isEmpty())
+        co_return plan;
+    const auto draft = co_await open(client, app.ns, app.name);
+    if (!draft && draft.error().code == code::badInput) { // it must still be possible to remove it
+        plan->warnings += "The settings are not kept: " + draft.error().text();
+        co_return plan;
+    }
+    QD_CO_TRY(draft);
+    const bool exists = plan->changes.removeIf([&app](const Change &change) {
+        return deploy::nameOf(change.object) == "Secret/" + keptName(app.name);
+    }) > 0;
+    Settings lasting = draft->definition.settings;
+    lasting.variables.removeIf([](const Variable &each) { return each.setBy == setter::kShell; });
+    QD_CO_TRY_ASSIGN(earlier, co_await keptRevision(client, app.ns, app.name));
+    deploy::Application last = draft->last.application;
+    last.images = earlier->application.images; // of the services that have not returned since
+    last.images.removeIf([&draft](StringMap::iterator pin) {
+        return draft->last.application.images.contains(pin.key());
+    });
+    last.images.insert(adoptedImages(*draft, *plan));
+    if (draft->last.number == 0 || (!exists && rowsOf(lasting).isEmpty() && last.images.isEmpty()))
+        co_return plan;
+    plan->warnings += storeIn(last, draft->definition);
+    QJsonObject secret = deploy::encodeRevision(last, 0);
+    secret["metadata"] = QJsonObject{{"namespace", app.ns}, {"name", keptName(app.name)}};
+    setEntry(secret, "metadata.annotations", deploy::kOwnerAnnotation, draft->definition.key());
+    plan->changes.prepend({Change::Create, secret, {}, secret});
+    co_return plan;
+}
+
+} // namespace qd::definition
