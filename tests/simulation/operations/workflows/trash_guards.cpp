@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/host/trash/item_files.h"
 #include "agent/operations/backup/service.h"
 #include "agent/operations/trash/engine/entries.h"
 #include "agent/operations/trash/service.h"
@@ -11,6 +12,8 @@
 #include "tests/simulation/operations/workflows/data_commands.h"
 #include "tests/simulation/operations/workflows/data_tools.h"
 #include "tests/simulation/operations/workflows/deployments.h"
+
+#include <QFileInfo>
 
 /// What the trash keeps, whatever else its users and its nodes do meanwhile.
 namespace qd::opsim {
@@ -148,6 +151,35 @@ class TrashedFiles final : public TrashScenario {
     }
 };
 
+/// A user has mounted an item of the trash, to look at its files.
+class MountedItem final : public TrashScenario {
+    static Task<> disturbItem(Agent *agent)
+    {
+        const QString state = agent->config.paths.state;
+        const QList<trash::Item> items = trash::loadItems(state).items;
+        expect(!items.isEmpty(), "the trash has no data");
+        const trash::Item item = items.first();
+        const QString place = state + u'/' + trash::locationOf(item);
+        containers().first().mounts.append({item.name, item.volume, {}, place});
+        const auto purged = co_await agent->trash.purge(item.id, "the trash was emptied");
+        expect(!purged && QFileInfo::exists(place), "a mounted item was erased");
+        const auto taken = co_await agent->trash.take(item.id, state + "/taken");
+        expect(!taken && QFileInfo::exists(place), "a mounted item was moved");
+        containers().first().mounts.removeLast();
+        co_return {};
+    }
+
+    Task<> run() override
+    {
+        const api::AppVolumes volumes{"blog", {"db"}};
+        QD_CO_TRY(co_await command(api::kAppRestore, volumes));
+        auto running = until([] { return pendingDataWork().isEmpty() && !containers().isEmpty(); });
+        QD_CO_TRY(co_await running);
+        g_containerProgram = [](const Container &) {}; // it only reads from now on
+        co_return co_await onNode(containers().first().kernel->node, disturbItem);
+    }
+};
+
 enum class Restored { Entry, ClaimOfAnEntry, DisplacedVolumes };
 
 /// One user empties the trash while another's restore waits for the deletion of its namespace.
@@ -217,6 +249,7 @@ class EmptyDuringRestore final : public TrashScenario {
 
 const bool kHasTrashedObjects = addScenario<TrashedObjects>("trash-guards-objects");
 const bool kHasTrashedFiles = addScenario<TrashedFiles>("trash-guards-files");
+const bool kHasMountedItem = addScenario<MountedItem>("trash-guards-mount");
 const bool kHasEmptyBesideEntry =
     addScenario<EmptyDuringRestore<Restored::Entry>>("trash-guards-entry");
 const bool kHasEmptyBesidePart =
