@@ -4,6 +4,7 @@
 #include "agent/cluster/control/node_lookup.h"
 #include "agent/containers/native/instance.h"
 #include "agent/containers/native/log_reader.h"
+#include "agent/containers/native/monitor/log_framer.h"
 #include "shared/async/async.h"
 #include "shared/base/invalid.h"
 #include "shared/formats/kube/pod_output.h"
@@ -66,8 +67,11 @@ readLogPage(const QString &directory, const JournalQuery &query, const StringMap
         const JournalLine entry = reader.line();
         const QString pod = podsByUnit.value(
             entry.unit, QString::fromUtf8(reader.field(kWorkloadPodField)).section(u'/', 1));
-        const QByteArray text = nativeruntime::unframeLine(
-            reader.field("MESSAGE"), reader.field("_LINE_BREAK") != "line-max");
+        QByteArray text = nativeruntime::unframeLine(reader.field("MESSAGE"), false);
+        // A shorter text without a line end is a run's last, which the next run does not continue.
+        if (reader.field("_LINE_BREAK").isEmpty() ||
+            size_t(text.size()) < monitor::LogFramer::kMaxLineBytes)
+            text += '\n';
         page.lines.append({reader.seenUs(), pod, text});
         page.cursor = entry.cursor;
         bytes += pod.size() + text.size();

@@ -36,7 +36,7 @@ class Commands(ComposeCase):
 
     @proves()
     def test_logs_outlast_crashes_and_deployments(self) -> None:
-        crash = "test -e /data/crashed || { touch /data/crashed; echo FATAL >&2; exit 3; }; echo recovered"
+        crash = "test -e /data/crashed || { touch /data/crashed; printf FATAL >&2; exit 3; }; echo recovered"
         self.project("past", db=server(crash, volumes=["data:/data"]),
                      web=server("echo on $NODE", **{"x-quarterdeck-node": "$NODE"}))
         self.compose("up", NODE="node-2")
@@ -126,6 +126,22 @@ class Commands(ComposeCase):
         wait_for(lambda: self.lines() == ["saved"], 10, "its last line")
 
     @proves()
+    def test_up_and_run_keep_the_recorded_source(self) -> None:
+        self.project("kept", web=server(), worker=server(profiles=["night"]))
+        self.write({"tools.yaml": json.dumps({"services": {"tool": server(depends_on=["web"])}})})
+        self.compose("--with-profile", "night", "up")
+        self.compose("up")
+        self.compose("scale", "worker=2")
+        self.compose("stop", "web")
+        self.compose("-f", "compose.yaml", "-f", "tools.yaml", "run", "tool", "true")
+        self.assertRegex(self.compose("ps", "-q"), r"^web-\S+\n(worker-\S+\n){2}$")
+        exported = Path(self.cluster.dir, "exported")
+        self.cluster.ctl("app", "export", "kept", str(exported))
+        index = "".join(path.read_text() for path in exported.glob("quarterdeck*"))
+        self.assertIn("night", index)
+        self.assertNotIn("tools.yaml", index)
+
+    @proves()
     def test_queries_and_refusals(self) -> None:
         self.project("asked", web=server(command="sleep 1000", stop_grace_period="10m", volumes=["data:/data"]))
         self.compose("--ansi", "never", "up", "--quiet-pull")
@@ -164,7 +180,7 @@ class AsDocker(BothSidesCase):
             side.run("restart", "web")
             side.observe("web", "echo $V; cat /data/made")
             run("tool")
-            run("tool", "--help")
+            run("tool", "--detach")
             run("--entrypoint", "echo 'a  b'", "tool")
         self.assertEqual(self.compare("once", scenario)[0], (4, "row\na\n"))
 
