@@ -284,6 +284,20 @@ Result<void> applyFileAccess(const QString &directory, const ProjectedFiles &fil
     return {};
 }
 
+/// Whether a Compose service has mounted a part of this version. Its pod serves from it until the
+/// next one is ready, and again after a rollback.
+bool isVersionMounted(const QJsonObject &pod, const QString &version)
+{
+    if (composepod::serviceOf(pod).isEmpty())
+        return false;
+    const QByteArray source = '/' + version.toUtf8() + '/';
+    const QByteArray target = stringAt(pod, "metadata.uid").toUtf8() + "/subpaths/";
+    return std::ranges::any_of(
+        readOrEmpty("/proc/self/mountinfo").split('\n'), [&](const QByteArray &line) {
+            return line.contains(source) && line.contains(target) && !line.contains("//deleted");
+        });
+}
+
 /// The layout of Kubernetes, on which programs that watch their configuration rely: each name is a
 /// link into "..data", which is a link to the current version.
 Result<void>
@@ -292,7 +306,8 @@ writeProjection(const QString &root, const ProjectedFiles &files, const QJsonObj
     const auto at = [&root](const QString &name) { return nativePath(root + u'/' + name); };
     const QString version = versionName(files);
     if (QFileInfo(QFileInfo(root + "/..data").symLinkTarget()).fileName() != version) {
-        QD_TRY(writeVersion(root + u'/' + version, files, pod));
+        if (!QFileInfo::exists(root + u'/' + version) || !isVersionMounted(pod, version))
+            QD_TRY(writeVersion(root + u'/' + version, files, pod));
         unlink(at("..data_tmp").constData());
         if (symlink(nativePath(version).constData(), at("..data_tmp").constData()) != 0 ||
             rename(at("..data_tmp").constData(), at("..data").constData()) != 0)
@@ -314,7 +329,7 @@ writeProjection(const QString &root, const ProjectedFiles &files, const QJsonObj
             continue;
         if (entry.isSymLink())
             unlink(at(entry.fileName()).constData());
-        else if (entry.fileName().startsWith(u".."))
+        else if (entry.fileName().startsWith(u"..") && !isVersionMounted(pod, entry.fileName()))
             QDir(entry.filePath()).removeRecursively();
     }
     return {};

@@ -167,6 +167,9 @@ void Workload::addObject(const QString &kind, const QString &id, QJsonObject obj
     kube::setEntry(object, "metadata.labels", kServiceLabel, name);
     if (context.hasDockerDefaults && (kind == u"Service" || kind == u"PersistentVolumeClaim"))
         kube::setEntry(object, "metadata.annotations", kube::switchKeyOf("docker-defaults"), "on");
+    // For a user who cannot read the cluster's default.
+    if (context.actsAsDockerHost && kind == u"Service")
+        kube::setEntry(object, "metadata.annotations", kube::switchKeyOf("docker-host"), "on");
     context.project.objects += object;
 }
 

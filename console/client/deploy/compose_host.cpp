@@ -84,6 +84,19 @@ storedClaims(kubeclient::Client client, QString ns, QStringList partners)
     co_return stored;
 }
 
+/// A user who sees no namespaces continues as the namespace's projects were deployed.
+Task<bool> hasDockerHost(kubeclient::Client client, QString ns, QList<QJsonObject> namespaces)
+{
+    const auto isOn = [](const QJsonObject &each) { return kube::isAdopted(each, "docker-host"); };
+    for (const QJsonObject &each : std::as_const(namespaces)) {
+        if (stringAt(each, "metadata.name") == u"kube-system")
+            co_return isOn(each);
+    }
+    auto listing = client.list(kube::resourceOf(kube::Kind::Service), {.ns = ns});
+    QD_CO_TRY_ASSIGN(services, co_await listing);
+    co_return std::ranges::any_of(services->items, isOn);
+}
+
 } // namespace
 
 Task<std::shared_ptr<const compose::Host>>
@@ -97,10 +110,8 @@ composeHost(kubeclient::Client client, QString ns, bool hasLocalPaths)
         co_return std::shared_ptr<const compose::Host>();
     QD_CO_TRY(claims);
     compose::Host host{.claims = *claims, .hasLocalPaths = hasLocalPaths};
-    host.isAdopted = std::ranges::any_of(*namespaces, [](const QJsonObject &each) {
-        const QString name = stringAt(each, "metadata.name");
-        return name == u"kube-system" && kube::isAdopted(each, "docker-host");
-    });
+    QD_CO_TRY_ASSIGN(isAdopted, co_await hasDockerHost(client, ns, *namespaces));
+    host.isAdopted = *isAdopted;
     QD_CO_TRY_ASSIGN(nodes, co_await visibleObjects(client, resourceOf(Kind::Node)));
     for (const QJsonObject &node : std::as_const(*nodes))
         host.nodes += compose::HostNode{

@@ -58,6 +58,13 @@ class Services(DataCase):
         self.compose("up")
         wait_for(lambda: self.shell("app", "stat -c '%a %u' /key; cat /tls/key") == "644 0\nsecret", 20, "the new mode")
         self.assertEqual(self.names("Pod"), before)
+        # An update changes the Secret while the old pod still serves. The last change shows that both have arrived.
+        data = self.api.get("Secret", "app-files", self.ns)["data"]
+        self.api.patch("Secret", "app-files", {"data": {"0": "bmV3"}}, self.ns)
+        self.assertEqual(self.shell("app", "cat /tls/key"), "secret")
+        access = {"annotations": {"quarterdeck/file-access": '{"0/key": [256, 0, 0]}'}}
+        self.api.patch("Secret", "app-files", {"data": data, "metadata": access}, self.ns)
+        wait_for(lambda: self.shell("app", "stat -c %a /tls/key; cat /tls/key") == "400\nsecret", 20, "the rollback")
 
     @proves()
     def test_init_shares_the_output_and_passes_on_signals_and_the_status(self) -> None:
@@ -129,6 +136,7 @@ class Sharing(DataCase):
                                       ("three", "two", "two"), ("three", "app.one.", "one")):
             self.assertEqual(self.seen_by(client, f"wget -qO- http://{name}/hostname").strip(), f"{project}-app-1")
         self.assertIn("bad address", self.seen_by("three", "wget http://one.three.svc.cluster.local. 2>&1 || true"))
+        self.assertIn("two-app-1", self.run_in("one", "run", "--rm", "app", "wget", "-qO-", "http://two/hostname"))
         self.assertIn("ndots:1", self.seen_by("one", "cat /etc/resolv.conf"))
 
     @proves()
@@ -148,6 +156,8 @@ class Sharing(DataCase):
             run = self.kubectl("-n", "team", "create", "-f", "-", stdin=json.dumps(each), check=False,
                                kubeconfig=os.path.join(self.cluster.dir, "shop/kubeconfig"))
             self.assertIn(refusal, run.stderr)
+        self.run_in("team", "up")
+        self.assertIn("Service/app: unchanged", self.run_in("team", "--kubeconfig", "kubeconfig", "up"))
         self.run_in("team", "down", "-v")
         refused = self.cluster.ctl("access", "invite", "late", "--role", "operator", "--namespace", "two", check=False)
         self.assertIn("shared claims", refused.stderr)

@@ -49,8 +49,8 @@ std::optional<Key>
 SharedNetworks::find(const State &state, const Key &client, const Name &name) const
 {
     auto own = m_byService.find(client);
-    if (own == m_byService.end() && client.name.endsWith(u"-run")) // from `compose run`
-        own = m_byService.find({client.kind, client.ns, client.name.section(u'-', 0, -2)});
+    if (own == m_byService.end() && client.name.endsWith(u".run")) // from `compose run`
+        own = m_byService.find({client.kind, client.ns, client.name.section(u'.', 0, -2)});
     if (own == m_byService.end())
         return std::nullopt;
     std::set<std::pair<QString, Key>> byAge;
