@@ -91,7 +91,8 @@ Result<void> PodWorker::applyComposeOptions(ContainerPlan &plan) const
     if (hasOwnInit(m_machine.pod())) {
         const QString init = QStringLiteral("/.quarterdeck-init");
         const QJsonObject program{{"path", m_services.layout.monitorProgram}};
-        plan.mounts.append({.volume = {{"hostPath", program}}, .target = init, .readOnly = true});
+        plan.mounts.append(
+            {.volume = {{"name", init}, {"hostPath", program}}, .target = init, .readOnly = true});
         plan.launch.process.arguments = QStringList{init, "init"} + plan.launch.process.arguments;
     }
     const QJsonObject options = composepod::optionsOf(m_machine.pod());
