@@ -7,6 +7,7 @@
 #include "shared/base/invalid.h"
 #include "shared/formats/kube/cluster_defaults.h"
 #include "shared/formats/kube/compose_options.h"
+#include "shared/formats/kube/compose_sharing.h"
 #include "shared/formats/kube/image_pins.h"
 #include "shared/formats/kube/labels.h"
 #include "shared/formats/kube/quantity.h"
@@ -370,6 +371,13 @@ QStringList externalClaimsOf(const QList<QJsonObject> &objects)
 void keepClaims(Plan &plan, const Removal &removal)
 {
     for (Change &change : plan.changes) {
+        if (!kube::sharing::holderOf(change.object).isEmpty())
+            continue; // a link has no data to keep
+        if (const QString users = kube::annotationOf(change.object, kube::sharing::kWith);
+            !users.isEmpty() && change.action == Change::Delete) {
+            change.action = Change::Keep;
+            plan.warnings += nameOf(change.object) + " is kept, because it is shared with " + users;
+        }
         const QString name = stringAt(change.object, "metadata.name");
         const bool isExternal = removal.externalClaims.contains(name);
         if (stringAt(change.object, "kind") == claimResource().kindName &&

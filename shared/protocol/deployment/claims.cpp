@@ -2,6 +2,7 @@
 #include "shared/protocol/deployment/claims.h"
 
 #include "shared/formats/kube/compose_pod.h"
+#include "shared/formats/kube/compose_sharing.h"
 #include "shared/formats/kube/labels.h"
 #include "shared/formats/kube/pod.h"
 
@@ -97,11 +98,17 @@ Task<> findClaims(Target *target, Order order, Execution *run)
             return target->namespaceOf(change.object) == record.ns &&
                    concernsClaim(change, claim, goesBack);
         };
-        if (stringAt(claim, "spec.volumeName").isEmpty() ||
+        const QString holder = kube::sharing::holderOf(claim);
+        if ((stringAt(claim, "spec.volumeName").isEmpty() && holder.isEmpty()) ||
             std::ranges::none_of(order.plan.changes, concerns))
             continue;
         const QString name = stringAt(claim, "metadata.name");
-        if (const QString owner = ownerOf(claim);
+        if (const QString users = kube::annotationOf(claim, kube::sharing::kWith);
+            !users.isEmpty() && (goesBack || order.options.restoresData))
+            co_return fail(
+                code::conflict, "Cannot restore " + name +
+                                    " with a deployment, because it is shared with " + users);
+        if (const QString owner = holder.isEmpty() ? ownerOf(claim) : holder.section(u'/', 0, 0);
             owner.isEmpty() || owner == record.ns + u'/' + record.name)
             run->claims += name;
         else

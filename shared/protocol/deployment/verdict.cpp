@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "shared/formats/kube/compose_pod.h"
 #include "shared/protocol/deployment/steps.h"
 
 namespace qd::deploy {
@@ -8,6 +9,8 @@ using kube::stringAt;
 
 /// Many programs exit once or twice until their database accepts connections.
 constexpr int kMaxCrashes = 3;
+/// With Docker's back-off, these take about as long.
+constexpr int kMaxComposeCrashes = 8;
 /// For a pod that cannot be scheduled or created.
 constexpr qint64 kMaxFailingMs = 60'000;
 
@@ -79,8 +82,10 @@ Result<bool> judge(Execution &run, QList<Observation> &seen, qint64 settleMs, qi
         wait.failingSinceMs, nowMs);
     if (causes.isEmpty())
         return readyMs >= settleMs;
+    const int maxCrashes =
+        kube::composepod::serviceOf(worst.pod).isEmpty() ? kMaxCrashes : kMaxComposeCrashes;
     const bool isHopeless =
-        worst.crashes - wait.excusedCrashes >= kMaxCrashes || failingMs >= kMaxFailingMs;
+        worst.crashes - wait.excusedCrashes >= maxCrashes || failingMs >= kMaxFailingMs;
     if (worst.status.state == Status::Failed ||
         (isHopeless && run.deployment.options.rollsBack && !run.isRollingBack()))
         return fail(kUnhealthy, causes.first());
