@@ -67,6 +67,17 @@ QMap<QString, qint64> ulimitCeilings(bool mayRaise)
     return ceilings;
 }
 
+/// A container takes only the network from a sandbox, which is ready by then.
+nativeruntime::SandboxAccess withOwnNamespaces(
+    nativeruntime::SandboxAccess access, const QJsonObject &pod, const PodPaths &paths)
+{
+    access.readyHook.clear();
+    access.ipcNamespacePath = paths.ipcNamespace();
+    access.usesHostIpc = boolAt(pod, "spec.hostIPC");
+    access.usesHostPids = boolAt(pod, "spec.hostPID");
+    return access;
+}
+
 } // namespace
 
 /// Few services use Docker's resolver, so a failure does not stop the pod.
@@ -126,7 +137,7 @@ Result<nativeruntime::SandboxAccess> PodWorker::networkAccess() const
         nativeruntime::SandboxAccess access = m_sandbox->access();
         if (boolAt(options, "noNetwork"))
             access.namespacePath.clear();
-        return access;
+        return withOwnNamespaces(access, m_machine.pod(), m_paths);
     }
     for (const ObjectPtr &pod : objects().inNamespace(Kind::Pod, m_key.ns)) {
         if (pod->deleting || composepod::serviceOf(pod->json.only(
@@ -135,7 +146,7 @@ Result<nativeruntime::SandboxAccess> PodWorker::networkAccess() const
         for (const nativeruntime::Instance *instance : m_node.runtime.podContainers(pod->uid)) {
             const auto &member = instance->record().pod;
             if (instance->status().pid != 0 && !member->access.namespacePath.isEmpty())
-                return member->access;
+                return withOwnNamespaces(member->access, m_machine.pod(), m_paths);
         }
     }
     return fail(

@@ -470,10 +470,6 @@ Task<> PodWorker::start(Action action)
     run.launch = plan->launch;
     run.launch.mounts = *mounts;
     run.sandbox.network = QLatin1String(m_usesHostNetwork ? "host" : "pod");
-    access->readyHook.clear();
-    access->ipcNamespacePath = m_paths.ipcNamespace();
-    access->usesHostIpc = boolAt(pod, "spec.hostIPC");
-    access->usesHostPids = boolAt(pod, "spec.hostPID");
     access->pidNamespacePath = *pids;
     run.pod =
         withNodeStop({m_uid, name, action.attempt, action.failures, m_sandboxId, *access}, pod);
