@@ -5,6 +5,7 @@
 #include "console/client/definition/pipeline.h"
 #include "console/client/project/one_off.h"
 #include "shared/formats/codec/codec.h"
+#include "shared/formats/kube/compose_sharing.h"
 #include "shared/protocol/api/methods/backup.h"
 
 namespace qd::applications {
@@ -21,6 +22,18 @@ QStringList boundClaimsOf(const Target &target)
             names += stringAt(claim, "metadata.name");
     }
     return names;
+}
+
+/// The data of a borrowed volume is backed up and restored with the project that holds it.
+QStringList borrowedVolumeWarnings(const Target &target)
+{
+    QStringList warnings;
+    for (const QJsonObject &claim : target.objectsOf(u"PersistentVolumeClaim")) {
+        if (const QString holder = sharing::holderOf(claim); !holder.isEmpty())
+            warnings +=
+                "The shared volume " + holder + " is only in the backups of its own project";
+    }
+    return warnings;
 }
 
 /// Newest first.
@@ -101,7 +114,11 @@ Response backups(Target *target)
 Response backUp(Target *target)
 {
     const api::AppVolumes request{target->ns, boundClaimsOf(*target)};
-    QD_CO_TRY(require(!request.claims.isEmpty(), target->key() + " has no volumes"));
+    const QStringList borrowed = borrowedVolumeWarnings(*target);
+    QD_CO_TRY(require(
+        !request.claims.isEmpty(),
+        (QStringList(target->key() + " has no volumes") + borrowed).join(". ")));
+    target->warnings += borrowed;
     QD_CO_TRY_ASSIGN(backup, co_await target->call(api::kAppBackup, request, Target::kTransferMs));
     for (const QString &claim : request.claims) {
         if (!backup->volumes.contains(request.ns + u'/' + claim))
@@ -129,6 +146,7 @@ Response restore(Target *target)
         QD_CO_TRY(require(
             !id.isEmpty(), target->warnings.last() + ". To restore the others, name the backup"));
     }
+    target->warnings += borrowedVolumeWarnings(*target);
     const api::AppVolumes request{target->ns, backup->volumes, backup->id};
     QD_CO_TRY_ASSIGN(done, co_await target->call(api::kAppRestore, request, Target::kTransferMs));
     const QString undo = done->message; // empty from a 0.3 agent

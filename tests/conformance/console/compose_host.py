@@ -140,6 +140,14 @@ class Sharing(DataCase):
         self.assertIn("ndots:1", self.seen_by("one", "cat /etc/resolv.conf"))
 
     @proves()
+    def test_2_a_backup_names_the_volumes_that_it_lacks(self) -> None:
+        self.write({"password": "correct horse"})
+        self.cluster.ctl("backup", "target", f"{self.cluster.dir}/backups",
+                         "--password-file", f"{self.cluster.dir}/shop/password", timeout=300)
+        said = self.cluster.ctl("app", "backup", "two", check=False, timeout=300).stderr
+        self.assertIn("The shared volume one/library is only in the backups of its own project", said)
+
+    @proves()
     def test_3_a_confined_user_gains_nothing(self) -> None:
         invited = self.cluster.ctl("access", "invite", "team", "--role", "operator", "--namespace", "team")
         self.write({"kubeconfig": invited.stdout})
