@@ -8,6 +8,7 @@
 #include "shared/formats/kube/cluster_defaults.h"
 #include "shared/formats/kube/compose_options.h"
 #include "shared/formats/kube/compose_sharing.h"
+#include "shared/formats/kube/handover.h"
 #include "shared/formats/kube/image_pins.h"
 #include "shared/formats/kube/labels.h"
 #include "shared/formats/kube/quantity.h"
@@ -174,6 +175,32 @@ QStringList postponeRestarts(Application &app, const Application &last)
             "replaces them all"};
 }
 
+/// chooseUpdateOrders() starts from them.
+void inheritHandovers(Application &app, const Application &last)
+{
+    if (app.source != u"compose" && app.source != u"form")
+        return;
+    for (const QJsonObject &old : last.objects) {
+        const auto handover = kube::handoverOf(old);
+        if (!handover)
+            continue;
+        if (const auto own = std::ranges::find(app.objects, nameOf(old), nameOf);
+            own != app.objects.end())
+            kube::setEntry(
+                *own, "metadata.annotations", kube::kHandoverAnnotation, handover->encode());
+    }
+}
+
+/// `compose up --force-recreate` applies a stamp, which the next apply would remove.
+void keepRestartStamp(QJsonObject &object, const QJsonObject &stored)
+{
+    const QString key = QStringLiteral("kubectl.kubernetes.io/restartedAt");
+    const QString stamp = kube::annotationOf(podOf(stored), key);
+    if (!stamp.isEmpty() &&
+        !kube::composepod::serviceOf(kube::objectAt(object, "spec.template")).isEmpty())
+        kube::setEntry(object, "spec.template.metadata.annotations", key, stamp);
+}
+
 /// Reads only what matters to this application.
 Task<UpdateFacts> readUpdateFacts(Client client, Application app, Application last)
 {
@@ -210,6 +237,7 @@ Task<Change> planObject(Survey *cluster, Plan &plan, QJsonObject object)
     QD_CO_TRY_ASSIGN(stored, co_await cluster->lookUp(object, app.name));
     const bool exists = !stored->isEmpty();
     keepPins(object, *stored, app.images);
+    keepRestartStamp(object, *stored);
     Change change{exists ? Change::Update : Change::Create, object, *stored, object};
     if (const QString owner = ownerOf(*stored); exists && kind != u"Namespace") {
         if (owner.isEmpty())
@@ -427,6 +455,7 @@ Task<Plan> plan(Client client, Application application)
     const QStringList postponed = postponeRestarts(application, history->value(0).application);
     auto reading = readUpdateFacts(client, application, history->value(0).application);
     QD_CO_TRY_ASSIGN(facts, co_await reading);
+    inheritHandovers(application, history->value(0).application);
     QD_CO_TRY_ASSIGN(shortfalls, chooseUpdateOrders(application, *facts));
     Plan result{application, {}, postponed + *shortfalls, history->value(0).number};
     Survey cluster(client, application.ns);

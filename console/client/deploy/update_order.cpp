@@ -107,10 +107,12 @@ Result<QStringList> chooseUpdateOrders(Application &app, const UpdateFacts &fact
         const QString obstacle = isShared ? QStringLiteral("it shares a network with a service")
                                           : kube::obstacleToOverlap(pod);
         const bool wantsOverlap = asked.isEmpty() ? isRouted : asked == u"start-first";
+        // A further domain must not displace a port that has worked.
+        const int last = kube::handoverOf(object).value_or(kube::Handover()).port;
+        const int port =
+            ports.routed.contains(last) ? last : (ports.routed + ports.others).value(0);
         // In a shared network, the port may be that of a service that waits for this one.
-        const kube::Handover handover{
-            wantsOverlap && obstacle.isEmpty(),
-            isShared ? 0 : (ports.routed + ports.others).value(0)};
+        const kube::Handover handover{wantsOverlap && obstacle.isEmpty(), isShared ? 0 : port};
         kube::setEntry(
             object, "metadata.annotations", kube::kHandoverAnnotation,
             isRouted || handover.startsFirst ? handover.encode()

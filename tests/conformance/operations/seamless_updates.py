@@ -133,6 +133,19 @@ class Updates(IngressCase, BothSidesCase):
         self.assert_stored_once(self.update_and_restart())
 
     @proves()
+    def test_a_domain_with_a_mistyped_port_harms_no_other(self) -> None:
+        self.deploy("typo", labels={}).up("--force-recreate")
+        (pod,) = self.pods()
+        for host, target in ((self.host, "web:80"), ("admin.test", "web:9999")):
+            self.cluster.ctl("app", "domain", "add", "typo", host, "--service", target,
+                             "--option", "ssl-redirect=false")
+        self.assertEqual(self.pods(), {pod})
+        self.assertIn('"port":0', self.api.get("Pod", pod, "typo")["metadata"]["annotations"]["quarterdeck/handover"])
+        self.up("--wait-timeout", "60", environment={"V": "2"})
+        self.wait_pods("app.kubernetes.io/component=web", 1, namespace="typo")
+        self.assertEqual(self.post(), "2")
+
+    @proves()
     def test_an_images_volume_overrides_the_order(self) -> None:
         self.deploy("implied", image="keeper", healthcheck=HEALTH, deploy=START_FIRST)
         self.assert_stored_once(self.update_and_restart())

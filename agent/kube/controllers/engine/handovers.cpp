@@ -72,9 +72,17 @@ void maintainHandovers(const Input &input, Plan &plan)
     const Object &set = *plan.subject;
     if (!plan.actions.empty() || annotationOf(set.json, kHandoverAnnotation).isEmpty())
         return;
+    const auto wanted = handoverOf(set.json);
     for (const auto &[name, pod] : input.index.podsOf(set)) {
-        if (pod.isActive())
-            plan.updateInBulk(pod.object, withHandover(set, pod.object->json));
+        const auto own = handoverOf(pod.object->json);
+        if (!pod.isActive() || own == wanted)
+            continue;
+        // A pod gets a port only when it is created. A mistyped one would otherwise go unnoticed,
+        // and keep the pod unready after its next crash or reboot.
+        const Handover kept{.port = own && wanted && own->port == wanted->port ? own->port : 0};
+        QJsonObject json = pod.object->json;
+        setEntry(json, "metadata.annotations", kHandoverAnnotation, wanted ? kept.encode() : "{}");
+        plan.updateInBulk(pod.object, json);
     }
 }
 
