@@ -4,7 +4,7 @@
 #include "console/client/definition/pipeline.h"
 #include "console/client/definition/record.h"
 #include "console/client/definition/settings.h"
-#include "shared/formats/kube/image_pins.h"
+#include "console/client/project/unfinished_adoption.h"
 #include "shared/formats/kube/status.h"
 #include "shared/protocol/api/app_task.h"
 
@@ -24,17 +24,19 @@ QString keptName(const QString &application)
 
 /// The pins of images that were adopted from Docker. No node has those under their tags, so the
 /// next `up` would start the old data on whatever the registry has by then.
-StringMap adoptedImages(const Draft &draft, const deploy::Plan &removal)
+Task<StringMap> adoptedImages(Client client, deploy::Application app, StringMap pins)
 {
-    const auto &overrides = draft.definition.settings.overrides;
-    const bool isAdopted =
-        std::ranges::count(overrides, QString(field::kHostname), &Override::field) > 0 ||
-        std::ranges::any_of(removal.changes, [](const Change &change) {
-            return !annotationOf(deploy::podOf(change.before), kImageHoldAnnotation).isEmpty();
-        });
-    StringMap pins = isAdopted ? draft.last.application.images : StringMap();
-    pins.removeIf([](StringMap::iterator pin) { return pin->contains(u' '); }); // from a registry
-    return pins;
+    const QString name = project::adoptionRecordName(app.name);
+    const auto record = co_await client.get(resourceOf(Kind::ConfigMap), app.ns, name);
+    if (!record &&
+        (hasReason(record.error(), "NotFound") || hasReason(record.error(), "Forbidden")))
+        co_return StringMap();
+    QD_CO_TRY(record);
+    QD_CO_TRY_ASSIGN(known, co_await deploy::deployments(client, app.ns, app.name));
+    const deploy::Deployment last = known->value(0);
+    const bool hasPulledAll = last.options.pullsNewest && last.options.onlyPrepares &&
+                              !last.isPartial && last.hasSucceeded();
+    co_return hasPulledAll ? StringMap() : pins;
 }
 
 } // namespace
@@ -107,7 +109,8 @@ planRemoval(Client client, deploy::Application app, deploy::Removal removal, boo
     last.images.removeIf([&draft](StringMap::iterator pin) {
         return draft->last.application.images.contains(pin.key());
     });
-    last.images.insert(adoptedImages(*draft, *plan));
+    QD_CO_TRY_ASSIGN(adopted, co_await adoptedImages(client, app, draft->last.application.images));
+    last.images.insert(*adopted);
     if (draft->last.number == 0 || (!exists && rowsOf(lasting).isEmpty() && last.images.isEmpty()))
         co_return plan;
     plan->warnings += storeIn(last, draft->definition);
