@@ -2577,9 +2577,15 @@ interface Api {
         /** Look for newer images of the workload KIND/NAME. Role: operator. */
         images(request?: {ns?: string, name?: string}, node?: string): {items: {container: string, image: string, current: string, latest: string, error: string}[]};
         /** Deploy each new commit of a Git repository, or stop that. Role: operator. */
-        follow(request?: {ns?: string, name?: string, repository?: string, ref?: string, path?: string, schedule?: string, secret?: string, error?: string}, node?: string): {};
+        follow(request?: {ns?: string, name?: string, repository?: string, ref?: string, path?: string, schedule?: string, secret?: string, error?: string, fingerprint?: string}, node?: string): {};
         /** Get the Git repository that an application follows. Role: viewer. */
-        repository(request?: {ns?: string, name?: string}, node?: string): {ns: string, name: string, repository: string, ref: string, path: string, schedule: string, secret: string, error: string};
+        repository(request?: {ns?: string, name?: string}, node?: string): {ns: string, name: string, repository: string, ref: string, path: string, schedule: string, secret: string, error: string, fingerprint: string};
+        /** Update images or run a command on a schedule, or stop that. Role: operator. */
+        schedule(request?: {ns?: string, name?: string, task?: string, schedule?: string, services?: string[], command?: string[], timeoutSeconds?: number, windowMinutes?: number, backup?: boolean, restore?: boolean}, node?: string): {};
+        /** List an application's tasks, or get one with its runs. Role: viewer. */
+        tasks(request?: {ns?: string, name?: string, task?: string}, node?: string): {items: {settings: {ns: string, name: string, task: string, schedule: string, services: string[], command: string[], timeoutSeconds: number, windowMinutes: number, backup: boolean, restore: boolean}, automation: Automation, runs: AutomationRun[]}[]};
+        /** Run a task of an application now. Role: operator. */
+        trigger(request?: {ns?: string, name?: string, task?: string}, node?: string): AutomationRun;
     };
     readonly automation: {
         /** Get an automation's settings and script. Role: operator. */
@@ -2878,6 +2884,12 @@ interface Api {
         set(request?: {name?: string, settings?: string[], runtime?: boolean}, node?: string): {};
         /** Run a command as a transient unit. Role: operator. */
         run(request: Partial<UnitRun>, onLine: (line: any) => void, node?: string): Stoppable;
+    };
+    readonly pod: {
+        /** List the nodes that may have logs of a namespace. Role: viewer. */
+        logNodes(request?: {ns?: string}, node?: string): {items: {id: string, hasPods: boolean, isDown: boolean}[]};
+        /** Read a page of one node's logs of workloads, also of past pods. Role: viewer. */
+        logs(request?: {ns?: string, workloads?: string[], pods?: string[], node?: string, sinceUs?: number, untilUs?: number, cursor?: string, includesCursor?: boolean, newestFirst?: boolean, limit?: number}, node?: string): {lines: {timeUs: number, pod: string, text: string}[], cursor: string, isLast: boolean};
     };
     readonly raft: {
         /** Get every member's Raft status. Role: viewer. */
