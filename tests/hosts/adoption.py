@@ -154,7 +154,8 @@ class Adoption(HostCase):
     def test_03_domains_are_added(self) -> None:
         self.sh("qdctl ingress enable")
         for service, port in (("wordpress", 80), ("reader", 80), ("node-red", 1880)):
-            self.sh(f"qdctl app domain add site {service}.example.org --service {service}:{port}")
+            self.sh(f"qdctl app domain add site {service}.example.org --service {service}:{port} "
+                    "--option ssl-redirect=false")
             self.domains[service] = f"{service}.example.org"
         self.variables["reader", "DB_PASSWORD"] = PASSWORD
         self.assert_all_is_kept()

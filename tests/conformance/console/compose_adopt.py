@@ -77,9 +77,12 @@ class Adopt(BothSidesCase):
         self.start("tags", {**SIMPLE, "services": {"web": web}})
         registry.push(sample_images.image("db:latest", {"/version": "2"}))
         for command, version in (("compose adopt", "1"), ("compose restart", "1"), ("app env tags A=b", "1"),
-                                 ("compose pull; qdctl compose up", "2")):
+                                 ("compose down; qdctl compose up", "1"), ("compose pull; qdctl compose up", "2")):
             self.sh(f"qdctl {command}")
             self.assertEqual(self.sh("qdctl compose exec web cat /version"), version, command)
+        registry.push(sample_images.image("db:latest", {"/version": "3"}))
+        self.sh("qdctl compose pull; qdctl compose down; qdctl compose up")
+        self.assertEqual(self.sh("qdctl compose exec web cat /version"), "3")
 
     @proves()
     def test_a_refusal_stops_nothing(self) -> None:
@@ -102,7 +105,7 @@ class Adopt(BothSidesCase):
         script = f"test -e /.dockerenv -o -e /data/works || {{ echo damaged >/data/row; exit 1; }}; {IDLE}"
         web = SIMPLE["services"]["web"] | {"command": ["sh", "-c", script]}
         self.start("failing", {**SIMPLE, "services": {"web": web}})
-        for fault, status in (("", 1), ("VERB=stop AT=1 THEN='kill -INT $PPID'", 130),
+        for fault, status in (("", 3), ("VERB=stop AT=1 THEN='kill -INT $PPID'", 130),
                               (f"VERB=ps AT=2 THEN='docker start {self.web} >&2'", 1)):
             self.assertIn("Docker runs the project", self.sh(f"{fault} qdctl compose adopt --wait-timeout 10", status))
             self.assertEqual(self.state(), "running always")
