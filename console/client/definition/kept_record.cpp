@@ -34,9 +34,11 @@ Task<StringMap> adoptedImages(Client client, deploy::Application app, StringMap 
     QD_CO_TRY(record);
     QD_CO_TRY_ASSIGN(known, co_await deploy::deployments(client, app.ns, app.name));
     const deploy::Deployment last = known->value(0);
-    const bool hasPulledAll = last.options.pullsNewest && last.options.onlyPrepares &&
-                              !last.isPartial && last.hasSucceeded();
-    co_return hasPulledAll ? StringMap() : pins;
+    if (last.options.onlyPrepares && last.hasSucceeded()) // a pull, for the next `up`
+        pins.removeIf([&last](StringMap::iterator pin) {
+            return last.options.renews(pin.key().section(u' ', 0, 0));
+        });
+    co_return pins;
 }
 
 } // namespace

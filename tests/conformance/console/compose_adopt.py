@@ -77,7 +77,8 @@ class Adopt(BothSidesCase):
         self.start("tags", {**SIMPLE, "services": {"web": web}})
         registry.push(sample_images.image("db:latest", {"/version": "2"}))
         for command, version in (("compose adopt", "1"), ("compose restart", "1"), ("app env tags A=b", "1"),
-                                 ("compose down; qdctl compose up", "1"), ("compose pull; qdctl compose up", "2")):
+                                 *[("compose down; qdctl compose up", "1")] * 2,
+                                 ("compose pull; qdctl compose up", "2")):
             self.sh(f"qdctl {command}")
             self.assertEqual(self.sh("qdctl compose exec web cat /version"), version, command)
         registry.push(sample_images.image("db:latest", {"/version": "3"}))

@@ -334,7 +334,11 @@ struct ProjectChange {
         if (only.isEmpty())
             co_return {};
         QD_CO_TRY_ASSIGN(planned, co_await plan(only));
-        const deploy::Options options{.pullsNewest = wantsNewest, .onlyPrepares = true};
+        deploy::Options options{.pullsNewest = wantsNewest, .onlyPrepares = true};
+        for (const deploy::Change &change : planned->plan.changes) { // `down` reads which they were
+            if (!deploy::podOf(change.object).isEmpty())
+                options.pullsOnly += deploy::nameOf(change.object);
+        }
         co_return co_await execute(*planned, options);
     }
 
