@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 import QtQuick
 import Quarterdeck
-import Quarterdeck.Models
+import Quarterdeck.Items
 
 // The last runs of an application's task, and the output of one.
 FormDialog {

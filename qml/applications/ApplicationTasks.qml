@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 import QtQuick
 import Quarterdeck
-import Quarterdeck.Models
 
 // What the cluster does for an application on a schedule. Hidden if the server has no tasks.
 ApplicationPanel {
@@ -98,7 +97,9 @@ ApplicationPanel {
         }
     ]
 
-    StateWords { id: words }
+    StateWords {
+        id: words
+    }
     OnDemand {
         id: form
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 import QtQuick
 import Quarterdeck
-import Quarterdeck.Models
+import Quarterdeck.Items
 
 // Turns an application's Git webhook on, and hands over its URL and secret.
 FormDialog {
