@@ -73,8 +73,7 @@ QByteArrayList deployFormSeeds()
     draft.definition.objects = test::formApplication({{"image", "a"}, {"ports", "80"}})->objects;
     draft.definition.settings.overrides += definition::Override{"web", "env", "1", "A"};
     draft.definition.settings.domains += definition::Domain{"a.test", {}, {{"timeout", "1"}}};
-    return {
-        kube::toCompactJson(deploy::toJson(*test::applicationOf(draft))),
+    QByteArrayList seeds{
         R"({"baseRevision":1,"application":{"objects":[{}]},"options":{"restoreFrom":"b"},)"
         R"("changes":[{"action":1,"object":{"spec":{"template":{"spec":{}}}}},{"action":4}]})",
         R"({"version":1,"input":{"image":"a","ports":"80:81,53/udp","domain":"a.test",)"
@@ -85,6 +84,7 @@ QByteArrayList deployFormSeeds()
         R"({"version":"3","templates":[{"type":1,"title":"A","image":"a","ports":["80/tcp"],)"
         R"("volumes":[{"container":"/d"}],"env":[{"name":"A","default":"1"},)"
         R"({"name":"B","select":[{"value":"x","default":true}]}]}]})"};
+    return seeds << kube::toCompactJson(deploy::toJson(*test::applicationOf(draft)));
 }
 
 } // namespace

@@ -158,7 +158,7 @@ class MountedItem final : public TrashScenario {
         const QString state = agent->config.paths.state;
         const QList<trash::Item> items = trash::loadItems(state).items;
         expect(!items.isEmpty(), "the trash has no data");
-        const trash::Item item = items.first();
+        const trash::Item &item = items.first();
         const QString place = state + u'/' + trash::locationOf(item);
         containers().first().mounts.append({item.name, item.volume, {}, place});
         const auto purged = co_await agent->trash.purge(item.id, "the trash was emptied");

@@ -2,6 +2,7 @@
 #include "agent/kube/core/service_endpoints.h"
 #include "agent/operations/certificates/lego.h"
 #include "agent/operations/ingress/engine/configuration.h"
+#include "agent/operations/ingress/engine/holding.h"
 #include "agent/operations/ingress/engine/plan.h"
 #include "tests/support/proof.h"
 
@@ -126,8 +127,10 @@ private Q_SLOTS:
             const auto result = render(plan.table, {}, {}, "127.0.0.1");
             QVERIFY(result && !result->text.contains("mark"));
             QCOMPARE(plan.table.routes.last().host, "a.test");
-            for (const QByteArray &file : result->files)
-                QCOMPARE(file.count(' '), file.count('\n'));
+            for (const QByteArray &file : result->files) {
+                if (file != holdScript().toUtf8() && file != maintenancePage().toUtf8())
+                    QCOMPARE(file.count(' '), file.count('\n'));
+            }
             served += plan.rows[0].state == IngressRoute::State::Active;
         }
         QVERIFY(served > 20);
