@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 import QtQuick
 import Quarterdeck
+import Quarterdeck.Items
 import Quarterdeck.Models
 
 // The questions before an operation on an application.

@@ -156,7 +156,7 @@ class Live(KubeCase, PageCase):
         self.assertEqual(self.in_store("cat /data/word"), "saved\n")
         for words in (["down", "-v"], ["up"]):
             self.cluster.ctl("compose", "-f", f"{self.cluster.dir}/compose.yaml", *words, timeout=120)
-        self.finish(self.start("go applications", "click #applications.undelete", "await The old data goes to",
+        self.finish(self.start("go applications", "click #applications.undelete", "await The old data is kept",
                                "picture redeployed", "click #submitButton", "await Restored blog/blog"))
         wait_for(lambda: self.cluster.ctl("app", "exec", "blog", "-s", "store", "--", "cat", "/data/word",
                                           check=False).stdout == "saved\n", 60, "it runs on the old data")
