@@ -235,6 +235,8 @@ Item {
 
                 width: git.availableWidth
                 visible: text !== ""
+                Accessible.role: Accessible.StaticText
+                Accessible.name: text
             }
         ]
     }

@@ -67,6 +67,8 @@ FormDialog {
         SelectableText {
             width: dialog.availableWidth
             text: PlainText.visible(dialog.runs[list.selected]?.output ?? "")
+            Accessible.role: Accessible.StaticText
+            Accessible.name: text
         }
     ]
 }

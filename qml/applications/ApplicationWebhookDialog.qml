@@ -38,6 +38,8 @@ FormDialog {
         SelectableText {
             width: dialog.availableWidth
             text: PlainText.visible(dialog.address)
+            Accessible.role: Accessible.StaticText
+            Accessible.name: text
         },
         UiButton {
             enabled: dialog.address !== ""
