@@ -199,7 +199,8 @@ class Live(KubeCase, PageCase):
             "type cleanup", "key Return", "type echo rows-$((6*7)); exit 2", "picture command", "key Return",
             "await The task cleanup", "gone The task cleanup",
             "click #application.runs.cleanup", "await It has not run yet",
-            "click #submitButton", "await status 2: rows-42", "picture runs", "key Escape", "gone Run now",
+            "click #submitButton", "await status 2: rows-42", "gone It has not run yet", "await text: rows-42",
+            "picture runs", "key Escape", "gone Run now",
             "gone Started the task", "picture tasks", "click #application.editTask.cleanup",
             "click #application.unschedule", "gone #application.editTask.cleanup"))
 
