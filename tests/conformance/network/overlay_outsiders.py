@@ -109,6 +109,8 @@ class OverlayOutsiders(KubeCase):
     def test_3_without_nft_the_pods_stay_closed(self):
         def has_fallback():
             return "QD-GUARD" in self.node.sh("iptables-save")
+        # A repair that is still running after another case would create the table after the flush.
+        wait_for(lambda: "quarterdeck-guard" in self.node.sh("nft list tables"), 30, "the table")
         self.node.sh('nft=$(command -v nft); cp $nft /run/nft; mount --bind /bin/false $nft; /run/nft flush ruleset')
         try:
             wait_for(lambda: has_fallback() and self.problems("overlay.firewall"), 30, "the fallback and the problem")
