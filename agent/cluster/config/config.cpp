@@ -381,6 +381,13 @@ QList<Setting> workloadSettings()
          QStringLiteral("range of pod addresses, or none; used by init (default: 10.244.0.0/16 if\n"
                         "it is free; none without root or with a loopback address)"),
          [](Config &c, const QString &v) { return text(c.podNetwork, v); }},
+        {QStringLiteral("mesh"), own("QD_MESH"),
+         QStringLiteral("on, off or a /16: connect the nodes by WireGuard, across networks;\n"
+                        "used by init and restore (default: off)"),
+         [](Config &c, const QString &v) {
+             c.mesh = v == u"off" ? QString() : v;
+             return Result<void>();
+         }},
         {QStringLiteral("service-network"), own("QD_SERVICE_NETWORK"),
          QStringLiteral("range of Service addresses, from /12 to /24; used by init\n"
                         "(default: 10.100.0.0/16 if it is free)"),

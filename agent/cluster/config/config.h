@@ -65,6 +65,9 @@ struct Config {
     QString updateListen;          ///< IP:PORT of a listener for Omaha alone; empty: none
     bool isControlPortSet = false; ///< by the operator, as opposed to the default
     bool isMachineIdSet = false;   ///< likewise
+    QStringList outsideAddresses;  ///< host names and IP addresses at which people reach this node
+    QString mesh;                  ///< for init: "on" or a /16; empty: no mesh
+    bool isOnMesh = false;         ///< `address` is the node's address inside the mesh
 };
 
 /// Where etcd's API of a node at `address` listens.

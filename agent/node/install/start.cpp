@@ -37,10 +37,21 @@ void report(const QString &line)
 /// Whether init and join store the setting with the node.
 bool isStoredSetting(const QString &key)
 {
-    static const QStringList stored{
-        "address",        "name",          "cluster-name",      "pod-network",   "service-network",
-        "etcd-endpoints", "etcd-prefix",   "etcd-cafile",       "etcd-certfile", "etcd-keyfile",
-        "etcd-username",  "etcd-password", "etcd-password-file"};
+    static const QStringList stored{"address",
+                                    "name",
+                                    "cluster-name",
+                                    "pod-network",
+                                    "service-network",
+                                    "etcd-endpoints",
+                                    "etcd-prefix",
+                                    "etcd-cafile",
+                                    "etcd-certfile",
+                                    "etcd-keyfile",
+                                    "etcd-username",
+                                    "etcd-password",
+                                    "etcd-password-file",
+                                    "mesh",
+                                    "outside-address"};
     return stored.contains(key);
 }
 
