@@ -377,6 +377,13 @@ QList<Setting> workloadSettings()
          [](Config &c, const QString &v) {
              return oneOf(c.overlay, v, {"auto", "on", "off"});
          }},
+        {QStringLiteral("open-firewall"), own("QD_OPEN_FIREWALL"),
+         QStringLiteral(
+             "on, off or auto: whether the agent admits the cluster's traffic through ufw or\n"
+             "iptables; auto: on a node that release 0.4 or later set up (default: auto)"),
+         [](Config &c, const QString &v) {
+             return oneOf(c.openFirewall, v, {"auto", "on", "off"});
+         }},
         {QStringLiteral("pod-network"), own("QD_POD_NETWORK"),
          QStringLiteral("range of pod addresses, or none; used by init (default: 10.244.0.0/16 if\n"
                         "it is free; none without root or with a loopback address)"),

@@ -68,6 +68,7 @@ struct Config {
     QStringList outsideAddresses;  ///< host names and IP addresses at which people reach this node
     QString mesh;                  ///< for init: "on" or a /16; empty: no mesh
     bool isOnMesh = false;         ///< `address` is the node's address inside the mesh
+    QString openFirewall = QStringLiteral("auto");
 };
 
 /// Where etcd's API of a node at `address` listens.
