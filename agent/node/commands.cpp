@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/node/commands.h"
 
+#include "agent/cluster/config/outside_addresses.h"
 #include "agent/cluster/membership/founding.h"
 #include "agent/cluster/membership/recovery.h"
 #include "agent/fleet/leases/boot_clock.h"
@@ -224,9 +225,15 @@ int runSharingHost(Config config)
 int runCommand(const QStringList &words)
 {
     int status = kFailed;
-    const auto config = plainConfig(words, &status);
+    auto config = plainConfig(words, &status);
     if (!config)
         return status;
+    if (config->outsideAddresses.isEmpty()) {
+        const auto stored = loadOutsideAddresses(config->paths);
+        if (!stored)
+            return complain(stored.error());
+        config->outsideAddresses = *stored;
+    }
     return config->etcd.listenPeer.isEmpty() ? runWith(*config) : runSharingHost(*config);
 }
 

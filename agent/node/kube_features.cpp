@@ -2,6 +2,7 @@
 #include "agent/node/kube_features.h"
 
 #include "agent/cluster/access/service.h"
+#include "agent/cluster/config/outside_addresses.h"
 #include "agent/cluster/control/event_sink.h"
 #include "agent/cluster/control/interfaces.h"
 #include "agent/containers/native/native_runtime.h"
@@ -173,7 +174,9 @@ void startApiServer(Kubernetes &all, const control::FeatureContext &agent, const
         *all.leadership,
         [&fleet = core.fleet] { return fleet.state().lease().has_value(); },
         std::bind_front(&kube::stats::NodePages::get, &*all.pages),
-        [access = core.access] { return access->credentials(); }};
+        [access = core.access] { return access->credentials(); },
+        config.outsideAddresses,
+        listensOnAllAddresses(config, core.address)};
     all.server =
         std::make_unique<kube::server::Server>(all.context, agent, setup, all.streams.get());
     all.server->isWebhook = [&all](QByteArrayView path) {

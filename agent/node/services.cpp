@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/node/services.h"
 
+#include "agent/cluster/config/outside_addresses.h"
 #include "agent/cluster/control/fixture.h"
 #include "agent/cluster/control/store_v3.h"
 #include "agent/fleet/leases/guard_process.h"
@@ -33,16 +34,18 @@ namespace {
 constexpr int kLetAnswerGoMs = 100;
 
 control::ControlService::Setup controlSetup(
-    const NodeIdentity &identity, const security::Credentials &credentials,
+    const Config &config, const NodeIdentity &identity, const security::Credentials &credentials,
     const std::optional<security::Authority> &authority)
 {
     const MemberInfo &self = identity.self;
-    return {
+    control::ControlService::Setup setup{
         {idText(identity.cluster), identity.clusterName, self.machineId, self.name},
         self.address,
         self.controlPort,
         credentials,
         authority};
+    setup.listensOnAll = listensOnAllAddresses(config, self.address);
+    return setup;
 }
 
 /// All of it, the system's own share too.
@@ -197,7 +200,7 @@ Services::Services(
     , m_startedUs(core.clock.wallUs())
     , m_self(identity.self)
     , m_control(
-          controlSetup(identity, credentials, authority), core.backend.store(),
+          controlSetup(config, identity, credentials, authority), core.backend.store(),
           core.backend.membership(), core.backend.raft(), core.clock)
     , m_events(
           {identity.self.machineId, identity.self.name, config.paths.state + "/log-queue",

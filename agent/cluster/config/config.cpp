@@ -3,6 +3,7 @@
 
 #include "agent/cluster/config/external_etcd.h"
 #include "agent/cluster/config/fleet_options.h"
+#include "agent/cluster/config/outside_addresses.h"
 #include "shared/base/host_port.h"
 #include "shared/base/invalid.h"
 #include "shared/base/string_utils.h"
@@ -265,6 +266,14 @@ QList<Setting> beginningSettings()
 QList<Setting> portSettings()
 {
     return {
+        {QStringLiteral("outside-address"), own("QD_OUTSIDE_ADDRESS"),
+         QStringLiteral("host names or IP addresses at which people reach this node, with commas;\n"
+                        "init, join and restore store them (default: the stored ones)"),
+         [](Config &c, const QString &v) {
+             return checkOutsideAddresses(v.split(u',')).map([&c](const QStringList &hosts) {
+                 c.outsideAddresses = hosts;
+             });
+         }},
         {QStringLiteral("etcd-address"), own("QD_ETCD_ADDRESS"),
          QStringLiteral("listen address of the etcd HTTP API, without TLS (default: 127.0.0.1)"),
          [](Config &c, const QString &v) { return address(c.etcdAddress, v); }},

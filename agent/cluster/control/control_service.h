@@ -27,6 +27,7 @@ public:
         std::optional<security::Authority> authority;
         int gatherMs = 1'000; ///< between two looks at machines and raft
         rpc::Limits limits;
+        bool listensOnAll = false; ///< on every IPv4 and IPv6 address of the machine
     };
     ControlService(
         Setup setup, store::StoreClient &store, Membership &membership, RaftView &raft,

@@ -108,7 +108,8 @@ Server::Server(
     , m_setup(std::move(setup))
     , m_pods(pods)
     , m_authenticator(
-          m_context, m_setup.access, {m_setup.address, context.nodeIp, context.nodeName})
+          m_context, m_setup.access,
+          QStringList{m_setup.address, context.nodeIp, context.nodeName} + m_setup.outsideAddresses)
     , m_gateway({context.cache, agent.methods, m_membership, agent.machineId, m_setup.credentials})
     , m_apiServices(
           context.cache, m_setup.leadership,
@@ -172,6 +173,15 @@ void Server::listen(const control::FeatureContext &agent)
             return m_http.listenTls(each, m_setup.port, context);
         }));
     };
+    if (m_setup.listensOnAll) {
+        m_listening = listenOn(QHostAddress::Any);
+        m_floatingKey.emplace(
+            agent.store, control::kApiAddressKey,
+            store::KeyMirror::Handlers{
+                [this](const store::Node &key) { m_authenticator.setFloatingAddress(key.value); },
+                [this](const QString &) { m_authenticator.setFloatingAddress({}); }});
+        return m_floatingKey->start();
+    }
     m_listening = listenOn(address);
     // Pods reach the `kubernetes` Service at this address.
     if (const QHostAddress nodeIp(m_context.nodeIp); m_listening && nodeIp != address)

@@ -29,6 +29,8 @@ public:
         /// A page of a node's kubelet.
         std::function<Task<http::Response>(QString nodeName, QString path)> nodePage;
         std::function<security::Credentials()> credentials;
+        QStringList outsideAddresses;
+        bool listensOnAll = false; ///< with TLS, on every IPv4 and IPv6 address of the machine
     };
     /// `pods` may be null, which makes logs, streams and metrics unavailable.
     Server(
@@ -91,6 +93,7 @@ private:
     LeaderLoop m_tokenSecrets;
     http::Server m_http;
     std::unique_ptr<control::FloatingListener> m_floating;
+    std::optional<store::KeyMirror> m_floatingKey; ///< in its place, with `listensOnAll`
     QObject m_calls; ///< owns the running requests; declared last, so they are cancelled first
 };
 

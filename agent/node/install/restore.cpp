@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/node/install/restore.h"
 
+#include "agent/cluster/config/outside_addresses.h"
 #include "agent/node/install/former_node.h"
 #include "agent/node/setup/setup.h"
 #include "agent/node/setup/worker_setup.h"
@@ -208,6 +209,7 @@ Task<> installDownload(
         survivors = co_await findSurvivors(config, stage, authority);
     QD_CO_TRY(survivors);
     survivors->restoredMs = QDateTime::currentMSecsSinceEpoch();
+    QD_CO_TRY(node::saveGivenOutsideAddresses(config));
     const auto created = createRestoredNode(config, options, manifest, download, *survivors);
     if (!created)
         discardPartialNode(config.paths);

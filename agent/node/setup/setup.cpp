@@ -3,6 +3,7 @@
 
 #include "agent/cluster/config/control_port.h"
 #include "agent/cluster/config/external_etcd.h"
+#include "agent/cluster/config/outside_addresses.h"
 #include "agent/network/overlay/cluster_settings.h"
 #include "agent/node/setup/network_setup.h"
 #include "agent/store/encryption/engine/record.h"
@@ -92,6 +93,7 @@ Result<NodeIdentity> initCluster(const Config &config)
     const auto made = security::PkiFolder(config.paths.pki()).create(config.clusterName, subject);
     if (!made)
         return fail(made.error());
+    QD_TRY(saveGivenOutsideAddresses(config));
     if (const auto saved = saveIdentity(config.paths, identity); !saved)
         return fail(saved.error());
     return identity;
@@ -179,6 +181,7 @@ Result<NodeIdentity> Joining::accept(const QCborMap &answer) const
         return fail(loaded.error());
     if (const auto saved = saveStoreSettings(m_config, answer); !saved)
         return fail(saved.error());
+    QD_TRY(saveGivenOutsideAddresses(m_config));
     if (const auto saved = saveIdentity(m_config.paths, identity); !saved)
         return fail(saved.error());
     return identity;

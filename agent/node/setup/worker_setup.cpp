@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/node/setup/worker_setup.h"
 
+#include "agent/cluster/config/outside_addresses.h"
 #include "agent/node/setup/setup.h"
 #include "agent/store/encryption/key_directory.h"
 #include "shared/base/host_port.h"
@@ -45,6 +46,7 @@ Task<WorkerIdentity> joinThrough(Config config, security::JoinToken token, QStri
                 .arg(peer));
     const auto reply = answer ? api::fromCbor<api::WorkerJoinReply>(*answer) : fail(answer.error());
     QD_CO_TRY(reply);
+    QD_CO_TRY(saveGivenOutsideAddresses(config));
     co_return saveJoinedWorker(config.paths, *request, *reply);
 }
 
