@@ -23,6 +23,7 @@ from typing import TypeVar
 import control_groups
 import debian_root
 from qdtest import wait_for
+from routers import Network, hardware_address
 
 CLONE_NEWNS = 0x00020000
 CLONE_NEWNET = 0x40000000
@@ -94,7 +95,8 @@ class Host:
         self.name = f"node-{number}"
         self.address = f"10.0.0.{10 + number}"
         self.root = site.disks / self.name
-        self._hardware_address = f"02:00:00:00:01:{number:02x}"
+        self.number = number
+        self.network: Network | None = None
         self._mirror = mirror
         # sid's systemd refuses cgroup v1. On a hybrid machine, it gets the v2 hierarchy, which has no controllers.
         self._environment = os.environ | ({"SYSTEMD_NSPAWN_UNIFIED_HIERARCHY": "1"} if release == "sid" else {})
@@ -137,14 +139,27 @@ class Host:
     def is_on(self) -> bool:
         return self._nspawn is not None
 
+    def plug_into(self, network: Network) -> None:
+        """From the next boot on, the host is behind this router instead of on the site's bridge."""
+        self.network = network
+        self.address = network.address(self.number)
+
+    def renew_address(self) -> None:
+        """Takes the address that its network has for it now."""
+        self.network.configure(self.number, "nsenter", f"--net=/run/netns/{self.name}")
+        self.address = self.network.address(self.number)
+
     def boot(self) -> None:
         """Starts with a new network namespace, so that no link, route or rule survives a reboot."""
         _run(f"ip netns add {self.name}")
-        _run(f"ip link add name {self.name} up master site type veth "
-             f"peer name eth0 address {self._hardware_address} netns {self.name}")
-        for command in (f"address add {self.address}/24 dev eth0", "link set eth0 up",
-                        f"route add default via {GATEWAY}"):
-            _run(f"ip -netns {self.name} {command}")
+        _run(f"ip link add name {self.name} up master {self.network.bridge if self.network else 'site'} type veth "
+             f"peer name eth0 address {hardware_address(self.number)} netns {self.name}")
+        if self.network:
+            self.renew_address()
+        else:
+            for command in (f"address add {self.address}/24 dev eth0", "link set eth0 up",
+                            f"route add default via {GATEWAY}"):
+                _run(f"ip -netns {self.name} {command}")
         self.in_network("sysctl", "--ignore", *BOOT_SYSCTLS)
         with self._console.open("ab") as console:
             # The shell joins the cgroups, because preexec_fn is not safe in a program with threads.
