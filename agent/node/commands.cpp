@@ -17,6 +17,7 @@
 #include "agent/node/host_share.h"
 #include "agent/node/install/activation.h"
 #include "agent/node/install/former_node.h"
+#include "agent/node/install/new_host.h"
 #include "agent/node/install/start.h"
 #include "agent/node/removal.h"
 #include "agent/node/run_task.h"
@@ -209,6 +210,7 @@ int exitStatusOf(const Result<void> &result)
 
 Task<NodeIdentity> createCluster(Config config)
 {
+    QD_CO_TRY(install::prepareHost(config));
     if (config.externalEtcd.isEmpty())
         co_return initCluster(config);
     co_return co_await initExternalCluster(config);

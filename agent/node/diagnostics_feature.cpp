@@ -5,6 +5,7 @@
 #include "agent/network/overlay/engine/subnet.h"
 #include "agent/node/diagnostics/service.h"
 #include "agent/node/external_node.h"
+#include "agent/node/firewall/host.h"
 
 namespace qd::node {
 namespace {
@@ -48,7 +49,8 @@ control::Feature startDiagnostics(
             node.dnsAddress = network::formatIpv4(*address + kDnsAfterApiService);
         return node;
     };
-    return diagnostics::start(context, runtime.services(), describe);
+    const auto advise = std::bind_front(firewall::missingCommands, core.config, context.isWorker);
+    return diagnostics::start(context, runtime.services(), describe, advise);
 }
 
 } // namespace qd::node

@@ -11,11 +11,13 @@
 #include "agent/containers/service/service.h"
 #include "agent/containers/tracing/service.h"
 #include "agent/host/trash/node_trash.h"
+#include "agent/network/overlay/driver/docker_restart.h"
 #include "agent/network/overlay/service.h"
 #include "agent/node/kube_features.h"
 #include "agent/node/metrics/service.h"
 #include "agent/node/removal.h"
 
+#include <QFile>
 #include <unistd.h>
 
 namespace qd::node {
@@ -117,7 +119,9 @@ control::Feature startWorkloads(const control::FeatureContext &context, const Co
     all->docker = std::make_unique<docker::Engine>(context);
     runtimes.push_back(&all->docker->runtime());
 
-    all->images = std::make_unique<images::ImageService>(context, &all->docker->images());
+    const bool managesDocker = !QFile::exists(paths.state + network::kUnmanagedDockerFile);
+    all->images = std::make_unique<images::ImageService>(
+        context, managesDocker ? &all->docker->images() : nullptr);
 
     all->native = std::make_unique<nativeruntime::NativeRuntime>(context, *all->images);
     runtimes.push_back(all->native.get());

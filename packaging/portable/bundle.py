@@ -125,7 +125,8 @@ class Bundle:
                 file.chmod(0o644)  # patchelf corrupts some Go programs, so run-tool passes them to the loader
             else:
                 link_to_bundle(file, self.root)
-        for name in ("iptables", "iptables-save", "iptables-restore", "ip6tables"):
+        for name in ("iptables", "iptables-save", "iptables-restore", "ip6tables", "ip6tables-save",
+                     "ip6tables-restore"):
             os.symlink("xtables-nft-multi", self.path("libexec/" + name))
         os.symlink("git-remote-http", self.path("libexec/git-remote-https"))
         os.symlink("git", self.path("libexec/git-upload-pack"))

@@ -7,6 +7,7 @@ import shutil
 import time
 from collections.abc import Callable
 
+import lived_in
 import packages
 from guide import Section
 from host_cluster import INSTALL_GUIDE, REPLICAS, HostCase, eventually, fetch_page
@@ -55,13 +56,15 @@ def machine_state(host: Host) -> dict[str, list[str]]:
 
     docker = host.attempt(r"pid=$(cat /run/docker.pid); tr '\0' '\n' </proc/$pid/cmdline")
     return {
-        "links": [line.split()[0].split("@")[0] for line in lines("ip -brief link")],
+        "links": [re.sub(r"(?<=^veth).*|@.*", "", line.split()[0]) for line in lines("ip -brief link")],
         "addresses": [line.split()[3] for line in lines("ip -4 -oneline address")],
         "routes": [line.removesuffix(" linkdown") for line in lines("ip -4 route show table all")],
         "nftables": [line for line in lines("nft list tables")
                      if not re.fullmatch("table ip6? (filter|nat|raw|mangle)", line)],
-        "iptables": [line for line in lines("iptables-nft-save") if re.match(r"-A |:\S+ - ", line)],
-        "mounts": [mount for mount in host.mounts() if not mount.startswith("/run/credentials/")],
+        "iptables": [line for line in lines("iptables-nft-save") + lines("ip6tables-nft-save")
+                     if re.match(r"-A |:\S+ - ", line)],
+        "mounts": [re.sub(r"(?<=docker/netns/)\w+", "", mount) for mount in host.mounts()
+                   if not mount.startswith("/run/credentials/")],
         "Docker's options": docker.stdout.split() if docker.returncode == 0 else [],
         "processes": processes(host, "quarterdeck.*|httpd|runc.*|conmon"),
     }
@@ -70,6 +73,7 @@ def machine_state(host: Host) -> dict[str, list[str]]:
 class Cluster(HostCase):
     maxDiff = None
     blank_state: dict[str, dict[str, list[str]]] = {}
+    earlier_processes: list[str] = []
 
     @classmethod
     def install(cls) -> None:
@@ -86,16 +90,15 @@ class Cluster(HostCase):
     @classmethod
     @functools.cache
     def worker(cls) -> Host:
-        """A worker that ran a Docker container before it was installed from the apt repository."""
+        """A worker that was lived in before it was installed from the apt repository."""
         host = cls.cluster.new_host(4)
-        host.install("docker.io", "ca-certificates")
-        host.run("docker pull busybox")
+        lived_in.move_in(host)
         cls.blank_state[host.name] = machine_state(host)
-        host.run("docker run --detach --name earlier busybox sleep 100000")
+        cls.earlier_processes = processes(host, "dockerd|nc")
         shutil.copytree(packages.current(), host.root / "srv/quarterdeck")
         cls.cluster.run_step(host, Section(INSTALL_GUIDE, "The apt repository").step("apt update"))
         command = Section(INSTALL_GUIDE, "Add nodes later").command("quarterdeckd token --print-join-command --kind")
-        assert "warning: docker0 has" in host.run(cls.cluster.first.run(command))
+        assert "docker0" not in host.run(cls.cluster.first.run(command))
         cls.cluster.workers.append(host)
         return host
 
@@ -228,13 +231,15 @@ class Cluster(HostCase):
         worker = self.worker()
         self.move_a_replica_to(worker)
         self.cluster.await_working()
-        self.assertEqual(worker.run("docker inspect --format '{{.State.Running}}' earlier"), "true")
+        self.assertEqual(processes(worker, "dockerd|nc"), self.earlier_processes)
+        lived_in.check(worker)
 
     def test_22_reboot_of_the_worker(self) -> None:
         self.move_a_replica_to(self.worker())
         self.cluster.reboot(self.worker())
         self.cluster.await_working()
         self.cluster.await_healthy()
+        lived_in.check(self.worker())
 
     def check_fault_is_reported(self, cause: str, inject: Callable[[], object], undo: Callable[[], object]) -> None:
         """Both commands must fail and name the `cause`, a regular expression, and pass again after the repair."""
@@ -319,9 +324,20 @@ class Cluster(HostCase):
         self.assertTrue(list(host.root.glob("var/lib/quarterdeck/*")), "Purging deleted the data")
         self.cluster.await_working(PRESENCE_SECONDS + 10)
 
+    def test_40_purging_the_worker_leaves_its_earlier_life(self) -> None:
+        self.remove_and_purge(self.worker(), self.cluster.workers)
+        lived_in.check(self.worker())
+
     def test_40_purging_the_worker_restores_its_docker(self) -> None:
-        worker = self.worker()
-        worker.run("docker rm --force earlier && systemctl restart docker")
+        """This one's Docker has moved to the overlay on request."""
+        worker = self.cluster.new_host(6)
+        worker.install("docker.io", "ca-certificates")
+        worker.run("docker pull busybox && docker volume create earlier")
+        self.blank_state[worker.name] = machine_state(worker)
+        worker.install("./quarterdeck-agent_*.deb")
+        worker.run(self.first.run("quarterdeckd token --print-join-command --kind worker"))
+        self.cluster.workers.append(worker)
+        self.cluster.run_step(worker, Section("docs/reference/network.md", "A Docker that is already running").steps[0])
         self.assertIn("--bip", " ".join(machine_state(worker)["Docker's options"]))
         self.remove_and_purge(worker, self.cluster.workers)
         self.assertIn("Address: ", worker.run("docker run --rm busybox nslookup -type=a registry-1.docker.io"))

@@ -13,6 +13,7 @@ from typing import Any, TypeVar
 
 import debian_root
 import internet
+import lived_in
 import packages
 from guide import Section, Step
 from qdtest import Case, wait_for
@@ -74,7 +75,7 @@ class HostCluster:
                  in_memory: bool = True) -> None:
         """`requirements` are what the hosts' apt must be able to install besides OPTIONAL_PACKAGES."""
         self._release = release
-        self._mirror = debian_root.mirror([*requirements, *OPTIONAL_PACKAGES], release)
+        self._mirror = debian_root.mirror([*requirements, *OPTIONAL_PACKAGES, *lived_in.PACKAGES], release)
         self.site = Site(in_memory)
         self.voters: list[Host] = []
         self.workers: list[Host] = []
@@ -96,9 +97,9 @@ class HostCluster:
     def nodes(self) -> list[Host]:
         return self.voters + self.workers
 
-    def new_host(self, number: int) -> Host:
+    def new_host(self, number: int, kind: type[Host] = Host) -> Host:
         """A blank host with the package files in root's home. It is not yet one of the nodes."""
-        host = Host(self.site, number, self._mirror, self._release)
+        host = kind(self.site, number, self._mirror, self._release)
         host.write("/usr/local/share/ca-certificates/hub.crt", self.hub_ca)
         if self.package_directory:
             self.copy_packages(host, self.package_directory)

@@ -118,7 +118,7 @@ void ImageService::Private::start(const control::FeatureContext &context)
         warn(loaded.error().during("Pulled images will be downloaded again"));
     const auto publish = [this] { publishRows(); };
     const QString runDirectory = context.workloads.runDirectory + "/images";
-    const bool hasDocker = isDockerInstalled();
+    const bool hasDocker = m_docker && isDockerInstalled();
     if (hasDocker) {
         m_dockerMirror.emplace(m_store, m_catalog, m_replicator);
         if (const auto started = m_dockerMirror->start(runDirectory); !started)
@@ -252,7 +252,7 @@ ImageService::Private::pull(api::ImagePull request, control::ProgressStream *str
 Task<> ImageService::Private::pullWithDocker(QString name)
 {
     if (!m_dockerSync)
-        co_return fail(code::unsupported, "This node has no Docker");
+        co_return fail(code::unsupported, "This node has no Docker that the cluster manages");
     ignore(co_await m_catalog.refresh());
     if (const auto imported = m_catalog.find(name))
         co_return co_await m_dockerSync->load(*imported);

@@ -4,6 +4,7 @@
 #include "agent/containers/images/engine/limits.h"
 #include "agent/containers/images/tool.h"
 #include "shared/base/layer_stack.h"
+#include "shared/base/user_namespace.h"
 
 #include <QFile>
 #include <QJsonArray>
@@ -55,7 +56,8 @@ Task<> runUmoci(const LayerJob *job)
         call.overlay =
             QByteArray::fromStdString(lowerLayersOption(QFile::encodeName(base).toStdString())) +
             ",upperdir=" + upper.toLatin1() + ",workdir=" + work.toLatin1() +
-            ",index=off,metacopy=off,redirect_dir=off,volatile";
+            ",index=off,metacopy=off,volatile" +
+            (isInUserNamespace() ? overlayAttributeOption() : ",redirect_dir=off");
     const auto unpacked = co_await runTool(call);
     co_return unpacked.map([](const QByteArray &) {});
 }

@@ -5,6 +5,7 @@
 #include "agent/containers/native/root_directory.h"
 #include "agent/containers/service/limit_support.h"
 #include "agent/host/trash/item_files.h"
+#include "shared/base/user_namespace.h"
 #include "shared/os/bundle.h"
 #include "shared/os/files.h"
 #include "shared/os/text_file.h"
@@ -217,7 +218,8 @@ Result<void> createBundle(const Layout &layout, const Record &record, const Sand
     const QByteArray config = ociText(ociConfig(
         launch, *user, sandbox, QLatin1String(monitor::kCgroupPrefix) + record.id,
         {launch.limits.memoryBytes > 0 && containers::canLimitSwap(),
-         launch.privileged ? nodeDevices(QStringLiteral("/dev")) : QJsonArray()}));
+         launch.privileged ? nodeDevices(QStringLiteral("/dev")) : QJsonArray(),
+         mappedGroupCount()}));
     const QString bundle = layout.bundle(record.id) + u'/';
     if (std::ranges::any_of(launch.mounts, &Mount::sharesMounts))
         QD_TRY(prepareMountSharing(bundle));

@@ -4,6 +4,7 @@
 #include "agent/containers/native/blocking.h"
 #include "agent/containers/native/bridge_firewall.h"
 #include "agent/containers/native/monitor/protocol.h"
+#include "agent/network/firewall/chain.h"
 #include "agent/network/overlay/driver/firewall.h"
 #include "agent/network/overlay/driver/netlink.h"
 #include "agent/network/overlay/driver/used_ranges.h"
@@ -35,6 +36,7 @@ using SandboxSetup = NetworkSandbox::Setup;
 constexpr std::chrono::seconds kOverlayTimeout{60};
 constexpr std::chrono::milliseconds kOverlayCheckInterval{100};
 constexpr const char *kSandboxFiles[] = {"hostname", "hosts", "resolv.conf"};
+constexpr const char *kForwardJump = "FORWARD -j QD-NATIVE";
 /// The input of the portmap plugin, kept to publish the ports again.
 constexpr const char *kPortMapFile = "portmap.json";
 
@@ -172,17 +174,17 @@ Result<void> installFirewall(NodeNetwork &node, const AddressRange &range)
     const QMutexLocker locked(&node.mutex);
     if (node.firewallRange == range)
         return {};
+    static QMutex repairs; // repairFirewall() has a NodeNetwork of its own
+    const QMutexLocker serialized(&repairs);
     const auto words = [](const QString &line) { return line.split(u' '); };
     auto done = runProgram(
         {words(QStringLiteral("iptables-restore --wait --noflush")), firewallRules(range)});
-    for (const QString &jump :
-         {QStringLiteral("iptables --wait -t filter %1 FORWARD -j QD-NATIVE"),
-          QStringLiteral("iptables --wait -t nat %1 POSTROUTING -j QD-NATIVE")}) {
-        if (done && !runProgram({words(jump.arg(u"-C"))}))
-            done = runProgram({words(jump.arg(u"-A"))});
-    }
+    const QString jump = QStringLiteral("iptables --wait -t nat %1 POSTROUTING -j QD-NATIVE");
+    if (done && !runProgram({words(jump.arg(u"-C"))}))
+        done = runProgram({words(jump.arg(u"-A"))});
     if (!done)
         return fail(done.error().during(QStringLiteral("Cannot install the firewall rules")));
+    QD_TRY(network::setFirewallRule(kForwardJump, true));
     node.firewallRange = range;
     return {};
 }
@@ -289,8 +291,8 @@ Result<void> repairFirewall(const Layout &layout)
         return {};
     QD_TRY_ASSIGN(saved, network::readFirewall());
     Result<void> outcome;
-    if (!saved->contains("-A FORWARD -j QD-NATIVE") || !saved->contains("-A QD-NATIVE -i") ||
-        !saved->contains("-A POSTROUTING -j QD-NATIVE")) {
+    if (!network::ruleChanges(*saved, kForwardJump, true).isEmpty() ||
+        !saved->contains("-A QD-NATIVE -i") || !saved->contains("-A POSTROUTING -j QD-NATIVE")) {
         NodeNetwork unconfigured;
         outcome = nodeAddressRange(layout).and_then(
             [&](const AddressRange &range) { return installFirewall(unconfigured, range); });

@@ -214,7 +214,8 @@ QJsonObject ociConfig(
     if (!sandbox.usesHostNetwork) // as in Docker, any user may bind low ports and send pings
         sysctls = {
             {"net.ipv4.ip_unprivileged_port_start", "0"},
-            {"net.ipv4.ping_group_range", "0 2147483647"}};
+            {"net.ipv4.ping_group_range",
+             QString("0 %1").arg(std::min<quint32>(node.groupCount - 1, INT32_MAX))}};
     for (const QString &sysctl : launch.sysctls)
         sysctls.insert(sysctl.section(u'=', 0, 0), sysctl.section(u'=', 1));
     if (!sysctls.isEmpty())

@@ -13,8 +13,9 @@ namespace qd::nativeruntime {
 QJsonObject ociProcess(const Process &process, const Credentials &user);
 
 struct NodeFeatures {
-    bool canLimitSwap = false; ///< runc refuses a swap limit that the kernel cannot enforce
-    QJsonArray devices = {};   ///< added to the standard ones in a privileged container
+    bool canLimitSwap = false;       ///< runc refuses a swap limit that the kernel cannot enforce
+    QJsonArray devices = {};         ///< added to the standard ones in a privileged container
+    quint32 groupCount = UINT32_MAX; ///< of the node's user namespace
 };
 
 /// config.json for a bundle whose root is `rootfs`. The sources of the mounts must be paths.

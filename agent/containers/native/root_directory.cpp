@@ -3,6 +3,7 @@
 
 #include "shared/base/invalid.h"
 #include "shared/base/layer_stack.h"
+#include "shared/base/user_namespace.h"
 #include "shared/os/files.h"
 #include "shared/os/text_file.h"
 
@@ -25,7 +26,8 @@ Result<RootDirectory> RootDirectory::open(const QString &path)
 Result<RootDirectory> RootDirectory::openLayers(const QString &path)
 {
     const QByteArray parent = QFile::encodeName(QFileInfo(path).path());
-    const std::string options = lowerLayersOption(parent.toStdString()) + ",index=off";
+    const std::string options =
+        lowerLayersOption(parent.toStdString()) + ",index=off" + overlayAttributeOption();
     Result<RootDirectory> root = fail(code::internal, {});
     // The descriptor keeps the mount usable after the thread's namespace has ended.
     std::thread([&] {

@@ -4,6 +4,7 @@
 #include "agent/containers/native/container_files.h"
 #include "agent/containers/rkt/common.h"
 #include "agent/containers/service/limit_support.h"
+#include "shared/base/user_namespace.h"
 
 #include <net/if.h>
 #include <netinet/in.h>
@@ -92,7 +93,8 @@ Result<void> mountAppRoot(const Pod &pod, const AppRecord &app)
     const QByteArray target = QFile::encodeName(path);
     // Relative paths, because commas and colons have a meaning in these options. A pod never runs
     // twice, so its changes need not be synced.
-    const QByteArray options = "lowerdir=lower,upperdir=upper,workdir=work,index=off";
+    const QByteArray options = QByteArray("lowerdir=lower,upperdir=upper,workdir=work,index=off") +
+                               overlayAttributeOption();
     const auto mountOverlay = [&target](const QByteArray &text) {
         return mount("overlay", target, "overlay", 0, text) == 0;
     };
@@ -148,7 +150,7 @@ QByteArray appConfig(
     const qint64 gid = user.section(u':', 1).toLongLong();
     QJsonObject config = nativeruntime::ociConfig(
         launch, {user.section(u':', 0, 0).toLongLong(), gid, {gid}, {}}, sandbox, "rkt-" + app.id,
-        {containers::canLimitSwap()});
+        {containers::canLimitSwap(), {}, mappedGroupCount()});
     QJsonArray namespaces;
     for (const auto &item : config.value(u"linux")[u"namespaces"].toArray()) {
         QJsonObject entry = item.toObject();

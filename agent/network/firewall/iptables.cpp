@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/network/firewall/iptables.h"
 
+#include "agent/network/firewall/chain.h"
 #include "shared/os/files.h"
 #include "shared/os/process.h"
 
@@ -8,8 +9,6 @@ namespace qd::network {
 namespace {
 
 constexpr int kIptablesTimeoutMs = 30'000;
-/// `iptables --wait` has no limit of its own.
-constexpr int kIptablesLockTimeoutMs = 300'000;
 
 Result<QByteArray> runIptables(os::Command command)
 {
@@ -43,20 +42,22 @@ Result<void> checkTablesAreListed(const QByteArray &saved, const QByteArray &scr
 
 } // namespace
 
-Result<QByteArray> readFirewall()
+Result<QByteArray> readFirewall(IpVersion version)
 {
-    return runIptables({{"iptables-save"}, kIptablesTimeoutMs});
+    return runIptables(
+        {{version == IpVersion::V4 ? "iptables-save" : "ip6tables-save"}, kIptablesTimeoutMs});
 }
 
-Result<void> updateFirewall(const std::function<QByteArray(const QByteArray &saved)> &changes)
+Result<void>
+updateFirewall(const std::function<QByteArray(const QByteArray &saved)> &changes, IpVersion version)
 {
-    const auto done = readFirewall().and_then([&changes](const QByteArray &saved) {
+    const QString restore = version == IpVersion::V4 ? "iptables-restore" : "ip6tables-restore";
+    const auto done = readFirewall(version).and_then([&](const QByteArray &saved) {
         const QByteArray script = changes(saved);
         if (script.isEmpty())
             return Result<QByteArray>();
-        return checkTablesAreListed(saved, script).and_then([&script] {
-            return runIptables(
-                {{"iptables-restore", "--noflush", "--wait=10"}, kIptablesTimeoutMs, script});
+        return checkTablesAreListed(saved, script).and_then([&] {
+            return runIptables({{restore, "--noflush", "--wait=10"}, kIptablesTimeoutMs, script});
         });
     });
     if (!done)
@@ -66,14 +67,8 @@ Result<void> updateFirewall(const std::function<QByteArray(const QByteArray &sav
 
 Result<void> setFirewallRule(const QString &rule, bool isPresent)
 {
-    const auto run = [&rule](const char *verb) -> Result<void> {
-        const QString line = QStringLiteral("iptables --wait %1 %2").arg(verb, rule);
-        const auto ran = runIptables({line.split(u' '), kIptablesLockTimeoutMs});
-        return ran ? Result<void>() : fail(ran.error().during(line));
-    };
-    if (run("-C").has_value() == isPresent)
-        return {};
-    return run(isPresent ? "-A" : "-D");
+    return updateFirewall(
+        [&](const QByteArray &saved) { return ruleChanges(saved, rule.toLatin1(), isPresent); });
 }
 
 Result<void> enableForwarding()

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "agent/network/overlay/driver/kernel_monitor.h"
-#include "agent/network/overlay/engine/subnet.h"
+#include "agent/network/overlay/engine/lease.h"
 #include "agent/network/overlay/node_status.h"
 #include "shared/async/task.h"
 #include "shared/base/single_shot_timer.h"
@@ -45,6 +45,8 @@ public:
 Q_SIGNALS:
     void failed(const QString &name);
     void serviceRangeChanged();
+    /// At each pass of the overlay. None: it was removed.
+    void overlaySet(const std::optional<qd::network::Assignment> &assignment);
 
 private:
     Task<> run(QString name);

@@ -65,6 +65,7 @@ Task<> Guard::setOverlay(const std::optional<Assignment> &assignment, int uplink
     std::array<char, IF_NAMESIZE> name{};
     m_inputs.uplink = if_indextoname(uint(uplink), name.data());
     m_inputs.assignment = assignment;
+    Q_EMIT m_firewall.overlaySet(assignment);
     const QByteArray script = guardOverlayScript(assignment, uplink);
     if (std::exchange(m_overlayScript, script) != script)
         update();

@@ -330,11 +330,14 @@ Task<> Overlay::applyAssignment(Plan plan)
     m_applied = std::move(plan);
     noteReport(*report);
     QD_CO_TRY(co_await updateDocker());
+    QStringList bridgeWarnings = report->bridgeWarnings;
+    if (QFile::exists(m_setup.settings.stateDirectory + kUnmanagedDockerFile))
+        bridgeWarnings.removeIf([](const QString &text) { return text.startsWith(u"docker0"); });
     // The first "ready" status must have these warnings, because join --start prints it.
     const qint64 graceMs = m_dockerSettledMs - m_setup.clock.monotonicMs();
     if (graceMs <= 0)
-        m_findings.warnings += report->bridgeWarnings;
-    else if (!report->bridgeWarnings.isEmpty())
+        m_findings.warnings += bridgeWarnings;
+    else if (!bridgeWarnings.isEmpty())
         schedule(int(std::max<qint64>(graceMs, kKernelDelayMs)));
     co_return {};
 }

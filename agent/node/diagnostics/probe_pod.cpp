@@ -73,6 +73,13 @@ Task<api::ProbePod> ProbePod::attach()
     pod.id = m_id;
     pod.address = m_sandbox.address();
     pod.port = kEchoPort;
+    auto raw = openSocket(SOCK_RAW);
+    QD_CO_TRY(raw);
+    auto forwarding = isForwarded(
+        std::move(*raw), network::parseIpv4(pod.address).value_or(0), kEchoPort,
+        network::parseIpv4(range->gateway).value_or(0));
+    QD_CO_TRY_ASSIGN(hasReturned, co_await forwarding);
+    pod.isForwardingBlocked = !*hasReturned;
     // WireGuard carries less than the pods' MTU, which their own node reports to them.
     const int tunnel =
         QNetworkInterface::interfaceFromName(network::kWireGuardDevice).maximumTransmissionUnit();
@@ -116,8 +123,11 @@ Result<FileDescriptor> ProbePod::openSocket(int type) const
     Result<FileDescriptor> opened;
     // A socket stays in the namespace of the thread that created it.
     std::thread([&] {
-        if (setns(space.get(), CLONE_NEWNET) == 0)
-            opened = FileDescriptor(socket(AF_INET, type | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
+        const bool isRaw = type == SOCK_RAW;
+        if (setns(space.get(), CLONE_NEWNET) == 0 &&
+            (!isRaw || writeKernelFile("/proc/sys/net/ipv4/conf/all/accept_local", "1")))
+            opened = FileDescriptor(
+                socket(AF_INET, type | SOCK_CLOEXEC | SOCK_NONBLOCK, isRaw ? IPPROTO_UDP : 0));
         if (!opened->isValid())
             opened = systemError(u"Cannot open a socket in", path);
     }).join();

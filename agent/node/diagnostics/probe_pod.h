@@ -26,7 +26,7 @@ public:
     Task<> detach();
 
     int mtu() const { return m_mtu; }
-    /// A non-blocking IPv4 socket in the pod's network namespace.
+    /// A non-blocking IPv4 socket in the pod's network namespace. A raw one is for isForwarded().
     Result<FileDescriptor> openSocket(int type) const;
 
 private:

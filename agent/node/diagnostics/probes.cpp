@@ -11,6 +11,8 @@
 #include <QSocketNotifier>
 #include <QTcpSocket>
 #include <QtEndian>
+#include <netinet/ip.h>
+#include <netinet/udp.h>
 
 namespace qd::diagnostics {
 namespace {
@@ -147,6 +149,35 @@ Task<int> measureEcho(FileDescriptor udp, Ipv4 address, quint16 port, QByteArray
     if (largest == 0)
         co_return fail(exchanged.error());
     co_return largest;
+}
+
+Task<bool> isForwarded(FileDescriptor raw, Ipv4 own, quint16 port, Ipv4 gateway)
+{
+    struct {
+        iphdr ip; // the kernel fills in its length and checksum
+        udphdr udp;
+    } packet{};
+    packet.ip.version = IPVERSION;
+    packet.ip.ihl = sizeof packet.ip / 4;
+    packet.ip.ttl = IPDEFTTL;
+    packet.ip.protocol = IPPROTO_UDP;
+    packet.ip.saddr = packet.ip.daddr = qToBigEndian(own);
+    packet.udp.source = qToBigEndian<quint16>(port + 1);
+    packet.udp.dest = qToBigEndian(port);
+    packet.udp.len = qToBigEndian<quint16>(sizeof packet.udp);
+    const network::SocketAddress via(gateway, 0);
+    const int on = 1;
+    if (setsockopt(raw.get(), IPPROTO_IP, IP_HDRINCL, &on, sizeof on) != 0)
+        co_return socketError(errno);
+    for (int waitedMs = 0; waitedMs < api::kProbeTimeoutMs; waitedMs += kResendMs) {
+        if (sendto(raw.get(), &packet, sizeof packet, 0, via.get(), via.size()) < 0)
+            co_return socketError(errno);
+        const QDeadlineTimer resend(kResendMs);
+        const auto returned = co_await waitForSocket(raw.get(), QSocketNotifier::Read, resend);
+        if (returned)
+            co_return true;
+    }
+    co_return false;
 }
 
 void answerEchoes(int udp, const QByteArray &id)

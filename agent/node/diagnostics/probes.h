@@ -19,6 +19,10 @@ measureEcho(FileDescriptor udp, network::Ipv4 address, quint16 port, QByteArray 
 /// Returns the waiting requests of measureEcho() that are meant for `id`.
 void answerEchoes(int udp, const QByteArray &id);
 
+/// Whether a UDP packet from `own` to itself returns through `gateway`. It crosses the node's
+/// forwarding rules, as the traffic of a pod with the outside does, but needs no other machine.
+Task<bool> isForwarded(FileDescriptor raw, network::Ipv4 own, quint16 port, network::Ipv4 gateway);
+
 /// Checks that the name of the Service default/kubernetes resolves to `expected`.
 Task<> queryDns(FileDescriptor udp, network::Ipv4 server, quint16 port, network::Ipv4 expected);
 

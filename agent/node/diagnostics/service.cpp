@@ -18,6 +18,7 @@ namespace qd::diagnostics {
 namespace {
 
 constexpr size_t kMaxProbePods = 8;
+constexpr qsizetype kMaxFirewallCommands = 64;
 constexpr qsizetype kMaxProbeTextLength = 253;
 
 Result<void> checkTarget(const api::ProbeTarget &target)
@@ -62,10 +63,11 @@ class Service : public QObject {
 public:
     Service(
         const control::FeatureContext &context, nativeruntime::Services *runtime,
-        DescribeNode describe)
+        DescribeNode describe, AdviseFirewall advise)
         : m_settings(context.workloads)
         , m_runtime(runtime)
         , m_describe(std::move(describe))
+        , m_advise(std::move(advise))
     {
         rpc::serve(context.methods, api::kDoctorClock, [&clock = context.clock](const auto &call) {
             call.reply(api::ClockReading{clock.wallUs()});
@@ -139,6 +141,8 @@ private:
         }
         QD_CO_TRY_ASSIGN(disk, co_await measured);
         inspection.disk = *disk;
+        QD_CO_TRY_ASSIGN(commands, co_await inWorker(m_diskWorker, m_advise));
+        inspection.firewallCommands = commands->mid(0, kMaxFirewallCommands);
         co_return inspection;
     }
 
@@ -178,6 +182,7 @@ private:
     control::WorkloadSettings m_settings;
     nativeruntime::Services *m_runtime;
     DescribeNode m_describe;
+    AdviseFirewall m_advise;
     std::map<QString, std::unique_ptr<ProbePod>> m_pods; ///< by ID
     QThreadPool m_diskWorker;
     QObject m_tasks; ///< last, so that they are cancelled first
@@ -186,9 +191,10 @@ private:
 } // namespace
 
 control::Feature start(
-    const control::FeatureContext &context, nativeruntime::Services *runtime, DescribeNode describe)
+    const control::FeatureContext &context, nativeruntime::Services *runtime, DescribeNode describe,
+    AdviseFirewall advise)
 {
-    return std::make_unique<Service>(context, runtime, std::move(describe));
+    return std::make_unique<Service>(context, runtime, std::move(describe), std::move(advise));
 }
 
 } // namespace qd::diagnostics

@@ -1,26 +1,14 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/node/install/checks.h"
 
-#include <QRegularExpression>
-#include <optional>
+#include "agent/network/overlay/engine/cluster_ranges.h"
 
 namespace qd::install {
 namespace {
 
-QString protocolOf(const Port &port)
-{
-    return port.isUdp ? QStringLiteral("udp") : QStringLiteral("tcp");
-}
-
 QString nameOf(const Port &port)
 {
-    return QString::number(port.number) + u'/' + protocolOf(port);
-}
-
-bool isClosed(const Port &port, const MachineFacts &facts)
-{
-    const QRegularExpression rule(QStringLiteral("dports? [\\d{, ]*\\b%1\\b").arg(port.number));
-    return port.isBetweenNodes && !facts.firewallRules.contains(rule);
+    return QString::number(port.number) + (port.isUdp ? "/udp" : "/tcp");
 }
 
 Finding portInUse(const Port &port)
@@ -34,6 +22,9 @@ Finding portInUse(const Port &port)
 
 QString kernelRemedy(const MachineFacts &facts)
 {
+    if (facts.isInUserNamespace)
+        return "On this container's host, load these modules and list them in /etc/modules: "
+               "overlay bridge br_netfilter veth vxlan nf_tables nft_compat";
     QString remedy = QStringLiteral("Boot the distribution's standard kernel");
     if (facts.distributions.contains(u"fedora") || facts.distributions.contains(u"rhel"))
         remedy = "Run: dnf install kernel-modules-extra-$(uname -r)";
@@ -43,59 +34,49 @@ QString kernelRemedy(const MachineFacts &facts)
     return remedy + "\n    After a kernel upgrade, reboot so that its modules can load";
 }
 
-/// firewalld also rejects forwarded packets, so open ports are not enough for pods.
-std::optional<Finding> checkFirewalld(const MachineFacts &facts)
+/// A single address has no neighbours, and those of a public one are strangers.
+QString rangeOfOtherNodes(const MachineFacts &facts)
 {
-    const auto isTrusted = [&facts](const QString &range) {
-        return facts.firewallRules.contains(
-            QRegularExpression("saddr " + QRegularExpression::escape(range) + " .*_trusted"));
-    };
-    QStringList options;
-    for (const Port &port : facts.ports) {
-        if (isClosed(port, facts) && !isTrusted(facts.network))
-            options << QString("--add-rich-rule='rule family=%1 source address=%2 port port=%3 "
-                               "protocol=%4 accept'")
-                           .arg(
-                               facts.network.contains(u':') ? "ipv6" : "ipv4", facts.network,
-                               QString::number(port.number), protocolOf(port));
-    }
-    const QString pods = facts.podRange.isEmpty() ? QString("POD_RANGE") : facts.podRange;
-    if (!isTrusted(pods))
-        options << "--zone=trusted --add-source=" + pods;
-    if (options.isEmpty())
-        return std::nullopt;
-    const QString command = "\n      firewall-cmd --permanent ";
-    return Finding{
-        false, "firewalld may block the traffic of nodes or pods",
-        "Run:" + command + options.join(command) + "\n      firewall-cmd --reload"};
+    const auto subnet = network::parseSubnet(facts.network);
+    const bool isLan = subnet && subnet->length < 31 && !network::isPublic(subnet->address);
+    return isLan ? facts.network : QStringLiteral("EACH_OTHER_NODE");
 }
 
-/// A rule can also admit a port without naming it, so this is only a warning.
-std::optional<Finding> checkFirewall(const MachineFacts &facts)
+/// A rule can also admit a port without naming it, so these are only warnings.
+QList<Finding> checkFirewall(const MachineFacts &facts)
 {
-    static const QRegularExpression dropsInput(
-        QStringLiteral("hook input .*policy drop|-P INPUT DROP"));
-    if (facts.firewallRules.contains(u"table inet firewalld"))
-        return checkFirewalld(facts);
-    if (!facts.firewallRules.contains(dropsInput))
-        return std::nullopt;
-    const bool isUfw = facts.firewallRules.contains(u"ufw-");
-    QStringList closed;
-    QStringList commands;
-    for (const Port &port : facts.ports) {
-        if (!isClosed(port, facts))
-            continue;
-        closed << nameOf(port);
-        const QString form = isUfw ? "ufw allow from %1 to any port %2 proto %3"
-
-                                   : "in the input chain: ip saddr %1 %3 dport %2 accept";
-        commands << form.arg(facts.network, QString::number(port.number), protocolOf(port));
-    }
-    if (closed.isEmpty())
-        return std::nullopt;
-    return Finding{
-        false, "the firewall drops input and has no rule for " + closed.join(u", "),
-        "Open these ports to the other nodes:\n      " + commands.join(u"\n      ")};
+    const auto runAll = [](const QStringList &commands) -> QString {
+        const bool lasts =
+            commands.last().startsWith(u"ufw") || commands.last().startsWith(u"firewall-cmd");
+        return (lasts ? "Run:\n      "
+                      : "Run, and add to the rules that are loaded at boot:\n      ") +
+               commands.join(u"\n      ");
+    };
+    firewall::Needs needs = facts.firewallNeeds;
+    needs.nodes = QStringList{rangeOfOtherNodes(facts)};
+    if (!needs.pods.isEmpty())
+        needs.pods = facts.podRange.isEmpty() ? QString("POD_RANGE") : facts.podRange;
+    const QStringList all = firewall::commandsFor(needs, facts.firewallRules);
+    const QStringList manual =
+        facts.opensFirewall ? firewall::commandsFor(needs, {facts.firewallRules.nftables, {}})
+                            : all;
+    QList<Finding> findings;
+    if (manual != all)
+        findings.append(
+            {false, "the agent will open the cluster's authenticated ports in the firewall",
+             "`iptables -S QD-INPUT` lists them. To prevent it, set open-firewall = \"off\" in "
+             "/etc/quarterdeck/agent.toml"});
+    if (!manual.isEmpty())
+        findings.append(
+            {false, "the firewall may block the traffic of nodes or pods", runAll(manual)});
+    constexpr auto anyone = firewall::Opening::From::Anyone;
+    const firewall::Needs sites{{{anyone, "tcp", 80}, {anyone, "tcp", 443}}};
+    if (const QStringList web = firewall::commandsFor(sites, facts.firewallRules);
+        !all.isEmpty() && !web.isEmpty())
+        findings.append(
+            {false, "if this node is to serve sites, the firewall must admit their visitors",
+             runAll(web)});
+    return findings;
 }
 
 } // namespace
@@ -116,6 +97,17 @@ QList<Finding> checkMachine(const MachineFacts &facts)
         findings.append(
             {true, "the kernel does not provide " + facts.missingKernelFeatures.join(u", "),
              kernelRemedy(facts)});
+    if (!facts.allowsNesting)
+        findings.append(
+            {false, "this container may not mount /proc and /sys, so no pod can start",
+             "Allow nesting and restart it. Proxmox: pct set ID --features nesting=1,keyctl=1. "
+             "Incus: incus config set NAME security.nesting=true"});
+    if (facts.isInUserNamespace)
+        findings.append(
+            {false,
+             "in an unprivileged container, replicated and NFS volumes do not work, nor do user "
+             "IDs that /proc/self/uid_map lacks",
+             "Use a virtual machine for those"});
     if (!facts.hasMountSetattr)
         findings.append(
             {false, "the kernel lacks mount_setattr, so most pods and sandboxed units cannot start",
@@ -153,9 +145,7 @@ QList<Finding> checkMachine(const MachineFacts &facts)
         findings.append(
             {false, "the clock is not synchronized, and certificates depend on it",
              "Run a time service, such as systemd-timesyncd or chrony"});
-    if (const auto firewall = checkFirewall(facts))
-        findings.append(*firewall);
-    return findings;
+    return findings + checkFirewall(facts);
 }
 
 } // namespace qd::install

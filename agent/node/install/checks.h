@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include <QStringList>
+#include "agent/node/firewall/advice.h"
 
 /// Decides whether a machine can become a node.
 namespace qd::install {
@@ -9,8 +9,7 @@ namespace qd::install {
 struct Port {
     quint16 number = 0;
     bool isUdp = false;
-    bool isBetweenNodes = false; ///< a firewall must admit it
-    QString setting;             ///< the key in agent.toml that moves it, if there is one
+    QString setting; ///< the key in agent.toml that moves it, if there is one
     bool isInUse = false;
     QString user = {}; ///< the program that uses it, if known
 };
@@ -23,7 +22,7 @@ struct MachineFacts {
     bool hasMemoryController = true;
     QList<Port> ports;
     bool isClockSynchronized = true;
-    QString firewallRules; ///< as `nft list ruleset` and `iptables -S` print them
+    firewall::HostRules firewallRules;
     /// Each range of the cluster that the machine uses for something else, and for what.
     QList<std::pair<QString, QString>> rangeConflicts = {};
     QString podRange = {};          ///< empty if it is not known yet
@@ -34,6 +33,10 @@ struct MachineFacts {
     bool enforcesSelinux = false;
     bool hasCloudSetup = false; ///< nm-cloud-setup is enabled
     bool hasMountSetattr = true;
+    firewall::Needs firewallNeeds = {}; ///< the checks fill in the ranges
+    bool opensFirewall = false;         ///< the agent will admit them in iptables
+    bool isInUserNamespace = false;
+    bool allowsNesting = true; ///< a container's file systems can be mounted
 };
 
 struct Finding {

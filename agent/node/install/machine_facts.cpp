@@ -2,9 +2,11 @@
 #include "agent/node/install/machine_facts.h"
 
 #include "agent/network/overlay/engine/cluster_ranges.h"
+#include "agent/node/firewall/host.h"
 #include "agent/node/setup/worker_setup.h"
 #include "shared/base/host_port.h"
 #include "shared/base/invalid.h"
+#include "shared/base/user_namespace.h"
 #include "shared/os/bundle.h"
 #include "shared/os/files.h"
 #include "shared/os/process.h"
@@ -125,20 +127,33 @@ QList<Port> probePorts(const node::Config &config, const QString &address, bool 
             ports.append(probePort(port, QHostAddress(at)));
     };
     const QString local = node::etcdAddress(config, address);
-    add({config.controlPort, false, true, "control-port"}, address);
-    add({config.etcdPort, false, false, "etcd-port"}, local);
-    add({config.etcdOldPort, false, false, "etcd-old-port"}, local);
+    add({config.controlPort, false, "control-port"}, address);
+    add({config.etcdPort, false, "etcd-port"}, local);
+    add({config.etcdOldPort, false, "etcd-old-port"}, local);
     if (!asWorker) {
-        add({config.peerPort, false, true, "peer-port"}, address);
-        add({config.peerOldPort, false, false, "peer-old-port"}, address);
-        add({config.kubePort, false, true, "kube-port"}, address);
+        add({config.peerPort, false, "peer-port"}, address);
+        add({config.peerOldPort, false, "peer-old-port"}, address);
+        add({config.kubePort, false, "kube-port"}, address);
     }
-    if (config.containers && config.overlay != u"off") {
-        add({kVxlanPort, true, true, {}}, "0.0.0.0");
+    if (!config.isOnMesh && config.containers && config.overlay != u"off") {
+        add({kVxlanPort, true, {}}, "0.0.0.0");
         if (network::isPublic(network::parseIpv4(address).value_or(0)))
-            add({kWireGuardPort, true, true, {}}, "0.0.0.0");
+            add({kWireGuardPort, true, {}}, "0.0.0.0");
     }
     return ports;
+}
+
+firewall::Needs expectedNeeds(const node::Config &config, const QString &address, bool asWorker)
+{
+    network::Assignment overlay;
+    overlay.config.backend = network::Backend::Vxlan;
+    overlay.config.port = kVxlanPort;
+    overlay.config.listenPort = kWireGuardPort;
+    // A cluster on public addresses may have either back end.
+    overlay.config.isSwitching = network::isPublic(network::parseIpv4(address).value_or(0));
+    const bool hasPods = config.containers && config.overlay != u"off";
+    return firewall::needsOf(
+        config, asWorker, config.isOnMesh, hasPods ? std::optional(overlay) : std::nullopt);
 }
 
 } // namespace
@@ -197,7 +212,13 @@ MachineFacts gatherFacts(const node::Config &config, const QString &address, boo
     facts.ports = probePorts(config, address, asWorker);
     timex clock = {};
     facts.isClockSynchronized = adjtimex(&clock) >= 0 && clock.maxerror < kMaxClockErrorUs;
-    facts.firewallRules = outputOf({"nft", "list", "ruleset"}) + outputOf({"iptables", "-S"});
+    facts.firewallRules = firewall::readHostRules();
+    facts.firewallNeeds = expectedNeeds(config, address, asWorker);
+    facts.opensFirewall = config.openFirewall != u"off";
+    facts.isInUserNamespace = config.containers && isInUserNamespace();
+    facts.allowsNesting =
+        !facts.isInUserNamespace ||
+        succeedsInNewNetwork("unshare --pid --fork --mount-proc mount -t sysfs -o ro sysfs /sys");
     return facts;
 }
 

@@ -3,6 +3,7 @@
 
 #include "agent/cluster/config/outside_addresses.h"
 #include "agent/node/install/former_node.h"
+#include "agent/node/install/new_host.h"
 #include "agent/node/setup/setup.h"
 #include "agent/node/setup/worker_setup.h"
 #include "agent/operations/backup/cluster_files.h"
@@ -257,6 +258,7 @@ Task<> listBackups(api::BackupTarget target)
 Task<> restoreCluster(node::Config config, backup::RestoreOptions options)
 {
     QD_CO_TRY(checkRestoreSettings(config));
+    QD_CO_TRY(prepareHost(config));
     if (!node::isWorkerFolder(config.paths) || options.holds)
         QD_CO_TRY(claimBlankState(config.paths));
     const QString work = config.paths.state + backup::kWorkDirectory;

@@ -5,6 +5,7 @@
 #include "agent/node/install/activation.h"
 #include "agent/node/install/former_node.h"
 #include "agent/node/install/machine_facts.h"
+#include "agent/node/install/new_host.h"
 #include "agent/node/setup/network_setup.h"
 #include "agent/node/setup/setup.h"
 #include "agent/node/setup/worker_setup.h"
@@ -238,6 +239,7 @@ extractStartOptions(QStringList &words, const QProcessEnvironment &environment)
 
 Task<QString> joinCluster(node::Config config, Invitation invitation, bool asWorker)
 {
+    QD_CO_TRY(prepareHost(config));
     QD_CO_TRY(co_await leaveForRestoredCluster(config.paths, invitation));
     if (asWorker) {
         const QDeadlineTimer patience(kWorkerJoinMs);

@@ -84,6 +84,15 @@ private:
         return shownName(each.node.name, each.node.id);
     }
 
+    /// The commands for the firewall of `node`, if it seems to lack rules.
+    static QString firewallFix(const Examination &node, const QString &otherwise)
+    {
+        if (!node.inspection || node.inspection->firewallCommands.isEmpty())
+            return otherwise;
+        return "On " + nameOf(node) + ", add these rules, also for the next boot: " +
+               node.inspection->firewallCommands.join(u"; ");
+    }
+
     void addNotRun(const QList<Check> &checks, const Error &error)
     {
         for (const Check check : checks)
@@ -173,6 +182,9 @@ private:
                 "New pods fail in the same way. qdctl network status shows the overlay's state.");
             return addNotRun({Mtu, Services, Dns}, {code::io, "there is no probe pod", {}, {}});
         }
+        if (pod.isForwardingBlocked)
+            add(PodNetwork, Status::Failed, "The node does not forward its pods' packets",
+                firewallFix(m_own, "In its firewall, allow forwarding from and to the pod range."));
         const bool hasPeers = std::ranges::any_of(m_group, [this](const Examination &each) {
             return &each != &m_own &&
                    (!each.inspection || each.inspection->pod.unavailable.isEmpty());
@@ -203,9 +215,11 @@ private:
         const QString peer = nameOf(m_group[probe.peer]);
         add(Check::Ports, Status::Failed,
             "Cannot connect to TCP port " + port + " of " + peer + ": " + probe.outcome.error,
-            "On " + peer + ", allow TCP " + port +
-                " from the other nodes, for example: ufw allow from " + m_own.node.address +
-                " to any port " + port + " proto tcp");
+            firewallFix(
+                m_group[probe.peer], "On " + peer + ", allow TCP " + port +
+                                         " from the other nodes, for example: ufw allow from " +
+                                         m_own.node.address + " to any port " + port +
+                                         " proto tcp"));
     }
 
     /// A pair has one finding: that of its first failed probe.
@@ -218,9 +232,10 @@ private:
             add(Check::PodNetwork, Status::Failed,
                 "Cannot reach the probe pod " + echo.target.address + " on " + peer + " over " +
                     transportOf(*failed) + ": " + failed->outcome.error,
-                "Allow the overlay between the nodes (UDP 8472 by default), and forwarding from "
-                "and "
-                "to the pod range. qdctl network test checks the overlay without forwarding.");
+                firewallFix(
+                    m_group[echo.peer], "Allow the overlay between the nodes (UDP 8472 by "
+                                        "default), and forwarding from and to the pod range. qdctl "
+                                        "network test checks the overlay without forwarding."));
         } else {
             add(Check::PodNetwork, Status::Passed);
         }
@@ -265,8 +280,9 @@ private:
             add(Check::Dns, Status::Failed,
                 "Cannot query the name server " + failed->target.address + " over " +
                     transportOf(*failed) + ": " + failed->outcome.error,
-                "Check that nftables is installed, and allow UDP and TCP 753 from pods: ufw allow "
-                "in on qd0 to any port 753");
+                firewallFix(
+                    m_own, "Check that nftables is installed, and allow UDP and TCP 753 from pods: "
+                           "ufw allow in on qd0 to any port 753"));
         } else if (hasProbed(Check::Dns)) {
             add(Check::Dns, Status::Passed);
         }

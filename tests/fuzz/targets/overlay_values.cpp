@@ -4,12 +4,14 @@
 #include "agent/network/overlay/engine/flannel_options.h"
 #include "agent/network/overlay/engine/guard_rules.h"
 #include "agent/network/overlay/engine/packets.h"
+#include "agent/node/firewall/advice.h"
 #include "tests/fuzz/target.h"
 
 namespace qd::fuzz {
 namespace {
 
-/// Reads the input as a configuration, a lease, a saved assignment, options and a packet.
+/// Reads the input as a configuration, a lease, a saved assignment, options, a firewall's rules
+/// and a packet.
 Finding readOverlayValue(const QByteArray &input)
 {
     using namespace network;
@@ -35,6 +37,11 @@ Finding readOverlayValue(const QByteArray &input)
         if (parseAllowedRanges(range.masked().text().toLatin1()) != QList<Subnet>{range})
             return {"an allowed range does not survive encoding", {}};
     }
+    const firewall::Needs needs{{{firewall::Opening::From::Anyone, "tcp", 7443}}, true};
+    const QString commands =
+        firewall::commandsFor(needs, {QString::fromUtf8(input), input}).join(u' ');
+    if (std::ranges::any_of(commands, [](QChar c) { return QStringView(u";$`&|\n").contains(c); }))
+        return {"a firewall's text has become shell syntax", {}};
 
     std::vector<quint8> bytes(input.begin(), input.end());
     QByteArray way =
@@ -57,6 +64,8 @@ QByteArrayList overlayValueSeeds()
     const QByteArray vxlan = R"({"Network":"10.244.0.0/16","Backend":{"Type":"vxlan","VNI":7}})";
     const LeaseHolder holder = leaseHolderFor(Backend::Vxlan, 0xc0a80001, QStringLiteral("a"));
     return {
+        "table inet f {\n\tchain in {\n\t\ttype filter hook input priority 0;\n\t\tdrop\n\t}\n}\n",
+        "*filter\n-A INPUT -p tcp --dports 1,7:9 -j ACCEPT\n-A INPUT -j end\n-A end -j DROP\n",
         vxlan,
         QByteArray(R"({"Network":"10.0.0.0/8","SubnetLen":20,"SubnetMin":"10.10.0.0",)"
                    R"("SubnetMax":"10.99.0.0","Backend":{"Type":"udp","Port":7890}})"),

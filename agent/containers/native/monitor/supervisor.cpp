@@ -10,6 +10,8 @@
 #include "agent/containers/native/monitor/stop_notice.h"
 #include "shared/base/layer_stack.h"
 
+#include "shared/base/user_namespace.h"
+
 #include <algorithm>
 #include <array>
 #include <chrono>
@@ -87,8 +89,8 @@ std::string prepareRoot(const SupervisorOptions &options)
     // Relative paths, because commas and colons have a meaning in these options.
     const std::string target = options.bundleDirectory + "/rootfs";
     const std::string layers = lowerLayersOption(options.dataDirectory);
-    const std::string paths =
-        (layers.empty() ? "lowerdir=lower" : layers) + ",upperdir=upper,workdir=work,index=off";
+    const std::string paths = (layers.empty() ? "lowerdir=lower" : layers) +
+                              ",upperdir=upper,workdir=work,index=off" + overlayAttributeOption();
     if (chdir(options.dataDirectory.c_str()) != 0 ||
         mount("overlay", target.c_str(), "overlay", 0, paths.c_str()) != 0)
         return withErrno("Cannot mount an overlay file system on " + options.dataDirectory);

@@ -5,6 +5,10 @@
 
 namespace qd::network {
 
+/// Exists in the state directory if the machine's Docker keeps its own network and images.
+/// quarterdeck-generator reads it too.
+inline constexpr char kUnmanagedDockerFile[] = "/docker-unmanaged";
+
 /// Queues a restart of docker.service if dockerd runs, under the node's unit engine or else under
 /// the machine's systemd. Returns whether it did. A Docker that the machine ran before the overlay
 /// is left alone, because a restart stops its containers.

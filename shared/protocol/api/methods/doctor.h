@@ -41,7 +41,8 @@ struct ProbePod {
     int port = 0; ///< UDP and TCP
     int mtu = 0;
     bool hasOverlay = false;
-    QD_FIELDS(id, unavailable, error, address, port, mtu, hasOverlay)
+    bool isForwardingBlocked = false; ///< a packet that it sent through its node did not return
+    QD_FIELDS(id, unavailable, error, address, port, mtu, hasOverlay, isForwardingBlocked)
 };
 
 struct NodeInspection {
@@ -50,7 +51,9 @@ struct NodeInspection {
     ProbePod pod;
     QString serviceAddress; ///< of default/kubernetes; empty until the Kubernetes API is first used
     QString dnsAddress;
-    QD_FIELDS(listeners, disk, pod, serviceAddress, dnsAddress)
+    QStringList firewallCommands =
+        {}; ///< they add the rules that the host's firewall seems to lack
+    QD_FIELDS(listeners, disk, pod, serviceAddress, dnsAddress, firewallCommands)
 };
 
 struct ProbeTarget {

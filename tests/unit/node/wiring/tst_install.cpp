@@ -16,8 +16,9 @@ class TestInstall : public QObject {
     static MachineFacts goodMachine()
     {
         MachineFacts facts{"10.0.0.11", "10.0.0.0/24"};
-        facts.ports = {
-            {2379, false, false, "etcd-port"}, {7443, false, true, {}}, {8472, true, true, {}}};
+        facts.ports = {{2379, false, "etcd-port"}, {7443, false, {}}, {8472, true, {}}};
+        using enum firewall::Opening::From;
+        facts.firewallNeeds.openings = {{Anyone, "tcp", 7443}, {Nodes, "udp", 8472}};
         return facts;
     }
 
@@ -79,17 +80,25 @@ private Q_SLOTS:
     void aFirewallIsReportedUntilItNamesThePorts()
     {
         MachineFacts facts = goodMachine();
-        facts.firewallRules =
-            "-P INPUT DROP\n-A ufw-user-input -p tcp --dports 2380,7443 -j ACCEPT\n";
+        facts.firewallRules.iptables =
+            "*filter\n:INPUT DROP [0:0]\n-A INPUT -j ufw-before-input\n"
+            "-A ufw-user-input -p tcp --dports 80,443,2380,7443 -j ACCEPT\n";
         QCOMPARE(checkMachine(facts).size(), 1);
         const Finding finding = checkMachine(facts).first();
         QVERIFY(!finding.isFatal);
         QVERIFY(finding.remedy.endsWith(
             ":\n      ufw allow from 10.0.0.0/24 to any port 8472 proto udp"));
-        facts.firewallRules = "type filter hook input priority filter; policy drop;\n"
-                              "tcp dport { 2380, 7443 } accept\nudp dport 18472 accept\n";
+        facts.network = "10.0.0.11/32";
+        QVERIFY(checkMachine(facts).value(0).remedy.contains("from EACH_OTHER_NODE to"));
+        facts.opensFirewall = true;
+        QVERIFY(checkMachine(facts).value(0).problem.startsWith("the agent will open"));
+        facts.firewallRules = {
+            "table inet filter {\n\tchain input {\n"
+            "type filter hook input priority filter; policy drop;\n"
+            "tcp dport { 80, 443, 2380, 7443 } accept\nudp dport 18472 accept\n\t}\n}\n",
+            {}};
         QCOMPARE(checkMachine(facts).size(), 1);
-        facts.firewallRules += "udp dport 8472 accept\n";
+        facts.firewallRules.nftables.replace("18472", "8472");
         QVERIFY(checkMachine(facts).isEmpty());
     }
 
@@ -132,15 +141,17 @@ private Q_SLOTS:
     {
         MachineFacts facts = goodMachine();
         facts.podRange = "10.244.0.0/16";
-        facts.firewallRules = "table inet firewalld {\ntcp dport 7443 accept\n";
+        facts.firewallNeeds.pods = facts.podRange;
+        QString &rules = facts.firewallRules.nftables;
+        rules = "table inet firewalld {\ntcp dport 7443 accept\n}";
         QVERIFY(checkMachine(facts).value(0).remedy.contains(
             "address=10.0.0.0/24 port port=8472 protocol=udp"));
-        facts.firewallRules += "ip saddr 10.0.0.0/24 goto filter_IN_trusted\n";
+        rules.insert(rules.size() - 1, "ip saddr 10.0.0.0/24 goto filter_IN_trusted\n");
         QCOMPARE(
             checkMachine(facts).value(0).remedy.simplified(),
             "Run: firewall-cmd --permanent --zone=trusted --add-source=10.244.0.0/16 firewall-cmd "
             "--reload");
-        facts.firewallRules += "ip saddr 10.244.0.0/16 goto filter_IN_trusted\n";
+        rules.insert(rules.size() - 1, "ip saddr 10.244.0.0/16 goto filter_IN_trusted\n");
         QVERIFY(checkMachine(facts).isEmpty());
     }
 

@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/node/firewall/host.h"
+
+#include "agent/cluster/config/config.h"
+#include "shared/os/files.h"
+#include "shared/os/process.h"
+#include "shared/protocol/api/methods/mesh.h"
+
+#include <QFile>
+#include <net/if.h>
+
+namespace qd::firewall {
+
+using network::IpVersion;
+
+Admission admissionOf(const node::Config &config)
+{
+    if (config.openFirewall != u"auto")
+        return config.openFirewall == u"on" ? Admission::Anyone : Admission::Nothing;
+    if (!QFile::exists(config.paths.state + kAdmitsNodesFile))
+        return Admission::Mesh; // an earlier release's node has one only on request
+    return QFile::exists(config.paths.state + kAdmitsAnyoneFile) ? Admission::Anyone
+                                                                 : Admission::Nodes;
+}
+
+bool hasMeshDevice()
+{
+    return if_nametoindex(api::kMeshDevice) != 0;
+}
+
+std::optional<network::Assignment> savedOverlay(const node::Config &config)
+{
+    const auto saved =
+        network::parseAssignment(readOrEmpty(config.paths.state + "/network/assignment.json"));
+    return saved ? std::optional(*saved) : std::nullopt; // the overlay reports a damaged file
+}
+
+HostRules readHostRules()
+{
+    constexpr int kListTimeoutMs = 5'000;
+    const auto listed =
+        os::runBlocking({{os::findProgram("nft"), "--terse", "list", "ruleset"}, kListTimeoutMs});
+    return {
+        listed ? QString::fromUtf8(listed->output) : QString(),
+        network::readFirewall().value_or(""), network::readFirewall(IpVersion::V6).value_or("")};
+}
+
+Result<void> admit(const Needs &needs, Admission admission)
+{
+    const auto ipv4 = network::readFirewall();
+    if (!ipv4) // a node without containers needs no iptables
+        return ipv4.error().code == code::notFound ? Result<void>() : fail(ipv4.error());
+    const QByteArray ipv6 = network::readFirewall(IpVersion::V6).value_or(""); // nor any IPv6
+    const QString both = QString::fromUtf8(*ipv4) + QString::fromUtf8(ipv6);
+    for (const IpVersion version : {IpVersion::V4, IpVersion::V6}) {
+        const auto changes = std::bind_front(admissionChanges, needs, admission, both, version);
+        if (!changes(version == IpVersion::V4 ? *ipv4 : ipv6).isEmpty())
+            QD_TRY(network::updateFirewall(changes, version));
+    }
+    return {};
+}
+
+QStringList missingCommands(const node::Config &config, bool isWorker)
+{
+    HostRules rules = readHostRules();
+    if (admissionOf(config) == Admission::Anyone)
+        rules = {rules.nftables, {}};
+    return commandsFor(needsOf(config, isWorker, hasMeshDevice(), savedOverlay(config)), rules);
+}
+
+} // namespace qd::firewall

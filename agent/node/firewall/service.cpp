@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/node/firewall/service.h"
+
+#include "agent/cluster/config/config.h"
+#include "agent/kube/core/cache.h"
+#include "agent/kube/core/cluster_switches.h"
+#include "agent/network/overlay/firewall_keeper.h"
+#include "agent/node/firewall/host.h"
+#include "shared/os/files.h"
+
+#include <unistd.h>
+
+namespace qd::firewall {
+namespace {
+
+class Service final : public operations::Feature {
+public:
+    explicit Service(const operations::Context &context)
+        : m_context(context)
+        , m_keeper(*context.kubernetes.hostFirewall)
+        , m_overlay(savedOverlay(context.config))
+    {
+        connect(&m_keeper, &network::FirewallKeeper::overlaySet, this, [this](const auto &overlay) {
+            m_overlay = overlay;
+            update();
+        });
+        connect(&context.kubernetes.cache, &kube::Cache::changed, this, [this](const auto &change) {
+            if (change.object().key == kube::switchesKey())
+                followDefault();
+        });
+        if (auto monitor = network::KernelMonitor::open([this] { update(); }))
+            m_meshMonitor = std::move(*monitor);
+        else
+            m_keeper.setError("input-monitor", monitor.error().text());
+        followDefault();
+    }
+
+private:
+    void followDefault()
+    {
+        const kube::State &state = m_context.kubernetes.state();
+        if (state.find(kube::switchesKey()) && admissionOf(m_context.config) >= Admission::Nodes) {
+            const QString path = m_context.config.paths.state + kAdmitsAnyoneFile;
+            const auto saved = kube::isSwitchedOn(state, "open-firewall") ? appendToFile(path, {})
+                                                                          : removeFile(path);
+            m_keeper.setError(path, saved ? QString() : saved.error().text());
+        }
+        update();
+    }
+
+    void update()
+    {
+        const node::Config &config = m_context.config;
+        const Admission admission = admissionOf(config);
+        const Needs needs = needsOf(config, m_context.agent.isWorker, hasMeshDevice(), m_overlay);
+        const bool isUnused = admission == Admission::Mesh && !needs.hasMesh && !m_kept;
+        if (isUnused || m_kept == std::pair(needs, admission))
+            return;
+        m_kept.emplace(needs, admission);
+        m_keeper.add("input", std::bind_front(admit, needs, admission));
+    }
+
+    operations::Context m_context;
+    network::FirewallKeeper &m_keeper;
+    std::optional<network::Assignment> m_overlay;
+    std::optional<std::pair<Needs, Admission>> m_kept;
+    std::unique_ptr<network::KernelMonitor> m_meshMonitor;
+};
+
+} // namespace
+
+operations::FeaturePtr start(const operations::Context &context)
+{
+    if (geteuid() != 0 || context.agent.workloads.nodeIp.startsWith(u"127."))
+        return nullptr;
+    return std::make_unique<Service>(context);
+}
+
+} // namespace qd::firewall

@@ -1,0 +1,1 @@
+qd_test(tst_host_firewall SOURCES tst_host_firewall.cpp LINKS qd_host_firewall)
