@@ -85,7 +85,7 @@ control::Feature start(
     fleet::Service &fleet, quint16 apiPort, const std::shared_ptr<DeviceSupply> &devices)
 {
     auto components = std::make_unique<NodeComponents>();
-    components->registration.emplace(context, agent.workloads, fleet, apiPort, devices);
+    components->registration.emplace(context, agent, fleet, apiPort, devices);
     if (agent.isWorker) {
         components->workerPods.emplace(context, fleet);
     } else {

@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/nodes/registration.h"
 
+#include "agent/kube/nodes/mesh_members.h"
 #include "agent/kube/scheduling/engine/fit.h"
+#include "agent/kube/scheduling/engine/sites.h"
 #include "agent/network/overlay/node_status.h"
 #include "shared/base/architecture.h"
 #include "shared/base/log.h"
 #include "shared/formats/kube/status.h"
 
+#include <QCryptographicHash>
 #include <QStorageInfo>
 #include <QSysInfo>
 
@@ -18,12 +21,13 @@ constexpr int kRegistrationRetryMs = 1'000;
 } // namespace
 
 Registration::Registration(
-    const Context &context, const control::WorkloadSettings &settings, fleet::Service &fleet,
+    const Context &context, const control::FeatureContext &agent, fleet::Service &fleet,
     quint16 apiPort, std::shared_ptr<DeviceSupply> devices)
     : m_context(context)
     , m_fleet(fleet)
-    , m_stateDirectory(settings.stateDirectory)
-    , m_unavailable(settings.unavailable)
+    , m_store(agent.store)
+    , m_stateDirectory(agent.workloads.stateDirectory)
+    , m_unavailable(agent.workloads.unavailable)
     , m_key{Kind::Node, {}, context.nodeName}
     , m_report{
           .name = context.nodeName,
@@ -85,6 +89,25 @@ void Registration::followPresence()
         m_context.events.record(*node, "kubelet", EventType::Warning, "Held", hold);
 }
 
+/// The value of this node's site label; none unless it is on the mesh.
+std::optional<QString> Registration::followSite()
+{
+    const QString key = QLatin1String(api::kMeshMembersKey) + u'/' + m_context.machineId;
+    const QList<api::MeshMember> own = meshMembers(m_store, key);
+    if (own.isEmpty())
+        return std::nullopt;
+    if (!m_meshRecord) {
+        const store::KeyMirror::Handlers handlers{
+            [](const store::Node &) {}, [](const QString &) {}, [this] { checkSoon(); }};
+        m_meshRecord.emplace(m_store, key, handlers).start();
+    }
+    const QString &site = own.first().site;
+    if (isLabelValue(site))
+        return site;
+    return QString::fromLatin1(
+        QCryptographicHash::hash(site.toUtf8(), QCryptographicHash::Sha224).toHex());
+}
+
 void Registration::describeMachine()
 {
     const QString version = QStringLiteral("v1.34.0+quarterdeck");
@@ -125,11 +148,15 @@ Task<> Registration::update()
         describeMachine();
     followPresence();
     m_report.devices = m_devices->counts;
-    const Mutation edit = [this](QJsonObject &node) -> Result<void> {
+    const std::optional<QString> site = followSite();
+    const Mutation edit = [this, site](QJsonObject &node) -> Result<void> {
         const QString owner = scheduling::machineIdOf(node);
         if (!owner.isEmpty() && owner != m_context.machineId)
             return fail(conflictError(m_key, QStringLiteral("it belongs to machine ") + owner));
         applySelfReport(node, m_report, m_context.nowMs());
+        setEntry(
+            node, "metadata.labels", scheduling::kFoundSiteLabel,
+            site ? QJsonValue(*site) : QJsonValue(QJsonValue::Undefined));
         return {};
     };
     QD_CO_TRY(co_await removeFormerNodes());

@@ -3,9 +3,11 @@
 
 #include "agent/cluster/control/event_sink.h"
 #include "agent/cluster/control/node_links.h"
+#include "agent/kube/nodes/mesh_members.h"
 #include "agent/network/overlay/engine/flannel_options.h"
 #include "agent/network/overlay/engine/network_config.h"
 #include "agent/operations/addresses/engine/allocation.h"
+#include "agent/operations/addresses/engine/pool_site.h"
 #include "agent/operations/addresses/engine/services.h"
 #include "shared/async/run_all.h"
 #include "shared/base/invalid.h"
@@ -122,6 +124,7 @@ Task<> Allocator::checkRanges(Pool pool)
         QD_CO_TRY(checkApart(pool, pods->network, "pod"));
     for (const QString &address : nodeAddresses())
         QD_CO_TRY(require(!pool.contains(address), address + " is the address of a node"));
+    QD_CO_TRY(checkOnMesh(pool, kube::nodes::meshMembers(m_store)));
     co_return checkApart(pool, m_context.kubernetes.state().serviceRange(), "Service");
 }
 

@@ -4,7 +4,9 @@
 #include "agent/cluster/control/event_sink.h"
 #include "agent/cluster/control/node_links.h"
 #include "agent/fleet/service.h"
+#include "agent/kube/nodes/mesh_members.h"
 #include "agent/network/overlay/node_status.h"
+#include "agent/operations/addresses/engine/pool_site.h"
 #include "shared/async/async.h"
 #include "shared/async/timeout.h"
 #include "shared/base/effect.h"
@@ -80,6 +82,8 @@ QString Holder::obstacleTo(const Allocation &allocation) const
         return "the node has a loopback address";
     if (m_isStopping)
         return "the agent is stopping";
+    if (QString apart = m_siteObstacles.value(allocation.pool); !apart.isEmpty())
+        return apart;
     // The voters refuse to renew it, so release it before the votes expire.
     if (m_held.contains(allocation.address) && isVacating(m_context, m_context.agent.machineId) &&
         m_claimant.isRefused(allocation.address))
@@ -112,14 +116,24 @@ operations::Controller::Spec Holder::specFor(const QString &name, Task<> (Holder
         }};
 }
 
+void Holder::checkSites()
+{
+    const MeshMembers members = kube::nodes::meshMembers(m_context.agent.store);
+    m_siteObstacles.clear();
+    for (const auto &[name, pool] : m_table.pools.asKeyValueRange())
+        m_siteObstacles.insert(name, siteObstacle(pool, members, m_context.agent.machineId));
+}
+
 void Holder::noteTableChange()
 {
+    checkSites();
     m_ports.wake();
     m_kernel.wake();
 }
 
 Task<> Holder::probePorts()
 {
+    checkSites();
     QSet<int> open;
     const QList<Allocation> own = candidacies();
     for (const Allocation &each : own) {

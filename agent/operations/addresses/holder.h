@@ -32,6 +32,7 @@ private:
     QList<Allocation> candidacies() const;
     QString obstacleTo(const Allocation &allocation) const;
     operations::Controller::Spec specFor(const QString &name, Task<> (Holder::*action)());
+    void checkSites();
     Task<> probePorts();
     Task<> sync();
     void reportHeld();
@@ -47,6 +48,7 @@ private:
     Claimant m_claimant{SystemRandom().next()};
     Obstacles m_obstacles;
     QSet<int> m_openPorts;
+    QMap<QString, QString> m_siteObstacles; ///< by pool
     QSet<QString> m_held;
     bool m_isActive = false;
     bool m_isStopping = false;

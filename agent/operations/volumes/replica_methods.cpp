@@ -4,9 +4,11 @@
 #include "agent/cluster/control/event_sink.h"
 #include "agent/cluster/control/interfaces.h"
 #include "agent/fleet/service.h"
+#include "agent/kube/scheduling/engine/sites.h"
 #include "agent/operations/volumes/assignment.h"
 #include "agent/operations/volumes/engine/image_size.h"
 #include "agent/operations/volumes/engine/replica_status.h"
+#include "agent/operations/volumes/engine/volume_sites.h"
 #include "agent/operations/volumes/node_replicas.h"
 #include "agent/operations/volumes/old_copies.h"
 #include "shared/base/invalid.h"
@@ -83,8 +85,10 @@ private:
         if (!record.peer.isEmpty())
             co_return co_await checkNode(record.peer, more);
         QStringList candidates;
+        const ObjectPtr own = state().find({Kind::Node, {}, place.current.node});
         for (const auto &[key, node] : state().all(Kind::Node)) {
-            if (key.name != place.current.node && holdsCopies(node))
+            if (key.name != place.current.node && holdsCopies(node) &&
+                !scheduling::areApart(own, node))
                 candidates += key.name;
         }
         Result<void> outcome;
@@ -115,6 +119,8 @@ private:
             co_return invalid(
                 "A replicated volume cannot exceed its size. Give it a size of at least " +
                 formatSize(needed) + " with --size");
+        if (!request.undo && !kinds::isReplicated(**volume))
+            QD_CO_TRY(checkSiteHasPeer(state(), kinds::managingNodeOf(**volume)));
         if (!request.undo)
             QD_CO_TRY(
                 co_await checkSpace(kinds::VolumePlace::of((*volume)->json), imageBytesOf(bytes)));

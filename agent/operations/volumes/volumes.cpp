@@ -5,6 +5,7 @@
 #include "agent/operations/volumes/assignment.h"
 #include "agent/operations/volumes/engine/replica_status.h"
 #include "agent/operations/volumes/engine/usage_report.h"
+#include "agent/operations/volumes/engine/volume_sites.h"
 #include "agent/operations/volumes/mover.h"
 #include "agent/operations/volumes/node_copies.h"
 #include "agent/operations/volumes/node_replicas.h"
@@ -194,6 +195,10 @@ public:
                 found += health::problemOf(
                     "volume.degraded", Severity::Warning, claim,
                     "it cannot fail over: " + obstacle);
+            else if (const QString apart =
+                         siteWarning(m_kube.state(), row.nodeName, row.replicaNode);
+                     !apart.isEmpty())
+                found += health::problemOf("volume.degraded", Severity::Warning, claim, apart);
             if (row.repairedBytes > 0)
                 found += health::problemOf(
                     "volume.differed", Severity::Warning, claim,
@@ -308,6 +313,8 @@ private:
                 }
                 if (target == place.current.node)
                     return fail(code::conflict, "The volume is already on " + target);
+                if (place.replication && target != place.replication->peer)
+                    QD_TRY(checkSiteHasPeer(m_kube.state(), target));
                 place.request = target;
                 place.note.clear();
                 return {};

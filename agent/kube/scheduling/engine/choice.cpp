@@ -8,7 +8,17 @@ namespace qd::kube::scheduling {
 namespace {
 
 /// In order of precedence. A lower score is better.
-enum Criterion { SoftTaints, Preferences, SoftSpread, Replicas, Fullness, Load, CriterionCount };
+enum Criterion {
+    SoftTaints,
+    Preferences,
+    SoftSpread,
+    DataSite,
+    Replicas,
+    Site,
+    Fullness,
+    Load,
+    CriterionCount
+};
 using Scores = std::array<double, CriterionCount>;
 
 /// The number of matching pods in each domain of one rule.
@@ -56,10 +66,11 @@ public:
     {
         if (!m_needs.volumes.obstacle.isEmpty())
             return {{}, m_needs.volumes.obstacle};
-        // With topology rules or claims, the result for a node depends on more than that node.
+        // With topology rules, claims or sites, a node's result depends on more than that node.
         Ranking fresh;
-        Ranking &ranking =
-            kept && m_domains.empty() && m_needs.volumes.choices.isEmpty() ? *kept : fresh;
+        const bool isLocal = m_domains.empty() && m_needs.volumes.choices.isEmpty() &&
+                             m_needs.sites.preferred.isEmpty();
+        Ranking &ranking = kept && isLocal ? *kept : fresh;
         ranking.resize(m_ledger.nodes().size());
         auto next = ranking.begin();
         const Scores *best = nullptr;
@@ -143,6 +154,10 @@ private:
             return missing;
         if (!m_needs.volumes.allows(node.traits))
             return {QStringLiteral("node(s) didn't match PersistentVolume's node affinity")};
+        if (m_needs.sites.excluded.contains(node.traits.name))
+            return {
+                "node(s) had no second node in their site for a replicated volume (" +
+                kJoinSitesAdvice + u')'};
         for (const Domains &domains : m_domains) {
             if (const char *reason = violation(domains, domains.at(node)))
                 return {QString::fromLatin1(reason)};
@@ -207,6 +222,8 @@ private:
             if (domains.rule && domains.rule->type == TopologyRule::Type::SoftSpread)
                 scores[SoftSpread] += double(domains.at(node).value_or(kMaxAmount));
         }
+        if (m_needs.sites.preferred.contains(node.traits.name))
+            scores[m_needs.sites.isStrong ? DataSite : Site] = -1;
         scores[Replicas] = double(node.replicas.value(m_pod.controllerUid));
         if (m_needs.footprint.requests != fleet::Resources())
             scores[Fullness] = (m_packs ? 1 : -1) * fleet::rankOf(node.machine, node.units, true);
@@ -224,6 +241,9 @@ private:
             return QStringLiteral("the best match for the preferred affinity");
         case SoftSpread:
             return QStringLiteral("the most even topology spread");
+        case DataSite:
+        case Site:
+            return QStringLiteral("the best site for its application");
         case Replicas:
             return QStringLiteral("the fewest replicas of this workload (%1)")
                 .arg(winner[Replicas]);

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "agent/kube/scheduling/engine/ledger.h"
+#include "agent/kube/scheduling/engine/sites.h"
 
 #include <array>
 
@@ -13,6 +14,7 @@ struct PodNeeds {
     Footprint footprint;
     QList<CountedRule> rules;
     VolumeNeeds volumes = {}; ///< depends on other objects, so it is set before each choice
+    SiteNeeds sites = {};     ///< likewise
 
     static PodNeeds of(const Object &pod, Ledger &ledger);
 };
@@ -28,7 +30,7 @@ struct NodeChoice {
 struct RankedNode {
     quint64 version = 0; ///< NodeAccount::version
     bool isFeasible = false;
-    std::array<double, 6> scores{};
+    std::array<double, 8> scores{};
 };
 using Ranking = std::vector<RankedNode>;
 

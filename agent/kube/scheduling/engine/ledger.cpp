@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/scheduling/engine/ledger.h"
 
+#include "agent/kube/scheduling/engine/sites.h"
 #include "shared/formats/kube/pod.h"
 #include "shared/formats/kube/quantity.h"
 
@@ -100,6 +101,10 @@ void Ledger::applyNode(const QString &name, const Object *node)
     }
     if (!machineId.isEmpty())
         m_members.insert(machineId, name);
+    if (node && node->labels.contains(kFoundSiteLabel))
+        m_meshNodes.insert(name);
+    else
+        m_meshNodes.remove(name);
     account.exists = node != nullptr;
     if (node)
         readNode(account, node->json);

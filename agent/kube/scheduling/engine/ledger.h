@@ -72,6 +72,7 @@ public:
 
     const std::map<QString, NodeAccount> &nodes() const { return m_nodes; }
     const ClaimUsers &claimUsers() const { return m_claimUsers; }
+    bool hasMesh() const { return !m_meshNodes.isEmpty(); }
     QStringList machineIds() const { return m_members.keys(); }
     fleet::Resources podRequestsOn(const QString &machineId) const;
     News takeNews() { return std::exchange(m_news, {}); }
@@ -108,6 +109,7 @@ private:
     QHash<QString, Placed> m_placed;                         ///< by UID
     std::map<QString, std::weak_ptr<PodCounter>> m_counters; ///< by PodFilter::id()
     ClaimUsers m_claimUsers;
+    QSet<QString> m_meshNodes;
     std::map<QString, StringMap> m_namespaces; ///< their labels
     quint64 m_lastVersion = 0;
     QMap<qint64, qint64> m_priorities; ///< the number of pods with each

@@ -267,6 +267,7 @@ std::optional<Decision> PodQueue::next(fleet::Policy policy)
         ++m_attempts;
         podClass->needs.volumes =
             VolumeNeeds::of(m_state, podClass->needs.footprint.claims, m_ledger.claimUsers());
+        podClass->needs.sites = m_ledger.hasMesh() ? SiteNeeds::of(m_state, *pod) : SiteNeeds();
         const NodeChoice choice = choose(*pod, *podClass, policy);
         if (choice.nodeName.isEmpty()) {
             if (auto preemption = preemptOrPark(podClass, choice.explanation))

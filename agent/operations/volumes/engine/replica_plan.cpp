@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/operations/volumes/engine/replica_plan.h"
 
+#include "agent/kube/scheduling/engine/sites.h"
 #include "agent/operations/volumes/engine/image_size.h"
 #include "agent/store/raft/check.h"
 #include "shared/base/string_utils.h"
@@ -253,7 +254,9 @@ private:
     {
         const kinds::VolumeCopy home = m_place.current;
         const qint64 bytes = imageBytesOf(*m_volume);
+        const QSet<QString> lone = scheduling::loneNodes(m_state);
         if (isPrimaryUp() && holdsCopies(m_state.find({Kind::Node, {}, home.node})) &&
+            !lone.contains(home.node) &&
             (m_record.slot >= 0 || hasSpace(home.node, home.machineId, bytes) != false))
             return;
         if (!lastingObstacle(m_state, m_volume).isEmpty())
@@ -263,6 +266,7 @@ private:
             if (key.name != home.node && holdsCopies(reachableNode(m_state, key.name)))
                 names += key.name;
         }
+        names.removeIf([&lone](const QString &name) { return lone.contains(name); });
         while (const auto name = chooseForPods(m_state, m_volume, m_round.choice(), names)) {
             const QString machineId = scheduling::machineIdOf(reachableNode(m_state, *name)->json);
             const std::optional<bool> fits = hasSpace(*name, machineId, bytes);
@@ -366,6 +370,19 @@ private:
         return names;
     }
 
+    /// Every write would wait for the line, and a failover would take the pods across it. So the
+    /// volume rather stays at one copy, unless the user has asked for a move to that node.
+    void dropOtherSites(QStringList &names, const QString &preferred)
+    {
+        const ObjectPtr primary = m_state.find({Kind::Node, {}, m_place.current.node});
+        const qsizetype dropped = names.removeIf([&](const QString &name) {
+            return name != preferred &&
+                   scheduling::areApart(primary, m_state.find({Kind::Node, {}, name}));
+        });
+        if (dropped > 0 && names.isEmpty())
+            m_record.problem += "; " + scheduling::kJoinSitesAdvice;
+    }
+
     void keepPeer(qint64 elapsedMs)
     {
         if (m_record.isPeerCurrent())
@@ -392,6 +409,7 @@ private:
         m_round.plan.isWaiting = true;
         m_record.problem = (isLost ? "no other node can" : preferred + " cannot") + " hold a copy";
         QStringList names = candidates();
+        dropOtherSites(names, preferred);
         while (names.contains(preferred) || (isLost && !names.isEmpty())) {
             // A copy where the pods do not fit still protects the data.
             const QString name = names.contains(preferred)

@@ -91,6 +91,8 @@ Result<void> TargetChoice::place(const Objects &pods, const QList<Key> &claims, 
         for (const Key &claim : claims)
             otherClaims.removeAll(claim);
         needs.volumes = scheduling::VolumeNeeds::of(m_state, otherClaims, {});
+        if (m_ledger.hasMesh()) // a restore excludes no site: one copy is better than none
+            needs.sites.preferred = scheduling::SiteNeeds::of(m_state, *pod).preferred;
         QList<scheduling::NodeConstraints> &allowed = needs.volumes.choices.emplace_back();
         for (const QString &name : std::as_const(nodes))
             allowed.append(scheduling::NodeConstraints{.nodeName = name});

@@ -54,8 +54,10 @@ void finishAddressRemoval(Invocation &run)
 void setAddressPool(Invocation &run)
 {
     const auto &values = run.values();
-    const api::AddressPoolSet request{
+    api::AddressPoolSet request{
         values.text("NAME"), values.text("RANGES"), values.text("device"), values.has("manual")};
+    if (values.has("site"))
+        request.site = values.text("site");
     run.then(
         run.call(api::kAddressSetPool, request, kAddressCall), [&run](const AddressPool &pool) {
             if (run.json())
@@ -113,6 +115,7 @@ QList<Applet> addressApplets()
     set.options = {
         singleOption(
             "device", "NAME", "the interface (default: the one in the addresses' network)"),
+        singleOption("site", "NAME", "on the mesh, the site (default: the one with that network)"),
         {"manual", {}, "assign an address only if it or the pool is requested"}};
     set.examples = QStringList{"qdctl address pool set lan 10.0.0.100-10.0.0.119"};
     set.run = setAddressPool;

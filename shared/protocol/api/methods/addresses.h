@@ -11,7 +11,8 @@ struct AddressPoolSet {
     QString ranges;      ///< comma-separated: ADDRESS, FIRST-LAST or ADDRESS/LENGTH
     QString device;      ///< empty: the interface whose network contains the address
     bool manual = false; ///< only for owners that name the pool or one of its addresses
-    QD_FIELDS(name, ranges, device, manual)
+    std::optional<QString> site = {}; ///< on the mesh; default: the one with the pool's network
+    QD_FIELDS(name, ranges, device, manual, site)
 };
 
 struct AddressPoolRemove {

@@ -2,6 +2,7 @@
 #include "agent/network/overlay/engine/wireguard_config.h"
 #include "agent/operations/addresses/engine/allocation.h"
 #include "agent/operations/addresses/engine/lease.h"
+#include "agent/operations/addresses/engine/pool_site.h"
 #include "tests/support/proof.h"
 
 #include <array>
@@ -165,6 +166,43 @@ Pool poolOf(const QString &name, const QString &ranges, bool isManual = false)
 class TestAddresses : public QObject {
     Q_OBJECT
 private Q_SLOTS:
+    void aPoolStaysInOneSiteOfTheMesh()
+    {
+        const auto member = [](const QString &id, const QString &site, const QStringList &local) {
+            return api::MeshMember{
+                .machineId = id, .address = "10.209.0." + id, .local = local, .site = site};
+        };
+        MeshMembers members{
+            member("1", "server", {"203.0.113.5/24"}),
+            member("2", "home", {"192.168.1.10/24", "192.168.1.100/32"}),
+            member("3", "home", {"192.168.1.11/24", "fd00::1/64"})};
+        const auto outcome = [&members](const api::AddressPoolSet &settings) {
+            const Pool pool = *parsePool(settings);
+            QString text = checkOnMesh(pool, members) ? "accepted:" : "refused:";
+            for (const api::MeshMember &each : std::as_const(members)) {
+                if (siteObstacle(pool, members, each.machineId).isEmpty())
+                    text += u' ' + each.machineId;
+            }
+            return text;
+        };
+        QCOMPARE(outcome({"lan", "192.168.1.100"}), "accepted: 2 3");
+        QCOMPARE(outcome({"lan", "192.168.1.100", "eth0"}), "accepted: 2 3");
+        QCOMPARE(outcome({"lan", "192.168.1.11"}), "refused: 2 3");
+        QCOMPARE(outcome({"lan", "10.209.7.7"}), "refused: 1 2 3");
+        QCOMPARE(outcome({"lan", "172.16.0.1", "eth0"}), "refused: 1");
+        QCOMPARE(outcome({"lan", "172.16.0.1", "eth0", false, "home"}), "accepted: 2 3");
+        QCOMPARE(outcome({"lan", "192.168.1.100", {}, false, "hoem"}), "refused:");
+
+        members.prepend(member("10", "cabin", {"192.168.1.10/24"}));
+        QCOMPARE(outcome({"lan", "192.168.1.100"}), "refused: 2 3");
+        QCOMPARE(outcome({"lan", "192.168.1.11", {}, false, "cabin"}), "accepted: 10");
+
+        members.clear();
+        QCOMPARE(outcome({"lan", "192.168.1.100"}), "accepted:");
+        QCOMPARE(outcome({"lan", "192.168.1.100", {}, false, "home"}), "refused:");
+        QVERIFY(!formatTable({{{"lan", *parsePool({"lan", "10.0.0.1"})}}, {}}).contains("site"));
+    }
+
     void theNamespaceWithTheFewestGetsTheNextAddress()
     {
         Table table;

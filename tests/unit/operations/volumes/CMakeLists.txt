@@ -4,4 +4,5 @@ qd_test(tst_volume_replacements SOURCES tst_volume_replacements.cpp LINKS qd_vol
 qd_test(tst_arbiter_rules SOURCES tst_arbiter_rules.cpp LINKS qd_volumes_engine)
 qd_test(tst_device_rules SOURCES tst_device_rules.cpp LINKS qd_volumes_engine)
 qd_test(tst_move_rules SOURCES tst_move_rules.cpp LINKS qd_volumes_engine)
+qd_test(tst_sites SOURCES tst_sites.cpp LINKS qd_volumes_engine)
 qd_test(tst_drbd_commands ALONE SOURCES tst_drbd_commands.cpp LINKS qd_volumes)
