@@ -12,6 +12,7 @@
 #include "agent/kube/kubelet/kubelet.h"
 #include "agent/kube/nodes/nodes.h"
 #include "agent/kube/policy/service.h"
+#include "agent/kube/proxy/port_check.h"
 #include "agent/kube/proxy/proxy.h"
 #include "agent/kube/registry/registry.h"
 #include "agent/kube/scheduling/scheduler.h"
@@ -62,7 +63,9 @@ struct Kubernetes : QObject {
               [&store = agent.store, directory = agent.workloads.stateDirectory] {
                   return network::storeInitialServiceRange(store, directory);
               },
-              agent.isWorker ? nullptr : recordUnlessDrill))
+              agent.isWorker ? nullptr : recordUnlessDrill,
+              std::bind_front(
+                  kube::proxy::checkNewPorts, control::NodeLookup(agent), std::cref(cache))))
         , events(
               cache, *api, agent.clock, nodeName,
               std::bind_front(&control::EventSink::record, &agent.events))
@@ -260,7 +263,7 @@ control::Feature startKubernetes(
     if (all->streams && !agent.isWorker)
         all->autoscaler = kube::controllers::startAutoscaler(
             context, *all->leadership, *all->streams, metricsReaderOf(context, core));
-    all->proxy = kube::proxy::start(context, agent, all->view);
+    all->proxy = kube::proxy::start(context, agent, all->view, config.isOnMesh);
     all->dns = kube::dns::start(context, agent, all->view);
     metrics.followPods(context);
     trimHeapAfterBursts(all->cache, all->heapTrim);

@@ -14,7 +14,7 @@ RequestDialog {
         [qsTr("Manage nodes"), "cluster.voters node.memory node.overloaded node.pressure "
          + "disk.space cluster.twoVoters", "node"],
         [qsTr("Replace node"), "node.lost", "provision", "replace"],
-        [qsTr("Open shell"), "node.engine node.oldEngine node.oldAgent service.range "
+        [qsTr("Open shell"), "node.engine node.oldEngine node.oldAgent service.range service.port "
          + "dns.unreachable", "shell"],
         [qsTr("Uncordon"), "node.cordoned node.drained", fixes.uncordon],
         [qsTr("Enable network"), "overlay.missing overlay.off", fixes.enableNetwork],

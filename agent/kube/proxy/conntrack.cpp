@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/proxy/conntrack.h"
 
+#include <QNetworkInterface>
 #include <libnetfilter_conntrack/libnetfilter_conntrack.h>
 
 namespace qd::kube::proxy {
@@ -11,6 +12,7 @@ struct FlowScan {
     Ipv4 nodeIp;
     network::Subnet services;
     std::vector<std::unique_ptr<nf_conntrack, decltype(&nfct_destroy)>> stale;
+    QList<QHostAddress> ownAddresses = QNetworkInterface::allAddresses();
 };
 
 int collectStaleFlow(nf_conntrack_msg_type, nf_conntrack *entry, void *data)
@@ -23,8 +25,10 @@ int collectStaleFlow(nf_conntrack_msg_type, nf_conntrack *entry, void *data)
     const UdpFlow flow{
         target(ATTR_ORIG_IPV4_DST, ATTR_ORIG_PORT_DST),
         target(ATTR_REPL_IPV4_SRC, ATTR_REPL_PORT_SRC)};
+    const QHostAddress destination(flow.destination.first);
+    const bool isOwn = !destination.isLoopback() && scan.ownAddresses.contains(destination);
     if (nfct_get_attr_u8(entry, ATTR_ORIG_L4PROTO) != IPPROTO_UDP ||
-        !isStale(flow, scan.routes, scan.nodeIp, scan.services))
+        !isStale(flow, scan.routes, isOwn ? flow.destination.first : scan.nodeIp, scan.services))
         return NFCT_CB_CONTINUE;
     scan.stale.emplace_back(entry, nfct_destroy);
     return NFCT_CB_STOLEN;

@@ -15,7 +15,6 @@ constexpr char kLocalhostTable[] = "quarterdeck-localhost";
 /// The kernel has no notification for a new listening socket.
 constexpr int kPortCheckIntervalMs = 2000;
 constexpr int kOriginalDestination = 80; // IP6T_SO_ORIGINAL_DST, whose header is not C++
-constexpr uid_t kNobody = 65534;
 
 /// The address 0 stands for ::1. On failure, the descriptor is invalid and errno is set.
 FileDescriptor boundSocket(Ipv4 address, quint16 port)
@@ -77,11 +76,13 @@ void LocalhostPorts::set(const Service &service)
 {
     const bool wasServed = m_services.erase(service.key) > 0;
     for (const ServicePort &port : service.ports) {
-        const bool isExternal = !service.externalIps.empty();
-        if (port.protocol == Protocol::Tcp && service.clusterIp != 0 &&
-            (isExternal || (service.isPublished && port.nodePort != 0)))
-            m_services[service.key][isExternal ? port.port : port.nodePort] = {
-                {service.clusterIp, port.port}, service.isPublished};
+        quint16 number = port.published;
+        if (number == 0 && !service.externalIps.empty())
+            number = port.port;
+        if (number == 0 && service.isPublished)
+            number = port.nodePort;
+        if (port.protocol == Protocol::Tcp && service.clusterIp != 0 && number != 0)
+            m_services[service.key][number] = {{service.clusterIp, port.port}, service.isPublished};
     }
     if (wasServed || m_services.contains(service.key))
         m_timer.start(0);
@@ -134,28 +135,22 @@ Task<> LocalhostPorts::update()
 
 Result<void> LocalhostPorts::listen(quint16 port)
 {
-    if (const auto known = m_listeners.find(port); known != m_listeners.end()) {
-        known->second.notifier->setEnabled(true);
+    if (m_listeners.contains(port))
         return {};
-    }
     if (port != 0 && m_listeners.size() - m_listeners.count(0) >= kMaxPorts)
         return fail(code::limit, QStringLiteral("there are more than %1").arg(kMaxPorts));
     FileDescriptor bound = boundSocket(port == 0 ? 0 : kRelayNetwork + port, kRelayPort);
     if (!bound.isValid() || ::listen(bound.get(), SOMAXCONN) != 0)
         return systemError(u"Cannot listen on port", QString::number(kRelayPort));
-    auto notifier = std::make_unique<QSocketNotifier>(bound.get(), QSocketNotifier::Read);
-    connect(notifier.get(), &QSocketNotifier::activated, this, [this, port] { accept(port); });
-    m_listeners[port] = {std::move(bound), std::move(notifier)};
+    m_listeners.try_emplace(port, std::move(bound), [this, port] { accept(port); });
     return {};
 }
 
 void LocalhostPorts::accept(quint16 port)
 {
-    constexpr int flags = SOCK_NONBLOCK | SOCK_CLOEXEC;
-    const Listener &listener = m_listeners.at(port);
-    FileDescriptor client(accept4(listener.socket.get(), nullptr, nullptr, flags));
-    if (!client.isValid()) // without descriptors, it pauses until the next update
-        return listener.notifier->setEnabled(errno == EAGAIN || errno == ECONNABORTED);
+    FileDescriptor client = m_listeners.at(port).accept();
+    if (!client.isValid())
+        return;
     sockaddr_in6 original{};
     socklen_t size = sizeof original;
     if (port == 0 &&
@@ -165,11 +160,8 @@ void LocalhostPorts::accept(quint16 port)
     if (found == m_ports.end() || !found->second.isRedirected ||
         m_connections.children().size() >= kMaxConnections)
         return;
-    const network::SocketAddress target(found->second.target.first, found->second.target.second);
-    FileDescriptor server(socket(AF_INET, SOCK_STREAM | flags, 0));
-    // The agent's servers grant rights by the owner of the caller's socket.
-    if (server.isValid() && fchown(server.get(), kNobody, kNobody) == 0 &&
-        (::connect(server.get(), target.get(), target.size()) == 0 || errno == EINPROGRESS))
+    if (FileDescriptor server = connectForClient(found->second.target, SOCK_STREAM);
+        server.isValid())
         new TcpRelay(std::move(client), std::move(server), &m_connections);
 }
 

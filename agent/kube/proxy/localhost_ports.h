@@ -2,6 +2,7 @@
 #pragma once
 
 #include "agent/kube/proxy/engine/rules.h"
+#include "agent/kube/proxy/sockets.h"
 #include "agent/network/firewall/nftables.h"
 #include "shared/base/single_shot_timer.h"
 
@@ -23,10 +24,6 @@ private:
         Target target;
         bool isRedirected = false;
     };
-    struct Listener {
-        FileDescriptor socket;
-        std::unique_ptr<QSocketNotifier> notifier;
-    };
 
     void refresh();
     Task<> update();
@@ -38,8 +35,8 @@ private:
     QString m_lastError;
     std::map<Key, std::map<quint16, Port>> m_services;
     std::map<quint16, Port> m_ports;
-    std::map<quint16, Listener> m_listeners; ///< by published port; 0 is the one for IPv6
-    std::optional<QByteArray> m_rules;       ///< in the kernel, if they are known
+    std::map<quint16, WatchedSocket> m_listeners; ///< by published port; 0 is the one for IPv6
+    std::optional<QByteArray> m_rules;            ///< in the kernel, if they are known
     network::Nftables m_nftables;
     QObject m_connections;
     SingleShotTimer m_timer{[this] { refresh(); }};

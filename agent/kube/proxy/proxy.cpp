@@ -2,14 +2,15 @@
 #include "agent/kube/proxy/proxy.h"
 
 #include "agent/cluster/control/event_sink.h"
+#include "agent/kube/core/published_ports.h"
 #include "agent/kube/proxy/conntrack.h"
 #include "agent/kube/proxy/engine/table.h"
 #include "agent/kube/proxy/localhost_ports.h"
+#include "agent/kube/proxy/published_ports.h"
 #include "agent/kube/proxy/range_guard.h"
 #include "agent/network/firewall/chain.h"
 #include "agent/network/firewall/iptables.h"
 #include "agent/network/firewall/nftables.h"
-#include "agent/network/overlay/driver/socket_address.h"
 #include "agent/network/overlay/firewall_keeper.h"
 #include "shared/async/async.h"
 #include "shared/async/retry.h"
@@ -30,23 +31,6 @@ constexpr qint64 kRepairMemoryMs = 60'000;
 constexpr auto kSyncRetryDelay = 500ms;
 constexpr auto kReserveRetryDelay = 5s;
 
-/// Keeps other programs from taking a port whose traffic they would never receive. The relay of a
-/// local cluster also finds NodePorts by these sockets.
-Result<FileDescriptor> reserveNodePort(NodePort port, Ipv4 nodeIp)
-{
-    const bool isTcp = port.first == Protocol::Tcp;
-    FileDescriptor holder(socket(AF_INET, (isTcp ? SOCK_STREAM : SOCK_DGRAM) | SOCK_CLOEXEC, 0));
-    const int on = 1;
-    setsockopt(holder.get(), IPPROTO_IP, IP_FREEBIND, &on, sizeof on);
-    if (isTcp)
-        setsockopt(holder.get(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
-    const network::SocketAddress address(nodeIp, port.second);
-    if (!holder.isValid() || bind(holder.get(), address.get(), address.size()) != 0 ||
-        (isTcp && listen(holder.get(), 0) != 0))
-        return fail(code::io, qt_error_string(errno));
-    return holder;
-}
-
 /// Lets containers past a host firewall's INPUT policy to the Services that this node itself
 /// serves, such as DNS and the Kubernetes API.
 Result<void> admitLocalServices()
@@ -60,24 +44,28 @@ Result<void> admitLocalServices()
 
 class Proxy : public QObject {
 public:
-    Proxy(const Context &context, const control::FeatureContext &agent, const NodeView &view)
+    Proxy(
+        const Context &context, const control::FeatureContext &agent, const NodeView &view,
+        bool isOnMesh)
         : m_context(context)
         , m_view(view)
         , m_events(agent.events)
         , m_nodeIp(network::parseIpv4(context.nodeIp).value_or(0))
+        , m_tracker(isOnMesh)
         , m_nftables([this] { repair(); }, kTableName)
         , m_localhost(
               agent.workloads.runDirectory,
               [this](const Error &error) {
                   report(Severity::Warning, "services.failed", error.text());
               })
-        , m_guard(context, agent, view, [this] {
-            m_tracker.noteAll(m_view.state());
-            m_timer.start(0);
-        })
+        , m_guard(context, agent, view, [this] { updateAll(); })
+        , m_published(context, agent, view, [this] { updateAll(); })
     {
         m_conntrackWorker.setMaxThreadCount(1);
         connect(&view, &NodeView::changed, this, [this](const Change &change) {
+            if (change.object().key == switchesKey() ||
+                publishesNoPorts(change.before) != publishesNoPorts(change.after))
+                updateAll();
             if (m_tracker.note(change) || (!m_hasStarted && change.kind() == Kind::Namespace))
                 m_timer.start(0);
         });
@@ -88,6 +76,12 @@ public:
     }
 
 private:
+    void updateAll()
+    {
+        m_tracker.noteAll(m_view.state());
+        m_timer.start(0);
+    }
+
     void wake()
     {
         if (!m_view.isActive())
@@ -143,11 +137,14 @@ private:
         while (m_needsAll || m_tracker.hasChanges()) {
             if (std::exchange(m_mustBackOff, false))
                 co_await sleepFor(nextRepairDelay());
-            for (const Service &service : m_tracker.takeChanges(m_view.state())) {
-                const bool isServed = !m_guard.isNodeAddress(service.clusterIp);
-                m_localhost.set(isServed ? service : Service{service.key});
-                m_table.set(
-                    service.key, isServed ? rulesFor(service, m_context.nodeName) : ServiceRules());
+            for (Service &service : m_tracker.takeChanges(m_view.state())) {
+                if (m_guard.isNodeAddress(service.clusterIp))
+                    service = {service.key};
+                for (const ServicePort &port : service.ports) // it would count as a rival
+                    m_reserved.erase({port.protocol, port.published});
+                m_localhost.set(service);
+                m_published.claim(service);
+                m_table.set(service.key, rulesFor(service, m_context.nodeName));
             }
             // An earlier agent's table may be newer than a cache that has not caught up.
             const bool mayChange = m_isCurrent || m_ownsTable;
@@ -190,6 +187,8 @@ private:
             });
     }
 
+    /// Keeps other programs from taking a port whose traffic they would never receive. The relay of
+    /// a local cluster also finds NodePorts by these sockets.
     void reserveNodePorts()
     {
         const auto &desired = m_table.nodePorts();
@@ -200,7 +199,7 @@ private:
             const auto [held, isNew] = m_reserved.try_emplace(port);
             if (held->second.isValid())
                 continue;
-            auto holder = reserveNodePort(port, m_nodeIp);
+            auto holder = listenOn(QHostAddress(m_nodeIp), port);
             if (holder) {
                 held->second = std::move(*holder);
                 continue;
@@ -245,6 +244,7 @@ private:
     network::Nftables m_nftables;
     LocalhostPorts m_localhost;
     RangeGuard m_guard;
+    PublishedPorts m_published;
     std::map<NodePort, FileDescriptor> m_reserved; ///< invalid while the port is taken
     QThreadPool m_conntrackWorker;
     SingleShotTimer m_timer{[this] { wake(); }};
@@ -260,12 +260,13 @@ private:
 
 } // namespace
 
-control::Feature
-start(const Context &context, const control::FeatureContext &agent, const NodeView &view)
+control::Feature start(
+    const Context &context, const control::FeatureContext &agent, const NodeView &view,
+    bool isOnMesh)
 {
     if (!agent.workloads.unavailable.isEmpty())
         return nullptr;
-    return std::make_unique<Proxy>(context, agent, view);
+    return std::make_unique<Proxy>(context, agent, view, isOnMesh);
 }
 
 } // namespace qd::kube::proxy

@@ -7,7 +7,8 @@
 
 namespace qd::kube::proxy {
 
-control::Feature
-start(const Context &context, const control::FeatureContext &agent, const NodeView &view);
+control::Feature start(
+    const Context &context, const control::FeatureContext &agent, const NodeView &view,
+    bool isOnMesh);
 
 } // namespace qd::kube::proxy

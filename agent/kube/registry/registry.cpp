@@ -34,12 +34,13 @@ class Registry final : public Api {
 public:
     Registry(
         store::StoreClient &store, Cache &cache, const Clock &clock,
-        std::function<Task<>()> prepare, SaveObject save)
+        std::function<Task<>()> prepare, SaveObject save, CheckService checkService)
         : m_store(store)
         , m_cache(cache)
         , m_clock(clock)
         , m_prepare(std::move(prepare))
         , m_save(save)
+        , m_checkService(std::move(checkService))
     {
         for (const auto &service : cache.state().all(Kind::Service))
             m_taken.add(service.second->json);
@@ -276,6 +277,8 @@ private:
     {
         AllocationLock lock{m_store};
         bool isSynced = false;
+        bool needsCheck = m_checkService && key.kind == Kind::Service && intent == Intent::Write &&
+                          !options.user.name.isEmpty();
         std::optional<Review> reviewed;
         WriteConverter converter(options.version, [&lock] { lock.release(); });
         for (int attempt = 0; attempt < kMaxWriteAttempts; ++attempt) {
@@ -303,6 +306,9 @@ private:
             if (reviewed)
                 in.mutated = reviewed->object;
             auto decision = decide(in);
+            if (decision && decision->action == Action::Put && std::exchange(needsCheck, false)) {
+                QD_CO_TRY(co_await m_checkService(key, decision->object));
+            }
             if (decision && reviewed)
                 decision->warnings += reviewed->warnings;
             if (decision && converts) {
@@ -343,6 +349,7 @@ private:
     const Clock &m_clock;
     std::function<Task<>()> m_prepare;
     SaveObject m_save;
+    CheckService m_checkService;
     SeededRandom m_random{SystemRandom().next()};
     Taken m_taken;
     QObject m_receiver;
@@ -352,9 +359,10 @@ private:
 
 std::unique_ptr<Api> start(
     store::StoreClient &store, Cache &cache, const Clock &clock, std::function<Task<>()> prepare,
-    SaveObject save)
+    SaveObject save, CheckService checkService)
 {
-    return std::make_unique<Registry>(store, cache, clock, std::move(prepare), save);
+    return std::make_unique<Registry>(
+        store, cache, clock, std::move(prepare), save, std::move(checkService));
 }
 
 } // namespace qd::kube::registry

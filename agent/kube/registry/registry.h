@@ -12,10 +12,14 @@ namespace qd::kube::registry {
 using SaveObject = std::optional<store::WriteRequest> (*)(
     const State &state, const Object &current, const QJsonObject &next, qint64 nowMs);
 
+/// May refuse a user's otherwise valid write of a Service.
+using CheckService = std::function<Task<>(Key key, QJsonObject next)>;
+
 /// The API's writes, on the store. The arguments must outlive the result. Api::activate() runs
 /// `prepare` before it creates any object.
 std::unique_ptr<Api> start(
     store::StoreClient &store, Cache &cache, const Clock &clock,
-    std::function<Task<>()> prepare = {}, SaveObject save = nullptr);
+    std::function<Task<>()> prepare = {}, SaveObject save = nullptr,
+    CheckService checkService = {});
 
 } // namespace qd::kube::registry

@@ -16,6 +16,7 @@ public:
         Services,     ///< the nftables table of Services is not current
         ServiceRange, ///< a warning: the range conflicts with a route or a node's address
         Dns,          ///< cluster DNS is not listening
+        Ports,        ///< a warning: another program listens on a published port
     };
 
     /// Empty if there is none.

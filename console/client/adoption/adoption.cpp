@@ -10,6 +10,7 @@
 #include "shared/formats/kube/status.h"
 #include "shared/os/files.h"
 #include "shared/protocol/api/methods/containers.h"
+#include "shared/protocol/api/methods/ports.h"
 
 #include <QDir>
 #include <sys/file.h>
@@ -73,7 +74,14 @@ Task<QString> Adoption::run()
     QD_CO_TRY_ASSIGN(comparison, compare(m_original.containers, source, compose::localFiles()));
     m_comparison = *comparison;
     QD_CO_TRY_ASSIGN(draft, co_await convert());
-    QD_CO_TRY_ASSIGN(proposal, co_await definition::propose(m_client, *draft));
+    Draft trial = *draft;
+    trial.adjust = [](QList<QJsonObject> &objects) { // Docker's containers still have the ports
+        for (QJsonObject &object : objects) {
+            if (kube::stringAt(object, "kind") == u"Service")
+                kube::setEntry(object, "metadata.annotations", api::kPortCheckAnnotation, "off");
+        }
+    };
+    QD_CO_TRY_ASSIGN(proposal, co_await definition::propose(m_client, trial));
     QD_CO_TRY(co_await review(*draft, proposal->plan));
     QD_CO_TRY_ASSIGN(kept, co_await m_claims.kept());
     const bool isCopied = m_record.stage == stage::kCopied && m_isUntouched && !kept->isEmpty();

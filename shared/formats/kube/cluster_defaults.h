@@ -89,6 +89,10 @@ inline constexpr ClusterDefault kClusterDefaults[] = {
     {"open-firewall", "0.4",
      QT_TRANSLATE_NOOP("Defaults", "Behind ufw or iptables, new nodes open their authenticated "
                                    "ports to any address, not only to the other nodes.")},
+    {"published-ports", "0.4",
+     QT_TRANSLATE_NOOP("Defaults", "Routes and published ports respond at all addresses of a node, "
+                                   "also over IPv6. A port that a program has is refused."),
+     {"Service Ingress", defaults::servingVisitors}},
     {"seamless-updates", "0.4",
      QT_TRANSLATE_NOOP("Defaults", "From its next deployment, a service with a domain and no "
                                    "writable volume starts its new version before the old stops."),

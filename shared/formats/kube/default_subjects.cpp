@@ -32,6 +32,14 @@ Objects unservedBalancers(Objects services)
     });
 }
 
+Objects servingVisitors(Objects servicesAndIngresses)
+{
+    return keepIf(std::move(servicesAndIngresses), [](const QJsonObject &object) {
+        const QString type = stringAt(object, "spec.type");
+        return type != u"ClusterIP" && type != u"ExternalName";
+    });
+}
+
 Objects earlierComposeServices(Objects services)
 {
     return keepIf(std::move(services), [](const QJsonObject &service) {

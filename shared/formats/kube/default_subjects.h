@@ -16,6 +16,7 @@ inline constexpr const char *kTemplateKinds =
 Objects unservedBalancers(Objects services);
 Objects earlierComposeServices(Objects services);
 Objects routesOfRenderedServices(Objects ingresses);
+Objects servingVisitors(Objects servicesAndIngresses);
 Objects unlabelledVoters(Objects nodes);
 Objects volumesKeepingGroups(Objects volumes);
 Objects templatesNamingNodes(Objects workloads);

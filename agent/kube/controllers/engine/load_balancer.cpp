@@ -2,6 +2,7 @@
 #include "agent/kube/controllers/engine/objects.h"
 #include "agent/kube/controllers/engine/reconcile.h"
 #include "agent/kube/core/pool_services.h"
+#include "agent/kube/core/published_ports.h"
 #include "agent/kube/core/service_ports.h"
 #include "agent/kube/core/settings.h"
 
@@ -20,8 +21,7 @@ bool usesNodeAddresses(const ObjectPtr &service)
 /// Empty if the node takes no traffic.
 QString balancerAddressOf(const ObjectPtr &node)
 {
-    if (!node || !isConditionTrue(node->json, "Ready") ||
-        node->labels.contains("node.kubernetes.io/exclude-from-external-load-balancers"))
+    if (!node || !isConditionTrue(node->json, "Ready") || publishesNoPorts(node))
         return {};
     return stringAt(objectsAt(node->json, "status.addresses").value(0), "address");
 }

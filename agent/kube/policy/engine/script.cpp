@@ -35,7 +35,10 @@ QByteArray ruleLine(const Rule &rule)
     const auto number = [](const char *field, int value, bool isSet) {
         return isSet ? field + QByteArray::number(value) + ' ' : QByteArray();
     };
-    return setMatch("ip saddr", rule.sources) + setMatch("ip daddr", rule.destinations) +
+    const bool excludesVisitors = rule.allows && rule.sources != RangeSet::all();
+    return setMatch("ip saddr", rule.sources) +
+           number("ip dscp ne ", kube::proxy::kVisitorDscp, excludesVisitors) +
+           setMatch("ip daddr", rule.destinations) +
            number("meta l4proto ", rule.protocol, rule.protocol != 0) +
            number("icmp type ", rule.icmpType, rule.icmpType >= 0) +
            number("icmp code ", rule.icmpCode, rule.icmpCode >= 0) +
@@ -131,6 +134,10 @@ QByteArray tableScript(const Model &model, bool isCalicoHost)
                                QByteArray::number(kube::proxy::kDnsListenPort) + " accept\n";
         chains += baseChain("sealed", "input", -10, kAcceptEstablished + dns + sealed);
     }
+    // What the node relays for a visitor does not pass the forward hook.
+    const QByteArray isRelayed = "ip dscp " + QByteArray::number(kube::proxy::kVisitorDscp);
+    chains +=
+        baseChain("visitors", "output", -10, dispatch(isRelayed + " ct state new ip daddr", to));
     if (isCalicoHost) {
         ingress += "oifname \"cali*\" drop\n";
         chains += baseChain("sources", "prerouting", -300, genuine + "iifname \"cali*\" drop\n") +

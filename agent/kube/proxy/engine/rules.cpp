@@ -8,8 +8,6 @@
 namespace qd::kube::proxy {
 namespace {
 
-using Backends = std::vector<Target>;
-
 // The bit that kube-proxy uses too.
 constexpr char kMarkForMasquerade[] = "meta mark set meta mark | 0x4000";
 /// The time to load a table grows with the square of the number of its maps.
@@ -24,19 +22,6 @@ QByteArray oneIn(qsizetype count)
 QByteArray addressText(Ipv4 address)
 {
     return network::formatIpv4(address).toLatin1();
-}
-
-/// The ready backends or, if there is none, those that still serve while they terminate.
-Backends usableBackends(const ServicePort &port, const std::optional<QString> &onNode)
-{
-    Backends ready;
-    Backends draining;
-    for (const Backend &backend : port.backends) {
-        const Endpoint &endpoint = backend.endpoint;
-        if ((endpoint.isReady || endpoint.isDraining) && (!onNode || endpoint.nodeName == *onNode))
-            (endpoint.isReady ? ready : draining).emplace_back(endpoint.address, backend.port);
-    }
-    return ready.empty() ? draining : ready;
 }
 
 /// Adds the objects of one port of a Service.
@@ -64,11 +49,13 @@ public:
             return;
         const bool isLocal = m_service.isInternalLocal;
         addFrontend({m_service.clusterIp, m_port.port}, addBalancer(isLocal), !isLocal, isLocal);
-        if (m_port.nodePort == 0 && m_service.externalIps.empty())
+        if (m_port.nodePort == 0 && m_port.published == 0 && m_service.externalIps.empty())
             return;
         const QByteArray external = addExternalChain();
         for (const Ipv4 address : m_service.externalIps)
             addFrontend({address, m_port.port}, external, true, m_service.isExternalLocal);
+        if (m_port.published != 0)
+            addFrontend({0, m_port.published}, external, true, m_service.isExternalLocal);
         if (m_port.nodePort != 0) {
             addFrontend({0, m_port.nodePort}, external, true, m_service.isExternalLocal);
             m_rules.nodePorts.emplace(m_port.protocol, m_port.nodePort);
@@ -200,6 +187,18 @@ void forwardAllPorts(ServiceRules &rules, const Service &service)
 }
 
 } // namespace
+
+Backends usableBackends(const ServicePort &port, const std::optional<QString> &onNode)
+{
+    Backends ready;
+    Backends draining;
+    for (const Backend &backend : port.backends) {
+        const Endpoint &endpoint = backend.endpoint;
+        if ((endpoint.isReady || endpoint.isDraining) && (!onNode || endpoint.nodeName == *onNode))
+            (endpoint.isReady ? ready : draining).emplace_back(endpoint.address, backend.port);
+    }
+    return ready.empty() ? draining : ready;
+}
 
 ServiceRules rulesFor(const Service &service, const QString &nodeName)
 {

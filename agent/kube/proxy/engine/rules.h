@@ -11,6 +11,10 @@ inline constexpr char kTableName[] = "quarterdeck";
 /// Below 1024, so that no unprivileged program can take the port and receive the queries.
 inline constexpr quint16 kDnsListenPort = 753;
 static_assert(kDnsListenPort < 1024);
+/// Marks packets that a node sends for an IPv6 visitor, so that network policy does not take them
+/// for the node's own. Unlike a packet mark, it reaches other nodes. It is for local use (RFC
+/// 2474).
+inline constexpr int kVisitorDscp = 15;
 
 struct Item {
     enum class Type { Set, Chain, Element };
@@ -26,6 +30,7 @@ struct Item {
 
 /// An address and a port. The address 0 stands for a NodePort, and the port 0 for all ports.
 using Target = std::pair<Ipv4, quint16>;
+using Backends = std::vector<Target>;
 /// The backends of each UDP frontend.
 using UdpRoutes = std::map<Target, std::set<Target>>;
 using NodePort = std::pair<Protocol, quint16>;
@@ -36,6 +41,9 @@ struct ServiceRules {
     UdpRoutes udpRoutes;
     std::set<NodePort> nodePorts;
 };
+
+/// The ready backends or, if there is none, those that still serve while they terminate.
+Backends usableBackends(const ServicePort &port, const std::optional<QString> &onNode);
 
 ServiceRules rulesFor(const Service &service, const QString &nodeName);
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/proxy/engine/service.h"
 
+#include "agent/kube/core/published_ports.h"
 #include "agent/kube/core/settings.h"
 #include "shared/formats/kube/compose_options.h"
 
@@ -84,6 +85,22 @@ void readBalancerAddresses(Service &service, const QJsonObject &json, const netw
         if (address && !range.contains(*address) && stringAt(ingress, "ipMode") != u"Proxy")
             service.externalIps.insert(*address);
     }
+}
+
+/// Returns whether the published ports replace the addresses in the status.
+bool readPublishedPorts(Service &service, const QJsonObject &json)
+{
+    const QString type = stringAt(json, "spec.type");
+    const bool isGranted =
+        type == u"LoadBalancer" && isConditionTrue(json, kBalancerCondition) &&
+        std::ranges::none_of(service.ports, isReservedOnNodes, &ServicePort::port);
+    for (ServicePort &port : service.ports) {
+        if (isGranted)
+            port.published = port.port;
+        else if (type == u"NodePort" && service.isPublished)
+            port.published = std::exchange(port.nodePort, 0);
+    }
+    return isGranted;
 }
 
 bool isInService(const QJsonObject &endpoint)
@@ -170,6 +187,7 @@ void ServiceTracker::noteAll(const State &state)
 
 std::vector<Service> ServiceTracker::takeChanges(const State &state)
 {
+    const bool publishes = m_isOnMesh || isSwitchedOn(state, "published-ports");
     std::vector<Service> services;
     for (const Key &key : std::exchange(m_changed, {})) {
         Service &service = services.emplace_back(Service{key});
@@ -177,12 +195,17 @@ std::vector<Service> ServiceTracker::takeChanges(const State &state)
         if (!object)
             continue;
         readServiceSpec(service, objectAt(object->json, "spec"), state.serviceRange());
-        readBalancerAddresses(service, object->json, state.serviceRange());
+        service.isPublished = hasDockerPorts(state, object->json);
+        if (!publishes || !readPublishedPorts(service, object->json))
+            readBalancerAddresses(service, object->json, state.serviceRange());
+        if (forgoesNodePorts(state, object->json)) { // it may have them from an earlier release
+            for (ServicePort &port : service.ports)
+                port.nodePort = 0;
+        }
         const QString aliases = annotationOf(object->json, "quarterdeck/dns-aliases");
         service.aliases = aliases.split(u',', Qt::SkipEmptyParts).mid(0, kMaxServiceAliases);
         if (service.clusterIp != 0 && !service.hasDnsAddress)
             service.addressOf = annotationOf(object->json, composepod::kAddressOf);
-        service.isPublished = annotationOf(object->json, composepod::kPublished) == u"true";
         const auto slices = m_slices.find(key);
         if (slices == m_slices.end())
             continue;

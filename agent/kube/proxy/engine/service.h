@@ -32,6 +32,7 @@ struct ServicePort {
     quint16 port = 0;
     quint16 nodePort = 0;          ///< 0: none
     std::vector<Backend> backends; ///< sorted, without duplicates
+    quint16 published = 0; ///< served at all of the node's addresses, unless a program has it
 };
 
 inline constexpr qsizetype kMaxServiceAliases = 32;
@@ -50,12 +51,19 @@ struct Service {
     bool hasDnsAddress = false;      ///< its cluster IP is the name server of pods
     QStringList aliases = {};        ///< further DNS names in its namespace
     QString addressOf = {};          ///< see composepod::kAddressOf
-    bool isPublished = false;        ///< see composepod::kPublished
+    bool isPublished = false;        ///< see hasDockerPorts()
 };
 
 /// Indexes EndpointSlices by Service, and collects the Services that have changed.
 class ServiceTracker {
 public:
+    /// No visitor reaches an address in the mesh, so such a node always publishes on all of its
+    /// own.
+    explicit ServiceTracker(bool isOnMesh = false)
+        : m_isOnMesh(isOnMesh)
+    {
+    }
+
     /// Takes a Service or EndpointSlice that existed before the tracker, or any change.
     /// Returns whether a Service is affected.
     bool note(const Change &change);
@@ -66,6 +74,7 @@ public:
     std::vector<Service> takeChanges(const State &state);
 
 private:
+    bool m_isOnMesh;
     std::map<Key, std::set<Key>> m_slices; ///< by Service
     std::set<Key> m_changed;
 };

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/core/dns_service.h"
+#include "agent/kube/core/published_ports.h"
 #include "agent/kube/core/settings.h"
 #include "agent/kube/registry/engine/generated_fields.h"
 #include "shared/formats/kube/status.h"
@@ -154,8 +155,9 @@ QHash<qint64, qint64> nodePortsByNumber(const QJsonObject &spec)
 }
 
 Result<bool>
-allocateNodePorts(const Inputs &in, QJsonObject &spec, const QJsonObject &old, const Taken &taken)
+allocateNodePorts(const Inputs &in, QJsonObject &spec, const QJsonObject &old, bool picksPorts)
 {
+    const Taken &taken = in.taken;
     Taken own;
     own.add({{"spec", old}});
     Taken unavailable{.nodePorts = taken.nodePorts};
@@ -174,7 +176,7 @@ allocateNodePorts(const Inputs &in, QJsonObject &spec, const QJsonObject &old, c
                 in.key, QStringLiteral("spec.ports[%1].nodePort").arg(ports.size()),
                 QString::number(number), why);
         };
-        if (hasNodePorts(spec) && (number == 0 || !own.nodePorts.contains(number))) {
+        if (hasNodePorts(spec) && (number == 0 ? picksPorts : !own.nodePorts.contains(number))) {
             isNew = true;
             if (number == 0) {
                 const auto free = pickFree(
@@ -233,7 +235,11 @@ Result<bool> allocateAddresses(const Inputs &in, QJsonObject &service)
         return false;
     const Taken &taken = in.taken;
     const auto newAddress = allocateClusterIp(in, spec, old, taken);
-    const auto newPorts = newAddress ? allocateNodePorts(in, spec, old, taken) : newAddress;
+    const bool declines = stringAt(spec, "type") == "LoadBalancer" &&
+                          !boolAt(spec, "allocateLoadBalancerNodePorts", true) &&
+                          isSwitchedOn(in.state, "published-ports");
+    const bool picksPorts = !declines && !forgoesNodePorts(in.state, service);
+    const auto newPorts = newAddress ? allocateNodePorts(in, spec, old, picksPorts) : newAddress;
     if (!newPorts)
         return newPorts;
     setAt(service, "spec", spec);

@@ -121,6 +121,7 @@ Problems networkProblems(const network::NodeStatus &status, const Subject &node)
     check(Part::Firewall, "overlay.firewall", Severity::Error);
     check(Part::Services, "service.rules", Severity::Error);
     check(Part::ServiceRange, "service.range", Severity::Warning);
+    check(Part::Ports, "service.port", Severity::Warning);
     check(Part::Dns, "dns.down", Severity::Error);
     return problems;
 }
