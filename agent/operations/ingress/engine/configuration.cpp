@@ -12,8 +12,10 @@ constexpr int kMaxProxyHops = 4;
 constexpr int kTunnelTimeoutSeconds = 3'600;
 constexpr int kMaxUnusedServers = 2'000;
 
-/// The defaults of a server in the file. HAProxy 2.6 gives one from "add server" no pool.
-constexpr const char *kPoolOptions = " pool-max-conn -1 pool-purge-delay 5s";
+/// A client's first request never reuses a connection, so many clients leave many idle ones.
+/// Without a limit, they would occupy all 150 workers of a default Apache.
+/// HAProxy 2.6 gives a server from "add server" no pool without these options.
+constexpr const char *kPoolOptions = " pool-max-conn 32 pool-purge-delay 5s";
 /// Such a server also has max-reuse 0, which no command changes, so it uses an HTTP/2 connection
 /// only once. Those backends have disabled spare servers in the file, which later get an address.
 constexpr int kSpareServers = 32;
@@ -330,7 +332,7 @@ Result<Configuration> render(
     for (const auto &[name, pool] : result.pools.asKeyValueRange()) {
         text += sections.value(name) + holdServers.value(name);
         for (const QString &server : std::as_const(pool.servers))
-            text += "  server " + server + u' ' + server + pool.options + u'\n';
+            text += "  server " + server + u' ' + server + pool.options + kPoolOptions + u'\n';
         if (hasSpares(pool))
             text += QStringLiteral("  server-template spare %1 %2 disabled%3\n")
                         .arg(QString::number(kSpareServers), kSpareAddress, pool.options);

@@ -230,7 +230,7 @@ private Q_SLOTS:
         const QString dump = "1\n9 %1 1 10.0.0.1:1 ip 2 0 1\n9 %1 2 10.0.0.1:2 ip 0 1 1\n";
         QCOMPARE(
             serverChanges(next, dump.arg(name)).commands.join(u';').remove(name + u'/'),
-            "enable server 10.0.0.1:2;add server 10.0.0.1:3 10.0.0.1:3 pool-max-conn -1 "
+            "enable server 10.0.0.1:2;add server 10.0.0.1:3 10.0.0.1:3 pool-max-conn 32 "
             "pool-purge-delay 5s;enable server 10.0.0.1:3;disable server 10.0.0.1:1");
         QVERIFY(compile({unitOf("a.service", "Port=1")}, {}, {}).rows[0].message.contains("host"));
     }
