@@ -173,7 +173,7 @@ Item {
         text: qsTr("The cluster deploys each new commit, and rolls it back if it is not healthy.")
         actText: qsTr("Follow")
         allowed: repository.text.trim() !== ""
-        onSubmitted: dialogs.finish(git, {"repository": repository.text.trim(),
+        onSubmitted: dialogs.finish(git, {"repository": repository.text.trim(), "wait": true,
                                           "ref": branch.text.trim(), "path": path.text.trim(),
                                           "secret": login.text.trim(), "schedule": git.schedule,
                                           "fingerprint": isSsh ? fingerprint.text.trim() : ""})

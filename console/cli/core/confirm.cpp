@@ -7,7 +7,6 @@
 #include <unistd.h>
 
 namespace qd::cli {
-namespace {
 
 /// An interactive shell makes each command the leader of the foreground process group. A command
 /// in a script shares the script's group, and must not wait for an answer.
@@ -16,8 +15,6 @@ bool wasTypedAtPrompt()
     return tcgetpgrp(STDIN_FILENO) == getpid() && getsid(0) != getpid() &&
            isatty(STDERR_FILENO) != 0;
 }
-
-} // namespace
 
 bool confirmAtPrompt(Invocation &run, const QString &question)
 {

@@ -5,6 +5,9 @@
 
 namespace qd::cli {
 
+/// False in a script.
+bool wasTypedAtPrompt();
+
 /// Asks `question` if the command was typed at a shell prompt, without --yes or --json. A script
 /// is never asked, and gets true.
 bool confirmAtPrompt(Invocation &run, const QString &question);

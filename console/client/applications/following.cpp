@@ -103,7 +103,7 @@ Response follow(Target *target)
     QD_CO_TRY(co_await target->call(api::kAppFollow, request));
     QJsonObject reply =
         messageOf(QObject::tr("%1 follows %2").arg(target->key(), request.repository));
-    if (!target->waits())
+    if (!boolAt(target->request, "wait"))
         co_return reply;
     const auto runs = target->orWarn(co_await readTask(target, kGitTask)).runs;
     if (runs.isEmpty()) { // as from an agent of version 0.3

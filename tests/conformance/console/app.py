@@ -295,7 +295,7 @@ class Changes(SourcesCase):
             return self.commit("blog", "compose.yaml", {"services": {"web": {**SERVER, **fields}}})
         self.api.create(manifest("Namespace", "blog"))
         self.api.create(manifest("Secret", "values", namespace="blog", stringData={"WORD": "sesame"}))
-        self.app("follow", "blog/blog", commit(environment={"A": "${WORD}"}), "--secret=values",
+        self.app("follow", "--wait", "blog/blog", commit(environment={"A": "${WORD}"}), "--secret=values",
                  "--schedule=2099-01-01")
         self.assertEqual(self.pull("blog", starts=False), "")
         commit(command=["false"])
@@ -327,7 +327,7 @@ class Changes(SourcesCase):
         deployment = workload("Deployment", "web")
         url = self.commit("blue", "web.yaml", deployment)
         self.api.create(manifest("Secret", "git", namespace="blue", stringData={"GIT_PASSWORD": "sesame"}))
-        self.app("follow", "blue/blue", url, "--schedule=2099-01-01", "--secret=git")
+        self.app("follow", "--wait", "blue/blue", url, "--schedule=2099-01-01", "--secret=git")
         read = self.file("read.js", f"await cluster.api.automation.get({{name: '{self.followers('blue')[0]}'}})")
         self.assertIn("has no script", self.cluster.ctl("run", read, check=False).stderr)
         self.assertEqual(self.pull("blue", starts=False), "")

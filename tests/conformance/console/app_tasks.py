@@ -35,7 +35,7 @@ class Tasks(SourcesCase, IngressCase):
         return self.api.get("ConfigMap", "word", name)["data"]["word"]
 
     def follow(self, name: str, url: str, *options: str) -> tuple[str, ...]:
-        return "follow", f"{name}/{name}", url, f"--schedule={NEVER}", *options
+        return "follow", f"{name}/{name}", url, f"--schedule={NEVER}", "--wait", *options
 
     def redirect(self, name: str, target: str) -> str:
         self.web.routes[name] = lambda request: (

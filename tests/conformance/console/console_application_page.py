@@ -188,7 +188,7 @@ class Live(KubeCase, PageCase):
         path.write_text(json.dumps({"name": "cron", "services": {
             "web": {"image": IMAGE, "pull_policy": "never", "restart": "always", "command": ["sh", "-c", IDLE]}}}))
         self.cluster.ctl("compose", "-f", str(path), "up", timeout=120)
-        self.cluster.ctl("app", "follow", "cron", "ssh://git@127.0.0.1:1/cron.git", check=False)
+        self.cluster.ctl("app", "follow", "--wait", "cron", "ssh://git@127.0.0.1:1/cron.git", check=False)
         self.finish(self.start(
             *page("cron/cron"), "click #application.webhook", "await arrives at a domain", "picture webhook",
             "key Escape", "gone Copy secret", "click #application.editTask.git", "click #application.deployKey",

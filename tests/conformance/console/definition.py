@@ -173,7 +173,7 @@ class Pairs(DefinitionCase, ConsoleCase):
         url = self.commit(name, "compose.yaml", {"services": services})
         is_new = not self.followers(name)
         if is_new:
-            self.app("follow", f"{name}/{name}", url, "--schedule=2099-01-01", *options)
+            self.app("follow", "--wait", f"{name}/{name}", url, "--schedule=2099-01-01", *options)
         self.assertEqual(self.pull(name, starts=not is_new), "")
 
     def set_on_page(self, name: str, service: str, variable: str, value: str, *first: str) -> None:

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // The commands for what the cluster does for an application by itself.
+#include "console/cli/core/confirm.h"
 #include "console/cli/core/invocation.h"
 #include "console/cli/core/workload_output.h"
 #include "console/client/applications/applications.h"
@@ -13,6 +14,8 @@ QJsonObject taskRequest(const Invocation &run)
 {
     const Values &values = run.values();
     QJsonObject request{{"name", values.text("APP")}};
+    if (run.applet().words.last() == u"follow") // scripts rely on it to return at once
+        request["wait"] = wasTypedAtPrompt() && !run.json();
     for (const Option &option : run.applet().options) {
         const QString &name = option.name;
         if (!values.has(name) || name == u"kubeconfig" || name == u"output")
@@ -119,7 +122,9 @@ QList<Applet> appGitApplets()
         taskApplet(
             "follow shop/shop https://git.example.org/shop.git",
             "Deploy each new commit of a Git repository.",
-            {{"REPOSITORY", "its http, https or SSH URL"}}, source + runWaitOptions()),
+            {{"REPOSITORY", "its http, https or SSH URL"}},
+            source + runWaitOptions()
+                << Option{"wait", {}, "wait for the first run, also in a script"}),
         taskApplet("unfollow shop", "Stop following a Git repository."),
         taskApplet(
             "deploykey shop/shop", "Print the public SSH key with which an application reads Git.",
