@@ -57,13 +57,14 @@ QString volumePath(const PodPaths &paths, const QJsonObject &volume)
 }
 
 /// `bytes` is 0 for the kernel's default size.
-Result<void> mountMemory(const QString &path, const char *mode, qint64 bytes = 0)
+Result<void>
+mountMemory(const QString &path, const char *mode, qint64 bytes = 0, unsigned long flags = 0)
 {
     const QByteArray options =
         QByteArray("mode=") + mode + (bytes > 0 ? ",size=" + QByteArray::number(bytes) : "");
     auto done = makeDirectory(path);
     if (done && mount(
-                    "tmpfs", nativePath(path).constData(), "tmpfs", MS_NOSUID | MS_NODEV,
+                    "tmpfs", nativePath(path).constData(), "tmpfs", MS_NOSUID | MS_NODEV | flags,
                     options.constData()) != 0)
         return systemError(u"Cannot mount a tmpfs on", path);
     return done;
@@ -205,6 +206,21 @@ Result<void> prepareHostPath(const QString &path, const QString &type)
     return {};
 }
 
+/// With the options of a Compose service's `tmpfs`.
+Result<void>
+createMemoryVolume(const QString &path, const QJsonObject &pod, const QJsonObject &volume)
+{
+    const QJsonObject options =
+        objectAt(composepod::optionsOf(pod), "tmpfs").value(stringAt(volume, "name")).toObject();
+    const qint64 bytes = unitsOf(valueAt(volume, "emptyDir.sizeLimit"));
+    QD_TRY(mountMemory(path, "0777", bytes, boolAt(options, "noexec") ? MS_NOEXEC : 0));
+    if (chown(nativePath(path).constData(), uid_t(-1), gid_t(integerAt(options, "gid", -1))) != 0)
+        return systemError(u"Cannot set the group of", path);
+    const auto mode =
+        mode_t(integerAt(options, "mode", options.isEmpty() ? 0777 : 01777) & ALLPERMS);
+    return setAccess(path, mode, S_ISGID, pod, integerAt(options, "uid", -1));
+}
+
 Result<void>
 createPodVolume(const PodPaths &paths, const QJsonObject &pod, const QJsonObject &volume)
 {
@@ -222,11 +238,9 @@ createPodVolume(const PodPaths &paths, const QJsonObject &pod, const QJsonObject
         return fail(code::unsupported, "this type of volume is not supported");
     if (QFileInfo::exists(path))
         return {};
-    const auto created =
-        isInMemory(volume)
-            ? mountMemory(path, "0777", unitsOf(valueAt(volume, "emptyDir.sizeLimit")))
-            : makeDirectory(path);
-    return created.and_then([&] { return setAccess(path, 0777, S_ISGID, pod); });
+    if (isInMemory(volume))
+        return createMemoryVolume(path, pod, volume);
+    return makeDirectory(path).and_then([&] { return setAccess(path, 0777, S_ISGID, pod); });
 }
 
 /// Identifies the contents, so that an unchanged volume is left alone.

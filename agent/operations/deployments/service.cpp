@@ -5,6 +5,7 @@
 #include "agent/cluster/control/peers.h"
 #include "agent/containers/images/image_service.h"
 #include "agent/fleet/service.h"
+#include "agent/kube/core/cluster_switches.h"
 #include "agent/kube/core/local_pods.h"
 #include "agent/kube/server/engine/forwarding.h"
 #include "agent/operations/deployments/agent_target.h"
@@ -139,7 +140,10 @@ public:
                 each.log.clear();
             items.append(api::toMap(each).toJsonObject());
         }
-        co_return kube::server::jsonResponse(200, QJsonObject{{"items", items}});
+        const bool isSeamless =
+            kube::isSwitchedOn(m_context.kubernetes.state(), "seamless-updates");
+        co_return kube::server::jsonResponse(
+            200, QJsonObject{{"items", items}, {"seamlessUpdates", isSeamless}});
     }
 
 private:

@@ -2,6 +2,7 @@
 #include "console/cli/core/compose_words.h"
 
 #include "console/cli/core/workload_output.h"
+#include "console/client/session/user_profiles.h"
 #include "shared/base/string_utils.h"
 
 namespace qd::cli {
@@ -28,11 +29,10 @@ constexpr ComposeRefusal kComposeRefusals[] = {
     {".*", "--dry-run", "Only up, create and down take it, after the command"},
     {"up", "--abort-on-container-(exit|failure)|--exit-code-from",
      "compose run waits for a command, and exits with its status"},
-    {"up", "--(no-)?attach(-dependencies)?|--no-log-prefix|--timestamps|--menu",
+    {"up", "--no-attach|--attach-dependencies|--no-log-prefix|--timestamps|--menu",
      "Follow the output with compose logs -f"},
     {"up", "-V|--renew-anon-volumes", "Delete the service's claims while it is stopped"},
     {"up", "--always-recreate-deps", "Name the dependencies, with --force-recreate"},
-    {"run", "-v|--volume", "Add the mount to a Compose file, or copy files with compose cp"},
     {"run", "--use-aliases", "Only the service's own pods have its names"},
     {"run", "--cap-(add|drop)|--env-from-file|-l|--label", "Set it in a Compose file"},
     {"exec", "-d|--detach", "Use compose run -d"},
@@ -42,7 +42,7 @@ constexpr ComposeRefusal kComposeRefusals[] = {
     {"ps|ls|images|volumes|version", "--format", "Use --json"},
     {"build", "--(builder|check|memory|print|provenance|push|sbom|ssh)|-m",
      "Build the image with Docker, and use qdctl image import"},
-    {"config", "--(environment|format|hash|models|networks|profiles|variables|no-.+|.+-digests)",
+    {"config", "--(environment|hash|models|networks|profiles|variables|no-.+|.+-digests)",
      "--model prints the merged files"},
     {"config", "-o|--output", "Redirect the output"}};
 
@@ -64,6 +64,19 @@ QList<Option> composeIgnoredOptions()
     return {{"ansi", "WHEN"},  {"progress", "STYLE"}, {"parallel", "N"},
             {"compatibility"}, {"verbose"},           {"no-color"},
             {"no-trunc"},      {"quiet-pull"},        {"quiet-build"}};
+}
+
+QString takeComposeProfiles(Values &values)
+{
+    QStringList clusters;
+    for (const QString &name : values.all("profile")) {
+        const auto found = session::UserProfiles(values.text("config")).choose(name);
+        if (!found && !name.isEmpty() && (name == u"*" || found.error().code == code::notFound))
+            values.add(kComposeProfiles, name);
+        else
+            clusters += name;
+    }
+    return clusters.value(0);
 }
 
 QString composeRefusal(const QString &command, const QString &word)

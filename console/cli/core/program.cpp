@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/cli/core/program.h"
 
+#include "console/cli/core/compose_words.h"
 #include "console/cli/core/help.h"
 #include "console/cli/core/list_view.h"
 #include "console/cli/core/stale_output.h"
@@ -46,18 +47,19 @@ void Program::run(const QStringList &words)
     m_line = parse(words, m_applets);
     if (answerAtOnce(m_line))
         return;
+    const QStringList &command = m_line.applet->words;
+    const QString profile = command.first() == u"compose" && command.last() != u"adopt"
+                                ? takeComposeProfiles(m_line.values)
+                                : m_line.values.text(kProfile);
     if (!m_line.applet->needsCluster) {
         begin();
         return;
     }
     const auto opened = m_line.values.has("kubeconfig")
                             ? openKubeconfig(m_line.values.text("kubeconfig"))
-                            : m_open(m_line.values.text(kConfig), m_line.values.text(kProfile));
+                            : m_open(m_line.values.text(kConfig), profile);
     if (!opened) {
-        QString message = explain(opened.error());
-        if (m_line.applet->words.first() == u"compose" && m_line.values.has(kProfile))
-            message = ended(message) + " For a Compose profile, use --with-profile";
-        m_out.error(message);
+        m_out.error(explain(opened.error()));
         // Of several profiles one must be named: that is a matter of the command line.
         end(opened.error().code == code::badInput ? exit_status::usage : exit_status::failed);
         return;

@@ -199,7 +199,8 @@ Task<> Adoption::review(Draft draft, deploy::Plan plan)
         m_request.progress("Data: " + each.label + " goes to the claim " + each.claim, 0, 0);
     for (const definition::SettingRow &row : definition::rowsOf(draft.definition.settings))
         m_request.progress("Setting: " + row.id, 0, 0);
-    QStringList differences = m_comparison.differences + data->differences;
+    QD_CO_TRY_ASSIGN(losses, co_await m_claims.lostAttributes());
+    QStringList differences = m_comparison.differences + data->differences + *losses;
     QD_CO_TRY_ASSIGN(host, co_await deploy::composeHost(m_client, m_claims.ns, true));
     for (const auto &claim : *host ? (*host)->claims : QList<compose::StoredClaim>()) {
         if (claim.ns != m_claims.ns && m_original.volumes.contains(claim.volumeName))

@@ -4,10 +4,15 @@
 #include "console/client/project/file_tool.h"
 #include "console/client/project/upload_plan.h"
 #include "shared/async/file_worker.h"
+#include "shared/base/string_utils.h"
+#include "shared/base/visible.h"
 #include "shared/formats/kube/status.h"
+#include "shared/os/files.h"
 
 #include <QFileInfo>
 #include <filesystem>
+#include <linux/limits.h>
+#include <sys/xattr.h>
 
 namespace qd::adoption {
 namespace {
@@ -35,6 +40,28 @@ Result<Entries> scanCopy(const VolumeCopy &copy, const CancelFlag &isCancelled)
 Task<Entries> entriesOf(const VolumeCopy &copy)
 {
     return onWorker<Entries>(std::bind_front(scanCopy, copy));
+}
+
+/// Names the first extended attribute in the tree, or is empty. A security module's labels and
+/// those of Docker's storage driver are not the application's.
+Result<QString> findAttribute(const VolumeCopy &copy, const CancelFlag &isCancelled)
+{
+    if (!QFileInfo::exists(copy.source))
+        return QString();
+    QD_TRY_ASSIGN(entries, scanCopy(copy, isCancelled));
+    QByteArray names(XATTR_LIST_MAX, '\0');
+    for (const tree::Entry &entry : *entries) {
+        const QString path = QString::fromStdString(entry.source);
+        const ssize_t size = llistxattr(entry.source.c_str(), names.data(), size_t(names.size()));
+        if (size < 0 && errno != ENOTSUP && errno != ENOENT)
+            return systemError(u"Cannot read the attributes of", path);
+        for (const QByteArray &name : names.first(std::max<ssize_t>(size, 0)).split('\0')) {
+            const QString text = QString::fromUtf8(name);
+            if (!matchesWhole(text, R"(|security\.(selinux|ima|evm)|(btrfs|\w+\.overlay)\..*)"))
+                return visible(text + " of " + path);
+        }
+    }
+    return QString();
 }
 
 QString mountPathOf(const QString &claim)
@@ -116,6 +143,18 @@ Task<QStringList> Claims::kept() const
             names += name;
     }
     co_return names;
+}
+
+Task<QStringList> Claims::lostAttributes() const
+{
+    QStringList losses;
+    for (const VolumeCopy &copy : plan.volumes + plan.directories) {
+        auto scanning = onWorker<QString>(std::bind_front(findAttribute, copy));
+        QD_CO_TRY_ASSIGN(found, co_await scanning);
+        if (!found->isEmpty())
+            losses += copy.label + " would lose its extended attributes, such as " + *found;
+    }
+    co_return losses;
 }
 
 Task<> Claims::create() const

@@ -15,6 +15,8 @@ struct Claims {
 
     /// The names of the plan's claims that exist and are not provisional.
     Task<QStringList> kept() const;
+    /// A sentence for each source that has ACLs or other extended attributes, which no copy keeps.
+    Task<QStringList> lostAttributes() const;
     /// Replaces provisional claims with empty ones, and checks that the files can be read and fit.
     /// kept() must be empty.
     Task<> create() const;

@@ -4,6 +4,7 @@
 #include "console/client/compose/loader.h"
 #include "console/client/definition/workloads.h"
 #include "shared/base/invalid.h"
+#include "shared/formats/kube/compose_mounts.h"
 #include "shared/formats/kube/compose_pod.h"
 #include "shared/formats/kube/compose_sharing.h"
 #include "shared/formats/kube/image_volume.h"
@@ -54,6 +55,8 @@ struct DataPlanner {
         kube::setAt(claim, "metadata.labels", kube::objectAt(workload, "metadata.labels"));
         for (const QString &key : {deploy::kOwnerAnnotation, deploy::kSourceAnnotation})
             kube::setEntry(claim, "metadata.annotations", key, kube::annotationOf(workload, key));
+        if (kube::annotationOf(workload, kube::composepod::kFullHostnames) == u"true")
+            kube::setEntry(claim, "metadata.annotations", kube::composepod::kFullHostnames, "true");
         for (const QJsonObject &volume : kube::objectsAt(pod, "spec.volumes")) {
             const QString other = stringAt(volume, "persistentVolumeClaim.claimName");
             if (kube::annotationOf(plan.claims.value(other), "quarterdeck/replicated") == u"true")

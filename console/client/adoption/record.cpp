@@ -15,6 +15,7 @@ QJsonObject encodeRecord(const Record &record, const QString &application)
         kube::setEntry(stored, "metadata.annotations", project::kUnfinishedAdoption, "true");
     const QByteArray text = kube::toCompactJson(api::toMap(record).toJsonObject());
     kube::setAt(stored, "data.record", QString::fromUtf8(text));
+    kube::setAt(stored, project::kPulledPath, ""); // an earlier adoption may have left some
     return stored;
 }
 

@@ -3,7 +3,9 @@
 #include "console/client/compose/workload.h"
 #include "shared/base/string_utils.h"
 #include "shared/formats/kube/cluster_defaults.h"
+#include "shared/formats/kube/compose_mounts.h"
 #include "shared/formats/kube/compose_options.h"
+#include "shared/formats/kube/compose_restarts.h"
 #include "shared/os/text_file.h"
 
 #include <QDateTime>
@@ -17,6 +19,9 @@ const QString kPastedDirectory = QStringLiteral("/pasted/compose/project");
 Survey surveyOf(Context &context, const Value &model)
 {
     Survey survey;
+    survey.hasFullHostnames = usesFullHostnames(context, model);
+    survey.inPlaceNode = inPlaceNodeOf(context);
+    survey.hasNodeData = !survey.inPlaceNode.isEmpty();
     QMap<QString, size_t> members; // by network
     size_t withNetwork = 0;
     for (const auto &[key, service] : model["services"].map()) {
@@ -111,12 +116,15 @@ QString convertService(Context &context, Survey &survey, const Value &model, con
         return survey.converted[key];
     Workload workload{context, survey, model, model["services"][key], key, objectName(key)};
     QStringList conditions;
+    QStringList restartCauses;
     for (const auto &[name, how] : workload.service["depends_on"].map()) {
         const Value &other = model["services"][name];
         if (context.flag(how["required"], true) && !other)
             context.reject(how, name + " is undefined or in an inactive profile");
         const bool mustStart = !how["condition"] || how["condition"].accept("service_started");
         how["restart"].accept("false");
+        if (context.actsAsDockerHost && context.flag(how["restart"]))
+            restartCauses += objectName(name);
         if (!other)
             continue;
         // Without a health check or an end to wait for, a started service is ready.
@@ -137,6 +145,10 @@ QString convertService(Context &context, Survey &survey, const Value &model, con
     QJsonObject object;
     if (!conditions.isEmpty())
         kube::setEntry(object, "metadata.annotations", kDependsOn, conditions.join(u','));
+    if (!restartCauses.isEmpty())
+        kube::setEntry(
+            object, "metadata.annotations", kube::composepod::kRestartsWith,
+            restartCauses.join(u','));
     return survey.converted[key] = addController(workload, object) + u'/' + workload.name;
 }
 
@@ -170,6 +182,8 @@ void Workload::addObject(const QString &kind, const QString &id, QJsonObject obj
     // For a user who cannot read the cluster's default.
     if (context.actsAsDockerHost && kind == u"Service")
         kube::setEntry(object, "metadata.annotations", kube::switchKeyOf("docker-host"), "on");
+    if (survey.hasFullHostnames && matchesWhole(kind, "Deployment|Job|PersistentVolumeClaim"))
+        kube::setEntry(object, "metadata.annotations", kube::composepod::kFullHostnames, "true");
     context.project.objects += object;
 }
 

@@ -16,9 +16,20 @@ struct StoredClaim {
     QString holder = {};     ///< of a link, as NAMESPACE/NAME
     /// See sharing::kDirectories. Unknown for a claim of an earlier release.
     std::optional<QMap<QString, QString>> directories = {};
-    QString node = {}; ///< empty if it is not tied to one
+    QString node = {};        ///< empty if it is not tied to one
+    QString origin = {};      ///< the directory of its project, if known
+    QString inPlaceNode = {}; ///< see composepod::kInPlace
+    bool hasFullHostnames = false;
 
     QString id() const { return ns + u'/' + name; }
+};
+
+/// A local directory that another project mounts, but has in no claim.
+struct UnsharedDirectory {
+    QString ns;
+    QString source;
+    bool isInPlace = false; ///< otherwise it has a small read-only copy
+    bool isOutsideProject = false;
 };
 
 struct HostNode {
@@ -36,6 +47,8 @@ struct Host {
     bool isAdopted = true;
     /// The project's paths are those of a user's computer, and not of a checkout or of pasted text.
     bool hasLocalPaths = true;
+    QList<UnsharedDirectory> unshared = {};
+    QString inPlaceNode = {}; ///< this machine, if the user asks to mount the directories in place
 
     /// By NAMESPACE/NAME; null if there is none.
     const StoredClaim *find(const QString &id) const
@@ -44,5 +57,8 @@ struct Host {
         return found == claims.end() ? nullptr : &*found;
     }
 };
+
+/// The local path that `path` in the claim of the project in `directory` stands for.
+QString localPathOf(const QString &directory, QString path);
 
 } // namespace qd::compose

@@ -2,6 +2,7 @@
 #include "console/client/compose/loader.h"
 
 #include "console/client/compose/host.h"
+#include "console/client/compose/merged_file.h"
 #include "shared/base/string_utils.h"
 #include "shared/formats/kube/json.h"
 #include "shared/formats/yaml/yaml_graph.h"
@@ -57,7 +58,10 @@ std::vector<Value> readDocuments(Context &context, const Value &path)
     static const QRegularExpression oddSpace(R"([\t\xa0])");
     std::vector<Value> documents;
     Value start{path.text()};
-    for (const QString &text : context.readText(path).split(separator)) {
+    const auto content = composeTextIn(context.readText(path));
+    if (!content)
+        context.reject({start.file, 1}, content.error().text());
+    for (const QString &text : content.value_or(QString()).split(separator)) {
         const auto graph =
             context.spend(path, kFileCost) ? composeYaml(text.toUtf8()) : YamlGraph();
         if (!graph) {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/client/compose/host.h"
 #include "console/client/compose/workload.h"
 #include "shared/base/string_utils.h"
+#include "shared/formats/kube/compose_mounts.h"
 #include "shared/formats/kube/compose_options.h"
 #include "shared/formats/kube/compose_sharing.h"
 #include "shared/formats/kube/labels.h"
@@ -149,7 +151,30 @@ void addStableAddress(Workload &w, QJsonObject object)
     w.addObject("Service", w.name + "-address", object);
 }
 
+/// Whether the kernel accepts this host name, and a pod's field does not.
+bool needsFullHostname(const Value &hostname)
+{
+    return !kube::isDnsLabel(hostname.scalar) && matchesWhole(hostname.scalar, R"([\w.-]{1,64})");
+}
+
 } // namespace
+
+// RabbitMQ and others keep their data under the host name, so it never changes for existing claims.
+bool usesFullHostnames(Context &context, const Value &model)
+{
+    QList<StoredClaim> own =
+        context.options.host ? context.options.host->claims : QList<StoredClaim>();
+    own.removeIf([&context](const StoredClaim &claim) {
+        return claim.ns != context.project.ns || claim.project != context.project.name;
+    });
+    const bool isNeeded = std::ranges::any_of(model["services"].map(), [](const auto &service) {
+        return needsFullHostname(service.second["hostname"]);
+    });
+    return context.flag(
+        model["x-quarterdeck-full-hostnames"],
+        own.isEmpty() ? isNeeded && context.actsAsDockerHost
+                      : std::ranges::any_of(own, &StoredClaim::hasFullHostnames));
+}
 
 QString networkOwnerOf(const Value &model, QString key)
 {
@@ -182,7 +207,9 @@ void convertNetwork(Workload &w)
             kube::isDnsLabel(hostname.text()) ? hostname.text() : objectName(hostname.text());
         if (!hostname.text().isEmpty())
             w.pod["hostname"] = label;
-        if (!hostname.text().isEmpty() && label != hostname.text().toLower())
+        if (w.survey.hasFullHostnames && needsFullHostname(hostname))
+            w.options["hostname"] = hostname.text();
+        else if (!hostname.text().isEmpty() && label != hostname.text().toLower())
             w.context.warn(hostname, "This name resolves, but the short host name is " + label);
         if (hostname.accept(R"((?=.*\.)[\w.-]{1,253})"))
             w.options["fullName"] = hostname.text();
@@ -209,6 +236,9 @@ void convertNetwork(Workload &w)
         kube::setEntry(
             headless, "metadata.annotations", "quarterdeck/dns-aliases", aliases.join(u','));
     announceNetworks(w, names, headless);
+    if (!w.unshared.isEmpty())
+        kube::setEntry(
+            headless, "metadata.annotations", kube::composepod::kUnshared, jsonText(w.unshared));
     w.addObject("Service", w.name, headless);
     const Value &endpoints = w.service["deploy"]["endpoint_mode"];
     endpoints.accept("vip");

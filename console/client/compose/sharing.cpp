@@ -3,6 +3,7 @@
 
 #include "console/client/compose/host.h"
 #include "shared/base/string_utils.h"
+#include "shared/formats/kube/compose_mounts.h"
 #include "shared/formats/kube/compose_sharing.h"
 
 #include <QDir>
@@ -216,6 +217,74 @@ std::map<QString, BorrowedDirectory> borrowDirectories(Workload &w, const Value 
     return parts;
 }
 
+void warnOfUnshared(Workload &w, const Value &source, bool isWritten)
+{
+    Context &context = w.context;
+    const auto &host = context.options.host;
+    if (!host || !host->hasLocalPaths || context.files.info(source.text()).isFile)
+        return;
+    const QString shown = QDir(context.directory).relativeFilePath(source.text());
+    const bool isInPlace = !w.survey.inPlaceNode.isEmpty();
+    const bool isOutside = isOutsideProject(projectPath(context, source));
+    for (const UnsharedDirectory &other : host->unshared) {
+        const bool differs = other.isInPlace ? !isInPlace : isWritten;
+        if (!differs || !overlaps(other.source, source.text()))
+            continue;
+        const bool canBorrow = other.isOutsideProject && !isInPlace && context.actsAsDockerHost;
+        QString reason = other.isInPlace ? " mounts it in place" : " has a read-only copy";
+        if (!other.isInPlace && canBorrow)
+            reason += ". To share it, run qdctl compose up in that project now";
+        context.warn(source, shown + " is not shared: " + other.ns + reason);
+    }
+    for (const HeldDirectory &held : directoriesNear(context, source.text())) {
+        if (isInPlace)
+            warnOfCopy(context, source, shown, *held.claim);
+    }
+    for (const StoredClaim &claim : host->claims) {
+        if (isOutside && claim.ns != context.project.ns && claim.name == kProjectClaim &&
+            !claim.directories && !ownClaim(context, kProjectClaim))
+            context.warn(
+                source, "An earlier release has deployed " + claim.ns +
+                            ". If that project mounts " + shown + " too, it has a separate copy");
+    }
+}
+
+// The claim records the choice, so that no later command starts the services on other files.
+QString inPlaceNodeOf(Context &context)
+{
+    if (!context.options.host)
+        return {};
+    const Host &host = *context.options.host;
+    const StoredClaim *own = ownClaim(context, kProjectClaim);
+    if (host.inPlaceNode.isEmpty()) {
+        if (!own || own->inPlaceNode.isEmpty())
+            return {};
+        if (own->origin != context.directory)
+            context.reject(
+                {}, "The project runs in place, in " + own->origin + " on " + own->inPlaceNode +
+                        ". Deploy it from there, or pass --in-place if the directory has moved");
+        return own->inPlaceNode;
+    }
+    if (own && own->inPlaceNode.isEmpty())
+        context.reject(
+            {}, "The cluster has its own copy of the directories, which may be newer. Fetch them "
+                "with compose cp, then run compose down and kubectl delete pvc -n " +
+                    own->ns + u' ' + own->name);
+    for (const StoredClaim &claim : host.claims) {
+        if (claim.ns == context.project.ns && claim.project == context.project.name &&
+            !claim.node.isEmpty() && claim.node != host.inPlaceNode)
+            context.reject(
+                {}, "The project has data on " + claim.node + ". Run: qdctl volume move " +
+                        claim.id() + " --to " + host.inPlaceNode);
+    }
+    return host.inPlaceNode;
+}
+
+QString localPathOf(const QString &directory, QString path)
+{
+    return QDir::cleanPath(directory + path.replace("/_parent", "/..").mid(qstrlen("project")));
+}
+
 void placeWithHolders(Workload &w)
 {
     QString holder;
@@ -267,6 +336,8 @@ void annotateClaims(Context &context, const Survey &survey, const Value &model)
         };
         if (directories.contains(claim))
             set(sharing::kDirectories, jsonText(kube::toJsonObject(directories[claim])));
+        if (claim == kProjectClaim && !survey.inPlaceNode.isEmpty())
+            set(kube::composepod::kInPlace, survey.inPlaceNode);
         if (names.contains(claim))
             set(sharing::kVolumeName, names[claim]);
         if (claim == kProjectClaim && !survey.beside.isEmpty())

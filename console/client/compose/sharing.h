@@ -20,6 +20,11 @@ struct BorrowedDirectory {
 /// The empty path is the whole directory. It adds their links.
 std::map<QString, BorrowedDirectory> borrowDirectories(Workload &workload, const Value &source);
 
+/// Warns if another project mounts this directory, and no claim can give both the same files.
+void warnOfUnshared(Workload &workload, const Value &source, bool isWritten);
+/// The node whose disk has the project's directories; empty if the cluster has copies.
+QString inPlaceNodeOf(Context &context);
+
 /// After a service's mounts: rejects it if borrowed data is on another node than its other data.
 void placeWithHolders(Workload &workload);
 /// After all services: records on the claims what later conversions need to know.

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/client/compose/loader.h"
+#include "console/client/compose/merged_file.h"
 #include "shared/base/string_utils.h"
 
 #include <QRegularExpression>
@@ -91,7 +92,8 @@ void expandItem(Context &context, const QString &key, Value &item, const QString
     const bool isShort = item.kind == Value::Kind::Text;
     const auto resolve = [&](const QString &field) {
         context.expect(item, !item[field].text().isEmpty(), "a " + field);
-        item.fields[field].isRelative = !item[field].text().startsWith(u'/');
+        item.fields[field].isRelative =
+            context.flag(item[kRelativeKey]) || !item[field].text().startsWith(u'/');
         item.fields[field].scalar = context.resolve(directory, item[field].text());
     };
     if (key == u"volumes") {

@@ -240,6 +240,16 @@ void addNodePath(Workload &w, const Value &entry, bool isReadOnly)
             "HostToContainer";
 }
 
+void addInPlace(Workload &w, const Value &entry, bool isReadOnly)
+{
+    const Value &source = entry["source"];
+    w.context.project.mountsDirectories = true;
+    if (!w.context.files.info(source.text()).isFile)
+        w.unshared[QDir(w.context.directory).relativeFilePath(source.text())] = true;
+    warnOfUnshared(w, source, !isReadOnly);
+    addNodePath(w, entry, isReadOnly);
+}
+
 void addLocalPath(Workload &w, const Value &entry, bool isReadOnly)
 {
     const Value &source = entry["source"];
@@ -256,6 +266,7 @@ void addLocalPath(Workload &w, const Value &entry, bool isReadOnly)
     const bool isWritten = std::ranges::any_of(w.survey.writablePaths, [&](const QString &path) {
         return isPathWithin(path, source.text()) || isPathWithin(source.text(), path);
     });
+    warnOfUnshared(w, source, isWritten);
     if (w.context.options.transfers && w.context.hasDockerDefaults &&
         addTransfer(w, source, isWritten))
         return mountProjectPath(w, entry, isReadOnly, shown);
@@ -271,6 +282,8 @@ void addLocalPath(Workload &w, const Value &entry, bool isReadOnly)
         w.context.warn(entry, shown + " is missing or empty; mounting an empty directory");
     if (isReadOnly && isWritten && !files.value(0).isEmpty())
         w.context.warn(entry, "This copy of " + shown + " lacks what other mounts write there");
+    if (isReadOnly && !files.value(0).isEmpty() && w.context.options.host)
+        w.unshared[shown] = false;
     if (!files.isEmpty() && (isReadOnly || files[0].isEmpty()))
         return mount(w, entry["target"], kUploads, true, root);
     mountProjectPath(w, entry, isReadOnly, shown);
@@ -291,14 +304,18 @@ void addMemory(Workload &w, const Value &target, qint64 bytes)
 
 void addShortTmpfs(Workload &w, const Value &entry)
 {
-    qint64 bytes = 0;
-    for (const QString &option : entry.text().section(u':', 1).split(u',', Qt::SkipEmptyParts)) {
-        if (w.context.hasDockerDefaults && matchesWhole(option, R"(size=\d+[kmgKMG]?)"))
-            bytes = w.context.bytes(entry.make(option.mid(5)));
-        else if (!matchesWhole(option, "rw|exec|mode=[01]?777"))
-            w.context.warn(entry, "The tmpfs option " + option + " is not supported");
-    }
-    addMemory(w, entry.make(entry.text().section(u':', 0, 0)), bytes);
+    const QStringList options = entry.text().section(u':', 1).split(u',', Qt::SkipEmptyParts);
+    const QString name = volume(w, "emptyDir", tmpfsSource(w, entry, options));
+    mount(w, entry.make(entry.text().section(u':', 0, 0)), name, false);
+}
+
+void addLongTmpfs(Workload &w, const Value &entry)
+{
+    if (const Value &mode = entry["tmpfs"]["mode"]; mode && w.context.actsAsDockerHost)
+        kube::setEntry(
+            w.options, "tmpfs", QString::number(w.volumes.size()),
+            QJsonObject{{"mode", w.context.number(mode, 0, 0)}});
+    addMemory(w, entry["target"], w.context.bytes(entry["tmpfs"]["size"]));
 }
 
 void addMount(Workload &w, const Value &entry)
@@ -310,11 +327,13 @@ void addMount(Workload &w, const Value &entry)
     if (entry["type"].accept("volume"))
         addVolume(w, entry, isReadOnly);
     else if (entry["type"].accept("tmpfs"))
-        addMemory(w, entry["target"], w.context.bytes(entry["tmpfs"]["size"]));
+        addLongTmpfs(w, entry);
     else if (!entry["type"].accept("bind"))
         w.context.reject(entry, "Expected a mount of the type volume, bind or tmpfs");
     else if (projectPath(w.context, entry["source"]).isEmpty())
         addNodePath(w, entry, isReadOnly);
+    else if (!w.survey.inPlaceNode.isEmpty())
+        addInPlace(w, entry, isReadOnly);
     else
         addLocalPath(w, entry, isReadOnly);
 }
@@ -363,6 +382,12 @@ void convertStorage(Workload &w)
         addShortTmpfs(w, entry);
     if (const Value &node = w.service["x-quarterdeck-node"])
         kube::setEntry(w.pod, "nodeSelector", "kubernetes.io/hostname", node.text());
+    if (const QString &node = w.survey.inPlaceNode; !node.isEmpty()) {
+        const Value &named = w.service["x-quarterdeck-node"];
+        w.context.expect(named, named.text() == node, node + ", where the project runs in place");
+        kube::setEntry(w.pod, "nodeSelector", "kubernetes.io/hostname", node);
+        claim(w, kProjectClaim);
+    }
     if (const Value &size = w.service["shm_size"])
         addMemory(w, size.make("/dev/shm"), w.context.bytes(size));
     for (const char *section : {"secrets", "configs"}) {

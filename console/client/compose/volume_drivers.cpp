@@ -75,16 +75,35 @@ QJsonObject memorySource(Workload &w, const Value &defined, const Value &source)
     if (w.survey.volumeMounts.value(source.text()) > 1)
         w.context.reject(
             defined, "A tmpfs volume can have only one mount; remove driver_opts to share it");
-    QStringList options = mountOptionsOf(defined);
-    QJsonObject memory{{"medium", "Memory"}};
-    if (const QString size = takeMountOption(options, "size"); !size.isEmpty())
-        memory["sizeLimit"] = QString::number(w.context.bytes(defined.make(size)));
-    if (!options.isEmpty())
-        w.context.warn(defined, "These tmpfs options are not supported: " + options.join(u','));
-    return memory;
+    return tmpfsSource(w, defined, mountOptionsOf(defined));
 }
 
 } // namespace
+
+QJsonObject tmpfsSource(Workload &w, const Value &at, const QStringList &options)
+{
+    QJsonObject source{{"medium", "Memory"}};
+    QJsonObject access;
+    for (const QString &option : options) {
+        const QString name = option.section(u'=', 0, 0);
+        const QString value = option.section(u'=', 1);
+        if (matchesWhole(option, "rw|exec|nosuid|nodev|mode=[01]?777|size=0+[kmgKMG]?"))
+            continue;
+        if (w.context.hasDockerDefaults && matchesWhole(option, R"(size=\d+[kmgKMG]?)"))
+            source["sizeLimit"] = QString::number(w.context.bytes(at.make(value)));
+        else if (w.context.actsAsDockerHost && option == u"noexec")
+            access[name] = true;
+        else if (
+            w.context.actsAsDockerHost &&
+            matchesWhole(option, R"(mode=0?[0-7]{1,4}|[ug]id=\d{1,9})"))
+            access[name] = value.toInt(nullptr, name == u"mode" ? 8 : 10);
+        else
+            w.context.warn(at, "The tmpfs option " + option + " is not supported");
+    }
+    if (!access.isEmpty())
+        kube::setEntry(w.options, "tmpfs", QString::number(w.volumes.size()), access);
+    return source;
+}
 
 void resolveBoundVolumes(Context &context, Value &model)
 {

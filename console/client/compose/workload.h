@@ -19,6 +19,8 @@ struct Survey {
     QSet<QString> writablePaths;
     qint64 secretBytes = 0; ///< of bind mounts
     bool hasNodeData = false;
+    bool hasFullHostnames = false;
+    QString inPlaceNode;     ///< see composepod::kInPlace
     std::set<QString> taken; ///< the names of objects and the published ports so far
     std::map<QString, QString> claimOwners;
     std::map<QString, QString> converted;
@@ -53,6 +55,7 @@ struct Workload {
     qsizetype uploadedBytes = 0;
     QJsonObject options = {};    ///< see composepod::kOptions
     QJsonObject fileAccess = {}; ///< see composepod::kFileAccess
+    QJsonObject unshared = {};   ///< see composepod::kUnshared
 
     QJsonObject labels() const
     {
@@ -71,6 +74,8 @@ QString jsonText(const QJsonObject &object);
 void convertContainer(Workload &workload);
 /// Returns the name of the image.
 QString convertBuild(Workload &workload);
+/// Whether the services get a `hostname` that is no DNS label as it is written.
+bool usesFullHostnames(Context &context, const Value &model);
 void convertNetwork(Workload &workload);
 /// Devices, limits and placement. It precedes convertStorage().
 void convertNodeAccess(Workload &workload);
@@ -86,6 +91,8 @@ void convertHardware(Workload &workload);
 void resolveBoundVolumes(Context &context, Value &model);
 /// Returns the name of the pod's volume; empty if this top-level volume is an ordinary claim.
 QString addDriverVolume(Workload &workload, const Value &source);
+/// The source of the pod's next volume, a tmpfs with these mount options.
+QJsonObject tmpfsSource(Workload &workload, const Value &at, const QStringList &options);
 void convertStorage(Workload &workload);
 /// The place of a local path in the project's claim; empty for a path on the node.
 QString projectPath(const Context &context, const Value &source);

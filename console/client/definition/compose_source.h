@@ -10,10 +10,11 @@ struct ComposeInput {
     /// Its environment has the variables of `setBy`, and replaces those that it gave earlier.
     compose::Options options;
     compose::Files files;
-    QString setBy;         ///< empty: the variables stay as they are in the draft
-    Source source;         ///< only origin, computer, path and text count
-    bool isReplay = false; ///< `files` are the stored ones: nothing is uploaded or built
-    StringMap ambient;     ///< for the names that no setting has
+    QString setBy;            ///< empty: the variables stay as they are in the draft
+    Source source;            ///< only origin, computer, path and text count
+    bool isReplay = false;    ///< `files` are the stored ones: nothing is uploaded or built
+    StringMap ambient;        ///< for the names that no setting has
+    QString inPlaceNode = {}; ///< as in compose::Host
 
     /// With `source.text` in place. For pasted text, it also sets the paths in `given`.
     compose::Files filesFor(compose::Options &given) const;

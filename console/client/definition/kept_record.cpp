@@ -22,26 +22,55 @@ QString keptName(const QString &application)
     return "quarterdeck." + application + ".settings";
 }
 
-/// The pins of images that were adopted from Docker. No node has those under their tags, so the
-/// next `up` would start the old data on whatever the registry has by then.
-Task<StringMap> adoptedImages(Client client, deploy::Application app, StringMap pins)
+/// Empty if the project was not adopted.
+Task<QJsonObject> adoptionRecord(Client client, deploy::Application app)
 {
     const QString name = project::adoptionRecordName(app.name);
     const auto record = co_await client.get(resourceOf(Kind::ConfigMap), app.ns, name);
     if (!record &&
         (hasReason(record.error(), "NotFound") || hasReason(record.error(), "Forbidden")))
+        co_return QJsonObject();
+    co_return record;
+}
+
+/// By nameOf().
+QStringList pulledWorkloads(const QJsonObject &record)
+{
+    return stringAt(record, project::kPulledPath).split(u' ', Qt::SkipEmptyParts);
+}
+
+/// The pins of images that were adopted from Docker. No node has those under their tags, so the
+/// next `up` would start the old data on whatever the registry has by then.
+Task<StringMap> adoptedImages(Client client, deploy::Application app, StringMap pins)
+{
+    QD_CO_TRY_ASSIGN(record, co_await adoptionRecord(client, app));
+    if (record->isEmpty())
         co_return StringMap();
-    QD_CO_TRY(record);
-    QD_CO_TRY_ASSIGN(known, co_await deploy::deployments(client, app.ns, app.name));
-    const deploy::Deployment last = known->value(0);
-    if (last.options.onlyPrepares && last.hasSucceeded()) // a pull, for the next `up`
-        pins.removeIf([&last](StringMap::iterator pin) {
-            return last.options.renews(pin.key().section(u' ', 0, 0));
-        });
+    pins.removeIf([pulled = pulledWorkloads(*record)](StringMap::iterator pin) {
+        return pulled.contains(pin.key().section(u' ', 0, 0));
+    });
     co_return pins;
 }
 
 } // namespace
+
+Task<> notePull(Client client, deploy::Plan pulled)
+{
+    auto record = co_await adoptionRecord(client, pulled.application);
+    QD_CO_TRY(record);
+    if (record->isEmpty())
+        co_return {};
+    QStringList names = pulledWorkloads(*record);
+    for (const Change &change : std::as_const(pulled.changes)) {
+        if (!deploy::podOf(change.object).isEmpty())
+            names += deploy::nameOf(change.object);
+    }
+    names.removeDuplicates();
+    setAt(*record, project::kPulledPath, names.join(u' '));
+    auto replacing = client.replace(*record);
+    QD_CO_TRY(co_await replacing);
+    co_return {};
+}
 
 Task<deploy::Revision> keptRevision(Client client, QString ns, QString name)
 {

@@ -12,5 +12,7 @@ Task<deploy::Revision> keptRevision(kubeclient::Client client, QString ns, QStri
 /// For a settled draft: the services that return get their images, and their settings are compared
 /// with the source that they had.
 Task<Draft> withReturningServices(kubeclient::Client client, Draft draft);
+/// Records that `down` must no longer keep the adopted images of the plan's workloads.
+Task<> notePull(kubeclient::Client client, deploy::Plan pulled);
 
 } // namespace qd::definition

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/client/definition/pipeline.h"
 
+#include "console/client/compose/host.h"
 #include "console/client/definition/kept_record.h"
 #include "console/client/definition/record.h"
 #include "console/client/definition/settings.h"
@@ -65,6 +66,7 @@ Task<> amend(Client client, deploy::Revision revision)
 /// After a pull, the images that a project had before `down` are no longer wanted.
 Task<> forgetKeptImages(Client client, deploy::Plan pulled)
 {
+    QD_CO_TRY(co_await notePull(client, pulled));
     auto kept = co_await keptRevision(client, pulled.application.ns, pulled.application.name);
     QD_CO_TRY(kept);
     const auto wasPulled = [&pulled](StringMap::iterator pin) {
@@ -93,6 +95,28 @@ void giveFormHostname(Draft &draft)
     if (definition.source.kind == u"form" && !arrayAt(pod, "spec.volumes").isEmpty() &&
         std::ranges::none_of(draft.stored.objects, isUnchanged))
         setAt(definition.objects[index], "spec.template.spec.hostname", definition.name);
+}
+
+/// Applying a manifest starts a stopped Deployment, but not a Job. So Jobs start with the source or
+/// with the other services, and stay stopped through a change of settings, even if it replaces
+/// them.
+void planStoppedJobs(deploy::Plan &plan, bool isSettingsChange)
+{
+    using applications::isStopped;
+    const bool starts =
+        !isSettingsChange || std::ranges::any_of(plan.changes, [](const Change &each) {
+            return each.action == Change::Update && isStopped(each.before) &&
+                   !isStopped(each.after);
+        });
+    for (Change &change : plan.changes) {
+        if (change.action >= Change::Delete || stringAt(change.object, "kind") != u"Job" ||
+            !isStopped(change.before))
+            continue;
+        if (starts)
+            change.action = Change::Replace;
+        else if (change.action == Change::Replace)
+            change.after = change.object = applications::asStopped(change.object);
+    }
 }
 
 /// Names the settings that make the application differ from the source that is being deployed.
@@ -152,6 +176,11 @@ Task<Draft> withCompose(Client client, Draft draft, ComposeInput input)
         host, co_await deploy::composeHost(
                   client, draft.definition.ns, input.source.origin == origin::kDisk));
     input.options.host = *host;
+    if (*host && !input.inPlaceNode.isEmpty()) {
+        const auto asked = std::make_shared<compose::Host>(**host);
+        asked->inPlaceNode = input.inPlaceNode;
+        input.options.host = asked;
+    }
     QD_CO_TRY(convertCompose(draft, input));
     QD_CO_TRY_ASSIGN(doubts, co_await deploy::checkOrigin(client, *draft.project));
     draft.doubts = *doubts;
@@ -205,6 +234,7 @@ Task<Proposal> propose(Client client, Draft draft)
         return held->contains(deploy::nameOf(change.object)) ||
                isUnselected(project::serviceOf(change.object));
     });
+    planStoppedJobs(*plan, bool(draft.adjust));
     if (!draft.kept.isEmpty() &&
         draft.services.isEmpty()) // the revision, which comes first, takes over
         plan->changes.append({Change::Delete, draft.kept, draft.kept});

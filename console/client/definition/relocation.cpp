@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/client/definition/relocation.h"
 
+#include "console/client/compose/host.h"
 #include "console/client/definition/workloads.h"
 #include "shared/base/invalid.h"
 #include "shared/formats/kube/compose_mounts.h"
@@ -134,10 +135,8 @@ Result<void> checkMountsStay(const compose::Project &project, const Definition &
     const QString &former = stored.source.compose.directory;
     if (former.isEmpty() || former == project.directory)
         return {};
-    const auto onDisk = [](const QString &directory, QString path) {
-        if (path.startsWith(u'/'))
-            return path;
-        return QDir::cleanPath(directory + path.replace("/_parent", "/..").mid(qstrlen("project")));
+    const auto onDisk = [](const QString &directory, const QString &path) {
+        return path.startsWith(u'/') ? path : compose::localPathOf(directory, path);
     };
     for (const QJsonObject &object : project.objects) {
         const StringMap old = mountSources(objectNamed(stored.objects, deploy::nameOf(object)));

@@ -120,6 +120,17 @@ QJsonObject runningPatch(const QJsonObject &workload, bool runs)
     return patch;
 }
 
+QJsonObject asStopped(QJsonObject manifest)
+{
+    const QJsonObject patch = runningPatch(manifest, false);
+    for (const char *path : {"metadata.annotations", "spec"}) {
+        const QJsonObject part = objectAt(patch, path);
+        for (const QString &key : part.keys())
+            setEntry(manifest, path, key, part[key]);
+    }
+    return manifest;
+}
+
 QString singleWriterOf(const QJsonObject &workload, const Objects &claims)
 {
     const QJsonObject pod = objectAt(podTemplateOf(workload), "spec");

@@ -21,6 +21,8 @@ void setImage(QJsonObject &workload, const QString &image);
 bool isStopped(const QJsonObject &workload);
 /// The merge patch that stops or starts it; empty if there is nothing to do.
 QJsonObject runningPatch(const QJsonObject &workload, bool runs);
+/// A Deployment or Job that is created stopped.
+QJsonObject asStopped(QJsonObject manifest);
 /// Why two of its pods must not run at once; empty if they may.
 QString singleWriterOf(const QJsonObject &workload, const Objects &claims);
 

@@ -2,11 +2,17 @@
 #include "console/client/deploy/compose_host.h"
 
 #include "console/client/compose/host.h"
+#include "console/client/deploy/project_origin.h"
 #include "shared/formats/kube/cluster_defaults.h"
+#include "shared/formats/kube/compose_mounts.h"
 #include "shared/formats/kube/compose_sharing.h"
 #include "shared/formats/kube/drill.h"
 #include "shared/formats/kube/quantity.h"
 #include "shared/formats/kube/status.h"
+#include "shared/os/files.h"
+#include "shared/os/text_file.h"
+
+#include <QDir>
 
 namespace qd::deploy {
 namespace {
@@ -33,7 +39,10 @@ compose::StoredClaim storedClaimOf(const QJsonObject &claim, const kube::StringM
         .project = kube::stringMapAt(claim, "metadata.labels").value(compose::kProjectLabel),
         .volumeName = kube::annotationOf(claim, sharing::kVolumeName),
         .holder = sharing::holderOf(claim),
-        .node = nodesByVolume.value(stringAt(claim, "spec.volumeName"))};
+        .node = nodesByVolume.value(stringAt(claim, "spec.volumeName")),
+        .origin = originOf(QList<QJsonObject>(1, claim)),
+        .inPlaceNode = kube::annotationOf(claim, kube::composepod::kInPlace),
+        .hasFullHostnames = kube::annotationOf(claim, kube::composepod::kFullHostnames) == u"true"};
     if (const QString paths = kube::annotationOf(claim, sharing::kDirectories); !paths.isEmpty())
         stored.directories = kube::stringMapAt({{"paths", sharing::objectIn(paths)}}, "paths");
     return stored;
@@ -84,6 +93,54 @@ storedClaims(kubeclient::Client client, QString ns, QStringList partners)
     co_return stored;
 }
 
+/// Version 0.3 has not recorded a claim's directories, but its services' mounts name them.
+Task<> findEarlierDirectories(kubeclient::Client client, compose::StoredClaim *claim)
+{
+    const kubeclient::Query query{claim->ns};
+    for (const kube::Kind kind : {kube::Kind::Deployment, kube::Kind::Job}) {
+        const auto listed = co_await client.list(kube::resourceOf(kind), query);
+        if (!listed && kube::hasReason(listed.error(), "Forbidden"))
+            continue;
+        QD_CO_TRY(listed);
+        for (const QJsonObject &workload : listed->items) {
+            kube::StringMap &paths =
+                claim->directories ? *claim->directories : claim->directories.emplace();
+            const QJsonObject container = containersOf(podOf(workload)).value(0);
+            for (const QJsonObject &mount : kube::objectsAt(container, "volumeMounts")) {
+                const QString path = stringAt(mount, "subPath");
+                const QString local = compose::localPathOf(claim->origin, path);
+                if (stringAt(mount, "name") == claim->name && !QFileInfo(local).isFile())
+                    paths[path] = local;
+            }
+        }
+    }
+    co_return {};
+}
+
+/// Adds what the claims of these other namespaces do not say about their directories.
+Task<> findOtherDirectories(kubeclient::Client client, QStringList others, compose::Host *host)
+{
+    for (compose::StoredClaim &claim : host->claims) {
+        if (others.contains(claim.ns) && claim.name == compose::kProjectClaim &&
+            !claim.directories && !claim.origin.isEmpty())
+            QD_CO_TRY(co_await findEarlierDirectories(client, &claim));
+    }
+    QD_CO_TRY_ASSIGN(services, co_await visibleObjects(client, resourceOf(kube::Kind::Service)));
+    for (const QJsonObject &service : *services) {
+        const QString ns = stringAt(service, "metadata.namespace");
+        const QString origin = originOf(QList<QJsonObject>(1, service));
+        if (!others.contains(ns) || origin.isEmpty())
+            continue;
+        const QJsonObject paths =
+            sharing::objectIn(kube::annotationOf(service, kube::composepod::kUnshared));
+        for (const QString &path : paths.keys())
+            host->unshared += compose::UnsharedDirectory{
+                ns, QDir::cleanPath(origin + u'/' + path), paths[path].toBool(),
+                path.startsWith(u"..")};
+    }
+    co_return {};
+}
+
 /// A user who sees no namespaces continues as the namespace's projects were deployed.
 Task<bool> hasDockerHost(kubeclient::Client client, QString ns, QList<QJsonObject> namespaces)
 {
@@ -104,12 +161,15 @@ composeHost(kubeclient::Client client, QString ns, bool hasLocalPaths)
 {
     using kube::Kind;
     QD_CO_TRY_ASSIGN(namespaces, co_await visibleObjects(client, resourceOf(Kind::Namespace)));
-    const QStringList partners = partnersOf(ns, *namespaces);
+    QStringList partners = partnersOf(ns, *namespaces);
     const auto claims = co_await storedClaims(client, ns, partners);
     if (!claims && kube::hasReason(claims.error(), "Forbidden"))
         co_return std::shared_ptr<const compose::Host>();
     QD_CO_TRY(claims);
     compose::Host host{.claims = *claims, .hasLocalPaths = hasLocalPaths};
+    partners.removeAll(ns);
+    if (hasLocalPaths && !partners.isEmpty())
+        QD_CO_TRY(co_await findOtherDirectories(client, partners, &host));
     QD_CO_TRY_ASSIGN(isAdopted, co_await hasDockerHost(client, ns, *namespaces));
     host.isAdopted = *isAdopted;
     QD_CO_TRY_ASSIGN(nodes, co_await visibleObjects(client, resourceOf(Kind::Node)));
@@ -118,6 +178,19 @@ composeHost(kubeclient::Client client, QString ns, bool hasLocalPaths)
             kube::stringMapAt(node, "metadata.labels").value("kubernetes.io/arch"),
             kube::unitsOf(kube::objectAt(node, "status.capacity").value(compose::kGpuResource))};
     co_return std::make_shared<const compose::Host>(host);
+}
+
+Task<QString> localNodeName(kubeclient::Client client)
+{
+    QD_CO_TRY_ASSIGN(nodes, co_await visibleObjects(client, resourceOf(kube::Kind::Node)));
+    // A clone of a machine may have its ID, and a container has its host's boot.
+    const QByteArray machine = readOrEmpty("/etc/machine-id").trimmed();
+    for (const QJsonObject &node : *nodes) {
+        if (stringAt(node, "status.nodeInfo.machineID").toLatin1() == machine &&
+            stringAt(node, "status.nodeInfo.bootID").toLatin1() == QSysInfo::bootUniqueId())
+            co_return stringAt(node, "metadata.name");
+    }
+    co_return QString();
 }
 
 } // namespace qd::deploy

@@ -10,5 +10,7 @@ namespace qd::deploy {
 /// `hasLocalPaths` is false for a Git checkout and for pasted text.
 Task<std::shared_ptr<const compose::Host>>
 composeHost(kubeclient::Client client, QString ns, bool hasLocalPaths);
+/// Of the node on which this program runs; empty if it is none that the user can see.
+Task<QString> localNodeName(kubeclient::Client client);
 
 } // namespace qd::deploy

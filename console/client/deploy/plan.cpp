@@ -201,22 +201,33 @@ void keepRestartStamp(QJsonObject &object, const QJsonObject &stored)
         kube::setEntry(object, "spec.template.metadata.annotations", key, stamp);
 }
 
+/// A confined user cannot read kube-system, and gets the choice with the namespace's deployments.
+Task<bool> hasSeamlessUpdates(Client client, Application app)
+{
+    auto reading = client.get(kube::resourceOf(kube::Kind::Namespace), {}, "kube-system");
+    auto found = co_await reading;
+    if (found)
+        co_return kube::isAdopted(*found, "seamless-updates");
+    if (hasReason(found.error(), "Forbidden")) {
+        const kubeclient::Request request{
+            "GET", QString(kDeploymentsPath) + u'/' + app.ns + u'/' + app.name};
+        found = (co_await client.send(request)).map([](const auto &sent) { return sent.object; });
+    }
+    if (!found && !QList{403, 404, 405}.contains(kube::httpCodeOf(found.error())))
+        co_return fail(found.error());
+    co_return found &&kube::boolAt(*found, "seamlessUpdates");
+}
+
 /// Reads only what matters to this application.
-Task<UpdateFacts> readUpdateFacts(Client client, Application app, Application last)
+Task<UpdateFacts> readUpdateFacts(Client client, Application app)
 {
     UpdateFacts facts;
     const auto isRoute = [](const QJsonObject &each) {
         return stringAt(each, "kind") == u"Ingress";
     };
     if (std::ranges::any_of(app.objects, isRoute)) {
-        auto reading = client.get(kube::resourceOf(kube::Kind::Namespace), {}, "kube-system");
-        const auto switches = co_await reading;
-        if (switches)
-            facts.isAdopted = kube::isAdopted(*switches, "seamless-updates");
-        else if (hasReason(switches.error(), "Forbidden")) // existing routes keep their behaviour
-            facts.isAdopted = !hasRouteWithoutHandover(last);
-        else if (!hasReason(switches.error(), "NotFound"))
-            co_return fail(switches.error());
+        QD_CO_TRY_ASSIGN(isAdopted, co_await hasSeamlessUpdates(client, app));
+        facts.isAdopted = *isAdopted;
     }
     const auto asks = [](const QJsonObject &each) {
         return !kube::annotationOf(each, kUpdateOrderAnnotation).isEmpty();
@@ -416,6 +427,35 @@ void keepClaims(Plan &plan, const Removal &removal)
     }
 }
 
+/// Another application of the namespace mounts a claim directly, so no link protects it.
+Task<> keepMountedClaims(Client client, Plan *plan)
+{
+    const Application &app = plan->application;
+    const kubeclient::Query query{app.ns};
+    kube::StringMap users; // by nameOf() the claim
+    for (const kube::Kind kind : {kube::Kind::Deployment, kube::Kind::Job}) {
+        const auto listed = co_await client.list(kube::resourceOf(kind), query);
+        if (!listed && hasReason(listed.error(), "Forbidden"))
+            continue;
+        QD_CO_TRY(listed);
+        for (const QJsonObject &workload : listed->items) {
+            const QString owner = ownerOf(workload);
+            if (owner.isEmpty() || owner == app.ns + u'/' + app.name)
+                continue;
+            for (const QString &claim : externalClaimsOf(QList<QJsonObject>(1, workload)))
+                users["PersistentVolumeClaim/" + claim] = owner;
+        }
+    }
+    for (Change &change : plan->changes) {
+        const QString name = nameOf(change.object);
+        if (change.action == Change::Delete && users.contains(name)) {
+            change.action = Change::Keep;
+            plan->warnings += name + " is kept, because it is shared with " + users[name];
+        }
+    }
+    co_return {};
+}
+
 /// A database is of no use without its password. Revisions have no owner, and are not kept.
 void keepSecretsWithClaims(Plan &plan)
 {
@@ -453,7 +493,7 @@ Task<Plan> plan(Client client, Application application)
     QD_CO_TRY(prepare(application));
     QD_CO_TRY_ASSIGN(history, co_await revisions(client, application));
     const QStringList postponed = postponeRestarts(application, history->value(0).application);
-    auto reading = readUpdateFacts(client, application, history->value(0).application);
+    auto reading = readUpdateFacts(client, application);
     QD_CO_TRY_ASSIGN(facts, co_await reading);
     inheritHandovers(application, history->value(0).application);
     QD_CO_TRY_ASSIGN(shortfalls, chooseUpdateOrders(application, *facts));
@@ -523,7 +563,9 @@ Task<Plan> planRemoval(Client client, Application application, Removal removal)
         addRemoval(result, object, removal.deletesVolumes);
     removal.externalClaims += externalClaimsOf(history->value(0).application.objects);
     keepClaims(result, removal);
-    if (!removal.deletesVolumes)
+    if (removal.deletesVolumes)
+        QD_CO_TRY(co_await keepMountedClaims(client, &result));
+    else
         keepSecretsWithClaims(result);
     co_return result;
 }

@@ -125,12 +125,4 @@ Result<QStringList> chooseUpdateOrders(Application &app, const UpdateFacts &fact
     return warnings;
 }
 
-bool hasRouteWithoutHandover(const Application &app)
-{
-    return std::ranges::any_of(app.objects, [&app](const QJsonObject &object) {
-        return isRenderedService(app, object) && !kube::handoverOf(object) &&
-               !servedPortsOf(app, podOf(object)).routed.isEmpty();
-    });
-}
-
 } // namespace qd::deploy

@@ -19,7 +19,4 @@ struct UpdateFacts {
 /// stored revision. Produces warnings.
 Result<QStringList> chooseUpdateOrders(Application &app, const UpdateFacts &facts);
 
-/// Whether this revision was planned without the default.
-bool hasRouteWithoutHandover(const Application &app);
-
 } // namespace qd::deploy

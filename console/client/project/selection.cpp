@@ -37,6 +37,17 @@ selectServices(const compose::Project &project, const QStringList &keys, bool wi
     return names;
 }
 
+QStringList declaredProfiles(const compose::Options &options, const compose::Files &files)
+{
+    compose::Context context{options, files};
+    context.references.emplace();
+    const compose::Value model = compose::mergeFiles(context, compose::locateProject(context));
+    QStringList profiles;
+    for (const auto &service : model["services"].map())
+        profiles += service.second["profiles"].texts();
+    return profiles;
+}
+
 QStringList
 profilesOf(const QStringList &keys, const compose::Options &options, const compose::Files &files)
 {

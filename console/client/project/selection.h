@@ -13,5 +13,7 @@ selectServices(const compose::Project &project, const QStringList &keys, bool wi
 /// The profiles of these services, which naming them activates.
 QStringList
 profilesOf(const QStringList &keys, const compose::Options &options, const compose::Files &files);
+/// Those of all services, as far as the files can be read.
+QStringList declaredProfiles(const compose::Options &options, const compose::Files &files);
 
 } // namespace qd::project

@@ -10,6 +10,8 @@ namespace qd::project {
 /// On the record of an adoption that has stopped the original, and has neither ended nor been
 /// undone.
 inline constexpr const char *kUnfinishedAdoption = "quarterdeck/unfinished";
+/// In that record: the workloads that were pulled for since, separated by spaces.
+inline constexpr const char *kPulledPath = "data.pulled";
 
 inline QString adoptionRecordName(const QString &application)
 {

@@ -76,6 +76,9 @@ Status statusOf(const QJsonObject &object)
             return {Status::Failed, conditionText(object, "Failed")};
         if (kube::isConditionTrue(object, "Complete"))
             return {Status::Done, "Complete"};
+        if (kube::boolAt(object, "spec.suspend") &&
+            !kube::annotationOf(object, "app.quarterdeck/stopped").isEmpty())
+            return {Status::Done, "Stopped"}; // like a Deployment without replicas
         const bool isUp = kube::annotationOf(object, "quarterdeck/may-keep-running") == u"true" &&
                           integerAt(object, "status.ready") > 0;
         return {isUp ? Status::Done : Status::Waiting, "Running"};

@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/protocol/deployment/steps.h"
 
+#include "shared/formats/kube/compose_restarts.h"
 #include "shared/formats/kube/image_pins.h"
 #include "shared/formats/kube/status.h"
 
+#include <QDateTime>
 #include <QSet>
+#include <QTimeZone>
 
 namespace qd::deploy {
 namespace {
@@ -28,6 +31,27 @@ void setImageHold(QJsonObject &workload, const QJsonValue &stamp)
 {
     kube::setEntry(
         workload, "spec.template.metadata.annotations", kube::kImageHoldAnnotation, stamp);
+}
+
+/// A plan cannot decide this, because only the pull shows whether a tag has moved. Dependencies
+/// come first, and the stamp is the same in each attempt.
+void restartDependants(QList<Change> &changes, qint64 startedMs)
+{
+    QStringList restarted;
+    for (Change &change : changes) {
+        if (change.action < Change::Delete && !restartsPods(change) &&
+            kube::composepod::restartsWith(change.before, restarted)) {
+            kube::setEntry(
+                change.object, "spec.template.metadata.annotations",
+                "kubectl.kubernetes.io/restartedAt",
+                QDateTime::fromMSecsSinceEpoch(startedMs, QTimeZone::utc())
+                    .toString(Qt::ISODateWithMs));
+            change.after = change.object;
+            change.action = Change::Update;
+        }
+        if (change.action != Change::Create && restartsPods(change))
+            restarted += stringAt(change.object, "metadata.name");
+    }
 }
 
 void addWrites(QList<Step> &steps, const Change &change)
@@ -307,6 +331,8 @@ QList<Change> changesOf(const Order &order, const Execution &run)
             setImageHold(change.before, stamp);
         }
     }
+    if (order.mode == Order::Whole && order.plan.application.source == u"compose")
+        restartDependants(changes, run.deployment.startedMs);
     return changes;
 }
 

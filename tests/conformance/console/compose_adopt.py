@@ -74,10 +74,13 @@ class Adopt(BothSidesCase):
                              f'[[registry]]\nlocation = "{registry.host}"\ninsecure = true')
         registry.push(sample_images.image("db:latest", {"/version": "1"}))
         web = SIMPLE["services"]["web"] | {"image": f"{registry.host}/db"}
-        self.start("tags", {**SIMPLE, "services": {"web": web}})
+        others = {name: {**SERVER, "image": web["image"]} for name in ("a", "b")}
+        self.start("tags", {**SIMPLE, "services": {"web": web, **others}})
         registry.push(sample_images.image("db:latest", {"/version": "2"}))
         for command, version in (("compose adopt", "1"), ("compose restart", "1"), ("app env tags A=b", "1"),
                                  *[("compose down; qdctl compose up", "1")] * 2,
+                                 ("compose pull a; qdctl compose pull b; qdctl compose down; qdctl compose up;"
+                                  "for s in a b; do qdctl compose exec $s grep 2 /version; done", "1"),
                                  ("compose pull; qdctl compose up", "2")):
             self.sh(f"qdctl {command}")
             self.assertEqual(self.sh("qdctl compose exec web cat /version"), version, command)
@@ -97,6 +100,9 @@ class Adopt(BothSidesCase):
         self.assertRegex(self.sh("qdctl compose adopt", 1), "guest .* network refused_default; .* refused-web-1:/data")
         self.sh(f"docker rm -f guest; docker exec {self.web} truncate -s 8000G /data/sparse")
         self.assertIn("not enough disk space", self.sh("qdctl compose adopt", 1).lower())
+        volume = "$(docker volume inspect -f {{.Mountpoint}} refused_data)"
+        self.sh(f"""python3 -c 'import os, sys; os.setxattr(sys.argv[1], "user.id", b"1")' {volume}/sparse""")
+        self.assertIn("extended attributes, such as user.id of", self.sh("qdctl compose adopt", 1))
         self.assertEqual((self.sh(process), self.state()), (before, "running always"))
         self.sh(f"docker exec {self.web} rm /data/sparse")
         self.assert_adopts()

@@ -154,8 +154,8 @@ class Commands(ComposeCase):
         self.compose("kill")  # within the test's timeout, which is less than the grace period
         self.assertRegex(self.compose("ps", "-a"), r"web .*Stopped")
         self.assertRegex(self.compose("version", "--short"), r"^\d+\.\d+")
-        self.assertIn("--with-profile", self.compose("--profile", "setup", "up", status=1))
-        for words in (["pause"], ["run", "-v", "a:/a", "web"], ["up", "--exit-code-from=web"]):
+        self.assertIn("Unknown profile", self.compose("--profile", "setup", "up", status=1))
+        for words in (["pause"], ["run", "--use-aliases", "web"], ["up", "--exit-code-from=web"]):
             self.assertIn("is not supported. ", self.compose(*words, status=2))
 
 

@@ -3,6 +3,7 @@
 
 #include "agent/kube/kinds/replication.h"
 #include "shared/base/shutdown.h"
+#include "shared/formats/kube/compose_mounts.h"
 #include "shared/formats/kube/compose_options.h"
 #include "shared/formats/kube/labels.h"
 #include "shared/formats/kube/pod.h"
@@ -78,7 +79,8 @@ newOwnClaim(const State &state, const Object &workload, const Object &pod, const
     for (const char *key : {"app.kubernetes.io/instance", "app.kubernetes.io/component"})
         setEntry(
             claim, "metadata.labels", key, stringMapAt(pod.json, "metadata.labels").value(key));
-    for (const char *key : {"app.quarterdeck/owner", "app.quarterdeck/source"}) {
+    for (const char *key :
+         {"app.quarterdeck/owner", "app.quarterdeck/source", composepod::kFullHostnames}) {
         if (const QString value = annotationOf(workload.json, key); !value.isEmpty())
             setEntry(claim, "metadata.annotations", key, value);
     }

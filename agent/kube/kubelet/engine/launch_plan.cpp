@@ -253,6 +253,11 @@ nativeruntime::SandboxSpec planPodSandbox(const QJsonObject &pod, const NodeFact
         std::swap(spec.hostname, spec.fullName);
     if (spec.fullName.isEmpty())
         spec.fullName = asWord(stringAt(composepod::optionsOf(pod), "fullName"));
+    if (const QString whole = stringAt(composepod::optionsOf(pod), "hostname");
+        matchesWhole(whole, R"([\w.-]{1,64})")) {
+        spec.hostname = whole;
+        spec.fullName = whole + u'\t' + whole.section(u'.', 0, 0);
+    }
     for (const QJsonObject &container : allContainers(pod)) {
         for (const QJsonObject &port : objectsAt(container, "ports")) {
             if (integerAt(port, "hostPort") > 0)

@@ -194,7 +194,7 @@ Task<> reachAppPods(Invocation *run, QString verb)
     }
     QD_CO_TRY(require(!services.isEmpty(), "No pod is running"));
     if (verb == u"logs")
-        co_return co_await printServiceLogs(run, ns, services);
+        co_return co_await printServiceLogs(run, ns, services, run->values());
     QD_CO_TRY(require(services.size() == 1, "Choose a service with --service"));
     const QList<LoggedPod> pods = services.first();
     const auto pod = std::ranges::find(pods, QString("Running"), &LoggedPod::status);

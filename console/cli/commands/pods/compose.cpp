@@ -5,6 +5,8 @@
 #include "console/cli/core/pod_streams.h"
 #include "console/cli/core/workload_output.h"
 #include "console/client/compose/loader.h"
+#include "console/client/compose/merged_file.h"
+#include "console/client/definition/domains.h"
 #include "console/client/project/selection.h"
 #include "shared/formats/kube/pod_output.h"
 #include "shared/formats/kube/yaml.h"
@@ -14,6 +16,24 @@
 
 namespace qd::cli {
 namespace {
+
+/// With the routes of x-quarterdeck-domains.
+Result<QJsonObject> objectListOf(Invocation &run, compose::Project project)
+{
+    definition::Definition routed{
+        .ns = project.ns, .name = project.name, .objects = project.objects};
+    QD_TRY_ASSIGN(domains, definition::declaredDomains(project.model));
+    routed.source = {.kind = "compose", .domains = *domains};
+    definition::settleDomains(routed);
+    QD_TRY_ASSIGN(warnings, definition::addDomains(project.objects, routed));
+    printWarnings(run.out(), *warnings);
+    QJsonArray items;
+    for (QJsonObject &object : project.objects) {
+        kube::setAt(object, "metadata.namespace", project.ns);
+        items += object;
+    }
+    return QJsonObject{{"apiVersion", "v1"}, {"kind", "List"}, {"items", items}};
+}
 
 Task<> composeConfig(Invocation *run, compose::Project project)
 {
@@ -30,13 +50,16 @@ Task<> composeConfig(Invocation *run, compose::Project project)
         }
         co_return {};
     }
+    QD_CO_TRY_ASSIGN(list, objectListOf(*run, project));
     if (values.has("quiet"))
         co_return {};
-    QJsonArray items;
-    std::copy(project.objects.cbegin(), project.objects.cend(), std::back_inserter(items));
-    const QJsonObject list{{"apiVersion", "v1"}, {"kind", "List"}, {"items", items}};
-    const QJsonObject &shown = run->values().has("model") ? project.model : list;
-    run->succeed(shown, kube::toYaml(shown).chopped(1));
+    const QJsonObject file = values.has("format") ? compose::mergedFileOf(project) : project.model;
+    if (values.text("format") == u"json")
+        run->out().json(file);
+    else if (values.has("format") || values.has("model"))
+        run->succeed(file, kube::toYaml(file).chopped(1));
+    else
+        run->succeed(*list, compose::withMergedFile(kube::toYaml(*list).chopped(1), project));
     co_return {};
 }
 
@@ -120,6 +143,21 @@ Result<compose::Project> loadFor(const QString &verb, compose::Options options)
     return project;
 }
 
+/// A mistyped cluster must not send the command to the default one.
+Result<void> checkProfiles(const Invocation &run)
+{
+    const Values &values = run.values();
+    if (!run.applet().needsCluster || values.has("kubeconfig"))
+        return {};
+    for (const QString &name : values.all(kComposeProfiles)) {
+        if (!composeOptions(run).profiles.contains(name))
+            return fail(
+                code::notFound,
+                "Unknown profile \"" + name + "\": no cluster and no service has it");
+    }
+    return {};
+}
+
 QList<Applet> composeContainerApplets()
 {
     const Option index{"index", "N", "the replica, counted from 1", {}, {}, true};
@@ -163,7 +201,8 @@ Applet composeApplet(
     applet.examples = QStringList{"qdctl compose " + verb, "qdctl compose -f shop.yaml " + verb};
     applet.json = false;
     applet.run = [verb, action](Invocation &run) {
-        const auto project = loadFor(verb, composeOptions(run));
+        const auto project =
+            checkProfiles(run).and_then([&] { return loadFor(verb, composeOptions(run)); });
         if (!project)
             return run.fail(project.error());
         action(&run, *project).spawn(&run, [&run](const Result<void> &done) {
@@ -176,6 +215,11 @@ Applet composeApplet(
 Option composeWaitOption()
 {
     return {"wait-timeout", "SECONDS", "the maximum wait (default: 600)", {}, {}, true};
+}
+
+Option composeInPlaceOption()
+{
+    return {"in-place", {}, "on a node: from now on, mount directories instead of copies"};
 }
 
 Option composeStopOption()
@@ -198,10 +242,15 @@ QStringList namedServices(const Invocation &run)
 
 Task<DeployedServices> readDeployedServices(Invocation *run, compose::Project project)
 {
+    return readDeployedServices(run, std::move(project), namedServices(*run));
+}
+
+Task<DeployedServices>
+readDeployedServices(Invocation *run, compose::Project project, QStringList wanted)
+{
     using kube::Kind;
     const kubeclient::Client client(kubeclient::sessionTransport(run->client()));
     const kubeclient::Query query{project.ns, compose::kProjectLabel + u'=' + project.name};
-    const QStringList wanted = namedServices(*run);
     DeployedServices deployed;
     QStringList known;
     for (const Kind kind : {Kind::Deployment, Kind::Job, Kind::Pod}) {
@@ -219,7 +268,7 @@ Task<DeployedServices> readDeployedServices(Invocation *run, compose::Project pr
         }
     }
     known.removeDuplicates();
-    for (const QString &name : wanted) {
+    for (const QString &name : std::as_const(wanted)) {
         if (!known.contains(name) &&
             !loadComposeFiles(*run).value_or(compose::Project()).services.contains(name))
             co_return fail(
@@ -236,6 +285,7 @@ QList<Applet> composeApplets()
     const QList<Option> creating{
         dryRun,
         composeWaitOption(),
+        composeInPlaceOption(),
         {"build", {}, "build images even if the cluster has them"},
         {"no-build", {}, "do not build missing images"},
         {"pull", "POLICY", "always: follow tags", {}, {"always", "missing", "policy"}},
@@ -244,8 +294,9 @@ QList<Applet> composeApplets()
         {"yes", {}, "do not ask for confirmation", u'y'}};
     const QList<Option> starting{
         composeStopOption(),
-        {"detach", {}, "has no effect: logs are not attached", u'd'},
-        {"wait", {}, "has no effect: it always waits"},
+        {"detach", {}, "do not follow the output of SERVICE", u'd'},
+        {"wait", {}, "the same; it always waits"},
+        {"attach", "SERVICE", "follow its output, also in a script; may be repeated"},
         {"no-deps", {}, "leave the dependencies of SERVICE as they are"},
         {"no-start", {}, "the same as compose create"},
         {"force-recreate", {}, "replace the pods of unchanged services too"},
@@ -256,6 +307,7 @@ QList<Applet> composeApplets()
     Applet config = composeApplet(
         "config", composeConfig, "Print a project's Kubernetes objects.",
         {{"model", {}, "print the merged Compose files instead"},
+         {"format", "NAME", "print one Compose file instead", {}, {"yaml", "json"}},
          {"services", {}, "print only the names of the services"},
          {"volumes", {}, "print only the names of the volumes"},
          {"images", {}, "print only the images"},

@@ -2,18 +2,21 @@
 #include "console/cli/commands/pods/compose_changes.h"
 
 #include "console/cli/commands/pods/compose_command.h"
+#include "console/cli/core/compose_words.h"
 #include "console/cli/core/confirm.h"
 #include "console/cli/core/workload_output.h"
 #include "console/client/compose/loader.h"
 #include "console/client/definition/pipeline.h"
 #include "console/client/definition/settings.h"
 #include "console/client/definition/workloads.h"
+#include "console/client/deploy/compose_host.h"
 #include "console/client/deploy/project_origin.h"
 #include "console/client/project/file_tool.h"
 #include "console/client/project/one_off.h"
 #include "console/client/project/selection.h"
 #include "shared/base/invalid.h"
 #include "shared/base/string_utils.h"
+#include "shared/formats/kube/compose_mounts.h"
 #include "shared/formats/kube/pod.h"
 
 #include <QDir>
@@ -41,7 +44,7 @@ Task<> failWithEvents(kubeclient::Client client, QString ns, QString text)
 }
 
 /// What only the node knows: a path that it lacks, or an image's VOLUME that got no claim.
-Task<QStringList> volumeWarnings(kubeclient::Client client, QString ns)
+Task<QStringList> volumeWarnings(kubeclient::Client client, QString ns, bool isInPlace)
 {
     const kubeclient::Query query{ns};
     QD_CO_TRY_ASSIGN(pods, co_await client.list(kube::resourceOf(kube::Kind::Pod), query));
@@ -49,7 +52,8 @@ Task<QStringList> volumeWarnings(kubeclient::Client client, QString ns)
     QStringList warnings;
     for (const QJsonObject &event : events->items) {
         for (const QJsonObject &pod : pods->items) {
-            if ((event["reason"] == "ImageVolume" || event["reason"] == "EmptyNodePath") &&
+            if ((event["reason"] == "ImageVolume" ||
+                 (event["reason"] == "EmptyNodePath" && !isInPlace)) &&
                 kube::stringAt(event, "involvedObject.uid") == kube::stringAt(pod, "metadata.uid"))
                 warnings += deploy::nameOf(pod) + ": " + kube::stringAt(event, "message");
         }
@@ -65,7 +69,7 @@ bool changesWorkload(const deploy::Change &change)
     return change.action < deploy::Change::Delete && !deploy::podOf(change.object).isEmpty();
 }
 
-/// Makes the plan start what it would leave alone: stopped Jobs, the named services that have
+/// Makes the plan start what it would leave alone: the named services that have
 /// ended, and with `isForced` those that run.
 void addRestarts(deploy::Plan &plan, const QStringList &named, bool isForced)
 {
@@ -76,13 +80,25 @@ void addRestarts(deploy::Plan &plan, const QStringList &named, bool isForced)
         const bool isNamed = named.contains(project::serviceOf(change.object));
         const bool restarts = (isForced && (isNamed || named.isEmpty())) ||
                               (isNamed && project::hasEnded(change.before));
-        if (isJob && (restarts || applications::isStopped(change.before))) {
+        if (isJob && restarts) {
             change.action = deploy::Change::Replace;
         } else if (restarts) {
             change.action = deploy::Change::Update;
             change.after = change.object = project::withRestartStamp(change.object);
         }
     }
+}
+
+/// Unlike under Docker, Ctrl+C stops no service.
+Task<> followOutput(Invocation *run, compose::Project project, QStringList services)
+{
+    Values options;
+    options.add("follow", {});
+    options.add("current", {});
+    options.add("tail", "1000");
+    run->out().note("Following the output. Ctrl+C leaves the services running.");
+    run->onInterrupt([run] { run->finish(); });
+    return printComposeLogs(run, std::move(project), std::move(services), options);
 }
 
 struct ProjectChange {
@@ -125,7 +141,7 @@ struct ProjectChange {
     {
         definition::ComposeProject &now = draft.definition.source.compose;
         const definition::ComposeProject &before = draft.stored.source.compose;
-        now.profiles = run->values().all("with-profile");
+        now.profiles = composeOptions(*run).profiles;
         if (draft.last.number == 0 || before.profiles.isEmpty() || before.profiles == now.profiles)
             return;
         now.profiles = before.profiles + now.profiles;
@@ -153,6 +169,11 @@ struct ProjectChange {
     {
         if (const QStringList named = run->values().all("SERVICE"); !named.isEmpty())
             source.options.profiles += project::profilesOf(named, source.options, source.files);
+        if (has("in-place")) {
+            QD_CO_TRY_ASSIGN(node, co_await deploy::localNodeName(client));
+            QD_CO_TRY(require(!node->isEmpty(), "--in-place works only on a node of the cluster"));
+            source.inPlaceNode = *node;
+        }
         QD_CO_TRY(co_await convert());
         QD_CO_TRY_ASSIGN(
             selected,
@@ -239,14 +260,8 @@ struct ProjectChange {
         planned.plan.changes.removeIf(changesWorkload);
         const deploy::Options options{.rollsBack = false};
         QD_CO_TRY(co_await execute(planned, options));
-        for (deploy::Change &change : workloads) {
-            const QJsonObject patch = applications::runningPatch(change.object, false);
-            for (const char *path : {"metadata.annotations", "spec"}) {
-                const QJsonObject part = kube::objectAt(patch, path);
-                for (const QString &key : part.keys())
-                    kube::setEntry(change.object, path, key, part[key]);
-            }
-            auto applying = client.apply(change.object);
+        for (const deploy::Change &change : std::as_const(workloads)) {
+            auto applying = client.apply(applications::asStopped(change.object));
             QD_CO_TRY(co_await applying);
         }
         co_return {};
@@ -280,7 +295,6 @@ struct ProjectChange {
         auto planned = co_await plan(services);
         QD_CO_TRY(planned);
         planned->project.uploads.clear();
-        addRestarts(planned->plan, {}, false);
         const auto isSettled = [](const deploy::Change &change) {
             return change.action == deploy::Change::Keep ||
                    (change.action == deploy::Change::Unchanged &&
@@ -334,11 +348,7 @@ struct ProjectChange {
         if (only.isEmpty())
             co_return {};
         QD_CO_TRY_ASSIGN(planned, co_await plan(only));
-        deploy::Options options{.pullsNewest = wantsNewest, .onlyPrepares = true};
-        for (const deploy::Change &change : planned->plan.changes) { // `down` reads which they were
-            if (!deploy::podOf(change.object).isEmpty())
-                options.pullsOnly += deploy::nameOf(change.object);
-        }
+        const deploy::Options options{.pullsNewest = wantsNewest, .onlyPrepares = true};
         co_return co_await execute(*planned, options);
     }
 
@@ -412,6 +422,11 @@ compose::Options composeOptions(const Invocation &run)
     options.transfers = true;
     for (const QString &name : QProcessEnvironment::systemEnvironment().keys())
         options.environment[name] = qEnvironmentVariable(qPrintable(name));
+    for (const QString &name : run.values().all(kComposeProfiles)) {
+        if (name == u"*" ||
+            project::declaredProfiles(options, compose::localFiles()).contains(name))
+            options.profiles += name;
+    }
     return options;
 }
 
@@ -445,6 +460,11 @@ Task<> composeUp(Invocation *run, compose::Project project)
         recreates || !up.has("force-recreate"),
         "--force-recreate cannot be combined with --no-recreate or --no-start"));
     QD_CO_TRY(co_await up.begin(!up.has("no-deps")));
+    // Scripts rely on `up` to return without -d.
+    const bool attaches =
+        wasTypedAtPrompt() && !up.has("detach") && !up.has("wait") && !up.has("attach");
+    const QStringList keys = run->values().all(attaches ? "SERVICE" : "attach");
+    QD_CO_TRY_ASSIGN(attached, project::selectServices(up.project, keys, false));
     const QString ready = up.services.isEmpty() ? "Project " + project.name + " is ready."
                                                 : "Ready: " + up.services.join(u", ") + u'.';
     QD_CO_TRY(co_await up.provideImages());
@@ -475,9 +495,14 @@ Task<> composeUp(Invocation *run, compose::Project project)
         co_return done;
     if (!done)
         co_return co_await failWithEvents(up.client, project.ns, done.error().text());
-    const auto warnings = co_await volumeWarnings(up.client, project.ns);
+    const bool isInPlace = std::ranges::any_of(up.project.objects, [](const QJsonObject &each) {
+        return !kube::annotationOf(each, kube::composepod::kInPlace).isEmpty();
+    });
+    const auto warnings = co_await volumeWarnings(up.client, project.ns, isInPlace);
     printWarnings(run->out(), warnings ? *warnings : QStringList{warnings.error().text()});
     run->out().line(ready);
+    if (!attached->isEmpty())
+        QD_CO_TRY(co_await followOutput(run, project, *attached));
     co_return {};
 }
 
@@ -522,14 +547,21 @@ Task<compose::Project> prepareComposeRun(Invocation *run, compose::Project proje
     ProjectChange change{run, project};
     QD_CO_TRY(co_await change.begin(!change.has("no-deps")));
     QD_CO_TRY(co_await change.provideImages());
-    QD_CO_TRY_ASSIGN(whole, co_await change.plan(change.services));
+    auto whole = co_await change.plan(change.services);
+    QD_CO_TRY(whole);
+    for (const compose::Upload &each : std::as_const(change.project.uploads)) {
+        // -v may name the directory of a service that has never been deployed.
+        if (change.has("volume") && !change.isSelected(each.service) &&
+            applications::indexOfWorkload(change.draft.stored.objects, each.service) < 0)
+            whole->project.uploads += each;
+    }
     auto uploading =
         project::upload(change.client, whole->project, whole->plan, transferProgress(run));
     QD_CO_TRY_ASSIGN(uploaded, co_await uploading);
     printWarnings(run->out(), uploaded->warnings);
     QD_CO_TRY(co_await change.deployAround(namedServices(*run).first(), *uploaded));
     change.project.objects.clear();
-    for (const deploy::Change &each : whole->plan.changes) {
+    for (const deploy::Change &each : std::as_const(whole->plan.changes)) {
         if (each.action < deploy::Change::Delete)
             change.project.objects += each.object;
     }

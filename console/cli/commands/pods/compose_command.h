@@ -14,6 +14,7 @@ Applet composeApplet(
     const QString &verb, ComposeAction action, const QString &summary,
     const QList<Option> &options = {});
 Option composeWaitOption();
+Option composeInPlaceOption();
 /// -t, for withStopTimeout().
 Option composeStopOption();
 /// The whole project in the files.
@@ -32,6 +33,11 @@ struct DeployedServices {
 };
 /// Those of the argument SERVICE, or else all. Each must be deployed or in the files.
 Task<DeployedServices> readDeployedServices(Invocation *run, compose::Project project);
+Task<DeployedServices>
+readDeployedServices(Invocation *run, compose::Project project, QStringList wanted);
+/// `logs` of these services, or of all, with the values of serviceLogOptions().
+Task<>
+printComposeLogs(Invocation *run, compose::Project project, QStringList names, Values options);
 
 /// Runs `work`, and sets the grace period of the pods that it stops to the option --timeout.
 Task<> withStopTimeout(Invocation *run, compose::Project project, Task<> work);

@@ -7,6 +7,7 @@
 #include "console/client/definition/workloads.h"
 #include "console/client/project/one_off.h"
 #include "shared/base/invalid.h"
+#include "shared/formats/kube/compose_restarts.h"
 #include "shared/formats/kube/pod.h"
 #include "shared/formats/kube/pod_output.h"
 #include "shared/formats/kube/status.h"
@@ -65,6 +66,26 @@ Task<> composeSetRunning(Invocation *run, compose::Project project)
     co_return co_await controlServices(run, project, verb, namedServices(*run));
 }
 
+/// Restarts the services that ask for it with `depends_on.restart`, and then theirs.
+Task<> restartDependants(Invocation *run, compose::Project project, QStringList restarted)
+{
+    const kubeclient::Client client(kubeclient::sessionTransport(run->client()));
+    const kubeclient::Query query{project.ns, compose::kProjectLabel + u'=' + project.name};
+    QD_CO_TRY_ASSIGN(all, co_await client.list(kube::resourceOf(kube::Kind::Deployment), query));
+    for (;;) {
+        QStringList next;
+        for (const QJsonObject &each : all->items) {
+            const QString name = kube::stringAt(each, "metadata.name");
+            if (!restarted.contains(name) && kube::composepod::restartsWith(each, restarted))
+                next += name;
+        }
+        if (next.isEmpty())
+            co_return {};
+        QD_CO_TRY(co_await controlServices(run, project, "restart", next));
+        restarted += next;
+    }
+}
+
 /// As under Docker, it runs ended services again, but not those of inactive profiles.
 Task<> composeRestart(Invocation *run, compose::Project project)
 {
@@ -78,7 +99,10 @@ Task<> composeRestart(Invocation *run, compose::Project project)
                 names += name;
         }
     }
-    co_return co_await controlServices(run, project, "restart", names);
+    QD_CO_TRY(co_await controlServices(run, project, "restart", names));
+    if (run->values().has("SERVICE") && !run->values().has("no-deps"))
+        QD_CO_TRY(co_await restartDependants(run, project, names));
+    co_return {};
 }
 
 Task<> composeScale(Invocation *run, compose::Project project)
@@ -184,7 +208,7 @@ QList<Applet> composeControlApplets()
     return {
         composeApplet(
             "restart", composeRestart, "Restart services as they are deployed.",
-            {wait, composeStopOption(), noDeps}),
+            {wait, composeStopOption(), {"no-deps", {}, "ignore depends_on.restart"}}),
         composeApplet(
             "stop", composeSetRunning, "Stop services, and keep them deployed.",
             {wait, composeStopOption()}),

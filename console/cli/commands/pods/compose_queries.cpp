@@ -74,18 +74,7 @@ Task<> composePs(Invocation *run, compose::Project project)
 
 Task<> composeLogs(Invocation *run, compose::Project project)
 {
-    QD_CO_TRY_ASSIGN(deployed, co_await readDeployedServices(run, project));
-    LoggedServices services;
-    for (const QString &name : deployed->workloads.keys() + namedServices(*run))
-        services.insert(name, {});
-    for (const QJsonObject &pod : deployed->pods)
-        services[kube::workloadNameOf(pod)] += LoggedPod{
-            kube::stringAt(pod, "metadata.name"),
-            kube::stringAt(kube::objectsAt(pod, "spec.containers").value(0), "name"),
-            kube::summarizePod(pod).status};
-    if (services.isEmpty())
-        co_return fail(code::notFound, "No matching pods in the project " + project.name);
-    co_return co_await printServiceLogs(run, project.ns, services);
+    return printComposeLogs(run, std::move(project), namedServices(*run), run->values());
 }
 
 Task<> composeImages(Invocation *run, compose::Project project)
@@ -176,6 +165,23 @@ Task<> composeVersion(Invocation *run, compose::Project)
 }
 
 } // namespace
+
+Task<>
+printComposeLogs(Invocation *run, compose::Project project, QStringList names, Values options)
+{
+    QD_CO_TRY_ASSIGN(deployed, co_await readDeployedServices(run, project, names));
+    LoggedServices services;
+    for (const QString &name : deployed->workloads.keys() + names)
+        services.insert(name, {});
+    for (const QJsonObject &pod : deployed->pods)
+        services[kube::workloadNameOf(pod)] += LoggedPod{
+            kube::stringAt(pod, "metadata.name"),
+            kube::stringAt(kube::objectsAt(pod, "spec.containers").value(0), "name"),
+            kube::summarizePod(pod).status};
+    if (services.isEmpty())
+        co_return fail(code::notFound, "No matching pods in the project " + project.name);
+    co_return co_await printServiceLogs(run, project.ns, services, options);
+}
 
 QD_COMMAND(655)
 QList<Applet> composeQueryApplets()

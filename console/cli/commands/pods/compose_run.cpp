@@ -5,10 +5,14 @@
 #include "console/cli/core/pod_streams.h"
 #include "console/cli/core/workload_output.h"
 #include "console/client/compose/loader.h"
+#include "console/client/definition/workloads.h"
+#include "console/client/deploy/compose_host.h"
 #include "console/client/project/one_off.h"
+#include "console/client/project/run_mounts.h"
 #include "shared/base/invalid.h"
 #include "shared/formats/kube/pod_output.h"
 
+#include <QDir>
 #include <unistd.h>
 
 namespace qd::cli {
@@ -37,18 +41,39 @@ Result<project::OneOff> oneOffOf(const Values &values)
     return request;
 }
 
+/// The project's objects, with those mounts in the service.
+Task<QList<QJsonObject>> withRunMounts(
+    kubeclient::Client client, compose::Project project, QString service,
+    QList<project::RunMount> mounts)
+{
+    QList<QJsonObject> objects = project.objects;
+    const qsizetype index = applications::indexOfWorkload(objects, service);
+    if (mounts.isEmpty() || index < 0)
+        co_return objects;
+    QD_CO_TRY_ASSIGN(node, co_await deploy::localNodeName(client));
+    for (const project::RunMount &mount : std::as_const(mounts))
+        QD_CO_TRY(project::addRunMount(objects[index], mount, project, *node));
+    co_return objects;
+}
+
 Task<> composeRun(Invocation *run, compose::Project project)
 {
     const Values &values = run->values();
     auto request = oneOffOf(values);
     QD_CO_TRY(request);
+    QList<project::RunMount> mounts;
+    for (const QString &text : values.all("volume")) {
+        QD_CO_TRY_ASSIGN(mount, project::parseRunMount(text, QDir::currentPath()));
+        mounts += *mount;
+    }
     QD_CO_TRY_ASSIGN(prepared, co_await prepareComposeRun(run, project));
     // The objects do not tell a cleared entrypoint from one that is set.
     const QJsonValue entrypoint = prepared->model["services"][values.text("SERVICE")]["entrypoint"];
     if (entrypoint.isArray() && entrypoint[0].toString().isEmpty() && !request->command.isEmpty())
         request->entrypoint = request->entrypoint.value_or(QStringList());
     const kubeclient::Client client(kubeclient::sessionTransport(run->client()));
-    QD_CO_TRY_ASSIGN(pod, co_await project::createOneOff(client, prepared->objects, *request));
+    QD_CO_TRY_ASSIGN(objects, co_await withRunMounts(client, *prepared, request->service, mounts));
+    QD_CO_TRY_ASSIGN(pod, co_await project::createOneOff(client, *objects, *request));
     const auto remove =
         std::bind_front(project::removeAndWait, client, QList<QJsonObject>(1, *pod));
     run->onInterrupt([run, remove, isFirst = true]() mutable {
@@ -93,6 +118,8 @@ Applet composeRunApplet()
          singleOption("workdir", "DIR", "the working directory", u'w'),
          singleOption("name", "NAME", "the pod's name"),
          {"publish", "PORT:PORT", "publish a port on the pod's node; may be repeated", u'p'},
+         {"volume", "SOURCE:TARGET", "mount a volume or a path; may be repeated", u'v'},
+         composeInPlaceOption(),
          {"service-ports", {}, "publish the service's ports there", u'P'},
          {"no-deps", {}, "do not start the service's dependencies"},
          {"build", {}, "build the image first"},

@@ -209,9 +209,9 @@ struct LogMerger {
 };
 
 /// For another Kubernetes or an earlier release, which have only the logs of current pods.
-Task<> printCurrentRuns(Invocation *run, api::PodLogQuery query, LoggedServices services, int tail)
+Task<> printCurrentRuns(
+    Invocation *run, api::PodLogQuery query, LoggedServices services, int tail, Values values)
 {
-    const Values &values = run->values();
     QD_CO_TRY(require(
         !values.has("until") && !values.has("no-log-prefix"),
         "This cluster does not support --until and --no-log-prefix"));
@@ -266,9 +266,8 @@ QList<Option> serviceLogOptions()
         {"no-log-prefix", {}, "do not print the pods' names"}};
 }
 
-Task<> printServiceLogs(Invocation *run, QString ns, LoggedServices services)
+Task<> printServiceLogs(Invocation *run, QString ns, LoggedServices services, Values values)
 {
-    const Values &values = run->values();
     const bool hasTail = values.has("tail") && values.text("tail") != u"all";
     if (hasTail && !matchesWhole(values.text("tail"), R"(\d{1,18})")) {
         run->wrongUsage("Invalid --tail; expected an integer or all");
@@ -290,7 +289,7 @@ Task<> printServiceLogs(Invocation *run, QString ns, LoggedServices services)
     logs.outcome = co_await logs.findNodes();
     QD_CO_TRY(co_await logs.turnPages(first, true));
     if (!logs.outcome && lacksLogHistory(logs.outcome.error()))
-        co_return co_await printCurrentRuns(run, logs.query, services, tail);
+        co_return co_await printCurrentRuns(run, logs.query, services, tail, values);
     if (hasTail)
         QD_CO_TRY(co_await logs.printTails(parts, tail));
     QD_CO_TRY(co_await logs.printToEnd());

@@ -17,6 +17,6 @@ using LoggedServices = QMap<QString, QList<LoggedPod>>;
 
 QList<Option> serviceLogOptions();
 /// Prints their lines in the order of time, with those of earlier runs and pods.
-Task<> printServiceLogs(Invocation *run, QString ns, LoggedServices services);
+Task<> printServiceLogs(Invocation *run, QString ns, LoggedServices services, Values values);
 
 } // namespace qd::cli

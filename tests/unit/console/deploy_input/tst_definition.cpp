@@ -114,6 +114,50 @@ class TestDefinition : public QObject {
     Q_OBJECT
 
 private Q_SLOTS:
+    void aStoredDefinitionOfVersion1OpensWhole()
+    {
+        const QString path = qEnvironmentVariable("QD_SOURCE_DIR") +
+                             "/tests/unit/console/deploy_input/definition-v1.json";
+        Shop shop;
+        shop.history += deploy::decodeRevision(
+                            kube::parseJsonObject(readFileBytes(path, 1 << 20).value()).value())
+                            .value();
+        QVERIFY(hasDefinition(shop.history.first().application));
+        const Definition stored = shop.open().definition;
+        QCOMPARE(stored.source.computer, "laptop");
+        QCOMPARE(stored.routes.keys(), (QStringList{"shop.example.org", "www.example.org"}));
+        QCOMPARE(domainsOf(stored).size(), 2);
+        QCOMPARE(storedInput(stored.source)->files.read("/srv/shop/site.conf", 10).value(), "on\n");
+        QVERIFY(shop.edit());
+        QCOMPARE(shop.value(field::kEnv, "KEY"), "first");
+        QCOMPARE(shop.value(field::kEnv, "WORD"), "typed");
+        QCOMPARE(shop.value(field::kEnv, "MODE"), "fast");
+    }
+
+    void theMergedFileYieldsTheSameObjects()
+    {
+        Shop shop;
+        QVERIFY(shop.up("kind: List\n# quarterdeck-compose-1 "
+                        "e10267b4c2f1fde0cde521f49898816354ea4075182176dc860a09aee27b2351 "
+                        "c2VydmljZXM6IHt3ZWI6IHtpbWFnZTogYX19\n"));
+        QRandomGenerator random(4);
+        const QStringList pieces{"$",  "${A}", "'",    "\"",   "\n", "\n--- ",
+                                 " #", ": ",   "null", "True", "\\"};
+        const QString text = kWeb + "    volumes: [./a:/a, ../b:/b, /c:/c]\n";
+        for (int round = 0; round < 60; ++round) {
+            QString value;
+            for (int count = random.bounded(5); count > 0; --count)
+                value += pieces[random.bounded(pieces.size())];
+            const ComposeInput first = shop.files("a", {{"compose.yaml", text}}, {{"KEY", value}});
+            const auto project = compose::convert(first.options, first.files).value();
+            const QString output = compose::withMergedFile("kind: List", project);
+            const ComposeInput second = shop.files("a", {{"compose.yaml", output}});
+            const auto again = compose::convert(second.options, second.files);
+            QVERIFY2(again && again->objects == project.objects, qPrintable(value));
+            QVERIFY(!compose::composeTextIn(output.mid(1)));
+        }
+    }
+
     void anUnchangedSourceChangesNothingAfterAnySequence()
     {
         QRandomGenerator random(73);
@@ -333,4 +377,6 @@ private Q_SLOTS:
 };
 
 QTEST_GUILESS_MAIN(TestDefinition)
+#include "console/client/compose/merged_file.h"
+#include "shared/os/text_file.h"
 #include "tst_definition.moc"

@@ -55,9 +55,7 @@ private Q_SLOTS:
     {
         Application app = routedApplication();
         QCOMPARE(choose(app, "", true), "start 81");
-        QVERIFY(!hasRouteWithoutHandover(app));
         QCOMPARE(choose(app, "", false), "none");
-        QVERIFY(hasRouteWithoutHandover(app));
         QCOMPARE(choose(app, "stop-first", true), "stop 81");
         QVERIFY(choose(app, "first", true).startsWith("Invalid update order of web"));
         kube::setEntry(app.objects.last(), "metadata.annotations", "quarterdeck/redirect", "a");
