@@ -38,7 +38,7 @@ readyEndpoints(const State &state, const Key &service, const QString &port)
             if (target > 0 && boolAt(endpoint, "conditions.ready", true))
                 endpoints.append(
                     {stringsAt(endpoint, "addresses").value(0), target,
-                     stringAt(endpoint, "targetRef.name")});
+                     stringAt(endpoint, "targetRef.name"), stringAt(endpoint, "nodeName")});
         }
     }
     if (endpoints.isEmpty())

@@ -9,6 +9,7 @@ struct ReadyEndpoint {
     QString address;
     quint16 port = 0;
     QString pod; ///< the name that the endpoint refers to, if any
+    QString node = {};
 };
 
 /// `port` is the name or number of a Service's port; empty: its first. Fails if none is ready.

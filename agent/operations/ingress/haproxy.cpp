@@ -117,7 +117,7 @@ Task<Haproxy::Info> Haproxy::info() const
     co_return fields;
 }
 
-QD_EFFECT Task<> Haproxy::checkNode(QList<int> ports) const
+QD_EFFECT Task<> Haproxy::checkNode(QList<int> ports, bool withIpv6) const
 {
     QD_CO_TRY(certificates::requireProgram("haproxy", m_nodeName));
     const auto running = co_await info();
@@ -128,7 +128,7 @@ QD_EFFECT Task<> Haproxy::checkNode(QList<int> ports) const
         QTcpServer probe;
         probe.setProxy(QNetworkProxy::NoProxy);
         if (!held.contains(QString::number(port)) &&
-            !probe.listen(QHostAddress(m_bindIp), quint16(port)))
+            !probe.listen(withIpv6 ? QHostAddress::Any : QHostAddress(m_bindIp), quint16(port)))
             co_return fail(
                 code::conflict, QStringLiteral("Cannot listen on port %1 of %2: %3")
                                     .arg(QString::number(port), m_nodeName, probe.errorString()));

@@ -26,7 +26,7 @@ public:
     /// The fields of "show info". Fails if it is not running.
     Task<Info> info() const;
     /// The program is installed, and no other one has these ports.
-    Task<> checkNode(QList<int> ports) const;
+    Task<> checkNode(QList<int> ports, bool withIpv6) const;
     /// code::badInput if HAProxy rejects it.
     Task<> validate(Configuration configuration) const;
     /// Makes it the configuration of the next start or reload.

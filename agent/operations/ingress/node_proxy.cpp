@@ -1,12 +1,16 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/operations/ingress/node_proxy.h"
 
+#include "agent/cluster/config/config.h"
 #include "agent/cluster/control/event_sink.h"
+#include "agent/kube/core/cluster_switches.h"
 #include "agent/kube/core/node_view.h"
 #include "agent/kube/core/service_ports.h"
 #include "shared/base/build_version.h"
 #include "shared/base/invalid.h"
 #include "shared/protocol/health/problems.h"
+
+#include <QFile>
 
 namespace qd::ingress {
 namespace {
@@ -15,6 +19,7 @@ using NodeState = IngressNode::State;
 
 constexpr int kApplyDelayMs = 10;
 constexpr int kProbeIntervalMs = 2'000;
+constexpr std::chrono::seconds kServerProbeInterval{1};
 
 } // namespace
 
@@ -40,7 +45,8 @@ NodeProxy::NodeProxy(const operations::Context &context)
     connect(&context.view, &kube::NodeView::switched, this, &NodeProxy::invalidate);
     connect(&context.view, &kube::NodeView::changed, this, [this](const kube::Change &change) {
         if (!value("table").isEmpty() &&
-            (change.kind() == kube::Kind::Service || change.kind() == kube::Kind::EndpointSlice))
+            (change.kind() == kube::Kind::Service || change.kind() == kube::Kind::EndpointSlice ||
+             change.object().key == kube::switchesKey()))
             invalidate();
     });
     rpc::serve(context.agent.methods, api::kNodeIngressCheck, [this](const auto &call) {
@@ -50,8 +56,15 @@ NodeProxy::NodeProxy(const operations::Context &context)
 
 Task<api::IngressSupport> NodeProxy::check(QList<int> ports) const
 {
+    // Such a Service would have to yield its port.
+    if (kube::isSwitchedOn(m_context.view.state(), "published-ports")) {
+        QList<int> added = ports;
+        const QStringList held = m_info.value("description").split(u' ');
+        added.removeIf([&held](int port) { return held.contains(QString::number(port)); });
+        QD_CO_TRY(checkNoServiceHas(added));
+    }
     if (!ports.isEmpty())
-        QD_CO_TRY(co_await m_haproxy.checkNode(ports));
+        QD_CO_TRY(co_await m_haproxy.checkNode(ports, servesIpv6()));
     co_return api::IngressSupport{kSupportLevel};
 }
 
@@ -75,6 +88,8 @@ void NodeProxy::decide(operations::Step &step)
     const bool hasTable = !value("table").isEmpty();
     if (!hasTable && !m_haproxy.exists()) {
         m_row = {};
+        m_info.clear();
+        m_remoteServers.clear();
         return m_rows.assignLocal({});
     }
     m_stepMs = step.monotonicMs;
@@ -105,6 +120,23 @@ Task<> NodeProxy::serve()
     co_return applied;
 }
 
+Task<> NodeProxy::watchServers()
+{
+    while (!m_remoteServers.isEmpty() || !m_lostServers.isEmpty()) {
+        QD_CO_TRY_ASSIGN(lost, co_await findLostServers(m_remoteServers));
+        if (std::exchange(m_lostServers, *lost) != *lost)
+            invalidate();
+        co_await sleepFor(kServerProbeInterval);
+    }
+    co_return {};
+}
+
+bool NodeProxy::servesIpv6() const
+{
+    return m_haproxy.bindIp() == u"0.0.0.0" && QFile::exists("/proc/sys/net/ipv6") &&
+           kube::isSwitchedOn(m_context.view.state(), "published-ports");
+}
+
 Result<NodeProxy::Desired> NodeProxy::readDesired()
 {
     const QByteArray stored = value("table");
@@ -116,8 +148,12 @@ Result<NodeProxy::Desired> NodeProxy::readDesired()
             pems.insert(digest, pem);
     }
     m_holds.observe(*table, m_context.view.state(), m_stepMs);
+    m_remoteServers =
+        remoteServersOf(*table, m_context.view.state(), m_context.kubernetes.nodeName);
+    const NodeNetwork network{servesIpv6(), m_lostServers};
     QD_TRY_ASSIGN(
-        configuration, render(*table, pems, m_context.view.state(), m_haproxy.bindIp(), m_holds));
+        configuration,
+        render(*table, pems, m_context.view.state(), m_haproxy.bindIp(), m_holds, network));
     Configuration own = *configuration;
     if (isInstalledArchive()) { // a new ID causes a reload, which starts the new archive's HAProxy
         own.id += u' ' + runningVersion();
@@ -141,6 +177,8 @@ Task<> NodeProxy::apply()
         m_desired = *read;
     }
     const Desired desired = *m_desired;
+    if (!m_watching.isRunning())
+        m_watching = watchServers().spawn(this, ignore);
     // First, so that endpoints stay current while a reload is slow or fails.
     const auto needsReload = co_await m_haproxy.updateServers(desired.configuration);
     if (needsReload.value_or(true) || m_info.value("description") != desired.configuration.id) {
@@ -170,7 +208,7 @@ Task<> NodeProxy::apply()
 Task<> NodeProxy::reload(Desired desired)
 {
     const QList<int> ports{desired.table.httpPort, desired.table.httpsPort};
-    QD_CO_TRY(co_await m_haproxy.checkNode(ports));
+    QD_CO_TRY(co_await m_haproxy.checkNode(ports, servesIpv6()));
     QD_CO_TRY(co_await m_haproxy.validate(desired.configuration));
     m_savedText.clear();
     QD_CO_TRY(co_await m_haproxy.save(desired.configuration));
@@ -212,16 +250,24 @@ Result<void> NodeProxy::checkComplete(const Desired &desired) const
                 "HAProxy cannot load the certificate for " + host +
                 "; its key or signature may be too weak");
     }
-    const QSet<QString> ports{
-        QString::number(table.httpPort) + "/TCP", QString::number(table.httpsPort) + "/TCP"};
+    const bool servicesYield =
+        m_context.config.isOnMesh || kube::isSwitchedOn(m_context.view.state(), "published-ports");
+    return servicesYield ? Result<void>() : checkNoServiceHas({table.httpPort, table.httpsPort});
+}
+
+Result<void> NodeProxy::checkNoServiceHas(const QList<int> &ports) const
+{
+    QSet<QString> names;
+    for (const int port : ports)
+        names += QString::number(port) + "/TCP";
     for (const auto &[key, service] : m_context.view.state().all(kube::Kind::Service)) {
         for (const QJsonObject &entry :
              kube::objectsAt(service->json, "status.loadBalancer.ingress")) {
             if (kube::stringAt(entry, "ip") == m_context.kubernetes.nodeIp &&
-                ports.intersects(kube::servicePortsOf(service->json)))
-                return invalid(
-                    "The Service " + key.ns + u'/' + key.name +
-                    " takes a port of the ingress at this node's address");
+                names.intersects(kube::servicePortsOf(service->json)))
+                return fail(
+                    code::conflict, "The Service " + key.ns + u'/' + key.name +
+                                        " takes a port of the ingress at this node's address");
         }
     }
     return {};

@@ -4,6 +4,7 @@
 #include "agent/cluster/control/cluster_collection.h"
 #include "agent/operations/core/context.h"
 #include "agent/operations/ingress/haproxy.h"
+#include "agent/operations/ingress/lost_servers.h"
 #include "shared/protocol/api/methods/ingress.h"
 
 namespace qd::ingress {
@@ -33,6 +34,9 @@ private:
     void invalidate();
     void decide(operations::Step &step);
     Task<> serve();
+    Task<> watchServers();
+    bool servesIpv6() const;
+    Result<void> checkNoServiceHas(const QList<int> &ports) const;
     Task<> remove();
     Result<Desired> readDesired();
     Task<> apply();
@@ -46,6 +50,9 @@ private:
     Haproxy::Info m_info;             ///< empty while it does not respond
     std::optional<Desired> m_desired; ///< empty after a change of its inputs
     Holds m_holds;
+    RemoteServers m_remoteServers;
+    QSet<QString> m_lostServers;
+    TaskHandle m_watching;
     qint64 m_stepMs = 0; ///< monotonic
     QByteArray m_savedText;
     QHash<QString, bool> m_isAccepted; ///< HAProxy's verdicts on certificates, by digest

@@ -99,7 +99,9 @@ Task<> VoterService::checkNodes(Settings settings)
     QD_CO_TRY(
         require(!serving.isEmpty(), "The ingress's nodes have left the cluster; name others"));
     // Any voter may become the leader, and an older one would drop these options.
-    const int level = settings.classes || settings.proxies ? kSupportLevel : 0;
+    int level = settings.classes || settings.proxies ? 1 : 0;
+    if (settings.proxies && !settings.proxies->ranges.filter(":").isEmpty())
+        level = 2;
     QStringList nodes = level > 0 ? serving + control::votingPeersOf(m_nodes) : serving;
     nodes.removeDuplicates();
     std::vector<Task<api::IngressSupport>> checks;

@@ -63,8 +63,8 @@ defaults
   errorfile 503 @PAGE@
 
 frontend public
-  bind @IP@:@HTTP@
-  bind @IP@:@HTTPS@ ssl alpn h2,http/1.1 @CERTIFICATES@
+  bind @HTTP@
+  bind @HTTPS@ ssl alpn h2,http/1.1 @CERTIFICATES@
   log global
   option dontlog-normal
   option dontlognull
@@ -107,6 +107,7 @@ backend challenge
 
 constexpr const char *kRouting = R"(
   http-request set-var(txn.host) 'req.fhdr(host),field(1,:),lower,rtrim(.)'
+  http-request set-var(txn.host) 'req.fhdr(host),field(1,]),concat(])' if { var(txn.host) -m beg [ }
   http-request set-var(txn.site) var(txn.host),map_str(@HOSTS@)
   http-request set-var(txn.site,ifnotset) 'var(txn.host),regsub("^[^.]+",*),map_str(@HOSTS@)'
   http-request set-var(txn.site,ifnotset) str(*)
@@ -288,7 +289,7 @@ QMap<QString, RunningPool> parseServers(const QString &dump)
 
 Result<Configuration> render(
     const Table &table, const QMap<QString, QByteArray> &pems, const kube::State &state,
-    const QString &bindIp, const Holds &holds)
+    const QString &bindIp, const Holds &holds, const NodeNetwork &network)
 {
     QD_TRY(checkTable(table));
     Configuration result;
@@ -302,20 +303,23 @@ Result<Configuration> render(
         if (sections.contains(name))
             continue;
         sections.insert(name, backendSection(result, name, route.backend, table.httpsPort));
-        result.pools.insert(
-            name, {serversOf(route.backend, state).value_or(QStringList()),
-                   serverOptions(route.backend), holds.includes(route.backend)});
+        Configuration::Pool &pool = result.pools[name];
+        pool = {{}, serverOptions(route.backend), holds.includes(route.backend)};
+        for (const QString &server : serversOf(route.backend, state).value_or(QStringList()))
+            (network.lostServers.contains(server) ? pool.lost : pool.servers) << server;
         if (!route.backend.service.isEmpty())
-            holdServers.insert(name, holdServerOf(result.pools[name]));
+            holdServers.insert(name, holdServerOf(pool));
     }
     for (const QString &host : table.challengeHosts)
         challenges.insert(host, "challenge");
 
+    const auto addressesAt = [&](int port) {
+        return QString(network.servesIpv6 ? "%1:%2,:::%2 v6only" : "%1:%2").arg(bindIp).arg(port);
+    };
     QString text = kTemplate;
     text.replace("@ROUTING@", kRouting)
-        .replace("@IP@", bindIp)
-        .replace("@HTTP@", QString::number(table.httpPort))
-        .replace("@HTTPS@", QString::number(table.httpsPort))
+        .replace("@HTTP@", addressesAt(table.httpPort))
+        .replace("@HTTPS@", addressesAt(table.httpsPort))
         .replace("@CERTIFICATES@", addCertificates(result, table, pems))
         .replace("@HOSTS@", addMap(result, hosts))
         .replace("@EXACT@", addMap(result, exact))
@@ -366,9 +370,13 @@ ServerChanges serverChanges(const Configuration &desired, const QString &dump)
             if (!isEnabled)
                 changes.commands << "enable server " + name;
         }
-        for (const RunningPool::Server &server : std::as_const(servers)) {
-            if (server.isEnabled)
-                removals << "disable server " + server.name;
+        for (const auto &[address, server] : servers.asKeyValueRange()) {
+            if (!server.isEnabled)
+                continue;
+            removals << "disable server " + server.name;
+            // Its clients would wait for the route's timeout, while another server could respond.
+            if (pool.lost.contains(address) && !pool.servers.isEmpty())
+                removals << "shutdown sessions server " + server.name;
         }
         unused += servers.size();
         changes.needsReload |= hasSpares(pool) && spares.isEmpty();

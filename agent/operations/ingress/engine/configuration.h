@@ -11,7 +11,8 @@ struct Configuration {
     struct Pool {
         QStringList servers; ///< each is named after its address
         QString options;
-        bool holds = false; ///< see holding.h
+        bool holds = false;    ///< see holding.h
+        QStringList lost = {}; ///< left out of `servers`; see lost_servers.h
     };
 
     /// The ports, and a digest of all but the servers. HAProxy reports it as its description.
@@ -21,10 +22,16 @@ struct Configuration {
     QMap<QString, Pool> pools;       ///< by backend
 };
 
+/// What differs between the networks of nodes.
+struct NodeNetwork {
+    bool servesIpv6 = false;
+    QSet<QString> lostServers = {};
+};
+
 /// Hosts, paths and URLs go only into data files. A certificate that `pems` lacks is left out.
 Result<Configuration> render(
     const Table &table, const QMap<QString, QByteArray> &pems, const kube::State &state,
-    const QString &bindIp, const Holds &holds = {});
+    const QString &bindIp, const Holds &holds = {}, const NodeNetwork &network = {});
 
 struct ServerChanges {
     QStringList commands; ///< additions first

@@ -22,11 +22,14 @@ Result<void> checkProxies(const std::optional<TrustedProxies> &proxies)
     QD_TRY(require(
         proxies->ranges.size() <= kMaxProxyRanges, "There can be at most 256 trusted proxies"));
     for (const QString &range : proxies->ranges) {
+        static const QRegularExpression ipv6(R"(\A[0-9a-f]*:[0-9a-f:]+(/[0-9]{1,3})?\z)");
+        if (range.contains(ipv6) && !QHostAddress::parseSubnet(range).first.isNull())
+            continue;
         const auto subnet = network::parseSubnet(range);
         if (!network::parseIpv4(range) && (!subnet || subnet->masked().text() != range))
             return invalid(
                 "Invalid trusted proxy \"" + visible(range.left(64)) +
-                "\"; expected an IPv4 address, or a range such as 10.0.0.0/24");
+                "\"; expected an IP address, or a range such as 10.0.0.0/24");
     }
     return {};
 }

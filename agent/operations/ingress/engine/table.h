@@ -22,7 +22,7 @@ inline QString nodeDirectory(const QString &machineId)
 }
 
 /// See api::IngressSupport.
-inline constexpr int kSupportLevel = 1;
+inline constexpr int kSupportLevel = 2;
 inline constexpr int kDaySeconds = 86'400;
 /// HAProxy counts milliseconds in 31 bits.
 inline constexpr int kMaxTimeoutSeconds = 24 * kDaySeconds;

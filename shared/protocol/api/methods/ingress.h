@@ -13,7 +13,7 @@ struct IngressEnable {
     std::optional<int> httpPort;
     std::optional<int> httpsPort;
     std::optional<QStringList> classes;        ///< served in addition to the ingress's own
-    std::optional<QStringList> trustedProxies; ///< IPv4 addresses or ranges
+    std::optional<QStringList> trustedProxies; ///< IP addresses or ranges
     std::optional<bool> proxyProtocol;         ///< they send it instead of X-Forwarded-For
     QD_FIELDS(nodes, address, httpPort, httpsPort, classes, trustedProxies, proxyProtocol)
 };
@@ -35,7 +35,7 @@ struct IngressPorts {
 };
 
 struct IngressSupport {
-    int level = 0; ///< 1: the agent knows adopted classes and trusted proxies
+    int level = 0; ///< 1: the agent knows adopted classes and trusted proxies; 2: also of IPv6
     QD_FIELDS(level)
 };
 

@@ -158,7 +158,7 @@ Task<QVariantList> ingress::Haproxy::callEngine(const char *method, const QVaria
     });
 }
 
-Task<> ingress::Haproxy::checkNode(QList<int>) const
+Task<> ingress::Haproxy::checkNode(QList<int>, bool) const
 {
     co_return {};
 }
