@@ -4,6 +4,7 @@
 #include "agent/node/client_tls.h"
 #include "agent/node/external_node.h"
 #include "agent/node/prerequisites.h"
+#include "agent/node/reconnect/own_address.h"
 #include "agent/node/voter_node.h"
 #include "agent/node/worker_node.h"
 #include "agent/store/client/operations.h"
@@ -26,7 +27,10 @@ QString awaitedByNode(const Config &config, const security::Credentials &credent
     if (QDateTime::currentDateTimeUtc() < earliest)
         return "the clock to be set: the cluster's certificates are not valid before " +
                earliest.toString(Qt::ISODate);
-    return usesExternalEtcd(config) ? "the external etcd" : "a quorum of voters";
+    if (usesExternalEtcd(config))
+        return "the external etcd";
+    return "a quorum of voters. If they have new addresses, run `quarterdeckd reconnect HOST...`; "
+           "if they are lost for good, `quarterdeckd recover`";
 }
 
 bool hasWorkerToken(const Config &config)
@@ -67,7 +71,9 @@ void AgentRun::start()
 Task<> AgentRun::awaitPrerequisites()
 {
     for (std::chrono::milliseconds waited{0};; waited += kWaitPoll) {
-        QD_CO_TRY_ASSIGN(missing, missingPrerequisite(m_config, waited));
+        QD_CO_TRY_ASSIGN(followed, co_await reconnect::followAddress(m_config, waited));
+        m_config = *followed;
+        QD_CO_TRY_ASSIGN(missing, missingPrerequisite(m_config));
         m_waitReport.set(*missing);
         if (missing->isEmpty())
             co_return {};

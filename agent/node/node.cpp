@@ -2,11 +2,33 @@
 #include "agent/node/node.h"
 
 #include "agent/node/client_tls.h"
+#include "agent/node/reconnect/hints.h"
+#include "agent/node/reconnect/own_address.h"
 #include "agent/node/setup/setup.h"
 #include "shared/base/log.h"
+#include "shared/net/rpc/serve.h"
 #include "shared/net/security/pki_folder.h"
+#include "shared/protocol/api/methods/recovery.h"
 
 namespace qd::node {
+namespace {
+
+/// Keeps the key, by which the cluster knows the node, and the dates.
+Result<void> reissueIfMoved(const security::PkiFolder &pki, const MemberInfo &self)
+{
+    QD_TRY_ASSIGN(current, pki.node());
+    const QSslCertificate &old = current->certificate;
+    const QStringList named = old.subjectAlternativeNames().values(QSsl::IpAddressEntry);
+    if (named.isEmpty() || named.contains(QHostAddress(self.address).toString()))
+        return {};
+    QD_TRY_ASSIGN(authority, pki.authority());
+    QD_TRY_ASSIGN(key, pki.ensureNodeKey());
+    const security::Validity dates{old.effectiveDate(), old.expiryDate()};
+    QD_TRY_ASSIGN(issued, authority->issueForKey(*key, certificateSubject(self), dates));
+    return pki.saveNode(*issued, *key);
+}
+
+} // namespace
 
 Node::Node(Config config)
     : m_config(std::move(config))
@@ -27,6 +49,9 @@ void Node::createServices(
     m_services = std::make_unique<Services>(
         m_config, m_identity, m_credentials, authority, tls, Services::Core{*m_backend, m_clock});
     connect(m_services.get(), &Services::restartAsked, this, &Node::restartAsked);
+    rpc::serve(m_services->control().methods(), api::kAgentReconnect, [this](const auto &call) {
+        call.reply(reconnect::saveHints(m_config.paths, call->addresses));
+    });
 }
 
 void Node::destroyServices()
@@ -43,7 +68,21 @@ void Node::reportReady(const QString &role)
     const MemberInfo &self = m_identity.self;
     qCInfo(lcNode).noquote() << "node" << self.name << self.machineId << "of cluster"
                              << m_identity.clusterName << "running at" << self.address << role;
+    if (m_followsAddress) {
+        if (const auto saved = reconnect::saveAttachment(m_config.paths, self.address); !saved)
+            qCWarning(lcNode).noquote() << saved.error().text();
+    }
     Q_EMIT ready();
+}
+
+void Node::checkAddress()
+{
+    if (!m_followsAddress || !m_services->mayRestart() ||
+        reconnect::findNewAddress(m_config.paths, m_identity.self.address).isEmpty())
+        return;
+    qCInfo(lcNode) << "this machine has a new address; restarting the agent to use it";
+    m_followsAddress = false;
+    QTimer::singleShot(0, this, &Node::restartAsked);
 }
 
 void Node::leaveCluster()
@@ -66,8 +105,8 @@ Result<void> Node::enterStateDirectory()
         return fail(
             code::denied,
             QStringLiteral("this node was removed from the cluster \"%1\" and cannot rejoin as the "
-                           "same member; delete the directory %2 and join with a new token")
-                .arg(m_identity.clusterName, m_config.paths.state));
+                           "same member; join with a new token, which keeps its volumes")
+                .arg(m_identity.clusterName));
     return {};
 }
 
@@ -96,6 +135,9 @@ Result<void> Node::loadMemberCredentials()
     // A failure is not fatal: the old certificate lasts for months yet, and the disk may be full.
     if (renewIfDue(QDateTime::currentDateTimeUtc()))
         qCInfo(lcNode) << "the node's certificate was renewed";
+    if (const auto issued = reissueIfMoved(pki, m_identity.self); !issued)
+        qCWarning(lcNode).noquote()
+            << "the node's certificate still has its old address:" << issued.error().text();
     QD_TRY_ASSIGN(credentials, pki.node());
     m_credentials = *credentials;
     return {};

@@ -47,6 +47,8 @@ protected:
     void reportReady(const QString &role);
     /// Stops the units, then emits `removed`.
     void leaveCluster();
+    /// Restarts the agent if the machine's address has been replaced, unless a setting fixes it.
+    void checkAddress();
 
     // The remaining steps are those of a node that holds the CA's key, which a worker does not.
 
@@ -74,6 +76,7 @@ protected:
 
 private:
     std::unique_ptr<StateLock> m_lock;
+    bool m_followsAddress = m_config.address.isEmpty();
 };
 
 } // namespace qd::node

@@ -2,21 +2,15 @@
 #include "agent/node/prerequisites.h"
 
 #include "agent/cluster/membership/identity.h"
+#include "agent/node/reconnect/own_address.h"
 #include "agent/node/setup/worker_setup.h"
 
 #include <QDir>
-#include <QNetworkInterface>
-#include <QNetworkProxy>
-#include <QUdpSocket>
 #include <filesystem>
 #include <mntent.h>
 
 namespace qd::node {
 namespace {
-
-/// How long a worker waits for its address before it takes one on an unrelated network, which may
-/// only belong to a faster interface.
-constexpr std::chrono::minutes kOtherNetworkDelay{5};
 
 /// Follows links, including a last one whose target is not there yet.
 QString resolvedPath(const QString &path)
@@ -58,64 +52,35 @@ QString missingMount(const QString &directory)
     return {};
 }
 
-bool isAddressMissing(const QString &address)
-{
-    QUdpSocket probe;
-    probe.setProxy(QNetworkProxy::NoProxy);
-    return !probe.bind(QHostAddress(address)) &&
-           probe.error() == QAbstractSocket::SocketAddressNotAvailableError;
-}
-
-QList<QNetworkAddressEntry> globalAddresses()
-{
-    QList<QNetworkAddressEntry> entries;
-    for (const QNetworkInterface &interface : QNetworkInterface::allInterfaces())
-        entries += interface.addressEntries();
-    entries.removeIf([](const QNetworkAddressEntry &entry) { return !entry.ip().isGlobal(); });
-    return entries;
-}
-
-QString addressWithHint(const QString &address)
+QString addressWithHint(const QString &address, bool isFollowed)
 {
     QStringList present;
-    for (const QNetworkAddressEntry &entry : globalAddresses())
-        present.append(entry.ip().toString());
+    for (const reconnect::MachineAddress &each : reconnect::machineAddresses())
+        present.append(each.ip.toString());
     if (present.isEmpty())
         return QStringLiteral("the address %1; this machine has none yet").arg(address);
     return QStringLiteral(
-               "the address %1; this machine has %2. If the address has changed, assign the old "
-               "one again, or set address = \"NEW\" in /etc/quarterdeck/agent.toml (or --address) "
-               "and restart the agent")
-        .arg(address, present.join(", "));
-}
-
-/// A worker without a configured address takes the one from which it reaches the voters.
-bool hasNewAddress(const WorkerIdentity &worker, std::chrono::milliseconds waited)
-{
-    const QString voter = worker.voters.constFirst().address;
-    const QHostAddress candidate(localAddressTowards(voter));
-    return std::ranges::any_of(globalAddresses(), [&](const QNetworkAddressEntry &entry) {
-        const auto isNeighbour = [&entry](const QString &address) {
-            return QHostAddress(address).isInSubnet(entry.ip(), entry.prefixLength());
-        };
-        return entry.ip() == candidate &&
-               (isNeighbour(worker.address) || isNeighbour(voter) || waited >= kOtherNetworkDelay);
-    });
+               "the address %1; this machine has %2. If the address has changed, %3, or set "
+               "address = \"NEW\" in /etc/quarterdeck/agent.toml (or --address) and restart the "
+               "agent")
+        .arg(
+            address, present.join(", "),
+            isFollowed ? "run `quarterdeckd reconnect NEW`" : "assign the old one again");
 }
 
 Result<QString> missingAddress(const Config &config, const QString &stored, bool wasUsed)
 {
     const QString address = config.address.isEmpty() ? stored : config.address;
-    if (!isAddressMissing(address))
+    if (!reconnect::isAddressMissing(address))
         return QString();
     if (wasUsed && QHostAddress(address) == QHostAddress(stored))
-        return addressWithHint(address);
-    return fail(code::io, "cannot listen on " + addressWithHint(address));
+        return addressWithHint(address, config.address.isEmpty());
+    return fail(code::io, "cannot listen on " + addressWithHint(address, false));
 }
 
 } // namespace
 
-Result<QString> missingPrerequisite(const Config &config, std::chrono::milliseconds waited)
+Result<QString> missingPrerequisite(const Config &config)
 {
     for (const QString &directory : {config.paths.state, config.paths.walFolder}) {
         const QString mount = directory.isEmpty() ? QString() : missingMount(directory);
@@ -125,8 +90,7 @@ Result<QString> missingPrerequisite(const Config &config, std::chrono::milliseco
     // The node reports an unreadable identity, or its removal, when it starts.
     if (isWorkerFolder(config.paths)) {
         const auto worker = loadWorkerIdentity(config.paths);
-        if (!worker || worker->removed ||
-            (config.address.isEmpty() && hasNewAddress(*worker, waited)))
+        if (!worker || worker->removed)
             return QString();
         return missingAddress(config, worker->address, true);
     }

@@ -5,8 +5,10 @@
 #include "agent/cluster/membership/state_lock.h"
 #include "agent/cluster/membership/survey.h"
 #include "agent/node/external_node.h"
+#include "agent/node/reconnect/search.h"
 #include "agent/node/run_task.h"
 #include "agent/node/setup/worker_setup.h"
+#include "shared/net/security/pki_folder.h"
 #include "shared/os/process.h"
 
 #include <QDateTime>
@@ -52,20 +54,58 @@ bool isRunByService(const node::NodePaths &paths)
            systemctl({"show", "--value", "--property=LoadState"}).value_or("") == "loaded";
 }
 
+QString adviceForWorker(const node::NodePaths &paths)
+{
+    return QStringLiteral(
+               "a worker has no copy of the store; run this on a voter.\n"
+               "If every voter is lost for good, continue here from a backup:\n"
+               "    quarterdeckd restore TARGET --password-file FILE --start\n"
+               "  - This node's volumes keep their current data. For replicated ones, and those "
+               "that are\n"
+               "    newer than the backup, see `qdctl volume survivors` afterwards.\n"
+               "  - Applications, Secrets and the voters' volumes go back to the backup.\n"
+               "Without a backup, only the files in %1/kube/volumes are left; copy them before a "
+               "reset.")
+        .arg(paths.state);
+}
+
 Result<node::NodeIdentity> loadVoter(const node::Config &config)
 {
     if (node::isWorkerFolder(config.paths))
-        return fail(code::unsupported, "a worker has no copy of the store; run this on a voter");
+        return fail(code::unsupported, adviceForWorker(config.paths));
     if (node::usesExternalEtcd(config))
         return fail(
             code::unsupported,
             "this node's store is an external etcd; recover that, and the agents follow it");
     QD_TRY_ASSIGN(identity, node::loadIdentity(config.paths));
     if (identity->removed)
-        return fail(code::denied, "this node was removed from its cluster; run this on a voter");
+        return fail(
+            code::denied, "this node was removed from its cluster, which has gone on without it. A "
+                          "join command adds it again, with its volumes");
     if (!identity->diverged.isEmpty())
         return fail(code::denied, "this node was stopped: " + identity->diverged);
     return identity;
+}
+
+/// A voter that has moved, or has left the mesh's tunnel to this node, must not pass for dead.
+Result<Survey> findAndSurvey(const node::NodePaths &paths, const node::NodeIdentity &identity)
+{
+    QD_TRY_ASSIGN(log, node::readLogSummary(paths));
+    QD_TRY_ASSIGN(credentials, security::PkiFolder(paths.pki()).node());
+    reconnect::Query query{paths, identity.clusterName, identity.self.address, *credentials, {}};
+    for (const node::MemberInfo &each : node::membersOf(log->membership))
+        query.wanted.append({each.machineId, each.name, each.address, each.controlPort, {}});
+    QD_TRY_ASSIGN(sightings, node::runTask(reconnect::findVoters(query)));
+    QMap<QString, QString> found;
+    for (const reconnect::Sighting &each : *sightings)
+        found.insert(each.machineId, each.address);
+    return node::runTask(surveyMembers(paths, identity, found));
+}
+
+/// Whether this node's log has every write that was ever acknowledged.
+bool hasCompleteLog(const Survey &survey)
+{
+    return !mayHaveLostWrites(survey) && newestSurvivor(survey).id == survey.self.id;
 }
 
 void printMembers(const Survey &survey)
@@ -105,7 +145,15 @@ void printConsequences(const Survey &survey)
         print("  - Acknowledged writes that only the lost voters had are lost.");
     else if (newest.id == survey.self.id)
         print("  - No acknowledged write is lost: each one needed a survivor.");
-    print("  - Writes in this node's log that were never acknowledged take effect.\n"
+    print(
+        hasCompleteLog(survey)
+            ? "  - A replicated volume continues if a remaining node has a current copy. With an\n"
+              "    outdated one, it waits for `qdctl volume accept-loss`."
+            : "  - A replicated volume that has lost a node may wait for `qdctl volume "
+              "accept-loss`.");
+    print("  - Other volumes of the removed voters are unavailable until those join again. If a\n"
+          "    disk is lost, so is what was written to it since the last backup.\n"
+          "  - Writes in this node's log that were never acknowledged take effect.\n"
           "  - All other voters are removed. They stop their workloads, and must join again.\n"
           "If the others are only cut off from this node, do not continue: they would go on as a\n"
           "second cluster, and lose its data when the network returns.");
@@ -128,7 +176,7 @@ Result<void> rewriteState(const Options &options)
     const node::NodePaths &paths = options.config.paths;
     QD_TRY_ASSIGN(lock, node::StateLock::take(paths));
     QD_TRY_ASSIGN(identity, loadVoter(options.config));
-    QD_TRY_ASSIGN(survey, node::runTask(surveyMembers(paths, *identity)));
+    QD_TRY_ASSIGN(survey, findAndSurvey(paths, *identity));
     QD_TRY(checkSurvey(*survey, options));
     const QString copy = paths.state + "/before-recovery-" +
                          QDateTime::currentDateTimeUtc().toString("yyyyMMdd-HHmmss");
@@ -138,29 +186,27 @@ Result<void> rewriteState(const Options &options)
     print(
         QStringLiteral("\nCopied the old state to %1. It has the cluster's keys; delete it later.")
             .arg(copy));
-    return node::makeOnlyMember(paths, *identity);
+    return node::makeOnlyMember(paths, *identity, hasCompleteLog(*survey));
 }
 
-void printNextSteps(const node::NodePaths &paths, bool isRunning)
+void printNextSteps(bool isRunning)
 {
     print(
         isRunning ? "This node is now the only voter, and its agent is running."
                   : "This node is now the only voter. Start its agent.");
-    print(QStringLiteral(
-              "\nWorkers reconnect by themselves. To add voters, print a join command here:\n"
-              "    quarterdeckd token --print-join-command\n"
-              "Before you run it on a former voter, set its old membership aside:\n"
-              "    systemctl stop quarterdeckd\n"
-              "    cd %1 && mv identity.json pki wal \"$(mktemp -d before-recovery-XXXX)\"\n"
-              "If a lost voter's disk may be in other hands, run `qdctl access rotate-ca`.")
-              .arg(paths.state));
+    print("\nCheck `qdctl volume list`. Workers reconnect by themselves. A former voter stops when "
+          "it\n"
+          "reaches this node. To add it again with its volumes, run there the command that this "
+          "prints:\n"
+          "    quarterdeckd token --print-join-command\n"
+          "If a lost voter's disk may be in other hands, run `qdctl access rotate-ca`.");
 }
 
 Result<void> recover(const Options &options)
 {
     const node::NodePaths &paths = options.config.paths;
     QD_TRY_ASSIGN(identity, loadVoter(options.config));
-    QD_TRY_ASSIGN(survey, node::runTask(surveyMembers(paths, *identity)));
+    QD_TRY_ASSIGN(survey, findAndSurvey(paths, *identity));
     printMembers(*survey);
     QD_TRY(checkSurvey(*survey, options));
     printConsequences(*survey);
@@ -176,7 +222,7 @@ Result<void> recover(const Options &options)
     if (!rewritten && !started)
         print(started.error().text());
     QD_TRY(rewritten);
-    printNextSteps(paths, hasService && started);
+    printNextSteps(hasService && started);
     QD_TRY(started);
     return {};
 }

@@ -107,6 +107,8 @@ VoterNode::VoterNode(Config config)
     connect(this, &Node::removed, &m_ticks, &QTimer::stop);
     connect(&m_looksAtCertificate, &QTimer::timeout, this, &VoterNode::lookAtCertificate);
     connect(&m_repairTimer, &QTimer::timeout, this, &VoterNode::repairCertificate);
+    connect(&m_repairTimer, &QTimer::timeout, this, &VoterNode::checkAddress);
+    connect(&m_repairTimer, &QTimer::timeout, this, &VoterNode::checkPeers);
 }
 
 VoterNode::~VoterNode()
@@ -203,6 +205,60 @@ void VoterNode::repairCertificate()
     }
     qCWarning(lcNode) << "Reissued the node's certificate: it was not valid at the current time";
     restartForAutoTls();
+}
+
+/// Such a voter has a quorum by itself, so only its worker can show that it was replaced.
+bool VoterNode::hasOnlyOneWorker() const
+{
+    return m_membership->known().size() == 1 &&
+           m_services->control().membership().records().size() == 1;
+}
+
+void VoterNode::checkPeers()
+{
+    // A follower still hears a leader that has moved, but its responses go to the old address.
+    const bool isLost = !m_replica->isLeader() && !m_network->isAcknowledgedBy(m_replica->leader());
+    const qsizetype nodes = m_services->control().membership().members().size();
+    const bool missesNode = nodes > 1 && m_services->fleet().state().machines().size() < nodes;
+    // Presence outlasts a restart of this agent, during which the others may have lost it.
+    const bool hasJustStarted = nodes > 1 && !std::exchange(m_hasCheckedPeers, true);
+    const raft::Membership &members = m_replica->membership();
+    const bool isSurvivor = members.voters.size() == 1 && !members.removed.empty();
+    if (!m_config.isOnMesh && (isLost || missesNode || hasJustStarted || isSurvivor))
+        m_search.stayFindable();
+    if (hasJustStarted && hasOnlyOneWorker())
+        m_search.searchNow();
+    m_search.setLost(isLost || (missesNode && hasOnlyOneWorker()));
+}
+
+reconnect::Query VoterNode::searchQuery() const
+{
+    const MemberInfo &self = m_identity.self;
+    QList<control::Member> others =
+        hasOnlyOneWorker() ? m_services->control().membership().members() : m_membership->members();
+    others.removeIf([&self](const control::Member &each) { return each.nodeId == self.machineId; });
+    return {m_config.paths, m_identity.clusterName, self.address, m_access->credentials(), others};
+}
+
+void VoterNode::noteSighting(const reconnect::Sighting &seen)
+{
+    const quint64 cluster = idFromText(seen.clusterId);
+    if (m_identity.removed)
+        return;
+    if (hasOnlyOneWorker() && cluster == successorClusterId(m_identity.cluster, seen.machineId)) {
+        qCWarning(lcNode).noquote() << "the cluster was restored on its worker" << seen.name;
+        return wasRemoved();
+    }
+    if (!seen.isTrusted || cluster != m_identity.cluster)
+        return;
+    // Any other refusal may come from a voter whose log is behind.
+    if (seen.refusal && seen.refusal->detail.contains("removed"))
+        return wasRemoved();
+    if (m_config.isOnMesh)
+        return;
+    m_membership->setFoundAddress(seen.machineId, seen.address);
+    m_forgetFound.start();
+    membersChanged();
 }
 
 /// A removed member learns that it was removed, and has no other effect on this one.
@@ -352,8 +408,9 @@ void VoterNode::membersChanged()
     if (!m_membership)
         return;
     std::map<raft::NodeId, QList<peer::Address>> peers;
-    const QList<MemberInfo> all = m_membership->known();
-    for (const MemberInfo &member : all) {
+    m_membership->pruneFoundAddresses(false);
+    for (MemberInfo member : m_membership->known()) {
+        member.address = m_membership->addressOf(member);
         if (const auto places = placesOf(member); !places.isEmpty())
             peers[member.id] = places;
     }
@@ -374,7 +431,8 @@ void VoterNode::hasDiverged(const Error &why)
 
 void VoterNode::wasRemoved()
 {
-    m_identity.removed = true;
+    if (std::exchange(m_identity.removed, true))
+        return;
     persistIdentity();
     m_membership->stop();
     if (isWorkerFolder(m_config.paths)) {
@@ -412,6 +470,7 @@ Result<void> VoterNode::startServices()
     offerMigration();
     QD_TRY(m_services->start(m_access.get()));
     m_membership->start();
+    checkPeers();
     return {};
 }
 

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "agent/node/node.h"
+#include "agent/node/reconnect/search.h"
 #include "agent/node/voter_backend.h"
 #include "agent/store/encryption/encrypted_store.h"
 #include "agent/store/peer/network.h"
@@ -42,6 +43,10 @@ private:
     void listenToOldPort();
     void lookAtCertificate();
     void repairCertificate();
+    bool hasOnlyOneWorker() const;
+    void checkPeers();
+    reconnect::Query searchQuery() const;
+    void noteSighting(const reconnect::Sighting &seen);
     void offerMigration();
     void answerRemoved(
         raft::NodeId from, store::PeerKind kind, QByteArrayView payload, bool wasAccepted);
@@ -63,7 +68,8 @@ private:
     qint64 m_tickedMs = 0;
     int m_stopTicks = 0;
     bool m_heardLeader = false; ///< since the last tick()
-    bool m_isAlone = false;     ///< nobody takes the lead
+    bool m_hasCheckedPeers = false;
+    bool m_isAlone = false; ///< nobody takes the lead
 
     // In the order in which they need each other.
     std::unique_ptr<wal::PosixDisk> m_disk;
@@ -77,6 +83,15 @@ private:
     std::unique_ptr<ClusterMembership> m_membership;
     std::unique_ptr<externalstore::Migration> m_migration;
     std::unique_ptr<QObject> m_roleChanges;
+    reconnect::Search m_search{
+        {[this] { return searchQuery(); }, std::bind_front(&VoterNode::noteSighting, this)}};
+    /// A member that has gone back to its logged address announces nothing.
+    SingleShotTimer m_forgetFound{
+        [this] {
+            m_membership->pruneFoundAddresses(true);
+            membersChanged();
+        },
+        60'000};
 };
 
 } // namespace qd::node

@@ -7,7 +7,6 @@
 #include "shared/net/security/verify.h"
 
 #include <QDir>
-#include <QUdpSocket>
 
 namespace qd::node {
 namespace {
@@ -16,11 +15,6 @@ constexpr int kFollowRetryMs = 2'000;
 constexpr int kRenewCallMs = 10'000;
 /// Lets the response to worker.becomeVoter leave before the restart.
 constexpr int kPromotionReplyMs = 100;
-
-bool isOwnAddress(const QString &address)
-{
-    return QUdpSocket().bind(QHostAddress(address));
-}
 
 /// How long a worker waits for a change before it checks its certificate again.
 int followLimitMs(const QSslCertificate &certificate)
@@ -59,6 +53,12 @@ Result<void> WorkerNode::start()
     QD_TRY(listenForEtcd());
     connect(m_store.get(), &workers::RemoteStore::connected, this, &WorkerNode::followVoters);
     connect(m_store.get(), &workers::RemoteStore::refused, this, &WorkerNode::handleRefusal);
+    connect(
+        m_store.get(), &workers::RemoteStore::connected, this, [this] { m_search.setLost(false); });
+    connect(m_store.get(), &workers::RemoteStore::refused, this, [this] {
+        m_search.setLost(true);
+        checkAddress();
+    });
     m_store->setVoters(m_backend->membership().members());
     m_store->start();
     reportReady(QStringLiteral("as a worker"));
@@ -77,10 +77,7 @@ Result<void> WorkerNode::loadState()
             QStringLiteral("this worker was removed from the cluster \"%1\"; run `quarterdeckd "
                            "reset --keep-volumes`, or delete the directory %2, and join again")
                 .arg(m_worker.clusterName, m_config.paths.state));
-    QString address = m_config.address;
-    if (address.isEmpty() && !isOwnAddress(m_worker.address)) // DHCP has assigned another one
-        address = localAddressTowards(m_worker.voters.constFirst().address);
-    address = QHostAddress(address).toString();
+    const QString address = QHostAddress(m_config.address).toString();
     if (!address.isEmpty() && std::exchange(m_worker.address, address) != address)
         saveWorker();
     return discardVoterState(m_config.paths);
@@ -240,6 +237,29 @@ Task<> WorkerNode::renewCertificate()
         co_return fail(code::conflict, QStringLiteral("This node's clock is ahead of the voter's"));
     qCInfo(lcNode) << "the worker's certificate was renewed";
     co_return {};
+}
+
+reconnect::Query WorkerNode::searchQuery() const
+{
+    QList<control::Member> voters = m_backend->membership().members();
+    voters.removeIf([](const control::Member &member) { return member.worker; });
+    return {m_config.paths, m_worker.clusterName, m_worker.address, m_credentials, voters};
+}
+
+void WorkerNode::noteSighting(const reconnect::Sighting &seen)
+{
+    // A restored copy of the cluster may be a rehearsal, which must not attract its workers.
+    if (!seen.isTrusted || seen.clusterId != m_worker.clusterId || m_store->isConnected())
+        return;
+    if (seen.refusal)
+        return handleRefusal(*seen.refusal);
+    const auto voter = std::ranges::find(m_worker.voters, seen.machineId, &api::Voter::machineId);
+    if (m_config.isOnMesh || voter == m_worker.voters.end() || voter->address == seen.address)
+        return;
+    qCInfo(lcNode).noquote() << "found" << seen.name << "at" << seen.address;
+    voter->address = seen.address;
+    saveWorker();
+    m_store->setVoters(m_backend->membership().members());
 }
 
 void WorkerNode::handleRefusal(const Error &error)

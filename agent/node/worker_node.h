@@ -3,6 +3,7 @@
 
 #include "agent/node/etcd_tunnel.h"
 #include "agent/node/node.h"
+#include "agent/node/reconnect/search.h"
 #include "agent/node/setup/setup.h"
 #include "agent/node/setup/worker_setup.h"
 #include "agent/node/workers/remote_store.h"
@@ -40,6 +41,8 @@ private:
     Task<> renewCertificate();
     Task<QCborMap> callVoter(QString method, QCborMap params, int deadlineMs);
     void saveWorker() const;
+    reconnect::Query searchQuery() const;
+    void noteSighting(const reconnect::Sighting &seen);
     void handleRefusal(const Error &error);
     void becomeVoter(const rpc::CallOf<api::kWorkerBecomeVoter> &call);
 
@@ -54,6 +57,8 @@ private:
     std::unique_ptr<workers::RemoteStore> m_store;
     std::unique_ptr<EtcdTunnelListener> m_etcd;
     std::unique_ptr<Joining> m_promotion;
+    reconnect::Search m_search{
+        {[this] { return searchQuery(); }, std::bind_front(&WorkerNode::noteSighting, this)}};
 };
 
 } // namespace qd::node

@@ -27,7 +27,10 @@ tl::unexpected<Error> refusal(const QString &why, const Peer &peer, const char *
 
 tl::unexpected<Error> removedNode(const Peer &node)
 {
-    return refusal(reason::revoked, node, "was revoked: the node was removed from the cluster.");
+    auto refused =
+        refusal(reason::revoked, node, "was revoked: the node was removed from the cluster.");
+    refused.value().detail.insert("removed", "true"); // final, so the node stops its workloads
+    return refused;
 }
 
 quint64 raftIdOf(const KeyRecord &record)

@@ -6,6 +6,7 @@
 #include "shared/base/invalid.h"
 #include "shared/base/json_text.h"
 #include "shared/base/log.h"
+#include "shared/net/rpc/dial.h"
 #include "shared/net/security/join_token.h"
 #include "shared/net/security/verify.h"
 
@@ -62,6 +63,33 @@ validateWorker(const QString &machineId, const QString &name, const QString &add
 security::Subject workerSubject(const QString &machineId, const QString &name)
 {
     return {{security::Identity::Kind::Worker, machineId, security::Role::None, name}, {}};
+}
+
+/// Nodes that swap addresses would wait for each other's records. So a worker may take another
+/// node's address if its own key responds there, on that node's control port.
+Task<>
+saveReport(control::WorkerDirectory *directory, QString machineId, control::WorkerRecord record)
+{
+    const control::Member self{
+        machineId, record.name, record.address, quint16(record.controlPort), {}};
+    const QList<control::Member> members = directory->members();
+    for (const control::Member &other : members) {
+        const auto unique = control::requireUnique({other}, self);
+        if (unique)
+            continue;
+        const auto key = std::make_shared<QString>();
+        rpc::Target target{record.address, other.controlPort, security::newcomerTls()};
+        target.verify = [key, unique](const QSslSocket &socket) {
+            *key = security::keyId(socket.peerCertificate());
+            return unique; // the handshake is enough
+        };
+        auto dialling = fromCallback<rpc::Dialled>(
+            [&](const auto &done) { rpc::dial(target, directory, done); });
+        ignore(co_await dialling);
+        if (*key != record.key)
+            co_return fail(unique.error());
+    }
+    co_return co_await directory->save(machineId, record, true);
 }
 
 } // namespace
@@ -299,7 +327,7 @@ void WorkerAccess::follow(const FollowCall &call)
     if (record == stored)
         wait({});
     else
-        m_directory.save(machineId, record, true).spawn(this, wait);
+        saveReport(&m_directory, machineId, record).spawn(this, wait);
 }
 
 void WorkerAccess::answerFollowers()

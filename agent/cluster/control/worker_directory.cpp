@@ -269,7 +269,8 @@ Task<> WorkerDirectory::save(QString nodeId, WorkerRecord record, bool mustExist
                                          "remove it first: qdctl node remove %1")
                               .arg(nodeId));
     const Member self = workerMember(nodeId, record);
-    QD_CO_TRY(requireUnique(members(), self));
+    if (!mustExist) // the caller checks a change of address
+        QD_CO_TRY(requireUnique(members(), self));
     const auto request = store::ifUnchanged(
         store::putRequest(key, compactJson(api::toMap(record).toJsonObject())),
         stored ? stored->node.modifiedIndex : 0);

@@ -108,6 +108,29 @@ QList<MemberInfo> ClusterMembership::known() const
     return members.isEmpty() ? m_identity.peers : members;
 }
 
+void ClusterMembership::setFoundAddress(const QString &machineId, const QString &address)
+{
+    const auto member = memberOfMachine(machineId);
+    if (!member || addressOf(*member) == address)
+        return;
+    qCInfo(lcNode).noquote() << "found" << member->name << "at" << address;
+    m_found.insert(machineId, {member->address, address});
+}
+
+void ClusterMembership::pruneFoundAddresses(bool all)
+{
+    for (const QString &machineId : m_found.keys()) {
+        const auto member = memberOfMachine(machineId);
+        if (all || !member || member->address != m_found[machineId].logged)
+            m_found.remove(machineId);
+    }
+}
+
+QString ClusterMembership::addressOf(const MemberInfo &member) const
+{
+    return m_found.value(member.machineId, {{}, member.address}).found;
+}
+
 QList<control::Member> ClusterMembership::members() const
 {
     QList<control::Member> out;
@@ -115,7 +138,7 @@ QList<control::Member> ClusterMembership::members() const
     for (const MemberInfo &member : all) {
         if (!member.machineId.isEmpty())
             out.append(
-                {member.machineId, member.name, member.address, member.controlPort,
+                {member.machineId, member.name, addressOf(member), member.controlPort,
                  idText(member.id), member.learner});
     }
     return out;

@@ -62,7 +62,18 @@ public:
     /// Which member a machine's certificate speaks for; raft::kNobody when it is not known (yet).
     raft::NodeId memberOf(const QString &machineId) const;
 
+    /// Uses `address` for a member until it announces one, which needs a quorum.
+    void setFoundAddress(const QString &machineId, const QString &address);
+    /// Forgets those that the log has overtaken, or all of them.
+    void pruneFoundAddresses(bool all);
+    /// Where to call a member of known().
+    QString addressOf(const MemberInfo &member) const;
+
 private:
+    struct FoundAddress {
+        QString logged; ///< what the log had at that time
+        QString found;
+    };
     using Settled = std::function<void(Result<QCborMap>)>;
     void
     settleHere(const QString &method, const QCborMap &params, qint64 untilMs, const Settled &done);
@@ -92,6 +103,7 @@ private:
     store::Replica &m_replica;
     Random &m_random;
     CallNode m_callNode;
+    QMap<QString, FoundAddress> m_found; ///< by machine ID
     QTimer m_timer;
     SystemClock m_clock;
     bool m_promoting = false;

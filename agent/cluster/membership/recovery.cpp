@@ -10,6 +10,7 @@
 #include "shared/os/replace_file.h"
 #include "shared/os/text_file.h"
 
+#include <QCryptographicHash>
 #include <QDir>
 #include <QFile>
 #include <sys/stat.h>
@@ -146,7 +147,7 @@ Result<LogSummary> summarize(const QString &folder)
 
 } // namespace
 
-Result<void> makeOnlyMember(const NodePaths &paths, const NodeIdentity &identity)
+Result<void> makeOnlyMember(const NodePaths &paths, const NodeIdentity &identity, bool isComplete)
 {
     BlockingSyncs syncs;
     const auto log = openLog(paths.wal(), syncs);
@@ -166,8 +167,8 @@ Result<void> makeOnlyMember(const NodePaths &paths, const NodeIdentity &identity
     const raft::Membership after = onlyOf(*before, identity.self);
     if (after == *before)
         return {};
-    if (const auto marked = replaceFile(paths.recovered(), {}); !marked)
-        return fail(uncapitalized(marked.error()));
+    if (!isComplete)
+        QD_TRY(replaceFile(paths.recovered(), {}).map_error(uncapitalized));
     raft::Entry entry;
     entry.type = raft::EntryType::Config;
     entry.term = log->recovered.hard.term + 1;
@@ -178,6 +179,13 @@ Result<void> makeOnlyMember(const NodePaths &paths, const NodeIdentity &identity
     batch.entries = &entries;
     batch.hard = raft::HardState{entry.term, raft::kNobody, entry.index};
     return append(*log->log, batch);
+}
+
+quint64 successorClusterId(quint64 cluster, const QString &machineId)
+{
+    const QString text = "successor " + idText(cluster) + machineId;
+    const QByteArray digest = QCryptographicHash::hash(text.toLatin1(), QCryptographicHash::Sha256);
+    return idFromText(digest.first(sizeof cluster).toHex()) | 1;
 }
 
 Result<LogSummary> readLogSummary(const NodePaths &paths)

@@ -18,7 +18,13 @@ raft::Membership onlyOf(const raft::Membership &before, const MemberInfo &surviv
 Result<bool> makeOnlyMemberOnce(const NodePaths &paths, const NodeIdentity &identity);
 
 /// The same, without the marker that limits it to one start.
-Result<void> makeOnlyMember(const NodePaths &paths, const NodeIdentity &identity);
+/// `isComplete`: the log is known to have every committed entry, so its records can be trusted.
+Result<void>
+makeOnlyMember(const NodePaths &paths, const NodeIdentity &identity, bool isComplete = false);
+
+/// The ID of a cluster that is restored on its worker `machineId`. A voter that returns can tell
+/// from it that it was replaced, and that this is no rehearsal.
+quint64 successorClusterId(quint64 cluster, const QString &machineId);
 
 struct LogSummary {
     raft::Membership membership; ///< the newest, committed or not

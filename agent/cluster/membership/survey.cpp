@@ -81,7 +81,8 @@ bool isInconclusive(const Error &error)
 
 } // namespace
 
-Task<Survey> surveyMembers(node::NodePaths paths, node::NodeIdentity identity)
+Task<Survey>
+surveyMembers(node::NodePaths paths, node::NodeIdentity identity, QMap<QString, QString> found)
 {
     QD_CO_TRY_ASSIGN(log, node::readLogSummary(paths));
     if (!raft::isMember(log->membership, identity.self.id))
@@ -89,7 +90,9 @@ Task<Survey> surveyMembers(node::NodePaths paths, node::NodeIdentity identity)
             code::conflict, "this node's log does not list it as a member. To start from a backup, "
                             "use `quarterdeckd run --force-new-cluster`");
     QD_CO_TRY_ASSIGN(credentials, security::PkiFolder(paths.pki()).node());
-    const QList<node::MemberInfo> members = node::membersOf(log->membership);
+    QList<node::MemberInfo> members = node::membersOf(log->membership);
+    for (node::MemberInfo &member : members)
+        member.address = found.value(member.machineId, member.address);
     std::vector<Task<MemberReport>> queries;
     queries.reserve(size_t(members.size()));
     for (const node::MemberInfo &member : members)

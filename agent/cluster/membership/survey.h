@@ -8,7 +8,8 @@
 namespace qd::recovery {
 
 /// Reads this voter's log, and queries the agent of each member that the log names. It changes
-/// nothing, and the local agent may be running.
-Task<Survey> surveyMembers(node::NodePaths paths, node::NodeIdentity identity);
+/// nothing, and the local agent may be running. `found` has other addresses, by machine ID.
+Task<Survey>
+surveyMembers(node::NodePaths paths, node::NodeIdentity identity, QMap<QString, QString> found);
 
 } // namespace qd::recovery

@@ -105,6 +105,9 @@ Task<> leaveForRestoredCluster(node::NodePaths paths, Invitation invitation)
                          : node::loadIdentity(paths).map([](const node::NodeIdentity &voter) {
                                return node::idText(voter.cluster);
                            });
+    const auto isRemoved = isWorker
+                               ? node::loadWorkerIdentity(paths).map(&node::WorkerIdentity::removed)
+                               : node::loadIdentity(paths).map(&node::NodeIdentity::removed);
     const auto credentials = security::PkiFolder(isWorker ? paths.worker() : paths.pki()).node();
     const auto token = security::JoinToken::parse(invitation.token);
     if (!own || !credentials || !token ||
@@ -116,6 +119,8 @@ Task<> leaveForRestoredCluster(node::NodePaths paths, Invitation invitation)
             co_await backup::greetAgent(place->host, place->port, credentials->authority);
         if (!cluster)
             continue;
+        if (isRemoved.value_or(false))
+            co_return forgetNode(paths);
         if (*cluster == *own)
             co_return {};
         if (!isWorker)

@@ -29,8 +29,8 @@ Result<void> forgetNode(const node::NodePaths &paths);
 /// gives way by itself, because its store is newer than every backup.
 Task<> requireOrphanedWorker(node::NodePaths paths, QSslCertificate authority);
 
-/// Forgets this machine's worker if the invitation is to a restored copy of its cluster. Does
-/// nothing on a blank machine, or for another cluster.
+/// Forgets this machine's worker if the invitation is to a restored copy of its cluster, and
+/// a removed node that is invited back. Does nothing on a blank machine, or for another cluster.
 Task<> leaveForRestoredCluster(node::NodePaths paths, Invitation invitation);
 
 } // namespace qd::install

@@ -2,6 +2,7 @@
 #include "agent/node/install/restore.h"
 
 #include "agent/cluster/config/outside_addresses.h"
+#include "agent/cluster/membership/recovery.h"
 #include "agent/node/install/former_node.h"
 #include "agent/node/install/new_host.h"
 #include "agent/node/setup/setup.h"
@@ -98,7 +99,8 @@ placeKeys(const QDir &stage, const node::NodePaths &paths, const node::MemberInf
 /// The identity comes last: it makes the directory a node.
 Result<void> createRestoredNode(
     const node::Config &config, const backup::RestoreOptions &options,
-    const backup::Manifest &manifest, const QDir &download, const backup::Survivors &survivors)
+    const backup::Manifest &manifest, const QDir &download, const backup::Survivors &survivors,
+    quint64 cluster)
 {
     const node::NodePaths &paths = config.paths;
     const QDir stage(download.filePath(backup::kStage));
@@ -111,7 +113,7 @@ Result<void> createRestoredNode(
     QD_TRY_ASSIGN(self, node::thisMachine(config));
     SystemRandom random;
     node::NodeIdentity identity{
-        .cluster = random.next() | 1,
+        .cluster = cluster,
         .clusterName = manifest.clusterName,
         .self = *self,
         .founder = true,
@@ -200,7 +202,10 @@ Task<> installDownload(
     const QDir stage(download.filePath(backup::kStage));
     QD_CO_TRY_ASSIGN(ca, security::PkiFolder(stage.filePath("pki")).authority());
     const QSslCertificate authority(ca->certificatePem());
+    quint64 cluster = SystemRandom().next() | 1;
     if (node::isWorkerFolder(config.paths) && !options.holds) {
+        QD_CO_TRY_ASSIGN(worker, node::loadWorkerIdentity(config.paths));
+        cluster = node::successorClusterId(node::idFromText(worker->clusterId), config.machineId);
         QD_CO_TRY(co_await requireOrphanedWorker(config.paths, authority));
         QD_CO_TRY(forgetNode(config.paths));
     }
@@ -211,7 +216,8 @@ Task<> installDownload(
     QD_CO_TRY(survivors);
     survivors->restoredMs = QDateTime::currentMSecsSinceEpoch();
     QD_CO_TRY(node::saveGivenOutsideAddresses(config));
-    const auto created = createRestoredNode(config, options, manifest, download, *survivors);
+    const auto created =
+        createRestoredNode(config, options, manifest, download, *survivors, cluster);
     if (!created)
         discardPartialNode(config.paths);
     co_return created;

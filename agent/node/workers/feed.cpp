@@ -316,6 +316,10 @@ Result<void> Feed::serve(Session &session, const Message &message)
     const auto request = store::decodeRequest(message.payload);
     if (message.type != Message::Type::Write || !request)
         return fail(code::corrupt, QStringLiteral("The worker sent an invalid message"));
+    if (request->key.contains(u"/subnets/")) { // it reports a new address after it has connected
+        QD_TRY_ASSIGN(current, describe(session.worker.machineId));
+        session.worker.address = current->address;
+    }
     if (const auto allowed = checkWrite(m_views, session.worker, *request); !allowed) {
         qCDebug(lcSecurity).noquote() << allowed.error().text();
         reply(fail(allowed.error()));

@@ -5,6 +5,7 @@
 #include "agent/localcluster/commands.h"
 #include "agent/node/allocator.h"
 #include "agent/node/commands.h"
+#include "agent/node/reconnect/command.h"
 #include "agent/node/recover_command.h"
 #include "shared/base/build_version.h"
 #include "shared/base/locale_warning.h"
@@ -45,6 +46,7 @@ int help()
         "  join TOKEN --peer ADDR   add this node to an existing cluster\n"
         "  join --worker TOKEN --peer ADDR[,ADDR...]\n"
         "                           the same, as a worker: without a vote, log or CA key\n"
+        "  reconnect HOST...        find the other nodes at their new addresses, without a quorum\n"
         "  recover [--yes] [--discard-newer]\n"
         "                           continue with this voter alone after the quorum is lost\n"
         "  authority DIR            create a certificate authority (CA) for members that\n"
@@ -117,6 +119,7 @@ int main(int argc, char **argv)
         {QStringLiteral("init"), qd::node::initCommand},
         {QStringLiteral("token"), qd::node::tokenCommand},
         {QStringLiteral("join"), qd::node::joinCommand},
+        {QStringLiteral("reconnect"), qd::reconnect::reconnectCommand},
         {QStringLiteral("recover"), qd::recovery::recoverCommand},
         {QStringLiteral("reset"), qd::node::resetCommand},
         {QStringLiteral("authority"), qd::node::authorityCommand},

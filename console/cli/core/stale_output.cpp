@@ -43,7 +43,10 @@ void warnAboutQuorum(
     const auto check = [watch, warn = std::move(warn), warned = std::make_shared<bool>(false)] {
         const Staleness &staleness = watch->staleness();
         if (staleness.cause == Staleness::Cause::NoQuorum && !std::exchange(*warned, true))
-            warn(QStringLiteral("No quorum: ") + visible(session::noQuorumDetail(staleness)));
+            warn(
+                QStringLiteral("No quorum: ") + visible(session::noQuorumDetail(staleness)) +
+                " On a voter, run `quarterdeckd reconnect HOST...` if the others have moved, or "
+                "`quarterdeckd recover` if they are lost for good.");
         else if (!staleness.isTotal() && std::exchange(*warned, false))
             warn(QStringLiteral("Quorum restored."));
     };

@@ -75,14 +75,16 @@ class LateStart(Case):
         voter.kill()
         ip("address flush dev lan")
         # Another interface is faster. The worker must not move to it.
-        ip("address add 10.88.0.2/24 dev lan")
-        ip("route add default dev lan")
+        ip("link add wan up type bridge")
+        self.addCleanup(ip, "link delete wan")
+        ip("address add 10.88.0.2/24 dev wan")
+        ip("route add default dev wan")
         for agent in (voter, worker):
             agent.boot()
         for agent in (voter, worker):
             self.assertIn("EXTEND_TIMEOUT_USEC=", agent.notified(f"STATUS=Waiting for the address {agent.address}"))
             self.assertRegex(agent.log(), r"this machine has 10\.88\.0\.2\. If the address has changed.*agent\.toml")
-        ip(f"address add {worker.address}/24 dev lan")
+        ip(f"address add {worker.address}/24 dev wan")
         worker.notified("READY=1")
         worker.notified("Waiting for a quorum")
         ip(f"address add {voter.address}/24 dev lan")

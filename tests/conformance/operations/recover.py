@@ -3,7 +3,6 @@
 import json
 import os
 import pty
-import re
 import subprocess
 from pathlib import Path
 
@@ -104,7 +103,6 @@ class Recover(Case):
         wait_for(lambda: put(self.worker.endpoint(), "/after", "1"), 30, "a write through the worker")
 
         self.assertEqual(self.behind.await_end(30), 4)
-        subprocess.check_call(re.search("mv identity.*", run.stdout)[0], shell=True, cwd=f"{self.behind.dir}/state")
         self.behind.join(survivor).start().await_health()
         self.assertEqual(get(self.behind.endpoint(), SECRET, query="?quorum=true"), "hunter2")
 

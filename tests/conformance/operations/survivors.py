@@ -105,6 +105,7 @@ class OnTheWorker(SurvivorCase):
         self.cluster.crash(2)
         self.assertIn("voter node-1 still runs", self.restore_on(2, check=False).stderr)
         self.cluster.crash(1)
+        self.assertIn("quarterdeckd restore TARGET", self.agent(2, "recover", check=False).stderr)
         self.assertIn("quarterdeckd recover", self.restore_on(1, check=False).stderr)
         wrong = self.agent(2, "restore", self.directory, "--password-file", self.file("wrong", "wrong"), check=False)
         self.assertIn("wrong password", wrong.stderr)
@@ -124,6 +125,14 @@ class OnTheWorker(SurvivorCase):
         self.ctl("volume", "adopt", orphan, "--into", "default/data-later-0")
         self.await_note("later", "new")
         self.await_offers()
+
+        # The old voter has a quorum by itself, but must not go on as a second cluster.
+        self.cluster.start_node(1)
+        wait_for(lambda: json.loads((self.node(1) / "state/identity.json").read_text())["removed"], 60, "it gives way")
+        self.cluster.crash(1)
+        self.agent(1, "join", self.agent(2, "token").stdout.strip(), "--peer", self.cluster.addresses[1])
+        self.cluster.start_node(1)
+        wait_for(lambda: [row["state"] for row in self.cluster.items("node", "list")] == ["Ready"] * 2, 60, "it is back")
 
 
 class RunningWorker(SurvivorCase):

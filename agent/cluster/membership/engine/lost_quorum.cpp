@@ -47,8 +47,10 @@ MemberReport newestSurvivor(const Survey &survey)
 
 bool mayHaveLostWrites(const Survey &survey)
 {
-    return raft::isQuorum(
-        survey.membership, [&](raft::NodeId id) { return !isSurvivor(survey, id); });
+    // The others may have completed a change of voters, after which they needed no survivor.
+    return raft::isJoint(survey.membership) ||
+           raft::isQuorum(
+               survey.membership, [&](raft::NodeId id) { return !isSurvivor(survey, id); });
 }
 
 } // namespace qd::recovery

@@ -29,10 +29,9 @@ QList<Subnet> freeSubnets(const NetworkConfig &config, QList<Subnet> taken)
 }
 
 /// The VTEP address identifies a node whose public address has changed.
-bool isOwnLease(const Lease &lease, const LeaseHolder &own)
+bool hasOwnVtep(const Lease &lease, const LeaseHolder &own)
 {
-    return lease.holder.publicIp == own.publicIp ||
-           (!own.vtepMac.isEmpty() && lease.holder.vtepMac == own.vtepMac);
+    return !own.vtepMac.isEmpty() && lease.holder.vtepMac == own.vtepMac;
 }
 
 /// Keys with different prefix lengths can overlap although each was created conditionally. The
@@ -79,8 +78,16 @@ nextLeaseStep(const LeaseRequest &request, const QList<Lease> &leases, Random &r
     using Kind = LeaseStep::Kind;
     QList<Lease> own;
     QList<Lease> others;
-    for (const Lease &lease : leases)
-        (isOwnLease(lease, request.holder) ? own : others).append(lease);
+    // Once the VTEP address finds a lease, another one with this node's public address is that of
+    // the node which had the address before.
+    const bool knowsVtep = std::ranges::any_of(
+        leases, [&request](const Lease &lease) { return hasOwnVtep(lease, request.holder); });
+    for (const Lease &lease : leases) {
+        const bool isOwn = knowsVtep && !lease.holder.vtepMac.isEmpty()
+                               ? hasOwnVtep(lease, request.holder)
+                               : lease.holder.publicIp == request.holder.publicIp;
+        (isOwn ? own : others).append(lease);
+    }
 
     // The best lease is valid, then a reservation, then the previous subnet.
     const auto rank = [&](const Lease &lease) {

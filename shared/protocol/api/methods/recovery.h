@@ -15,4 +15,12 @@ inline constexpr Method<NoParameters, LogPosition> kRaftLastEntry{
     "raft.lastEntry", Access::Node, "Get the position of this member's last log entry.",
     Effect::Read};
 
+struct AddressHints {
+    QStringList addresses; ///< at most 64 IP addresses
+    QD_FIELDS(addresses)
+};
+
+inline constexpr Method<AddressHints, void> kAgentReconnect{
+    "agent.reconnect", Access::Node, "Have this agent look for lost voters at these addresses."};
+
 } // namespace qd::api

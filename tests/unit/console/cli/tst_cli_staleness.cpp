@@ -74,8 +74,11 @@ private Q_SLOTS:
         client->report(kNoQuorum);
         QCOMPARE(shell.await(), 0);
         QCOMPARE(
-            shell.err, QByteArray("qdctl: No quorum: n1 reaches 1 of 3 voters. The last known "
-                                  "state is at least 12 s old.\n"));
+            shell.err,
+            QByteArray(
+                "qdctl: No quorum: n1 reaches 1 of 3 voters. The last known "
+                "state is at least 12 s old. On a voter, run `quarterdeckd reconnect HOST...` if "
+                "the others have moved, or `quarterdeckd recover` if they are lost for good.\n"));
         QVERIFY(shell.out.contains("Ready (last known 12 s ago)"));
         QVERIFY(!shell.out.contains(kGreen));
     }

@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "shared/async/task.h"
+#include "shared/base/host_port.h"
+#include "shared/net/security/tls.h"
+
+namespace qd::reconnect {
+
+/// An agent that has proved, with a certificate of the cluster's CA, which machine it is.
+struct Sighting {
+    QString address;
+    QString machineId;
+    QString name;
+    QString clusterId;
+    bool isVoter = false;   ///< by its certificate
+    bool isTrusted = false; ///< a voter whose key this node accepts
+    std::optional<Error> refusal;
+};
+
+/// Connects to a control port with this node's certificate, and passes on `hints` if it is
+/// admitted.
+Task<Sighting>
+probeAgent(HostPort place, security::Credentials credentials, QStringList hints = {});
+
+} // namespace qd::reconnect
