@@ -12,7 +12,7 @@ qd_library(qd_node
           qd_deployments qd_docker qd_diagnostics
           qd_access qd_unitfile
           qd_externalstore
-          qd_network
+          qd_mesh qd_network
           qd_policy
           qd_metrics
           qd_health

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/node/agent_run.h"
 
+#include "agent/network/mesh/setup.h"
 #include "agent/node/client_tls.h"
 #include "agent/node/external_node.h"
 #include "agent/node/prerequisites.h"
 #include "agent/node/reconnect/own_address.h"
+#include "agent/node/removal.h"
 #include "agent/node/voter_node.h"
 #include "agent/node/worker_node.h"
 #include "agent/store/client/operations.h"
@@ -71,6 +73,8 @@ void AgentRun::start()
 Task<> AgentRun::awaitPrerequisites()
 {
     for (std::chrono::milliseconds waited{0};; waited += kWaitPoll) {
+        if (!isRemovedNode(m_config.paths))
+            QD_CO_TRY(mesh::useMeshAddress(m_config));
         QD_CO_TRY_ASSIGN(followed, co_await reconnect::followAddress(m_config, waited));
         m_config = *followed;
         QD_CO_TRY_ASSIGN(missing, missingPrerequisite(m_config));

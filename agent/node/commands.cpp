@@ -11,12 +11,14 @@
 #include "agent/fleet/leases/lease_timers.h"
 #include "agent/host/enginelink/log_forwarder.h"
 #include "agent/host/systemd/systemd1_backend.h"
+#include "agent/network/mesh/setup.h"
 #include "agent/node/agent_run.h"
 #include "agent/node/external_node.h"
 #include "agent/node/heap.h"
 #include "agent/node/host_share.h"
 #include "agent/node/install/activation.h"
 #include "agent/node/install/former_node.h"
+#include "agent/node/install/mesh_ticket.h"
 #include "agent/node/install/new_host.h"
 #include "agent/node/install/start.h"
 #include "agent/node/removal.h"
@@ -211,6 +213,10 @@ int exitStatusOf(const Result<void> &result)
 Task<NodeIdentity> createCluster(Config config)
 {
     QD_CO_TRY(install::prepareHost(config));
+    if (!config.mesh.isEmpty() || mesh::isOnMesh(config.paths.state)) {
+        QD_CO_TRY(claimStateFolder(config.paths)); // an existing node keeps its mesh
+        QD_CO_TRY(mesh::found(config));
+    }
     if (config.externalEtcd.isEmpty())
         co_return initCluster(config);
     co_return co_await initExternalCluster(config);
@@ -358,6 +364,27 @@ int joinCommand(const QStringList &words)
     printf(
         "%s is a %s of the cluster \"%s\". Start it with `quarterdeckd run`\n",
         qPrintable(config->name), asWorker ? "worker" : "member", qPrintable(*cluster));
+    return kDone;
+}
+
+int meshCommand(const QStringList &words)
+{
+    const QString verb = words.value(0);
+    if (verb != u"offer" && verb != u"accept")
+        return usage(QStringLiteral("usage: quarterdeckd mesh offer|accept [OPTIONS]"));
+    int status = kFailed;
+    const auto config = plainConfig(words.mid(1), &status);
+    if (!config)
+        return status;
+    if (verb == u"accept") {
+        const auto json = readStdinText(kMaxConfigFileBytes);
+        return json ? exitStatusOf(install::acceptMeshTicket(*config, *json))
+                    : complain(json.error());
+    }
+    const auto offer = mesh::makeOffer(*config);
+    if (!offer)
+        return complain(offer.error());
+    printf("%s\n", mesh::kMemberFormat.encode(*offer).constData());
     return kDone;
 }
 

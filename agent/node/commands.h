@@ -14,6 +14,7 @@ int etcdCommand(const QStringList &words);
 int initCommand(const QStringList &words);
 int tokenCommand(const QStringList &words);
 int joinCommand(const QStringList &words);
+int meshCommand(const QStringList &words);
 int resetCommand(const QStringList &words);
 int authorityCommand(const QStringList &words);
 int backupCommand(const QStringList &words);

@@ -31,6 +31,7 @@ struct CoreServices {
     control::Membership &membership;
     etcd::Service &etcd;
     std::function<store::StoreImage()> saveStore;
+    std::function<Result<void>()> restart; ///< the agent, shortly
 };
 
 /// Starts every feature and registers its control methods.

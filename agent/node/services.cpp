@@ -249,7 +249,7 @@ Result<void> Services::start(access::Service *access)
          m_core.backend.isWorker()},
         {m_fleet, m_fleetApi, m_rebooter, access, m_config, m_self.address,
          [this](const http::Change &change) { m_events.audit(change); }, m_control.membership(),
-         m_etcd, [this] { return m_core.backend.saveStore(); }});
+         m_etcd, [this] { return m_core.backend.saveStore(); }, [this] { return restartSoon(); }});
     if (m_core.backend.isWorker())
         m_control.methods().setGuard(workers::checkServedByWorker);
     m_events.start();
@@ -293,12 +293,18 @@ void Services::addAgentMethods()
             m_self.machineId, m_startedUs / 1000, QStringLiteral(QD_VERSION), warnings});
     });
     rpc::serve(m_control.methods(), api::kAgentRestart, [this](const auto &call) {
-        if (const auto may = mayRestart(); !may)
+        if (const auto may = restartSoon(); !may)
             return call.reply(may);
         qCInfo(lcNode).noquote() << "restarting: requested by" << call.caller().text();
         call.reply({});
-        QTimer::singleShot(kLetAnswerGoMs, this, &Services::restartAsked);
     });
+}
+
+Result<void> Services::restartSoon()
+{
+    QD_TRY(mayRestart());
+    QTimer::singleShot(kLetAnswerGoMs, this, &Services::restartAsked);
+    return {};
 }
 
 /// What would be forgotten.

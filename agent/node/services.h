@@ -72,6 +72,7 @@ private:
     };
 
     void addAgentMethods();
+    Result<void> restartSoon();
     void watchBoot();
     Result<void> useFixture();
     Result<void> startDiscovery();

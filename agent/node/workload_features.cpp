@@ -11,6 +11,7 @@
 #include "agent/containers/service/service.h"
 #include "agent/containers/tracing/service.h"
 #include "agent/host/trash/node_trash.h"
+#include "agent/network/mesh/service.h"
 #include "agent/network/overlay/driver/docker_restart.h"
 #include "agent/network/overlay/service.h"
 #include "agent/node/kube_features.h"
@@ -39,6 +40,7 @@ QString whyNoContainers(const Config &config)
 struct Workloads : QObject {
     network::NodeStatus networkStatus;
     std::unique_ptr<network::FirewallKeeper> firewall;
+    control::Feature mesh;
     control::Feature network;
 
     std::unique_ptr<docker::Engine> docker;
@@ -113,8 +115,10 @@ control::Feature startWorkloads(const control::FeatureContext &context, const Co
     NodePaths paths;
     paths.state = context.workloads.stateDirectory;
     all->firewall = std::make_unique<network::FirewallKeeper>(all->networkStatus, context.events);
-    all->network = network::start(
-        context, all->networkStatus, *all->firewall, [paths] { return isRemovedNode(paths); });
+    const auto wasRemoved = [paths] { return isRemovedNode(paths); };
+    all->mesh = mesh::start(
+        context, {core.config, all->networkStatus, *all->firewall, core.restart, wasRemoved});
+    all->network = network::start(context, all->networkStatus, *all->firewall, wasRemoved);
 
     all->docker = std::make_unique<docker::Engine>(context);
     runtimes.push_back(&all->docker->runtime());

@@ -20,8 +20,8 @@ RequestDialog {
         [qsTr("Enable network"), "overlay.missing overlay.off", fixes.enableNetwork],
         [qsTr("Diagnose"), "node.silent overlay.unreachable overlay.link service.rules dns.down "
          + "overlay.mtu check.node check.failed controller.failing", "doctor"],
-        [qsTr("Open network"), "overlay.down overlay.warning overlay.firewall overlay.unencrypted",
-         "overlayNode"],
+        [qsTr("Open network"), "overlay.down overlay.warning overlay.firewall overlay.unencrypted "
+         + "mesh.node mesh.link", "overlayNode"],
         [qsTr("Open settings"), "site.checkpoint", "autonomy"],
         [qsTr("Open settings"), "encryption.key encryption.pending", "encryption"],
         [qsTr("Open settings"), "address.down address.pending", "address"],

@@ -2,6 +2,7 @@
 #include "agent/cluster/access/worker_access.h"
 
 #include "agent/cluster/control/control_service.h"
+#include "agent/cluster/control/mesh_gate.h"
 #include "agent/store/client/operations.h"
 #include "shared/base/invalid.h"
 #include "shared/base/json_text.h"
@@ -249,6 +250,8 @@ Task<api::WorkerJoinReply> WorkerAccess::join(api::WorkerJoinRequest request)
             code::denied,
             QStringLiteral("Unknown worker token: it has expired, was revoked, or is of another "
                            "kind. Create one with `qdctl cluster token --kind worker`."));
+    QD_CO_TRY(control::requireMeshAddress(
+        m_store, m_directory.voters(), request.machineId, request.address));
     for (const control::Member &voter : m_directory.voters().members()) {
         if (voter.nodeId == request.machineId)
             co_return invalid(

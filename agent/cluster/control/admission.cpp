@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/cluster/control/admission.h"
 
+#include "agent/cluster/control/mesh_gate.h"
 #include "agent/store/client/requests.h"
 #include "shared/base/json_text.h"
 #include "shared/base/log.h"
@@ -222,6 +223,9 @@ void Admission::join(const CallOf<api::kClusterJoin> &call)
                    nullptr});
         return;
     }
+    if (const auto inside = requireMeshAddress(m_store, m_membership, who.nodeId, who.address);
+        !inside)
+        return call.reply(fail(inside.error()));
     const security::Subject subject{
         {Identity::Kind::Node, who.nodeId, Role::None, who.name}, {who.address, who.name}};
     // Issued before the token is taken, so that a bad request does not cost the token.

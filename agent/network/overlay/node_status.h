@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "agent/network/overlay/engine/mesh_routes.h"
+
 #include <QMap>
 #include <QObject>
 
@@ -17,7 +19,10 @@ public:
         ServiceRange, ///< a warning: the range conflicts with a route or a node's address
         Dns,          ///< cluster DNS is not listening
         Ports,        ///< a warning: another program listens on a published port
+        Mesh,         ///< its device or records are not as they should be
     };
+
+    std::optional<MeshRoutes> mesh; ///< set if the node has a tunnel
 
     /// Empty if there is none.
     QString problem(Part part) const { return m_problems.value(part); }

@@ -10,6 +10,7 @@
 #include "shared/base/log.h"
 #include "shared/os/files.h"
 #include "shared/os/text_file.h"
+#include "shared/protocol/api/methods/mesh.h"
 
 #include <QFile>
 
@@ -210,7 +211,11 @@ Task<> Overlay::pass()
         QD_CO_TRY(monitor);
         m_monitor = std::move(*monitor);
     }
-    QD_CO_TRY_ASSIGN(uplink, co_await m_host.findUplink(m_options, m_setup.settings.nodeIp));
+    const auto &mesh = m_setup.status.mesh;
+    const bool isOnMesh =
+        mesh && mesh->network.contains(parseIpv4(m_setup.settings.nodeIp).value_or(0));
+    const FlannelOptions options = isOnMesh ? FlannelOptions() : m_options;
+    QD_CO_TRY_ASSIGN(uplink, co_await m_host.findUplink(options, m_setup.settings.nodeIp));
     ignore(co_await loadPublicKey()); // the data path fails for the same cause, and reports it
 
     if (!m_registry->isLoaded()) {
@@ -233,7 +238,8 @@ Task<> Overlay::pass()
         co_return {};
     const LeaseHolder holder =
         leaseHolderFor(m_assignment->config.backend, uplink->publicIp, m_setup.machineId);
-    const Plan plan{*m_assignment, *uplink, holder.vtepMac, m_options.masquerade};
+    const Plan plan{
+        *m_assignment, *uplink, holder.vtepMac, m_options.masquerade, m_setup.status.mesh};
     co_return co_await applyAssignment(plan);
 }
 
@@ -315,7 +321,15 @@ void Overlay::selectPeers(Assignment &assignment, Ipv4 publicIp)
 Task<> Overlay::applyAssignment(Plan plan)
 {
     const LocalNetwork local = plan.local();
-    auto guarding = m_setup.guard.setOverlay(plan.assignment, plan.uplink.index);
+    Assignment guarded = plan.assignment;
+    int outside = plan.uplink.index;
+    if (plan.isOnMesh()) { // the guard trusts its device, and no source address
+        guarded.peers.clear();
+        auto finding = m_host.findUplink({}, {});
+        const auto defaultRoute = co_await finding;
+        outside = defaultRoute ? defaultRoute->index : 0;
+    }
+    auto guarding = m_setup.guard.setOverlay(guarded, outside);
     QD_CO_TRY(co_await guarding);
     if (const QByteArray rules = firewallChanges({}, local); rules != m_firewallRules) {
         m_firewallRules.clear();
@@ -425,8 +439,9 @@ void Overlay::publishState()
         const Assignment &assignment = m_applied->assignment;
         row.network = assignment.config.network.text();
         row.subnet = assignment.subnet.text();
-        row.backend = backendName(assignment.config.backend);
-        row.device = assignment.config.device();
+        const bool isOnMesh = m_applied->isOnMesh();
+        row.backend = backendName(isOnMesh ? Backend::WireGuard : assignment.config.backend);
+        row.device = isOnMesh ? api::kMeshDevice : assignment.config.device();
         row.publicIp = formatIpv4(m_applied->uplink.publicIp);
         row.mtu = m_applied->local().mtu;
         row.switching = assignment.config.isSwitching;
@@ -489,6 +504,8 @@ void Overlay::record(Severity severity, const char *kind, const QString &message
 
 Task<> Overlay::checkSwitch(api::NetworkSwitchCheck check)
 {
+    if (m_setup.status.mesh)
+        co_return fail(code::conflict, "The pods use the mesh, which always encrypts");
     if (check.tools)
         QD_CO_TRY(co_await m_host.checkWireGuardTools());
     if (!m_applied || m_published.state != OverlayNode::State::Ready)
@@ -533,6 +550,8 @@ Result<Overlay::ProbeTarget> Overlay::probeTarget(const QString &nodeId) const
     if (!reason.isEmpty())
         return fail(
             code::unreachable, "No route to the lease " + lease->subnet.text() + ": " + reason);
+    if (m_applied->isOnMesh())
+        return ProbeTarget{lease->subnet.address, "See qdctl mesh status"};
     const int port =
         own.config.backend == Backend::WireGuard ? own.config.listenPort : own.config.port;
     const QString traffic = own.config.backend == Backend::HostGateway

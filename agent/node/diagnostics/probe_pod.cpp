@@ -2,6 +2,7 @@
 #include "agent/node/diagnostics/probe_pod.h"
 
 #include "agent/containers/native/instance.h"
+#include "agent/network/mesh/device.h"
 #include "agent/network/overlay/driver/socket_address.h"
 #include "agent/network/overlay/engine/network_config.h"
 #include "agent/node/diagnostics/probes.h"
@@ -83,7 +84,8 @@ Task<api::ProbePod> ProbePod::attach()
     // WireGuard carries less than the pods' MTU, which their own node reports to them.
     const int tunnel =
         QNetworkInterface::interfaceFromName(network::kWireGuardDevice).maximumTransmissionUnit();
-    pod.mtu = m_mtu = tunnel > 0 ? std::min(tunnel, range->mtu) : range->mtu;
+    QD_CO_TRY_ASSIGN(mtu, mesh::limitToPaths(range->mtu));
+    pod.mtu = m_mtu = tunnel > 0 ? std::min(tunnel, *mtu) : *mtu;
     co_return pod;
 }
 

@@ -9,6 +9,7 @@
 #include "shared/async/request_queue.h"
 #include "shared/base/build_version.h"
 #include "shared/formats/kube/pod.h"
+#include "shared/protocol/api/methods/mesh.h"
 #include "shared/protocol/api/methods/metrics.h"
 #include "shared/protocol/api/methods/network.h"
 #include "shared/protocol/api/methods/updates.h"
@@ -30,6 +31,8 @@ constexpr network::Ipv4 kDnsAddressOffset = 9;
 /// What a firewall must let through.
 QString overlayTraffic(const store::StoreClient &store, const OverlayNode &overlay)
 {
+    if (overlay.device == api::kMeshDevice)
+        return QStringLiteral("UDP port %1, or traffic on ").arg(api::kMeshPort) + overlay.device;
     const auto stored = store.getLocal({.key = QStringLiteral("/coreos.com/network/config")});
     const auto config = network::parseNetworkConfig(stored ? stored->node.value : QByteArray());
     if (config && config->backend == network::Backend::WireGuard)
@@ -68,6 +71,7 @@ NodeChecks::NodeChecks(const Setup &setup, std::function<void()> onComplete)
     , m_update(setup.agent.methods, api::kNodeUpdate)
     , m_overlay(setup.agent.methods, api::kNodeOverlay)
     , m_leases(setup.agent.methods, api::kSubnetLeases)
+    , m_meshLinks(setup.agent.methods, api::kNodeMeshLinks)
     , m_engine(
           {.socket = setup.agent.engineSocket, .callMs = kEngineCallMs},
           systemd::Client::Subscription::JobResults)
@@ -204,6 +208,13 @@ Task<Problems> NodeChecks::checkNetworkStatus()
     if (m_setup.agent.workloads.overlay == u"off" && !notReady.isEmpty())
         problems.append(problemOf(
             "overlay.warning", Severity::Warning, m_self, "It takes no pods. " + notReady));
+    QD_CO_TRY(co_await m_meshLinks.refresh());
+    for (const MeshLink &link : m_meshLinks.rows()) {
+        const Subject subject{
+            link.id, link.nodeName + " → " + link.peerName, link.node, link.nodeName};
+        if (!link.message.isEmpty())
+            problems.append(problemOf("mesh.link", Severity::Error, subject, link.message));
+    }
     co_return problems;
 }
 

@@ -6,6 +6,7 @@
 #include "agent/node/health/setup.h"
 #include "shared/protocol/api/methods/health.h"
 #include "shared/protocol/health/cluster_rules.h"
+#include "shared/protocol/model/mesh_link.h"
 #include "shared/protocol/model/overlay.h"
 
 namespace qd::health {
@@ -49,6 +50,7 @@ private:
     control::LocalRows<NodeUpdate> m_update;
     control::LocalRows<OverlayNode> m_overlay;
     control::LocalRows<SubnetLease> m_leases;
+    control::LocalRows<MeshLink> m_meshLinks;
     systemd::Client m_engine;
     api::CheckedNode m_network;
     std::vector<Check> m_checks;

@@ -3,6 +3,7 @@
 
 #include "agent/cluster/membership/identity.h"
 #include "agent/cluster/membership/state_lock.h"
+#include "agent/network/mesh/state.h"
 #include "agent/node/install/restore.h"
 #include "agent/node/setup/worker_setup.h"
 #include "agent/operations/backup/cluster_files.h"
@@ -59,11 +60,13 @@ Result<void> forgetNode(const node::NodePaths &paths)
     QD_TRY_ASSIGN(lock, node::StateLock::take(paths));
     const QString name = QDateTime::currentDateTimeUtc().toString("'former-'yyyyMMdd-HHmmss-zzz");
     QD_TRY(setLogAside(paths.wal(), name));
-    // A worker keeps its key, under which the restored cluster may know it. The identities go last.
+    // A worker keeps its key, under which the restored cluster may know it. The identities go
+    // after the cluster's files, and the mesh's state last, because a node needs it to start.
     for (const QString &path :
          {paths.pki(), paths.state + "/encryption", paths.state + "/autonomy", paths.externalEtcd(),
           paths.madeAlone(), paths.restored(), paths.recovered(), unstartedRestoreFile(paths),
-          paths.state + backup::kRestoredTargetFile, paths.identity(), paths.workerIdentity()}) {
+          paths.state + backup::kRestoredTargetFile, paths.identity(), paths.workerIdentity(),
+          mesh::statePath(paths.state)}) {
         if (!QFileInfo::exists(path))
             continue;
         const QString directory = paths.state + u'/' + name;

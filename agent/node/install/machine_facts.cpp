@@ -188,7 +188,7 @@ MachineFacts gatherFacts(const node::Config &config, const QString &address, boo
 {
     MachineFacts facts;
     facts.address = address;
-    facts.network = networkOf(QHostAddress(address));
+    facts.network = config.isOnMesh ? QString(address + "/32") : networkOf(QHostAddress(address));
     if (config.containers) {
         facts.missingPackages = missingPackages();
         if (facts.missingPackages.isEmpty()) { // the probes need the tools

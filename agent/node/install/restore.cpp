@@ -3,6 +3,7 @@
 
 #include "agent/cluster/config/outside_addresses.h"
 #include "agent/cluster/membership/recovery.h"
+#include "agent/network/mesh/setup.h"
 #include "agent/node/install/former_node.h"
 #include "agent/node/install/new_host.h"
 #include "agent/node/setup/setup.h"
@@ -216,6 +217,7 @@ Task<> installDownload(
     QD_CO_TRY(survivors);
     survivors->restoredMs = QDateTime::currentMSecsSinceEpoch();
     QD_CO_TRY(node::saveGivenOutsideAddresses(config));
+    QD_CO_TRY(mesh::found(config));
     const auto created =
         createRestoredNode(config, options, manifest, download, *survivors, cluster);
     if (!created)

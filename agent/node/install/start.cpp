@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/node/install/start.h"
 
+#include "agent/cluster/control/mesh_gate.h"
+#include "agent/network/mesh/setup.h"
 #include "agent/network/overlay/driver/used_ranges.h"
 #include "agent/node/install/activation.h"
 #include "agent/node/install/former_node.h"
 #include "agent/node/install/machine_facts.h"
+#include "agent/node/install/mesh_ticket.h"
 #include "agent/node/install/new_host.h"
 #include "agent/node/setup/network_setup.h"
 #include "agent/node/setup/setup.h"
@@ -214,6 +217,32 @@ Task<node::NodeIdentity> joinAsVoter(node::Config config, QString token, QString
     co_return co_await joined;
 }
 
+Task<QString> joinInRole(node::Config config, Invitation invitation, bool asWorker)
+{
+    if (asWorker) {
+        const QDeadlineTimer patience(kWorkerJoinMs);
+        const auto joined =
+            co_await node::joinAsWorker(config, invitation.token, invitation.peers, patience);
+        co_return joined.map([](const auto &worker) { return worker.clusterName; });
+    }
+    Result<node::NodeIdentity> joined = fail(code::badInput, "a node needs the address of a voter");
+    for (const QString &peer : std::as_const(invitation.peers)) {
+        joined = co_await joinAsVoter(config, invitation.token, peer);
+        if (joined ||
+            (joined.error().code != code::unreachable && joined.error().code != code::deadline))
+            break;
+    }
+    co_return joined.map([](const auto &voter) { return voter.clusterName; });
+}
+
+/// The address for the checks. On a mesh, the node gets its own only after them.
+Result<QString> addressToCheck(const node::Config &config, const QString &peer = {})
+{
+    if (config.isOnMesh)
+        return QStringLiteral("0.0.0.0");
+    return config.address.isEmpty() ? findAddress(peer) : config.address;
+}
+
 } // namespace
 
 Result<std::optional<StartOptions>>
@@ -241,20 +270,25 @@ Task<QString> joinCluster(node::Config config, Invitation invitation, bool asWor
 {
     QD_CO_TRY(prepareHost(config));
     QD_CO_TRY(co_await leaveForRestoredCluster(config.paths, invitation));
-    if (asWorker) {
-        const QDeadlineTimer patience(kWorkerJoinMs);
-        const auto joined =
-            co_await node::joinAsWorker(config, invitation.token, invitation.peers, patience);
-        co_return joined.map([](const auto &worker) { return worker.clusterName; });
+    const bool hasTicket = hasMeshTicket(config.paths);
+    if (hasTicket || mesh::isOnMesh(config.paths.state)) {
+        QD_CO_TRY(node::claimStateFolder(config.paths));
+        QD_CO_TRY(mesh::leave(config.paths.state)); // that of an interrupted attempt
     }
-    Result<node::NodeIdentity> joined = fail(code::badInput, "a node needs the address of a voter");
-    for (const QString &peer : std::as_const(invitation.peers)) {
-        joined = co_await joinAsVoter(config, invitation.token, peer);
-        if (joined ||
-            (joined.error().code != code::unreachable && joined.error().code != code::deadline))
-            break;
+    Result<api::MeshTicket> ticket;
+    if (hasTicket) {
+        ticket = takeMeshTicket(config.paths);
+    } else {
+        const auto joined = co_await joinInRole(config, invitation, asWorker);
+        if (joined || !control::needsMesh(joined.error()))
+            co_return joined;
+        ticket = co_await requestMeshTicket(config, invitation);
     }
-    co_return joined.map([](const auto &voter) { return voter.clusterName; });
+    QD_CO_TRY(ticket);
+    report("Connecting to the cluster's mesh");
+    QD_CO_TRY_ASSIGN(inside, co_await mesh::enter(config, *ticket));
+    invitation.peers = ticket->voters;
+    co_return co_await joinInRole(*inside, invitation, asWorker);
 }
 
 Task<> initAndStart(node::Config config, StartOptions options, CreateCluster create)
@@ -263,7 +297,8 @@ Task<> initAndStart(node::Config config, StartOptions options, CreateCluster cre
     if (const auto existing = findExistingNode(config.paths)) {
         QD_CO_TRY(resume(*existing, existing->isFounder));
     } else {
-        QD_CO_TRY_ASSIGN(address, config.address.isEmpty() ? findAddress({}) : config.address);
+        config.isOnMesh = !config.mesh.isEmpty();
+        QD_CO_TRY_ASSIGN(address, addressToCheck(config));
         config.address = *address;
         const auto checked =
             options.skipsChecks ? Result<void>() : runChecks(config, *address, false);
@@ -273,7 +308,7 @@ Task<> initAndStart(node::Config config, StartOptions options, CreateCluster cre
         report(QStringLiteral(
                    "Created the cluster \"%1\" on %2 (%3). Pod range: %4. Service range: %5.")
                    .arg(
-                       made->clusterName, config.name, config.address,
+                       made->clusterName, config.name, made->self.address,
                        ranges->pods ? ranges->pods->text() : "none", ranges->services.text()));
     }
     co_return co_await activateFounder(config, options);
@@ -288,7 +323,8 @@ Task<> restoreAndStart(node::Config config, StartOptions options, backup::Restor
     if (existing && !id.isEmpty()) {
         QD_CO_TRY(resume(*existing, restore.id.isEmpty() || restore.id == id));
     } else {
-        QD_CO_TRY_ASSIGN(address, config.address.isEmpty() ? findAddress({}) : config.address);
+        config.isOnMesh = !config.mesh.isEmpty();
+        QD_CO_TRY_ASSIGN(address, addressToCheck(config));
         config.address = *address;
         if (!options.skipsChecks && !existing) // a node would fail them with its own ports
             QD_CO_TRY(runChecks(config, *address, false));
@@ -306,8 +342,8 @@ Task<> joinAndStart(node::Config config, StartOptions options, Invitation invita
     if (const auto existing = findExistingNode(config.paths)) {
         QD_CO_TRY(resume(*existing, isTokenOf(*existing, invitation.token)));
     } else {
-        const auto address =
-            config.address.isEmpty() ? findAddress(invitation.peers.value(0)) : config.address;
+        config.isOnMesh = hasMeshTicket(config.paths);
+        auto address = addressToCheck(config, invitation.peers.value(0));
         QD_CO_TRY(address);
         if (!asWorker) // a worker follows its address when it changes
             config.address = *address;
@@ -316,6 +352,8 @@ Task<> joinAndStart(node::Config config, StartOptions options, Invitation invita
                                  : runChecks(config, *address, asWorker, invitation.ranges);
         QD_CO_TRY(checked);
         QD_CO_TRY_ASSIGN(cluster, co_await joinCluster(config, invitation, asWorker));
+        if (const auto state = mesh::loadState(config.paths.state))
+            address = state->self.address;
         report(QStringLiteral("%1 (%2) joined the cluster \"%3\" as a %4.")
                    .arg(config.name, *address, *cluster, asWorker ? "worker" : "voter"));
     }

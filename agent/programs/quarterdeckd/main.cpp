@@ -49,6 +49,8 @@ int help()
         "  reconnect HOST...        find the other nodes at their new addresses, without a quorum\n"
         "  recover [--yes] [--discard-newer]\n"
         "                           continue with this voter alone after the quorum is lost\n"
+        "  mesh offer|accept        print this machine's key for a mesh, or read its ticket;\n"
+        "                           for joining without a connection to a voter\n"
         "  authority DIR            create a certificate authority (CA) for members that\n"
         "                           bootstrap together using etcd's flags\n"
         "  backup --backup-dir DIR  copy the node's state, assigning new IDs\n"
@@ -120,6 +122,7 @@ int main(int argc, char **argv)
         {QStringLiteral("token"), qd::node::tokenCommand},
         {QStringLiteral("join"), qd::node::joinCommand},
         {QStringLiteral("reconnect"), qd::reconnect::reconnectCommand},
+        {QStringLiteral("mesh"), qd::node::meshCommand},
         {QStringLiteral("recover"), qd::recovery::recoverCommand},
         {QStringLiteral("reset"), qd::node::resetCommand},
         {QStringLiteral("authority"), qd::node::authorityCommand},

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/network/mesh/engine/device_changes.h"
 #include "agent/network/overlay/engine/allocation.h"
 #include "agent/network/overlay/engine/cluster_ranges.h"
 #include "agent/network/overlay/engine/flannel_options.h"
@@ -10,11 +11,30 @@
 namespace qd::fuzz {
 namespace {
 
+/// Returns the fault, if any, in reading the input as a mesh member, an endpoint and a device.
+const char *readMeshValue(const QByteArray &input)
+{
+    const auto member = mesh::parseMember(input);
+    if (member && mesh::parseMember(mesh::kMemberFormat.encode(*member)) != *member)
+        return "a mesh member does not survive encoding";
+    const mesh::Surroundings around{{"192.168.1.2/24", "2001:db8::1/64"}};
+    const QStringList endpoints =
+        mesh::endpointsOf(member.value_or(mesh::Member()), {QString::fromUtf8(input)}, around);
+    if (mesh::endpointsOf({}, endpoints, around) != endpoints)
+        return "an endpoint is not in canonical form";
+    const mesh::DeviceDump dump = mesh::parseDump(input);
+    if (mesh::peerChanges(dump, {}, {}).size() != 3 * dump.peers.size())
+        return "an unknown peer is not removed";
+    return nullptr;
+}
+
 /// Reads the input as a configuration, a lease, a saved assignment, options, a firewall's rules
 /// and a packet.
 Finding readOverlayValue(const QByteArray &input)
 {
     using namespace network;
+    if (const char *fault = readMeshValue(input))
+        return {fault, {}};
     const auto config = parseNetworkConfig(input);
     if (config) {
         SeededRandom random(1);
@@ -69,6 +89,17 @@ QByteArrayList overlayValueSeeds()
         vxlan,
         QByteArray(R"({"Network":"10.0.0.0/8","SubnetLen":20,"SubnetMin":"10.10.0.0",)"
                    R"("SubnetMax":"10.99.0.0","Backend":{"Type":"udp","Port":7890}})"),
+        mesh::kMemberFormat.encode(mesh::Member{
+            1,
+            "a",
+            "a",
+            QByteArray(32, 1).toBase64(),
+            "10.209.0.1",
+            {},
+            {"192.0.2.1"},
+            {"2001:db8::2/64"}}),
+        "[2001:db8::2]:51871",
+        "key\tkey\t51871\toff\nkey\t(none)\t192.0.2.7:1\t10.209.0.2/32\t1\t2\t3\t20\n",
         formatLeaseValue(holder),
         formatClusterRanges({Subnet{0x0af40000, 16}}),
         formatAssignment({vxlan, {}, {0x0af40100, 24}, {{{0x0af40200, 24}, holder}}}),

@@ -2,7 +2,9 @@
 #include "agent/network/overlay/driver/data_path.h"
 
 #include "agent/network/overlay/engine/json_object.h"
+#include "shared/protocol/api/methods/mesh.h"
 
+#include <net/if.h>
 #include <set>
 
 namespace qd::network {
@@ -11,6 +13,8 @@ namespace {
 /// Marks the overlay's devices, and the address that host-gw puts on the loopback interface.
 constexpr QLatin1String kDeviceAlias("Quarterdeck overlay");
 constexpr QLatin1String kLoopbackLabel("lo:flannel");
+/// That of vxlan on Ethernet, so that moving onto the mesh changes nothing for containers.
+constexpr int kContainerMtuOnMesh = 1450;
 
 template <class Item, class Predicate>
 std::optional<Item> firstWhere(const QList<Item> &items, Predicate matches)
@@ -99,8 +103,13 @@ QList<Route> plannedRoutes(const Plan &plan, int device)
     if (config.backend == Backend::Udp)
         return {{config.network, 0, device}};
     QList<Route> routes;
+    const int meshDevice = plan.mesh ? int(if_nametoindex(api::kMeshDevice)) : 0;
     for (const Peer &peer : plan.assignment.peers) {
-        if (config.backend == Backend::Vxlan)
+        const Ipv4 meshGateway =
+            plan.mesh ? plan.mesh->gateway(plan.uplink.address, peer.holder.publicIp) : 0;
+        if (meshGateway != 0)
+            routes.append({peer.subnet, meshGateway, meshDevice});
+        else if (config.backend == Backend::Vxlan)
             routes.append({peer.subnet, peer.subnet.address, device, true});
         else if (config.backend == Backend::WireGuard)
             routes.append({peer.subnet, 0, device});
@@ -114,7 +123,8 @@ Result<void> syncRoutes(Netlink &netlink, const QList<Route> &planned, DataPathS
 {
     QD_TRY_ASSIGN(routes, netlink.routes());
     std::set<Route> missing(planned.begin(), planned.end());
-    for (const Route &route : *routes) {
+    for (Route route : *routes) {
+        route.mtu = 0; // the mesh sets it
         if (route.protocol != kRouteProtocol || missing.erase(route) != 0)
             continue;
         // A route that changes is replaced below, without a gap.
@@ -190,9 +200,14 @@ Result<Uplink> findUplink(Netlink &netlink, const FlannelOptions &options, const
 LocalNetwork Plan::local() const
 {
     const NetworkConfig &config = assignment.config;
-    return {
-        config.network, assignment.subnet, uplink.mtu - config.overheadBytes(), masquerade,
-        config.backend == Backend::WireGuard ? uplink.name : QString()};
+    LocalNetwork local{config.network, assignment.subnet, kContainerMtuOnMesh, masquerade};
+    if (mesh)
+        local.mesh = mesh->network;
+    if (!isOnMesh()) {
+        local.mtu = uplink.mtu - config.overheadBytes();
+        local.sealedUplink = config.backend == Backend::WireGuard ? uplink.name : QString();
+    }
+    return local;
 }
 
 Result<void> DataPath::removeDevicesExcept(Netlink &netlink, const QStringList &names)
@@ -221,7 +236,7 @@ Result<Link> DataPath::ensureDevice(Netlink &netlink, const Plan &plan, Backend 
         m_tunnel = std::move(*tunnel);
         link.reset();
     } else if (backend == Backend::WireGuard && !link) {
-        QD_TRY(WireGuard::createDevice(netlink));
+        QD_TRY(WireGuard::createDevice(netlink, name));
     } else if (backend == Backend::Vxlan && (!link || link->vxlan != vxlan)) {
         const auto created = (link ? netlink.remove(*link) : Result<void>()).and_then([&] {
             return netlink.addVxlan(name, vxlan, plan.vtepMac);
@@ -267,9 +282,13 @@ DataPath::prepare(Netlink &netlink, const Plan &plan, Backend backend, DataPathS
     return device->index;
 }
 
-Result<DataPathState> DataPath::apply(Netlink &netlink, const Plan &plan)
+Result<DataPathState> DataPath::apply(Netlink &netlink, Plan plan)
 {
-    const NetworkConfig &config = plan.assignment.config;
+    NetworkConfig &config = plan.assignment.config;
+    if (plan.isOnMesh()) { // all nodes are neighbours there
+        config.backend = Backend::HostGateway;
+        config.isSwitching = false;
+    }
     if (config.backend != Backend::Udp)
         m_tunnel.reset();
     const Backend standby = config.backend == Backend::Vxlan ? Backend::WireGuard : Backend::Vxlan;

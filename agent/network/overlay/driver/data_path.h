@@ -6,6 +6,7 @@
 #include "agent/network/overlay/driver/wireguard.h"
 #include "agent/network/overlay/engine/environment_files.h"
 #include "agent/network/overlay/engine/flannel_options.h"
+#include "agent/network/overlay/engine/mesh_routes.h"
 
 namespace qd::network {
 
@@ -27,7 +28,10 @@ struct Plan {
     Uplink uplink;
     QByteArray vtepMac;
     bool masquerade = true;
+    std::optional<MeshRoutes> mesh = {};
 
+    /// The mesh then replaces the configured back end.
+    bool isOnMesh() const { return mesh && mesh->network.contains(uplink.address); }
     LocalNetwork local() const;
 };
 
@@ -47,7 +51,7 @@ public:
     }
 
     WireGuard &wireGuard() { return m_wireGuard; }
-    Result<DataPathState> apply(Netlink &netlink, const Plan &plan);
+    Result<DataPathState> apply(Netlink &netlink, Plan plan);
     Result<void> remove(Netlink &netlink);
 
 private:

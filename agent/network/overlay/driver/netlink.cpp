@@ -87,6 +87,8 @@ Owned<rtnl_route, rtnl_route_put> toNl(const Route &route)
     Owned<rtnl_route, rtnl_route_put> object(rtnl_route_alloc());
     rtnl_route_set_dst(object.get(), toNl(route.destination).get());
     rtnl_route_set_protocol(object.get(), route.protocol);
+    if (route.mtu > 0)
+        rtnl_route_set_metric(object.get(), RTAX_MTU, quint32(route.mtu));
     rtnl_nexthop *hop = rtnl_route_nh_alloc();
     rtnl_route_nh_set_ifindex(hop, route.link);
     if (route.gateway != 0)
@@ -269,12 +271,15 @@ Result<QList<Route>> Netlink::routes()
             rtnl_route_get_type(object) != RTN_UNICAST)
             continue;
         const nl_addr *destination = rtnl_route_get_dst(object);
+        quint32 mtu = 0;
+        rtnl_route_get_metric(object, RTAX_MTU, &mtu);
         routes.append(
             {{ipv4Of(destination), int(nl_addr_get_prefixlen(destination))},
              ipv4Of(rtnl_route_nh_get_gateway(hop)),
              rtnl_route_nh_get_ifindex(hop),
              ((rtnl_route_nh_get_flags(hop) | rtnl_route_get_flags(object)) & RTNH_F_ONLINK) != 0,
-             rtnl_route_get_protocol(object)});
+             rtnl_route_get_protocol(object),
+             int(mtu)});
     }
     return routes;
 }

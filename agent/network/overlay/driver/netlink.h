@@ -54,6 +54,7 @@ struct Route {
     int link = 0;
     bool isOnLink = false;
     quint8 protocol = kRouteProtocol;
+    int mtu = 0; ///< 0: that of the link
 
     // NOLINTNEXTLINE(modernize-use-nullptr): a false positive of clang-tidy 14
     auto operator<=>(const Route &) const = default;

@@ -37,12 +37,6 @@ Result<QString> findWg()
     return program;
 }
 
-Result<QByteArray> runWg(const QStringList &words, const QByteArray &input = {})
-{
-    QD_TRY_ASSIGN(program, findWg());
-    return runWireGuardTool({QStringList{*program} + words, kWireGuardToolMs, input});
-}
-
 /// Empty if the kernel has created the device. Otherwise the program that can.
 Result<QString> addDeviceOrFindDaemon(Netlink &netlink, const QString &name)
 {
@@ -59,6 +53,12 @@ Result<QString> addDeviceOrFindDaemon(Netlink &netlink, const QString &name)
 }
 
 } // namespace
+
+Result<QByteArray> runWg(const QStringList &words, const QByteArray &input)
+{
+    QD_TRY_ASSIGN(program, findWg());
+    return runWireGuardTool({QStringList{*program} + words, kWireGuardToolMs, input});
+}
 
 Result<QByteArray> WireGuard::publicKey()
 {
@@ -96,12 +96,12 @@ Result<void> WireGuard::checkSupport(Netlink &netlink)
     return link.index == 0 ? Result<void>() : netlink.remove(link);
 }
 
-Result<void> WireGuard::createDevice(Netlink &netlink)
+Result<void> WireGuard::createDevice(Netlink &netlink, const QString &name)
 {
-    QD_TRY_ASSIGN(program, addDeviceOrFindDaemon(netlink, kWireGuardDevice));
+    QD_TRY_ASSIGN(program, addDeviceOrFindDaemon(netlink, name));
     if (program->isEmpty())
         return {};
-    os::Command command{{*program, kWireGuardDevice}, kWireGuardToolMs};
+    os::Command command{{*program, name}, kWireGuardToolMs};
     // With LOG_LEVEL in its environment, the daemon would keep the agent's pipes.
     command.environment = QStringList{"LANG=C"};
     command.directory = QStringLiteral("/");

@@ -6,6 +6,9 @@
 
 namespace qd::network {
 
+/// Returns the output of `wg`. Blocks.
+Result<QByteArray> runWg(const QStringList &words, const QByteArray &input = {});
+
 /// The node's WireGuard key and device, managed with the program `wg`. Every call blocks.
 class WireGuard {
 public:
@@ -22,7 +25,7 @@ public:
     static Result<void> checkSupport(Netlink &netlink);
     /// Uses the kernel's driver, else wireguard-go. That is a daemon, which outlives the agent and
     /// exits when its device is removed.
-    static Result<void> createDevice(Netlink &netlink);
+    static Result<void> createDevice(Netlink &netlink, const QString &name);
     /// Keeps the sessions of unchanged peers. Adds the unusable peers to `peerErrors`.
     Result<void>
     configure(int device, const Assignment &assignment, QMap<Subnet, QString> &peerErrors);

@@ -12,6 +12,7 @@ struct LocalNetwork {
     int mtu = 0;
     bool masquerade = true;    ///< done by the overlay; otherwise each runtime masquerades
     QString sealedUplink = {}; ///< an interface that must not carry pod addresses in plain text
+    std::optional<Subnet> mesh = {};
 
     /// The lower half of the subnet, or all of a subnet that is too small to split.
     Subnet dockerRange() const;

@@ -51,6 +51,11 @@ QByteArray firewallChanges(const QByteArray &saved, const std::optional<LocalNet
                 "! " + from + " -d " + local->subnet.text().toLatin1() + " -j RETURN",
                 "! " + from + ' ' + to + " -j MASQUERADE"};
         }
+        // A relay must not translate, or connections would break when their path changes.
+        if (local->masquerade && local->mesh) {
+            for (const Subnet &source : {*local->mesh, local->network})
+                nat.rules.prepend("-s " + source.text().toLatin1() + " -o qd-mesh -j ACCEPT");
+        }
     }
     return chainChanges(saved, forward) + chainChanges(saved, nat) + dockerChanges(saved, local) +
            sealChanges(saved, local);

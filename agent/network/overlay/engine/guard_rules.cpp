@@ -14,8 +14,9 @@ constexpr char kForwardHook[] = "forward priority -10";
 constexpr char kInputHook[] = "input priority -10";
 
 /// The tunnels, and what container runtimes create.
-constexpr const char *kInnerInterfaces[] = {"qd0",  "flannel*", "docker0", "lo",   "br-*", "cali*",
-                                            "cni*", "podman*",  "veth*",   "ve-*", "vz-*"};
+constexpr const char *kInnerInterfaces[] = {"qd0",   "flannel*", "docker0", "lo",
+                                            "br-*",  "cali*",    "cni*",    "podman*",
+                                            "veth*", "ve-*",     "vz-*",    "qd-mesh"};
 
 QByteArray replaceChain(const char *name, const QStringList &rules, const char *hook = nullptr)
 {

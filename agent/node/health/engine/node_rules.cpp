@@ -118,6 +118,7 @@ Problems networkProblems(const network::NodeStatus &status, const Subject &node)
         if (const QString cause = status.problem(part); !cause.isEmpty())
             problems.append(problemOf(rule, severity, node, cause));
     };
+    check(Part::Mesh, "mesh.node", Severity::Error);
     check(Part::Firewall, "overlay.firewall", Severity::Error);
     check(Part::Services, "service.rules", Severity::Error);
     check(Part::ServiceRange, "service.range", Severity::Warning);
@@ -142,6 +143,9 @@ Problems nodeProblems(const ClusterFacts &facts, const api::NodeHealth &checked)
     for (const Unit &unit : facts.units)
         failingUnits.insert(unit.name + u'@' + unit.machineId);
     for (const HealthProblem &problem : checked.problems) {
+        // A node that does not respond at all has a problem of its own.
+        if (problem.rule == u"mesh.link" && !nodes.contains(problem.object.section(u'-', -1)))
+            continue;
         if (problem.rule != u"unit.local" ||
             !failingUnits.contains(problem.object + u'@' + problem.node))
             problems.append(problem);

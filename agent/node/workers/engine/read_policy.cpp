@@ -13,6 +13,7 @@
 #include "agent/update/lock/semaphore.h"
 #include "agent/update/reboot/engine/ticket.h"
 #include "shared/formats/unitfile/unit_file.h"
+#include "shared/protocol/api/methods/mesh.h"
 
 #include <algorithm>
 
@@ -25,6 +26,7 @@ const QString kUpdateServerRoot = QStringLiteral("/_qd/update/server");
 const QStringList kPublicRoots{
     kNetworkRoot,
     kNetworkRecords,
+    api::kMeshMembersKey,
     operations::kSharedRoot,
     update::kLockFolder,
     update::kTicketDirectory,

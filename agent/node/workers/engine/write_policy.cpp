@@ -9,6 +9,7 @@
 #include "agent/kube/kinds/csi.h"
 #include "agent/kube/kubelet/engine/pod_inputs.h"
 #include "agent/kube/scheduling/engine/fit.h"
+#include "agent/network/mesh/engine/members.h"
 #include "agent/network/overlay/engine/lease.h"
 #include "agent/node/events/engine/segment.h"
 #include "agent/node/events/log_writer.h"
@@ -120,6 +121,7 @@ private:
     bool allowsRebootDrain();
     bool allowsSemaphore();
     bool allowsTrashItem() const;
+    bool allowsMeshMember();
     bool isOwnLease(const network::LeaseHolder &holder) const;
     bool allowsSubnetLease(const network::Subnet &subnet);
     bool isInRange(const network::Subnet &subnet) const;
@@ -163,6 +165,8 @@ bool WriteCheck::isAllowed()
     if (const QStringList path = pathBelow(volumes::reportDirectory(m_id), key); path.size() == 1)
         return m_views.find(kube::storage::pathOf({kube::kinds::kVolume, {}, path.first()})) &&
                fits(volumes::kReplicaFormat.maxBytes);
+    if (key == mesh::memberKey(m_id))
+        return allowsMeshMember();
     if (key == volumes::usageKey(m_id))
         return fits(volumes::kUsageFormat.maxBytes);
     if (pathBelow(trash::itemDirectory(m_id), key).size() == 1)
@@ -364,6 +368,15 @@ bool WriteCheck::allowsSubnetLease(const network::Subnet &subnet)
         return true;
     return (after->vtepMac.isEmpty() || after->vtepMac == m_vtepMac) &&
            (m_current || isInRange(subnet)) && fitsOtherLeases(subnet, *after);
+}
+
+bool WriteCheck::allowsMeshMember()
+{
+    m_dependsOnValue = true;
+    const auto before = mesh::parseMember(m_current ? m_current->value : QByteArray());
+    const auto after = mesh::parseMember(m_request.value);
+    // A TTL would keep the key valid after the worker's removal.
+    return !m_isDelete && !m_request.ttl && before && after && mesh::isSameMember(*before, *after);
 }
 
 bool WriteCheck::isInRange(const network::Subnet &subnet) const

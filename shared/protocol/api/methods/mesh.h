@@ -31,14 +31,14 @@ struct MeshMember {
 
 /// What a new node needs to start its tunnel. `quarterdeckd mesh accept` reads it as JSON.
 struct MeshTicket {
-    QList<MeshMember> members; ///< with the new one; empty if the cluster has no mesh
+    QList<MeshMember> members; ///< with the new one
     QStringList voters;        ///< ADDRESS:PORT inside the mesh
     QD_FIELDS(members, voters)
 };
 
 struct MeshJoin {
-    QString secret;                   ///< of a node's or worker's token, which stays valid
-    std::optional<MeshMember> member; ///< without it, the reply only shows whether there is a mesh
+    QString secret; ///< of a node's or worker's token, which stays valid
+    MeshMember member;
     QD_FIELDS(secret, member)
 };
 

@@ -1,0 +1,1 @@
+qd_library(qd_mesh LINKS qd_config qd_control qd_network qd_security)

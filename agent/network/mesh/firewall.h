@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "agent/network/firewall/nftables.h"
+#include "agent/network/overlay/firewall_keeper.h"
+
+namespace qd::mesh {
+
+/// Lets the tunnel and what it relays through the host's iptables rules, or undoes that. Blocks.
+Result<void> syncIptables(bool isPresent);
+
+/// Keeps those rules in place, and an nftables table that confines the mesh's addresses to its
+/// device and clamps TCP's segment size.
+class Firewall : public QObject {
+public:
+    Firewall(network::FirewallKeeper &keeper, const network::Subnet &range);
+    ~Firewall() override;
+
+    /// For the exit of a removed node. Blocks.
+    Result<void> removeNow();
+
+private:
+    void install();
+
+    network::FirewallKeeper &m_keeper;
+    network::Subnet m_range;
+    network::Nftables m_nftables;
+    SingleShotTimer m_timer{[this] { install(); }, 1'000};
+    TaskHandle m_installing;
+};
+
+} // namespace qd::mesh

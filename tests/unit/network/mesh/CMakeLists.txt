@@ -1,0 +1,1 @@
+qd_test(tst_mesh AREA containers SOURCES tst_mesh.cpp LINKS qd_mesh)
