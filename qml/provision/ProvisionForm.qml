@@ -29,6 +29,7 @@ Flow {
         machines.edit();
         force.value = "";
         holds.value = "";
+        mesh.value = "";
         name.text = form.restores ? "restored" : "quarterdeck";
     }
     function chooseBackup(location: string, id: string): void {
@@ -41,7 +42,7 @@ Flow {
     }
     function submit(): var {
         const values = {"action": form.action, "force": force.value, "holds": holds.value,
-                        "minimal": minimal.visible && minimal.value};
+                        "minimal": minimal.visible && minimal.value, "mesh": mesh.value};
         for (const field of Array.from(form.children).filter(item => item.visible && item.key)) {
             values[field.key] = field.text;
             if (["packages", "keyFile", "user", "identity"].includes(field.key))
@@ -205,6 +206,16 @@ Flow {
         width: via.width
         label: qsTr("Programs for ingress, certificates and backups")
         choices: [{"id": "", "name": qsTr("Install")}, {"id": "true", "name": qsTr("Omit")}]
+    }
+    FormChoice {
+        id: mesh
+
+        objectName: "provision.mesh"
+        visible: form.grows || form.action === "replace"
+        width: via.width
+        label: qsTr("WireGuard mesh")
+        choices: [{"id": "", "name": qsTr("If needed")}, {"id": "on", "name": qsTr("On")},
+                  {"id": "off", "name": qsTr("Off")}]
     }
     FormChoice {
         id: force

@@ -703,6 +703,8 @@ interface ProvisionRequest {
     sudoPassword?: string;
     acceptNewHostKeys?: boolean;
     minimal?: boolean;
+    /** Whether the nodes connect by WireGuard. By default, the checks decide. */
+    mesh?: "on" | "off";
     /** Accepts the loss of data, or upgrades a degraded cluster. */
     force?: boolean;
     /** Only logs in and checks the machines. */

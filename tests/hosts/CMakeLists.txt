@@ -18,6 +18,7 @@ qd_hosts_test(upgrade_3c7ed355 600 upgrade ARGS From3c7ed355)
 qd_hosts_test(upgrade_d7ef3b7e 600 upgrade ARGS Fromd7ef3b7e)
 qd_hosts_test(upgrade_baea79e2 600 upgrade ARGS Frombaea79e2)
 qd_hosts_test(lifecycle 1800)
+qd_hosts_test(setups 1800)
 if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64") # User-Mode Linux
     qd_hosts_test(replicated 3000 ARGS LifeCycle)
     qd_hosts_test(replicated_workers 1200 ARGS Workers)

@@ -17,6 +17,7 @@ import lived_in
 import packages
 from guide import Section, Step
 from qdtest import Case, wait_for
+from routers import Network
 from stock_host import GATEWAY, Host, Site, log, on_each
 
 INSTALL_GUIDE = "docs/reference/install.md"
@@ -97,12 +98,14 @@ class HostCluster:
     def nodes(self) -> list[Host]:
         return self.voters + self.workers
 
-    def new_host(self, number: int, kind: type[Host] = Host) -> Host:
+    def new_host(self, number: int, kind: type[Host] = Host, network: Network | None = None) -> Host:
         """A blank host with the package files in root's home. It is not yet one of the nodes."""
         host = kind(self.site, number, self._mirror, self._release)
         host.write("/usr/local/share/ca-certificates/hub.crt", self.hub_ca)
         if self.package_directory:
             self.copy_packages(host, self.package_directory)
+        if network:
+            host.plug_into(network)
         host.boot()
         host.output("apt-get update")
         return host

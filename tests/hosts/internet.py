@@ -31,7 +31,7 @@ def start(site: Site) -> str:
     authority = Authority(str(directory))
     certificate, key = authority.issue(HUB)
     (directory / "config.yml").write_text(json.dumps({
-        "version": "0.1", "http": {"addr": f"{GATEWAY}:443", "tls": {"certificate": certificate, "key": key}},
+        "version": "0.1", "http": {"addr": ":443", "tls": {"certificate": certificate, "key": key}},
         "storage": {"filesystem": {"rootdirectory": str(directory / "data")}}}))
     log = site.enter_context((directory / "log").open("wb"))
     registry = site.enter_context(subprocess.Popen(

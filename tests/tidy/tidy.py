@@ -21,6 +21,7 @@ PURE = (*(f"agent/store/{module}/" for module in ("raft", "v2", "v3", "replica")
         "agent/network/balancer/engine/", "shared/formats/kube/", "agent/kube/schema/", "agent/kube/admission/",
         "agent/kube/cel/", "agent/containers/rkt/engine/", "agent/node/health/engine/", "shared/protocol/health/",
         "agent/store/encryption/engine/", "agent/cluster/membership/engine/", "console/client/provision/plan.",
+        "console/client/provision/network.",
         *(f"agent/operations/{module}/engine/"
           for module in ("addresses", "autonomy", "backup", "certificates", "ingress", "monitoring", "volumes")),
         "agent/operations/alerts/engine/", "agent/operations/automations/engine/",

@@ -10,6 +10,7 @@
 #include "shared/base/host_port.h"
 #include "shared/os/process.h"
 #include "shared/os/text_file.h"
+#include "shared/protocol/api/methods/outside.h"
 #include "shared/protocol/api/methods/store.h"
 #include "shared/protocol/model/etcd_error.h"
 
@@ -111,6 +112,25 @@ QString controlAddressOf(const QString &address, quint16 port)
     return port == rpc::kControlPort ? address : formatHostPort(address, port);
 }
 
+Task<QStringList> listJoinPeers(node::Config config)
+{
+    QStringList peers;
+    const QCborMap query = api::toMap(api::NodeAddressQuery{.votersOnly = true});
+    const auto answer = co_await node::callOwnAgent(config, api::kNodeAddresses.name, query);
+    if (!answer && answer.error().code == code::notFound) { // not restarted since an upgrade
+        QD_CO_TRY_ASSIGN(identity, node::loadIdentity(config.paths));
+        co_return peers << controlAddressOf(identity->self.address, identity->self.controlPort);
+    }
+    QD_CO_TRY(answer);
+    QD_CO_TRY_ASSIGN(voters, api::fromCbor<api::Items<api::NodeAddresses>>(*answer));
+    for (const api::NodeAddresses &voter : voters->items) {
+        for (const QString &host : voter.joinHosts())
+            peers << controlAddressOf(host, quint16(voter.controlPort));
+    }
+    peers.removeDuplicates();
+    co_return peers;
+}
+
 } // namespace
 
 Result<void> startServices(QDeadlineTimer deadline)
@@ -199,16 +219,8 @@ Task<QString> makeJoinCommand(node::Config config, api::TokenRequest request)
     if (!asWorker)
         request.reusable = true;
     QD_CO_TRY_ASSIGN(token, co_await node::requestToken(config, request));
-    const auto nodes = co_await listNodes(config);
-    const auto identity = node::loadIdentity(config.paths);
-    if (!nodes || !identity)
-        co_return fail(nodes ? identity.error() : nodes.error());
-    Invitation invitation{
-        *token, {controlAddressOf(identity->self.address, identity->self.controlPort)}};
-    for (const Node &voter : *nodes) {
-        if (!voter.worker && voter.id != identity->self.machineId)
-            invitation.peers << controlAddressOf(voter.address, identity->self.controlPort);
-    }
+    QD_CO_TRY_ASSIGN(peers, co_await listJoinPeers(config));
+    Invitation invitation{*token, *peers};
     QD_CO_TRY_ASSIGN(ranges, co_await readClusterRanges(config));
     invitation.ranges = *ranges;
     co_return invitation.joinCommand(asWorker);

@@ -5,6 +5,7 @@
 #include "agent/network/mesh/setup.h"
 #include "agent/network/overlay/driver/used_ranges.h"
 #include "agent/node/install/activation.h"
+#include "agent/node/install/direct_path.h"
 #include "agent/node/install/former_node.h"
 #include "agent/node/install/machine_facts.h"
 #include "agent/node/install/mesh_ticket.h"
@@ -266,7 +267,7 @@ extractStartOptions(QStringList &words, const QProcessEnvironment &environment)
     return options;
 }
 
-Task<QString> joinCluster(node::Config config, Invitation invitation, bool asWorker)
+Task<QString> joinCluster(node::Config config, Invitation invitation, bool asWorker, bool checksNat)
 {
     QD_CO_TRY(prepareHost(config));
     QD_CO_TRY(co_await leaveForRestoredCluster(config.paths, invitation));
@@ -275,9 +276,20 @@ Task<QString> joinCluster(node::Config config, Invitation invitation, bool asWor
         QD_CO_TRY(node::claimStateFolder(config.paths));
         QD_CO_TRY(mesh::leave(config.paths.state)); // that of an interrupted attempt
     }
+    Result<QString> nat;
+    if (checksNat && !hasTicket)
+        nat = co_await findNat(invitation, config.address);
+    QD_CO_TRY(nat);
     Result<api::MeshTicket> ticket;
     if (hasTicket) {
         ticket = takeMeshTicket(config.paths);
+    } else if (!nat->isEmpty()) {
+        QD_CO_TRY(node::claimStateFolder(config.paths));
+        ticket = co_await requestMeshTicket(config, invitation);
+        if (!ticket)
+            co_return fail(ticket.error().during(
+                *nat +
+                ". It needs the mesh, which `qdctl mesh enable` turns on, and cannot enter it"));
     } else {
         const auto joined = co_await joinInRole(config, invitation, asWorker);
         if (joined || !control::needsMesh(joined.error()))
@@ -351,7 +363,8 @@ Task<> joinAndStart(node::Config config, StartOptions options, Invitation invita
                                  ? Result<void>()
                                  : runChecks(config, *address, asWorker, invitation.ranges);
         QD_CO_TRY(checked);
-        QD_CO_TRY_ASSIGN(cluster, co_await joinCluster(config, invitation, asWorker));
+        QD_CO_TRY_ASSIGN(
+            cluster, co_await joinCluster(config, invitation, asWorker, !options.skipsChecks));
         if (const auto state = mesh::loadState(config.paths.state))
             address = state->self.address;
         report(QStringLiteral("%1 (%2) joined the cluster \"%3\" as a %4.")

@@ -32,6 +32,7 @@ Task<>
 joinAndStart(node::Config config, StartOptions options, Invitation invitation, bool asWorker);
 
 /// Only creates the node's identity. Returns the cluster's name.
-Task<QString> joinCluster(node::Config config, Invitation invitation, bool asWorker);
+Task<QString>
+joinCluster(node::Config config, Invitation invitation, bool asWorker, bool checksNat = true);
 
 } // namespace qd::install

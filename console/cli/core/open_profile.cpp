@@ -56,7 +56,7 @@ Result<Opened> openProfile(const QString &config, const QString &profile)
     const auto chosen = profiles->choose(profile);
     if (!chosen)
         return fail(chosen.error());
-    const auto route = session::Route::create(chosen->via, ssh::promptOnTerminal);
+    const auto route = session::Route::of(*chosen, ssh::promptOnTerminal);
     if (!route)
         return fail(unusable(*chosen, route.error()).as(code::corrupt));
     Opened out{nullptr, chosen->name, int(qMax<qsizetype>(1, chosen->addresses.size()))};

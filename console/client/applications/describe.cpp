@@ -243,6 +243,8 @@ Task<> readGroups(Target *target)
     Grouping &grouping = target->grouping;
     grouping.nodeAddress =
         target->orWarn(co_await target->call(api::kNodeList)).items.value(0).address;
+    if (const auto book = co_await target->call(api::kNodeAddresses)) // older agents have none
+        grouping.addressBook = book->items;
     for (const QString &kind : kinds) {
         QD_CO_TRY_ASSIGN(objects, co_await listKind(target, kind, QString()));
         if (kind == u"Ingress" && !objects->isEmpty())

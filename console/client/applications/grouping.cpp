@@ -138,10 +138,14 @@ void Grouping::addUrls(Group &group, const QJsonObject &object) const
         if (const QString host = stringAt(rule, "host"); kube::isDnsSubdomain(host))
             group.urls.prepend(ingressUrl(ingress, host, secured.contains(host)));
     }
-    const QJsonObject balancer = objectsAt(object, "status.loadBalancer.ingress").value(0);
-    const QString host = balancer["ip"].toString(balancer["hostname"].toString(nodeAddress));
+    QStringList balancers;
+    for (const QJsonObject &each : objectsAt(object, "status.loadBalancer.ingress"))
+        balancers += each["ip"].toString(each["hostname"].toString(nodeAddress));
+    const QStringList anyNode{nodeAddress, addressBook.value(0).address};
+    const QString host =
+        session::reachableHost(addressBook, balancers.isEmpty() ? anyNode : balancers);
     for (const QJsonObject &port : objectsAt(object, "spec.ports")) {
-        const auto number = quint16(port[balancer.isEmpty() ? "nodePort" : "port"].toInt());
+        const auto number = quint16(port[balancers.isEmpty() ? "nodePort" : "port"].toInt());
         if (number > 0 && !host.isEmpty() && stringAt(port, "protocol") != u"UDP")
             group.urls += (number == 443 ? "https://" : "http://") + formatHostPort(host, number);
     }

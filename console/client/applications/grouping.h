@@ -2,6 +2,7 @@
 #pragma once
 
 #include "console/client/deploy/revisions.h"
+#include "console/client/session/node_addresses.h"
 #include "shared/formats/kube/json.h"
 #include "shared/protocol/model/ingress.h"
 #include "shared/protocol/model/tls_certificate.h"
@@ -40,6 +41,7 @@ struct Grouping {
     QList<IngressRoute> routes;
     QMap<QString, TlsCertificate> certificates;
     QString nodeAddress;
+    session::AddressBook addressBook;
     QMap<QString, Group> groups; ///< by "NAMESPACE/NAME", or "/NAME" for units
 
     /// Workloads must come first, then Services, then the rest.

@@ -8,8 +8,11 @@
 #include "console/client/session/remote_client.h"
 #include "console/client/session/user_profiles.h"
 #include "shared/base/invalid.h"
+#include "shared/protocol/api/methods/cluster.h"
+#include "shared/protocol/api/methods/doctor.h"
 #include "shared/protocol/api/methods/fleet.h"
 #include "shared/protocol/api/methods/health.h"
+#include "shared/protocol/api/methods/mesh.h"
 #include "shared/protocol/api/methods/store.h"
 #include "shared/protocol/api/methods/versions.h"
 #include "shared/protocol/api/methods/volumes.h"
@@ -17,6 +20,7 @@
 
 #include <QDeadlineTimer>
 #include <QJsonDocument>
+#include <QJsonObject>
 #include <QSysInfo>
 
 namespace qd::provision {
@@ -55,6 +59,11 @@ Task<> survey(Client &client, Plan &plan)
     QD_CO_TRY_ASSIGN(nodes, co_await send(client, api::kNodeList));
     plan.nodes = nodes->items;
     plan.nodes.removeIf([](const Node &node) { return node.role == Node::Role::Proxy; });
+    const auto book = co_await send(client, api::kNodeAddresses);
+    if (book)
+        plan.addressBook = book->items;
+    else if (isTransient(book.error())) // otherwise the agent is too old
+        co_return fail(book.error());
     plan.clusterId =
         client.welcome().value(QLatin1String("cluster"))[QLatin1String("id")].toString();
     if (plan.request.action == Action::Replace || plan.request.action == Action::Reset) {
@@ -85,6 +94,43 @@ Task<QString> invite(Client &client, QList<Node> nodes, bool asWorker)
                                   : api::TokenRequest{"node", {}};
     QD_CO_TRY_ASSIGN(issued, co_await send(client, api::kClusterToken, request));
     co_return QString(issued->token + u'@' + items.join(u','));
+}
+
+Task<bool> reachesFromNode(Client &client, QString address, quint16 port)
+{
+    const api::ProbeRequest request{.targets = {{"port", address, port}}};
+    QD_CO_TRY_ASSIGN(outcomes, co_await send(client, api::kDoctorProbe, request));
+    co_return outcomes->items.value(0).error.isEmpty();
+}
+
+Task<QByteArray> enrollInMesh(Client &client, QByteArray offer)
+{
+    // A login script may have printed something first.
+    const QJsonObject json = QJsonDocument::fromJson(offer.mid(offer.lastIndexOf('{'))).object();
+    QD_CO_TRY_ASSIGN(member, api::fromCbor<api::MeshMember>(QCborMap::fromJsonObject(json)));
+    QD_CO_TRY_ASSIGN(ticket, co_await send(client, api::kMeshEnroll, *member));
+    co_return QJsonDocument(api::toMap(*ticket).toJsonObject()).toJson();
+}
+
+Task<> setOutsideAddresses(Client &client, api::NodeAddresses node, QStringList hosts)
+{
+    const session::CallOptions routed{.node = node.nodeId};
+    const api::OutsideAddresses wanted{hosts};
+    QD_CO_TRY_ASSIGN(stored, co_await send(client, api::kNodeOutsideSet, wanted, routed));
+    if (stored->hosts == node.outside)
+        co_return {};
+    auto restarting = fromFuture(session::call(client, api::kAgentRestart, {}, routed));
+    QD_CO_TRY(co_await restarting);
+    for (const QDeadlineTimer deadline(kReconnectTimeout); !deadline.hasExpired();) {
+        co_await sleepFor(kPoll);
+        QD_CO_TRY_ASSIGN(book, co_await send(client, api::kNodeAddresses));
+        const auto listed =
+            std::ranges::find(book->items, node.nodeId, &api::NodeAddresses::nodeId);
+        if (listed != book->items.end() && listed->outside == stored->hosts)
+            co_return {};
+    }
+    co_return fail(
+        code::deadline, node.name + " has stored the addresses, but has not published them yet");
 }
 
 Task<> drain(Client &client, QString nodeId, bool force)
@@ -177,24 +223,25 @@ Task<> awaitHealthy(Client &client, QString nodeId, QString version, QList<Healt
     co_return {};
 }
 
-Task<QString>
-pair(Environment environment, QString name, QString token, QString address, QString via)
+Task<QString> pair(Environment environment, QString token, session::Profile draft)
 {
     QD_CO_TRY_ASSIGN(parsed, security::JoinToken::parse(token));
-    QD_CO_TRY_ASSIGN(route, session::Route::create(via, environment.prompter));
+    QD_CO_TRY_ASSIGN(route, session::Route::of(draft, environment.prompter));
     const QScopedPointer<session::Pairing, QScopedPointerDeleteLater> pairing(
-        new session::Pairing(*parsed, address));
+        new session::Pairing(*parsed, draft.addresses.first()));
     pairing->setRoute(*route);
     auto verifying = fromCallback<QString>([&](const auto &done) { pairing->begin(done); });
     QD_CO_TRY(co_await verifying);
     const QString user =
         qEnvironmentVariable("USER", "someone") + u'@' + QSysInfo::machineHostName();
     auto confirming = fromCallback<session::Paired>(
-        [&](const auto &done) { pairing->confirm(name, user, done); });
+        [&](const auto &done) { pairing->confirm(draft.name, user, done); });
     QD_CO_TRY_ASSIGN(paired, co_await confirming);
-    auto saving = fromCallback<QString>([&](const auto &done) {
-        environment.profiles->add(paired->profile, paired->keyPem, done);
-    });
+    session::Profile profile = paired->profile;
+    profile.voterVias = draft.voterVias;
+    profile.viaIdentity = draft.viaIdentity;
+    auto saving = fromCallback<QString>(
+        [&](const auto &done) { environment.profiles->add(profile, paired->keyPem, done); });
     co_return co_await saving;
 }
 
@@ -206,7 +253,7 @@ Task<std::shared_ptr<Client>> openProfile(Environment environment, QString name)
         fromCallback<void>([&](const auto &done) { profiles.keys().unlock(name, done); });
     QD_CO_TRY(co_await unlocking);
     QD_CO_TRY_ASSIGN(credentials, profiles.store().credentials(*profile));
-    QD_CO_TRY_ASSIGN(route, session::Route::create(profile->via, environment.prompter));
+    QD_CO_TRY_ASSIGN(route, session::Route::of(*profile, environment.prompter));
     const auto client = std::make_shared<session::RemoteClient>(session::RemoteClient::Setup{
         .addresses = profile->addresses, .credentials = *credentials, .tunnel = route->tunnel()});
     client->connectToCluster();

@@ -4,14 +4,21 @@
 #include "console/client/provision/plan.h"
 #include "console/client/provision/shell.h"
 #include "console/client/session/client.h"
+#include "console/client/session/profile.h"
 
 /// The steps that use the control protocol. They wait while the client changes to another node.
 namespace qd::provision {
 
-/// Updates the plan's cluster ID, nodes and volumes.
+/// Updates the plan's cluster ID, nodes, addresses and volumes.
 Task<> survey(session::Client &client, Plan &plan);
 /// A short-lived token with the voters' addresses and the ranges, for `quarterdeckd join`.
 Task<QString> invite(session::Client &client, QList<Node> nodes, bool asWorker);
+/// Whether the connected node can open a TCP connection to this address.
+Task<bool> reachesFromNode(session::Client &client, QString address, quint16 port);
+/// Takes the output of `quarterdeckd mesh offer`, and returns the input of `mesh accept`.
+Task<QByteArray> enrollInMesh(session::Client &client, QByteArray offer);
+/// Restarts the node's agent if they are new, and waits until the cluster lists them.
+Task<> setOutsideAddresses(session::Client &client, api::NodeAddresses node, QStringList hosts);
 /// Returns when the node is drained or lost. With `force`, also when the rest cannot move.
 Task<> drain(session::Client &client, QString nodeId, bool force);
 Task<> removeNode(session::Client &client, Node node);
@@ -23,9 +30,9 @@ Task<> requireVersion(session::Client &client, QString nodeId, QString version);
 Task<>
 awaitHealthy(session::Client &client, QString nodeId, QString version, QList<HealthProblem> before);
 
-/// Pairs and saves the profile `name`. Returns a warning or an empty string.
-Task<QString>
-pair(Environment environment, QString name, QString token, QString address, QString via);
+/// Pairs by the name, address and route in `draft`, and saves the profile. Returns a warning or an
+/// empty string.
+Task<QString> pair(Environment environment, QString token, session::Profile draft);
 Task<std::shared_ptr<session::Client>> openProfile(Environment environment, QString name);
 
 } // namespace qd::provision

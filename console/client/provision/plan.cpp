@@ -28,10 +28,10 @@ bool matches(const QString &text, const QString &pattern)
     return text.contains(QRegularExpression(QRegularExpression::anchoredPattern(pattern)));
 }
 
-bool collides(const Facts &facts, const Node &node)
+bool collides(const Facts &facts, const Node &node, const Network &network)
 {
     return node.id == facts.machineId || node.name == facts.hostName ||
-           facts.addresses.contains(node.address);
+           (!network.usesMesh && facts.addresses.contains(node.address));
 }
 
 QString volumesOn(const Plan &plan, const QString &nodeName)
@@ -59,7 +59,7 @@ Result<QStringList> reviewNewcomer(const Plan &plan, const Machine &machine)
     }
     for (const Node &node : plan.nodes) {
         const bool takesOver = last.isReplaced && last.node->id == node.id && plan.removesFirst();
-        if (collides(facts, node) && !takesOver)
+        if (collides(facts, node, plan.network) && !takesOver)
             return invalid("The node " + node.name + " has the same name, address or machine ID");
     }
     if (!machine.address.isEmpty() && !facts.addresses.contains(machine.address))
@@ -168,7 +168,12 @@ Result<Facts> Facts::parse(const QByteArray &output, qint64 nowSeconds)
         .hasArchive = !values["archive"].isEmpty(),
         .hasPackage = !values["agent"].isEmpty(),
         .missingPrograms = values["missing"].split(u' ', Qt::SkipEmptyParts),
-        .systemdVersion = values["systemdVersion"].toInt()};
+        .systemdVersion = values["systemdVersion"].toInt(),
+        .primaryAddress = QHostAddress(values["primary"]).toString(),
+        .hardwareAddresses = values["hardware"].split(u' ', Qt::SkipEmptyParts),
+        .hostKey = values["hostKey"],
+        .hasWireGuard = values["wireguard"] == u"yes",
+        .isOnMesh = values["mesh"] == u"yes"};
 }
 
 Result<Machine> Machine::parse(const QString &text)
@@ -219,7 +224,7 @@ bool Plan::removesFirst() const
     const Machine &old = machines.back();
     const auto &facts = machines.front().facts;
     return old.isReplaced && old.node->state == Node::State::Lost && facts &&
-           collides(*facts, *old.node);
+           collides(*facts, *old.node, network);
 }
 
 Result<void> Plan::requireNoVolumes(const QString &nodeName) const
@@ -328,6 +333,7 @@ Result<void> validate(const Request &request)
         {!request.founds() || matches(request.name, R"(\w[\w.-]{0,62})"),
          "Invalid cluster name; expected up to 63 letters, digits, dots and dashes"},
         {matches(request.user, R"((\w[\w.@-]*)?)"), "Invalid SSH user name"},
+        {matches(request.mesh, "on|off|"), "Invalid mesh setting; expected on or off"},
         {matches(request.backupId, R"((\w[\w.-]{0,63})?)"), "Invalid backup ID"},
         {matches(request.version, R"((\d[\w.+~:-]*)?)"), "Invalid package version"},
         {!isUrl || matches(request.packages, R"((https?://|file:/)[\w.:/%+~-]+)"),

@@ -3,6 +3,7 @@
 
 #include "shared/base/result.h"
 #include "shared/protocol/api/methods/backup.h"
+#include "shared/protocol/api/methods/outside.h"
 #include "shared/protocol/model/health_problem.h"
 #include "shared/protocol/model/node.h"
 #include "shared/protocol/model/volume.h"
@@ -31,6 +32,7 @@ struct Request {
     api::BackupTarget backupTarget;
     QString backupId;   ///< empty: the newest
     bool holds = false; ///< restore for a rehearsal, without starting the workloads
+    QString mesh;       ///< "on" or "off"; empty: the checks decide
 
     bool founds() const { return action == Action::Create || action == Action::Restore; }
     bool joins() const { return action != Action::Upgrade && action != Action::Reset; }
@@ -52,9 +54,28 @@ struct Facts {
     bool hasArchive = false, hasPackage = false; ///< how the agent is installed
     QStringList missingPrograms;
     int systemdVersion = 0; ///< 0: unknown
+    QString primaryAddress; ///< the source of its IPv4 default route
+    QStringList hardwareAddresses;
+    QString hostKey; ///< sshd's, of the type Ed25519
+    bool hasWireGuard = false, isOnMesh = false;
 
     bool isTestedDebian() const { return system == u"debian 12" || system == u"debian 13"; }
     static Result<Facts> parse(const QByteArray &output, qint64 nowSeconds);
+};
+
+/// Where an SSH connection was sent, and where it arrived. NAT makes them differ.
+struct SshPath {
+    QStringList dialled; ///< the IP addresses that the host has on this computer
+    quint16 dialledPort = 0;
+    QString arrival; ///< the machine's address at which the connection arrived
+    quint16 arrivalPort = 0;
+};
+
+/// How the nodes will reach each other. See chooseNetwork().
+struct Network {
+    bool usesMesh = false;
+    QString reason;     ///< why this run turns the mesh on, if it does
+    QString hubAddress; ///< without a mesh: of the founder, or of the connected node
 };
 
 struct Machine {
@@ -69,6 +90,8 @@ struct Machine {
     State state = State::Waiting;
     QString step, error;
     QStringList warnings, log;
+    QString host; ///< of the destination, after the SSH configuration has been applied
+    SshPath path;
 
     static Result<Machine> parse(const QString &text);
     QString name() const { return node ? node->name : destination; }
@@ -81,6 +104,8 @@ struct Plan {
     QList<Node> nodes;
     QList<LocalVolume> volumes;
     bool usesBundledArchives = false; ///< the console has some, and the request names no source
+    QList<api::NodeAddresses> addressBook; ///< of `nodes`; empty if the agent is too old
+    Network network;
 
     std::optional<Node> findNode(const QString &nameOrId) const;
     qsizetype voterCount() const;

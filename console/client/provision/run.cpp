@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/client/provision/run.h"
 
+#include "console/client/api/enable_mesh.h"
 #include "console/client/api/rolling_restart.h"
 #include "console/client/provision/scripts.h"
+#include "console/client/session/node_addresses.h"
+#include "console/client/session/pairing.h"
 #include "console/client/session/user_profiles.h"
 #include "console/client/ssh/client_config.h"
 #include "shared/async/run_all.h"
@@ -20,6 +23,7 @@ namespace {
 using enum Machine::State;
 
 constexpr int kParallel = 16;
+constexpr int kParallelContacts = 8; ///< below sshd's default MaxSessions and MaxStartups
 constexpr qsizetype kMaxLogLines = 500;
 constexpr qsizetype kMaxPackageBytes = 256 << 20;
 constexpr qint64 kMaxArchiveBytes = 1 << 30;
@@ -30,6 +34,11 @@ const QStringList kOptionalPackages{"drbd-utils", "haproxy", "lego", "restic", "
 bool usesSsh(const Machine &machine)
 {
     return !machine.isReplaced && machine.state != Failed;
+}
+
+bool isUnreachable(const Error &error)
+{
+    return error.code == code::unreachable || error.code == code::deadline;
 }
 
 bool isArchive(const QStringList &files)
@@ -204,7 +213,9 @@ Result<void> Run::listMachines()
         machine->node = m_request.joins() ? std::nullopt : m_plan.findNode(text);
         if (machine->node) { // an SSH alias with the node's name has precedence over its address
             QD_TRY_ASSIGN(alias, ssh::resolveDestination(text));
-            machine->destination = alias->host == text ? formatHost(machine->node->address) : text;
+            const QString host =
+                session::reachableHost(m_plan.addressBook, {machine->node->address});
+            machine->destination = alias->host == text ? formatHost(host) : text;
         }
         if (!m_request.user.isEmpty() && !text.contains(u'@'))
             machine->destination.prepend(m_request.user + u'@');
@@ -247,7 +258,10 @@ Task<> Run::check()
     // The other machines are still checked after a failure, which the last step returns.
     ignore(co_await performAll(select(usesSsh), &Run::logIn, 1));
     ignore(co_await performAll(select(usesSsh), &Run::probe, kParallel));
-    const auto cluster = co_await checkCluster();
+    auto cluster = co_await checkCluster();
+    m_plan.network = {};
+    if (cluster && failures() && m_request.joins())
+        cluster = co_await checkNetwork();
     const auto reached = select([](const Machine &each) { return each.state != Failed; });
     QD_CO_TRY(co_await performAll(reached, &Run::review, 1));
     co_return cluster;
@@ -279,6 +293,102 @@ Task<> Run::checkCluster()
     co_return require(m_founder != nullptr, "A cluster needs at least one voter");
 }
 
+Task<> Run::checkNetwork()
+{
+    m_reachability = {m_founder};
+    const auto newcomers = newcomersOf(m_plan, m_founder);
+    if (m_request.mesh != u"on" && !hubAddresses(m_plan, m_founder).isEmpty() &&
+        !m_plan.addressBook.value(0).onMesh) {
+        const Machines machines =
+            select([&](const Machine &each) { return newcomers.contains(&each); });
+        QD_CO_TRY(co_await performAll(machines, &Run::contactHub, kParallelContacts));
+    }
+    QD_CO_TRY_ASSIGN(network, chooseNetwork(m_plan, m_reachability));
+    m_plan.network = *network;
+    // This computer pairs with the founder, so it should not be behind NAT.
+    if (network->usesMesh && m_request.action == Action::Create && m_plan.clusterId.isEmpty())
+        m_founder = select([](const Machine &each) {
+                        return !each.isWorker && hasPublicIpv4(each);
+                    }).value(0, m_founder);
+    co_return {};
+}
+
+Task<> Run::contactHub(Machine &machine)
+{
+    machine.step = tr("Checking");
+    Script there{kContactScript};
+    for (const QString &address : hubAddresses(m_plan, m_founder))
+        there.arguments << formatHostPort(address, m_founder ? m_founder->path.arrivalPort : 0);
+    QD_CO_TRY_ASSIGN(output, co_await m_shells.at(&machine).run(there));
+    const Contacts contacts = m_reachability.toHub[&machine] = parseContacts(*output);
+    const quint16 port = machine.path.arrivalPort;
+    for (const Contact &contact : contacts) {
+        const QString own = machine.address.isEmpty() ? contact.source : machine.address;
+        if (own.isEmpty() || m_reachability.fromHub.contains(own))
+            continue;
+        if (m_founder) {
+            const Script back{kContactScript, {formatHostPort(own, port)}};
+            QD_CO_TRY_ASSIGN(lines, co_await m_shells.at(m_founder).run(back));
+            m_reachability.fromHub.insert(parseContacts(*lines));
+        } else if (port != 0) {
+            QD_CO_TRY_ASSIGN(isOpen, co_await reachesFromNode(*m_client, own, port));
+            if (*isOpen)
+                m_reachability.reachedByNode << own;
+        }
+    }
+    co_return {};
+}
+
+/// Without a mesh.
+QString Run::nodeAddressOf(const Machine &machine) const
+{
+    if (!machine.address.isEmpty())
+        return machine.address;
+    const QString &hub = m_plan.network.hubAddress;
+    if (hub.isEmpty() && !m_founder) // the agent is too old to tell
+        return machine.facts->primaryAddress;
+    return &machine == m_founder ? hub : m_reachability.toHub[&machine][hub].source;
+}
+
+/// As a variable, because the agent of an older package would refuse the option.
+Script Run::withOutsideAddress(const Machine &machine, Script script) const
+{
+    const QString host = outsideAddressOf(machine, m_plan.network, nodeAddressOf(machine));
+    if (!host.isEmpty())
+        script.text.prepend("export QD_OUTSIDE_ADDRESS=" + shellQuote(host) + u'\n');
+    return script;
+}
+
+QList<session::Profile> Run::clusterProfiles() const
+{
+    if (!m_environment.profiles)
+        return {};
+    QList<session::Profile> profiles = m_environment.profiles->store().all();
+    profiles.removeIf([this](const auto &each) { return each.clusterId != m_plan.clusterId; });
+    return profiles;
+}
+
+/// Adds the new voters, so that the profiles outlive the machine that they were paired with.
+Result<void> Run::updateProfiles()
+{
+    for (session::Profile &profile : clusterProfiles()) {
+        const QString paired = session::splitAddress(profile.addresses.value(0)).first;
+        profile.addresses << session::controlAddresses(m_plan.addressBook, paired);
+        for (const Node &node : std::as_const(m_plan.nodes)) {
+            if (node.isVoter() && m_plan.addressBook.isEmpty())
+                profile.addresses << node.address;
+        }
+        for (const Machine *machine : select(usesSsh)) {
+            if (!machine->isWorker && !profile.voterVias.isEmpty())
+                profile.voterVias << machine->destination;
+        }
+        profile.addresses.removeDuplicates();
+        profile.voterVias.removeDuplicates();
+        QD_TRY(m_environment.profiles->store().update(profile));
+    }
+    return {};
+}
+
 Task<> Run::apply(std::function<bool()> approves)
 {
     QD_CO_TRY(co_await check());
@@ -306,6 +416,17 @@ Task<> Run::grow()
     if (m_plan.removesFirst())
         QD_CO_TRY(co_await perform(last, &Run::retire));
     const auto isPending = [](const Machine &each) { return usesSsh(each) && each.state != Done; };
+    const bool hasMesh = !m_plan.addressBook.isEmpty() &&
+                         std::ranges::all_of(m_plan.addressBook, &api::NodeAddresses::onMesh);
+    if (m_plan.network.usesMesh && !hasMesh)
+        QD_CO_TRY(co_await perform(m_plan.machines.front(), &Run::enableMesh));
+    m_plan.network.usesMesh |= hasMesh; // also if the founder's own settings have asked for it
+    // Machines behind different routers meet through the public ones, so those join first.
+    const Machines meetingPoints = select([&](const Machine &each) {
+        return isPending(each) && m_plan.network.usesMesh && hasPublicIpv4(each);
+    });
+    for (Machine *const machine : meetingPoints)
+        QD_CO_TRY(co_await perform(*machine, &Run::join));
     const Machines pending = select(isPending);
     for (Machine *const machine : pending) { // Raft changes one member at a time
         if (!machine->isWorker)
@@ -313,18 +434,10 @@ Task<> Run::grow()
     }
     const Machines workers = select(isPending);
     QD_CO_TRY(co_await performAll(workers, &Run::join, kParallel));
+    QD_CO_TRY(co_await survey(*m_client, m_plan));
+    QD_CO_TRY(updateProfiles());
     if (last.isReplaced && last.state != Done)
         co_return co_await perform(last, &Run::retire);
-    if (!m_founder)
-        co_return {};
-    QD_CO_TRY(co_await survey(*m_client, m_plan));
-    auto profile = m_environment.profiles->store().load(m_request.name);
-    QD_CO_TRY(profile);
-    for (const Node &node : std::as_const(m_plan.nodes)) {
-        if (node.isVoter() && !profile->addresses.contains(node.address))
-            profile->addresses << node.address;
-    }
-    QD_CO_TRY(m_environment.profiles->store().update(*profile));
     if (m_request.action == Action::Restore)
         QD_CO_TRY(co_await perform(*m_founder, &Run::endRestore));
     co_return {};
@@ -335,7 +448,16 @@ Task<> Run::logIn(Machine &machine)
     if (m_shells.contains(&machine))
         co_return {};
     report(machine, Running, tr("Logging in"));
-    QD_CO_TRY_ASSIGN(shell, co_await m_environment.login(machine.destination, m_request.via));
+    auto shell = co_await m_environment.login(machine.destination, m_request.via);
+    // A voter that is a jump host only in place of port 7443 may be down, or want another key.
+    const bool isViaVoter = std::ranges::any_of(clusterProfiles(), [this](const auto &profile) {
+        return profile.voterVias.contains(m_request.via);
+    });
+    if (!shell && isViaVoter && isUnreachable(shell.error()))
+        shell = co_await m_environment.login(machine.destination, QString());
+    QD_CO_TRY(shell);
+    machine.host = shell->host;
+    machine.path = shell->path;
     m_shells[&machine] = *shell;
     co_return {};
 }
@@ -371,7 +493,7 @@ Task<> Run::review(Machine &machine)
         if (!found)
             co_return fail(found.error().during("Mount the backups at " + target));
     }
-    machine.warnings = *warnings;
+    machine.warnings = *warnings + networkWarnings(m_plan, machine);
     if (getsPackages && !machine.facts->isTestedDebian())
         machine.warnings << "The packages are tested only on Debian 12 and 13";
     if (m_request.minimal && isArchive(*files))
@@ -437,6 +559,10 @@ Task<> Run::installPackages(Machine &machine, QStringList files)
     }
     if (m_request.joins() && !m_request.minimal)
         script.arguments << kOptionalPackages;
+    if (m_plan.network.usesMesh)
+        script.arguments << "wireguard-tools";
+    if (m_plan.network.usesMesh && !machine.facts->hasWireGuard)
+        script.arguments << "wireguard-go";
     if (m_request.backupTarget.target.startsWith(u"sftp:"))
         script.arguments << "openssh-client";
     co_return co_await execute(machine, script);
@@ -446,37 +572,88 @@ Task<> Run::found(Machine &machine)
 {
     const bool restores = m_request.action == Action::Restore;
     report(machine, Running, restores ? tr("Restoring the backup") : tr("Creating the cluster"));
-    const Shell shell = m_shells.at(&machine);
     Script init =
         restores ? restoreScript(m_plan) : Script{kInitScript, {"--cluster-name", m_request.name}};
-    const QString wanted = machine.address.isEmpty() ? shell.host : machine.address;
-    if (machine.facts->addresses.contains(wanted))
-        init.arguments << "--address" << wanted;
+    QString address = nodeAddressOf(machine);
+    if (address.isEmpty())
+        address = machine.host;
+    // The agent finds the default route's address itself, unless its own settings name another.
+    const bool isChosen = address == machine.address || address == machine.host ||
+                          address != machine.facts->primaryAddress;
+    if (m_plan.network.usesMesh && m_plan.clusterId.isEmpty())
+        init.arguments << "--mesh"
+                       << "on";
+    else if (isChosen && machine.facts->addresses.contains(address))
+        init.arguments << "--address" << address;
+    init = withOutsideAddress(machine, init);
     QD_CO_TRY(co_await execute(machine, init));
     QD_CO_TRY(co_await probe(machine));
     report(machine, Running, tr("Pairing"));
-    if (!m_environment.profiles->store().load(m_request.name)) {
-        const Script script{kTokenScript};
-        QD_CO_TRY_ASSIGN(output, co_await shell.run(script));
-        const QString token = QString::fromUtf8(output->trimmed()).section(u'\n', -1);
-        const QString address = machine.facts->nodeAddress;
-        auto warning = co_await pair(m_environment, m_request.name, token, address, shell.via);
-        if (!warning &&
-            (warning.error().code == code::unreachable || warning.error().code == code::deadline)) {
-            machine.warnings << "Port 7443 is unreachable, so the profile uses it as a jump host";
-            warning =
-                co_await pair(m_environment, m_request.name, token, address, machine.destination);
-        }
-        QD_CO_TRY(warning);
-        if (!warning->isEmpty())
-            machine.warnings << *warning;
-    }
+    if (!m_environment.profiles->store().load(m_request.name))
+        QD_CO_TRY(co_await pairWith(machine));
     QD_CO_TRY_ASSIGN(client, co_await openProfile(m_environment, m_request.name));
     m_newClient = *client;
     m_client = client->get();
     QD_CO_TRY(co_await survey(*m_client, m_plan));
     report(machine, Done, tr("Ready"));
     co_return {};
+}
+
+/// Tries the SSH host, then the machine's own address, and then the machine as a jump host.
+Task<> Run::pairWith(Machine &machine)
+{
+    const Shell shell = m_shells.at(&machine);
+    const Script script{kTokenScript};
+    QD_CO_TRY_ASSIGN(output, co_await shell.run(script));
+    const QString token = QString::fromUtf8(output->trimmed()).section(u'\n', -1);
+    const Facts &facts = *machine.facts;
+    const QString own =
+        facts.isOnMesh && !shell.path.arrival.isEmpty() ? shell.path.arrival : facts.nodeAddress;
+    QStringList hosts{outsideAddressOf(machine, m_plan.network, own), own};
+    hosts.removeAll(QString());
+    hosts.removeDuplicates();
+    session::Profile draft{.name = m_request.name, .via = shell.via};
+    Result<QString> warning;
+    for (const QString &host : std::as_const(hosts)) {
+        draft.addresses = QStringList{host};
+        warning = co_await pair(m_environment, token, draft);
+        if (warning)
+            break;
+    }
+    if (!warning && isUnreachable(warning.error())) {
+        machine.warnings << "Port 7443 is unreachable, so the profile uses it as a jump host";
+        draft.via = machine.destination;
+        draft.voterVias = QStringList{machine.destination};
+        draft.viaIdentity = shell.identityFile;
+        warning = co_await pair(m_environment, token, draft);
+    }
+    QD_CO_TRY(warning);
+    if (!warning->isEmpty())
+        machine.warnings << *warning;
+    co_return {};
+}
+
+/// `machine` only shows the progress.
+Task<> Run::enableMesh(Machine &machine)
+{
+    const bool wasDone = machine.state == Done;
+    report(machine, Running, tr("Turning the mesh on"));
+    auto enabling = session::enableMesh(
+        *m_client, {}, [this, &machine](const QString &step) { report(machine, Running, step); });
+    QD_CO_TRY(co_await enabling);
+    QD_CO_TRY(co_await survey(*m_client, m_plan)); // the nodes have new addresses
+    report(machine, wasDone ? Done : Waiting, tr("The mesh is on"));
+    co_return {};
+}
+
+/// This computer carries the keys, because the machine may reach no voter without the mesh.
+Task<> Run::enterMesh(Machine &machine)
+{
+    const Script offer = withOutsideAddress(machine, {kMeshOfferScript});
+    QD_CO_TRY_ASSIGN(member, co_await m_shells.at(&machine).run(offer));
+    QD_CO_TRY_ASSIGN(ticket, co_await enrollInMesh(*m_client, *member));
+    const Script accept{kMeshAcceptScript, {}, *ticket};
+    co_return co_await execute(machine, accept);
 }
 
 Task<> Run::endRestore(Machine &machine)
@@ -493,11 +670,13 @@ Task<> Run::endRestore(Machine &machine)
 Task<> Run::join(Machine &machine)
 {
     report(machine, Running, tr("Joining"));
+    if (m_plan.network.usesMesh && machine.facts->clusterId != m_plan.clusterId)
+        QD_CO_TRY(co_await enterMesh(machine));
     QD_CO_TRY_ASSIGN(token, co_await invite(*m_client, m_plan.nodes, machine.isWorker));
-    Script script{kJoinScript, {}, token->toUtf8()};
+    Script script = withOutsideAddress(machine, {kJoinScript, {}, token->toUtf8()});
     if (machine.isWorker)
         script.arguments << "--worker";
-    if (!machine.address.isEmpty())
+    if (!machine.address.isEmpty() && !m_plan.network.usesMesh)
         script.arguments << "--address" << machine.address;
     QD_CO_TRY(co_await execute(machine, script));
     report(machine, Done, tr("Ready"));

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "console/client/provision/cluster_steps.h"
+#include "console/client/provision/network.h"
 
 #include <map>
 
@@ -47,15 +48,24 @@ private:
     Result<QStringList> packageFiles(const Machine &machine) const;
     Result<void> listMachines();
     Task<> checkCluster();
+    Task<> checkNetwork();
     Task<> grow();
+    Task<> pairWith(Machine &machine);
+    Task<> enterMesh(Machine &machine);
+    QString nodeAddressOf(const Machine &machine) const;
+    Script withOutsideAddress(const Machine &machine, Script script) const;
+    QList<session::Profile> clusterProfiles() const;
+    Result<void> updateProfiles();
 
     Task<> logIn(Machine &machine);
     Task<> probe(Machine &machine);
+    Task<> contactHub(Machine &machine);
     Task<> review(Machine &machine);
     Task<> install(Machine &machine);
     Task<> installPackages(Machine &machine, QStringList files);
     Task<> installArchive(Machine &machine, QString path);
     Task<> found(Machine &machine);
+    Task<> enableMesh(Machine &machine);
     Task<> endRestore(Machine &machine);
     Task<> join(Machine &machine);
     Task<> upgrade(Machine &machine);
@@ -68,6 +78,7 @@ private:
     session::Client *m_client;
     std::map<const Machine *, Shell> m_shells;
     Machine *m_founder = nullptr;
+    Reachability m_reachability;
     QByteArray m_repositoryKey;
     QList<HealthProblem> m_problems; ///< before an upgrade
 };

@@ -5,7 +5,31 @@
 /// standard input. Each script can be repeated after an interruption.
 namespace qd::provision {
 
-inline constexpr const char *kProbeScript = R"sh(
+/// Prints the IPv4 address from which the machine would reach $1. It sends nothing, and needs no
+/// iproute2.
+#define QD_SOURCE_FOR                                                                              \
+    "source_for() (\n"                                                                             \
+    "    exec 3<>/dev/udp/$1/9\n"                                                                  \
+    "    inode=$(stat -Lc %i /proc/self/fd/3)\n"                                                   \
+    "    hex=$(grep -E \" $inode [0-9]+ \\w{16} \" /proc/net/udp | cut -d: -f2) &&\n"              \
+    "        printf %d.%d.%d.%d 0x${hex:7:2} 0x${hex:5:2} 0x${hex:3:2} 0x${hex:1:2}\n"             \
+    ")"
+
+/// Arguments: each ADDRESS:PORT of another machine's sshd. Prints a Contact for each.
+inline constexpr const char *kContactScript = QD_SOURCE_FOR R"sh(
+set +e
+exec 2>/dev/null
+contact() {
+    key=$(test "$2" = 0 || timeout 4 ssh-keyscan -T 3 -t ed25519 -p "$2" "$1" | grep -o 'AAAA.*')
+    test "$key" || port=$(timeout 3 bash -c ': <>"/dev/tcp/$0/7443" && echo open' "$1" 2>&1 |
+        grep -Eom1 'open|refused')
+    hardware=$(grep "^$1 .* 0x2 " /proc/net/arp | grep -Eom1 '(..:){5}..')
+    echo "contact,$1,$(source_for "$1"),$port,$hardware,$key"
+}
+for target; do contact "${target%:*}" "${target##*:}" & done
+wait)sh";
+
+inline constexpr const char *kProbeScript = QD_SOURCE_FOR R"sh(
 exec 2>/dev/null
 version() { dpkg-query -Wf '${Status} ${Version}' "$1" | sed -n 's/.* ok installed //p'; }
 local_addresses() { grep -B1 '32 host' /proc/net/fib_trie | grep -oP -- '-- \K(?!127\.).*'; }
@@ -16,6 +40,11 @@ system=$(. /etc/os-release; echo "$ID $VERSION_ID")
 architecture=$(dpkg --print-architecture || uname -m | sed 's/x86_64/amd64/; s/aarch64/arm64/')
 missing=$(for name in apt-get tar gzip find mount; do hash $name || printf '%s ' $name; done)
 addresses=$(hostname -I || local_addresses | sort -u | tr '\n' ' ')
+primary=$(source_for 192.0.2.1)
+hardware=$(cat /sys/class/net/*/address | sort -u | head -500 | tr '\n' ' ')
+hostKey=$(cut -d' ' -f2 /etc/ssh/ssh_host_ed25519_key.pub)
+wireguard=$({ test -d /sys/module/wireguard || modprobe -nq wireguard; } && echo yes)
+mesh=$(test -e /sys/class/net/qd-mesh && echo yes)
 archive=$(cat /opt/quarterdeck/current/lib/quarterdeck/version)
 agent=$(version quarterdeck-agent)
 cli=$(version quarterdeck-cli)
@@ -97,6 +126,8 @@ inline constexpr const char *kEndRestoreScript = "rm -f /var/lib/quarterdeck/pro
 /// Argument: a backup target that is a directory.
 inline constexpr const char *kFindBackupsScript = R"(ls -d "$1/cluster/config")";
 
+inline constexpr const char *kMeshOfferScript = "quarterdeckd mesh offer";
+inline constexpr const char *kMeshAcceptScript = "quarterdeckd mesh accept";
 inline constexpr const char *kJoinScript = R"(quarterdeckd join --start "$@" -)";
 inline constexpr const char *kTokenScript = "quarterdeckd token --kind console --role admin";
 inline constexpr const char *kReloadScript =

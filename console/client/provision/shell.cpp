@@ -7,6 +7,7 @@
 #include "shared/async/timeout.h"
 
 #include <QFileInfo>
+#include <QHostInfo>
 #include <QRegularExpression>
 
 namespace qd::provision {
@@ -137,6 +138,29 @@ ssh::Prompter reusingPassword(const ssh::Prompter &ask, const std::shared_ptr<Ss
         };
 }
 
+/// `user` is without sudo, which would drop the variable.
+Task<SshPath> tracePath(Account user, ssh::Target target)
+{
+    const Script script{"echo; echo $SSH_CONNECTION"};
+    QD_CO_TRY_ASSIGN(output, co_await runScript(user, script));
+    const QStringList words = QString::fromUtf8(*output).section(u'\n', -2, -2).split(u' ');
+    SshPath path{
+        {}, target.port, QHostAddress(words.value(2)).toString(), words.value(3).toUShort()};
+    // Looking up an IP address would wait for its reverse record.
+    if (const QHostAddress ip(target.host); !ip.isNull()) {
+        path.dialled << ip.toString();
+        co_return path;
+    }
+    auto resolving = fromCallback<QHostInfo>([&](const auto &done) {
+        QHostInfo::lookupHost(
+            target.host, user.session.get(), [done](const QHostInfo &info) { done(info); });
+    });
+    QD_CO_TRY_ASSIGN(info, co_await resolving);
+    for (const QHostAddress &ip : info->addresses()) // none, if only a jump host knows the name
+        path.dialled << ip.toString();
+    co_return path;
+}
+
 Task<Shell>
 logIn(ssh::Prompter prompter, std::shared_ptr<SshOptions> options, QString destination, QString via)
 {
@@ -150,8 +174,9 @@ logIn(ssh::Prompter prompter, std::shared_ptr<SshOptions> options, QString desti
     QD_CO_TRY(target);
     target->prompter = reusingPassword(prompter, options);
     target->asksForPassword = true;
+    QString file;
     if (!options->identityFile.isEmpty()) {
-        QString file = ssh::fullPath(options->identityFile);
+        file = QFileInfo(ssh::fullPath(options->identityFile)).absoluteFilePath();
         if (file.endsWith(u".pub") && QFileInfo::exists(file.chopped(4)))
             file.chop(4);
         target->identityFiles = QStringList{file};
@@ -170,7 +195,8 @@ logIn(ssh::Prompter prompter, std::shared_ptr<SshOptions> options, QString desti
         [&](const auto &done) { user.session->logIn(user.session.get(), done); });
     QD_CO_TRY(co_await opening);
     QD_CO_TRY_ASSIGN(root, co_await becomeRoot(user, *target, options));
-    co_return Shell{std::bind_front(runScript, *root), target->host, via};
+    QD_CO_TRY_ASSIGN(path, co_await tracePath(user, *target));
+    co_return Shell{std::bind_front(runScript, *root), target->host, via, file, *path};
 }
 
 } // namespace

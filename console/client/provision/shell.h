@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "console/client/provision/plan.h"
 #include "console/client/ssh/prompt.h"
 #include "shared/async/task.h"
 
@@ -21,8 +22,10 @@ struct Script {
 struct Shell {
     /// Returns the end of standard output. If the script fails, the error has its last lines.
     std::function<Task<QByteArray>(const Script &)> run;
-    QString host; ///< after the SSH configuration has been applied
-    QString via;  ///< the jump host in use
+    QString host;         ///< after the SSH configuration has been applied
+    QString via;          ///< the jump host in use
+    QString identityFile; ///< the absolute path of SshOptions::identityFile
+    SshPath path;
 };
 
 /// Logins may prompt, so run one at a time.

@@ -30,6 +30,8 @@ Result<Profile> readProfile(const QString &path)
     out.authority = json.value(QLatin1String("authority")).toString().toLatin1();
     out.certificate = json.value(QLatin1String("certificate")).toString().toLatin1();
     out.via = json.value(QLatin1String("via")).toString();
+    out.voterVias = json.value(u"voterVias").toVariant().toStringList();
+    out.viaIdentity = json.value(u"viaIdentity").toString();
     if (out.name.isEmpty() || out.authority.isEmpty() || out.certificate.isEmpty())
         return fail(code::corrupt, QStringLiteral("%1 is not a profile.").arg(path));
     return out;
@@ -95,6 +97,10 @@ Result<void> ProfileStore::update(const Profile &profile)
         {QStringLiteral("certificate"), QString::fromLatin1(profile.certificate)}};
     if (!profile.via.isEmpty())
         json.insert(QStringLiteral("via"), profile.via);
+    if (!profile.voterVias.isEmpty())
+        json.insert(u"voterVias", QJsonArray::fromStringList(profile.voterVias));
+    if (!profile.viaIdentity.isEmpty())
+        json.insert(u"viaIdentity", profile.viaIdentity);
     return writePrivately(file(profile.name), QJsonDocument(json).toJson());
 }
 

@@ -19,6 +19,9 @@ struct Profile {
     QByteArray authority;   ///< PEM
     QByteArray certificate; ///< PEM
     QString via;            ///< SSH jump host as "[user@]host[:port]"; empty: none
+    /// If the voters themselves serve as jump hosts: all of them, to try when `via` is down.
+    QStringList voterVias = {};
+    QString viaIdentity = {}; ///< the only SSH key for the jump hosts; empty: as configured
     bool operator==(const Profile &) const = default;
 };
 

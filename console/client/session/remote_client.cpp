@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/client/session/remote_client.h"
 
+#include "console/client/session/node_addresses.h"
 #include "console/client/session/pairing.h"
 #include "console/client/session/refusal.h"
 #include "console/client/session/remote_stream.h"
@@ -128,13 +129,16 @@ void RemoteClient::connected(const QString &address, const rpc::Dialled &dialled
     // Copied first: who hears that we are connected may subscribe, and that one starts by itself.
     const QList<QPointer<RemoteSubscription>> waiting(
         m_subscriptions.cbegin(), m_subscriptions.cend());
+    learnAddresses(); // before the calls of a short command, which would not wait for it
+    if (!m_connection)
+        return;
     setState(State::Connected);
     for (const auto &subscription : waiting) {
         if (m_connection && subscription)
             start(*subscription);
     }
     if (m_connection)
-        learnAddresses();
+        learnAddressesOfOldAgent();
 }
 
 void RemoteClient::lost(const Error &why)
@@ -158,25 +162,50 @@ void RemoteClient::lost(const Error &why)
 void RemoteClient::learnAddresses()
 {
     m_connection->call(
+        api::kNodeAddresses.name, api::toMap(api::NodeAddressQuery{.votersOnly = true}), 10'000,
+        [self = QPointer<RemoteClient>(this)](const Result<QCborMap> &answer) {
+            if (self && (answer || answer.error().code == code::notFound))
+                self->takeAddressBook(answer);
+        });
+}
+
+void RemoteClient::takeAddressBook(const Result<QCborMap> &answer)
+{
+    m_isOldAgent = !answer;
+    if (const auto book =
+            api::fromCbor<api::Items<api::NodeAddresses>>(answer.value_or(QCborMap())))
+        addAddresses(controlAddresses(book->items, splitAddress(m_connectedTo).first));
+}
+
+void RemoteClient::learnAddressesOfOldAgent()
+{
+    m_connection->call(
         QStringLiteral("node.list"), {}, 10'000,
         [self = QPointer<RemoteClient>(this)](const Result<QCborMap> &answer) {
-            if (!self || !answer)
+            if (!self || !answer || !self->m_isOldAgent)
                 return;
             const auto nodes = codec::listFromCbor<Node>(*answer, QStringLiteral("items"));
             if (!nodes)
                 return;
-            const qsizetype before = self->m_addresses.size();
+            QStringList voters;
             for (const Node &node : *nodes) {
-                const bool known = std::any_of(
-                    self->m_addresses.cbegin(), self->m_addresses.cend(), [&](const QString &a) {
-                        return splitAddress(a) == splitAddress(node.address);
-                    });
-                if (!known && !node.worker && !node.address.isEmpty())
-                    self->m_addresses.append(node.address);
+                if (!node.worker)
+                    voters.append(node.address);
             }
-            if (self->m_addresses.size() != before)
-                Q_EMIT self->addressesLearnt(self->m_addresses);
+            self->addAddresses(voters);
         });
+}
+
+void RemoteClient::addAddresses(const QStringList &addresses)
+{
+    const qsizetype before = m_addresses.size();
+    for (const QString &address : addresses) {
+        if (!address.isEmpty() &&
+            std::ranges::count(m_addresses, splitAddress(address), splitAddress) == 0)
+            m_addresses.append(address);
+    }
+    if (m_addresses.size() != before)
+        Q_EMIT addressesLearnt(m_addresses);
 }
 
 void RemoteClient::routeFrame(const QCborMap &frame)
@@ -220,11 +249,15 @@ RemoteClient::call(const QString &method, const QCborMap &params, const CallOpti
     if (!m_connection)
         return finishedCall(fail(code::unreachable, QStringLiteral("Not connected to a cluster.")));
     if (method == u"node.remove") // that node's address may be the only one known so far
-        learnAddresses();
+        m_isOldAgent ? learnAddressesOfOldAgent() : learnAddresses();
     const auto promise = std::make_shared<QPromise<Result<QCborMap>>>();
     promise->start();
     const QFuture<Result<QCborMap>> future = promise->future();
-    const auto settle = [promise](const Result<QCborMap> &result) {
+    const auto settle = [promise, self = QPointer(this),
+                         isAddressBook = method == QLatin1String(api::kNodeAddresses.name)](
+                            const Result<QCborMap> &result) {
+        if (isAddressBook && result && self)
+            self->takeAddressBook(result);
         promise->addResult(result);
         promise->finish();
     };

@@ -34,7 +34,7 @@ public:
     ~RemoteClient() override;
 
     void connectToCluster();
-    /// All addresses that are known by now: those given, then those learnt from node.list.
+    /// All addresses that are known by now: those given, then those learnt from the cluster.
     QStringList addresses() const { return m_addresses; }
     QString connectedTo() const { return m_connectedTo; }
     const rpc::Tunnel &tunnel() const { return m_setup.tunnel; }
@@ -68,6 +68,9 @@ private:
     void lost(const Error &why);
     void pauseThenRetry();
     void learnAddresses();
+    void learnAddressesOfOldAgent();
+    void takeAddressBook(const Result<QCborMap> &answer);
+    void addAddresses(const QStringList &addresses);
     void routeFrame(const QCborMap &frame);
     void start(RemoteSubscription &subscription);
 
@@ -76,6 +79,7 @@ private:
     qsizetype m_next = 0;   ///< whose turn it is
     qsizetype m_failed = 0; ///< attempts since the last success
     QString m_connectedTo;
+    bool m_isOldAgent = false; ///< it does not serve node.addresses
     State m_state = State::Disconnected;
     QCborMap m_welcome;
     std::shared_ptr<rpc::Connection> m_connection;

@@ -12,11 +12,15 @@ class JumpHost;
 
 namespace qd::session {
 
+struct Profile;
+
 /// How a cluster is reached: directly, or through an SSH jump host. Copies share one SSH session.
 class Route {
 public:
     /// `via` is "[user@]host[:port]", or empty for a direct route. code::badInput if malformed.
     static Result<Route> create(const QString &via, const ssh::Prompter &prompter);
+    /// Through the first of the profile's jump hosts that can be reached.
+    static Result<Route> of(const Profile &profile, const ssh::Prompter &prompter);
 
     const QString &via() const { return m_via; }
     /// For rpc::Target; empty for a direct route.
@@ -27,7 +31,7 @@ public:
 
 private:
     QString m_via;
-    std::shared_ptr<ssh::JumpHost> m_jumpHost;
+    std::shared_ptr<QList<std::shared_ptr<ssh::JumpHost>>> m_jumpHosts; ///< the first is in use
 };
 
 } // namespace qd::session

@@ -3,7 +3,6 @@
 
 #include "console/client/ssh/authenticator.h"
 #include "console/client/ssh/bridge.h"
-#include "console/client/ssh/client_config.h"
 #include "shared/base/host_port.h"
 
 #include <QNetworkProxy>
@@ -60,15 +59,6 @@ Error forwardingError(const QString &jumpHost, const QString &address, const QSt
 }
 
 } // namespace
-
-Result<std::shared_ptr<JumpHost>>
-JumpHost::create(const QString &destination, const Prompter &prompter)
-{
-    return resolveDestination(destination).map([&prompter](Target target) {
-        target.prompter = prompter;
-        return std::make_shared<JumpHost>(std::move(target));
-    });
-}
 
 JumpHost::JumpHost(Target target)
     : m_target(std::move(target))

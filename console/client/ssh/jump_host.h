@@ -19,9 +19,6 @@ class JumpHost : public QObject {
 public:
     using Done = std::function<void(const Result<void> &)>;
 
-    /// `destination` is "[user@]host[:port]"; the host may be an alias from ~/.ssh/config.
-    static Result<std::shared_ptr<JumpHost>>
-    create(const QString &destination, const Prompter &prompter);
     explicit JumpHost(Target target);
     /// A session for run(), whose messages call the server a machine. `via` may be null.
     JumpHost(Target target, std::shared_ptr<JumpHost> via);

@@ -3,6 +3,7 @@
 
 #include "console/client/kube/client.h"
 #include "console/client/session/calls.h"
+#include "console/client/session/node_addresses.h"
 #include "console/client/session/remote_client.h"
 #include "shared/base/host_port.h"
 #include "shared/base/invalid.h"
@@ -57,6 +58,7 @@ Result<void> checkConfined(const Request &request)
 Task<QJsonArray> requireCurrentVoters(session::Client &client)
 {
     QJsonArray hosts;
+    QD_CO_TRY_ASSIGN(book, co_await session::readAddressBook(client));
     QD_CO_TRY_ASSIGN(nodes, co_await fromFuture(session::call(client, api::kNodeList)));
     for (const Node &node : nodes->items) {
         if (node.worker || node.role == Node::Role::Proxy)
@@ -67,7 +69,7 @@ Task<QJsonArray> requireCurrentVoters(session::Client &client)
             co_return fail(reply.error().during(node.name + " must be running and up to date"));
         QD_CO_TRY(reply);
         QD_CO_TRY_ASSIGN(address, parseHostPort(node.address, rpc::kControlPort));
-        hosts.append(address->host);
+        hosts.append(session::reachableHost(*book, {address->host}));
     }
     co_return hosts;
 }
@@ -192,8 +194,14 @@ QString addressOf(const session::Client &client)
     return remote ? remote->connectedTo() : QStringLiteral("localhost");
 }
 
-Task<Invitation> invite(session::Client &client, Request request)
+Task<Invitation> invite(session::Client &client, Request request, QString connectedTo)
 {
+    if (request.address.isEmpty()) {
+        QD_CO_TRY_ASSIGN(book, co_await session::readAddressBook(client));
+        QD_CO_TRY_ASSIGN(own, parseHostPort(connectedTo, rpc::kControlPort));
+        const QString host = session::reachableHost(*book, {own->host});
+        request.address = host == own->host ? connectedTo : formatHostPort(host, own->port);
+    }
     QD_CO_TRY_ASSIGN(node, parseHostPort(request.address, rpc::kControlPort));
     if (!request.namespaces.isEmpty())
         co_return co_await inviteConfined(client, request, node->host);

@@ -39,7 +39,8 @@ QJsonObject kubeconfigOf(
     const QString &ns = {});
 /// The address that `client` is connected to.
 QString addressOf(const session::Client &client);
-Task<Invitation> invite(session::Client &client, Request request);
+/// The request's address defaults to `connectedTo`, or to that node's outside address.
+Task<Invitation> invite(session::Client &client, Request request, QString connectedTo);
 Task<api::Items<ConfinedUser>> listConfined(session::Client &client);
 Task<> revokeConfined(session::Client &client, QString name);
 

@@ -75,6 +75,10 @@ void ApplicationsModel::follow(session::Client *client)
     connect(session()->staleness(), &StalenessModel::changed, m_rows, invalidator());
     if (kubeclient::openContextOf(*client))
         return watchKubernetes();
+    session::readAddressBook(*client).spawn(m_rows, [this](const auto &book) {
+        m_addressBook = book.value_or(m_addressBook);
+        invalidate();
+    });
     // If the agent cannot tell, the first pod does.
     fromFuture(session::call(*client, api::kKubeEndpoint)).spawn(m_rows, [this](const auto &reply) {
         if (reply && reply->active)
@@ -175,6 +179,7 @@ void ApplicationsModel::regroup()
 {
     ApplicationGrouping grouping;
     grouping.diagnoses = m_diagnoses;
+    grouping.addressBook = m_addressBook;
     grouping.ingress = m_ingress.rows.value("ingress");
     grouping.routes = m_routes.rows.values();
     grouping.certificates = m_certificates.rows;

@@ -73,6 +73,7 @@ private:
     QMap<QString, ApplicationGroup> m_groups;
     QVariantMap m_current;
     QStringList m_failures;
+    session::AddressBook m_addressBook;
 };
 
 } // namespace qd::models

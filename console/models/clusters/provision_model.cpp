@@ -134,7 +134,8 @@ void ProvisionModel::begin(const QVariantMap &form)
         .force = form.value("force").toBool(),
         .backupTarget = *target,
         .backupId = text("backupId"),
-        .holds = form.value("holds").toBool()};
+        .holds = form.value("holds").toBool(),
+        .mesh = text("mesh")};
     if (request.joins()) { // proposes three voters, or one if there cannot be three
         const qsizetype present = client ? session()->nodes()->voterCount() : 0;
         const qsizetype voters =

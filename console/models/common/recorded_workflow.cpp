@@ -124,6 +124,7 @@ ScriptCall provisioningCall(const provision::Plan &plan, const QString &identity
         {"force", wish.force},
         {"backupId", wish.backupId},
         {"holds", wish.holds},
+        {"mesh", wish.mesh},
         {"backupTarget", withoutDefaults(api::toMap(wish.backupTarget).toJsonObject())}};
     return {
         "provision." + verbs[int(wish.action)], withoutDefaults(request),

@@ -27,9 +27,8 @@ Task<QCborMap> inviteUser(session::Client &client, QCborMap parameters)
     auto request = api::fromCbor<users::Request>(parameters);
     QD_CO_TRY(request);
     const auto *const guarded = qobject_cast<GuardedClient *>(&client);
-    if (request->address.isEmpty())
-        request->address = users::addressOf(guarded ? guarded->inner() : client);
-    QD_CO_TRY_ASSIGN(invitation, co_await users::invite(client, *request));
+    const QString connectedTo = users::addressOf(guarded ? guarded->inner() : client);
+    QD_CO_TRY_ASSIGN(invitation, co_await users::invite(client, *request, connectedTo));
     co_return api::toMap(*invitation);
 }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "join_invitation.h"
 
+#include "console/client/session/node_addresses.h"
 #include "shared/async/while_alive.h"
 
 namespace qd::models {
@@ -22,8 +23,18 @@ void JoinInvitation::issue(const QString &peer)
         .clusterToken(m_forWorkers ? QStringLiteral("worker") : QStringLiteral("node"))
         .then(whileAlive(
             this, [this, peer, round = m_round](const Result<session::IssuedToken> &issued) {
-                if (round == m_round)
-                    take(peer, issued);
+                if (round != m_round)
+                    return;
+                session::readAddressBook(*m_client).spawn(this, [=, this](const auto &book) {
+                    // A machine enters a mesh from outside, through any voter that it reaches.
+                    const bool hasMesh = book && book->value(0).onMesh;
+                    if (round == m_round)
+                        take(
+                            hasMesh
+                                ? session::controlAddresses(*book, book->first().host()).join(u',')
+                                : peer,
+                            issued);
+                });
             }));
 }
 

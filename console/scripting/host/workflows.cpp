@@ -242,7 +242,8 @@ Result<Workflow> prepareProvisioning(
         .force = request["force"].toBool(),
         .backupTarget = *target,
         .backupId = stringAt(request, "backupId"),
-        .holds = request["holds"].toBool()};
+        .holds = request["holds"].toBool(),
+        .mesh = stringAt(request, "mesh")};
     QD_TRY(require(!wish.machines.isEmpty() || !wish.workers.isEmpty(), "Name the machines"));
     for (const QString &host :
          wish.machines + wish.workers + wish.via.split(u',', Qt::SkipEmptyParts))

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/ui/terminal/shell_list.h"
 
+#include "console/client/session/node_addresses.h"
 #include "console/ui/terminal/node_shell.h"
 
 namespace qd::terminal {
@@ -60,8 +61,16 @@ void ShellList::openOnNode(const QString &node, const QString &unit)
 void ShellList::openSsh(const QString &host)
 {
     const std::optional<Node> node = findNode(host.isEmpty() ? session()->nodeName() : host);
-    addSsh(node ? node->address : host, node ? node->name : host)->open();
-    Q_EMIT opened();
+    const auto open = [this, node, host](const Result<session::AddressBook> &book) {
+        const QString address = node ? node->address : host;
+        addSsh(book ? session::reachableHost(*book, {address}) : address, node ? node->name : host)
+            ->open();
+        Q_EMIT opened();
+    };
+    if (node && m_client != nullptr)
+        session::readAddressBook(*m_client).spawn(this, open);
+    else
+        open({});
 }
 
 ShellTab *ShellList::addSsh(const QString &address, const QString &name)

@@ -46,7 +46,7 @@ void RemoteConnector::prepare(const QString &profile, const Done &done)
     const auto chosen = m_profiles->choose(profile);
     if (!chosen)
         return done(fail(chosen.error()));
-    const auto route = session::Route::create(chosen->via, m_prompter);
+    const auto route = session::Route::of(*chosen, m_prompter);
     if (!route)
         return done(fail(route.error()));
     preparation->route = *route;

@@ -112,7 +112,7 @@ Result<QCborMap> ServerSession::hello(const Call &call)
                 .arg(kProtocol)
                 .arg(version));
     m_greeted = true;
-    return QCborMap{
+    QCborMap welcome{
         {QStringLiteral("version"), kProtocol},
         {QStringLiteral("cluster"),
          QCborMap{
@@ -123,6 +123,12 @@ Result<QCborMap> ServerSession::hello(const Call &call)
              {QStringLiteral("id"), m_about.nodeId}, {QStringLiteral("name"), m_about.nodeName}}},
         {QStringLiteral("role"), security::roleName(m_caller.role)},
         {QStringLiteral("features"), QCborArray{}}};
+    // The connection's ends as the agent sees them, which shows a new node whether there is NAT.
+    if (m_caller.identity.kind == security::Identity::Kind::Nobody) {
+        welcome[QStringLiteral("from")] = m_connection->socket().peerAddress().toString();
+        welcome[QStringLiteral("to")] = m_connection->socket().localAddress().toString();
+    }
+    return welcome;
 }
 
 void ServerSession::begin(const CallPtr &call)

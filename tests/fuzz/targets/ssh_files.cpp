@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/client/provision/plan.h"
+#include "console/client/provision/network.h"
 #include "console/client/ssh/agent_filter.h"
 #include "console/client/ssh/client_config.h"
 #include "console/client/ssh/known_hosts.h"
@@ -46,6 +46,10 @@ Finding parseSshFiles(const QByteArray &input)
     const auto machine = provision::Machine::parse(QString::fromUtf8(input));
     if (machine && (machine->destination.startsWith(u'-') || machine->destination.contains(u' ')))
         return {"a destination is not one word", {}};
+    for (const provision::Contact &contact : provision::parseContacts(input)) {
+        if (contact.source.startsWith(u'-') || contact.source.contains(u'/'))
+            return {"a contact's source is not an address", {}};
+    }
     const ssh::KeySelection selection{{"key"}, true};
     const QByteArray selected = ssh::selectAgentKeys(input, selection);
     if (selected.size() > input.size() || ssh::selectAgentKeys(selected, selection) != selected)
@@ -61,6 +65,7 @@ QByteArrayList sshFileSeeds()
         "[jump]:2222,!other ssh-ed25519 " + kKey + " comment\n|1|c2FsdA==|aGFzaA== ssh-rsa AAAA\n",
         "@cert-authority *.example ssh-ed25519 " + kKey + "\n# comment\nju?p ssh-ed25519 " + kKey,
         QByteArray::fromHex("0c 00000002 00000001 78 00000000 00000003 6b6579 00000001 63"),
+        "contact,10.0.0.1,10.0.0.2,refused,02:00:00:00:00:01,AAAA\n",
         "ann@[fd00::1]:22=10.0.0.1",
         "name=a\ntime=1\nvoter={\"clusterId\": \"c\"}\nid=" + QByteArray(32, 'a'),
         "Host j* !x\n HostName=%h.example\n IdentityFile \"~/a b\"\n ProxyJump a,u@b:2\n",

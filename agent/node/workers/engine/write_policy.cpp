@@ -13,6 +13,7 @@
 #include "agent/network/overlay/engine/lease.h"
 #include "agent/node/events/engine/segment.h"
 #include "agent/node/events/log_writer.h"
+#include "agent/operations/outside/record.h"
 #include "agent/operations/volumes/engine/replica_report.h"
 #include "agent/operations/volumes/engine/usage_report.h"
 #include "agent/store/v2/tree.h"
@@ -167,6 +168,8 @@ bool WriteCheck::isAllowed()
                fits(volumes::kReplicaFormat.maxBytes);
     if (key == mesh::memberKey(m_id))
         return allowsMeshMember();
+    if (key == outside::recordKey(m_id))
+        return fits(outside::kRecordFormat.maxBytes);
     if (key == volumes::usageKey(m_id))
         return fits(volumes::kUsageFormat.maxBytes);
     if (pathBelow(trash::itemDirectory(m_id), key).size() == 1)

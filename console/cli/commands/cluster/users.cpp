@@ -15,12 +15,12 @@ Task<> inviteUser(Invocation &run)
     if (!ttl)
         co_return {};
     const Values &values = run.values();
-    users::Request request{values.text("NAME"), "viewer", {}, *ttl, users::addressOf(run.client())};
+    users::Request request{values.text("NAME"), "viewer", {}, *ttl, values.text("address")};
     request.role = values.has("role") ? values.text("role") : request.role;
-    request.address = values.has("address") ? values.text("address") : request.address;
+    const QString connectedTo = users::addressOf(run.client());
     if (values.has("namespace"))
         request.namespaces = values.all("namespace").join(u',').split(u',');
-    QD_CO_TRY_ASSIGN(invitation, co_await users::invite(run.client(), request));
+    QD_CO_TRY_ASSIGN(invitation, co_await users::invite(run.client(), request, connectedTo));
     run.succeed(api::toMap(*invitation).toJsonObject(), invitation->text);
     co_return {};
 }

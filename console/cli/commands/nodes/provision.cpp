@@ -27,7 +27,8 @@ provision::Request provisionRequest(Action action, const Values &values)
         .minimal = values.has("minimal"),
         .force = values.has("force"),
         .backupId = values.text("backup"),
-        .holds = values.has("hold")};
+        .holds = values.has("hold"),
+        .mesh = values.text("mesh")};
 }
 
 void reportMachines(Invocation &run, const provision::Plan &plan, const Result<void> &result)
@@ -68,6 +69,15 @@ bool confirmDeparture(Invocation &run, const provision::Plan &plan)
         return confirmLosses(run, losses, "Replace the node?");
     const QString question = "Delete the data of " + plan.request.machines.join(", ") + u'?';
     return losses.isEmpty() ? confirmAtPrompt(run, question) : confirmLosses(run, losses, question);
+}
+
+bool confirmMesh(Invocation &run, const provision::Plan &plan)
+{
+    if (plan.request.founds() || plan.network.reason.isEmpty() || plan.request.mesh == u"on")
+        return true;
+    return confirmLosses(
+        run, {"The cluster needs the WireGuard mesh, because " + plan.network.reason},
+        "Turn it on, and restart each node's agent?");
 }
 
 void provisionMachines(Action action, Invocation &run)
@@ -116,7 +126,9 @@ void provisionMachines(Action action, Invocation &run)
             if (run.values().has("verbose"))
                 run.out().note(visible(machine.name()) + "| " + line);
         });
-    const auto approves = [&run, job] { return confirmDeparture(run, job->plan()); };
+    const auto approves = [&run, job] {
+        return confirmMesh(run, job->plan()) && confirmDeparture(run, job->plan());
+    };
     const TaskHandle task =
         (isDry ? job->check() : job->apply(approves)).spawn(job, [&run, job](const auto &result) {
             reportMachines(run, job->plan(), result);
@@ -136,6 +148,7 @@ QList<Option> provisionOptions(Action action)
         {restores, {"hold", {}, "for a rehearsal: do not start units, pods and automations"}},
         {action == Action::Create, {"name", "NAME", "cluster and profile (default: quarterdeck)"}},
         {grows, {"worker", "MACHINE", "a machine that joins as a worker; may be repeated"}},
+        {joins, {"mesh", "on|off", "connect the nodes by WireGuard (default: where needed)"}},
         {installs,
          {"packages", "SOURCE", "directory, or apt URL (default: bundled archives, or apt)"}},
         {installs, {"key", "FILE", "public key of the apt repository"}},
@@ -147,7 +160,7 @@ QList<Option> provisionOptions(Action action)
           {},
           action == Action::Upgrade ? "also upgrade a degraded cluster"
                                     : "give up stuck workloads and a dead node's volumes"}},
-        {!installs || restores || action == Action::Replace,
+        {action != Action::Create && action != Action::Upgrade,
          {"yes", {}, "do not ask for confirmation"}},
         {true, {"ssh-user", "USER", "root, or a user with sudo (default: as ssh chooses)"}},
         {true, {"via", "HOST", "SSH jump host, as [user@]host[:port]"}},

@@ -7,6 +7,7 @@
 #include "console/client/applications/applications.h"
 #include "console/client/definition/workloads.h"
 #include "console/client/project/selection.h"
+#include "console/client/session/node_addresses.h"
 #include "shared/base/host_port.h"
 #include "shared/formats/kube/image_pins.h"
 #include "shared/formats/kube/pod.h"
@@ -131,11 +132,14 @@ Task<> composePort(Invocation *run, compose::Project project)
     QD_CO_TRY_ASSIGN(
         pod, co_await client.get(kube::resourceOf(kube::Kind::Pod), project.ns, names->first()));
     QD_CO_TRY_ASSIGN(published, co_await client.list(kube::resourceOf(kube::Kind::Service), query));
+    const auto book = co_await session::readAddressBook(run->client());
     QStringList found;
     const auto add = [&](const QJsonObject &port, const char *inner, const char *outer,
                          QString host) {
         if (host.isEmpty())
             host = kube::stringAt(*pod, "status.hostIP");
+        if (book) // a confined user cannot read it
+            host = session::reachableHost(*book, {host});
         if (port[inner].toInt() == values.number("PORT", 0) && port.contains(outer) &&
             (port["protocol"] == "UDP") == (values.text("protocol") == u"udp"))
             found += formatHostPort(host, quint16(port[outer].toInt()));
