@@ -100,6 +100,7 @@ class Writers(contextlib.ExitStack):
 
 
 class ReplicatedCase(HostCase):
+    CLAIM = CLAIM
     acknowledged: set[int]
 
     @classmethod
@@ -144,7 +145,7 @@ class ReplicatedCase(HostCase):
     def volume(self) -> dict[str, Any]:
         host = next(host for host in self.cluster.voters if host.is_on)
         rows = json.loads(host.output("qdctl volume list --json 2>/dev/null"))["items"]
-        return next((row for row in rows if row["claim"] == CLAIM), {})
+        return next((row for row in rows if row["claim"] == self.CLAIM), {})
 
     def await_copies(self) -> tuple[KernelHost, KernelHost, KernelHost]:
         """The primary, its peer and the third host, once both copies are current."""

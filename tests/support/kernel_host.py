@@ -11,6 +11,7 @@ import uuid
 from pathlib import Path
 
 from qdtest import wait_for
+from routers import Network
 from stock_host import COMMAND_TIMEOUT, ENVIRONMENT, GATEWAY, Host, Site, log
 from user_mode_kernel import build_preload
 
@@ -21,9 +22,7 @@ DATA_SECTORS = 4 << 21
 # The volumes have a disk of their own behind the device mapper, so that a test can break or fill it.
 FILES = {
     "/usr/local/lib/test-boot": f"""
-ip link set eth0 up
-ip address add "$(cat /etc/address)/24" dev eth0
-ip route add default via {GATEWAY}
+. /usr/local/lib/test-network
 dmsetup create data --table '0 {DATA_SECTORS} linear /dev/ubdb 0'
 mount --mkdir=0700 /dev/dm-0 {DATA_DIRECTORY}
 """,
@@ -65,20 +64,25 @@ def prepare_template(template: Host) -> None:
 class KernelHost(Host):
     """It has no `root`; use write() and commands. Its hostfs is a directory that the site's hosts share."""
 
-    def __init__(self, site: Site, number: int, template: Host, kernel: Path) -> None:
+    def __init__(self, site: Site, number: int, template: Host, kernel: Path, network: Network | None = None) -> None:
+        """Without a network, it is on the site's bridge."""
         self.name = f"node-{number}"
-        self.address = f"10.0.0.{10 + number}"
+        self.number = number
+        self.network = network
+        self.address = network.address(number) if network else f"10.0.0.{10 + number}"
         self._console = site.directory / f"{self.name}.console"
         self._process: subprocess.Popen[bytes] | None = None
         template.write("/etc/hostname", f"{self.name}\n")
         template.write("/etc/hosts", f"127.0.0.1 localhost\n127.0.1.1 {self.name}\n")
         template.write("/etc/machine-id", f"{uuid.uuid4().hex}\n")
-        template.write("/etc/address", self.address)
+        template.write("/usr/local/lib/test-network", network.static_script(number) if network else (
+            f"ip link set eth0 up; ip address add {self.address}/24 dev eth0; ip route add default via {GATEWAY}\n"))
         system, data = site.disks / f"{self.name}.system", site.disks / f"{self.name}.data"
         for arguments in (["-d", template.root, system, "8G"], [data, f"{DATA_SECTORS}s"]):
             subprocess.run(["mkfs.ext4", "-qE", "assume_storage_prezeroed=1", *arguments], check=True,
                            stdout=subprocess.DEVNULL)
-        for command in (f"tuntap add {self.name} mode tap", f"link set {self.name} up master site"):
+        bridge = network.bridge if network else "site"
+        for command in (f"tuntap add {self.name} mode tap", f"link set {self.name} up master {bridge}"):
             subprocess.run(["ip", *command.split()], check=True)
         # Each system call switches between two processes, which is faster on one CPU.
         cpus = sorted(os.sched_getaffinity(0))
@@ -130,11 +134,16 @@ class KernelHost(Host):
     def write(self, path: str, text: str) -> None:
         self.output(f"base64 --decode <<<{base64.b64encode(text.encode()).decode()} >{shlex.quote(path)}; sync {path}")
 
+    def _connect(self) -> socket.socket:
+        if self.network:
+            return self.network.connect(self.address, SHELL_PORT)
+        return socket.create_connection((self.address, SHELL_PORT), 5)
+
     def attempt(self, script: str, timeout: float = COMMAND_TIMEOUT) -> subprocess.CompletedProcess[str]:
         """The status is 255 if the host does not respond."""
         command = shlex.join(["timeout", "--kill-after=5", str(timeout), "bash", "-eo", "pipefail", "-c", script])
         try:
-            with socket.create_connection((self.address, SHELL_PORT), 5) as connection:
+            with self._connect() as connection:
                 connection.settimeout(timeout + 10)
                 connection.sendall(f"{command} </dev/null 2>&1; printf '\\0%d' $?; exit\n".encode())
                 with connection.makefile(errors="replace") as stream:
