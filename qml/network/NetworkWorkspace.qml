@@ -173,6 +173,12 @@ Workspace {
                 policyCheck.focusSource();
                 body.show(policyCheck);
             }
+        },
+        Command {
+            text: qsTr("Turn the mesh on")
+            glyph: "link"
+            enabled: sites.mayEnable
+            onTriggered: sites.offer()
         }
     ]
     keyHelp: [
@@ -194,6 +200,12 @@ Workspace {
         active: workspace.visible
         onTestFinished: showResult.restart()
         onCheckChanged: showVerdict.restart()
+    }
+    MeshModel {
+        id: mesh
+
+        session: workspace.session
+        active: workspace.visible
     }
     Timer {
         id: showVerdict
@@ -231,6 +243,7 @@ Workspace {
             model: network.nodes
             onTextChanged: {
                 network.leases.filter = filter.text;
+                mesh.links.filter = filter.text;
                 network.policy.filter = filter.text;
             }
             onDismissed: nodes.forceActiveFocus()
@@ -251,7 +264,7 @@ Workspace {
         anchors.top: bar.bottom
         width: parent.width
         lines: network.mergeByCause([...network.nodes.problems, ...network.policy.problems,
-                                     ...network.warnings])
+                                     ...network.warnings, ...mesh.warnings])
     }
     DetailBody {
         id: body
@@ -305,6 +318,12 @@ Workspace {
                     bulk: false
                     onTriggered: keys => workspace.session.showObject("node", keys[0], "")
                 }
+            }
+            MeshSection {
+                id: sites
+
+                width: parent.width
+                model: mesh
             }
             ReachabilityPanel {
                 id: reachability

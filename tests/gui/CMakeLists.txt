@@ -25,6 +25,7 @@ qd_test(tst_operations_window AREA operations SOURCES tst_operations_window.cpp 
 qd_test(tst_signed_images_window AREA containers SOURCES tst_signed_images_window.cpp desk.h LINKS ${window} LABEL gui TIMEOUT 240)
 qd_test(tst_containers_window AREA containers SOURCES tst_containers_window.cpp desk.h LINKS ${window} LABEL gui TIMEOUT 240)
 qd_test(tst_trace_window AREA containers SOURCES tst_trace_window.cpp desk.h LINKS ${window} LABEL gui TIMEOUT 240)
+qd_test(tst_sites_window AREA containers SOURCES tst_sites_window.cpp desk.h LINKS ${window} LABEL gui TIMEOUT 240)
 qd_test(tst_policy_window AREA containers SOURCES tst_policy_window.cpp desk.h LINKS ${window} LABEL gui TIMEOUT 240)
 qd_test(tst_pods_window AREA pods SOURCES tst_pods_window.cpp desk.h LINKS ${window} LABEL gui TIMEOUT 240)
 qd_test(tst_overview_window SOURCES tst_overview_window.cpp desk.h LINKS ${window} qd_charts LABEL gui TIMEOUT 240)

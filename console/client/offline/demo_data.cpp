@@ -179,9 +179,9 @@ DemoData DemoData::make(const QString &kind)
 
 bool DemoData::isKind(const QString &kind)
 {
-    static const QStringList words{
-        QStringLiteral("normal"), QStringLiteral("hostile"), QStringLiteral("empty"),
-        QStringLiteral("loading"), QStringLiteral("failing")};
+    static const QStringList words{QStringLiteral("normal"),  QStringLiteral("hostile"),
+                                   QStringLiteral("empty"),   QStringLiteral("loading"),
+                                   QStringLiteral("failing"), QStringLiteral("mesh")};
     const bool isFleet = kind.startsWith(QLatin1String("fleet:"));
     const bool isOfMany = isFleet || kind.startsWith(QLatin1String("keys:"));
     bool isNumber = false;

@@ -11,13 +11,13 @@ QVariantMap matrixCell(const QString &to, const QString &text, Tone::Value tone)
     return {{"to", to}, {"text", text}, {"tone", int(tone)}};
 }
 
+} // namespace
+
 QString roundTripText(qint64 microseconds)
 {
     const int decimals = microseconds < 10'000 ? 2 : 0;
     return QObject::tr("%1 ms").arg(double(microseconds) / 1000, 0, 'f', decimals);
 }
-
-} // namespace
 
 Reachability arrangeProbes(const QList<api::NetworkProbe> &probes, QStringList nodes)
 {

@@ -19,6 +19,8 @@ struct Reachability {
     int reachable = 0;
 };
 
+QString roundTripText(qint64 microseconds);
+
 /// `nodes` are the names of the nodes that should take part. A pair without a probe is a failure.
 Reachability arrangeProbes(const QList<api::NetworkProbe> &probes, QStringList nodes);
 

@@ -35,7 +35,8 @@ QStringList describe(QCommandLineParser &parser)
     add("base", "With --local: loopback address of the first node (default: 127.0.0.11).", "ADDR");
     add("demo", "Show a demo cluster with sample data.");
     add("demo-kind",
-        "Demo data set: normal, hostile, empty, loading, failing, N (units), keys:N or fleet:N "
+        "Demo data set: normal, hostile, mesh, empty, loading, failing, N (units), keys:N or "
+        "fleet:N "
         "(machines).",
         "KIND");
     add("theme", "Color theme: dark or light (default: the last one used, initially dark).",
@@ -111,7 +112,7 @@ Result<Options> readOptions(const QStringList &arguments)
     out.demoKind = text("demo-kind", invented ? QStringLiteral("normal") : QString());
     if (!out.demoKind.isEmpty() && !demo::DemoData::isKind(out.demoKind))
         return invalid(
-            QStringLiteral("Unknown demo \"%1\". Available: normal, hostile, empty, loading, "
+            QStringLiteral("Unknown demo \"%1\". Available: normal, hostile, mesh, empty, loading, "
                            "failing, N, keys:N, fleet:N.")
                 .arg(out.demoKind));
     const QString theme = text("theme");
