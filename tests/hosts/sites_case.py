@@ -123,6 +123,7 @@ class SitesCase(ReplicatedCase):
         cls.boxes = [KernelHost(site, number, template, cls.kernel, cls.home) for number in (2, 3)]
         cls.cluster.voters = [*cls.boxes, cls.server]
         on_each(cls.cluster.voters, KernelHost.boot)
+        on_each(cls.cluster.voters, lambda host: host.output("systemctl start ssh"))  # waits for it
 
     @classmethod
     def qdctl(cls, arguments: str, status: int = 0) -> str:
