@@ -8,6 +8,7 @@
 #include "agent/kube/kubelet/engine/claimed_volume.h"
 #include "agent/network/overlay/engine/flannel_options.h"
 #include "agent/network/overlay/engine/network_config.h"
+#include "agent/network/overlay/node_status.h"
 #include "agent/operations/volumes/assignment.h"
 #include "shared/async/file_worker.h"
 #include "shared/base/log.h"
@@ -95,9 +96,13 @@ NodeReplicas::NodeReplicas(const operations::Context &context)
     }
 }
 
-/// Empty while the overlay should have WireGuard and lacks its device.
+/// Empty while the overlay should have WireGuard and lacks its device. The mesh replaces that
+/// device.
 QString NodeReplicas::address() const
 {
+    const auto &mesh = m_context.kubernetes.networkStatus->mesh;
+    if (mesh && mesh->network.contains(network::parseIpv4(m_context.kubernetes.nodeIp).value_or(0)))
+        return m_context.kubernetes.nodeIp;
     const auto stored = m_context.agent.store.getLocal({network::kDefaultPrefix + "/config"});
     const auto overlay = network::parseNetworkConfig(stored ? stored->node.value : QByteArray());
     if (!overlay || overlay->backend != network::Backend::WireGuard)

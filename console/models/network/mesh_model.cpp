@@ -12,14 +12,16 @@ namespace {
 std::vector<Column<MeshLink>> meshLinkColumns()
 {
     using Row = MeshLink;
-    const auto isUp = [](const Row &row) { return !row.stale && row.path != Row::Path::Down; };
+    static constexpr auto isUp = [](const Row &row) {
+        return !row.stale && row.path != Row::Path::Down;
+    };
     return {
         {[](const Row &row) { return lastKnownIf(row.stale, meshPathText(row)); }},
         {nodeLabel<Row>},
         {[](const Row &row) { return row.peerName; }},
-        {[isUp](const Row &row) { return isUp(row) ? roundTripText(row.roundTripUs) : QString(); },
+        {[](const Row &row) { return isUp(row) ? roundTripText(row.roundTripUs) : QString(); },
          compareBy<&Row::roundTripUs, Row>, false},
-        {[isUp](const Row &row) { return isUp(row) ? QString::number(row.mtu) : QString(); },
+        {[](const Row &row) { return isUp(row) ? QString::number(row.mtu) : QString(); },
          compareBy<&Row::mtu, Row>, false},
         {[](const Row &row) {
             if (row.path == Row::Path::Relayed)

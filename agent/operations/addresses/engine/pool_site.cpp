@@ -82,6 +82,8 @@ QString siteObstacle(const Pool &pool, const MeshMembers &members, const QString
     const QString site = pool.settings.site.value_or(possibleSites(pool, members).value(0));
     if (own == members.end() || site.isEmpty() || own->site == site)
         return {};
+    if (!siteNames(members).contains(site))
+        return "the site " + site + " is gone or has a new name; set the pool again";
     return "it is not in the pool's site, " + site;
 }
 
