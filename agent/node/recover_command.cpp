@@ -4,6 +4,7 @@
 #include "agent/cluster/membership/recovery.h"
 #include "agent/cluster/membership/state_lock.h"
 #include "agent/cluster/membership/survey.h"
+#include "agent/network/mesh/state.h"
 #include "agent/node/external_node.h"
 #include "agent/node/reconnect/search.h"
 #include "agent/node/run_task.h"
@@ -59,14 +60,14 @@ QString adviceForWorker(const node::NodePaths &paths)
     return QStringLiteral(
                "a worker has no copy of the store; run this on a voter.\n"
                "If every voter is lost for good, continue here from a backup:\n"
-               "    quarterdeckd restore TARGET --password-file FILE --start\n"
+               "    quarterdeckd restore TARGET --password-file FILE --start%2\n"
                "  - This node's volumes keep their current data. For replicated ones, and those "
                "that are\n"
                "    newer than the backup, see `qdctl volume survivors` afterwards.\n"
                "  - Applications, Secrets and the voters' volumes go back to the backup.\n"
                "Without a backup, only the files in %1/kube/volumes are left; copy them before a "
                "reset.")
-        .arg(paths.state);
+        .arg(paths.state, mesh::isOnMesh(paths.state) ? " --mesh on" : "");
 }
 
 Result<node::NodeIdentity> loadVoter(const node::Config &config)

@@ -217,7 +217,8 @@ bool VoterNode::hasOnlyOneWorker() const
 void VoterNode::checkPeers()
 {
     // A follower still hears a leader that has moved, but its responses go to the old address.
-    const bool isLost = !m_replica->isLeader() && !m_network->isAcknowledgedBy(m_replica->leader());
+    const bool isLost = m_membership->known().size() > 1 && !m_replica->isLeader() &&
+                        !m_network->isAcknowledgedBy(m_replica->leader());
     const qsizetype nodes = m_services->control().membership().members().size();
     const bool missesNode = nodes > 1 && m_services->fleet().state().machines().size() < nodes;
     // Presence outlasts a restart of this agent, during which the others may have lost it.

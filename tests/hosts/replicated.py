@@ -24,6 +24,7 @@ curl --no-progress-meter --parallel --parallel-immediate --parallel-max 200 --ma
   -w '%{http_code}\n' -H 'Content-Type: application/yaml' --data-binary @flood.yaml \
   'http://127.0.0.1:8011/api/v1/namespaces/default/configmaps?dryRun=All&fieldManager=m[1-400]' | sort -u
 systemctl stop flood-proxy"""
+NODE_ADDRESSES = """kubectl get nodes -ojsonpath='{..addresses[?(@.type=="InternalIP")].address}'"""
 COMPOSE = """name: notes
 x-quarterdeck-size: 40m
 services:
@@ -306,6 +307,46 @@ class Recovery(ReplicatedCase):
         self.assertIn("Secondary/Unknown", peer.output("cat /proc/drbd"))
         self.admin(f"qdctl volume accept-loss {CLAIM}")
         self.assertEqual(self.rows(), before)
+
+
+class Pair(ReplicatedCase):
+    """Two voters."""
+
+    @classmethod
+    def form_cluster(cls, hosts: list[KernelHost]) -> None:
+        first, second, spare = hosts
+        spare.power_off()
+        cls.cluster.voters = [first, second]
+        first.run("quarterdeckd init --start")
+        second.run(first.run("quarterdeckd token --print-join-command"))
+
+    def move(self, addresses: list[str]) -> None:
+        for host, address in zip(self.cluster.voters, addresses):
+            host.run(f"sed -i s/{host.address}/{address}/ /usr/local/lib/test-network; sync; systemd-run sh -c "
+                     "'sleep 5; ip -4 address flush dev eth0; . /usr/local/lib/test-network'")
+            host.address = address
+        for host in self.cluster.voters:
+            eventually(lambda host=host: host.output(f"test $(hostname) = {host.name}"), 90, "it has moved")
+        eventually(lambda: self.assertEqual(self.admin(NODE_ADDRESSES).split(), addresses), 90, "kubectl shows it")
+
+    def test_1_the_copies_follow_new_and_swapped_addresses(self) -> None:
+        self.await_copies()
+        for addresses in (["10.0.0.21", "10.0.0.22"], ["10.0.0.22", "10.0.0.21"]):
+            with self.writes():
+                self.move(addresses)
+            self.await_copies()
+
+    def test_2_either_side_continues_alone(self) -> None:
+        for step in (1, -1):
+            lost, survivor = self.await_copies()[::step]
+            with self.writes():
+                lost.power_off()
+                eventually(lambda host=survivor: host.run("quarterdeckd recover --yes"), 60, "it recovers")
+            lost.boot()
+            eventually(lambda host=lost: host.output("systemctl is-failed quarterdeckd"), 90, "the other stops")
+            lost.run("! quarterdeckd recover --yes")
+            lost.run(survivor.run("quarterdeckd token --print-join-command"))
+            self.assertEqual(self.await_copies(), (survivor, lost))
 
 
 class Faults(ReplicatedCase):

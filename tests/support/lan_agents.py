@@ -78,7 +78,7 @@ class LanCase(Case):
 
     def await_equal(self, read: Any, expected: object, what: str) -> None:
         try:
-            wait_for(lambda: read() == expected, 60, what, 1)
+            wait_for(lambda: read() == expected, 60, what)
         except AssertionError as error:
             logs = "".join(f"\n{node.name}:\n{node.log()[-2500:]}" for node in self.nodes)
             raise AssertionError(f"{error}: {read()} != {expected}{logs}") from None

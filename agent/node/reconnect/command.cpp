@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/node/reconnect/command.h"
 
+#include "agent/network/mesh/state.h"
 #include "agent/node/reconnect/hints.h"
 #include "agent/node/reconnect/own_address.h"
 #include "agent/node/reconnect/probe.h"
@@ -61,6 +62,8 @@ Task<> visit(StoredNode self, quint16 port, QStringList addresses)
 
 Result<void> reconnectTo(const node::Config &config, const QStringList &hosts)
 {
+    if (mesh::isOnMesh(config.paths.state))
+        return mesh::addHints(config.paths.state, hosts);
     auto self = loadNode(config.paths);
     QD_TRY(self);
     if (!config.address.isEmpty() && isAddressMissing(config.address))
@@ -90,7 +93,7 @@ int reconnectCommand(const QStringList &words)
     else if (!hosts.isEmpty() && hosts.size() < kMaxHints)
         outcome = reconnectTo(*config, hosts);
     if (outcome) {
-        printf("The nodes reconnect within a minute. Check with `qdctl node list`.\n");
+        printf("The agent now tries these hosts. Check `qdctl node list` in a minute.\n");
         return 0;
     }
     fflush(stdout);

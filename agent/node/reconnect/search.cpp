@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/node/reconnect/search.h"
 
+#include "agent/network/mesh/state.h"
 #include "agent/node/reconnect/hints.h"
 #include "agent/node/reconnect/own_address.h"
 #include "shared/async/run_all.h"
@@ -27,11 +28,30 @@ Task<QStringList> queryLan(Query query)
     co_return (*beacon)->responders();
 }
 
+/// The others refuse a removed node's WireGuard key, but their control port still responds here.
+Result<QStringList> hostsOutsideMesh(const Query &query)
+{
+    QD_TRY_ASSIGN(state, mesh::loadState(query.paths.state));
+    QStringList hosts = mesh::readHints(query.paths.state);
+    for (const mesh::Member &peer : state->peers) {
+        if (std::ranges::count(query.wanted, peer.machineId, &control::Member::nodeId) == 0)
+            continue;
+        hosts += peer.outside;
+        for (const QString &local : peer.local)
+            hosts.append(local.section(u'/', 0, 0));
+    }
+    return hosts;
+}
+
 } // namespace
 
 Task<QList<Sighting>> findVoters(Query query)
 {
-    const auto found = co_await queryLan(query);
+    Result<QStringList> found;
+    if (mesh::isOnMesh(query.paths.state))
+        found = hostsOutsideMesh(query);
+    else
+        found = co_await queryLan(query);
     if (!found)
         qCWarning(lcNode).noquote() << "cannot look for voters:" << found.error().text();
     QStringList hosts = found.value_or(QStringList()) + loadHints(query.paths);

@@ -59,7 +59,7 @@ class NewAddresses(LanCase):
         self.await_cluster()
         nodes[1].move("192.168.178.99")
         self.await_cluster()
-        wait_for(lambda: not any(node.host.sh("ss -Hlun sport = 7443") for node in nodes), 90, "the search ends", 2)
+        wait_for(lambda: not any(node.host.sh("ss -Hlun sport = 7443") for node in nodes), 90, "the search ends")
 
     @proves()
     def test_one_command_where_broadcasts_do_not_arrive(self) -> None:
@@ -69,7 +69,7 @@ class NewAddresses(LanCase):
             node.move(f"192.168.1.{50 + index}")
         for node in self.nodes:
             wait_for(lambda node=node: f"running at {node.address}" in node.log(), 60, "it takes its address")
-        wait_for(lambda: "quarterdeckd reconnect" in first.ctl("node", "list").stderr, 30, "qdctl names the command", 1)
+        wait_for(lambda: "quarterdeckd reconnect" in first.ctl("node", "list").stderr, 30, "qdctl names the command")
         for words, status in (([], 2), (["::1"], 2), (["192.168.1.1"], 3)):
             self.assertEqual(first.command("reconnect", *first.places(), *words).returncode, status)
         self.assertIn("found node-3", first.must("reconnect", *first.places(), *(node.address for node in others)))
@@ -85,6 +85,8 @@ class NewAddresses(LanCase):
         node.stop(keep=True)
         node.host.sh("ip address add 192.168.9.2/24 dev eth0")
         node.start().stop(keep=True)
+        self.assertEqual(json.loads(Path(node.dir, "state/interface.json").read_text()),
+                         {"version": 1, "interface": "eth0", "others": ["192.168.9.2"]})
         old = node.address
         node.host.sh(f"ip address delete {old}/24 dev eth0; ip address add 192.168.1.200/32 dev eth0")
         node.start(await_ready=False)
