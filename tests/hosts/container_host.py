@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A stock host in a user namespace with 65,536 IDs, as in an unprivileged LXC container of Proxmox."""
+"""A stock host in a user namespace with 65,536 IDs, as in an unprivileged LXC container of Proxmox with nesting."""
 import subprocess
 
 from qdtest import wait_for
@@ -7,15 +7,6 @@ from stock_host import GATEWAY, Host
 
 
 class ContainerHost(Host):
-    allows_nesting = False
-
-    def _nesting_options(self) -> list[str]:
-        """The kernel permits a new sysfs only where a whole one is mounted. LXC's nesting provides that one."""
-        path = self.root.with_suffix(".sys")
-        if not path.exists():
-            subprocess.run(["mount", "--mkdir", "--types", "sysfs", "sysfs", path], check=True)
-        return [f"--bind={path}:/run/nesting"]
-
     def boot(self) -> None:
         """The user namespace must own the network namespace, so the link comes after the start."""
         with self._console.open("ab") as console:
@@ -24,8 +15,7 @@ class ContainerHost(Host):
                  "--keep-unit", "--console=read-only", "--resolv-conf=off", "--timezone=off", "--link-journal=no",
                  f"--directory={self.root}", f"--machine={self.name}", f"--bind-ro={self._mirror}:/media/debian",
                  "--private-users=131072:65536", "--private-users-ownership=chown", "--private-network",
-                 "--capability=all", "--system-call-filter=@keyring bpf", "--boot",
-                 *(self._nesting_options() if self.allows_nesting else [])],
+                 "--capability=all", "--system-call-filter=@keyring bpf", "--boot"],
                 stdin=subprocess.PIPE, stdout=console, stderr=console,
                 env=self._environment | {"SYSTEMD_NSPAWN_UNIFIED_HIERARCHY": "1"})
         self._move_to_cgroups(self._nspawn.pid)

@@ -23,6 +23,13 @@ REJECT = """*filter
 -A FORWARD -j REJECT --reject-with {0}
 COMMIT
 """
+RULES_UNIT = """[Service]
+Type=oneshot
+ExecStart=iptables-restore /etc/iptables/rules.v4
+ExecStart=ip6tables-restore /etc/iptables/rules.v6
+[Install]
+WantedBy=multi-user.target
+"""
 NFTABLES = """flush ruleset
 table inet own {
     chain arriving {
@@ -41,7 +48,7 @@ class Firewalls(HostCase):
 
     @classmethod
     def create_cluster(cls) -> HostCluster:
-        return HostCluster([*packages.dependencies(packages.current()), "firewalld", "iptables-persistent", "netbase"])
+        return HostCluster([*packages.dependencies(packages.current()), "firewalld", "netbase"])
 
     @classmethod
     def install(cls) -> None:
@@ -49,9 +56,10 @@ class Firewalls(HostCase):
         first, second = cls.cluster.voters
         second.write("/etc/iptables/rules.v4", REJECT.format("icmp-host-prohibited"))
         second.write("/etc/iptables/rules.v6", REJECT.format("icmp6-adm-prohibited"))
-        on_each(cls.cluster.voters, lambda host: host.install(*DEBS, "ufw" if host is first else "iptables-persistent"))
+        on_each(cls.cluster.voters, lambda host: host.install(*DEBS, "ufw"))
         first.run("ufw --force enable")
-        second.run("netfilter-persistent reload")
+        second.write("/etc/systemd/system/rules.service", RULES_UNIT)
+        second.run("systemctl enable --now rules")
         output = first.run("quarterdeckd init --start")
         assert "the agent will open" in output and "ufw allow 443/tcp" in output, output
         log(second.run(first.run("quarterdeckd token --print-join-command")))
@@ -73,7 +81,7 @@ class Firewalls(HostCase):
 
     def test_2_reloads_and_a_reboot(self) -> None:
         self.cluster.first.run("ufw default reject incoming && ufw default reject routed && ufw reload")
-        self.cluster.voters[1].run("netfilter-persistent reload")
+        self.cluster.voters[1].run("systemctl restart rules")
         self.cluster.await_working()
         self.cluster.await_healthy()
         self.cluster.first.run("ufw default deny incoming")
@@ -134,13 +142,13 @@ class UnprivilegedContainer(HostCase):
         cls.cluster.package_directory = packages.current()
         host = cls.cluster.new_host(1, ContainerHost)
         cls.cluster.voters = [host]
-        host.install(*DEBS)
-        output = host.run("quarterdeckd init --start")
+        host.install(*DEBS, "dbus")
+        # The filter stands in for the AppArmor profile of a container without nesting.
+        output = host.run("systemd-run --pipe -p SystemCallFilter=~@mount:EACCES quarterdeckd init --start")
         assert "nesting=1" in output and "replicated and NFS volumes" in output, output
-        host.allows_nesting = True
         host.run("quarterdeckd reset --delete-data --force")
-        host.reboot()
         assert "nesting=1" not in host.run("quarterdeckd init --start")
+        cls.cluster.deploy_sample()
 
     def run_pod(self, name: str, script: str, image: str = "busybox", **security: object) -> str:
         container = {"name": name, "image": image, "command": ["sh", "-ec", script], "securityContext": security,
@@ -170,13 +178,13 @@ class UnprivilegedContainer(HostCase):
 
     def test_4_services_and_volumes_before_and_after_a_reboot(self) -> None:
         first = self.cluster.first
-        self.cluster.deploy_sample()
         first.run("kubectl apply -f /usr/share/quarterdeck/examples/notes.yaml")
         first.run("kubectl rollout status statefulset/notes --timeout=60s")
         self.cluster.await_working()
         self.cluster.reboot(first)
         self.cluster.await_working()
-        eventually(lambda: self.assertEqual(self.cluster.kubectl("logs notes-0").count("Started"), 2), 30, "the data")
+        read = "exec notes-0 -- cat /data/log"
+        eventually(lambda: self.assertEqual(self.cluster.kubectl(read).count("Started"), 2), 30, "the data")
         eventually(lambda: first.output("qdctl doctor"), 20, "doctor passes")
 
 
