@@ -219,7 +219,7 @@ class Firewalld(FromConsole):
         commands = re.findall(r"firewall-cmd .*", output)
         self.assertTrue(commands, output)
         on_each(self.hosts, lambda host: host.run("\n".join(commands)))
-        self.assertNotIn("firewalld", self.desk.run("qdctl node add --worker root@10.0.0.12"))
+        self.assertNotIn("firewall-cmd", self.desk.run("qdctl node add --worker root@10.0.0.12"))
         self.desk.run("qdctl image import image.tar && qdctl compose up")
         birth = self.page("birth")
         on_each(self.hosts, lambda host: host.run("firewall-cmd --reload"))

@@ -45,14 +45,18 @@ QStringList iptablesCommands(const Needs &needs, const QByteArray &saved, const 
     if (!network::refusesInput(saved))
         return {};
     const bool isIpv4 = program == u"iptables";
-    const QString rules = QString::fromUtf8(saved);
-    if (!rules.contains(u"\n-A INPUT -j ufw"))
-        return inputCommands(
-            needs, rules,
-            {program + " -I INPUT ", "-p %1 --dport %2 -j ACCEPT",
-             isIpv4 ? "-s %3 -p %1 --dport %2 -j ACCEPT" : "", "-i %1 -j ACCEPT", ':'});
+    static const QRegularExpression ownRule("\n-A QD-.*");
+    const QString rules = QString::fromUtf8(saved).remove(ownRule);
     const Dialect ufw{"ufw allow ", "%2/%1", "from %3 to any port %2 proto %1", "in on %1", ':'};
-    return isIpv4 ? inputCommands(needs, rules, ufw) : QStringList(); // they cover both versions
+    if (rules.contains(u"\n-A INPUT -j ufw")) // its commands cover both versions
+        return isIpv4 ? inputCommands(needs, rules, ufw) : QStringList();
+    QStringList commands = inputCommands(
+        needs, rules,
+        {program + " -I INPUT ", "-p %1 --dport %2 -j ACCEPT",
+         isIpv4 ? "-s %3 -p %1 --dport %2 -j ACCEPT" : "", "-i %1 -j ACCEPT", ':'});
+    if (isIpv4 && !needs.pods.isEmpty() && !rules.contains(u"-p icmp")) // the overlay's probes
+        commands << "iptables -I INPUT -s " + needs.pods + " -p icmp -j ACCEPT";
+    return commands;
 }
 
 /// firewalld also rejects forwarded packets, so open ports are not enough for pods.

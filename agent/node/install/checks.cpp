@@ -2,9 +2,12 @@
 #include "agent/node/install/checks.h"
 
 #include "agent/network/overlay/engine/cluster_ranges.h"
+#include "shared/net/rpc/dial.h"
 
 namespace qd::install {
 namespace {
+
+constexpr QLatin1String kEachOtherNode("EACH_OTHER_NODE");
 
 QString nameOf(const Port &port)
 {
@@ -39,7 +42,7 @@ QString rangeOfOtherNodes(const MachineFacts &facts)
 {
     const auto subnet = network::parseSubnet(facts.network);
     const bool isLan = subnet && subnet->length < 31 && !network::isPublic(subnet->address);
-    return isLan ? facts.network : QStringLiteral("EACH_OTHER_NODE");
+    return isLan ? facts.network : QString(kEachOtherNode);
 }
 
 /// A rule can also admit a port without naming it, so these are only warnings.
@@ -69,13 +72,18 @@ QList<Finding> checkFirewall(const MachineFacts &facts)
     if (!manual.isEmpty())
         findings.append(
             {false, "the firewall may block the traffic of nodes or pods", runAll(manual)});
-    constexpr auto anyone = firewall::Opening::From::Anyone;
-    const firewall::Needs sites{{{anyone, "tcp", 80}, {anyone, "tcp", 443}}};
-    if (const QStringList web = firewall::commandsFor(sites, facts.firewallRules);
-        !all.isEmpty() && !web.isEmpty())
-        findings.append(
-            {false, "if this node is to serve sites, the firewall must admit their visitors",
-             runAll(web)});
+    // These ports authenticate no client, so opening them is the user's decision.
+    const auto suggest = [&](const firewall::Needs &extra, const QString &purpose) {
+        const QStringList commands = firewall::commandsFor(extra, facts.firewallRules);
+        if (!all.isEmpty() && !commands.isEmpty())
+            findings.append({false, "the firewall blocks " + purpose, runAll(commands)});
+    };
+    using enum firewall::Opening::From;
+    suggest({{{Anyone, "tcp", 80}, {Anyone, "tcp", 443}}}, "the visitors of sites on this node");
+    if (!needs.nodes.contains(kEachOtherNode))
+        suggest(
+            {{{Nodes, "udp", rpc::kControlPort}}, false, needs.nodes},
+            "the search for nodes whose addresses have changed");
     return findings;
 }
 
@@ -97,6 +105,10 @@ QList<Finding> checkMachine(const MachineFacts &facts)
         findings.append(
             {true, "the kernel does not provide " + facts.missingKernelFeatures.join(u", "),
              kernelRemedy(facts)});
+    if (facts.lacksPodUplink)
+        findings.append(
+            {false, "the node has an IPv6 address, so it gets no pod network",
+             "Create the cluster with --mesh on, or specify an IPv4 --address"});
     if (!facts.allowsNesting)
         findings.append(
             {false, "this container may not mount /proc and /sys, so no pod can start",

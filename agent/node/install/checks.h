@@ -35,6 +35,7 @@ struct MachineFacts {
     bool hasMountSetattr = true;
     firewall::Needs firewallNeeds = {}; ///< the checks fill in the ranges
     bool opensFirewall = false;         ///< the agent will admit them in iptables
+    bool lacksPodUplink = false;        ///< the overlay needs IPv4
     bool isInUserNamespace = false;
     bool allowsNesting = true; ///< a container's file systems can be mounted
 };

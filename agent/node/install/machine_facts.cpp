@@ -181,7 +181,9 @@ Result<QString> findAddress(const QString &peer)
         return candidates.first();
     return invalid(
         QStringLiteral("this machine has no default route; specify --address (available: %1)")
-            .arg(candidates.isEmpty() ? "none" : candidates.join(u", ")));
+            .arg(
+                candidates.isEmpty() ? "none; with only IPv6, use --mesh on"
+                                     : candidates.join(u", ")));
 }
 
 MachineFacts gatherFacts(const node::Config &config, const QString &address, bool asWorker)
@@ -215,6 +217,7 @@ MachineFacts gatherFacts(const node::Config &config, const QString &address, boo
     facts.firewallRules = firewall::readHostRules();
     facts.firewallNeeds = expectedNeeds(config, address, asWorker);
     facts.opensFirewall = config.openFirewall != u"off";
+    facts.lacksPodUplink = config.containers && config.nodeIp.isEmpty() && address.contains(u':');
     facts.isInUserNamespace = config.containers && isInUserNamespace();
     facts.allowsNesting =
         !facts.isInUserNamespace ||

@@ -37,10 +37,11 @@ Result<void> prepareHost(const node::Config &config)
         QD_TRY(appendToFile(paths.state + network::kUnmanagedDockerFile, {}));
     for (const char *name : {firewall::kAdmitsNodesFile, firewall::kAdmitsAnyoneFile})
         QD_TRY(appendToFile(paths.state + name, {}));
-    QD_TRY(syncPath(paths.state));
-    if (!firewall::hasMeshDevice())
-        return {};
-    // Nodes behind NAT must reach this one before it can join them.
+    return syncPath(paths.state);
+}
+
+Result<void> admitMesh(const node::Config &config)
+{
     const auto admission = std::min(firewall::admissionOf(config), firewall::Admission::Mesh);
     return firewall::admit(firewall::needsOf(config, true, true, {}), admission);
 }

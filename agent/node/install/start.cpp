@@ -298,6 +298,7 @@ Task<QString> joinCluster(node::Config config, Invitation invitation, bool asWor
     }
     QD_CO_TRY(ticket);
     report("Connecting to the cluster's mesh");
+    QD_CO_TRY(admitMesh(config));
     QD_CO_TRY_ASSIGN(inside, co_await mesh::enter(config, *ticket));
     invitation.peers = ticket->voters;
     co_return co_await joinInRole(*inside, invitation, asWorker);

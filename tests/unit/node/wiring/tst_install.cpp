@@ -83,6 +83,9 @@ private Q_SLOTS:
         facts.firewallRules.iptables =
             "*filter\n:INPUT DROP [0:0]\n-A INPUT -j ufw-before-input\n"
             "-A ufw-user-input -p tcp --dports 80,443,2380,7443 -j ACCEPT\n";
+        QVERIFY(
+            checkMachine(facts).value(1).remedy.endsWith("10.0.0.0/24 to any port 7443 proto udp"));
+        facts.firewallRules.iptables += "-A ufw-user-input -p udp --dport 7443 -j ACCEPT\n";
         QCOMPARE(checkMachine(facts).size(), 1);
         const Finding finding = checkMachine(facts).first();
         QVERIFY(!finding.isFatal);
@@ -95,11 +98,18 @@ private Q_SLOTS:
         facts.firewallRules = {
             "table inet filter {\n\tchain input {\n"
             "type filter hook input priority filter; policy drop;\n"
-            "tcp dport { 80, 443, 2380, 7443 } accept\nudp dport 18472 accept\n\t}\n}\n",
+            "tcp dport { 80, 443, 2380, 7443 } accept\nudp dport { 7443, 18472 } accept\n\t}\n}\n",
             {}};
         QCOMPARE(checkMachine(facts).size(), 1);
         facts.firewallRules.nftables.replace("18472", "8472");
         QVERIFY(checkMachine(facts).isEmpty());
+    }
+
+    void anIpv6AddressNeedsTheMesh()
+    {
+        MachineFacts facts = goodMachine();
+        facts.lacksPodUplink = true;
+        QVERIFY(checkMachine(facts).value(0).remedy.contains("--mesh on"));
     }
 
     void anOldKernelGetsAWarning()
