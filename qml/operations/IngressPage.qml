@@ -83,6 +83,32 @@ OperationsPage {
             {"title": qsTr("Certificate"), "field": "tlsSecret", "kind": "mono"},
             {"title": qsTr("Details"), "field": "message"}
         ]
+        actions: [
+            RequestAction {
+                text: qsTr("Forward a domain")
+                method: "ingress.forward"
+                description: qsTr("Route a domain to a machine outside the cluster, such as a NAS.")
+                doneText: qsTr("The route is set")
+                fields: [
+                    {"name": "host", "label": qsTr("Domain"), "example": "nas.example.com",
+                     "required": true},
+                    {"name": "target", "label": qsTr("URL"), "example": "http://192.168.1.5:5000",
+                     "required": true},
+                    {"name": "via", "label": qsTr("Through nodes (empty: automatic)"),
+                     "type": "list", "advanced": true, "offer": () => page.dialog.nodeChoices()}
+                ]
+            },
+            RequestAction {
+                text: qsTr("Stop forwarding")
+                method: "ingress.unforward"
+                description: qsTr("The domain stops responding.")
+                doneText: qsTr("The route is removed")
+                danger: true
+                subject: row => row.host
+                applies: row => String(row.source).startsWith("ingress/default/forward-")
+                initial: row => ({"host": row.host})
+            }
+        ]
     }
     CollectionPanel {
         title: qsTr("Nodes")

@@ -211,6 +211,16 @@ private Q_SLOTS:
             "{'address':'10.0.0.9','httpPort':8080,'httpsPort':443,'nodes':['node-1','node-2']}");
     }
 
+    void forwardsADomain()
+    {
+        Desk desk;
+        QVERIFY(open(desk, 1, "ingress.forward"));
+        submit(desk, {"nas.test", "192.168.1.5:5000"});
+        QVERIFY(desk.says("The route is set"));
+        QVERIFY(sent(desk, "ingress.forward")
+                    .contains("'host':'nas.test','target':'192.168.1.5:5000'"));
+    }
+
     void sendsFilesAndNoHiddenField()
     {
         const QTemporaryDir directory;

@@ -44,12 +44,12 @@ class Namespace:
     def variables(self, path):
         return dict(line.split("=", 1) for line in (self.read(path) or "").splitlines())
 
-    def socket(self, kind=socket.SOCK_STREAM):
+    def socket(self, kind=socket.SOCK_STREAM, family=socket.AF_INET):
         def create():
             with open(f"/proc/{self.pid}/ns/net", "rb") as file:
                 if ctypes.CDLL(None, use_errno=True).setns(file.fileno(), CLONE_NEWNET) != 0:
                     raise OSError(ctypes.get_errno(), "setns")
-            return socket.socket(socket.AF_INET, kind)
+            return socket.socket(family, kind)
         with concurrent.futures.ThreadPoolExecutor(1) as thread:  # setns() affects only its thread
             made = thread.submit(create).result()
         made.settimeout(20)

@@ -1,16 +1,20 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/operations/ingress/controller.h"
 
+#include "agent/cluster/config/config.h"
 #include "agent/cluster/control/event_sink.h"
 #include "agent/fleet/service.h"
 #include "agent/kube/kinds/definition.h"
 #include "agent/kube/kinds/ingress.h"
+#include "agent/network/overlay/engine/cluster_ranges.h"
 #include "agent/operations/ingress/engine/webhooks.h"
+#include "agent/operations/outside/service.h"
 #include "shared/formats/kube/status.h"
 #include "shared/net/rpc/serve.h"
 #include "shared/protocol/api/methods/ingress.h"
 #include "shared/protocol/health/problems.h"
 
+#include <QHostAddress>
 #include <QMetaEnum>
 
 namespace qd::ingress {
@@ -46,6 +50,16 @@ QMap<QString, QString> nodeIps(const kube::State &state)
             kube::stringAt(kube::objectsAt(node->json, "status.addresses").value(0), "address"));
     }
     return ips;
+}
+
+/// What a DNS record should name: if possible an IPv4 address, and never one in the mesh.
+QString visitorsAddress(const api::NodeAddresses &node, const QString &nodeIp)
+{
+    for (const QString &host : node.outside + (node.onMesh ? node.direct : QStringList())) {
+        if (network::parseIpv4(host))
+            return host;
+    }
+    return node.onMesh ? node.direct.value(0) : nodeIp;
 }
 
 /// Fails if the record has changed since this call. An empty value deletes it.
@@ -139,11 +153,20 @@ IngressSettings Controller::describe(const Settings &settings) const
         row.nodes << member.nodeId;
         row.nodeNames << member.name;
         if (m_context.fleet.state().machines().contains(member.nodeId))
-            row.addresses << ips.value(member.nodeId);
+            row.addresses << visitorsAddress(
+                outside::addressesOf(m_context.agent.store, member), ips.value(member.nodeId));
     }
+    // Beside a public server, the addresses at home are of no use in DNS.
+    const auto isPublic = [](const QString &ip) {
+        const auto address = network::parseIpv4(ip);
+        return address ? network::isPublic(*address) : !ip.isEmpty();
+    };
+    if (m_context.config.isOnMesh && std::ranges::any_of(row.addresses, isPublic))
+        row.addresses.removeIf(std::not_fn(isPublic));
+    row.addresses.removeDuplicates();
     if (!settings.address.isEmpty())
         row.addresses = QStringList{QString::fromLatin1(m_grant.all().value({})).trimmed()};
-    row.addresses.removeIf([](const QString &ip) { return !network::parseIpv4(ip); });
+    row.addresses.removeIf([](const QString &ip) { return QHostAddress(ip).isNull(); });
     return row;
 }
 

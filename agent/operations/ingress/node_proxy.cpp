@@ -49,6 +49,8 @@ NodeProxy::NodeProxy(const operations::Context &context)
              change.object().key == kube::switchesKey()))
             invalidate();
     });
+    if (context.config.isOnMesh)
+        m_gateway.emplace(context, [this] { invalidate(); });
     rpc::serve(context.agent.methods, api::kNodeIngressCheck, [this](const auto &call) {
         check(call->ports).spawn(this, call);
     });
@@ -90,6 +92,7 @@ void NodeProxy::decide(operations::Step &step)
         m_row = {};
         m_info.clear();
         m_remoteServers.clear();
+        m_unreachable.clear();
         return m_rows.assignLocal({});
     }
     m_stepMs = step.monotonicMs;
@@ -150,11 +153,15 @@ Result<NodeProxy::Desired> NodeProxy::readDesired()
     m_holds.observe(*table, m_context.view.state(), m_stepMs);
     m_remoteServers =
         remoteServersOf(*table, m_context.view.state(), m_context.kubernetes.nodeName);
-    const NodeNetwork network{servesIpv6(), m_lostServers};
+    const NodeNetwork network{
+        servesIpv6(), m_lostServers, m_gateway ? m_gateway->detours() : Detours()};
     QD_TRY_ASSIGN(
         configuration,
         render(*table, pems, m_context.view.state(), m_haproxy.bindIp(), m_holds, network));
     Configuration own = *configuration;
+    m_unreachable = own.unreachable;
+    for (const QString &gateway : std::as_const(own.gateways))
+        m_remoteServers[gateway] += gateway;
     if (isInstalledArchive()) { // a new ID causes a reload, which starts the new archive's HAProxy
         own.id += u' ' + runningVersion();
         own.text.replace(configuration->id.toLatin1(), own.id.toLatin1());
@@ -298,7 +305,14 @@ QList<HealthProblem> NodeProxy::problems() const
     const QString cause = m_controller.error().isEmpty() ? m_row.message : m_controller.error();
     if (!cause.isEmpty())
         return {health::problemOf("ingress.stale", Severity::Warning, node, cause)};
-    return {};
+    QList<HealthProblem> found;
+    if (m_gateway && !m_gateway->error().isEmpty())
+        found << health::problemOf("ingress.stale", Severity::Warning, node, m_gateway->error());
+    for (const auto &[host, why] : m_unreachable.asKeyValueRange()) {
+        const health::Subject route{m_context.agent.machineId + u'/' + host, host};
+        found << health::problemOf("ingress.route", Severity::Warning, route, why);
+    }
+    return found;
 }
 
 QList<operations::Sample> NodeProxy::samples() const

@@ -3,6 +3,7 @@
 
 #include "agent/cluster/control/cluster_collection.h"
 #include "agent/operations/core/context.h"
+#include "agent/operations/ingress/gateway.h"
 #include "agent/operations/ingress/haproxy.h"
 #include "agent/operations/ingress/lost_servers.h"
 #include "shared/protocol/api/methods/ingress.h"
@@ -53,7 +54,9 @@ private:
     RemoteServers m_remoteServers;
     QSet<QString> m_lostServers;
     TaskHandle m_watching;
-    qint64 m_stepMs = 0; ///< monotonic
+    std::optional<Gateway> m_gateway;     ///< only on the mesh
+    QMap<QString, QString> m_unreachable; ///< as in Configuration
+    qint64 m_stepMs = 0;                  ///< monotonic
     QByteArray m_savedText;
     QHash<QString, bool> m_isAccepted; ///< HAProxy's verdicts on certificates, by digest
     bool m_hasSynced = false;

@@ -5,6 +5,7 @@
 #include "agent/cluster/control/peers.h"
 #include "agent/operations/ingress/class_check.h"
 #include "agent/operations/ingress/controller.h"
+#include "agent/operations/ingress/forwards.h"
 #include "agent/operations/ingress/node_proxy.h"
 #include "agent/store/client/operations.h"
 #include "shared/async/run_all.h"
@@ -37,6 +38,7 @@ private:
     Task<> checkNodes(Settings settings);
     Task<api::IngressStatus> enable(api::IngressEnable request);
     Task<> disable();
+    Task<> forward(api::IngressForward request);
     Task<api::IngressStatus> status();
     Task<> checkChallenges(QStringList hosts);
 
@@ -61,6 +63,22 @@ VoterService::VoterService(const operations::Context &context)
     rpc::serveTask(methods, api::kIngressEnable, this, &VoterService::enable, this);
     rpc::serveTask(methods, api::kIngressDisable, this, &VoterService::disable, this);
     rpc::serveTask(methods, api::kIngressStatus, this, &VoterService::status, this);
+    rpc::serveTask(methods, api::kIngressForward, this, &VoterService::forward, this);
+    rpc::serve(methods, api::kIngressUnforward, [this](const auto &call) {
+        removeForward(m_context.kubernetes, call.request()).spawn(this, call);
+    });
+}
+
+Task<> VoterService::forward(api::IngressForward request)
+{
+    QD_CO_TRY_ASSIGN(settings, m_controller.storedSettings().get());
+    QD_CO_TRY(require(settings->enabled, "The ingress is off; run qdctl ingress enable first"));
+    for (const Route &route : m_controller.table().routes) {
+        if (route.host == request.host.toLower() &&
+            route.backend.service != forwardKey(route.host).name)
+            co_return fail(code::conflict, route.host + " already has another route");
+    }
+    co_return co_await setForward(m_context.kubernetes, m_nodes, request);
 }
 
 Result<Settings> VoterService::merged(Settings settings, const api::IngressEnable &request) const

@@ -2,6 +2,7 @@
 #include "agent/operations/ingress/engine/configuration.h"
 
 #include "agent/operations/ingress/engine/plan.h"
+#include "shared/base/relay_address.h"
 
 namespace qd::ingress {
 namespace {
@@ -253,6 +254,22 @@ QString holdServerOf(const Configuration::Pool &pool)
             pool.holds ? "" : " disabled");
 }
 
+/// They are part of the backend's section, so they change only with a reload.
+QString detourServers(
+    Configuration &configuration, const QString &server, const QString &options,
+    const QStringList &gateways, const QSet<QString> &lost)
+{
+    QString lines;
+    for (const QString &address : gateways) {
+        const QString gateway = address + u':' + QString::number(kRelayPort);
+        configuration.gateways += gateway;
+        if (!lost.contains(gateway))
+            lines += QStringLiteral("  server via-%1-%2 %2 socks4 %1%3%4\n")
+                         .arg(gateway, server, options, kPoolOptions);
+    }
+    return lines;
+}
+
 /// A backend's servers in a running HAProxy.
 struct RunningPool {
     struct Server {
@@ -270,7 +287,7 @@ QMap<QString, RunningPool> parseServers(const QString &dump)
     QMap<QString, RunningPool> pools;
     for (const QString &line : dump.split(u'\n')) {
         const QStringList columns = line.split(u' ');
-        if (columns.size() <= AdminState)
+        if (columns.size() <= AdminState || columns[ServerName].startsWith(u"via-"))
             continue;
         const QString name = columns[BackendName] + u'/' + columns[ServerName];
         const bool isSpare = columns[ServerName].startsWith(u"spare");
@@ -305,8 +322,17 @@ Result<Configuration> render(
         sections.insert(name, backendSection(result, name, route.backend, table.httpsPort));
         Configuration::Pool &pool = result.pools[name];
         pool = {{}, serverOptions(route.backend), holds.includes(route.backend)};
-        for (const QString &server : serversOf(route.backend, state).value_or(QStringList()))
-            (network.lostServers.contains(server) ? pool.lost : pool.servers) << server;
+        for (const QString &server : serversOf(route.backend, state).value_or(QStringList())) {
+            const kube::Key service{kube::Kind::Service, route.backend.ns, route.backend.service};
+            const auto detour = network.detours.gateways.find({service, server});
+            if (detour == network.detours.gateways.end())
+                (network.lostServers.contains(server) ? pool.lost : pool.servers) << server;
+            else if (detour->second)
+                sections[name] += detourServers(
+                    result, server, pool.options, *detour->second, network.lostServers);
+            else
+                result.unreachable.insert(route.host, detour->second.error().text());
+        }
         if (!route.backend.service.isEmpty())
             holdServers.insert(name, holdServerOf(pool));
     }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "agent/kube/core/state.h"
+#include "agent/operations/ingress/engine/detours.h"
 #include "agent/operations/ingress/engine/holding.h"
 
 /// HAProxy's files and commands. All paths are relative to its working directory.
@@ -18,14 +19,17 @@ struct Configuration {
     /// The ports, and a digest of all but the servers. HAProxy reports it as its description.
     QString id;
     QByteArray text;
-    QMap<QString, QByteArray> files; ///< each is named after the digest of its content
-    QMap<QString, Pool> pools;       ///< by backend
+    QMap<QString, QByteArray> files;         ///< each is named after the digest of its content
+    QMap<QString, Pool> pools;               ///< by backend
+    QSet<QString> gateways = {};             ///< of its detours, as "IP:PORT"; also the lost ones
+    QMap<QString, QString> unreachable = {}; ///< why a route has no detour, by host
 };
 
 /// What differs between the networks of nodes.
 struct NodeNetwork {
     bool servesIpv6 = false;
     QSet<QString> lostServers = {};
+    Detours detours = {};
 };
 
 /// Hosts, paths and URLs go only into data files. A certificate that `pems` lacks is left out.

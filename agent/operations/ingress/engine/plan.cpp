@@ -277,6 +277,9 @@ Result<QStringList> serversOf(const Backend &backend, const kube::State &state)
     if (!backend.ns.isEmpty()) {
         QD_TRY(require(!backend.service.isEmpty(), "Only a Service can be a backend"));
         const kube::Key service{kube::Kind::Service, backend.ns, backend.service};
+        const kube::ObjectPtr object = state.find(service);
+        if (object && kube::stringAt(object->json, "spec.type") == u"ExternalName")
+            return invalid("An ExternalName cannot be a backend; use qdctl ingress forward");
         QD_TRY_ASSIGN(ready, kube::readyEndpoints(state, service, backend.port));
         for (const kube::ReadyEndpoint &endpoint : *ready)
             servers << endpoint.address + u':' + QString::number(endpoint.port);

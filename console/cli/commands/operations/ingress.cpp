@@ -2,6 +2,7 @@
 #include "shared/protocol/api/methods/ingress.h"
 #include "console/cli/core/confirm.h"
 #include "console/cli/core/workload_output.h"
+#include "shared/protocol/api/methods/forwards.h"
 
 namespace qd::cli {
 namespace {
@@ -125,6 +126,41 @@ void listIngressRoutes(Invocation &run)
     });
 }
 
+QList<Applet> forwardApplets()
+{
+    Applet forward;
+    forward.words = QStringList{"ingress", "forward"};
+    forward.summary = "Route a domain to a machine outside the cluster, such as a NAS.";
+    forward.details = "Run it again to replace the route.";
+    forward.arguments = {
+        {"DOMAIN", "The name that visitors use"}, {"URL", "The machine's IPv4 address and port"}};
+    forward.options = {
+        {"via", "NODE", "on a mesh, a node that reaches the machine; may be repeated"},
+        {"http-only", {}, "serve the domain without HTTPS"}};
+    forward.examples = QStringList{"qdctl ingress forward nas.example.com http://192.168.1.5:5000"};
+    forward.run = [](Invocation &run) {
+        const Values &values = run.values();
+        const api::IngressForward request{
+            values.text("DOMAIN"), values.text("URL"), values.all("via"), values.has("http-only")};
+        run.then(run.call(api::kIngressForward, request), [&run, request] {
+            run.succeed({{"host", request.host}}, "The route is set; see qdctl ingress routes.");
+        });
+    };
+
+    Applet unforward;
+    unforward.words = QStringList{"ingress", "unforward"};
+    unforward.summary = "Remove a route that ingress forward has made.";
+    unforward.arguments = {{"DOMAIN", "The name that visitors use"}};
+    unforward.examples = QStringList{"qdctl ingress unforward nas.example.com"};
+    unforward.run = [](Invocation &run) {
+        const api::IngressHost request{run.values().text("DOMAIN")};
+        run.then(run.call(api::kIngressUnforward, request), [&run, request] {
+            run.succeed({{"host", request.host}}, "The route is removed.");
+        });
+    };
+    return {forward, unforward};
+}
+
 } // namespace
 
 QD_COMMAND(640)
@@ -171,7 +207,7 @@ QList<Applet> ingressApplets()
     routes.summary = "List the routes, and why any is not served as written.";
     routes.examples = QStringList{"qdctl ingress routes"};
     routes.run = listIngressRoutes;
-    return {enable, disable, status, routes};
+    return QList{enable, disable, status, routes} + forwardApplets();
 }
 
 } // namespace qd::cli

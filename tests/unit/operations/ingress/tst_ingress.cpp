@@ -78,6 +78,43 @@ private Q_SLOTS:
         }
     }
 
+    void aDetourLeadsToOneSiteAndNeverToANodesOwnServices()
+    {
+        const auto plan = [](const QByteArray &ip, const QByteArray &via, const QString &self) {
+            kube::State state;
+            QByteArray json = "{'metadata':{'namespace':'n','name':'web','labels':{'kubernetes.io/"
+                              "service-name':'web'},"
+                              "'annotations':{'quarterdeck/via':'" +
+                              via +
+                              "'}},'spec':{'ports':[{'protocol':'TCP','port':80}]},"
+                              "'ports':[{'port':80}],'endpoints':[{'addresses':['" +
+                              ip + "']}]}";
+            for (const kube::Kind kind : {kube::Kind::Service, kube::Kind::EndpointSlice})
+                state.put(kube::makeObject(
+                    kind, kube::parseJsonObject(json.replace("'", "\"")).value(), 1));
+            const QList<api::MeshMember> members{
+                {.name = "a",
+                 .address = "10.209.0.2",
+                 .local = {"10.1.0.2/24", "10.2.0.2/24"},
+                 .site = "a"},
+                {.name = "b", .address = "10.209.0.3", .local = {"10.1.0.2/24"}, .site = "b"}};
+            return planDetours(state, members, self);
+        };
+        const auto gateways = [&plan](const QByteArray &ip, const QByteArray &via) {
+            return plan(ip, via, "10.209.0.1")
+                .gateways.at({{kube::Kind::Service, "n", "web"}, ip + ":80"});
+        };
+        QCOMPARE(gateways("10.2.0.5", "").value(), QStringList{"10.209.0.2"});
+        QCOMPARE(gateways("10.1.0.5", "b").value(), QStringList{"10.209.0.3"});
+        QVERIFY(!gateways("10.1.0.5", ""));
+        QVERIFY(!gateways("10.1.0.5", "gone"));
+        QVERIFY(plan("10.3.0.5", "", "10.209.0.1").gateways.empty());
+        QCOMPARE(plan("10.3.0.5", "a", "10.209.0.2").relayed, QSet<QString>{"10.3.0.5:80"});
+        for (const char *ip :
+             {"127.0.0.1", "127.9.9.9", "169.254.1.1", "0.0.0.0", "224.0.0.1", "::1", "localhost"})
+            QVERIFY2(plan(ip, "a", "10.209.0.2").relayed.isEmpty(), ip);
+    }
+
     void aHostStaysWithItsNamespace()
     {
         const QStringList hosts{"a.x.test", "b.x.test", "*.x.test", "y.test", "*"};

@@ -1,0 +1,119 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/operations/ingress/forwards.h"
+
+#include "agent/kube/kinds/ingress.h"
+#include "agent/operations/ingress/engine/detours.h"
+#include "agent/operations/ingress/engine/sources.h"
+#include "shared/base/invalid.h"
+#include "shared/formats/kube/labels.h"
+#include "shared/formats/kube/status.h"
+
+#include <QHostAddress>
+#include <QUrl>
+
+namespace qd::ingress {
+namespace {
+
+using kube::setAt;
+
+Result<QUrl> forwardTarget(const QString &text)
+{
+    QUrl url(text.contains(u"://") ? text : "http://" + text, QUrl::StrictMode);
+    url.setPort(url.port(url.scheme() == u"https" ? 443 : 80));
+    QD_TRY(require(
+        QStringList{"http", "https"}.contains(url.scheme()) && isServerAddress(url.authority()) &&
+            text.contains(url.host()) && url.path().size() <= 1 && !url.hasQuery(),
+        "Invalid target; expected an IPv4 address without a path, such as "
+        "http://192.168.1.5:5000"));
+    QD_TRY(require(
+        QHostAddress(url.host()).isGlobal(),
+        "The target cannot be a loopback, link-local or multicast address"));
+    return url;
+}
+
+QJsonObject forwardIngress(const QString &host, const QString &scheme, bool hasTls)
+{
+    const QString name = forwardKey(host).name;
+    QJsonObject path{{"path", "/"}, {"pathType", "Prefix"}};
+    setAt(path, "backend.service.name", name);
+    setAt(path, "backend.service.port.name", "web");
+    QJsonObject rule{{"host", host}};
+    setAt(rule, "http.paths", QJsonArray{path});
+    QJsonObject ingress{{"apiVersion", "networking.k8s.io/v1"}, {"kind", "Ingress"}};
+    kube::setEntry(ingress, "metadata.annotations", "quarterdeck/backend-protocol", scheme);
+    setAt(ingress, "spec.ingressClassName", kClassName);
+    setAt(ingress, "spec.rules", QJsonArray{rule});
+    const QJsonObject tls{{"hosts", QJsonArray{host}}, {"secretName", name}};
+    if (hasTls)
+        setAt(ingress, "spec.tls", QJsonArray{tls});
+    return ingress;
+}
+
+using KindAndObject = std::pair<kube::Kind, QJsonObject>;
+
+QList<KindAndObject>
+forwardBackend(const kube::Object &ingress, const QUrl &target, const QStringList &via)
+{
+    const QJsonObject owner{
+        {"apiVersion", "networking.k8s.io/v1"},
+        {"kind", "Ingress"},
+        {"name", ingress.key.name},
+        {"uid", ingress.uid}};
+    const QJsonObject metadata{{"ownerReferences", QJsonArray{owner}}};
+    const QJsonArray ports{QJsonObject{{"name", "web"}, {"port", target.port()}}};
+    QJsonObject service{{"apiVersion", "v1"}, {"kind", "Service"}, {"metadata", metadata}};
+    service["spec"] = QJsonObject{{"clusterIP", "None"}, {"ports", ports}};
+    kube::setEntry(service, "metadata.annotations", kViaAnnotation, via.join(u','));
+    QJsonObject slice{
+        {"apiVersion", "discovery.k8s.io/v1"},
+        {"kind", "EndpointSlice"},
+        {"metadata", metadata},
+        {"addressType", "IPv4"},
+        {"ports", ports}};
+    slice["endpoints"] = QJsonArray{QJsonObject{{"addresses", QJsonArray{target.host()}}}};
+    kube::setEntry(slice, "metadata.labels", "kubernetes.io/service-name", ingress.key.name);
+    return {{kube::Kind::Service, service}, {kube::Kind::EndpointSlice, slice}};
+}
+
+} // namespace
+
+kube::Key forwardKey(const QString &host)
+{
+    return {kube::kinds::kIngress, "default", "forward-" + digestOf(host.toUtf8()).left(10)};
+}
+
+Task<> setForward(kube::Context context, control::NodeLookup nodes, api::IngressForward request)
+{
+    const QString host = request.host.toLower();
+    QD_CO_TRY(require(kube::isDnsSubdomain(host), "Invalid domain; expected nas.example.com"));
+    QD_CO_TRY_ASSIGN(target, forwardTarget(request.target));
+    for (QString &node : request.via) {
+        QD_CO_TRY_ASSIGN(id, nodes.find(node));
+        node = nodes.nameOf(*id);
+    }
+    const auto apply = [&context, key = forwardKey(host)](kube::Kind kind, QJsonObject object) {
+        setAt(object, "metadata.name", key.name);
+        setAt(object, "metadata.namespace", key.ns);
+        return context.api.patch(
+            {kind, key.ns, key.name}, kube::PatchType::Apply, object,
+            {.manager = "ingress-forward", .force = true});
+    };
+    const QJsonObject ingress = forwardIngress(host, target->scheme(), !request.httpOnly);
+    QD_CO_TRY_ASSIGN(written, co_await apply(kube::kinds::kIngress, ingress));
+    const QList<KindAndObject> backend = forwardBackend(*written->object, *target, request.via);
+    for (const KindAndObject &part : backend)
+        QD_CO_TRY(co_await apply(part.first, part.second));
+    co_return {};
+}
+
+Task<> removeForward(kube::Context context, api::IngressHost request)
+{
+    auto removal = context.api.remove(forwardKey(request.host.toLower()), {});
+    const auto removed = co_await removal;
+    if (!removed && kube::hasReason(removed.error(), "NotFound"))
+        co_return fail(code::notFound, "That domain is not forwarded; see qdctl ingress routes");
+    QD_CO_TRY(removed);
+    co_return {};
+}
+
+} // namespace qd::ingress
