@@ -215,7 +215,7 @@ class TwoHomes(MeshCase):
         ping = "busybox ping -c1 -W3 10.209.0.1"
         self.c.kill()
         self.c.host.sh(ping)
-        self.console.ctl("node", "remove", "c", "--force")
+        self.console.ctl("node", "remove", "c")
         self.expect(lambda: all(key not in node.host.sh("wg show qd-mesh") for node in (self.server, self.a, self.b)),
                     30, "the key is gone")
         self.assertNotEqual(self.c.host.attempt(ping).returncode, 0)
@@ -261,7 +261,7 @@ class Enabling(MeshCase):
         with open(f"{a.dir}/enroll.js", "w", encoding="utf-8") as script:
             offer = server.must("mesh", "offer", *server.setup())
             script.write(f"console.log(JSON.stringify(await cluster.api.mesh.enroll({offer})))")
-        ticket = a.ctl("script", "run", script.name)
+        ticket = a.ctl("run", script.name)
         self.assertEqual(server.command("mesh", "accept", *server.setup(), stdin=ticket).stderr, "")
         server.enter(a, a.host.address)
         self.await_links("path", a_server="Direct", c_server="Direct")

@@ -24,7 +24,7 @@ peerChanges(const DeviceDump &dump, const DevicePlan &plan, const QMap<Subnet, I
     QMap<Ipv4, QStringList> allowed;
     for (const PeerPlan &peer : plan.peers) {
         allowed[peer.address] << Subnet{linkAddress(peer.address), 32}.text();
-        for (const Subnet &range : pods.keys(peer.address) << Subnet{peer.address, 32})
+        for (const Subnet &range : pods.keys(peer.address) + QList{Subnet{peer.address, 32}})
             allowed[peer.relay != 0 ? peer.relay : peer.address] << range.text();
     }
     QStringList words;

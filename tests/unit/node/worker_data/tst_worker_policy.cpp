@@ -2,6 +2,7 @@
 // What a worker may read and write.
 #include "agent/fleet/store_mirror.h"
 #include "agent/kube/core/storage.h"
+#include "agent/network/mesh/engine/members.h"
 #include "agent/network/overlay/engine/lease.h"
 #include "agent/node/events/engine/segment.h"
 #include "agent/node/workers/engine/write_policy.h"
@@ -571,6 +572,22 @@ private Q_SLOTS:
         }
         QVERIFY(!voter.allows(putRequest(kFleet.pause(kOwn), {})));
         QVERIFY(!voter.allows(putRequest("/calico/v1/host/a/" + QString(2'000, u'x'), {})));
+    }
+
+    void aMeshMemberChangesOnlyHowItIsReached()
+    {
+        Voter voter;
+        mesh::Member member{1, "a", "a", QByteArray(32, 1).toBase64(), "10.209.0.2"};
+        const auto write = [&member](int ttl = 0) {
+            return putRequest(mesh::memberKey(kOwn), mesh::kMemberFormat.encode(member), ttl);
+        };
+        QVERIFY(!voter.allowsSwap(write()));
+        voter.commit(write());
+        member.local << "192.168.1.2/24";
+        QVERIFY(voter.allowsSwap(write()));
+        QVERIFY(!voter.allowsSwap(write(60)));
+        member.address = "10.209.0.1";
+        QVERIFY(!voter.allowsSwap(write()));
     }
 
     void logSegmentsAndRebootGroupsAreLimited()
