@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/kube/proxy/engine/port_claim.h"
 #include "agent/kube/proxy/engine/table.h"
 #include "shared/base/random.h"
 #include "tests/support/proof.h"
@@ -95,6 +96,21 @@ QStringList kernelTableAfter(const QByteArrayList &scripts)
 class TestKubeProxy : public QObject {
     Q_OBJECT
 private Q_SLOTS:
+    void aPortIsKeptForAProgramThatRestarts()
+    {
+        PortClaim claim;
+        const auto isServed = [&claim](Rival rival, qint64 nowMs) {
+            claim.observe(rival, nowMs);
+            return claim.isServed;
+        };
+        QVERIFY(!isServed(Rival::User, 0));
+        QVERIFY(!isServed(Rival::None, 2'000));
+        QVERIFY(!isServed(Rival::User, 4'000));
+        QVERIFY(isServed(Rival::None, 10'000));
+        QVERIFY(isServed(Rival::User, 12'000));
+        QVERIFY(!isServed(Rival::System, 14'000));
+    }
+
     void anEndpointChangeTouchesOnlyItsService()
     {
         Cluster cluster;
