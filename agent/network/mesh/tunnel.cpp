@@ -169,13 +169,9 @@ void Tunnel::lookUpNames()
 
 void Tunnel::sendReports()
 {
-    QNetworkDatagram datagram(kLinkReportFormat.encode(LinkReport{m_reported}));
-    datagram.setSender(QHostAddress(linkAddress(addressOf(m_state.self))));
-    for (const Member &peer : std::as_const(m_state.peers)) {
-        datagram.setDestination(QHostAddress(linkAddress(addressOf(peer))), api::kMeshReportPort);
-        if (m_reported.contains(peer.address))
-            m_socket.writeDatagram(datagram); // the next one replaces a lost one
-    }
+    const QByteArray report = kLinkReportFormat.encode(LinkReport{m_reported});
+    for (const QString &peer : m_reported.keys()) // the next report replaces a lost one
+        m_socket.writeDatagram(report, QHostAddress(peer), api::kMeshReportPort);
 }
 
 void Tunnel::sendBeacons()
@@ -198,7 +194,7 @@ void Tunnel::receive()
             continue;
         if (datagram.interfaceIndex() == if_nametoindex(api::kMeshDevice)) {
             if (const auto report = kLinkReportFormat.decode<LinkReport>(datagram.data()))
-                m_paths.noteReport(sender.toIPv4Address() ^ kLinkAddressBit, report->direct);
+                m_paths.noteReport(sender.toIPv4Address(), report->direct);
         } else if (isOnLink(sender.toString(), m_around.local)) {
             m_paths.noteBeacon(QString::fromLatin1(datagram.data()), sender.toString());
         }

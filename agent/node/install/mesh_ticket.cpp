@@ -52,7 +52,10 @@ Task<api::MeshTicket> requestMeshTicket(node::Config config, Invitation invitati
         ticket = co_await askForMeshTicket(*token, peer, *offer);
         // The voter may not know this address of its own, as behind NAT.
         const QString host = parseHostPort(peer, 0).value_or(HostPort()).host;
-        if (ticket && mesh::isHost(host))
+        const auto hasIt = [&host](const mesh::Member &member) {
+            return member.outside.contains(host) || mesh::isOnLink(host, member.local);
+        };
+        if (ticket && mesh::isHost(host) && std::ranges::none_of(ticket->members, hasIt))
             QD_CO_TRY(mesh::addHints(config.paths.state, QStringList(host)));
         if (ticket ||
             (ticket.error().code != code::unreachable && ticket.error().code != code::deadline))
