@@ -68,11 +68,19 @@ void Node::reportReady(const QString &role)
     const MemberInfo &self = m_identity.self;
     qCInfo(lcNode).noquote() << "node" << self.name << self.machineId << "of cluster"
                              << m_identity.clusterName << "running at" << self.address << role;
-    if (m_followsAddress) {
-        if (const auto saved = reconnect::saveAttachment(m_config.paths, self.address); !saved)
-            qCWarning(lcNode).noquote() << saved.error().text();
-    }
+    if (const auto watched = watchAddress(); !watched)
+        qCWarning(lcNode).noquote() << "may not notice a new address:" << watched.error().text();
     Q_EMIT ready();
+}
+
+Result<void> Node::watchAddress()
+{
+    if (!m_followsAddress || QHostAddress(m_identity.self.address).isLoopback())
+        return {};
+    auto monitor = network::KernelMonitor::open([this] { m_addressCheck.schedule(); });
+    QD_TRY(monitor);
+    m_addressMonitor = std::move(*monitor);
+    return reconnect::saveAttachment(m_config.paths, m_identity.self.address);
 }
 
 void Node::checkAddress()

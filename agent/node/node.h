@@ -3,7 +3,9 @@
 
 #include "agent/cluster/access/service.h"
 #include "agent/cluster/membership/state_lock.h"
+#include "agent/network/overlay/driver/kernel_monitor.h"
 #include "agent/node/services.h"
+#include "shared/base/single_shot_timer.h"
 
 namespace qd::node {
 
@@ -75,8 +77,12 @@ protected:
     std::unique_ptr<Services> m_services;
 
 private:
+    Result<void> watchAddress();
+
     std::unique_ptr<StateLock> m_lock;
     bool m_followsAddress = m_config.address.isEmpty();
+    SingleShotTimer m_addressCheck{[this] { checkAddress(); }, 1'000};
+    std::unique_ptr<network::KernelMonitor> m_addressMonitor;
 };
 
 } // namespace qd::node

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Agents on machines that are only namespaces, whose addresses a test can change."""
 import json
+import re
 import subprocess
 from pathlib import Path
 from typing import Any
@@ -8,6 +9,9 @@ from typing import Any
 from bare_agents import BareAgent
 from qdtest import Case, program, wait_for
 from routers import Internet, Network
+from unit_machine import UnitMachine
+
+CONNECTIONS = re.compile(r".* info qd.control: .*\n")
 
 
 class LanAgent(BareAgent):
@@ -64,6 +68,10 @@ class LanCase(Case):
 
     def agent(self, number: int) -> LanAgent:
         agent = LanAgent(self.lan, number)
+        engine = UnitMachine({}, net=True)  # a node without one is not ready
+        self.addCleanup(engine.stop)
+        Path(agent.dir, "run").mkdir()
+        Path(agent.dir, "run/unitd.sock").symlink_to(f"/proc/{engine.first}/root/run/quarterdeck/unitd.sock")
         self.addCleanup(agent.stop)
         return agent
 
@@ -80,5 +88,5 @@ class LanCase(Case):
         try:
             wait_for(lambda: read() == expected, 60, what)
         except AssertionError as error:
-            logs = "".join(f"\n{node.name}:\n{node.log()[-2500:]}" for node in self.nodes)
+            logs = "".join(f"\n{node.name}:\n{CONNECTIONS.sub('', node.log())[-2500:]}" for node in self.nodes)
             raise AssertionError(f"{error}: {read()} != {expected}{logs}") from None

@@ -5,6 +5,7 @@
 #include "agent/node/reconnect/probe.h"
 #include "agent/node/reconnect/stored_node.h"
 #include "agent/node/setup/worker_setup.h"
+#include "shared/async/timeout.h"
 #include "shared/base/json_text.h"
 #include "shared/base/log.h"
 #include "shared/os/files.h"
@@ -22,6 +23,7 @@ namespace {
 /// How long a worker waits for its address before it takes one on an unrelated network, which may
 /// only belong to a faster interface.
 constexpr std::chrono::minutes kOtherNetworkDelay{5};
+constexpr std::chrono::seconds kOriginalTimeout{2};
 
 QString attachmentFile(const node::NodePaths &paths)
 {
@@ -108,7 +110,8 @@ Task<node::Config> followAddress(node::Config config, std::chrono::milliseconds 
         co_return config;
     // A cloned virtual machine also has a new address. Two voters with one ID would vote twice.
     const HostPort former{self->address, config.controlPort};
-    const auto original = co_await probeAgent(former, self->credentials);
+    const auto original =
+        co_await withTimeout(probeAgent(former, self->credentials), kOriginalTimeout);
     if (original && original->machineId == self->machineId)
         co_return fail(
             code::denied, "this machine is a copy of the node that runs at " + self->address +

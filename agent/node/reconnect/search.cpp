@@ -62,6 +62,7 @@ Task<QList<Sighting>> findVoters(Query query)
             hosts.append(member.address);
     }
     hosts.removeDuplicates();
+    hosts.removeAll(query.address);
     std::vector<Task<Sighting>> probes;
     for (const QString &host : std::as_const(hosts)) {
         for (const quint16 port : std::as_const(ports))
