@@ -137,7 +137,7 @@ class TwoMachines(LanCase):
         voter, worker = self.create(1, 1, "--mesh", "on")
         self.await_nodes(2)
         worker.kill()
-        voter.ctl("node", "remove", "--force", worker.name).check_returncode()
+        voter.ctl("node", "remove", "--yes", worker.name).check_returncode()
         self.await_equal(lambda: voter.host.sh("wg show qd-mesh peers"), "", "its key is refused")
         self.assertEqual(worker.start().await_end(60), 4)
         self.assertTrue(json.loads(Path(worker.dir, "state/worker/worker.json").read_text())["removed"])

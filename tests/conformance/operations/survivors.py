@@ -95,6 +95,17 @@ class SurvivorCase(BackupCase):
                  and len(errors()) == len(expected), 90, f"the offers {expected}")
         return {each["volume"]: each["id"] for each in offers()}
 
+    def rejoin(self, number: int, survivor: int) -> None:
+        """Starts a former voter, which must stop by itself, and adds it again."""
+        self.cluster.start_node(number)
+        identity = self.node(number) / "state/identity.json"
+        wait_for(lambda: json.loads(identity.read_text())["removed"], 60, "it gives way")
+        self.cluster.crash(number)
+        token = self.agent(survivor, "token").stdout.strip()
+        self.agent(number, "join", token, "--peer", self.cluster.addresses[survivor - 1])
+        self.cluster.start_node(number)
+        wait_for(lambda: [row["state"] for row in self.cluster.items("node", "list")] == ["Ready"] * 2, 60, "it joins")
+
     def assert_never_restored(self) -> None:
         self.assertNotIn("Restored the volume", self.ctl("events").stdout)
 
@@ -127,12 +138,22 @@ class OnTheWorker(SurvivorCase):
         self.await_offers()
 
         # The old voter has a quorum by itself, but must not go on as a second cluster.
-        self.cluster.start_node(1)
-        wait_for(lambda: json.loads((self.node(1) / "state/identity.json").read_text())["removed"], 60, "it gives way")
+        self.rejoin(1, 2)
+
+
+class RecoveredVoter(SurvivorCase):
+    @proves()
+    def test_the_other_voter_joins_again_with_its_volumes(self) -> None:
+        self.ctl("node", "promote", "node-2")
+        wait_for(lambda: {row["role"] for row in self.cluster.items("node", "list")} == {"Leader", "Follower"}, 60,
+                 "both vote")
+        self.cluster.crash(2)
         self.cluster.crash(1)
-        self.agent(1, "join", self.agent(2, "token").stdout.strip(), "--peer", self.cluster.addresses[1])
+        self.agent(1, "recover", "--yes")
         self.cluster.start_node(1)
-        wait_for(lambda: [row["state"] for row in self.cluster.items("node", "list")] == ["Ready"] * 2, 60, "it is back")
+        wait_for(lambda: self.kubectl("get", "nodes", "-oname", check=False).stdout == "node/node-1\n", 90, "one node")
+        self.rejoin(2, 1)
+        self.await_note("later", "new")
 
 
 class RunningWorker(SurvivorCase):
