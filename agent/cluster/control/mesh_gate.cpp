@@ -12,6 +12,8 @@ Result<void> requireMeshAddress(
     const QString &address)
 {
     const auto isOnMesh = [&store](const Member &node) {
+        if (node.worker) // a cluster that is restored without its mesh still lists them
+            return false;
         const auto record =
             store.getLocal({.key = QLatin1String(api::kMeshMembersKey) + u'/' + node.nodeId});
         return record && QJsonDocument::fromJson(record->node.value)[u"address"] == node.address;

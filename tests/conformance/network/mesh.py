@@ -149,6 +149,18 @@ class TwoHomes(MeshCase):
             self.assertEqual(inside.recv(100), b"a pod")
 
     @proves()
+    def test_1_the_server_does_not_reach_the_lan_of_a_home(self):
+        printer, key = self.home.machine(8), self.a.host.sh("wg show qd-mesh public-key").strip()
+        self.server.kill()
+        self.addCleanup(self.server.start)
+        self.server.host.sh(f"wg set qd-mesh peer {key} allowed-ips 0.0.0.0/0")
+        self.server.host.sh(f"ip route add {printer.address} dev qd-mesh")
+        ping = "busybox ping -c1 -W3 "
+        self.pods["a"].sh(ping + printer.address)
+        self.pods["server"].sh(ping + self.pods["a"].address)
+        self.assertNotEqual(self.pods["server"].attempt(ping + printer.address).returncode, 0)
+
+    @proves()
     def test_1_a_console_token_admits_no_key(self):
         stranger = self.node("stranger", self.home, 6)
         refused = stranger.command("join", self.server.token("--kind", "console"), "--peer", self.server.host.address,

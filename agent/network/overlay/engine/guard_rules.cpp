@@ -152,6 +152,9 @@ QByteArray guardOverlayScript(const std::optional<Assignment> &assignment, int u
         pods << "ip daddr " + config.network.text() + " fib daddr type unicast jump sources"
              << "ip daddr " + assignment->subnet.text() + " jump sources";
         docker << guardBridge("docker0");
+        // Other sites of a mesh must not use this node as a gateway to its LAN.
+        docker << R"(iifname "qd-mesh" oifname != "qd-mesh" ip daddr != )" + config.network.text() +
+                      " ct state new ct status & dnat == 0 counter drop";
         if (hasOpenTunnel(config)) {
             for (const char *verdict : {"jump members", "jump allowed", "counter drop"})
                 tunnel << QStringLiteral("udp dport %1 %2").arg(config.port).arg(verdict);
