@@ -83,6 +83,20 @@ Task<deploy::Status> httpsStatus(session::Client &client, QString id)
     co_return Status{Status::Done, DeployFlow::tr("Point the domain at %1").arg(addresses)};
 }
 
+/// The ingress then cannot start until the plan has given that port up.
+bool publishesWebPort(const deploy::Plan &plan)
+{
+    const auto isWeb = [](const QJsonObject &each) {
+        return each["port"] == 80 || each["port"] == 443;
+    };
+    return std::ranges::any_of(plan.changes, [&isWeb](const deploy::Change &change) {
+        const QJsonObject &stored =
+            change.action == deploy::Change::Delete ? change.object : change.before;
+        return kube::stringAt(stored, "spec.type") == u"LoadBalancer" &&
+               std::ranges::any_of(kube::objectsAt(stored, "spec.ports"), isWeb);
+    });
+}
+
 /// A revision is recorded before its objects, so an interrupted update leaves one that is not live.
 Task<bool> matchesCluster(kubeclient::Client client, deploy::Revision revision)
 {
@@ -385,7 +399,8 @@ Task<> DeployFlow::execute(deploy::Options options)
     const deploy::Progress progress = [this](const QString &name, const deploy::Status &status) {
         setStep(name, QList{Tone::Good, Tone::Busy}.value(status.state, Tone::Bad), status.text);
     };
-    if (m_needsIngress) {
+    const bool enablesLater = m_needsIngress && publishesWebPort(m_proposal.plan);
+    if (m_needsIngress && !enablesLater) {
         QD_CO_TRY(co_await callAgent(client, api::kIngressEnable));
         setStep(tr("Ingress"), Tone::Good, tr("Ready"));
     }
@@ -396,6 +411,10 @@ Task<> DeployFlow::execute(deploy::Options options)
     }
     if (!m_isRemoval)
         QD_CO_TRY(co_await rollOut(options, progress));
+    if (enablesLater) {
+        QD_CO_TRY(co_await callAgent(client, api::kIngressEnable));
+        setStep(tr("Ingress"), Tone::Good, tr("Ready"));
+    }
     const QDeadlineTimer deadline(std::chrono::minutes(15));
     if (m_isRemoval) {
         if (!m_proposal.helm.isEmpty())

@@ -108,6 +108,13 @@ class Adopt(BothSidesCase):
         self.assert_adopts()
 
     @proves()
+    def test_only_an_adoption_gets_the_port_of_a_container(self) -> None:
+        self.start("ported", {**SIMPLE, "services": {"web": SIMPLE["services"]["web"] | {"ports": ["8095:7777"]}}})
+        self.assertIn("Port 8095/TCP is already in use", self.sh("qdctl compose -p second up || true"))
+        self.assert_adopts()
+        self.sh(f"curl -sS --retry 5 --retry-connrefused --noproxy '*' {self.cluster.node_ips[0]}:8095")
+
+    @proves()
     def test_a_failure_restarts_the_original(self) -> None:
         script = f"test -e /.dockerenv -o -e /data/works || {{ echo damaged >/data/row; exit 1; }}; {IDLE}"
         web = SIMPLE["services"]["web"] | {"command": ["sh", "-c", script]}

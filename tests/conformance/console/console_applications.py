@@ -126,6 +126,16 @@ class Live(IngressCase, ApplicationsCase):
                   "click #runScript", "click #askButton", "await text: Done", "picture recorded")
 
     @proves()
+    def test_the_first_domain_replaces_a_published_port_80(self) -> None:
+        self.cluster.ctl("ingress", "disable", "--yes")
+        wait_for(lambda: not self.space.sh("ss -Hltn sport 80"), 30, "the ingress has stopped")
+        path = self.file("plain/compose.yaml", {"services": {
+            "web": {"image": IMAGE, "command": ["sh", "-c", HTTPD], "ports": ["80:8080"]}}})
+        self.assertIn("takes port 80", self.cluster.ctl("compose", "-f", str(path), "up").stderr)
+        self.play(*deploy("Compose", file=path, domain="plain.test"), *PLAN, *APPLY)
+        self.serves("plain.test", "web-")
+
+    @proves()
     def test_the_form_forgets_a_cancelled_edit(self) -> None:
         self.play(*deploy("Form", name="first", image=IMAGE, replicas=0, secrets="KEY=sesame"), *PLAN, *APPLY,
                   "await Details of first", "click button Edit…", "await Reveal", "gone sesame", "picture hidden",
@@ -140,7 +150,8 @@ class Live(IngressCase, ApplicationsCase):
             "db": {**server, "ports": ["9000:8080"], "healthcheck": {"test": ["CMD", "true"], "interval": "1s"}},
             "my_web": {**server, "depends_on": {"db": {"condition": "service_healthy"}}}}})
         self.file("blog/compose.override.yaml", {"services": {"my_web": {"ports": ["9001:22", "80:8080"]}}})
-        self.play(*deploy("Compose", file=path), *PLAN, "await takes port 80", "click #deploy.back",
+        self.cluster.ctl("ingress", "enable")
+        self.play(*deploy("Compose", file=path), "click button Show plan", "await 80/TCP is already in use",
                   *fill(domain="blog.test", service="my_web"), "click button Show plan",
                   "await for the domain: my-web:22, my-web:8080", *fill(service="my_web:8080"),
                   *PLAN, "click button Apply", "await Point the domain at", *DONE, "await Healthy, blog",

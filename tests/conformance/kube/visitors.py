@@ -3,56 +3,23 @@
 
 Each node has a second link, to a visitor. The test opens its servers in the network namespaces of idle pods.
 """
-import contextlib
-import http.client
-import http.server
 import json
 import os
 import pathlib
 import socket
 import subprocess
-import threading
 import time
 
 from ingress_case import NETWORKING, IngressCase, site
 from kube_case import IDLE, IMAGE, container, path_of, pod, service
 from kube_services import REFUSED, TIMED_OUT, exchange, namespace_of, serve
-from network_namespaces import Namespace, NewNamespace, node_namespace
+from network_namespaces import NewNamespace, node_namespace
 from qdtest import main, proves, time_bound, wait_for
+from web_sites import browse, family_of, serve_http
 
 TCP, UDP = socket.SOCK_STREAM, socket.SOCK_DGRAM
 PUBLIC4, PUBLIC6, SECOND6 = "198.51.100.1", "2001:db8::1", "2001:db8::11"
 VISITOR4, VISITOR6 = "198.51.100.2", "2001:db8::2"
-
-
-def family_of(address: str) -> int:
-    return socket.AF_INET6 if ":" in address else socket.AF_INET
-
-
-def serve_http(space: Namespace, name: str) -> None:
-    """Responds on port 8000 with its name and the visitor's address."""
-    class Handler(http.server.BaseHTTPRequestHandler):
-        protocol_version = "HTTP/1.1"
-
-        def do_GET(self) -> None:
-            body = f"{name} {self.headers['X-Forwarded-For']}".encode()
-            self.wfile.write(b"HTTP/1.1 200 OK\r\nContent-Length: %d\r\n\r\n%s" % (len(body), body))
-    server = http.server.ThreadingHTTPServer(("", 0), Handler, bind_and_activate=False)
-    server.socket.close()
-    server.socket = space.socket()
-    server.socket.bind(("", 8000))
-    server.socket.listen()
-    threading.Thread(target=server.serve_forever, daemon=True).start()
-
-
-def browse(visitor: Namespace, address: str, host: str, seconds: float = 1) -> str | None:
-    with contextlib.closing(http.client.HTTPConnection(host)) as client, contextlib.suppress(OSError):
-        client.sock = visitor.socket(TCP, family_of(address))
-        client.sock.settimeout(seconds)
-        client.sock.connect((address, 80))
-        client.request("GET", "/")
-        return client.getresponse().read().decode()
-    return None
 
 
 class Visitors(IngressCase):

@@ -3,3 +3,4 @@ qd_python_test(conformance_overlay_outsiders SCRIPT overlay_outsiders.py TIMEOUT
 qd_python_test(conformance_overlay_units SCRIPT overlay_units.py TIMEOUT 240 LABEL conformance AREA containers)
 qd_python_test(conformance_overlay_lifecycle SCRIPT overlay_lifecycle.py TIMEOUT 900 LABEL conformance AREA containers FULL)
 qd_python_test(conformance_mesh SCRIPT mesh.py TIMEOUT 1200 LABEL conformance AREA containers FULL)
+qd_python_test(conformance_mesh_visitors SCRIPT mesh_visitors.py TIMEOUT 600 LABEL conformance AREA operations FULL)

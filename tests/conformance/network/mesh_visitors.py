@@ -1,0 +1,113 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A visitor enters at a server, and reaches a pod and a NAS in a home that has the workers a and b."""
+import json
+import socket
+import ssl
+import subprocess
+
+import control_groups
+import routers
+from kube_case import KUBECTL, manifest
+from mesh import MeshCase
+from qdtest import main, program, proves
+from web_sites import browse, serve_http
+
+
+class FrontDoor(MeshCase):
+    @classmethod
+    def setUpClass(cls) -> None:
+        super().setUpClass()
+        cls.home, cls.public = routers.Home(cls.internet), routers.Network(cls.internet, ipv6=True)
+        cls.console = cls.server = cls.node("server", cls.public, 1)
+        cls.address, cls.visitor = cls.public.address(1), cls.public.machine(9)
+        cls.server.init("--mesh", "on")
+        groups, root = control_groups.new(), cls.server.dir
+        cls.addClassCleanup(control_groups.remove, groups)
+        engine = subprocess.Popen(
+            [*cls.server.before, program("quarterdeck-unitd"), "--run", f"{root}/run", "--kernel-log", "",
+             "--log", f"{root}/log", "--stamps", f"{root}/stamps", "--unit-path", "/run/systemd/system"],
+            stderr=subprocess.DEVNULL, preexec_fn=lambda: control_groups.enter(groups))
+        cls.addClassCleanup(engine.wait)
+        cls.addClassCleanup(engine.terminate)
+        cls.server.start().pair("127.0.0.1")
+        for number, name in enumerate("ab", 1):
+            cls.node(name, cls.home, number).enter(cls.server, cls.address, worker=True)
+        cls.server.ctl("ingress", "enable")
+        cls.nas = cls.home.machine(5)
+        serve_http(cls.nas, "nas")
+        with open(f"{root}/kubeconfig", "w", encoding="utf-8") as file:
+            file.write(cls.server.ctl("kubeconfig"))
+
+    def kubectl(self, *words: str, stdin: str = "") -> str:
+        command = [*self.server.before, KUBECTL, "--kubeconfig", f"{self.server.dir}/kubeconfig",
+                   "--cache-dir", f"{self.server.dir}/cache", *words]
+        return subprocess.run(command, input=stdin, text=True, stdout=subprocess.PIPE, check=True).stdout
+
+    def shows(self, host: str, name: str) -> None:
+        reply = f"{name} {self.visitor.address}"
+        self.expect(lambda: all(browse(self.visitor, self.address, host) == reply for _ in range(4)), 30, reply)
+
+    def forward(self, *words: str) -> str:
+        """Returns the error, if any."""
+        return self.server.command("--config", f"{self.server.dir}/console", "ingress", "forward", "--http-only",
+                                   *words, name="qdctl").stderr
+
+    @proves()
+    def test_1_a_route_and_a_port_lead_to_a_pod_at_home(self) -> None:
+        self.assertIn(f"Address: {self.address}\n", self.server.ctl("ingress", "status"))
+        pod = self.enterContext(self.nodes["a"].container())
+        serve_http(pod, "pod")
+        for each in (manifest("Service", "web", spec={"type": "LoadBalancer", "ports": [{"port": 8081}]}),
+                     manifest("Endpoints", "web", subsets=[
+                         {"addresses": [{"ip": pod.address, "nodeName": "a"}], "ports": [{"port": 8000}]}])):
+            self.kubectl("create", "-f", "-", stdin=json.dumps(each))
+        self.kubectl("create", "ingress", "web", "--rule", "web.test/*=web:8081")
+        self.shows("web.test", "pod")
+        for client, host in ((self.visitor, self.address), (self.visitor, f"[{self.public.address6(1)}]"),
+                             (self.nas, self.home.address(2))):
+            self.expect(lambda: client.attempt(f"curl -sm 2 {host}:8081").stdout == "pod None", 30, host)
+
+    @proves()
+    def test_2_a_route_leads_to_a_machine_at_home(self) -> None:
+        self.assertEqual(self.forward("NAS.test", f"{self.nas.address}:8000"), "")
+        self.shows("nas.test", "nas")
+        secure, pem = self.home.machine(6), f"{self.server.dir}/nas.pem"
+        secure.sh(f"openssl req -x509 -newkey ed25519 -nodes -subj /CN=nas -keyout {pem} -out {pem}")
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        context.load_cert_chain(pem)
+        serve_http(secure, "secure", context)
+        for target, name in ((f"http://{self.nas.address}", "nas"), (f"https://{secure.address}", "secure")):
+            self.assertEqual(self.forward("other.test", f"{target}:8000/", "--via", "b"), "")
+            self.shows("other.test", name)
+
+    @proves()
+    def test_3_bad_forwards_are_refused(self) -> None:
+        nas = self.nas.address
+        for cause, *words in (("loopback", "x.test", "127.0.0.1:8000"), ("Invalid domain", "x y", nas),
+                              ("Invalid target", "x.test", "nas.test"), ("Invalid target", "x.test", f"{nas}/admin"),
+                              ("Invalid target", "x.test", f"{nas}:99999"), ("Invalid target", "x.test", "192.168.5"),
+                              ("another route", "web.test", nas), ("nowhere", "x.test", nas, "--via", "nowhere")):
+            self.assertIn(cause, self.forward(*words), words)
+
+    @proves()
+    def test_4_a_gateway_relays_only_to_endpoints(self) -> None:
+        gateway = next(each["address"] for each in self.status()["members"] if each["name"] == "a")
+        for port, reply in ((8000, b"\0Z"), (8001, b"")):
+            with self.server.host.socket() as link:
+                link.connect((gateway, 754))
+                link.sendall(b"\4\1" + port.to_bytes(2, "big") + socket.inet_aton(self.nas.address) + b"\0")
+                self.assertEqual(link.recv(2), reply)
+
+    @proves()
+    def test_5_the_route_outlasts_a_gateway_and_is_removed_whole(self) -> None:
+        self.nodes["a"].host.sh("ip link set eth0 down")
+        self.shows("nas.test", "nas")
+        for host in ("nas.test", "other.test"):
+            self.server.ctl("ingress", "unforward", host)
+        self.expect(lambda: "forward-" not in self.kubectl("get", "ingress,service,endpointslice"), 30, "no objects")
+        self.expect(lambda: "10.209." not in self.nodes["b"].host.sh("ss -ltn sport 754"), 30, "no listener")
+        self.expect(lambda: browse(self.visitor, self.address, "nas.test") == "No route\n", 30, "no route")
+
+
+if __name__ == "__main__":
+    main()
