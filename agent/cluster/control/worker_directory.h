@@ -57,8 +57,8 @@ public:
 
     /// A linearizable read, which records() reflects on completion. code::notFound: no record.
     Task<WorkerRecord> read(QString nodeId);
-    /// Creates or replaces a record. code::badInput: its name or address is taken, or a record
-    /// with another key exists. `mustExist` keeps a removed worker from coming back.
+    /// Creates or replaces a record. code::badInput: it has another key or, without `mustExist`,
+    /// its name or address is taken. `mustExist` keeps a removed worker from coming back.
     Task<> save(QString nodeId, WorkerRecord record, bool mustExist);
     Task<> erase(QString nodeId);
 

@@ -21,14 +21,16 @@ struct Rule {
 /// Causes come before their effects; problems of one severity are listed in this order.
 inline constexpr Rule kRules[] = {
     {"cluster.quorum", "member", QT_TRANSLATE_NOOP("Health", "The cluster has no quorum"),
-     QT_TRANSLATE_NOOP("Health", "Start the voters that are down, or restore their network. If they are lost for good, run quarterdeckd recover on a survivor.")},
+     QT_TRANSLATE_NOOP("Health", "Start the voters that are down, or restore their network. If "
+                                 "they are lost for good, run quarterdeckd recover on a survivor.")},
     {"cluster.alarm", "member", QT_TRANSLATE_NOOP("Health", "Raft alarm"),
      QT_TRANSLATE_NOOP("Health", "Remove the cause; qdctl raft alarms has the details.")},
     {"cluster.voters", "node", QT_TRANSLATE_NOOP("Health", "The cluster has %1 voters"),
      QT_TRANSLATE_NOOP("Health", "Make some of them workers with qdctl node demote.")},
     {"cluster.twoVoters", "node",
      QT_TRANSLATE_NOOP("Health", "The cluster stops if either of its two voters fails"),
-     QT_TRANSLATE_NOOP("Health", "Add a third voter. Until then, quarterdeckd recover continues on the survivor.")},
+     QT_TRANSLATE_NOOP("Health", "Add a third voter. Until then, quarterdeckd recover continues "
+                                 "on the survivor.")},
     {"node.lost", "node", QT_TRANSLATE_NOOP("Health", "%1 is unreachable"),
      QT_TRANSLATE_NOOP("Health", "Start it. If it is gone for good, qdctl node remove %1 gives up "
                                  "the node and its volumes.")},

@@ -65,7 +65,7 @@ class NewAddresses(LanCase):
     def test_one_command_where_broadcasts_do_not_arrive(self) -> None:
         first, *others = self.form(2, 1)
         for index, node in enumerate(self.nodes):
-            node.host.sh("nft 'table ip test { chain in { type filter hook input priority 0; udp dport 7443 drop; }; }'")
+            node.host.sh("nft 'table test { chain in { type filter hook input priority 0; udp dport 7443 drop; }; }'")
             node.move(f"192.168.1.{50 + index}")
         for node in self.nodes:
             wait_for(lambda node=node: f"running at {node.address}" in node.log(), 60, "it takes its address")

@@ -60,7 +60,7 @@ Applet nodeRemoveApplet()
     applet.summary = "Permanently remove a node from the cluster.";
     applet.details =
         "The node's agent stops its units and pods and exits. To add the node again, run\n"
-        "`quarterdeckd reset --delete-data` on it and join with a new token. The request is\n"
+        "a new join command on it, which keeps its volumes and its images. The request is\n"
         "rejected if the remaining reachable members would not form a quorum. If the leader is\n"
         "removed, another member takes over. If the node has volumes, they are listed first, and\n"
         "at a shell prompt you are asked to confirm.";
