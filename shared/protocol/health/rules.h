@@ -22,7 +22,8 @@ struct Rule {
 inline constexpr Rule kRules[] = {
     {"cluster.quorum", "member", QT_TRANSLATE_NOOP("Health", "The cluster has no quorum"),
      QT_TRANSLATE_NOOP("Health", "Start the voters that are down, or restore their network. If "
-                                 "they are lost for good, run quarterdeckd recover on a survivor.")},
+                                 "they are lost for good, run quarterdeckd recover on a "
+                                 "survivor.")},
     {"cluster.alarm", "member", QT_TRANSLATE_NOOP("Health", "Raft alarm"),
      QT_TRANSLATE_NOOP("Health", "Remove the cause; qdctl raft alarms has the details.")},
     {"cluster.voters", "node", QT_TRANSLATE_NOOP("Health", "The cluster has %1 voters"),
