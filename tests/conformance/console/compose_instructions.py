@@ -5,6 +5,7 @@ import subprocess
 from pathlib import Path
 
 from compose_data import DATABASE, IDLE, SERVER, DataCase
+from compose_host import WEB
 from qdtest import main, program, proves
 
 
@@ -13,9 +14,11 @@ class Instructions(DataCase):
         return Path(self.cluster.dir, "shop", name)
 
     def on_node(self, *words: str, status: int = 0) -> str:
-        """The node sees the project's files, so qdctl only needs its machine ID."""
-        self.write({"machine-id": self.api.get("Node", "node-1")["status"]["nodeInfo"]["machineID"]})
-        run = subprocess.run(["unshare", "--mount", "sh", "-ec", 'mount --bind machine-id /etc/machine-id; exec "$@"',
+        """The node sees the project's files, so qdctl only needs its IDs."""
+        info = self.api.get("Node", "node-1")["status"]["nodeInfo"]
+        self.write({"machine": info["machineID"], "boot": info["bootID"]})
+        script = 'mount --bind machine /etc/machine-id; mount --bind boot /proc/sys/kernel/random/boot_id; exec "$@"'
+        run = subprocess.run(["unshare", "--mount", "sh", "-ec", script,
                               "-", program("qdctl"), "--config", self.config_directory(), "compose", *words],
                              cwd=self.path(""), input="", capture_output=True, text=True, timeout=180, check=False)
         self.assertEqual(run.returncode, status, run.stdout + run.stderr)
@@ -66,7 +69,7 @@ class Instructions(DataCase):
 
     @proves()
     def test_the_output_of_config_is_an_input(self) -> None:
-        self.project("merged", app={**SERVER, "environment": {"A": "$WORD $$B"}, "volumes": ["./made:/made"],
+        self.project("merged", app={**WEB, "environment": {"A": "$WORD $$B"}, "volumes": ["./made:/made"],
                                     "x-quarterdeck-domains": [{"host": "a.test", "port": 80}]})
         self.compose("up", WORD="$x")
         before = self.uid("app")
@@ -75,7 +78,8 @@ class Instructions(DataCase):
         for text in (objects, *(self.compose("config", "--format", each, WORD="$x") for each in ("yaml", "json"))):
             self.write({"all.yaml": text})
             self.compose("-f", "all.yaml", "up")
-            self.assertEqual((self.uid("app"), len(self.names("Ingress"))), (before, 1))
+            self.assertEqual(self.uid("app"), before)
+            self.assertIn("a.test", self.kubectl("-n", "merged", "get", "ingress").stdout)
         self.write({"all.yaml": objects.replace("busybox", "other")})
         self.assertIn("was edited", self.compose("-f", "all.yaml", "up", status=1))
 
@@ -137,8 +141,7 @@ class Instructions(DataCase):
     def test_a_confined_user_gets_the_clusters_update_order(self) -> None:
         invited = self.cluster.ctl("access", "invite", "maria", "--role", "operator", "--namespace", "team")
         self.write({"kubeconfig": invited.stdout})
-        self.project("team", app={**SERVER, "init": True, "command": "httpd -f",
-                                  "x-quarterdeck-domains": [{"host": "team.test", "port": 80}]})
+        self.project("team", app={**WEB, "x-quarterdeck-domains": [{"host": "team.test", "port": 80}]})
         for choice in ("-", "=on"):
             self.kubectl("annotate", "namespace", "kube-system", f"quarterdeck/seamless-updates{choice}")
             self.compose("--kubeconfig", "kubeconfig", "up")
