@@ -211,7 +211,8 @@ Task<bool> hasSeamlessUpdates(Client client, Application app)
     if (hasReason(found.error(), "Forbidden")) {
         const kubeclient::Request request{
             "GET", QString(kDeploymentsPath) + u'/' + app.ns + u'/' + app.name};
-        found = (co_await client.send(request)).map([](const auto &sent) { return sent.object; });
+        const auto response = co_await client.send(request);
+        found = response.map([](const auto &sent) { return sent.object; });
     }
     if (!found && !QList{403, 404, 405}.contains(kube::httpCodeOf(found.error())))
         co_return fail(found.error());

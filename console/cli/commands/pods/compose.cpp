@@ -219,7 +219,7 @@ Option composeWaitOption()
 
 Option composeInPlaceOption()
 {
-    return {"in-place", {}, "on a node: from now on, mount directories instead of copies"};
+    return {"in-place", {}, "on a node: mount the directories themselves; backups lack them"};
 }
 
 Option composeStopOption()
