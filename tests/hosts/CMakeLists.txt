@@ -26,6 +26,7 @@ if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64") # User-Mode Linux
     qd_hosts_test(replicated_archive 1200 ARGS FromArchive)
     qd_hosts_test(replicated_recovery 900 ARGS Recovery)
     qd_hosts_test(replicated_pair 1800 ARGS Pair)
+    qd_hosts_test(replicated_mesh 1200 ARGS OntoMesh)
     qd_hosts_test(replicated_faults 6000 ARGS Faults)
     qd_hosts_test(sites 1800)
 endif()

@@ -309,6 +309,20 @@ class Recovery(ReplicatedCase):
         self.assertEqual(self.rows(), before)
 
 
+class OntoMesh(ReplicatedCase):
+    def test_a_running_database_moves_onto_the_mesh(self) -> None:
+        self.await_copies()
+        with self.writes():
+            self.admin("qdctl mesh enable")
+            primary, *_ = self.await_copies()
+        self.assertEqual(primary.output("drbdsetup show all | grep -c 'ipv4 10.209.0.'"), "2")
+        self.assertNotIn("db-0", self.admin("kubectl get events --field-selector reason=Killing"))
+        eventually(lambda: self.admin("qdctl doctor"), 120, "the cluster passes its checks")
+        with self.writes() as writers, power_cut(primary):
+            writers.await_write()
+        self.await_copies()
+
+
 class Pair(ReplicatedCase):
     """Two voters."""
 

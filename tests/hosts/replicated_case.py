@@ -22,7 +22,7 @@ from kernel_host import KernelHost
 from program_images import APPS, postgresql_layer
 from stock_host import Host, log, on_each
 
-PROGRAMS = ("drbd-utils", "kubernetes-client", "restic")
+PROGRAMS = ("drbd-utils", "kubernetes-client", "restic", "wireguard-tools")
 SERVICE = ("10.0.0.100", 5432)
 HOST_PORT = 5433
 CLAIM = "default/data-db-0"
