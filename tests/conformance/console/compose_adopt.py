@@ -109,10 +109,12 @@ class Adopt(BothSidesCase):
 
     @proves()
     def test_only_an_adoption_gets_the_port_of_a_container(self) -> None:
-        self.start("ported", {**SIMPLE, "services": {"web": SIMPLE["services"]["web"] | {"ports": ["8095:7777"]}}})
+        web = SIMPLE["services"]["web"] | {"command": ["sh", "-c", f"httpd -h /data; {IDLE}"], "ports": ["8095:80"]}
+        self.start("ported", {**SIMPLE, "services": {"web": web}})
         self.assertIn("Port 8095/TCP is already in use", self.sh("qdctl compose -p second up || true"))
         self.assert_adopts()
-        self.sh(f"curl -sS --retry 5 --retry-connrefused --noproxy '*' {self.cluster.node_ips[0]}:8095")
+        fetch = f"curl -s --retry 5 --retry-connrefused --noproxy '*' {self.cluster.node_ips[0]}:8095/row"
+        self.assertEqual(self.sh(fetch), "old")
 
     @proves()
     def test_a_failure_restarts_the_original(self) -> None:

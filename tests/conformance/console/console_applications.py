@@ -10,7 +10,7 @@ from console import ConsoleCase
 from ingress_case import IngressCase
 from kube_case import HTTPD, IMAGE, container, manifest, service, workload
 from local_cluster import LocalCluster
-from qdtest import main, proves
+from qdtest import main, proves, wait_for
 from real_kubernetes import tool
 
 OPEN = ["await text: live", "key G", "key Y", "await Filter applications"]
