@@ -399,7 +399,7 @@ QList<Setting> workloadSettings()
          [](Config &c, const QString &v) { return text(c.podNetwork, v); }},
         {QStringLiteral("mesh"), own("QD_MESH"),
          QStringLiteral("on, off or a /16: connect the nodes by WireGuard, across networks;\n"
-                        "used by init and restore (default: off)"),
+                        "used by init and restore (default: off; a backup keeps its mesh)"),
          [](Config &c, const QString &v) {
              c.mesh = v == u"off" ? QString() : v;
              return Result<void>();

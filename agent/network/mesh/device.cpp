@@ -79,7 +79,8 @@ QStringList localAddresses()
         QNetworkAddressEntry entry;
         entry.setIp(QHostAddress(each->ifa_addr));
         entry.setNetmask(QHostAddress(each->ifa_netmask));
-        if ((each->ifa_flags & IFF_POINTOPOINT) != 0) // a VPN's subnet is not a LAN
+        // A VPN's subnet is not a LAN. ZeroTier's interfaces look like Ethernet.
+        if ((each->ifa_flags & IFF_POINTOPOINT) != 0 || QString(each->ifa_name).startsWith(u"zt"))
             entry.setPrefixLength(each->ifa_addr->sa_family == AF_INET ? 32 : 128);
         if (entry.ip().isGlobal() && entry.prefixLength() > 0)
             addresses << entry.ip().toString() + u'/' + QString::number(entry.prefixLength());

@@ -2,6 +2,7 @@
 #include "agent/network/mesh/service.h"
 
 #include "agent/cluster/control/cluster_collection.h"
+#include "agent/cluster/membership/identity.h"
 #include "agent/network/mesh/directory.h"
 #include "agent/network/mesh/enrollment.h"
 #include "agent/network/mesh/firewall.h"
@@ -120,7 +121,11 @@ Task<api::MeshTicket> MeshService::enrollMachine(Member offer)
     if (!m_tunnel)
         co_return fail(code::unsupported, "The cluster has no mesh. Run qdctl mesh enable");
     const Subnet range = networkOf(addressOf(m_tunnel->state().self));
-    co_return co_await enroll(m_context, range, offer);
+    QD_CO_TRY_ASSIGN(identity, node::loadIdentity(m_agent.config.paths));
+    auto ticket = co_await enroll(m_context, range, offer);
+    QD_CO_TRY(ticket);
+    ticket->clusterId = node::idText(identity->cluster);
+    co_return ticket;
 }
 
 Task<api::MeshTicket> MeshService::enrollWithToken(api::MeshJoin request)

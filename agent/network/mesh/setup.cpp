@@ -64,7 +64,7 @@ Result<State> stateFromTicket(const api::MeshTicket &ticket, const Member &offer
     return State{*self, peersOf(*self, ticket.members)};
 }
 
-Result<void> found(node::Config &config)
+Result<void> found(node::Config &config, const QList<Member> &former)
 {
     QD_TRY(leave(config.paths.state));
     if (config.mesh.isEmpty())
@@ -72,7 +72,7 @@ Result<void> found(node::Config &config)
     QD_TRY_ASSIGN(range, chooseFreeNetwork(config.mesh));
     QD_TRY_ASSIGN(offer, makeOffer(config));
     State state{.self = *offer, .hasMoved = true};
-    state.self.address = network::formatIpv4(nextAddress(*range, 0, {}));
+    state.self.address = network::formatIpv4(nextAddress(*range, 0, former));
     QD_TRY(saveState(config.paths.state, state));
     return useMeshAddress(config);
 }

@@ -17,7 +17,8 @@ Result<State> stateFromTicket(const api::MeshTicket &ticket, const Member &offer
 
 /// For a new or restored cluster: if Config::mesh asks for a mesh, makes this machine its first
 /// member, and changes `config` as useMeshAddress() does.
-Result<void> found(node::Config &config);
+/// It takes none of the addresses of a backup's `former` members.
+Result<void> found(node::Config &config, const QList<Member> &former = {});
 /// Starts the tunnel of a machine that is about to join, and waits until it reaches a majority of
 /// the voters. Returns the settings with which to join.
 Task<node::Config> enter(node::Config config, api::MeshTicket ticket);

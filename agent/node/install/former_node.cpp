@@ -3,7 +3,9 @@
 
 #include "agent/cluster/membership/identity.h"
 #include "agent/cluster/membership/state_lock.h"
+#include "agent/network/mesh/device.h"
 #include "agent/network/mesh/state.h"
+#include "agent/node/install/mesh_ticket.h"
 #include "agent/node/install/restore.h"
 #include "agent/node/setup/worker_setup.h"
 #include "agent/operations/backup/cluster_files.h"
@@ -59,6 +61,8 @@ Result<void> forgetNode(const node::NodePaths &paths)
         return {};
     QD_TRY_ASSIGN(lock, node::StateLock::take(paths));
     const QString name = QDateTime::currentDateTimeUtc().toString("'former-'yyyyMMdd-HHmmss-zzz");
+    if (QFileInfo::exists(mesh::statePath(paths.state)))
+        QD_TRY(mesh::removeDevice());
     QD_TRY(setLogAside(paths.wal(), name));
     // A worker keeps its key, under which the restored cluster may know it. The identities go
     // after the cluster's files, and the mesh's state last, because a node needs it to start.
@@ -118,8 +122,10 @@ Task<> leaveForRestoredCluster(node::NodePaths paths, Invitation invitation)
         co_return {}; // joining reports these
     for (const QString &peer : std::as_const(invitation.peers)) {
         QD_CO_TRY_ASSIGN(place, parseHostPort(peer, rpc::kControlPort));
-        const auto cluster =
-            co_await backup::greetAgent(place->host, place->port, credentials->authority);
+        // The voters of a mesh may be out of reach until this machine has entered it.
+        auto cluster = clusterOfMeshTicket(paths);
+        if (!cluster)
+            cluster = co_await backup::greetAgent(place->host, place->port, credentials->authority);
         if (!cluster)
             continue;
         if (isRemoved.value_or(false))

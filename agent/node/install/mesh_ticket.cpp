@@ -79,6 +79,13 @@ bool hasMeshTicket(const node::NodePaths &paths)
            file.lastModified().secsTo(QDateTime::currentDateTime()) < mesh::kEnrollmentSeconds;
 }
 
+Result<QString> clusterOfMeshTicket(const node::NodePaths &paths)
+{
+    QD_TRY(require(hasMeshTicket(paths), "There is no mesh ticket"));
+    QD_TRY_ASSIGN(json, readFileBytes(meshTicketPath(paths), kMaxConfigFileBytes));
+    return parseMeshTicket(*json).map(&api::MeshTicket::clusterId);
+}
+
 Result<api::MeshTicket> takeMeshTicket(const node::NodePaths &paths)
 {
     QD_TRY_ASSIGN(json, readFileBytes(meshTicketPath(paths), kMaxConfigFileBytes));

@@ -15,6 +15,7 @@ Task<api::MeshTicket> requestMeshTicket(node::Config config, Invitation invitati
 /// From the operator, for a machine that cannot reach a voter. The next join takes it.
 Result<void> acceptMeshTicket(const node::Config &config, const QByteArray &json);
 bool hasMeshTicket(const node::NodePaths &paths);
+Result<QString> clusterOfMeshTicket(const node::NodePaths &paths);
 Result<api::MeshTicket> takeMeshTicket(const node::NodePaths &paths);
 
 } // namespace qd::install

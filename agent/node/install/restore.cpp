@@ -3,6 +3,7 @@
 
 #include "agent/cluster/config/outside_addresses.h"
 #include "agent/cluster/membership/recovery.h"
+#include "agent/network/mesh/device.h"
 #include "agent/network/mesh/setup.h"
 #include "agent/node/install/former_node.h"
 #include "agent/node/install/new_host.h"
@@ -170,16 +171,47 @@ Result<void> claimBlankState(const node::NodePaths &paths)
     return {};
 }
 
+/// A restored cluster keeps its mesh. Returns the former members, if this machine can run it.
+Result<QList<mesh::Member>> planRestoredMesh(node::Config &config, const QDir &stage, bool holds)
+{
+    QD_TRY_ASSIGN(v2, readFileBytes(stage.filePath("store.v2"), backup::kMaxKeyspaceBytes));
+    QD_TRY_ASSIGN(records, backup::savedValues(*v2, api::kMeshMembersKey));
+    QList<mesh::Member> members;
+    for (const QByteArray &record : *records) {
+        QD_TRY_ASSIGN(member, mesh::parseMember(record));
+        members << *member;
+    }
+    if (!members.isEmpty() && !holds && (config.mesh.isEmpty() || config.mesh == u"on")) {
+        config.mesh = mesh::networkOf(mesh::addressOf(members.first())).text();
+        printf("The cluster keeps its mesh, %s.\n", qPrintable(config.mesh));
+    }
+    if (!config.mesh.isEmpty()) {
+        QD_TRY(mesh::chooseFreeNetwork(config.mesh));
+        QD_TRY(mesh::makeOffer(config));
+    }
+    return members;
+}
+
 /// Looks for the nodes of the original cluster that still run, and reports them.
-Task<backup::Survivors> findSurvivors(node::Config config, QDir stage, QSslCertificate authority)
+Task<backup::Survivors> findSurvivors(
+    node::Config config, QDir stage, QSslCertificate authority, QList<mesh::Member> members)
 {
     QD_CO_TRY_ASSIGN(v2, readFileBytes(stage.filePath("store.v2"), backup::kMaxKeyspaceBytes));
     auto machines = backup::formerMachines(*v2, config.controlPort);
     QD_CO_TRY(machines);
     machines->removeIf([&config](const auto &each) { return each.id == config.machineId; });
+    for (backup::FormerMachine &each : *machines) {
+        const auto member = std::ranges::find(members, each.id, &mesh::Member::machineId);
+        if (member != members.end())
+            each.hosts = mesh::hostsOf(*member, mesh::localAddresses());
+    }
     QD_CO_TRY_ASSIGN(responding, co_await backup::findResponding(*machines, authority));
     backup::Survivors survivors{.responding = *responding};
     for (const backup::FormerMachine &each : std::as_const(*machines)) {
+        if (each.hosts && !responding->contains(each.id))
+            printRestoreWarning(
+                each.name + " does not respond outside the mesh, but may still run. If so, add it "
+                            "to this cluster at once: its volumes are newer than the backup's");
         if (!responding->contains(each.id))
             survivors.silent.append(each);
         else if (each.isWorker)
@@ -203,6 +235,7 @@ Task<> installDownload(
     const QDir stage(download.filePath(backup::kStage));
     QD_CO_TRY_ASSIGN(ca, security::PkiFolder(stage.filePath("pki")).authority());
     const QSslCertificate authority(ca->certificatePem());
+    QD_CO_TRY_ASSIGN(members, planRestoredMesh(config, stage, options.holds));
     quint64 cluster = SystemRandom().next() | 1;
     if (node::isWorkerFolder(config.paths) && !options.holds) {
         QD_CO_TRY_ASSIGN(worker, node::loadWorkerIdentity(config.paths));
@@ -213,11 +246,11 @@ Task<> installDownload(
     QD_CO_TRY(claimBlankState(config.paths)); // again, because the download takes long
     Result<backup::Survivors> survivors;
     if (!options.holds) // a rehearsal leaves the original's nodes alone
-        survivors = co_await findSurvivors(config, stage, authority);
+        survivors = co_await findSurvivors(config, stage, authority, *members);
     QD_CO_TRY(survivors);
     survivors->restoredMs = QDateTime::currentMSecsSinceEpoch();
     QD_CO_TRY(node::saveGivenOutsideAddresses(config));
-    QD_CO_TRY(mesh::found(config));
+    QD_CO_TRY(mesh::found(config, *members));
     const auto created =
         createRestoredNode(config, options, manifest, download, *survivors, cluster);
     if (!created)

@@ -40,6 +40,10 @@ greetAgent(QString address, quint16 port, QSslCertificate authority, QString mac
 
 Task<QStringList> findResponding(QList<FormerMachine> machines, QSslCertificate authority)
 {
+    for (const FormerMachine &each : std::exchange(machines, {})) {
+        for (const QString &host : each.hosts.value_or(QStringList{each.address}))
+            machines.append({each.id, each.name, host, each.controlPort});
+    }
     QStringList responding;
     for (qsizetype first = 0; first < machines.size(); first += kParallelGreetings) {
         const QList<FormerMachine> batch = machines.mid(first, kParallelGreetings);
@@ -55,6 +59,7 @@ Task<QStringList> findResponding(QList<FormerMachine> machines, QSslCertificate 
                 responding.append(batch.at(i).id);
         }
     }
+    responding.removeDuplicates();
     co_return responding;
 }
 

@@ -4,6 +4,7 @@ import json
 import os
 import socket
 import subprocess
+from pathlib import Path
 
 import routers
 from bare_agents import BareAgent
@@ -41,6 +42,13 @@ class Node(BareAgent):
         token = voter.token("--kind", "worker" if worker else "node")
         self.must("join", token, "--peer", peer, *self.setup(), *(["--worker"] if worker else []))
         return self.start()
+
+    def enter_by_ticket(self, voter, worker=False):
+        script, offer = Path(self.dir, "enroll.js"), self.must("mesh", "offer", *self.setup())
+        script.write_text(f"console.log(JSON.stringify(await cluster.api.mesh.enroll({offer})))")
+        accepted = self.command("mesh", "accept", *self.setup(), stdin=voter.ctl("run", script))
+        assert accepted.returncode == 0, accepted.stderr
+        return self.enter(voter, voter.host.address, worker)
 
     def container(self):
         native = wait_for(lambda: self.host.variables(f"{self.dir}/run/network/native.env"), 30, "native.env")
@@ -233,6 +241,32 @@ class TwoHomes(MeshCase):
         self.assertNotEqual(self.c.host.attempt(ping).returncode, 0)
 
 
+class Restoring(MeshCase):
+    @proves()
+    def test_a_restored_cluster_keeps_its_mesh_and_takes_its_worker_back(self):
+        home = routers.Home(self.internet)
+        old, new = self.node("old", home, 1), self.node("new", home, 2)
+        server = self.node("server", routers.Network(self.internet), 3)
+        old.init("--mesh", "10.77.0.0/16").start().pair("127.0.0.1")
+        server.enter_by_ticket(old, worker=True)
+        Path(old.dir, "password").write_text("a long enough password")
+        target = [f"{old.dir}/backups", "--password-file", f"{old.dir}/password"]
+        os.mkdir(target[0])
+        old.ctl("backup", "target", *target)
+        old.ctl("backup", "create")
+        old.reboot()
+
+        restored = new.command("restore", *target, *new.setup())
+        self.assertIn("keeps its mesh, 10.77.0.0/16", restored.stdout, restored.stderr)
+        self.assertIn("the worker server still runs", restored.stderr)
+        new.start().pair("127.0.0.1")
+        self.console = new
+        server.stop(keep=True)
+        server.enter_by_ticket(new, worker=True)
+        self.await_links("path", new_server="Direct")
+        self.expect(lambda: [each["name"] for each in self.status()["members"]] == ["server", "new"], 30, "the members")
+
+
 class Enabling(MeshCase):
     """Two voters, which need each other for a quorum, and a worker."""
 
@@ -270,12 +304,7 @@ class Enabling(MeshCase):
 
         # It has only IPv6, and the home's router admits nothing from it.
         server = self.node("server", routers.Network(self.internet, ipv4=False, ipv6=True), 4)
-        with open(f"{a.dir}/enroll.js", "w", encoding="utf-8") as script:
-            offer = server.must("mesh", "offer", *server.setup())
-            script.write(f"console.log(JSON.stringify(await cluster.api.mesh.enroll({offer})))")
-        ticket = a.ctl("run", script.name)
-        self.assertEqual(server.command("mesh", "accept", *server.setup(), stdin=ticket).stderr, "")
-        server.enter(a, a.host.address)
+        server.enter_by_ticket(a)
         self.await_links("path", a_server="Direct", c_server="Direct")
         self.assert_pods_connect(pods[2], self.enterContext(server.container()))
 

@@ -82,4 +82,14 @@ QStringList endpointsOf(const Member &peer, const QStringList &seen, const Surro
     return endpoints;
 }
 
+QStringList hostsOf(const Member &peer, const QStringList &local)
+{
+    QStringList hosts = peer.outside;
+    for (const QHostAddress &ip : ipsOf(peer.local)) {
+        if (isWorthTrying(ip, {local}))
+            hosts << ip.toString();
+    }
+    return hosts;
+}
+
 } // namespace qd::mesh

@@ -24,4 +24,7 @@ bool isPrivateEndpointOf(const QString &endpoint, const Member &peer);
 /// or another has heard from the peer.
 QStringList endpointsOf(const Member &peer, const QStringList &seen, const Surroundings &around);
 
+/// The hosts at which a machine with the `local` addresses may reach the peer without the tunnel.
+QStringList hostsOf(const Member &peer, const QStringList &local);
+
 } // namespace qd::mesh

@@ -7,7 +7,9 @@ namespace {
 /// Another home can have the same subnet, and each wrong trial loses packets for up to a round.
 constexpr int kMaxLanTrials = 3;
 /// A cloud's private network has no common subnet.
-constexpr qint64 kMaxLanRoundTripUs = 2'000;
+constexpr qint64 kMaxRoutedLanRoundTripUs = 2'000;
+/// Enough for Wi-Fi. Some VPNs put distant machines into one subnet.
+constexpr qint64 kMaxLanRoundTripUs = 15'000;
 constexpr qsizetype kRoundTripSamples = 10;
 
 } // namespace
@@ -97,10 +99,12 @@ QString Paths::nextLanTrial(Link &link, const Surroundings &around) const
     KnownPath &path = link.path;
     if (link.dwell > 0 || path.endpoint.isEmpty() || link.direct.missed > 1)
         return {};
-    const bool isNear = link.endToEnd.isUp() && link.roundTripUs() < kMaxLanRoundTripUs;
+    const auto isWithin = [&link](qint64 limitUs) {
+        return link.path.isLan || (link.endToEnd.isUp() && link.roundTripUs() < limitUs);
+    };
     if (isOnLink(path.endpoint, around.local) ||
-        (isPrivateEndpointOf(path.endpoint, link.peer) && (path.isLan || isNear))) {
-        path.isLan = true;
+        (isPrivateEndpointOf(path.endpoint, link.peer) && isWithin(kMaxRoutedLanRoundTripUs))) {
+        path.isLan = isWithin(kMaxLanRoundTripUs);
         return {};
     }
     QString first = link.lanTrials < kMaxLanTrials ? candidates(link, around).value(0) : QString();

@@ -329,6 +329,13 @@ Result<QList<FormerMachine>> formerMachines(const QByteArray &v2, int controlPor
     return machines.values();
 }
 
+Result<QByteArrayList> savedValues(const QByteArray &v2, const QString &directory)
+{
+    OfflineStore offline;
+    QD_TRY(offline.keyspace.restore(v2));
+    return offline.below(directory).values();
+}
+
 Result<RebuiltStore> rebuildStore(
     const store::StoreImage &image, const Manifest &manifest, const RestoreOptions &options,
     const QString &series, Survivors survivors)

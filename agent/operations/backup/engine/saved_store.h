@@ -40,6 +40,8 @@ struct RestoreOptions {
 /// The nodes at the time of the backup. The store has no port for a voter, which gets
 /// `controlPort`.
 Result<QList<FormerMachine>> formerMachines(const QByteArray &v2, int controlPort);
+/// The values below a directory.
+Result<QByteArrayList> savedValues(const QByteArray &v2, const QString &directory);
 
 struct RebuiltStore {
     QByteArray snapshotState;

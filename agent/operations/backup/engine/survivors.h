@@ -23,7 +23,8 @@ struct FormerMachine {
     QString address;
     int controlPort = 0;
     bool isWorker = false;
-    QD_FIELDS(id, name, address, controlPort, isWorker)
+    std::optional<QStringList> hosts = {}; ///< outside the mesh, if `address` is inside it
+    QD_FIELDS(id, name, address, controlPort, isWorker, hosts)
 };
 
 struct FormerCopy {

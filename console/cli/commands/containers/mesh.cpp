@@ -9,7 +9,7 @@ namespace {
 
 const QString kCostOfMesh = QStringLiteral(
     "Each node gets a permanent address inside WireGuard, and its agent restarts. Pods keep\n"
-    "running. Voters then serve the ports 7443 and 6443 on all their addresses. Every node\n"
+    "running. Nodes then serve the ports 7443 and 6443 on all their addresses. Every node\n"
     "needs wireguard-tools, and the UDP ports 51871 and 51872. This cannot be undone.");
 
 Cell meshPathCell(const MeshLink &link)

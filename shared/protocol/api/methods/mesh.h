@@ -33,7 +33,8 @@ struct MeshMember {
 struct MeshTicket {
     QList<MeshMember> members; ///< with the new one
     QStringList voters;        ///< ADDRESS:PORT inside the mesh
-    QD_FIELDS(members, voters)
+    QString clusterId;
+    QD_FIELDS(members, voters, clusterId)
 };
 
 struct MeshJoin {

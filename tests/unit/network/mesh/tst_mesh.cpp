@@ -162,6 +162,9 @@ private Q_SLOTS:
         QCOMPARE(run(paths, around, 100, "192.0.2.7:1"), QStringList(3, lan));
         QCOMPARE(paths.site(member(3)), "node-3");
         QCOMPARE(run(paths, around, 100, lan), QStringList());
+        QCOMPARE(paths.site(member(3)), "node-3"); // 40 ms away
+        paths.noteReply({inner(2)}, 500);
+        run(paths, around, Paths::kRoundsPerEndpoint, lan);
         QVERIFY(!paths.needsBeacon());
         run(paths, around, 100);
         QCOMPARE(paths.site(member(3)), "node-2");
