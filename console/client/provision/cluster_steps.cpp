@@ -73,12 +73,16 @@ Task<> survey(Client &client, Plan &plan)
     co_return {};
 }
 
-Task<QString> invite(Client &client, QList<Node> nodes, bool asWorker)
+Task<QString> invite(Client &client, Plan plan, bool asWorker)
 {
     QStringList items;
-    for (const Node &node : std::as_const(nodes)) {
-        if (node.isVoter() && node.state == Node::State::Ready)
-            items << node.address;
+    for (const Node &node : std::as_const(plan.nodes)) {
+        if (!node.isVoter() || node.state != Node::State::Ready)
+            continue;
+        // The survivor of a restored cluster greets a voter before it is on the new mesh.
+        const auto known =
+            std::ranges::find(plan.addressBook, node.id, &api::NodeAddresses::nodeId);
+        items << (known != plan.addressBook.end() && known->onMesh ? known->host() : node.address);
     }
     const QStringList rangeKeys{"/coreos.com/network/config", "/registry/ranges/services"};
     for (const QString &key : rangeKeys) {

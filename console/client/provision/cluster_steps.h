@@ -12,7 +12,7 @@ namespace qd::provision {
 /// Updates the plan's cluster ID, nodes, addresses and volumes.
 Task<> survey(session::Client &client, Plan &plan);
 /// A short-lived token with the voters' addresses and the ranges, for `quarterdeckd join`.
-Task<QString> invite(session::Client &client, QList<Node> nodes, bool asWorker);
+Task<QString> invite(session::Client &client, Plan plan, bool asWorker);
 /// Whether the connected node can open a TCP connection to this address.
 Task<bool> reachesFromNode(session::Client &client, QString address, quint16 port);
 /// Takes the output of `quarterdeckd mesh offer`, and returns the input of `mesh accept`.

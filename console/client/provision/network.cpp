@@ -248,7 +248,8 @@ QStringList networkWarnings(const Plan &plan, const Machine &machine)
     if (!machine.address.isEmpty())
         warnings << "The mesh chooses its paths itself, so =" + machine.address + " has no effect";
     if (hasPublicIpv4(machine))
-        warnings << "A firewall or router in front of it must admit UDP port 51871";
+        warnings << kPublicNodeWarning
+                 << "A firewall or router in front of it must admit UDP port 51871";
     if (hasPublicIpv4(machine) && !machine.isWorker)
         warnings << "As a voter, it stores every Secret. If you do not trust its provider, make it "
                     "a worker";
@@ -264,8 +265,17 @@ bool hasPublicIpv4(const Machine &machine)
             std::ranges::any_of(path.dialled, isPublicIpv4));
 }
 
-QString outsideAddressOf(const Machine &machine, const Network &network, const QString &nodeAddress)
+QString outsideAddressOf(const Machine &machine, const Plan &plan, const QString &nodeAddress)
 {
+    // An outside address makes a voter listen publicly, which must not undo a choice of private
+    // addresses: by =ADDRESS, or by a cluster that has no outside address so far.
+    const Network &network = plan.network;
+    const bool isPrivateCluster =
+        !plan.request.founds() && std::ranges::all_of(plan.addressBook, [](const auto &node) {
+            return node.outside.isEmpty();
+        });
+    if (!network.usesMesh && (isPrivateCluster || !machine.address.isEmpty()))
+        return {};
     const QHostAddress dialled(machine.path.dialled.value(0));
     if (!dialled.isGlobal() || !matchesWhole(machine.host, R"([\w:][\w.:-]*)"))
         return {}; // it has a meaning only on this computer

@@ -11,6 +11,11 @@
 /// home has other devices at the same addresses.
 namespace qd::provision {
 
+inline constexpr const char *kPublicNodeWarning =
+    "The Internet can reach the cluster's routes and published ports through it; qdctl app list "
+    "shows them. The node label node.kubernetes.io/exclude-from-external-load-balancers closes the "
+    "ports";
+
 /// What a machine found at an IPv4 address.
 struct Contact {
     enum class Port { Silent, Refused, Open };
@@ -43,7 +48,6 @@ QStringList networkWarnings(const Plan &plan, const Machine &machine);
 /// Whether the Internet reaches the machine at an IPv4 address of its own, also through 1:1 NAT.
 bool hasPublicIpv4(const Machine &machine);
 /// The SSH host, unless `nodeAddress` or the mesh already says as much. May be empty.
-QString
-outsideAddressOf(const Machine &machine, const Network &network, const QString &nodeAddress);
+QString outsideAddressOf(const Machine &machine, const Plan &plan, const QString &nodeAddress);
 
 } // namespace qd::provision

@@ -345,15 +345,13 @@ QString Run::nodeAddressOf(const Machine &machine) const
     if (!machine.address.isEmpty())
         return machine.address;
     const QString &hub = m_plan.network.hubAddress;
-    if (hub.isEmpty() && !m_founder) // the agent is too old to tell
-        return machine.facts->primaryAddress;
     return &machine == m_founder ? hub : m_reachability.toHub[&machine][hub].source;
 }
 
 /// As a variable, because the agent of an older package would refuse the option.
 Script Run::withOutsideAddress(const Machine &machine, Script script) const
 {
-    const QString host = outsideAddressOf(machine, m_plan.network, nodeAddressOf(machine));
+    const QString host = outsideAddressOf(machine, m_plan, nodeAddressOf(machine));
     if (!host.isEmpty())
         script.text.prepend("export QD_OUTSIDE_ADDRESS=" + shellQuote(host) + u'\n');
     return script;
@@ -609,7 +607,7 @@ Task<> Run::pairWith(Machine &machine)
     const Facts &facts = *machine.facts;
     const QString own =
         facts.isOnMesh && !shell.path.arrival.isEmpty() ? shell.path.arrival : facts.nodeAddress;
-    QStringList hosts{outsideAddressOf(machine, m_plan.network, own), own};
+    QStringList hosts{outsideAddressOf(machine, m_plan, own), own};
     hosts.removeAll(QString());
     hosts.removeDuplicates();
     session::Profile draft{.name = m_request.name, .via = shell.via};
@@ -672,7 +670,7 @@ Task<> Run::join(Machine &machine)
     report(machine, Running, tr("Joining"));
     if (m_plan.network.usesMesh && machine.facts->clusterId != m_plan.clusterId)
         QD_CO_TRY(co_await enterMesh(machine));
-    QD_CO_TRY_ASSIGN(token, co_await invite(*m_client, m_plan.nodes, machine.isWorker));
+    QD_CO_TRY_ASSIGN(token, co_await invite(*m_client, m_plan, machine.isWorker));
     Script script = withOutsideAddress(machine, {kJoinScript, {}, token->toUtf8()});
     if (machine.isWorker)
         script.arguments << "--worker";

@@ -71,13 +71,20 @@ bool confirmDeparture(Invocation &run, const provision::Plan &plan)
     return losses.isEmpty() ? confirmAtPrompt(run, question) : confirmLosses(run, losses, question);
 }
 
+/// Both the mesh and a public node change things for the applications that already run.
 bool confirmMesh(Invocation &run, const provision::Plan &plan)
 {
-    if (plan.request.founds() || plan.network.reason.isEmpty() || plan.request.mesh == u"on")
+    if (plan.request.founds())
         return true;
-    return confirmLosses(
-        run, {"The cluster needs the WireGuard mesh, because " + plan.network.reason},
-        "Turn it on, and restart each node's agent?");
+    QStringList changes;
+    if (!plan.network.reason.isEmpty())
+        changes << "Each agent restarts to turn the WireGuard mesh on, because " +
+                       plan.network.reason;
+    for (const provision::Machine &machine : plan.machines) {
+        if (machine.warnings.contains(provision::kPublicNodeWarning))
+            changes << machine.name() + ": " + provision::kPublicNodeWarning;
+    }
+    return confirmLosses(run, changes, "Continue?");
 }
 
 void provisionMachines(Action action, Invocation &run)

@@ -125,9 +125,21 @@ private Q_SLOTS:
     void theSshHostIsRecordedIfItAddsSomething()
     {
         QCOMPARE(outsideAddressOf(kHomeA, {}, "192.168.1.10"), "");
-        QCOMPARE(outsideAddressOf(kHomeA, {true}, {}), "");
+        QCOMPARE(outsideAddressOf(kHomeA, {.network = {true}}, {}), "");
         QCOMPARE(outsideAddressOf(kHomeB, {}, "192.168.1.11"), "203.0.113.7");
         QCOMPARE(outsideAddressOf(machineAt("vm", "10.0.2.15", "127.0.0.1", 2222), {}, {}), "");
+    }
+    void aChoiceOfPrivateAddressesIsKept()
+    {
+        Machine server = kServer;
+        QCOMPARE(outsideAddressOf(server, {{Action::Add}}, "10.0.0.5"), "");
+        server.address = "10.0.0.5";
+        QCOMPARE(outsideAddressOf(server, {}, server.address), "");
+    }
+    void aPublicNodeOfAMeshComesWithAWarning()
+    {
+        const Plan plan{.request = {Action::Add}, .machines = {kServer}, .network = {true}};
+        QVERIFY(networkWarnings(plan, plan.machines.front()).contains(kPublicNodeWarning));
     }
     void clientsNeverGetAMeshAddress()
     {
