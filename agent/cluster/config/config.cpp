@@ -322,9 +322,25 @@ Result<void> trustedUids(Config &config, const QString &value)
     return {};
 }
 
+Result<void> oneOf(QString &target, const QString &value, const QStringList &choices)
+{
+    if (!choices.contains(value))
+        return invalid(QStringLiteral("Invalid value \"%1\"; expected one of: %2")
+                           .arg(value, choices.join(QLatin1String(", "))));
+    target = value;
+    return {};
+}
+
 QList<Setting> accessSettings()
 {
     return {
+        {QStringLiteral("open-firewall"), own("QD_OPEN_FIREWALL"),
+         QStringLiteral(
+             "on, off or auto: whether the agent admits the cluster's traffic through ufw or\n"
+             "iptables; auto: on a node that release 0.4 or later set up (default: auto)"),
+         [](Config &c, const QString &v) {
+             return oneOf(c.openFirewall, v, {"auto", "on", "off"});
+         }},
         {QStringLiteral("local-access"), own("QD_LOCAL_ACCESS"),
          QStringLiteral(
              "restricted: only root, the agent's user and the group quarterdeck may change\n"
@@ -334,15 +350,6 @@ QList<Setting> accessSettings()
         {QStringLiteral("trusted-uids"), own("QD_TRUSTED_UIDS"),
          QStringLiteral("further local users with full access over HTTP, as uid,uid"),
          trustedUids}};
-}
-
-Result<void> oneOf(QString &target, const QString &value, const QStringList &choices)
-{
-    if (!choices.contains(value))
-        return invalid(QStringLiteral("Invalid value \"%1\"; expected one of: %2")
-                           .arg(value, choices.join(QLatin1String(", "))));
-    target = value;
-    return {};
 }
 
 Result<void> setEvictionThresholds(Config &config, const QString &value)
@@ -385,13 +392,6 @@ QList<Setting> workloadSettings()
              "cluster has a pod network, or once flanneld.service starts (default: auto)"),
          [](Config &c, const QString &v) {
              return oneOf(c.overlay, v, {"auto", "on", "off"});
-         }},
-        {QStringLiteral("open-firewall"), own("QD_OPEN_FIREWALL"),
-         QStringLiteral(
-             "on, off or auto: whether the agent admits the cluster's traffic through ufw or\n"
-             "iptables; auto: on a node that release 0.4 or later set up (default: auto)"),
-         [](Config &c, const QString &v) {
-             return oneOf(c.openFirewall, v, {"auto", "on", "off"});
          }},
         {QStringLiteral("pod-network"), own("QD_POD_NETWORK"),
          QStringLiteral("range of pod addresses, or none; used by init (default: 10.244.0.0/16 if\n"
