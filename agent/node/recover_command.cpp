@@ -6,6 +6,7 @@
 #include "agent/cluster/membership/survey.h"
 #include "agent/network/mesh/state.h"
 #include "agent/node/external_node.h"
+#include "agent/node/reconnect/former_voters.h"
 #include "agent/node/reconnect/search.h"
 #include "agent/node/run_task.h"
 #include "agent/node/setup/worker_setup.h"
@@ -65,6 +66,7 @@ QString adviceForWorker(const node::NodePaths &paths)
                "that are\n"
                "    newer than the backup, see `qdctl volume survivors` afterwards.\n"
                "  - Applications, Secrets and the voters' volumes go back to the backup.\n"
+               "  - Keep the old voters off, or reset them: they may run on as a second cluster.\n"
                "Without a backup, only the files in %1/kube/volumes are left; copy them before a "
                "reset.")
         .arg(paths.state, mesh::isOnMesh(paths.state) ? " --mesh on" : "");
@@ -88,15 +90,22 @@ Result<node::NodeIdentity> loadVoter(const node::Config &config)
     return identity;
 }
 
-/// A voter that has moved, or has left the mesh's tunnel to this node, must not pass for dead.
-Result<Survey> findAndSurvey(const node::NodePaths &paths, const node::NodeIdentity &identity)
+Result<reconnect::Query>
+queryForMembers(const node::NodePaths &paths, const node::NodeIdentity &identity)
 {
     QD_TRY_ASSIGN(log, node::readLogSummary(paths));
     QD_TRY_ASSIGN(credentials, security::PkiFolder(paths.pki()).node());
     reconnect::Query query{paths, identity.clusterName, identity.self.address, *credentials, {}};
     for (const node::MemberInfo &each : node::membersOf(log->membership))
         query.wanted.append({each.machineId, each.name, each.address, each.controlPort, {}});
-    QD_TRY_ASSIGN(sightings, node::runTask(reconnect::findVoters(query)));
+    return query;
+}
+
+/// A voter that has moved, or has left the mesh's tunnel to this node, must not pass for dead.
+Result<Survey> findAndSurvey(const node::NodePaths &paths, const node::NodeIdentity &identity)
+{
+    QD_TRY_ASSIGN(query, queryForMembers(paths, identity));
+    QD_TRY_ASSIGN(sightings, node::runTask(reconnect::findVoters(*query)));
     QMap<QString, QString> found;
     for (const reconnect::Sighting &each : *sightings)
         found.insert(each.machineId, each.address);
@@ -187,6 +196,7 @@ Result<void> rewriteState(const Options &options)
     print(
         QStringLiteral("\nCopied the old state to %1. It has the cluster's keys; delete it later.")
             .arg(copy));
+    QD_TRY(queryForMembers(paths, *identity).and_then(reconnect::saveFormerVoters));
     return node::makeOnlyMember(paths, *identity, hasCompleteLog(*survey));
 }
 

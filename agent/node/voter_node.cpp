@@ -4,11 +4,13 @@
 #include "agent/cluster/external_etcd/migration.h"
 #include "agent/cluster/membership/recovery.h"
 #include "agent/node/heap.h"
+#include "agent/node/reconnect/former_voters.h"
 #include "agent/node/role_changes.h"
 #include "agent/node/setup/setup.h"
 #include "agent/node/setup/worker_setup.h"
 #include "agent/store/raft/membership.h"
 #include "shared/base/log.h"
+#include "shared/net/rpc/serve.h"
 #include "shared/net/security/pki_folder.h"
 #include "shared/os/memory_budget.h"
 
@@ -262,6 +264,27 @@ void VoterNode::noteSighting(const reconnect::Sighting &seen)
     membersChanged();
 }
 
+/// Like Raft's own notice, but outside the mesh's tunnel.
+void VoterNode::exchangeRemovals()
+{
+    rpc::serve(m_services->control().methods(), api::kMemberRemoved, [this](const auto &call) {
+        call.reply({});
+        if (call->raftIds.contains(idText(m_identity.self.id)))
+            wasRemoved();
+    });
+    // A sole voter's membership is final, because no other leader can overwrite it.
+    const auto isAlone = [this] { return raft::allVoters(m_replica->membership()).size() == 1; };
+    api::RemovedMembers notice;
+    for (const raft::NodeId id : m_replica->membership().removed)
+        notice.raftIds.append(idText(id));
+    reconnect::notifyFormerVoters(searchQuery(), m_config.controlPort, notice, isAlone)
+        .spawn(this, [](const Result<void> &sent) {
+            if (!sent)
+                qCWarning(lcNode).noquote()
+                    << "cannot notify former voters:" << sent.error().text();
+        });
+}
+
 /// A removed member learns that it was removed, and has no other effect on this one.
 void VoterNode::answerRemoved(
     raft::NodeId from, store::PeerKind kind, QByteArrayView payload, bool wasAccepted)
@@ -468,6 +491,7 @@ Result<void> VoterNode::startServices()
     m_roleChanges = std::make_unique<RoleChanges>(
         m_config, m_identity.self, m_services->control(), m_access->workers(), m_services->fleet());
     m_repairTimer.start(kRepairCheckMs);
+    exchangeRemovals();
     offerMigration();
     QD_TRY(m_services->start(m_access.get()));
     m_membership->start();

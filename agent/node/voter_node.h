@@ -47,6 +47,7 @@ private:
     void checkPeers();
     reconnect::Query searchQuery() const;
     void noteSighting(const reconnect::Sighting &seen);
+    void exchangeRemovals();
     void offerMigration();
     void answerRemoved(
         raft::NodeId from, store::PeerKind kind, QByteArrayView payload, bool wasAccepted);

@@ -9,6 +9,7 @@
 #include "agent/node/run_task.h"
 #include "shared/async/run_all.h"
 #include "shared/base/invalid.h"
+#include "shared/protocol/api/methods/recovery.h"
 
 #include <QHostInfo>
 #include <cstdio>
@@ -38,11 +39,12 @@ Result<QStringList> resolveHosts(const QStringList &hosts, const QHostAddress &o
 Task<> visit(StoredNode self, quint16 port, QStringList addresses)
 {
     // Other nodes take no hints from a worker, which reports its address once it is connected.
-    const QStringList hints = self.isWorker ? QStringList() : addresses + QStringList{self.address};
+    const api::AddressHints hints{addresses + QStringList{self.address}};
+    const Request request{self.isWorker ? "" : api::kAgentReconnect.name, api::toMap(hints)};
     std::vector<Task<Sighting>> probes;
     probes.reserve(size_t(addresses.size()));
     for (const QString &address : std::as_const(addresses))
-        probes.push_back(probeAgent({address, port}, self.credentials, hints));
+        probes.push_back(probeAgent({address, port}, self.credentials, request));
     auto all = runAll(std::move(probes));
     QD_CO_TRY_ASSIGN(results, co_await all);
     Result<void> outcome;

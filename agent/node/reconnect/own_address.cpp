@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/node/reconnect/own_address.h"
 
+#include "agent/network/mesh/state.h"
 #include "agent/node/reconnect/hints.h"
 #include "agent/node/reconnect/probe.h"
 #include "agent/node/reconnect/stored_node.h"
@@ -58,6 +59,32 @@ QString addressTowardsVoters(const node::NodePaths &paths, std::chrono::millisec
     return {};
 }
 
+/// A cloned virtual machine also has a new address. Two voters with one ID would vote twice.
+Task<> refuseCopy(StoredNode self, QString formerAddress, quint16 port)
+{
+    const HostPort former{formerAddress, port};
+    const auto original =
+        co_await withTimeout(probeAgent(former, self.credentials), kOriginalTimeout);
+    if (original && original->machineId == self.machineId)
+        co_return fail(
+            code::denied, "this machine is a copy of the node that runs at " + formerAddress +
+                              "; run `quarterdeckd reset --delete-data` on the copy");
+    co_return {};
+}
+
+/// The tunnel gets its key and peers only when the node starts.
+Task<> refuseCopyOnMesh(node::Config config)
+{
+    QD_CO_TRY_ASSIGN(state, mesh::loadState(config.paths.state));
+    const auto self = loadNode(config.paths);
+    for (const QString &local : state->self.local) {
+        const QString address = local.section(u'/', 0, 0);
+        if (self && isAddressMissing(address))
+            QD_CO_TRY(co_await refuseCopy(*self, address, config.controlPort));
+    }
+    co_return {};
+}
+
 } // namespace
 
 bool isAddressMissing(const QString &address)
@@ -98,6 +125,8 @@ QString findNewAddress(const node::NodePaths &paths, const QString &own)
 
 Task<node::Config> followAddress(node::Config config, std::chrono::milliseconds waited)
 {
+    if (config.isOnMesh)
+        QD_CO_TRY(co_await refuseCopyOnMesh(config));
     if (!config.address.isEmpty() || config.etcd.forceNewCluster)
         co_return config;
     const auto self = loadNode(config.paths); // the node reports unreadable files when it starts
@@ -108,14 +137,7 @@ Task<node::Config> followAddress(node::Config config, std::chrono::milliseconds 
         address = addressTowardsVoters(config.paths, waited);
     if (address.isEmpty())
         co_return config;
-    // A cloned virtual machine also has a new address. Two voters with one ID would vote twice.
-    const HostPort former{self->address, config.controlPort};
-    const auto original =
-        co_await withTimeout(probeAgent(former, self->credentials), kOriginalTimeout);
-    if (original && original->machineId == self->machineId)
-        co_return fail(
-            code::denied, "this machine is a copy of the node that runs at " + self->address +
-                              "; run `quarterdeckd reset --delete-data` on the copy");
+    QD_CO_TRY(co_await refuseCopy(*self, self->address, config.controlPort));
     QD_CO_TRY(storeAddress(config.paths, *self, address));
     qCWarning(lcNode).noquote() << "this node's address has changed from" << self->address << "to"
                                 << address;

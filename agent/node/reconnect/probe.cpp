@@ -3,11 +3,10 @@
 
 #include "shared/net/rpc/dial.h"
 #include "shared/net/security/trust.h"
-#include "shared/protocol/api/methods/recovery.h"
 
 namespace qd::reconnect {
 
-Task<Sighting> probeAgent(HostPort place, security::Credentials credentials, QStringList hints)
+Task<Sighting> probeAgent(HostPort place, security::Credentials credentials, Request request)
 {
     const auto seen = std::make_shared<Sighting>(Sighting{.address = place.host});
     rpc::Target target;
@@ -39,11 +38,10 @@ Task<Sighting> probeAgent(HostPort place, security::Credentials credentials, QSt
     QObject::connect(context.get(), &QObject::destroyed, [connection = dialled->connection] {});
     seen->clusterId =
         dialled->welcome.value(QLatin1String("cluster"))[QLatin1String("id")].toString();
-    if (hints.isEmpty())
+    if (request.method.isEmpty())
         co_return *seen;
-    const QCborMap request = api::toMap(api::AddressHints{hints});
     auto calling = fromCallback<QCborMap>([&](const auto &done) {
-        dialled->connection->call(api::kAgentReconnect.name, request, target.timeoutMs, done);
+        dialled->connection->call(request.method, request.params, target.timeoutMs, done);
     });
     QD_CO_TRY(co_await calling);
     co_return *seen;

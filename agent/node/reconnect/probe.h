@@ -5,6 +5,8 @@
 #include "shared/base/host_port.h"
 #include "shared/net/security/tls.h"
 
+#include <QCborMap>
+
 namespace qd::reconnect {
 
 /// An agent that has proved, with a certificate of the cluster's CA, which machine it is.
@@ -18,9 +20,12 @@ struct Sighting {
     std::optional<Error> refusal;
 };
 
-/// Connects to a control port with this node's certificate, and passes on `hints` if it is
-/// admitted.
-Task<Sighting>
-probeAgent(HostPort place, security::Credentials credentials, QStringList hints = {});
+struct Request {
+    QString method; ///< empty: none
+    QCborMap params;
+};
+
+/// Connects to a control port with this node's certificate, and sends `request` if it is admitted.
+Task<Sighting> probeAgent(HostPort place, security::Credentials credentials, Request request = {});
 
 } // namespace qd::reconnect

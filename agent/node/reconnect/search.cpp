@@ -28,7 +28,8 @@ Task<QStringList> queryLan(Query query)
     co_return (*beacon)->responders();
 }
 
-/// The others refuse a removed node's WireGuard key, but their control port still responds here.
+} // namespace
+
 Result<QStringList> hostsOutsideMesh(const Query &query)
 {
     QD_TRY_ASSIGN(state, mesh::loadState(query.paths.state));
@@ -42,8 +43,6 @@ Result<QStringList> hostsOutsideMesh(const Query &query)
     }
     return hosts;
 }
-
-} // namespace
 
 Task<QList<Sighting>> findVoters(Query query)
 {

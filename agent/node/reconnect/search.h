@@ -17,6 +17,9 @@ struct Query {
     QList<control::Member> wanted;
 };
 
+/// Where the wanted members' control port responds even to a node whose WireGuard key is refused.
+Result<QStringList> hostsOutsideMesh(const Query &query);
+
 /// Looks for the wanted machines on the LAN, at the user's hints, and outside the mesh. Returns
 /// those that run as voters, of whichever cluster.
 Task<QList<Sighting>> findVoters(Query query);

@@ -133,6 +133,21 @@ class TwoMachines(LanCase):
         self.lose_a_voter("--mesh", "on")
 
     @proves()
+    def test_a_survivor_that_accepts_no_connections_notifies_the_other(self) -> None:
+        survivor, lost = self.create(2, 0, "--mesh", "on")
+        copy = self.agent(3)
+        shutil.copytree(f"{lost.dir}/state", f"{copy.dir}/state")
+        self.assertIn("is a copy of the node", copy.command("run", *copy.places()).stderr)
+        lost.kill()
+        survivor.kill()
+        survivor.must("recover", *survivor.places(), "--yes")
+        self.assertEqual(Path(survivor.dir, "state/former_voters").read_text(), f"version 1\n{lost.address}")
+        survivor.host.sh("nft 'table test { chain in { type filter hook input priority 0; "
+                         "iif eth0 tcp dport 7443 drop; iif eth0 ip protocol udp drop; }; }'")
+        survivor.start()
+        self.assertEqual(lost.start().await_end(60), 4)
+
+    @proves()
     def test_a_removed_worker_learns_outside_the_mesh(self) -> None:
         voter, worker = self.create(1, 1, "--mesh", "on")
         self.await_nodes(2)

@@ -23,4 +23,12 @@ struct AddressHints {
 inline constexpr Method<AddressHints, void> kAgentReconnect{
     "agent.reconnect", Access::Node, "Have this agent look for lost voters at these addresses."};
 
+struct RemovedMembers {
+    QStringList raftIds;
+    QD_FIELDS(raftIds)
+};
+
+inline constexpr Method<RemovedMembers, void> kMemberRemoved{
+    "member.removed", Access::Node, "Stop this voter if a recovery has removed it."};
+
 } // namespace qd::api
