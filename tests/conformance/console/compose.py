@@ -133,7 +133,7 @@ class Compose(ComposeCase):
                 ("image", {"image": "127.0.0.1:1/none"}, "127.0.0.1:1/none"),
                 ("exit", {"command": "sh -c 'exit 7'"}, r"\b7\b"),
                 ("health", {**idle, "healthcheck": {"test": "echo too cold; false"}}, "too cold"),
-                ("port", {**idle, "ports": ["8081:80"]}, "another Service")):
+                ("port", {**idle, "ports": ["8081:80"]}, "in use by Service/web-published")):
             with self.subTest(name):
                 service = {"image": "busybox", "stop_grace_period": "1s", **settings}
                 self.write({"bad.yml": json.dumps({"name": name, "services": {"app": service}})})
