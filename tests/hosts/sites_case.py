@@ -142,7 +142,7 @@ class SitesCase(ReplicatedCase):
         shutil.copy(Path(__file__).with_name("sites-compose.yaml"), cls.desk.home / "compose.yaml")
         # The server has an eth0 too, so only its site keeps the address from it.
         cls.qdctl(f"address pool set lan {HOME_ADDRESS} --device eth0")
-        cls.qdctl(f"ingress enable --address {HOME_ADDRESS}")
+        eventually(lambda: cls.qdctl(f"ingress enable --address {HOME_ADDRESS}"), 120, "the ingress is ready")
         cls.qdctl("certificate issuer cluster")
         cls.qdctl("compose up")
         eventually(lambda: cls.qdctl("certificate ca >ca.pem"), 15, "the issuer has a CA")

@@ -75,6 +75,7 @@ Task<Table> Allocator::setPool(api::AddressPoolSet settings)
 {
     QD_CO_TRY_ASSIGN(pool, parsePool(settings));
     QD_CO_TRY(co_await checkRanges(*pool));
+    followSite(*pool, kube::nodes::meshMembers(m_store));
     std::vector<Task<>> checks;
     for (const control::Member &member : m_context.agent.membership.members()) {
         if (!member.worker && member.nodeId != m_context.agent.machineId)
@@ -162,6 +163,9 @@ void Allocator::decide(operations::Step &step)
     if (!stored || (m_table.indexOf() == 0 && m_claims.all().isEmpty()))
         return;
     Table table = *stored;
+    const MeshMembers members = kube::nodes::meshMembers(m_store);
+    for (Pool &pool : table.pools)
+        followSite(pool, members);
     QList<Allocation> requests;
     if (const Allocation *own = table.find(kApiOwner))
         requests.append(Allocation{own->owner, own->request});

@@ -51,7 +51,34 @@ QStringList possibleSites(const Pool &pool, const MeshMembers &members)
     return siteNames(attached.isEmpty() && !pool.settings.device.isEmpty() ? members : attached);
 }
 
+/// The present name of the site that the pool was given.
+QString namedSite(const Pool &pool, const MeshMembers &members)
+{
+    MeshMembers known = members;
+    known.removeIf(
+        [&pool](const auto &member) { return !pool.siteNodes.contains(member.machineId); });
+    const QStringList names = siteNames(known);
+    const QString given = pool.settings.site.value_or(QString());
+    return names.isEmpty() || names.contains(given) ? given : names.first();
+}
+
 } // namespace
+
+void followSite(Pool &pool, const MeshMembers &members)
+{
+    if (!pool.settings.site)
+        return;
+    const QString site = namedSite(pool, members);
+    pool.settings.site = site;
+    // A known node stays while it is a member: the nodes report a new name one by one.
+    QStringList nodes;
+    for (const api::MeshMember &member : members) {
+        if (member.site == site || pool.siteNodes.contains(member.machineId))
+            nodes += member.machineId;
+    }
+    nodes.sort();
+    pool.siteNodes = nodes;
+}
 
 Result<void> checkOnMesh(const Pool &pool, const MeshMembers &members)
 {
@@ -79,11 +106,12 @@ Result<void> checkOnMesh(const Pool &pool, const MeshMembers &members)
 QString siteObstacle(const Pool &pool, const MeshMembers &members, const QString &machineId)
 {
     const auto own = std::ranges::find(members, machineId, &api::MeshMember::machineId);
-    const QString site = pool.settings.site.value_or(possibleSites(pool, members).value(0));
+    const QString site =
+        pool.settings.site ? namedSite(pool, members) : possibleSites(pool, members).value(0);
     if (own == members.end() || site.isEmpty() || own->site == site)
         return {};
     if (!siteNames(members).contains(site))
-        return "the site " + site + " is gone or has a new name; set the pool again";
+        return "the site " + site + " has no node left";
     return "it is not in the pool's site, " + site;
 }
 

@@ -13,6 +13,8 @@ using MeshMembers = QList<api::MeshMember>;
 
 /// Checks a new pool against the members' addresses, and that its site is beyond doubt.
 Result<void> checkOnMesh(const Pool &pool, const MeshMembers &members);
+/// A site is renamed when its first node is removed, so a pool that names one remembers its nodes.
+void followSite(Pool &pool, const MeshMembers &members);
 /// Why this node may not hold the pool's addresses; empty if it may.
 QString siteObstacle(const Pool &pool, const MeshMembers &members, const QString &machineId);
 

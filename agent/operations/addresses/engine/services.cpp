@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/operations/addresses/engine/services.h"
 
+#include "agent/kube/scheduling/engine/sites.h"
 #include "agent/network/overlay/engine/json_object.h"
 
 #include <QSet>
@@ -91,10 +92,14 @@ bool concernsAddresses(const kube::State &state, const kube::Change &change)
     const auto isBalancer = [](const kube::ObjectPtr &each) {
         return each && stringAt(each->json, "spec.type") == u"LoadBalancer";
     };
+    const auto siteOf = [](const kube::ObjectPtr &node) {
+        return node ? node->labels.value(kube::scheduling::kFoundSiteLabel) : QString();
+    };
     if (change.kind() == Kind::Service)
         return isBalancer(change.before) || isBalancer(change.after);
     if (change.kind() == Kind::Node)
-        return candidateIdOf(change.before) != candidateIdOf(change.after);
+        return candidateIdOf(change.before) != candidateIdOf(change.after) ||
+               siteOf(change.before) != siteOf(change.after);
     if (change.kind() == Kind::EndpointSlice)
         return hasLocalPolicy(state.find(serviceKeyOf(change.object())));
     return change.object().key == kube::poolModeKey();

@@ -19,7 +19,8 @@ constexpr qsizetype kMaxRequestLength = 63;
 struct StoredTable {
     QList<api::AddressPoolSet> pools;
     QList<Allocation> allocations;
-    QD_FIELDS(pools, allocations)
+    std::optional<QMap<QString, QString>> siteNodes = {}; ///< by pool, comma-separated
+    QD_FIELDS(pools, allocations, siteNodes)
 };
 
 struct StoredClaim {
@@ -121,6 +122,9 @@ Result<Table> parseTable(const QByteArray &json)
     Table table{{}, stored->allocations};
     for (const api::AddressPoolSet &settings : stored->pools) {
         QD_TRY_ASSIGN(pool, parsePool(settings));
+        if (stored->siteNodes)
+            pool->siteNodes =
+                stored->siteNodes->value(settings.name).split(u',', Qt::SkipEmptyParts);
         table.pools.insert(settings.name, *pool);
     }
     return table;
@@ -130,8 +134,14 @@ QByteArray formatTable(const Table &table)
 {
     // Pending requests come last. A Service that is cut off here still has its condition.
     StoredTable stored{{}, table.allocations.mid(0, 2 * kMaxAddresses)};
-    for (const Pool &pool : table.pools)
+    QMap<QString, QString> siteNodes;
+    for (const Pool &pool : table.pools) {
         stored.pools.append(pool.settings);
+        if (!pool.siteNodes.isEmpty())
+            siteNodes.insert(pool.settings.name, pool.siteNodes.join(u','));
+    }
+    if (!siteNodes.isEmpty())
+        stored.siteNodes = siteNodes;
     return kFormat.encode(stored);
 }
 

@@ -24,6 +24,7 @@ struct Range {
 struct Pool {
     api::AddressPoolSet settings;
     QList<Range> ranges;
+    QStringList siteNodes = {}; ///< the machine IDs last seen in settings.site
 
     bool overlaps(const Range &range) const;
     bool contains(const QString &address) const;

@@ -197,6 +197,18 @@ private Q_SLOTS:
         QCOMPARE(outcome({"lan", "192.168.1.100"}), "refused: 2 3");
         QCOMPARE(outcome({"lan", "192.168.1.11", {}, false, "cabin"}), "accepted: 10");
 
+        // Both nodes of the home are replaced in turn, and each removal renames it.
+        Pool pool = *parsePool({"lan", "192.168.1.100", {}, false, "home"});
+        for (const QString id : {"11", "12"}) {
+            followSite(pool, members);
+            pool = parseTable(formatTable({{{"lan", pool}}, {}}))->pools.first();
+            members.removeAt(2);
+            members.last().site = "after-" + id;
+            members.append(member(id, members.last().site, {"192.168.1.12/24"}));
+            QCOMPARE(siteObstacle(pool, members, id), "");
+            QVERIFY(!siteObstacle(pool, members, "10").isEmpty());
+        }
+
         members.clear();
         QCOMPARE(outcome({"lan", "192.168.1.100"}), "accepted:");
         QCOMPARE(outcome({"lan", "192.168.1.100", {}, false, "home"}), "refused:");
