@@ -26,6 +26,7 @@ class Sites(SitesCase):
     def traffic(self) -> Iterator[None]:
         self.assert_at_home()
         with self.visitor.writing(), self.resident.writing():
+            self.visitor.take_pause()  # what precedes the fault does not count
             yield
         acknowledged = self.visitor.acknowledged | self.resident.acknowledged
         self.assertEqual(acknowledged - eventually(self.visitor.request, 60, "the visitor lists the rows"), set())
