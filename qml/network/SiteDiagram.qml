@@ -15,7 +15,8 @@ Item {
 
     // Where the line to `other` leaves the box of `site`.
     function portOf(site: int, other: int): real {
-        return (site + 0.5) * diagram.pitch - Theme.md / 2 + (other - site) * Theme.sm;
+        const offset = Math.sign(other - site) * diagram.sites - (other - site);
+        return (site + 0.5) * diagram.pitch - Theme.md / 2 + offset * Theme.sm;
     }
     function laneOf(from: int, to: int): real {
         return diagram.boxHeight + (to * (to - 1) / 2 + to - from) * Theme.rowHeight;

@@ -73,7 +73,8 @@ Task<Table> Allocator::edit(Decide change)
 
 Task<Table> Allocator::setPool(api::AddressPoolSet settings)
 {
-    QD_CO_TRY_ASSIGN(pool, parsePool(settings));
+    auto pool = parsePool(settings);
+    QD_CO_TRY(pool);
     QD_CO_TRY(co_await checkRanges(*pool));
     followSite(*pool, kube::nodes::meshMembers(m_store));
     std::vector<Task<>> checks;

@@ -121,7 +121,8 @@ Result<Table> parseTable(const QByteArray &json)
     QD_TRY_ASSIGN(stored, kFormat.decode<StoredTable>(json));
     Table table{{}, stored->allocations};
     for (const api::AddressPoolSet &settings : stored->pools) {
-        QD_TRY_ASSIGN(pool, parsePool(settings));
+        auto pool = parsePool(settings);
+        QD_TRY(pool);
         if (stored->siteNodes)
             pool->siteNodes =
                 stored->siteNodes->value(settings.name).split(u',', Qt::SkipEmptyParts);
