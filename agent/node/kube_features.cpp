@@ -20,6 +20,7 @@
 #include "agent/kube/server/metrics_client.h"
 #include "agent/kube/server/server.h"
 #include "agent/kube/streams/pod_router.h"
+#include "agent/network/mesh/state.h"
 #include "agent/network/overlay/cluster_settings.h"
 #include "agent/node/diagnostics_feature.h"
 #include "agent/node/health/start.h"
@@ -101,6 +102,12 @@ struct Kubernetes : QObject {
         letGoOfStartPages();
     }};
 };
+
+QString addressBeforeMesh(const Config &config)
+{
+    const auto state = mesh::loadState(config.paths.state); // the mesh reports a damaged one
+    return state ? state->firstAddress.value_or(state->self.formerAddress) : QString();
+}
 
 QString deriveNodeName(const control::FeatureContext &agent)
 {
@@ -263,7 +270,7 @@ control::Feature startKubernetes(
     if (all->streams && !agent.isWorker)
         all->autoscaler = kube::controllers::startAutoscaler(
             context, *all->leadership, *all->streams, metricsReaderOf(context, core));
-    all->proxy = kube::proxy::start(context, agent, all->view, config.isOnMesh);
+    all->proxy = kube::proxy::start(context, agent, all->view, addressBeforeMesh(config));
     all->dns = kube::dns::start(context, agent, all->view);
     metrics.followPods(context);
     trimHeapAfterBursts(all->cache, all->heapTrim);

@@ -16,6 +16,8 @@
 #include "shared/async/retry.h"
 #include "shared/base/log.h"
 #include "shared/base/single_shot_timer.h"
+#include "shared/net/rpc/serve.h"
+#include "shared/protocol/api/methods/ports.h"
 
 namespace qd::kube::proxy {
 namespace {
@@ -46,12 +48,12 @@ class Proxy : public QObject {
 public:
     Proxy(
         const Context &context, const control::FeatureContext &agent, const NodeView &view,
-        bool isOnMesh)
+        const QString &addressBeforeMesh)
         : m_context(context)
         , m_view(view)
         , m_events(agent.events)
         , m_nodeIp(network::parseIpv4(context.nodeIp).value_or(0))
-        , m_tracker(isOnMesh)
+        , m_addressBeforeMesh(network::parseIpv4(addressBeforeMesh))
         , m_nftables([this] { repair(); }, kTableName)
         , m_localhost(
               agent.workloads.runDirectory,
@@ -142,6 +144,8 @@ private:
                     service = {service.key};
                 for (const ServicePort &port : service.ports) // it would count as a rival
                     m_reserved.erase({port.protocol, port.published});
+                if (m_addressBeforeMesh && service.externalIps.contains(m_nodeIp))
+                    service.externalIps.insert(*m_addressBeforeMesh);
                 m_localhost.set(service);
                 m_published.claim(service);
                 m_table.set(service.key, rulesFor(service, m_context.nodeName));
@@ -239,6 +243,7 @@ private:
     const NodeView &m_view;
     control::EventSink &m_events;
     Ipv4 m_nodeIp;
+    std::optional<Ipv4> m_addressBeforeMesh;
     ServiceTracker m_tracker;
     Table m_table;
     network::Nftables m_nftables;
@@ -262,11 +267,15 @@ private:
 
 control::Feature start(
     const Context &context, const control::FeatureContext &agent, const NodeView &view,
-    bool isOnMesh)
+    const QString &addressBeforeMesh)
 {
-    if (!agent.workloads.unavailable.isEmpty())
+    if (!agent.workloads.unavailable.isEmpty()) { // it publishes nothing, so nothing conflicts
+        rpc::serve(agent.methods, api::kNodePortsInUse, [](const auto &call) {
+            call.reply(api::PortsInUse());
+        });
         return nullptr;
-    return std::make_unique<Proxy>(context, agent, view, isOnMesh);
+    }
+    return std::make_unique<Proxy>(context, agent, view, addressBeforeMesh);
 }
 
 } // namespace qd::kube::proxy

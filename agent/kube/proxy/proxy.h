@@ -7,8 +7,9 @@
 
 namespace qd::kube::proxy {
 
+/// What is served at the node's address stays served at `addressBeforeMesh`, which may be empty.
 control::Feature start(
     const Context &context, const control::FeatureContext &agent, const NodeView &view,
-    bool isOnMesh);
+    const QString &addressBeforeMesh);
 
 } // namespace qd::kube::proxy

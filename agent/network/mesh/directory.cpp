@@ -90,7 +90,10 @@ Task<> Directory::publish()
     const QList<control::Member> nodes = m_context.membership.members();
     if (!self.formerAddress.isEmpty() &&
         std::ranges::count(nodes, self.address, &control::Member::address) > 0) {
-        auto saving = m_tunnel.edit([](State &state) { state.self.formerAddress.clear(); });
+        auto saving = m_tunnel.edit([](State &state) {
+            if (!state.self.formerAddress.isEmpty())
+                state.firstAddress = std::exchange(state.self.formerAddress, {});
+        });
         co_return co_await saving;
     }
     const QString key = memberKey(self.machineId);

@@ -11,8 +11,9 @@ struct State {
     Member self;
     QList<Member> peers;
     QList<KnownPath> paths;
-    bool hasMoved = false; ///< the agent uses its address in the mesh
-    QD_FIELDS(self, peers, paths, hasMoved)
+    bool hasMoved = false;                    ///< the agent uses its address in the mesh
+    std::optional<QString> firstAddress = {}; ///< `self.formerAddress`, once that is cleared
+    QD_FIELDS(self, peers, paths, hasMoved, firstAddress)
     bool operator==(const State &) const = default;
 };
 

@@ -257,8 +257,7 @@ Result<void> NodeProxy::checkComplete(const Desired &desired) const
                 "HAProxy cannot load the certificate for " + host +
                 "; its key or signature may be too weak");
     }
-    const bool servicesYield =
-        m_context.config.isOnMesh || kube::isSwitchedOn(m_context.view.state(), "published-ports");
+    const bool servicesYield = kube::isSwitchedOn(m_context.view.state(), "published-ports");
     return servicesYield ? Result<void>() : checkNoServiceHas({table.httpPort, table.httpsPort});
 }
 

@@ -536,6 +536,11 @@ Task<Plan> plan(Client client, Application application)
             if (stringAt(object, "spec.type") == u"LoadBalancer" && (port == 80 || port == 443))
                 result.warnings += nameOf(object) + " takes port " + QString::number(port) +
                                    " from every domain that is served at the nodes' addresses";
+            if (stringAt(object, "spec.type") == u"LoadBalancer" &&
+                QList{25, 465, 587}.contains(port))
+                result.warnings += nameOf(object) + ": on port " + QString::number(port) +
+                                   ", clients that use IPv6 or another node appear with a private "
+                                   "address. Do not let the mail server relay for such addresses";
         }
     }
     QD_CO_TRY(co_await checkImageVolumes(client, result));

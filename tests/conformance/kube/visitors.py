@@ -144,7 +144,7 @@ class Visitors(IngressCase):
         self.kubectl("annotate", "namespace", "kube-system", "quarterdeck/published-ports-")
         for target in ((PUBLIC4, 8081), (PUBLIC6, 8081), (PUBLIC6, 30081), (PUBLIC6, 80)):
             self.expect(REFUSED[0], 1, *target)
-        self.up("8081:8080", "8082:8080", "30081:8080").check_returncode()
+        self.assertIn("mail server", self.up("8081:8080", "25:8080", "30081:8080").stderr)
         node_port = self.api.get("Service", "web-published", "shop")["spec"]["ports"][0]["nodePort"]
         self.expect("web", 1, PUBLIC4, node_port)
         self.assertIn("web-published", self.cluster.ctl("cluster", "defaults", "list", "--json").stdout)

@@ -13,7 +13,44 @@ from qdtest import main, program, proves
 from web_sites import browse, serve_http
 
 
-class FrontDoor(MeshCase):
+class VisitorCase(MeshCase):
+    def kubectl(self, *words: str, stdin: str = "") -> str:
+        with open(f"{self.server.dir}/kubeconfig", "w", encoding="utf-8") as file:
+            file.write(self.server.ctl("kubeconfig"))
+        command = [*self.server.before, KUBECTL, "--kubeconfig", f"{self.server.dir}/kubeconfig",
+                   "--cache-dir", f"{self.server.dir}/cache", *words]
+        return subprocess.run(command, input=stdin, text=True, stdout=subprocess.PIPE, check=True).stdout
+
+    def publish(self) -> None:
+        """A pod of node a, at port 8081."""
+        pod = self.enterContext(self.nodes["a"].container())
+        serve_http(pod, "pod")
+        for each in (manifest("Service", "web", spec={"type": "LoadBalancer", "ports": [{"port": 8081}]}),
+                     manifest("Endpoints", "web", subsets=[
+                         {"addresses": [{"ip": pod.address, "nodeName": "a"}], "ports": [{"port": 8000}]}])):
+            self.kubectl("create", "-f", "-", stdin=json.dumps(each))
+
+
+class Upgraded(VisitorCase):
+    @proves()
+    def test_the_mesh_neither_closes_nor_opens_a_port(self) -> None:
+        home = routers.Home(self.internet)
+        self.console = self.server = node = self.node("a", home, 1)
+        neighbour, address, second = home.machine(5), home.address(1), home.address(7)
+        node.init("--address", address).start().pair(address)
+        node.host.sh(f"ip address add {second}/24 dev eth0")
+        self.publish()
+        self.kubectl("annotate", "namespace", "kube-system", "quarterdeck/published-ports-")
+        node.ctl("mesh", "enable")
+        self.expect(lambda: not self.status()["members"][0]["formerAddress"], 30, "the move has ended")
+        node.reboot()
+        node.start()
+        self.expect(lambda: "10.209.0.1 . tcp" in node.host.sh("nft list ruleset"), 30, "the new rules")
+        self.expect(lambda: neighbour.attempt(f"curl -sm 2 {address}:8081").stdout == "pod None", 30, "the port")
+        self.assertEqual(neighbour.attempt(f"curl -sm 20 {second}:8081").returncode, 7)
+
+
+class FrontDoor(VisitorCase):
     @classmethod
     def setUpClass(cls) -> None:
         super().setUpClass()
@@ -35,13 +72,6 @@ class FrontDoor(MeshCase):
         cls.server.ctl("ingress", "enable")
         cls.nas = cls.home.machine(5)
         serve_http(cls.nas, "nas")
-        with open(f"{root}/kubeconfig", "w", encoding="utf-8") as file:
-            file.write(cls.server.ctl("kubeconfig"))
-
-    def kubectl(self, *words: str, stdin: str = "") -> str:
-        command = [*self.server.before, KUBECTL, "--kubeconfig", f"{self.server.dir}/kubeconfig",
-                   "--cache-dir", f"{self.server.dir}/cache", *words]
-        return subprocess.run(command, input=stdin, text=True, stdout=subprocess.PIPE, check=True).stdout
 
     def shows(self, host: str, name: str) -> None:
         reply = f"{name} {self.visitor.address}"
@@ -55,12 +85,7 @@ class FrontDoor(MeshCase):
     @proves()
     def test_1_a_route_and_a_port_lead_to_a_pod_at_home(self) -> None:
         self.assertIn(f"Address: {self.address}\n", self.server.ctl("ingress", "status"))
-        pod = self.enterContext(self.nodes["a"].container())
-        serve_http(pod, "pod")
-        for each in (manifest("Service", "web", spec={"type": "LoadBalancer", "ports": [{"port": 8081}]}),
-                     manifest("Endpoints", "web", subsets=[
-                         {"addresses": [{"ip": pod.address, "nodeName": "a"}], "ports": [{"port": 8000}]}])):
-            self.kubectl("create", "-f", "-", stdin=json.dumps(each))
+        self.publish()
         self.kubectl("create", "ingress", "web", "--rule", "web.test/*=web:8081")
         self.shows("web.test", "pod")
         for client, host in ((self.visitor, self.address), (self.visitor, f"[{self.public.address6(1)}]"),

@@ -187,7 +187,7 @@ void ServiceTracker::noteAll(const State &state)
 
 std::vector<Service> ServiceTracker::takeChanges(const State &state)
 {
-    const bool publishes = m_isOnMesh || isSwitchedOn(state, "published-ports");
+    const bool publishes = isSwitchedOn(state, "published-ports");
     std::vector<Service> services;
     for (const Key &key : std::exchange(m_changed, {})) {
         Service &service = services.emplace_back(Service{key});

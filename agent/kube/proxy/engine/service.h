@@ -57,13 +57,6 @@ struct Service {
 /// Indexes EndpointSlices by Service, and collects the Services that have changed.
 class ServiceTracker {
 public:
-    /// No visitor reaches an address in the mesh, so such a node always publishes on all of its
-    /// own.
-    explicit ServiceTracker(bool isOnMesh = false)
-        : m_isOnMesh(isOnMesh)
-    {
-    }
-
     /// Takes a Service or EndpointSlice that existed before the tracker, or any change.
     /// Returns whether a Service is affected.
     bool note(const Change &change);
@@ -74,7 +67,6 @@ public:
     std::vector<Service> takeChanges(const State &state);
 
 private:
-    bool m_isOnMesh;
     std::map<Key, std::set<Key>> m_slices; ///< by Service
     std::set<Key> m_changed;
 };
