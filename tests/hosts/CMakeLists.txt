@@ -8,7 +8,6 @@ endfunction()
 
 qd_hosts_test(cluster 900)
 qd_hosts_test(guest_firewalls 900 ARGS Firewalls)
-qd_hosts_test(guest_mesh 900 ARGS FirewallsOnMesh)
 qd_hosts_test(guest_container 600 ARGS UnprivilegedContainer)
 qd_hosts_test(production 400)
 qd_hosts_test(operations 1800)

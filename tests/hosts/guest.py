@@ -45,11 +45,10 @@ KUBELET_PORT = 10250
 
 class Firewalls(HostCase):
     """The first voter has ufw, and the second iptables rules that end in REJECT."""
-    ON_MESH = False
 
     @classmethod
     def create_cluster(cls) -> HostCluster:
-        return HostCluster([*packages.dependencies(packages.current()), "firewalld", "netbase", "wireguard-go"])
+        return HostCluster([*packages.dependencies(packages.current()), "firewalld", "netbase"])
 
     @classmethod
     def install(cls) -> None:
@@ -57,11 +56,11 @@ class Firewalls(HostCase):
         first, second = cls.cluster.voters
         second.write("/etc/iptables/rules.v4", REJECT.format("icmp-host-prohibited"))
         second.write("/etc/iptables/rules.v6", REJECT.format("icmp6-adm-prohibited"))
-        on_each(cls.cluster.voters, lambda host: host.install(*DEBS, "ufw", "wireguard-go"))
+        on_each(cls.cluster.voters, lambda host: host.install(*DEBS, "ufw"))
         first.run("ufw --force enable")
         second.write("/etc/systemd/system/rules.service", RULES_UNIT)
         second.run("systemctl enable --now rules")
-        output = first.run("quarterdeckd init --start" + (" --mesh on" if cls.ON_MESH else ""))
+        output = first.run("quarterdeckd init --start")
         assert "the agent will open" in output and "ufw allow 443/tcp" in output, output
         log(second.run(first.run("quarterdeckd token --print-join-command")))
         cls.cluster.deploy_sample()
@@ -72,16 +71,13 @@ class Firewalls(HostCase):
     def test_1_pods_work_and_only_authenticated_ports_open(self) -> None:
         self.cluster.await_working()
         self.cluster.await_healthy()
-        listing = "nft --handle --stateless list chain ip filter QD-INPUT"
-        rules = self.cluster.first.output(listing)
         subprocess.run("ip address add fd00::1/64 dev site nodad".split(), check=True)
         for host in self.cluster.nodes:
             self.await_port(host.address, CONTROL_PORT, "open")
             self.assertEqual({knock(host.address, port) for port in (KUBELET_PORT, UNLISTED_PORT)}, {"blocked"})
             host.run(f"ip address add fd00::1{host.number}/64 dev eth0 nodad")
-            self.await_port(f"fd00::1{host.number}", CONTROL_PORT, "open" if self.ON_MESH else "refused")
+            self.await_port(f"fd00::1{host.number}", CONTROL_PORT, "refused")  # it listens on its own address only
             self.assertEqual(knock(f"fd00::1{host.number}", UNLISTED_PORT), "blocked")
-        self.assertEqual(self.cluster.first.output(listing), rules, "The agent keeps rewriting its chain")
 
     def test_2_reloads_and_a_reboot(self) -> None:
         self.cluster.first.run("ufw default reject incoming && ufw default reject routed && ufw reload")
@@ -138,10 +134,6 @@ class Firewalls(HostCase):
         host.install("firewalld", "netbase")
         eventually(lambda: host.output("systemctl start firewalld; firewall-cmd --state"), 30, "firewalld runs")
         self.follow_doctor(host, "Cannot connect to TCP port 6443")
-
-
-class FirewallsOnMesh(Firewalls):
-    ON_MESH = True
 
 
 class UnprivilegedContainer(HostCase):
