@@ -1,4 +1,5 @@
-# PostgreSQL on a replicated volume, and a web application that stores a row for each request. Nothing names a node.
+# PostgreSQL on a replicated volume, and a web server that passes each request's body to it. Nothing names a node.
+# Starting psql for each request would overload a host on User-Mode Linux.
 name: ledger
 services:
   db:
@@ -33,7 +34,5 @@ configs:
   rows:
     content: |
       #!/bin/sh
-      sql="select n from rows"
-      [ -z "$$QUERY_STRING" ] || sql="insert into rows values ($$((QUERY_STRING)))"
-      printf 'Content-Type: text/plain\r\n\r\n'
-      PGCONNECT_TIMEOUT=2 PGGSSENCMODE=disable PGSSLMODE=disable psql -qtAh db postgres -c "$$sql" 2>&1 && echo committed
+      printf 'Content-Type: application/octet-stream\r\n\r\n'
+      exec nc -w 2 db 5432

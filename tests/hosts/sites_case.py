@@ -2,6 +2,7 @@
 """Two hosts behind a home's NAT and a rented server, each with its own kernel, set up from a laptop at home."""
 import contextlib
 import itertools
+import re
 import shlex
 import shutil
 import subprocess
@@ -41,15 +42,23 @@ class Browser:
         self._curl = [*enter, "curl", "--silent", "--show-error", "--noproxy", "*", "--connect-timeout", "2",
                       "--max-time", "4", "--resolve", f"{NAME}:443:{address}", "--cacert", authority]
 
-    def request(self, query: str = "") -> set[int]:
-        result = subprocess.run([*self._curl, f"https://{NAME}/cgi-bin/rows?{query}"], capture_output=True, text=True)
-        assert result.stdout.endswith("committed\n"), " ".join((result.stdout + result.stderr).split())
-        return set(map(int, result.stdout.split()[:-1]))
+    def _execute(self, sql: str) -> bytes:
+        """A whole session of PostgreSQL's protocol: the start, a simple query and the end."""
+        messages = {b"": b"\0\3\0\0user\0nobody\0database\0postgres\0\0", b"Q": sql.encode() + b"\0", b"X": b""}
+        session = b"".join(kind + (len(body) + 4).to_bytes(4, "big") + body for kind, body in messages.items())
+        result = subprocess.run([*self._curl, "--data-binary", "@-", f"https://{NAME}/cgi-bin/rows"], input=session,
+                                capture_output=True)
+        # The command is complete, and the server is idle, so it has committed.
+        assert re.search(rb"(INSERT 0|SELECT) \d+\0Z\0\0\0\x05I$", result.stdout), result.stdout[-200:] + result.stderr
+        return result.stdout
+
+    def request(self) -> set[int]:
+        return set(map(int, re.findall(rb"<(\d+)>", self._execute("select '<' || n || '>' from rows"))))
 
     def _write(self) -> None:
         number = next(self._numbers)
         try:
-            self.request(str(number))
+            self._execute(f"insert into rows values ({number})")
         except AssertionError as error:
             self._error = str(error)
         else:
@@ -61,7 +70,7 @@ class Browser:
         stop = threading.Event()
 
         def repeat() -> None:
-            while not stop.wait(0.7):
+            while not stop.wait(1):
                 self._write()
 
         writer = threading.Thread(target=repeat)
