@@ -15,6 +15,7 @@
 #include "shared/os/process.h"
 
 #include <QDir>
+#include <QRegularExpression>
 
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -28,6 +29,13 @@ const QString kIncludeFile = QStringLiteral("/etc/drbd.d/quarterdeck.res");
 const QStringList kImageParts{"meta", "disk"};
 constexpr int kDrbdMajor = 147;
 
+/// drbdadm quotes the command that has failed. Errors reach the log, and viewers of the volume.
+QString withoutSecret(const QByteArray &errors)
+{
+    static const QRegularExpression secret(" ?--shared-secret=[0-9a-f]*");
+    return QString::fromUtf8(errors).remove(secret).simplified();
+}
+
 Task<QString> runWords(QStringList words)
 {
     os::Command command{words};
@@ -37,8 +45,7 @@ Task<QString> runWords(QStringList words)
     QD_CO_TRY_ASSIGN(output, co_await os::run(command));
     const bool isRepaired = words.first() == u"e2fsck" && output->exitCode == 1;
     if (output->exitCode != 0 && !isRepaired)
-        co_return fail(
-            code::io, words.first() + " failed: " + QString::fromUtf8(output->errors).simplified());
+        co_return fail(code::io, words.first() + " failed: " + withoutSecret(output->errors));
     co_return QString::fromUtf8(output->output).trimmed();
 }
 

@@ -23,6 +23,7 @@ namespace {
 
 QStringList g_commands;
 int g_failure = 4;
+QString g_lastError;
 QString g_failing; ///< the start of the commands that fail
 
 } // namespace
@@ -37,7 +38,8 @@ Task<os::Output> qd::os::run(Command command)
 {
     g_commands += command.arguments.join(u' ');
     co_return Output{
-        !g_failing.isEmpty() && g_commands.last().startsWith(g_failing) ? g_failure : 0};
+        .exitCode = !g_failing.isEmpty() && g_commands.last().startsWith(g_failing) ? g_failure : 0,
+        .errors = "Command 'connect --shared-secret=0123abcd' did not terminate"};
 }
 
 Task<> Drbd::check()
@@ -65,6 +67,7 @@ class TestDrbdCommands : public QObject {
         g_commands.clear();
         drbd.perform(operation, 0, m_input).spawn(&owner, [&](const Result<void> &done) {
             outcome = done;
+            g_lastError = done ? QString() : done.error().text();
         });
         if (!QTest::qWaitFor([&] { return outcome.has_value(); }, 30'000) || !*outcome)
             g_commands += "failed";
@@ -115,6 +118,13 @@ private Q_SLOTS:
         QVERIFY(perform(Operation::Mount).startsWith("mkfs.ext4"));
         write(kImage, QByteArray(1080, 0) + "\x53\xef");
         QVERIFY(perform(Operation::Mount).startsWith("e2fsck"));
+    }
+
+    void anErrorOmitsTheSharedSecret()
+    {
+        g_failing = "drbdadm";
+        QVERIFY(perform(Operation::Promote).endsWith("failed"));
+        QVERIFY(g_lastError.contains("Command 'connect' did not terminate"));
     }
 
     void aDamagedFileSystemIsNotMounted()
