@@ -46,7 +46,8 @@ Item {
                 UiText {
                     width: parent.width
                     horizontalAlignment: Text.AlignHCenter
-                    text: qsTr("Site %1").arg(Format.oneLine(diagram.model.siteNames[box.index] ?? ""))
+                    text: qsTr("Site %1").arg(
+                              Format.oneLine(diagram.model.siteNames[box.index] ?? ""))
                     font.weight: Font.DemiBold
                 }
                 UiText {
@@ -101,9 +102,10 @@ Item {
                 y: line.lane - pill.height / 2
                 tone: line.modelData.tone
                 text: line.modelData.text
-                Accessible.name: line.isLan ? qsTr("Within site %1: %2").arg(pill.site).arg(pill.text)
-                                            : qsTr("Between sites %1 and %2: %3").arg(pill.site).arg(
-                                                  diagram.model.siteNames[line.to]).arg(pill.text)
+                Accessible.name: line.isLan
+                                 ? qsTr("Within site %1: %2").arg(pill.site).arg(pill.text)
+                                 : qsTr("Between sites %1 and %2: %3").arg(pill.site).arg(
+                                       diagram.model.siteNames[line.to]).arg(pill.text)
             }
         }
     }

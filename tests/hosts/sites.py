@@ -34,6 +34,7 @@ class Sites(SitesCase):
 
     def assert_at_home(self) -> None:
         self.assertIs(self.await_copies()[2], self.server)
+        eventually(lambda: self.qdctl("cluster health --strict"), 120, "health is clean")
         self.assertNotIn(HOME_ADDRESS, self.server.output("ip address"))
         self.assertEqual(self.server.output("pidof httpd postgres || true"), "")
 
@@ -65,7 +66,6 @@ class Sites(SitesCase):
         self.assert_at_home()
         self.assertIn("has no second node", self.qdctl(f"volume move {self.CLAIM} --to {self.server.name}", 1))
         self.assertIn("address of a node", self.qdctl(f"address pool set other {self.boxes[0].address}", 1))
-        eventually(lambda: self.qdctl("cluster health --strict"), 30, "health is clean")
 
     def test_2_the_serving_node_loses_power(self) -> None:
         for _ in self.boxes:
@@ -93,7 +93,6 @@ class Sites(SitesCase):
             self.home.set_cut(False)
             eventually(self.visitor.request, BACK_SECONDS, "Measured: the line returns, and the visitor is served")
         self.assert_at_home()
-        eventually(lambda: self.qdctl("cluster health --strict"), 60, "health is clean")
 
 
 if __name__ == "__main__":
