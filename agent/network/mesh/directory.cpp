@@ -47,7 +47,8 @@ bool Directory::isPending(const QString &machineId) const
 Task<> Directory::run()
 {
     const QString root = api::kMeshMembersKey;
-    for (;; co_await sleepFor(kDirectoryPause)) {
+    for (std::chrono::seconds pause{0};; pause = kDirectoryPause) {
+        co_await sleepFor(pause);
         if (!m_mirror.isReady()) {
             // Only a quorum read proves that the store is not older than the saved state.
             const auto listed = co_await store::quorumList(m_context.store, root);

@@ -21,7 +21,7 @@ Task<> enableMesh(Client &client, QString network, std::function<void(const QStr
     const CallOptions options{kMeshStepCallMs, {}};
     QString step;
     // Calls fail while an agent restarts. Before the first restart, an error is final.
-    for (QDeadlineTimer patience;; co_await sleepFor(kMeshStepPause)) {
+    for (QDeadlineTimer patience;;) {
         auto calling = fromFuture(call(client, api::kMeshEnable, request, options));
         const auto reply = co_await calling;
         if (reply && reply->step.isEmpty())
@@ -35,6 +35,7 @@ Task<> enableMesh(Client &client, QString network, std::function<void(const QStr
             co_return fail(
                 code::deadline, step + " timed out. See its agent's log, and repeat this");
         }
+        co_await sleepFor(kMeshStepPause);
     }
 }
 

@@ -61,7 +61,7 @@ inline constexpr Rule kRules[] = {
     {"mesh.node", "overlayNode", QT_TRANSLATE_NOOP("Health", "The mesh needs attention on %1"),
      QT_TRANSLATE_NOOP("Health", "Remove the cause; the agent retries by itself.")},
     {"mesh.link", "overlayNode", QT_TRANSLATE_NOOP("Health", "The mesh link %1 is down"),
-     QT_TRANSLATE_NOOP("Health", "Allow UDP port 51871 in the firewalls, then run qdctl mesh status")},
+     QT_TRANSLATE_NOOP("Health", "Allow UDP port 51871, then run qdctl mesh status")},
     {"overlay.missing", "overlayNode",
      QT_TRANSLATE_NOOP("Health", "The cluster has no pod network"),
      QT_TRANSLATE_NOOP("Health", "Run qdctl network enable")},
