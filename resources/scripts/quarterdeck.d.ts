@@ -1889,6 +1889,23 @@ interface MachineVerdict {
     readonly cpuFree: number;
 }
 
+interface MeshLink {
+    readonly id: string;
+    readonly node: string;
+    readonly nodeName: string;
+    readonly site: string;
+    readonly peer: string;
+    readonly peerName: string;
+    readonly peerSite: string;
+    readonly path: ("Direct" | "Down" | "Lan" | "Relayed");
+    readonly endpoint: string;
+    readonly relay: string;
+    readonly roundTripUs: number;
+    readonly mtu: number;
+    readonly message: string;
+    readonly stale: boolean;
+}
+
 interface MonitoringNode {
     readonly node: string;
     readonly nodeName: string;
@@ -2456,6 +2473,10 @@ interface Collections {
     nodeIngressProxies: {row: IngressNode, parameters: {}};
     /** One page of the v3 keys with a prefix, without Secrets. Role: viewer. */
     kv: {row: KvEntry, parameters: {prefix?: string, after?: string}};
+    /** The mesh's links, as each node measures them. Role: viewer. */
+    meshLinks: {row: MeshLink, parameters: {}};
+    /** The mesh's links of the connected node. Role: viewer. */
+    nodeMeshLinks: {row: MeshLink, parameters: {}};
     /** The current usage of all nodes and their largest workloads. Role: viewer. */
     nodeUsage: {row: NodeUsage, parameters: {}};
     /** One row: the current usage of the connected node. Role: viewer. */
@@ -2533,7 +2554,7 @@ interface Api {
     };
     readonly address: {
         /** Create or replace a pool of floating addresses. Role: admin. */
-        setPool(request?: {name?: string, ranges?: string, device?: string, manual?: boolean}, node?: string): AddressPool;
+        setPool(request?: {name?: string, ranges?: string, device?: string, manual?: boolean, site?: string}, node?: string): AddressPool;
         /** Remove a pool of floating addresses. Role: admin. */
         removePool(request?: {name?: string, force?: boolean}, node?: string): {};
         /** Give the control and Kubernetes APIs a floating address. Role: admin. */
@@ -2721,7 +2742,7 @@ interface Api {
         /** Read the node's clock. Role: viewer. */
         clock(request?: {}, node?: string): {wallUs: number};
         /** Inspect the node, and attach a probe pod for 30 seconds. Role: operator. */
-        open(request?: {}, node?: string): {listeners: {protocol: string, address: string, port: number}[], disk: {path: string, availableBytes: number, totalBytes: number, freeInodes: number, syncMs: number, error: string}, pod: {id: string, unavailable: string, error: string, address: string, port: number, mtu: number, hasOverlay: boolean}, serviceAddress: string, dnsAddress: string};
+        open(request?: {}, node?: string): {listeners: {protocol: string, address: string, port: number}[], disk: {path: string, availableBytes: number, totalBytes: number, freeInodes: number, syncMs: number, error: string}, pod: {id: string, unavailable: string, error: string, address: string, port: number, mtu: number, hasOverlay: boolean, isForwardingBlocked: boolean}, serviceAddress: string, dnsAddress: string, firewallCommands: string[]};
         /** Probe addresses from the node and its probe pod. Role: operator. */
         probe(request?: {id?: string, targets?: {kind?: string, address?: string, port?: number, expected?: string}[]}, node?: string): {items: {error: string, largestPacket: number}[]};
         /** Remove a probe pod. Role: operator. */
@@ -2778,6 +2799,10 @@ interface Api {
         login(request?: {name?: string, username?: string, password?: string}, node?: string): {};
     };
     readonly ingress: {
+        /** Route a domain to a machine outside the cluster. Role: admin. */
+        forward(request?: {host?: string, target?: string, via?: string[], httpOnly?: boolean}, node?: string): {};
+        /** Remove a route that ingress.forward has made. Role: admin. */
+        unforward(request?: {host?: string}, node?: string): {};
         /** Start or change the ingress, and wait up to 20 s for it. Role: admin. */
         enable(request?: {nodes?: string[], address?: string, httpPort?: number, httpsPort?: number, classes?: string[], trustedProxies?: string[], proxyProtocol?: boolean}, node?: string): {settings: IngressSettings, nodes: IngressNode[], ready: boolean, warnings: string[], classes: string[], trustedProxies: string[], proxyProtocol: boolean};
         /** Stop the ingress. Ingresses and Secrets are kept. Role: admin. */
@@ -2812,6 +2837,14 @@ interface Api {
         leases(request?: {id?: string}, node?: string): {items: {id: string, ttl: number, grantedTtl: number}[], more: boolean};
         /** Set a v3 key. Role: operator. */
         put(request?: {key?: string, value?: string}, node?: string): {};
+    };
+    readonly mesh: {
+        /** Get the mesh's members and links. Role: viewer. */
+        status(request?: {}, node?: string): {members: {version: number, machineId: string, name: string, publicKey: string, address: string, formerAddress: string, outside: string[], local: string[], site: string}[], links: MeshLink[], warnings: string[]};
+        /** Admit a machine's key to the mesh, so that it can join. Role: admin. */
+        enroll(request?: {version?: number, machineId?: string, name?: string, publicKey?: string, address?: string, formerAddress?: string, outside?: string[], local?: string[], site?: string}, node?: string): {members: {version: number, machineId: string, name: string, publicKey: string, address: string, formerAddress: string, outside: string[], local: string[], site: string}[], voters: string[], clusterId: string};
+        /** Take the next step of moving the nodes onto the mesh. Role: admin. */
+        enable(request?: {network?: string}, node?: string): {step: string};
     };
     readonly metrics: {
         /** Get the usage history of a node or workload. Role: viewer. */
@@ -2860,12 +2893,18 @@ interface Api {
         drain(request?: {nodeId?: string, deadline?: number, atOnce?: number, force?: boolean}, node?: string): FleetTask;
         /** Open an interactive shell on a node or inside a unit. Role: admin. */
         shell(request: {unit?: string, user?: string, terminalType?: string, columns?: number, rows?: number}, onLine: (line: any) => void, node?: string): Stoppable;
+        /** List how people reach each node, the connected one first. Role: viewer. */
+        addresses(request?: {votersOnly?: boolean}, node?: string): {items: {nodeId: string, name: string, address: string, controlPort: number, worker: boolean, onMesh: boolean, outside: string[], direct: string[]}[]};
         /** List the running and installed versions of present nodes. Role: viewer. */
         versions(request?: {}, node?: string): {items: {nodeId: string, agent: string, unitEngine: string, installed: string}[]};
         /** List what stops and what is lost if a node fails now. Role: viewer. */
         risks(request?: {nodeId?: string}, node?: string): {items: {subject: string, effect: string, message: string}[]};
         /** Demote a voter to worker. Role: admin. */
         demote(request?: {nodeId?: string}, node?: string): {};
+    };
+    readonly nodeoutside: {
+        /** Store this node's outside addresses, which apply once its agent restarts. Role: admin. */
+        set(request?: {hosts?: string[]}, node?: string): {hosts: string[]};
     };
     readonly nodeunit: {
         /** Get a unit's state and processes. Role: viewer. */
