@@ -7,6 +7,7 @@
 
 namespace qd::session {
 
+// NOLINTNEXTLINE(*-reference-coroutine-parameters): it outlives the task
 Task<AddressBook> readAddressBook(Client &client)
 {
     auto calling = fromFuture(call(client, api::kNodeAddresses));

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/client/compose/merged_file.h"
 #include "console/client/definition/bundle.h"
 #include "console/client/definition/domains.h"
 #include "console/client/definition/relocation.h"
 #include "console/client/definition/summary.h"
 #include "console/client/definition/workloads.h"
 #include "shared/os/replace_file.h"
+#include "shared/os/text_file.h"
 #include "tests/support/form_definition.h"
 
 #include <QRandomGenerator>
