@@ -22,7 +22,7 @@
 #include "agent/node/install/new_host.h"
 #include "agent/node/install/start.h"
 #include "agent/node/removal.h"
-#include "agent/node/run_task.h"
+#include "agent/node/setup/run_task.h"
 #include "agent/node/setup/setup.h"
 #include "agent/node/setup/worker_setup.h"
 #include "agent/store/wal/posix_disk.h"

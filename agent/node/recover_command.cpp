@@ -8,7 +8,7 @@
 #include "agent/node/external_node.h"
 #include "agent/node/reconnect/former_voters.h"
 #include "agent/node/reconnect/search.h"
-#include "agent/node/run_task.h"
+#include "agent/node/setup/run_task.h"
 #include "agent/node/setup/worker_setup.h"
 #include "shared/net/security/pki_folder.h"
 #include "shared/os/process.h"

@@ -6,7 +6,7 @@
 #include "agent/node/reconnect/own_address.h"
 #include "agent/node/reconnect/probe.h"
 #include "agent/node/reconnect/stored_node.h"
-#include "agent/node/run_task.h"
+#include "agent/node/setup/run_task.h"
 #include "shared/async/run_all.h"
 #include "shared/base/invalid.h"
 #include "shared/protocol/api/methods/recovery.h"
