@@ -36,7 +36,7 @@ struct SshDesk : Desk {
         press(Qt::Key_N, Qt::ControlModifier | Qt::ShiftModifier);
         QMetaObject::invokeMethod(item("shellTransport"), "chosen", Q_ARG(QString, "ssh"));
         click("openShell");
-        return shell() != nullptr;
+        return QTest::qWaitFor([this] { return shell() != nullptr; }, kPatienceMs);
     }
     bool shows(const QString &text)
     {
