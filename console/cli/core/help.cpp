@@ -161,6 +161,7 @@ QList<HelpSection> declaredSections()
           {"node", "List, cordon, drain and remove nodes."},
           {"raft", "Inspect Raft, transfer leadership and restart agents."},
           {"network", "Inspect, test and encrypt the overlay network."},
+          {"mesh", "Connect nodes on different networks."},
           {"systemctl", "Manage the units of one node."},
           {"systemd-run", {}},
           {"cloud-config", "Validate, preview and set a node's user data."},

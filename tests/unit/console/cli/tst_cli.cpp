@@ -169,7 +169,7 @@ private Q_SLOTS:
     void everyAppletHasItsHelp()
     {
         const QString whole = helpOfGroup(applets(), {});
-        QVERIFY2(whole.count(u'\n') <= 60, qPrintable(whole));
+        QVERIFY2(whole.count(u'\n') <= 61, qPrintable(whole));
         const QMap<QString, QString> pages = manPages(applets());
         for (const Applet &applet : applets()) {
             const QString &word = applet.words.first();
