@@ -39,8 +39,9 @@ constexpr std::array kWorkloadDetailFields{"verb",    "node",  "runtime",  "user
                                            "network", "force", "terminal", "ports", "volumes"};
 /// Replace both lists for the operations. A request without an object concerns its group's
 /// settings.
-constexpr std::array kOperationGroups{"address",    "autonomy", "backup",     "certificate",
-                                      "encryption", "ingress",  "monitoring", "alert"};
+constexpr std::array kOperationGroups{"address",     "autonomy",   "backup",
+                                      "certificate", "encryption", "ingress",
+                                      "monitoring",  "alert",      "mesh"};
 constexpr std::array kOperationTargetFields{"name", "id"};
 constexpr std::array kOperationDetailFields{
     "kind",      "address",        "ranges",        "target", "schedule", "keepLast",
@@ -161,8 +162,8 @@ void describeRequest(
 
 QString impliedTarget(const AuditRecord &record, const QString &node)
 {
-    static const QStringList ofNode{"agent",  "cloudconfig", "journal",
-                                    "update", "node.shell",  "rebootlock.reboot"};
+    static const QStringList ofNode{"agent",      "cloudconfig",       "journal",    "update",
+                                    "node.shell", "rebootlock.reboot", "nodeoutside"};
     const QString group = record.action.section(u'.', 0, 0);
     if (ofNode.contains(group) || ofNode.contains(record.action))
         return node;

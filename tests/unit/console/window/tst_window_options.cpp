@@ -60,10 +60,10 @@ void TestWindowOptions::saysWhatIsWrong_data()
     row("theme", {QStringLiteral("--theme"), QStringLiteral("pink")},
         "Unknown theme \"pink\". Available: dark, light.");
     row("demo", {QStringLiteral("--demo-kind"), QStringLiteral("bogus")},
-        "Unknown demo \"bogus\". Available: normal, hostile, empty, loading, failing, N, "
+        "Unknown demo \"bogus\". Available: normal, hostile, mesh, empty, loading, failing, N, "
         "keys:N, fleet:N.");
     row("number", {QStringLiteral("--demo-kind"), QStringLiteral("keys:many")},
-        "Unknown demo \"keys:many\". Available: normal, hostile, empty, loading, failing, N, "
+        "Unknown demo \"keys:many\". Available: normal, hostile, mesh, empty, loading, failing, N, "
         "keys:N, fleet:N.");
     row("size", {QStringLiteral("--size"), QStringLiteral("12")},
         "Invalid size \"12\"; expected WxH from 320x240 to 8192x8192.");

@@ -225,7 +225,8 @@ private Q_SLOTS:
 
     void readsVersion1OfItsState()
     {
-        const auto state = loadState(QFINDTESTDATA("version1"));
+        const auto state =
+            loadState(qEnvironmentVariable("QD_SOURCE_DIR") + "/tests/unit/network/mesh/version1");
         QVERIFY2(state, qPrintable(state ? QString() : state.error().text()));
         QVERIFY(state->hasMoved);
         QCOMPARE(state->peers.size(), state->paths.size());
