@@ -35,8 +35,9 @@ struct SshDesk : Desk {
         stage.go(QStringLiteral("terminal"));
         press(Qt::Key_N, Qt::ControlModifier | Qt::ShiftModifier);
         QMetaObject::invokeMethod(item("shellTransport"), "chosen", Q_ARG(QString, "ssh"));
+        const auto before = tabs().tabs().size();
         click("openShell");
-        return QTest::qWaitFor([this] { return shell() != nullptr; }, kPatienceMs);
+        return QTest::qWaitFor([&] { return tabs().tabs().size() > before; }, kPatienceMs);
     }
     bool shows(const QString &text)
     {
