@@ -44,7 +44,8 @@ control::ControlService::Setup controlSetup(
         self.controlPort,
         credentials,
         authority};
-    setup.listensOnAll = listensOnAllAddresses(config, self.address);
+    // A restore looks for surviving workers outside the mesh.
+    setup.listensOnAll = authority ? listensOnAllAddresses(config, self.address) : config.isOnMesh;
     return setup;
 }
 

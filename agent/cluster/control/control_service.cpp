@@ -289,8 +289,10 @@ Result<void> ControlService::start()
         m_nodes.flush();
         m_raftRows.flush();
         m_timer.start();
-        if (m_setup.listensOnAll)
-            return m_server.listen(QHostAddress::Any, m_setup.port);
+    }
+    if (m_setup.listensOnAll)
+        return m_server.listen(QHostAddress::Any, m_setup.port);
+    if (m_setup.authority) {
         const auto adopt = [this](int socket, const QString &) { m_server.adopt(socket); };
         new FloatingListener(m_store, m_setup.port, adopt, &m_server); // the server owns it
     }

@@ -45,7 +45,7 @@ class Upgraded(VisitorCase):
         self.expect(lambda: not self.status()["members"][0]["formerAddress"], 30, "the move has ended")
         node.reboot()
         node.start()
-        self.expect(lambda: "10.209.0.1 . tcp" in node.host.sh("nft list ruleset"), 30, "the new rules")
+        self.expect(lambda: "10.209.0.2 . tcp" in node.host.sh("nft list ruleset"), 30, "the new rules")
         self.expect(lambda: neighbour.attempt(f"curl -sm 2 {address}:8081").stdout == "pod None", 30, "the port")
         self.assertEqual(neighbour.attempt(f"curl -sm 20 {second}:8081").returncode, 7)
 
