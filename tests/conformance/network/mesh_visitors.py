@@ -43,6 +43,8 @@ class Upgraded(VisitorCase):
         self.kubectl("annotate", "namespace", "kube-system", "quarterdeck/published-ports-")
         node.ctl("mesh", "enable")
         self.expect(lambda: not self.status()["members"][0]["formerAddress"], 30, "the move has ended")
+        # A node without a unit engine is not Ready, so the Service's status would never list its address.
+        self.kubectl("patch", "service", "web", "-p", '{"spec": {"externalIPs": ["10.209.0.2"]}}')
         node.reboot()
         node.start()
         self.expect(lambda: "10.209.0.2 . tcp" in node.host.sh("nft list ruleset"), 30, "the new rules")
