@@ -109,10 +109,13 @@ class OverlayOutsiders(KubeCase):
     def test_3_without_nft_the_pods_stay_closed(self):
         def has_fallback():
             return "QD-GUARD" in self.node.sh("iptables-save")
-        # A repair that is still running after another case would create the table after the flush.
-        wait_for(lambda: "quarterdeck-guard" in self.node.sh("nft list tables"), 30, "the table")
-        self.node.sh('nft=$(command -v nft); cp $nft /run/nft; mount --bind /bin/false $nft; /run/nft flush ruleset')
+        self.assert_open()
+        self.node.sh("nft=$(command -v nft); cp $nft /run/nft; mount --bind /bin/false $nft")
         try:
+            # The guard and the proxy each repair a table. An nft that one has started would undo the flush.
+            wait_for(lambda: "nft" not in self.cluster.in_node(2, "ps", "-e", "-o", "comm").stdout.split(), 30,
+                     "the end of the repairs")
+            self.node.sh("/run/nft flush ruleset")
             wait_for(lambda: has_fallback() and self.problems("overlay.firewall"), 30, "the fallback and the problem")
             self.assertEqual(self.open_ways(self.lan), set())
             self.allow(OUTSIDER)
