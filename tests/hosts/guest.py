@@ -2,6 +2,7 @@
 """Nodes on machines that restrict them: behind firewalls that have no rule for the cluster, and in a container."""
 import json
 import re
+import socket
 import subprocess
 
 import internet
@@ -78,6 +79,17 @@ class Firewalls(HostCase):
             host.run(f"ip address add fd00::1{host.number}/64 dev eth0 nodad")
             self.await_port(f"fd00::1{host.number}", CONTROL_PORT, "refused")  # it listens on its own address only
             self.assertEqual(knock(f"fd00::1{host.number}", UNLISTED_PORT), "blocked")
+
+    def test_1_the_search_for_new_addresses_passes(self) -> None:
+        sender = self.enterContext(socket.socket(type=socket.SOCK_DGRAM))
+        sender.setsockopt(socket.SOL_SOCKET, socket.SO_BROADCAST, 1)
+
+        def check(host: Host) -> None:
+            sender.sendto(b"", (host.address.rpartition(".")[0] + ".255", CONTROL_PORT))
+            self.assertRegex(host.output("iptables-save --counters"), r"\[[1-9].*-A QD-INPUT .*BROADCAST -j ACCEPT")
+
+        for host in self.cluster.nodes:
+            eventually(lambda: check(host), 20, "a broadcast is admitted")
 
     def test_2_reloads_and_a_reboot(self) -> None:
         self.cluster.first.run("ufw default reject incoming && ufw default reject routed && ufw reload")
