@@ -64,7 +64,7 @@ class Applications(lifecycle.Lifecycle):
         self.up(PROJECT)
         self.desk.run(f"qdctl app restore ledger {backup['id']} --yes")
         self.assert_same_data()
-        self.assertEqual(self.fetch("site/page"), "new\n")
+        self.assertRaisesRegex(AssertionError, "404", self.fetch, "site/page")  # the backup preceded the upload
         self.up(PROJECT)
         self.assertEqual(self.fetch("site/page"), "newest\n")
 
