@@ -5,6 +5,7 @@
 #include "console/client/definition/pipeline.h"
 #include "console/client/project/one_off.h"
 #include "shared/formats/codec/codec.h"
+#include "shared/formats/kube/compose_pod.h"
 #include "shared/formats/kube/compose_sharing.h"
 #include "shared/protocol/api/methods/backup.h"
 
@@ -24,8 +25,8 @@ QStringList boundClaimsOf(const Target &target)
     return names;
 }
 
-/// The data of a borrowed volume is backed up and restored with the project that holds it.
-QStringList borrowedVolumeWarnings(const Target &target)
+/// What the application writes outside its own volumes.
+QStringList unsavedDataWarnings(const Target &target)
 {
     QStringList warnings;
     for (const QJsonObject &claim : target.objectsOf(u"PersistentVolumeClaim")) {
@@ -33,6 +34,14 @@ QStringList borrowedVolumeWarnings(const Target &target)
             warnings +=
                 "The shared volume " + holder + " is only in the backups of its own project";
     }
+    for (const QJsonObject &object : target.group.objects) {
+        for (const QJsonObject &volume : writtenVolumesOf(object)) {
+            const QString path = stringAt(volume, "hostPath.path");
+            if (!path.isEmpty() && !composepod::isSystemPath(path))
+                warnings += "The node's path " + path + " is in no backup";
+        }
+    }
+    warnings.removeDuplicates();
     return warnings;
 }
 
@@ -114,11 +123,11 @@ Response backups(Target *target)
 Response backUp(Target *target)
 {
     const api::AppVolumes request{target->ns, boundClaimsOf(*target)};
-    const QStringList borrowed = borrowedVolumeWarnings(*target);
+    const QStringList unsaved = unsavedDataWarnings(*target);
     QD_CO_TRY(require(
         !request.claims.isEmpty(),
-        (QStringList(target->key() + " has no volumes") + borrowed).join(". ")));
-    target->warnings += borrowed;
+        (QStringList(target->key() + " has no volumes") + unsaved).join(". ")));
+    target->warnings += unsaved;
     QD_CO_TRY_ASSIGN(backup, co_await target->call(api::kAppBackup, request, Target::kTransferMs));
     for (const QString &claim : request.claims) {
         if (!backup->volumes.contains(request.ns + u'/' + claim))
@@ -146,7 +155,7 @@ Response restore(Target *target)
         QD_CO_TRY(require(
             !id.isEmpty(), target->warnings.last() + ". To restore the others, name the backup"));
     }
-    target->warnings += borrowedVolumeWarnings(*target);
+    target->warnings += unsavedDataWarnings(*target);
     const api::AppVolumes request{target->ns, backup->volumes, backup->id};
     QD_CO_TRY_ASSIGN(done, co_await target->call(api::kAppRestore, request, Target::kTransferMs));
     const QString undo = done->message; // empty from a 0.3 agent

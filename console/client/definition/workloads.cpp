@@ -133,17 +133,7 @@ QJsonObject asStopped(QJsonObject manifest)
 
 QString singleWriterOf(const QJsonObject &workload, const Objects &claims)
 {
-    const QJsonObject pod = objectAt(podTemplateOf(workload), "spec");
-    QStringList written;
-    for (const QJsonObject &container :
-         objectsAt(pod, "containers") + objectsAt(pod, "initContainers")) {
-        for (const QJsonObject &mount :
-             objectsAt(container, "volumeMounts") + objectsAt(container, "volumeDevices")) {
-            if (!boolAt(mount, "readOnly"))
-                written += stringAt(mount, "name");
-        }
-    }
-    for (const QJsonObject &volume : objectsAt(pod, "volumes")) {
+    for (const QJsonObject &volume : writtenVolumesOf(workload)) {
         const QString path = stringAt(volume, "hostPath.path");
         const QString name = stringAt(volume, "persistentVolumeClaim.claimName") + path;
         const auto claim =
@@ -152,7 +142,7 @@ QString singleWriterOf(const QJsonObject &workload, const Objects &claims)
                                  boolAt(volume, "persistentVolumeClaim.readOnly") ||
                                  (claim != claims.end() &&
                                   stringsAt(*claim, "spec.accessModes").contains("ReadWriteMany"));
-        if (!name.isEmpty() && written.contains(stringAt(volume, "name")) && !isShareable)
+        if (!name.isEmpty() && !isShareable)
             return QObject::tr("Its replicas would all write to the volume %1").arg(name);
     }
     return {};
@@ -249,6 +239,26 @@ Result<void> setVariable(
     return require(
         change.value || !after.contains(name),
         name + " comes from " + stringAt(after[name], "from") + "; remove it there");
+}
+
+QList<QJsonObject> writtenVolumesOf(const QJsonObject &workload)
+{
+    const QJsonObject pod = objectAt(podTemplateOf(workload), "spec");
+    QStringList written;
+    for (const QJsonObject &container :
+         objectsAt(pod, "containers") + objectsAt(pod, "initContainers")) {
+        for (const QJsonObject &mount :
+             objectsAt(container, "volumeMounts") + objectsAt(container, "volumeDevices")) {
+            if (!boolAt(mount, "readOnly"))
+                written += stringAt(mount, "name");
+        }
+    }
+    QList<QJsonObject> volumes;
+    for (const QJsonObject &volume : objectsAt(pod, "volumes")) {
+        if (written.contains(stringAt(volume, "name")))
+            volumes += volume;
+    }
+    return volumes;
 }
 
 } // namespace qd::applications

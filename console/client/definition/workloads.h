@@ -34,4 +34,7 @@ QMap<QString, QJsonObject> variablesOf(const QJsonObject &workload, const Object
 Result<void> setVariable(
     Objects &objects, qsizetype index, const QString &source, const definition::Override &change);
 
+/// The volumes of its pod template that a container mounts for writing.
+QList<QJsonObject> writtenVolumesOf(const QJsonObject &workload);
+
 } // namespace qd::applications

@@ -59,6 +59,10 @@ class Instructions(DataCase):
         self.write({"photos/in/b": "b"})
         self.shell("photos", "cat /in/* >/out/c")
         self.assertEqual(self.path("photos/out/c").read_text(), "ab")
+        self.write({"password": "correct horse"})
+        self.cluster.ctl("backup", "target", f"{self.cluster.dir}/backups", "--password-file", self.path("password"),
+                         timeout=300)
+        self.assertIn("photos/out is in no backup", self.cluster.ctl("app", "backup", "photos", timeout=300).stderr)
         self.assertIn("photos mounts it in place", self.compose(*self.neighbour("viewer", "../photos/in:/in"), "up"))
         self.assertIn("may be newer", self.on_node("-f", "viewer/compose.yaml", "up", "--in-place", status=1))
         self.path("photos").rename(self.path("moved"))
