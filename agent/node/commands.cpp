@@ -213,7 +213,7 @@ int exitStatusOf(const Result<void> &result)
 Task<NodeIdentity> createCluster(Config config)
 {
     QD_CO_TRY(install::prepareHost(config));
-    if (!config.mesh.isEmpty() || mesh::isOnMesh(config.paths.state)) {
+    if (mesh::isRequested(config) || mesh::isOnMesh(config.paths.state)) {
         QD_CO_TRY(claimStateFolder(config.paths)); // an existing node keeps its mesh
         QD_CO_TRY(mesh::found(config));
     }

@@ -264,6 +264,17 @@ void VoterNode::noteSighting(const reconnect::Sighting &seen)
     membersChanged();
 }
 
+/// A worker that is still present was not restored, whoever else has the CA's key.
+bool VoterNode::isReplacedByWorker(const QString &proof) const
+{
+    if (!m_config.isOnMesh || !hasOnlyOneWorker() ||
+        m_services->fleet().state().machines().size() > 1)
+        return false;
+    const QString worker = searchQuery().wanted.value(0).nodeId;
+    return reconnect::isProofOfRestore(
+        proof, m_config.paths, successorClusterId(m_identity.cluster, worker));
+}
+
 /// Like Raft's own notice, but outside the mesh's tunnel.
 void VoterNode::exchangeRemovals()
 {
@@ -272,17 +283,23 @@ void VoterNode::exchangeRemovals()
         if (call->raftIds.contains(idText(m_identity.self.id)))
             wasRemoved();
     });
-    // A sole voter's membership is final, because no other leader can overwrite it.
+    rpc::serve(m_services->control().methods(), api::kMemberReplaced, [this](const auto &call) {
+        if (!isReplacedByWorker(call->proof))
+            return call(fail(code::denied, "This is no proof that the cluster was restored"));
+        call.reply({});
+        qCWarning(lcNode) << "the cluster was restored on its worker";
+        wasRemoved();
+    });
     const auto isAlone = [this] { return raft::allVoters(m_replica->membership()).size() == 1; };
     api::RemovedMembers notice;
     for (const raft::NodeId id : m_replica->membership().removed)
         notice.raftIds.append(idText(id));
-    reconnect::notifyFormerVoters(searchQuery(), m_config.controlPort, notice, isAlone)
-        .spawn(this, [](const Result<void> &sent) {
-            if (!sent)
-                qCWarning(lcNode).noquote()
-                    << "cannot notify former voters:" << sent.error().text();
-        });
+    const reconnect::Survivor self{
+        m_identity.self.machineId, m_identity.cluster, m_config.controlPort, notice, isAlone};
+    reconnect::notifyFormerVoters(searchQuery(), self).spawn(this, [](const Result<void> &sent) {
+        if (!sent)
+            qCWarning(lcNode).noquote() << "cannot notify former voters:" << sent.error().text();
+    });
 }
 
 /// A removed member learns that it was removed, and has no other effect on this one.

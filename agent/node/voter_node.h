@@ -47,6 +47,7 @@ private:
     void checkPeers();
     reconnect::Query searchQuery() const;
     void noteSighting(const reconnect::Sighting &seen);
+    bool isReplacedByWorker(const QString &proof) const;
     void exchangeRemovals();
     void offerMigration();
     void answerRemoved(

@@ -232,6 +232,10 @@ class Home(Network):
             _sh(f"ip route delete {former}")
         return self._public
 
+    def spoil_mappings(self, port: int) -> None:
+        """UDP from this port gets no reply, as if its NAT mappings had kept a former public address. 0 undoes it."""
+        self._set_chain("stale", "filter hook forward priority 0", f"oifname wan udp sport {port} drop")
+
     def forward(self, public_port: int, number: int, port: int, protocol: str = "tcp") -> None:
         self._forwards[protocol, public_port] = f"{self.address(number)}:{port}"
         self._set_chain("inward", "nat hook prerouting priority -100", *(

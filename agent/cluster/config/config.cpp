@@ -401,7 +401,7 @@ QList<Setting> workloadSettings()
          QStringLiteral("on, off or a /16: connect the nodes by WireGuard, across networks;\n"
                         "used by init and restore (default: off; a backup keeps its mesh)"),
          [](Config &c, const QString &v) {
-             c.mesh = v == u"off" ? QString() : v;
+             c.mesh = v;
              return Result<void>();
          }},
         {QStringLiteral("service-network"), own("QD_SERVICE_NETWORK"),

@@ -15,6 +15,7 @@ constexpr int kNftablesGroup = 7;
 constexpr size_t kNetfilterHeaderBytes = 4;
 
 constexpr int kNftTimeoutMs = 60'000;
+constexpr int kNftRemovalMs = 10'000;
 constexpr int kEventQueueBytes = 8 << 20;
 constexpr qsizetype kMaxNftErrorLength = 300;
 
@@ -61,6 +62,15 @@ Task<> Nftables::apply(QByteArray script)
         co_return fail(code::io, "nft: Process crashed");
     const QString printed = QString::fromUtf8(ran->errors);
     co_return fail(code::io, "nft failed: " + printed.simplified().left(kMaxNftErrorLength));
+}
+
+Result<void> Nftables::removeNow() const
+{
+    const QByteArray table = " table " + m_family + ' ' + m_tableName + '\n';
+    const os::Command nft{
+        {os::findProgram("nft"), "-f", "-"}, kNftRemovalMs, "add" + table + "delete" + table};
+    QD_TRY_ASSIGN(ran, os::runBlocking(nft));
+    return ran->exitCode == 0 ? Result<void>() : fail(code::io, QString::fromUtf8(ran->errors));
 }
 
 Result<void> Nftables::subscribe()

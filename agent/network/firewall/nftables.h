@@ -20,6 +20,8 @@ public:
 
     /// Applies the script as one transaction. Only one call may be in flight.
     Task<> apply(QByteArray script);
+    /// Deletes the table, if it exists. Blocks.
+    Result<void> removeNow() const;
 
 private:
     Result<void> subscribe();

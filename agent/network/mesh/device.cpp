@@ -2,7 +2,9 @@
 #include "agent/network/mesh/device.h"
 
 #include "agent/network/firewall/iptables.h"
+#include "agent/network/mesh/engine/table.h"
 #include "agent/network/overlay/driver/wireguard.h"
+#include "shared/os/files.h"
 #include "shared/os/text_file.h"
 
 #include <QNetworkAddressEntry>
@@ -59,6 +61,24 @@ Result<QMap<Subnet, Ipv4>> syncMeshRoutes(int device, const QList<PeerPlan> &pee
     for (const Route &route : std::as_const(missing))
         QD_TRY((*netlink)->add(route));
     return pods;
+}
+
+Result<Ipv4> routeVisitors(int device, const QList<PeerPlan> &peers)
+{
+    const auto entry = std::ranges::find_if(peers, &PeerPlan::isEntry);
+    if (entry == peers.end())
+        return 0;
+    QD_TRY_ASSIGN(netlink, Netlink::open());
+    QD_TRY_ASSIGN(routes, (*netlink)->routes());
+    // The loose reverse path filter overrides a strict one, but still needs a route to the visitor.
+    if (std::ranges::count(*routes, Subnet{0, 0}, &Route::destination) == 0)
+        return 0;
+    const QString filter = QString("/proc/sys/net/ipv4/conf/%1/rp_filter").arg(api::kMeshDevice);
+    if (readOrEmpty(filter, 1) != "2" && !writeKernelFile(filter, "2"))
+        return errnoFailure("Cannot write " + filter);
+    const Route back{{0, 0}, 0, device, false, kMeshRouteProtocol, entry->mtu};
+    QD_TRY((*netlink)->addMarkedRoute(back, kVisitorMark));
+    return entry->address;
 }
 
 } // namespace
@@ -124,7 +144,7 @@ syncDevice(const DevicePlan &plan, const QString &keyFile, const QString &public
     }
     if (const QStringList words = peerChanges(dump, plan, *pods); !words.isEmpty())
         QD_TRY(network::runWg(set + words));
-    DeviceReport report{{}, pods->keys(), localAddresses()};
+    DeviceReport report{{}, pods->keys(), localAddresses(), routeVisitors(*device, plan.peers)};
     for (const PeerPlan &peer : plan.peers)
         report.endpoints.insert(peer.address, dump.peers.value(peer.publicKey).endpoint);
     return report;
@@ -136,6 +156,7 @@ Result<void> removeDevice()
     if (link.index == 0)
         return {};
     QD_TRY_ASSIGN(netlink, Netlink::open());
+    QD_TRY((*netlink)->removeMarkRule(kVisitorMark));
     return (*netlink)->remove(link);
 }
 

@@ -10,6 +10,7 @@ struct DeviceReport {
     QMap<Ipv4, QString> endpoints; ///< in use before the changes, by the peer's address
     QList<Subnet> pods;            ///< the subnets that the overlay routes through the device
     QStringList local;
+    Result<Ipv4> entry; ///< the peer to which replies to visitors are routed; 0: none
 };
 
 /// As Member::local. It leaves out the interfaces of containers and floating addresses.

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "agent/network/firewall/nftables.h"
+#include "agent/network/mesh/engine/table.h"
 #include "agent/network/overlay/firewall_keeper.h"
 
 namespace qd::mesh {
@@ -10,12 +11,13 @@ namespace qd::mesh {
 Result<void> syncIptables(bool isPresent);
 
 /// Keeps those rules in place, and an nftables table that confines the mesh's addresses to its
-/// device and clamps TCP's segment size.
+/// device, clamps TCP's segment size, and keeps visitors' addresses.
 class Firewall : public QObject {
 public:
-    Firewall(network::FirewallKeeper &keeper, const network::Subnet &range);
+    Firewall(network::FirewallKeeper &keeper, const network::Subnet &range, TablePlan plan);
     ~Firewall() override;
 
+    void setPlan(const TablePlan &plan);
     /// For the exit of a removed node. Blocks.
     Result<void> removeNow();
 
@@ -24,6 +26,7 @@ private:
 
     network::FirewallKeeper &m_keeper;
     network::Subnet m_range;
+    TablePlan m_plan;
     network::Nftables m_nftables;
     SingleShotTimer m_timer{[this] { install(); }, 1'000};
     TaskHandle m_installing;

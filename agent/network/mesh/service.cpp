@@ -78,8 +78,9 @@ MeshService::~MeshService()
 void MeshService::startTunnel(State state)
 {
     state.self.outside = m_agent.config.outsideAddresses;
-    m_firewall = std::make_unique<Firewall>(m_agent.firewall, networkOf(addressOf(state.self)));
+    const Subnet range = networkOf(addressOf(state.self));
     m_tunnel = std::make_unique<Tunnel>(m_agent.config.paths.state, std::move(state));
+    m_firewall = std::make_unique<Firewall>(m_agent.firewall, range, m_tunnel->tablePlan());
     m_directory = std::make_unique<Directory>(m_context, *m_tunnel);
     connect(m_tunnel.get(), &Tunnel::updated, this, &MeshService::publish);
     publish();
@@ -90,6 +91,7 @@ void MeshService::publish()
     QList<MeshLink> links = m_tunnel->links();
     links.removeIf([this](const MeshLink &link) { return m_directory->isPending(link.peer); });
     m_links.assignLocal(links);
+    m_firewall->setPlan(m_tunnel->tablePlan());
 
     const State &state = m_tunnel->state();
     network::MeshRoutes routes{networkOf(addressOf(state.self))};

@@ -29,6 +29,11 @@ void setMeshAddress(node::Config &config, const Member &self)
 
 } // namespace
 
+bool isRequested(const node::Config &config)
+{
+    return !config.mesh.isEmpty() && config.mesh != u"off";
+}
+
 Result<Member> makeOffer(const node::Config &config)
 {
     QD_TRY_ASSIGN(netlink, network::Netlink::open());
@@ -67,7 +72,7 @@ Result<State> stateFromTicket(const api::MeshTicket &ticket, const Member &offer
 Result<void> found(node::Config &config, const QList<Member> &former)
 {
     QD_TRY(leave(config.paths.state));
-    if (config.mesh.isEmpty())
+    if (!isRequested(config))
         return {};
     QD_TRY_ASSIGN(range, chooseFreeNetwork(config.mesh));
     QD_TRY_ASSIGN(offer, makeOffer(config));

@@ -8,6 +8,9 @@
 /// How a machine gets onto the mesh, before its agent runs.
 namespace qd::mesh {
 
+/// Whether the setting `mesh` asks for one.
+bool isRequested(const node::Config &config);
+
 /// Checks that WireGuard works, and creates the private key at the first call. Blocks.
 Result<Member> makeOffer(const node::Config &config);
 /// As chooseNetwork(), against this machine's networks and the `reserved` ranges.

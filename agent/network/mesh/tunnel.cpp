@@ -21,7 +21,8 @@ constexpr std::chrono::seconds kLinkTimeout{45};
 
 struct LinkReport {
     DirectLinks direct;
-    QD_FIELDS(direct)
+    QString entry; ///< an address
+    QD_FIELDS(direct, entry)
 };
 constexpr api::RecordFormat kLinkReportFormat{"a mesh peer", 1, 8 << 10};
 
@@ -169,7 +170,8 @@ void Tunnel::lookUpNames()
 
 void Tunnel::sendReports()
 {
-    const QByteArray report = kLinkReportFormat.encode(LinkReport{m_reported});
+    const QByteArray report =
+        kLinkReportFormat.encode(LinkReport{m_reported, network::formatIpv4(m_entry)});
     for (const QString &peer : m_reported.keys()) // the next report replaces a lost one
         m_socket.writeDatagram(report, QHostAddress(peer), api::kMeshReportPort);
 }
@@ -194,7 +196,8 @@ void Tunnel::receive()
             continue;
         if (datagram.interfaceIndex() == if_nametoindex(api::kMeshDevice)) {
             if (const auto report = kLinkReportFormat.decode<LinkReport>(datagram.data()))
-                m_paths.noteReport(sender.toIPv4Address(), report->direct);
+                m_paths.noteReport(
+                    sender.toIPv4Address(), report->direct, report->entry == m_state.self.address);
         } else if (isOnLink(sender.toString(), m_around.local)) {
             m_paths.noteBeacon(QString::fromLatin1(datagram.data()), sender.toString());
         }
@@ -226,6 +229,7 @@ Task<> Tunnel::pass()
         m_paths.noteEndpoint(each.key(), each.value());
     m_around.local = report->local;
     m_around.tunnelled = report->pods + QList<Subnet>{networkOf(plan.address)};
+    m_entry = report->entry.value_or(0);
     const auto opened = openSockets();
     // Last, so that a full disk does not take the tunnel down.
     auto saving = edit([this](State &state) {
@@ -233,6 +237,8 @@ Task<> Tunnel::pass()
         state.paths = m_paths.known();
     });
     QD_CO_TRY(co_await saving);
+    if (opened && !report->entry)
+        co_return fail(report->entry.error().during("Cannot keep the addresses of visitors"));
     co_return opened;
 }
 

@@ -26,6 +26,7 @@ public:
     Task<> edit(const std::function<void(State &)> &change);
 
     QList<MeshLink> links() const { return m_paths.rows(m_state.self); }
+    TablePlan tablePlan() const { return m_paths.tablePlan(); }
     /// Why the device or the state file is not as it should be; empty if both are.
     QString problem() const { return m_problem; }
     /// Waits for `needed` links to the members with these addresses. The error names the others.
@@ -52,6 +53,7 @@ private:
     QMap<Ipv4, QString> m_dials; ///< for the next pass
     QList<PeerPlan> m_applied;
     DirectLinks m_reported;
+    Ipv4 m_entry = 0; ///< reported only once the device and the routes are ready for it
     QSet<QString> m_pendingLookups;
     quint64 m_round = 0;
     QString m_problem;

@@ -7,7 +7,6 @@
 #include "shared/async/async.h"
 #include "shared/base/log.h"
 #include "shared/os/files.h"
-#include "shared/os/process.h"
 
 #include <net/if.h>
 
@@ -19,7 +18,6 @@ const QString kFallbackSection = QStringLiteral("quarterdeck-guard-fallback");
 /// Two programs that undo each other's changes must not keep the CPU busy.
 constexpr int kGuardRepairPauseMs = 1'000;
 constexpr int kGuardRetryMs = 5'000;
-constexpr int kGuardRemovalMs = 10'000;
 constexpr std::chrono::milliseconds kAllowedRetry{250};
 
 Result<void> syncGuardFallback(const std::optional<GuardInputs> &inputs)
@@ -81,11 +79,9 @@ void Guard::removeNow()
         return;
     if (const auto removed = m_mayHaveFallback ? syncGuardFallback({}) : Result<void>(); !removed)
         qCWarning(lcNode).noquote() << removed.error().text();
-    const auto ran = os::runBlocking(
-        {{os::findProgram("nft"), "-f", "-"}, kGuardRemovalMs, guardRemovalScript()});
-    if (!ran || ran->exitCode != 0)
-        qCWarning(lcNode).noquote() << "Cannot remove the nftables table" << kGuardTable
-                                    << (ran ? QString::fromUtf8(ran->errors) : ran.error().text());
+    if (const auto removed = m_nftables.removeNow(); !removed)
+        qCWarning(lcNode).noquote()
+            << "Cannot remove the nftables table" << kGuardTable << removed.error().text();
 }
 
 /// Only a quorum read proves that the key is not older than the saved copy.

@@ -7,6 +7,7 @@
 #include "agent/network/mesh/setup.h"
 #include "agent/node/install/former_node.h"
 #include "agent/node/install/new_host.h"
+#include "agent/node/reconnect/former_voters.h"
 #include "agent/node/setup/setup.h"
 #include "agent/node/setup/worker_setup.h"
 #include "agent/operations/backup/cluster_files.h"
@@ -181,11 +182,13 @@ Result<QList<mesh::Member>> planRestoredMesh(node::Config &config, const QDir &s
         QD_TRY_ASSIGN(member, mesh::parseMember(record));
         members << *member;
     }
+    if (!members.isEmpty() && !holds && config.mesh == u"off")
+        return invalid("a restored cluster keeps its mesh; omit --mesh off");
     if (!members.isEmpty() && !holds && (config.mesh.isEmpty() || config.mesh == u"on")) {
         config.mesh = mesh::networkOf(mesh::addressOf(members.first())).text();
         printf("The cluster keeps its mesh, %s.\n", qPrintable(config.mesh));
     }
-    if (!config.mesh.isEmpty()) {
+    if (mesh::isRequested(config)) {
         QD_TRY(mesh::chooseFreeNetwork(config.mesh));
         QD_TRY(mesh::makeOffer(config));
     }
@@ -241,6 +244,11 @@ Task<> installDownload(
         QD_CO_TRY_ASSIGN(worker, node::loadWorkerIdentity(config.paths));
         cluster = node::successorClusterId(node::idFromText(worker->clusterId), config.machineId);
         QD_CO_TRY(co_await requireOrphanedWorker(config.paths, authority));
+        reconnect::Query voters;
+        voters.paths = config.paths;
+        for (const api::Voter &voter : worker->voters)
+            voters.wanted.append({voter.machineId});
+        QD_CO_TRY(reconnect::saveFormerVoters(voters));
         QD_CO_TRY(forgetNode(config.paths));
     }
     QD_CO_TRY(claimBlankState(config.paths)); // again, because the download takes long

@@ -310,7 +310,7 @@ Task<> initAndStart(node::Config config, StartOptions options, CreateCluster cre
     if (const auto existing = findExistingNode(config.paths)) {
         QD_CO_TRY(resume(*existing, existing->isFounder));
     } else {
-        config.isOnMesh = !config.mesh.isEmpty();
+        config.isOnMesh = mesh::isRequested(config);
         QD_CO_TRY_ASSIGN(address, addressToCheck(config));
         config.address = *address;
         const auto checked =
@@ -336,7 +336,7 @@ Task<> restoreAndStart(node::Config config, StartOptions options, backup::Restor
     if (existing && !id.isEmpty()) {
         QD_CO_TRY(resume(*existing, restore.id.isEmpty() || restore.id == id));
     } else {
-        config.isOnMesh = !config.mesh.isEmpty();
+        config.isOnMesh = mesh::isRequested(config);
         QD_CO_TRY_ASSIGN(address, addressToCheck(config));
         config.address = *address;
         if (!options.skipsChecks && !existing) // a node would fail them with its own ports

@@ -12,7 +12,8 @@ Task<Sighting> probeAgent(HostPort place, security::Credentials credentials, Req
     rpc::Target target;
     target.address = place.host;
     target.port = place.port;
-    target.tls = security::clientTls(credentials, security::alpnControl);
+    target.tls = request.isAnonymous ? security::newcomerTls()
+                                     : security::clientTls(credentials, security::alpnControl);
     target.client = QStringLiteral("quarterdeckd reconnect");
     target.verify = [credentials, seen](const QSslSocket &socket) -> Result<void> {
         const QList<QSslCertificate> chain = socket.peerCertificateChain();

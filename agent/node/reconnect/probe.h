@@ -23,6 +23,7 @@ struct Sighting {
 struct Request {
     QString method; ///< empty: none
     QCborMap params;
+    bool isAnonymous = false; ///< without this node's certificate
 };
 
 /// Connects to a control port with this node's certificate, and sends `request` if it is admitted.

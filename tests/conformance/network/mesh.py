@@ -4,13 +4,15 @@ import json
 import os
 import socket
 import subprocess
+import time
 from pathlib import Path
 
 import routers
 from bare_agents import BareAgent
+from control_client import ControlClient
 from network_namespaces import NewNamespace
 from overlay_case import OverlayCase
-from qdtest import Case, main, program, proves, wait_for
+from qdtest import Case, main, program, proves, time_bound, wait_for
 
 
 class Node(BareAgent):
@@ -169,6 +171,24 @@ class TwoHomes(MeshCase):
         self.assertNotEqual(self.pods["server"].attempt(ping + printer.address).returncode, 0)
 
     @proves()
+    def test_1_the_entry_node_passes_only_for_a_visitor_of_a_pod(self):
+        self.expect(lambda: "0.0.0.0/0" in self.a.host.sh("wg show qd-mesh allowed-ips"), 30, "an entry node")
+        visitor, neighbour, pod = "203.0.113.2", self.home.address(5), self.pods["a"]
+        self.server.host.sh("nft 'table test { chain out { type filter hook output priority raw; "
+                            "udp dport 9000 notrack; }; }'")
+        self.addCleanup(self.server.host.sh, "nft delete table test")
+        for space, address, sources in ((pod, pod.address, (neighbour, visitor)),
+                                        (self.a.host, "10.209.0.2", (neighbour, visitor, "10.209.0.1"))):
+            with space.socket(socket.SOCK_DGRAM) as inside:
+                inside.bind((address, 9000))
+                for source in sources:
+                    with self.server.host.socket(socket.SOCK_DGRAM) as outside:
+                        outside.setsockopt(socket.SOL_IP, socket.IP_TRANSPARENT, 1)
+                        outside.bind((source, 0))
+                        outside.sendto(b"", inside.getsockname())
+                self.assertEqual(inside.recvfrom(1)[1][0], sources[-1])
+
+    @proves()
     def test_1_a_console_token_admits_no_key(self):
         stranger = self.node("stranger", self.home, 6)
         refused = stranger.command("join", self.server.token("--kind", "console"), "--peer", self.server.host.address,
@@ -182,6 +202,17 @@ class TwoHomes(MeshCase):
         self.assert_pods_connect(self.pods["server"], self.pods["a"])
         self.await_write(self.server)
         self.expect(lambda: address in json.dumps(self.status()["links"]), 30, "the new endpoint")
+
+    @proves()
+    def test_2_the_router_keeps_stale_mappings(self):
+        self.home.spoil_mappings(51871)
+        self.addCleanup(self.home.spoil_mappings, 0)
+        started = time.monotonic()
+        for name in "ab":
+            self.assert_pods_connect(self.pods["server"], self.pods[name])
+        with time_bound():
+            self.assertLess(time.monotonic() - started, 30)
+        self.await_paths()
 
     @proves()
     def test_3_a_black_hole_lowers_the_mtu_of_its_paths(self):
@@ -242,6 +273,35 @@ class TwoHomes(MeshCase):
 
 
 class Restoring(MeshCase):
+    def back_up(self, old):
+        Path(old.dir, "password").write_text("a long enough password")
+        target = [f"{old.dir}/backups", "--password-file", f"{old.dir}/password"]
+        os.mkdir(target[0])
+        old.ctl("backup", "target", *target)
+        old.ctl("backup", "create")
+        return target
+
+    @proves()
+    def test_a_worker_behind_nat_stops_the_voter_that_it_has_replaced(self):
+        voter = self.console = self.node("voter", routers.Network(self.internet), 5)
+        worker = self.node("worker", routers.Home(self.internet), 6)
+        voter.init("--mesh", "on").start().pair("127.0.0.1")
+        worker.enter(voter, voter.host.address, worker=True)
+        self.await_links("path", voter_worker="Direct")
+        target = self.back_up(voter)
+        worker.stop(keep=True)
+        self.expect(lambda: "Lost" in voter.ctl("node", "list", "--json"), 60, "the worker is missing")
+        for proof in ("", "0" * 64):
+            with ControlClient(voter.host.address) as stranger:
+                self.assertIn("no proof", str(stranger.call("member.replaced", {"proof": proof})["error"]))
+        voter.reboot()
+        self.assertIn("omit --mesh off", worker.command("restore", *target, *worker.setup(), "--mesh", "off").stderr)
+        worker.must("restore", *target, *worker.setup())
+        worker.start()
+        self.assertEqual(voter.start().await_end(120), 4)
+        self.assertIn("restored on its worker", voter.log())
+        self.await_write(worker)
+
     @proves()
     def test_a_restored_cluster_keeps_its_mesh_and_takes_its_worker_back(self):
         home = routers.Home(self.internet)
@@ -249,11 +309,7 @@ class Restoring(MeshCase):
         server = self.node("server", routers.Network(self.internet), 3)
         old.init("--mesh", "10.77.0.0/16").start().pair("127.0.0.1")
         server.enter_by_ticket(old, worker=True)
-        Path(old.dir, "password").write_text("a long enough password")
-        target = [f"{old.dir}/backups", "--password-file", f"{old.dir}/password"]
-        os.mkdir(target[0])
-        old.ctl("backup", "target", *target)
-        old.ctl("backup", "create")
+        target = self.back_up(old)
         old.reboot()
 
         restored = new.command("restore", *target, *new.setup())

@@ -23,7 +23,7 @@ class VisitorCase(MeshCase):
 
     def publish(self) -> None:
         """A pod of node a, at port 8081."""
-        pod = self.enterContext(self.nodes["a"].container())
+        pod = self.pod = self.enterContext(self.nodes["a"].container())
         serve_http(pod, "pod")
         for each in (manifest("Service", "web", spec={"type": "LoadBalancer", "ports": [{"port": 8081}]}),
                      manifest("Endpoints", "web", subsets=[
@@ -79,6 +79,15 @@ class FrontDoor(VisitorCase):
         reply = f"{name} {self.visitor.address}"
         self.expect(lambda: all(browse(self.visitor, self.address, host) == reply for _ in range(4)), 30, reply)
 
+    def sources_seen(self) -> list[str]:
+        """The source, in the pod, of a visitor's connection to the published port, unless its port has changed."""
+        with self.visitor.socket() as link:
+            link.connect((self.address, 8081))
+            link.sendall(b"GET / HTTP/1.1\r\n\r\n")
+            self.assertIn(b"pod None", link.recv(100))
+            lines = self.pod.sh(f"ss -Htn state established dport {link.getsockname()[1]}").splitlines()
+        return [line.split()[-1].partition(":")[0] for line in lines]
+
     def forward(self, *words: str) -> str:
         """Returns the error, if any."""
         return self.server.command("--config", f"{self.server.dir}/console", "ingress", "forward", "--http-only",
@@ -93,6 +102,14 @@ class FrontDoor(VisitorCase):
         for client, host in ((self.visitor, self.address), (self.visitor, f"[{self.public.address6(1)}]"),
                              (self.nas, self.home.address(2))):
             self.expect(lambda: client.attempt(f"curl -sm 2 {host}:8081").stdout == "pod None", 30, host)
+        self.nodes["a"].host.sh("sysctl -q net.ipv4.conf.all.rp_filter=1")
+        self.expect(lambda: self.sources_seen() == [self.visitor.address], 30, "the visitor's address")
+        for node in (self.server, self.nodes["a"]):
+            node.kill()
+            self.assertEqual(self.sources_seen(), [self.visitor.address])
+            node.start()
+            self.assertEqual(self.sources_seen(), [self.visitor.address])
+        self.shows("web.test", "pod")
 
     @proves()
     def test_2_a_route_leads_to_a_machine_at_home(self) -> None:

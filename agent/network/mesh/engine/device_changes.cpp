@@ -24,6 +24,8 @@ peerChanges(const DeviceDump &dump, const DevicePlan &plan, const QMap<Subnet, I
     QMap<Ipv4, QStringList> allowed;
     for (const PeerPlan &peer : plan.peers) {
         allowed[peer.address] << Subnet{linkAddress(peer.address), 32}.text();
+        if (peer.isEntry)
+            allowed[peer.address] << "0.0.0.0/0";
         for (const Subnet &range : pods.keys(peer.address) + QList{Subnet{peer.address, 32}})
             allowed[peer.relay != 0 ? peer.relay : peer.address] << range.text();
     }

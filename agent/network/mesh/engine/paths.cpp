@@ -11,6 +11,27 @@ constexpr qint64 kMaxRoutedLanRoundTripUs = 2'000;
 /// Enough for Wi-Fi. Some VPNs put distant machines into one subnet.
 constexpr qint64 kMaxLanRoundTripUs = 15'000;
 constexpr qsizetype kRoundTripSamples = 10;
+/// Long enough for the last endpoint to have its turn.
+constexpr int kRoundsPerSourcePort = 2 * Paths::kRoundsPerEndpoint;
+/// Above the ephemeral ports.
+constexpr int kFirstSourcePort = 61'000;
+constexpr int kSourcePorts = 100;
+
+bool hasPublicIpv4(const QStringList &local)
+{
+    return std::ranges::any_of(local, [](const QString &each) {
+        return network::isPublic(network::parseSubnet(each).value_or(Subnet()).address);
+    });
+}
+
+/// As behind a cloud's 1:1 NAT. A host name counts as public.
+bool hasPublicOutsideAddress(const Member &member)
+{
+    return std::ranges::any_of(member.outside, [](const QString &each) {
+        const auto address = network::parseIpv4(each);
+        return !address || network::isPublic(*address);
+    });
+}
 
 } // namespace
 
@@ -44,6 +65,12 @@ Paths::Round Paths::nextRound(const Surroundings &around)
         link.dwell = std::max(link.dwell - 1, 0);
     }
     Round round;
+    const Ipv4 entry = chooseEntry(around);
+    // Some routers keep their former public address in a NAT mapping for as long as that is used.
+    if (!m_links.value(entry).direct.isDown())
+        m_roundsWithoutEntry = 0;
+    else if (m_roundsWithoutEntry++ % kRoundsPerSourcePort == 0)
+        ++m_portChanges;
     for (Link &link : m_links) {
         const Ipv4 address = addressOf(link.peer);
         const QString endpoint =
@@ -58,6 +85,7 @@ Paths::Round Paths::nextRound(const Surroundings &around)
         for (const int size : link.endToEnd.isUp() ? link.search.nextRound() : QList<int>())
             round.probes << Probe{address, size};
         link.path.mtu = link.search.mtu();
+        link.path.isEntry = address == entry;
     }
     return round;
 }
@@ -135,6 +163,26 @@ QString Paths::chooseRelay(const Link &link) const
     return {};
 }
 
+/// WireGuard gives the Internet's addresses to only one peer. A change breaks the visitors'
+/// connections, so the current one wins a tie. A node with a public address has none: it could be
+/// the visitor itself, and would then keep the replies.
+Ipv4 Paths::chooseEntry(const Surroundings &around) const
+{
+    const auto rank = [](const Link &link) {
+        return std::tuple(!link.direct.isDown(), hasPublicIpv4(link.peer.local), link.path.isEntry);
+    };
+    const Link *best = nullptr;
+    for (const Link &link : m_links) {
+        const QString &endpoint = link.path.endpoint;
+        const bool isRemote =
+            !endpoint.isEmpty() && !link.path.isLan && !isOnLink(endpoint, around.local);
+        const bool isPublic = hasPublicIpv4(link.peer.local) || hasPublicOutsideAddress(link.peer);
+        if (isRemote && isPublic && (!best || rank(link) > rank(*best)))
+            best = &link;
+    }
+    return best && !hasPublicIpv4(around.local) ? addressOf(best->peer) : 0;
+}
+
 void Paths::noteReply(const Probe &probe, qint64 roundTripUs)
 {
     const auto link = m_links.find(probe.target & ~kLinkAddressBit);
@@ -158,10 +206,12 @@ void Paths::noteReply(const Probe &probe, qint64 roundTripUs)
     link->tried.clear();
 }
 
-void Paths::noteReport(Ipv4 from, const DirectLinks &links)
+void Paths::noteReport(Ipv4 from, const DirectLinks &links, bool returnsVisitors)
 {
-    if (const auto link = m_links.find(from); link != m_links.end())
+    if (const auto link = m_links.find(from); link != m_links.end()) {
         link->report = links;
+        link->path.returnsVisitors = returnsVisitors;
+    }
 }
 
 void Paths::noteBeacon(const QString &publicKey, const QString &ip)
@@ -185,7 +235,7 @@ QList<PeerPlan> Paths::plan() const
         const Ipv4 relay = network::parseIpv4(link.path.relay).value_or(0);
         peers.append(
             {link.peer.publicKey, addressOf(link.peer), m_links.contains(relay) ? relay : 0,
-             link.search.mtu(), link.path.endpoint});
+             link.search.mtu(), link.path.endpoint, link.path.isEntry});
     }
     return peers;
 }
@@ -206,6 +256,18 @@ DirectLinks Paths::directLinks() const
             links.insert(link.peer.address, link.path.endpoint);
     }
     return links;
+}
+
+TablePlan Paths::tablePlan() const
+{
+    QStringList peers;
+    for (const Link &link : m_links) {
+        if (link.path.returnsVisitors && link.path.relay.isEmpty())
+            peers << network::formatIpv4(addressOf(link.peer));
+    }
+    // A firewall may pass only the tunnel's own port, so that has every second turn.
+    const int otherPort = kFirstSourcePort + int(m_portChanges / 2 % kSourcePorts);
+    return {peers, m_portChanges % 2 == 0 ? 0 : otherPort};
 }
 
 bool Paths::needsBeacon() const

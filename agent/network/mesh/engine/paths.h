@@ -3,6 +3,7 @@
 
 #include "agent/network/mesh/engine/endpoints.h"
 #include "agent/network/mesh/engine/mtu_search.h"
+#include "agent/network/mesh/engine/table.h"
 
 namespace qd::mesh {
 
@@ -13,7 +14,9 @@ struct KnownPath {
     QString relay;    ///< an address; empty: none
     int mtu = kDeviceMtu;
     bool isLan = false;
-    QD_FIELDS(peer, endpoint, relay, mtu, isLan)
+    bool isEntry = false;         ///< this node returns its replies to visitors through the peer
+    bool returnsVisitors = false; ///< the peer reports the same of this node
+    QD_FIELDS(peer, endpoint, relay, mtu, isLan, isEntry, returnsVisitors)
     bool operator==(const KnownPath &) const = default;
 };
 
@@ -32,6 +35,7 @@ struct PeerPlan {
     Ipv4 relay = 0;
     int mtu = kDeviceMtu;
     QString lastEndpoint; ///< for a device that has none
+    bool isEntry = false;
 
     bool operator==(const PeerPlan &) const = default;
 };
@@ -56,7 +60,7 @@ public:
     Round nextRound(const Surroundings &around);
 
     void noteReply(const Probe &probe, qint64 roundTripUs);
-    void noteReport(Ipv4 from, const DirectLinks &links);
+    void noteReport(Ipv4 from, const DirectLinks &links, bool returnsVisitors = false);
     /// Anybody on the LAN can send one, so it affects only links that are down.
     void noteBeacon(const QString &publicKey, const QString &ip);
     /// The endpoint in use, which WireGuard takes from the peer's last packet.
@@ -65,6 +69,7 @@ public:
     QList<PeerPlan> plan() const;
     QList<KnownPath> known() const;
     DirectLinks directLinks() const;
+    TablePlan tablePlan() const;
     /// Whether a lost peer may have a new address on this LAN.
     bool needsBeacon() const;
     QString site(const Member &self) const;
@@ -100,8 +105,11 @@ private:
     QString nextEndpoint(Link &link, const Surroundings &around) const;
     QString nextLanTrial(Link &link, const Surroundings &around) const;
     QString chooseRelay(const Link &link) const;
+    Ipv4 chooseEntry(const Surroundings &around) const;
 
     QMap<Ipv4, Link> m_links;
+    quint64 m_roundsWithoutEntry = 0; ///< in a row
+    quint64 m_portChanges = 0;
 };
 
 } // namespace qd::mesh

@@ -8,6 +8,7 @@
 #include <netlink/route/link.h>
 #include <netlink/route/link/vxlan.h>
 #include <netlink/route/route.h>
+#include <netlink/route/rule.h>
 
 #include <linux/neighbour.h>
 
@@ -97,6 +98,18 @@ Owned<rtnl_route, rtnl_route_put> toNl(const Route &route)
         rtnl_route_nh_set_flags(hop, RTNH_F_ONLINK);
     rtnl_route_add_nexthop(object.get(), hop); // takes ownership
     return object;
+}
+
+Owned<rtnl_rule, rtnl_rule_put> ruleForMark(quint32 mark)
+{
+    constexpr quint32 kBeforeVpnRules = 115;
+    Owned<rtnl_rule, rtnl_rule_put> rule(rtnl_rule_alloc());
+    rtnl_rule_set_family(rule.get(), AF_INET);
+    rtnl_rule_set_prio(rule.get(), kBeforeVpnRules);
+    rtnl_rule_set_mark(rule.get(), mark);
+    rtnl_rule_set_action(rule.get(), FR_ACT_TO_TBL);
+    rtnl_rule_set_table(rule.get(), mark);
+    return rule;
 }
 
 ndmsg neighbourHeader(Neighbour::Table table, int link)
@@ -292,6 +305,22 @@ Result<void> Netlink::add(const Route &route)
 Result<void> Netlink::remove(const Route &route)
 {
     return check(rtnl_route_delete(m_socket, toNl(route).get(), 0));
+}
+
+Result<void> Netlink::addMarkedRoute(const Route &route, quint32 mark)
+{
+    const auto object = toNl(route);
+    rtnl_route_set_table(object.get(), mark);
+    QD_TRY(check(rtnl_route_add(m_socket, object.get(), NLM_F_REPLACE)));
+    const int status = rtnl_rule_add(m_socket, ruleForMark(mark).get(), NLM_F_EXCL);
+    return check(m_kernelError == EEXIST ? 0 : status);
+}
+
+Result<void> Netlink::removeMarkRule(quint32 mark)
+{
+    const int status = rtnl_rule_delete(m_socket, ruleForMark(mark).get(), 0);
+    // The last two come from a kernel without policy routing.
+    return check(QList{ENOENT, EOPNOTSUPP, EAFNOSUPPORT}.contains(m_kernelError) ? 0 : status);
 }
 
 // libnl's neighbour objects cannot hold the destination of a forwarding entry.

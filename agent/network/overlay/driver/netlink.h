@@ -97,6 +97,10 @@ public:
     /// Replaces a route with the same destination.
     Result<void> add(const Route &route);
     Result<void> remove(const Route &route);
+    /// Adds it to the table with the number `mark`, and a rule that sends such packets there.
+    Result<void> addMarkedRoute(const Route &route, quint32 mark);
+    /// Succeeds if there is none.
+    Result<void> removeMarkRule(quint32 mark);
 
     /// Only permanent entries.
     Result<QList<Neighbour>> neighbours(Neighbour::Table table, int link);

@@ -165,12 +165,6 @@ QByteArray guardOverlayScript(const std::optional<Assignment> &assignment, int u
            replaceChain("tunnel-port", tunnel, kInputHook);
 }
 
-QByteArray guardRemovalScript()
-{
-    const QByteArray table = QByteArray(" table ip ") + kGuardTable + '\n';
-    return "add" + table + "delete" + table;
-}
-
 QByteArray guardFallbackChanges(const QByteArray &saved, const std::optional<GuardInputs> &inputs)
 {
     // In the mangle table, no ACCEPT of another program's filter rules comes first.

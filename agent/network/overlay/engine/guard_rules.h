@@ -17,7 +17,6 @@ QByteArray guardBaseScript(const QList<Subnet> &allowed);
 QByteArray guardServicesScript(const Subnet &services);
 /// `uplink` is an interface index. Without an assignment, it empties the overlay's chains.
 QByteArray guardOverlayScript(const std::optional<Assignment> &assignment, int uplink);
-QByteArray guardRemovalScript();
 
 struct GuardInputs {
     QList<Subnet> allowed;

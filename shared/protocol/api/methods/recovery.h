@@ -31,4 +31,13 @@ struct RemovedMembers {
 inline constexpr Method<RemovedMembers, void> kMemberRemoved{
     "member.removed", Access::Node, "Stop this voter if a recovery has removed it."};
 
+struct RestoreProof {
+    QString proof; ///< an HMAC of the restored cluster's ID, under the CA's key
+    QD_FIELDS(proof)
+};
+
+inline constexpr Method<RestoreProof, void> kMemberReplaced{
+    "member.replaced", Access::Newcomer,
+    "Stop this voter if its cluster was restored on its only worker."};
+
 } // namespace qd::api

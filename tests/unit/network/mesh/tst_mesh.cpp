@@ -223,6 +223,32 @@ private Q_SLOTS:
             QVERIFY2(!chooseNetwork(text, {}), text);
     }
 
+    void keepsItsEntryNodeUntilThatIsDown()
+    {
+        Paths paths;
+        paths.setPeers(
+            {member(2, {"10.0.0.2/24"}), member(3, {"203.0.113.3/24"}),
+             member(4, {"203.0.113.4/24"})},
+            {{member(2).address, "203.0.113.2:1"},
+             {member(3).address, "203.0.113.3:1"},
+             {member(4).address, "203.0.113.4:1"}});
+        const auto entryWith =
+            [&paths](const QList<int> &live, const QString &own = "192.168.1.2/24") {
+                for (int round = 0; round < 2 * Paths::kMaxMissed; ++round) {
+                    paths.nextRound({{own}});
+                    for (const int number : live)
+                        paths.noteReply({linkAddress(inner(number))}, 40'000);
+                }
+                const QList<PeerPlan> plan = paths.plan();
+                const auto entry = std::ranges::find_if(plan, &PeerPlan::isEntry);
+                return entry == plan.end() ? 0 : entry->address;
+            };
+        QCOMPARE(entryWith({2, 3, 4}), inner(3));
+        QCOMPARE(entryWith({2, 4}), inner(4));
+        QCOMPARE(entryWith({2, 3, 4}), inner(4));
+        QCOMPARE(entryWith({2, 3, 4}, "198.51.100.2/24"), Ipv4(0));
+    }
+
     void readsVersion1OfItsState()
     {
         const auto state =
