@@ -98,7 +98,7 @@ class Upgrade:
     @classmethod
     def create_cluster(cls) -> HostCluster:
         old, new = packages.released(cls.COMMIT), packages.current()
-        return HostCluster(packages.dependencies(old) + packages.dependencies(new))
+        return HostCluster(packages.dependencies(old) + packages.dependencies(new) + ["wireguard-go"])
 
     def test_1_the_programs_are_replaced_while_the_pods_serve(self) -> None:
         def containers() -> list[object]:
@@ -169,6 +169,18 @@ class Fromd7ef3b7e(Upgrade, HostCase):
 
 class Frombaea79e2(Fromd7ef3b7e):
     COMMIT = "baea79e2"
+
+    def test_3_the_cluster_moves_onto_the_mesh(self) -> None:
+        on_each(self.cluster.nodes, lambda host: host.install("wireguard-go"))
+        before = [pod["status"]["containerStatuses"] for pod in self.cluster.pods()]
+        with under_load(self.cluster) as load:
+            self.cluster.first.run("qdctl mesh enable")
+            self.cluster.await_working()
+        self.assertEqual(load.failures, [])
+        stored = self.cluster.first.output("qdctl store ls /load").split()
+        self.assertLessEqual(set(load.acknowledged_keys), set(stored))
+        self.assertEqual([pod["status"]["containerStatuses"] for pod in self.cluster.pods()], before)
+        self.check_reboot()
 
 
 if __name__ == "__main__":
