@@ -64,6 +64,10 @@ Grid {
                 }
             }
         }
+        ApplicationReach {
+            actions: overview.actions
+            rows: overview.info.reach ?? []
+        }
         Panel {
             width: parent.width
             title: overview.actions.isKube ? qsTr("Objects") : qsTr("Units")

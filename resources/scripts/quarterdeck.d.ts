@@ -581,7 +581,7 @@ interface AppSummary {
 /** The replies are what `qdctl app --json` prints, with times in RFC 3339. */
 interface Apps {
     list(request?: {namespace?: string}): {items: AppSummary[]};
-    /** Also has services, variables, domains, volumes, history, git and deployment. */
+    /** Also has services, reach, variables, domains, volumes, history, git and deployment. */
     show(request: {name: string, service?: string, reveal?: boolean}): AppSummary & Record<string, any>;
     history(request: {name: string}): {items: {revision: number, time: string, note: string, images: any}[]};
     /** Deploys Kubernetes objects as one application, and removes those that it no longer has. */
@@ -596,6 +596,8 @@ interface Apps {
     /** Adds, changes or removes a domain. `service` is NAME, NAME:PORT or PORT. An empty option is removed. */
     domain(request: AppChange & {host: string, service?: string, options?: Record<string, string>,
         remove?: boolean}): AppReply;
+    /** Lets the application `client` reach this one, or only its `service`. */
+    connect(request: AppChange & {client: string, service?: string}): AppReply;
     /** Removes settings, by the IDs in the `settings` of show(), so that the source's values apply again. */
     reset(request: AppChange & {settings: string[]}): AppReply;
     /** Looks for newer images. */

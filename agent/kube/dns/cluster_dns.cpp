@@ -62,6 +62,7 @@ private:
     void identify(Client &client) const
     {
         const auto [ns, name] = m_context.firewall->podAt(client.address);
+        client.isSealed = m_context.firewall->isSealed(client.address);
         if (const ObjectPtr pod = m_view.state().find({Kind::Pod, ns, name}))
             client.service =
                 composepod::serviceOf(pod->json.only({"metadata.annotations", "metadata.labels"}));

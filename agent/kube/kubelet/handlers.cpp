@@ -3,6 +3,7 @@
 
 #include "agent/kube/kubelet/engine/pod_inputs.h"
 #include "agent/kube/kubelet/engine/wire_fields.h"
+#include "shared/base/hidden_words.h"
 #include "shared/base/invalid.h"
 #include "shared/net/grpc/channel.h"
 #include "shared/net/http/exchange.h"
@@ -227,14 +228,18 @@ Task<> connectTcp(http::Exchange::Place place, qint64 seconds)
     co_return {};
 }
 
-Task<> runCommand(containers::Runtime *runtime, Action action)
+Task<> runCommand(containers::Runtime *runtime, Action action, QStringList environment)
 {
     api::ContainerExec request;
     request.command = stringsAt(action.handler, "exec.command");
-    if (action.seconds > 0) { // in a probe, literal variables are expanded
+    if (action.seconds > 0) { // in a probe, literal variables and hidden words are expanded
         Variables variables;
         for (const QJsonObject &variable : objectsAt(action.container, "env"))
             variables.insert(stringAt(variable, "name"), stringAt(variable, "value"));
+        for (const QString &entry : std::as_const(environment)) {
+            if (entry.startsWith(kHiddenWordPrefix))
+                variables.insert(entry.section(u'=', 0, 0), entry.section(u'=', 1));
+        }
         for (QString &word : request.command)
             word = expandVariables(word, variables);
     }
@@ -258,7 +263,7 @@ Task<> runHandler(containers::Runtime *runtime, Action action, HandlerSetup setu
 {
     const QJsonObject &handler = action.handler;
     if (handler.contains(u"exec"))
-        co_return co_await runCommand(runtime, action);
+        co_return co_await runCommand(runtime, action, setup.environment);
     if (handler.contains(u"sleep")) {
         co_await sleepFor(timerDuration(integerAt(handler, "sleep.seconds")));
         co_return {};

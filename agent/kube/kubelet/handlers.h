@@ -14,6 +14,7 @@ struct HandlerSetup {
     bool hasFullProbes = true;
     /// Reports a doubtful success.
     std::function<void(const QString &)> warn;
+    QStringList environment = {}; ///< of the running container
 };
 
 /// Runs a probe or a lifecycle hook. Error code::unknownOutcome: it could not be run.

@@ -307,7 +307,8 @@ Task<> PodWorker::perform(Action action)
         inputs().podIp, run && run->record().pod->hasFullProbes,
         [this, name](const QString &message) {
             record({true, "ProbeWarning", message, name});
-        }};
+        },
+        run ? run->record().launch.process.environment : QStringList()};
     const std::function<Task<>()> attempt = [&] {
         return runHandler(&m_node.runtime, action, setup);
     };

@@ -252,10 +252,13 @@ void Enforcer::publish(const Model &model, const Result<void> &routed)
     QList<PolicyEndpoint> rows;
     QStringList problems;
     m_filtered.clear();
+    m_sealed.clear();
     for (const Endpoint &endpoint : model.endpoints) {
         if (!endpoint.isFiltered())
             continue;
         m_filtered += endpoint.addresses;
+        if (endpoint.isSealed)
+            m_sealed += endpoint.addresses;
         PolicyEndpoint &row = rows.emplace_back();
         row.name = endpoint.name;
         for (const Ipv4 address : endpoint.addresses)

@@ -28,6 +28,7 @@ public:
     Task<> admit(QString uid) override;
     void detach(const QString &uid) override;
     std::pair<QString, QString> podAt(quint32 address) const override;
+    bool isSealed(quint32 address) const override { return m_sealed.contains(address); }
 
     /// Ends after a pass that includes this change of Calico's keys, with that pass's outcome.
     Task<> settle(quint64 calicoIndex);
@@ -57,6 +58,7 @@ private:
     Publish m_publish;
     QMap<QString, Pod> m_localPods; ///< those with a sandbox, by UID
     QList<Ipv4> m_filtered;         ///< the addresses that the last pass had to filter
+    QList<Ipv4> m_sealed;           ///< those of them with Endpoint::isSealed
     QStringList m_reported;         ///< the problems of the last pass
     QByteArray m_installed;         ///< the script of the kernel's table; empty: unknown
     std::optional<bool> m_forwards; ///< for Calico's interfaces

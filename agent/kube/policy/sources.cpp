@@ -12,6 +12,7 @@ Sources::Sources(store::StoreClient &store, kube::Cache &cache, const kube::Node
     , m_view(view)
     , m_policyMirror(store, kPolicyKeys, handlers())
     , m_calicoMirror(store, kCalicoRoot, handlers())
+    , m_nodeMirror(store, kNodeRecordKeys, handlers())
 {
     connect(&view, &kube::NodeView::switched, this, &Sources::restore);
     connect(&view, &kube::NodeView::changed, this, &Sources::noteChange);
@@ -21,15 +22,14 @@ Sources::Sources(store::StoreClient &store, kube::Cache &cache, const kube::Node
 Task<> Sources::load()
 {
     constexpr std::chrono::milliseconds kRetryDelay{300};
-    for (store::Mirror *mirror = &m_policyMirror; mirror;) {
-        const QString key = mirror->listRequest().key;
+    QList<store::Mirror *> unread{&m_policyMirror, &m_calicoMirror, &m_nodeMirror};
+    while (!unread.isEmpty()) {
+        const QString key = unread.first()->listRequest().key;
         const auto listing = co_await store::quorumList(m_store, key);
-        if (isOkOrKeyNotFound(listing)) {
-            mirror->startFrom(listing);
-            mirror = mirror == &m_policyMirror ? &m_calicoMirror : nullptr;
-        } else {
+        if (isOkOrKeyNotFound(listing))
+            unread.takeFirst()->startFrom(listing);
+        else
             co_await sleepFor(kRetryDelay);
-        }
     }
     ignore(co_await retry(kRetryDelay, &kube::Cache::sync, &m_cache));
     m_isCurrent = true;
@@ -44,7 +44,8 @@ void Sources::restore()
     if (!saved || m_policyMirror.isReady())
         return;
     for (auto key = saved->begin(); key != saved->end(); ++key) {
-        if (key.key().startsWith(kPolicyKeys) || key.key().startsWith(kCalicoRoot))
+        if (key.key().startsWith(kPolicyKeys) || key.key().startsWith(kCalicoRoot) ||
+            key.key().startsWith(kNodeRecordKeys))
             put({.key = key.key(), .value = *key});
     }
     m_isCurrent = true;
@@ -60,6 +61,10 @@ void Sources::noteChange(const kube::Change &change)
             return;
     } else if (key.kind == kube::Kind::Pod) {
         m_pods.remove(key);
+    } else if (key.kind == kube::Kind::Service) {
+        m_services.remove(key);
+        if (!isolates())
+            return;
     } else if (key.kind != kube::Kind::Namespace) {
         return;
     }
@@ -80,6 +85,9 @@ void Sources::put(const store::Node &node)
     if (node.key.startsWith(kCalicoRoot)) {
         m_calicoKeys.insert(node.key, {node.value, node.modifiedIndex});
         m_calico.reset();
+    } else if (node.key.startsWith(kNodeRecordKeys)) {
+        if (const auto record = network::parseNodeRecord(node.value))
+            m_nodes.insert(node.key, *record);
     } else {
         m_policies.insert(node.key, readNetworkPolicy(node.key, node.value));
     }
@@ -89,6 +97,7 @@ void Sources::removeBelow(const QString &key)
 {
     const auto isBelow = [&key](const QString &each) { return store::isAtOrBelow(each, key); };
     m_policies.removeIf([&](decltype(m_policies)::iterator each) { return isBelow(each.key()); });
+    m_nodes.removeIf([&](decltype(m_nodes)::iterator each) { return isBelow(each.key()); });
     if (m_calicoKeys.removeIf([&](Keys::iterator each) { return isBelow(each.key()); }) > 0)
         m_calico.reset();
 }
@@ -133,6 +142,14 @@ Inputs Sources::inputs(const QMap<QString, Pod> &local) const
     }
     for (const auto &[key, object] : m_view.state().all(kube::Kind::Namespace))
         inputs.namespaceLabels.insert(key.name, object->labels);
+    if (!isolates())
+        return inputs;
+    inputs.nodes = m_nodes.values();
+    for (const auto &[key, object] : m_view.state().all(kube::Kind::Service)) {
+        if (!m_services.contains(key))
+            m_services.insert(key, readService(object->json));
+        inputs.services.append(m_services[key]);
+    }
     return inputs;
 }
 

@@ -32,6 +32,7 @@ Q_SIGNALS:
 private:
     Task<> load();
     void restore();
+    bool isolates() const { return std::ranges::any_of(m_policies, &NetworkPolicy::isMarked); }
     const Pod &summaryOf(const kube::Object &pod) const;
     void noteChange(const kube::Change &change);
     store::KeyMirror::Handlers handlers();
@@ -42,12 +43,15 @@ private:
     kube::Cache &m_cache;
     const kube::NodeView &m_view;
     bool m_isCurrent = false;
-    mutable QMap<kube::Key, Pod> m_pods;     ///< those that have been asked for
-    QMap<QString, NetworkPolicy> m_policies; ///< by store key
+    mutable QMap<kube::Key, Pod> m_pods;         ///< those that have been asked for
+    QMap<QString, NetworkPolicy> m_policies;     ///< by store key
+    mutable QMap<kube::Key, Service> m_services; ///< as m_pods
+    QMap<QString, network::NodeRecord> m_nodes;  ///< by store key
     Keys m_calicoKeys;
     mutable std::optional<Calico> m_calico; ///< parsed on demand
     store::KeyMirror m_policyMirror;
     store::KeyMirror m_calicoMirror;
+    store::KeyMirror m_nodeMirror;
 };
 
 } // namespace qd::policy

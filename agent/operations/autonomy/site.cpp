@@ -41,7 +41,7 @@ constexpr qsizetype kMaxListedExclusions = 100;
 QStringList savedRoots(const QString &machineId)
 {
     return {
-        policy::kPolicyKeys, policy::kCalicoRoot, kube::dns::kSkyDirectory,
+        policy::kPolicyKeys, policy::kCalicoRoot, policy::kNodeRecordKeys, kube::dns::kSkyDirectory,
         QString(operations::kNodeSecretRoot) + u'/' + machineId};
 }
 

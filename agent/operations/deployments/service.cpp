@@ -142,8 +142,10 @@ public:
         }
         const bool isSeamless =
             kube::isSwitchedOn(m_context.kubernetes.state(), "seamless-updates");
+        const bool isolates = kube::isSwitchedOn(m_context.kubernetes.state(), "network-isolation");
         co_return kube::server::jsonResponse(
-            200, QJsonObject{{"items", items}, {"seamlessUpdates", isSeamless}});
+            200, QJsonObject{
+                     {"items", items}, {"seamlessUpdates", isSeamless}, {"isolation", isolates}});
     }
 
 private:

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/units/driver/proc.h"
 
+#include "shared/base/hidden_words.h"
 #include "shared/os/files.h"
 #include "shared/os/proc.h"
 #include <QDir>
@@ -87,7 +88,10 @@ QByteArray procProgram(pid_t pid)
 
 QByteArray procCommandLine(pid_t pid)
 {
-    QByteArray text = procFile(pid, "cmdline", kMostBytes);
+    constexpr qsizetype kMaxEnvironmentBytes = 2 << 20;
+    const bool isSecret =
+        procFile(pid, "environ", kMaxEnvironmentBytes).contains(kHiddenWordPrefix);
+    QByteArray text = isSecret ? QByteArray() : procFile(pid, "cmdline", kMostBytes);
     if (text.isEmpty()) {
         const QByteArray name = procFile(pid, "comm").trimmed();
         return name.isEmpty() ? name : '[' + name + ']';

@@ -21,6 +21,7 @@ constexpr Operation kOperations[] = {
     {"watch", true, "name enabled", watchImages},
     {"env", true, "name service set secrets unset wait timeout", setVariables},
     {"domain", true, "name host service options remove wait timeout", setDomain},
+    {"connect", true, "name client service wait timeout", connectClient},
     {"reset", true, "name settings wait timeout", resetSettings},
     {"update", true, "name services image backup restore wait timeout", update},
     {"rollback", true, "name revision restore wait timeout", rollBack},

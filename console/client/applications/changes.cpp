@@ -5,6 +5,7 @@
 #include "console/client/definition/pipeline.h"
 #include "console/client/definition/settings.h"
 #include "console/client/kube/discovery.h"
+#include "shared/formats/kube/labels.h"
 
 namespace qd::applications {
 
@@ -78,26 +79,33 @@ Task<Draft> withStoredFiles(const Target *target, Draft draft)
     co_return co_await definition::withBuiltImages(target->session, *converted);
 }
 
-/// Any operator of a namespace can rewrite its revisions, and nobody reviews this plan.
-Task<> requireHarmless(kubeclient::Client client, deploy::Plan plan)
+/// The application that the request names as `client`, with the labels of its pods.
+Task<definition::Connection> findClient(const Target *target)
 {
-    const deploy::Application &app = plan.application;
-    auto discovery = kubeclient::discover(client);
-    QD_CO_TRY_ASSIGN(served, co_await discovery);
-    for (const deploy::Change &change : std::as_const(plan.changes)) {
-        if (app.source != u"helm" &&
-            (change.action == deploy::Change::Unchanged || change.action == deploy::Change::Keep))
-            continue;
-        const QString group = stringAt(change.object, "apiVersion").section(u'/', -2, -2);
-        const auto *const kind = served->find(stringAt(change.object, "kind") + u'.' + group);
-        if (!kind || !kind->type.has(Resource::Namespaced) ||
-            matchesWhole(kind->type.kindName, "Role|RoleBinding|ResourceQuota|LimitRange") ||
-            valueAt(change.object, "metadata.namespace").toString(app.ns) != app.ns)
-            co_return fail(
-                code::denied, "This would change " + deploy::nameOf(change.object) +
-                                  "; review the plan in the console");
+    const QString name = target->text("client");
+    Target other{*target, target->client, {{"name", name}}};
+    other.name = name.section(u'/', -1);
+    other.ns = name.contains(u'/') ? name.section(u'/', 0, -2) : QString();
+    QD_CO_TRY(require(isDnsLabel(other.ns) || name == other.name, "Invalid namespace in " + name));
+    if (name.endsWith(u"/*"))
+        co_return definition::Connection{name, {}, QList<StringMap>(1)};
+    QD_CO_TRY(co_await findApplication(&other));
+    QD_CO_TRY(require(other.key() != target->key(), "Name two different applications"));
+    definition::Connection connection{other.key()};
+    QD_CO_TRY_ASSIGN(workloads, other.services());
+    for (const QJsonObject &workload : *workloads) {
+        StringMap labels = stringMapAt(podTemplateOf(workload), "metadata.labels");
+        if (labels.value(deploy::kInstanceLabel) == other.name) // also of its future services
+            labels = {{deploy::kInstanceLabel, other.name}};
+        else if (!objectAt(workload, "spec.selector.matchLabels").isEmpty())
+            labels = stringMapAt(workload, "spec.selector.matchLabels");
+        QD_CO_TRY(require(
+            !labels.isEmpty(), "The pods of " + deploy::nameOf(workload) +
+                                   " have no labels; connect " + other.ns + "/*"));
+        if (!connection.pods.contains(labels))
+            connection.pods += labels;
     }
-    co_return {};
+    co_return connection;
 }
 
 Result<QJsonObject> replyOf(Target *target, const deploy::Deployment &deployment)
@@ -114,7 +122,9 @@ Result<QJsonObject> replyOf(Target *target, const deploy::Deployment &deployment
 
 Response carryOut(Target *target, definition::Proposal proposal, deploy::Options options)
 {
-    QD_CO_TRY(co_await requireHarmless(target->client, proposal.plan));
+    // Any operator of a namespace can rewrite its revisions, and nobody reviews this plan.
+    const QStringList rights{"Role", "RoleBinding", "ResourceQuota", "LimitRange"};
+    QD_CO_TRY(co_await requireOwnNamespace(target->client, proposal.plan, rights));
     target->warnings += proposal.plan.warnings;
     options.timeoutSeconds = target->timeoutSeconds();
     QObject following;
@@ -178,6 +188,27 @@ Task<int> revisionAwaitingData(const Target *target, QList<deploy::Revision> all
 
 } // namespace
 
+Task<> requireOwnNamespace(kubeclient::Client client, deploy::Plan plan, QStringList refusedKinds)
+{
+    const deploy::Application &app = plan.application;
+    auto discovery = kubeclient::discover(client);
+    QD_CO_TRY_ASSIGN(served, co_await discovery);
+    for (const deploy::Change &change : std::as_const(plan.changes)) {
+        if (app.source != u"helm" &&
+            (change.action == deploy::Change::Unchanged || change.action == deploy::Change::Keep))
+            continue;
+        const QString group = stringAt(change.object, "apiVersion").section(u'/', -2, -2);
+        const auto *const kind = served->find(stringAt(change.object, "kind") + u'.' + group);
+        if (!kind || !kind->type.has(Resource::Namespaced) ||
+            refusedKinds.contains(kind->type.kindName) ||
+            valueAt(change.object, "metadata.namespace").toString(app.ns) != app.ns)
+            co_return fail(
+                code::denied, "This would change " + deploy::nameOf(change.object) +
+                                  "; review the plan in the console");
+    }
+    co_return {};
+}
+
 Response setVariables(Target *target)
 {
     auto draft = co_await editable(target);
@@ -213,6 +244,27 @@ Response setDomain(Target *target)
     else
         definition::setDomain(draft->definition, domain);
     draft->note = "Domain " + domain.host;
+    const deploy::Options options;
+    co_return co_await deployRevision(target, *draft, options);
+}
+
+Response connectClient(Target *target)
+{
+    const QString source = target->group.source;
+    QD_CO_TRY(require(
+        matchesWhole(source, "compose|form"),
+        target->key() + " is not isolated, because it is not from Compose or the form"));
+    auto draft = co_await editable(target);
+    QD_CO_TRY(draft);
+    QD_CO_TRY_ASSIGN(services, target->services());
+    auto added = co_await findClient(target);
+    QD_CO_TRY(added);
+    if (!target->text("service").isEmpty() && source == u"compose")
+        added->service = networkOwnerOf(services->first());
+    QList<definition::Connection> &connections = draft->definition.settings.connections;
+    const auto old = std::ranges::find(connections, added->id(), &definition::Connection::id);
+    (old == connections.end() ? connections.emplace_back() : *old) = *added;
+    draft->note = "Connection of " + added->client;
     const deploy::Options options;
     co_return co_await deployRevision(target, *draft, options);
 }

@@ -320,6 +320,7 @@ Response show(Target *target)
     shown.insert("services", services);
     shown.insert("watchesImages", isWatched);
     shown.insert("domains", domainRows(*target));
+    shown.insert("reach", target->orWarn(co_await reachRows(target, workloads)));
     shown.insert("variables", target->orWarn(co_await variableRows(target, workloads)));
     shown.insert("volumes", target->orWarn(co_await volumeRows(target)));
     const auto revisions = target->orWarn(co_await readRevisions(target));

@@ -114,6 +114,13 @@ Task<deploy::Deployment> deployFiles(
 {
     QD_CO_TRY_ASSIGN(draft, co_await withCheckout(client, opened, checkout));
     QD_CO_TRY_ASSIGN(proposal, co_await definition::propose(client, *draft));
+    // The task may have rights in every namespace, which those who can push must not get.
+    deploy::Plan others = proposal->plan;
+    others.changes.removeIf([&checkout](const deploy::Change &change) {
+        return deploy::nameOf(change.object) == "Namespace/" + checkout.ns;
+    });
+    if (const auto own = co_await requireOwnNamespace(client, others, QStringList()); !own)
+        co_return fail(own.error().during("Git deploys only into the namespace " + checkout.ns));
     std::ranges::transform(
         proposal->project.warnings, std::back_inserter(*log), &compose::Warning::text);
     *log += proposal->plan.warnings;

@@ -81,6 +81,10 @@ Task<> awaitHealthy(const Target *target, Objects workloads);
 Response list(Target *target);
 Response show(Target *target);
 Response history(Target *target);
+// reach.cpp
+Task<QJsonArray> reachRows(const Target *target, Objects workloads);
+/// The service whose network the workload uses, which is usually itself.
+QString networkOwnerOf(const QJsonObject &workload);
 // running.cpp
 Response restart(Target *target);
 Response stop(Target *target);
@@ -91,6 +95,9 @@ Response watchImages(Target *target);
 // changes.cpp
 Response setVariables(Target *target);
 Response setDomain(Target *target);
+Response connectClient(Target *target);
+/// Fails if the plan changes anything outside its application's namespace, or one of these kinds.
+Task<> requireOwnNamespace(kubeclient::Client client, deploy::Plan plan, QStringList refusedKinds);
 Response resetSettings(Target *target);
 /// So that later deployments keep them.
 Task<> recordReplicas(Target *target, QString service, qint64 replicas);

@@ -50,7 +50,7 @@ Survey surveyOf(Context &context, const Value &model)
                 survey.writablePaths.insert(path);
         }
     }
-    if (model["networks"] && !members.values().contains(withNetwork))
+    if (!context.options.isolates && model["networks"] && !members.values().contains(withNetwork))
         context.warn(model["networks"], "Networks are not isolated: all services reach each other");
     return survey;
 }

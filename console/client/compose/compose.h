@@ -62,6 +62,7 @@ struct Options {
     bool hasDockerDefaults = true;
     /// From deploy::composeHost(). Without it, nothing is shared, and volumes have no drivers.
     std::shared_ptr<const Host> host = {};
+    bool isolates = false; ///< the cluster has the default "network-isolation"
 };
 
 /// For text that was pasted: sets the directory and files of `options`, and returns files that have

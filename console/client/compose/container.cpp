@@ -1,13 +1,42 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/client/compose/workload.h"
+#include "shared/base/hidden_words.h"
 #include "shared/base/string_utils.h"
 #include "shared/formats/kube/compose_options.h"
 #include "shared/formats/kube/labels.h"
+
+#include <span>
 
 namespace qd::compose {
 namespace {
 
 using kube::composepod::escaped;
+
+/// Returns the name of the variable that holds the text.
+QString hide(Workload &w, const Value &word)
+{
+    QString name = kHiddenWordPrefix + QString::number(w.hiddenWords.size());
+    w.hiddenWords[name] = QString::fromLatin1(word.text().toUtf8().toBase64());
+    return name;
+}
+
+QString shellScript(Workload &w, const Value &script)
+{
+    return script.isSecret() ? QString("eval \"$" + hide(w, script) + u'"') : script.text();
+}
+
+/// Viewers may read workloads, so the node fills in the secret words.
+QJsonArray commandWords(Workload &w, std::span<const Value> command)
+{
+    QJsonArray words;
+    for (const Value &word : command) {
+        if (word.isSecret() && w.context.spend(word, kFileCost))
+            words += QString("$(" + hide(w, word) + u')');
+        else
+            words += escaped(QStringList(word.text())).first();
+    }
+    return words;
+}
 
 void convertProcess(Workload &w)
 {
@@ -27,9 +56,9 @@ void convertProcess(Workload &w)
     const QStringList entrypoint = service["entrypoint"].texts();
     const bool isCleared = service["entrypoint"] && entrypoint.value(0).isEmpty();
     if (!entrypoint.isEmpty() && !isCleared)
-        w.container["command"] = escaped(entrypoint);
-    if (const QStringList command = service["command"].texts(); !command.isEmpty())
-        w.container[isCleared ? "command" : "args"] = escaped(command);
+        w.container["command"] = commandWords(w, service["entrypoint"].list());
+    if (const auto &command = service["command"].list(); !command.empty())
+        w.container[isCleared ? "command" : "args"] = commandWords(w, command);
     else if (isCleared)
         w.context.reject(service["entrypoint"], "An empty entrypoint needs a command");
     if (service["working_dir"])
@@ -37,6 +66,14 @@ void convertProcess(Workload &w)
     if (service["stop_signal"].accept(R"([\w+-]{1,16})"))
         w.options["stopSignal"] = service["stop_signal"].text();
     w.pod["terminationGracePeriodSeconds"] = w.context.seconds(service["stop_grace_period"], 10);
+}
+
+void addVariableSecret(Workload &w, const QString &suffix, const QJsonObject &data)
+{
+    if (!data.isEmpty())
+        append(
+            w.container, "envFrom",
+            QJsonObject{{"secretRef", QJsonObject{{"name", w.addSecret(suffix, data)}}}});
 }
 
 /// Variables go into a Secret, because viewers may read workloads.
@@ -47,10 +84,7 @@ void convertEnvironment(Workload &w)
         if (value && matchesWhole(name, R"(\w[\w.-]{0,252})"))
             data[name] = QString::fromLatin1(value.text().toUtf8().toBase64());
     }
-    if (!data.isEmpty())
-        append(
-            w.container, "envFrom",
-            QJsonObject{{"secretRef", QJsonObject{{"name", w.addSecret("env", data)}}}});
+    addVariableSecret(w, "env", data);
 }
 
 void convertLabels(Workload &w, const Value &labels)
@@ -58,8 +92,16 @@ void convertLabels(Workload &w, const Value &labels)
     for (const auto &[name, value] : labels.map()) {
         if (!w.context.hasDockerDefaults && name.startsWith(u"traefik."))
             w.context.warn(labels, "Traefik does not read the labels of pods; use an Ingress");
-        if (kube::isQualifiedName(name))
-            w.annotations[name] = value.text();
+        if (!kube::isQualifiedName(name))
+            continue;
+        w.annotations[name] = value.text();
+        const bool isSecret = value.isSecret() || matchesWhole(name, R"((?i)traefik.*auth\.users)");
+        if (matchesWhole(name, "quarterdeck/backup-(before|after)"))
+            w.annotations[name] = shellScript(w, value);
+        else if (isSecret && !name.contains(u'/')) // no program reads it from the pod
+            w.annotations[name] = "(hidden)";
+        else if (isSecret)
+            w.context.warn(value, "Viewers can read the variable in the annotation " + name);
     }
 }
 
@@ -125,7 +167,7 @@ void convertLimits(Workload &w)
 void convertHealthCheck(Workload &w)
 {
     const Value &check = w.service["healthcheck"];
-    const QStringList test = check["test"].texts();
+    QStringList test = check["test"].texts();
     if (w.context.flag(check["disable"]) || test.value(0) == u"NONE") {
         check.isHandled = true;
         return;
@@ -138,7 +180,21 @@ void convertHealthCheck(Workload &w)
     if (check["retries"])
         timing["retries"] = w.context.number(check["retries"], 0);
     w.context.seconds(check["start_period"], 0);
-    const QJsonObject probes = kube::composepod::probesFor(test, timing);
+    const std::span<const Value> words = check["test"].list();
+    const bool isScript = test.size() == 2 && test[0] == u"CMD-SHELL";
+    if (isScript)
+        test[1] = shellScript(w, words[1]);
+    QJsonObject probes = kube::composepod::probesFor(test, timing);
+    if (!isScript && !probes.isEmpty() && std::ranges::any_of(words, &Value::isSecret)) {
+        // Only a cluster with that default is known to have no node that leaves them unexpanded.
+        if (w.context.options.isolates && test[0] == u"CMD") {
+            const QJsonArray command = commandWords(w, words.subspan(1));
+            kube::setAt(probes, "readinessProbe.exec.command", command);
+            kube::setAt(probes, "startupProbe.exec.command", command);
+        } else {
+            w.context.warn(check["test"], "Viewers can read its variables; write it as one string");
+        }
+    }
     w.context.expect(check["test"], !probes.isEmpty(), "CMD or CMD-SHELL, and a command");
     for (const QString &field : probes.keys())
         w.container[field] = probes[field];
@@ -160,6 +216,7 @@ void convertContainer(Workload &workload)
     convertSecurity(workload);
     convertLimits(workload);
     convertHealthCheck(workload);
+    addVariableSecret(workload, "words", workload.hiddenWords);
 }
 
 } // namespace qd::compose

@@ -127,7 +127,10 @@ Value readModel(Context &context, const Value &path, const QString &directory)
     for (Value &document : readDocuments(context, path)) {
         context.expect(document, document.kind == Value::Kind::Map, "a mapping with services");
         forEachValue(document, [&](Value &value) {
-            value.scalar = interpolate(context, value, value.scalar);
+            const qsizetype before = context.substitutions;
+            value.written = std::exchange(value.scalar, interpolate(context, value, value.scalar));
+            if (context.substitutions == before)
+                value.written.clear();
         });
         for (auto &[section, entries] : document.fields) {
             for (auto &[name, entry] : entries.fields) {

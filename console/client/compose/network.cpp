@@ -5,6 +5,7 @@
 #include "shared/formats/kube/compose_mounts.h"
 #include "shared/formats/kube/compose_options.h"
 #include "shared/formats/kube/compose_sharing.h"
+#include "shared/formats/kube/isolation.h"
 #include "shared/formats/kube/labels.h"
 
 #include <QRegularExpression>
@@ -103,8 +104,27 @@ QString networkName(Workload &w, const QString &key)
     const Value &external = defined["external"];
     if (external.kind == Value::Kind::Map) // the syntax of Compose 1
         return objectName(external["name"].text());
-    const QString fallback = w.context.flag(external) ? key : w.context.project.ns + u'_' + key;
+    const Project &project = w.context.project;
+    const QString scope =
+        project.ns == project.name ? project.ns : project.ns + u'_' + project.name;
+    const QString fallback = w.context.flag(external) ? key : scope + u'_' + key;
     return objectName(defined["name"] ? defined["name"].text() : fallback);
+}
+
+/// The names of the service's networks that are internal, or of those that are not.
+QStringList networksOf(Workload &w, bool areInternal)
+{
+    QStringList keys;
+    for (const auto &use : w.service["networks"].map())
+        keys += use.first;
+    QStringList names;
+    for (const QString &key : keys.isEmpty() ? QStringList("default") : keys) {
+        const bool isInternal = w.context.options.isolates && !w.service["network_mode"] &&
+                                w.context.flag(w.model["networks"][key]["internal"]);
+        if (isInternal == areInternal)
+            names += networkName(w, key);
+    }
+    return names;
 }
 
 /// See sharing::kNetworks. `names` are those that the service has on every network.
@@ -126,6 +146,8 @@ void announceNetworks(Workload &w, QStringList names, QJsonObject &headless)
     if (networks.keys() != QStringList{w.context.project.ns + "-default"})
         kube::setEntry(
             headless, "metadata.annotations", kube::sharing::kNetworks, jsonText(networks));
+    if (const QString internal = networksOf(w, true).join(u','); !internal.isEmpty())
+        kube::setEntry(headless, "metadata.annotations", kube::isolation::kInternal, internal);
 }
 
 void joinNetwork(Workload &w, const Value &mode, const QString &owner)
@@ -199,10 +221,15 @@ void convertNetwork(Workload &w)
     } else if (owner != w.key) {
         joinNetwork(w, mode, owner);
     } else {
-        if (mode.accept("none"))
+        if (mode.accept("none")) {
             leaveNetwork(w);
-        else
+        } else if (const Value &ports = w.service["ports"];
+                   ports && networksOf(w, false).isEmpty()) {
+            w.context.warn(ports, "Not published: all networks of " + w.key + " are internal");
+            ports.isHandled = true;
+        } else {
             convertPorts(w);
+        }
         const QString label =
             kube::isDnsLabel(hostname.text()) ? hostname.text() : objectName(hostname.text());
         if (!hostname.text().isEmpty())

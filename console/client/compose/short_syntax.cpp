@@ -156,7 +156,7 @@ void expandService(Context &context, Value &service, const QString &directory)
             value.kind = Value::Kind::List;
         } else if (key == u"healthcheck" && value["test"].kind == Value::Kind::Text) {
             Value &test = value.fields["test"];
-            test.items = {test.make("CMD-SHELL"), test};
+            test.items = {value.make("CMD-SHELL"), test};
             test.kind = Value::Kind::List;
         } else if (key == u"build") {
             expandBuild(context, value, directory);

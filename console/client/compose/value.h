@@ -32,6 +32,7 @@ struct Value {
     bool isRelative = false; ///< a path, before it was resolved
     mutable Kind readAs = Kind::Null;
     mutable bool isHandled = false; ///< the audit skips it
+    QString written; ///< the file's own text, if a variable has supplied a part of it
 
     explicit operator bool() const { return kind != Kind::Null; }
     const QString &text() const { return read(Kind::Text).scalar; }
@@ -46,7 +47,13 @@ struct Value {
 
     /// A new value with the same origin.
     Value make(Kind type) const { return {file, line, type}; }
-    Value make(const QString &content) const { return {file, line, Kind::Text, content}; }
+    Value make(const QString &content) const
+    {
+        return {
+            .file = file, .line = line, .kind = Kind::Text, .scalar = content, .written = written};
+    }
+    /// Whether it may have a variable's value, and so a password.
+    bool isSecret() const { return !written.isEmpty() && !written.contains(scalar); }
     /// Omits empty values.
     Value makeMap(const Variables &entries) const;
     QJsonValue toJson() const;
@@ -64,6 +71,7 @@ struct Context {
     Project project;
     std::optional<Error> error;
     qsizetype work = 0;
+    qsizetype substitutions = 0; ///< counts the uses of variables that may be secret
     QSet<QString> reported;
     /// Only for variablesOf(). Then an invalid or missing value is no error.
     std::optional<QMap<QString, Variable>> references;

@@ -44,6 +44,8 @@ substitute(Context &context, const Value &at, QStringView body, const Variables 
     const QString name = leadingName(body).toString();
     QString value = context.variables.value(name, more.value(name));
     const bool isSet = context.variables.contains(name) || more.contains(name);
+    if (!value.isEmpty() && name != u"COMPOSE_PROJECT_NAME")
+        ++context.substitutions;
     if (!name.isEmpty() && body == name) {
         if (context.references)
             noteReference(context, name, {}, {});

@@ -53,9 +53,10 @@ struct Workload {
     QJsonObject uploads;
     QJsonArray uploadItems;
     qsizetype uploadedBytes = 0;
-    QJsonObject options = {};    ///< see composepod::kOptions
-    QJsonObject fileAccess = {}; ///< see composepod::kFileAccess
-    QJsonObject unshared = {};   ///< see composepod::kUnshared
+    QJsonObject options = {};     ///< see composepod::kOptions
+    QJsonObject fileAccess = {};  ///< see composepod::kFileAccess
+    QJsonObject unshared = {};    ///< see composepod::kUnshared
+    QJsonObject hiddenWords = {}; ///< the data of their Secret; see kHiddenWordPrefix
 
     QJsonObject labels() const
     {

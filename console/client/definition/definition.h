@@ -135,6 +135,16 @@ struct Login {
     QD_FIELDS(registry, user, password)
 };
 
+/// Lets another application reach this one.
+struct Connection {
+    QString client;        ///< NAMESPACE/NAME, or NAMESPACE/* for all of its pods
+    QString service;       ///< of this application; empty: all
+    QList<StringMap> pods; ///< the client's pods have one of these sets of labels
+    QD_FIELDS(client, service, pods)
+
+    QString id() const { return service + (service.isEmpty() ? "" : ".") + "client." + client; }
+};
+
 /// What was set outside the source. Each lasts until it is removed, or the source changes the value
 /// that it replaces.
 struct Settings {
@@ -142,7 +152,8 @@ struct Settings {
     QList<Override> overrides;
     QList<Domain> domains;
     QList<Login> logins;
-    QD_FIELDS(variables, overrides, domains, logins)
+    QList<Connection> connections;
+    QD_FIELDS(variables, overrides, domains, logins, connections)
 };
 
 struct Definition {

@@ -7,6 +7,7 @@
 #include "console/client/definition/settings.h"
 #include "console/client/definition/workloads.h"
 #include "console/client/deploy/logins.h"
+#include "shared/formats/kube/isolation.h"
 
 namespace qd::definition {
 
@@ -36,6 +37,8 @@ Objects withoutSettings(Objects objects, const Definition &definition)
     if (!definition.settings.logins.isEmpty())
         names += "Secret/" + deploy::loginSecretName({definition.ns, definition.name});
     objects.removeIf([&names](const auto &each) { return names.contains(deploy::nameOf(each)); });
+    if (definition.source.kind != u"manifests")
+        objects.removeIf(isolation::isMarked);
     return objects;
 }
 

@@ -12,6 +12,7 @@
 #include "console/client/project/selection.h"
 #include "console/client/project/unfinished_adoption.h"
 #include "console/client/session/calls.h"
+#include "shared/formats/kube/isolation.h"
 #include "shared/formats/kube/labels.h"
 #include "shared/protocol/api/methods/certificates.h"
 #include "shared/protocol/api/methods/ingress.h"
@@ -137,6 +138,16 @@ QList<SummaryLine> keptSettings(const Draft &draft)
     return {{QObject::tr("Settings that stay"), ids.join(", ")}};
 }
 
+bool canIsolate(const Draft &draft)
+{
+    // Objects of an earlier release do not name their networks. So isolation begins only with a
+    // deployment of the whole source, and not with a setting or with some of the services.
+    const bool isWhole = !draft.adjust && draft.services.isEmpty();
+    return matchesWhole(draft.definition.source.kind, "compose|form") &&
+           (isWhole || draft.last.number == 0 ||
+            std::ranges::any_of(draft.last.application.objects, isolation::isMarked));
+}
+
 } // namespace
 
 Task<Draft> open(Client client, QString ns, QString name)
@@ -172,6 +183,10 @@ Task<Draft> withCompose(Client client, Draft draft, ComposeInput input)
         isNew,
         co_await deploy::hasDockerDefaults(client, draft.definition.ns, draft.definition.name));
     input.options.hasDockerDefaults = *isNew;
+    QD_CO_TRY_ASSIGN(
+        isolates,
+        co_await deploy::hasIsolation(client, draft.definition.ns, draft.definition.name));
+    input.options.isolates = *isolates;
     QD_CO_TRY_ASSIGN(
         host, co_await deploy::composeHost(
                   client, draft.definition.ns, input.source.origin == origin::kDisk));
@@ -209,7 +224,11 @@ Task<Proposal> propose(Client client, Draft draft)
     draft = *completed;
     giveFormHostname(draft);
     const Definition &definition = draft.definition;
-    auto rendered = render(definition);
+    Result<bool> isolates = false;
+    if (canIsolate(draft))
+        isolates = co_await deploy::hasIsolation(client, definition.ns, definition.name);
+    QD_CO_TRY(isolates);
+    auto rendered = render(definition, *isolates);
     if (!rendered && draft.project &&
         std::ranges::count(
             draft.stored.settings.domains, rendered.error().detail.value("domain"), &Domain::host) >

@@ -135,7 +135,8 @@ Result<Definition> definitionIn(const QList<deploy::Revision> &history)
     if (!hasDefinition(app))
         return migrate(history);
     qsizetype settings = 0;
-    for (const char *list : {"settings.variables", "settings.overrides", "settings.domains"})
+    for (const char *list :
+         {"settings.variables", "settings.overrides", "settings.domains", "settings.connections"})
         settings += arrayAt(record, list).size();
     if (settings > kMaxSettings || arrayAt(record, "objects").size() > deploy::kMaxObjects)
         return fail(code::limit, app.name + " has too many objects or settings");

@@ -6,6 +6,7 @@
 #include "console/client/definition/workloads.h"
 #include "console/client/deploy/logins.h"
 #include "shared/base/invalid.h"
+#include "shared/formats/kube/isolation.h"
 
 namespace qd::definition {
 
@@ -91,6 +92,46 @@ QString whySuperseded(const Domain &domain, const Definition &now, const Definit
                : "";
 }
 
+QJsonObject markedPolicy(const Definition &definition, const QString &suffix, StringMap pods)
+{
+    pods.insert(
+        {{deploy::kInstanceLabel, definition.name}, {isolation::kMarker, isolation::kVersion}});
+    QJsonObject policy{{"apiVersion", "networking.k8s.io/v1"}, {"kind", "NetworkPolicy"}};
+    setAt(policy, "metadata.name", QString(definition.name + u'.' + suffix));
+    setAt(policy, "metadata.namespace", definition.ns);
+    setAt(policy, "spec.podSelector.matchLabels", toJsonObject(pods));
+    return policy;
+}
+
+/// They isolate the application, and admit those that are connected to it.
+Objects isolationPolicies(const Definition &definition)
+{
+    Objects policies(1, markedPolicy(definition, "isolation", {}));
+    for (const Connection &connection : definition.settings.connections) {
+        QJsonArray peers;
+        for (const StringMap &labels : connection.pods) {
+            QJsonObject peer;
+            setEntry(
+                peer, "namespaceSelector.matchLabels", "kubernetes.io/metadata.name",
+                connection.client.section(u'/', 0, 0));
+            if (!labels.isEmpty())
+                setAt(peer, "podSelector.matchLabels", toJsonObject(labels));
+            peers += peer;
+        }
+        if (peers.isEmpty()) // a rule without peers would admit everyone
+            continue;
+        StringMap own;
+        if (!connection.service.isEmpty())
+            own.insert("app.kubernetes.io/component", connection.service);
+        QJsonObject policy =
+            markedPolicy(definition, "client-" + sha256Hex(connection.id().toUtf8()).left(8), own);
+        setEntry(policy, "metadata.annotations", isolation::kClient, connection.client);
+        setAt(policy, "spec.ingress", QJsonArray() << QJsonObject{{"from", peers}});
+        policies += policy;
+    }
+    return policies;
+}
+
 } // namespace
 
 std::optional<QString> valueIn(const Objects &objects, const Override &change)
@@ -161,6 +202,8 @@ QList<SettingRow> rowsOf(const Settings &settings)
     }
     for (const Login &each : settings.logins)
         rows["login." + each.registry] = each.user;
+    for (const Connection &each : settings.connections)
+        rows[each.id()] = "(connected)";
     QList<SettingRow> list;
     for (const auto &[id, value] : rows.asKeyValueRange())
         list += SettingRow{id, value};
@@ -172,6 +215,7 @@ Result<void> removeSetting(Settings &settings, const QString &id)
     const qsizetype removed =
         settings.variables.removeIf(
             [&](const auto &each) { return "variable." + each.name == id; }) +
+        settings.connections.removeIf([&](const auto &each) { return each.id() == id; }) +
         settings.overrides.removeIf([&](const auto &each) { return each.id() == id; }) +
         settings.domains.removeIf([&](const auto &each) { return "domain." + each.host == id; }) +
         settings.logins.removeIf([&](const auto &each) { return "login." + each.registry == id; });
@@ -215,13 +259,15 @@ QStringList reconcile(Definition &definition, const Definition &before)
     return warnings;
 }
 
-Result<Rendered> render(const Definition &definition)
+Result<Rendered> render(const Definition &definition, bool isolates)
 {
     QD_TRY_ASSIGN(objects, withOverrides(definition));
     deploy::Application app{definition.ns, definition.name, definition.source.kind, *objects};
     app.input["logins"] = api::Wire<QList<Login>>::encode(definition.settings.logins).toJsonValue();
     QD_TRY(deploy::addLogins(app));
     QD_TRY_ASSIGN(warnings, addDomains(app.objects, definition));
+    if (isolates) // first, so that no pod starts without them
+        app.objects = isolationPolicies(definition) + app.objects;
     return Rendered{app.objects, *warnings};
 }
 

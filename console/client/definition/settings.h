@@ -13,7 +13,7 @@ Result<void> setValue(Definition &definition, Override change);
 
 /// One setting, without secrets.
 struct SettingRow {
-    QString id; ///< an Override's, or variable.NAME, domain.HOST or login.REGISTRY
+    QString id; ///< an Override's or Connection's, or variable.NAME, domain.HOST or login.REGISTRY
     QString value;
     QD_FIELDS(id, value)
 };
@@ -28,6 +28,6 @@ struct Rendered {
     QStringList warnings;
 };
 /// The only way from a definition to the objects that are deployed.
-Result<Rendered> render(const Definition &definition);
+Result<Rendered> render(const Definition &definition, bool isolates = false);
 
 } // namespace qd::definition

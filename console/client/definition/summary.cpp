@@ -2,7 +2,10 @@
 #include "console/client/definition/summary.h"
 
 #include "console/client/definition/workloads.h"
+#include "shared/formats/kube/isolation.h"
 #include "shared/protocol/deployment/steps.h"
+
+#include <QDir>
 
 namespace qd::definition {
 
@@ -56,6 +59,64 @@ QList<SummaryLine> serviceLines(const Change &change, const Objects &before, con
     return lines;
 }
 
+/// Whether a mount exposes the node's keys, disks or control sockets, or lets the container change
+/// what the node runs. A socket works through a read-only mount too.
+bool exposesNode(const QString &path, bool isWritable)
+{
+    return matchesWhole(
+               path,
+               R"(/|/(etc|root|proc|dev|var|var/lib|(var/)?run)|/root/\.ssh.*|)"
+               R"(/(etc|var/lib|(var/)?run)/quarterdeck(/.*)?|(/var)?/run/(dbus|systemd)(/.*)?|)"
+               R"(.*/(docker|containerd|podman)\.sock|/dev/(mem|[sv]d[a-z]|nvme|mmcblk|mapper|disk).*)") ||
+           (isWritable && matchesWhole(
+                              path, "/(sys|boot|usr|s?bin|lib|lib/modules|home|opt|var/lib/"
+                                    "docker|etc/(cron|systemd|sudoers|ssh|passwd|shadow).*)"));
+}
+
+/// The settings by which the pod can become root on its node.
+QStringList rootAccessOf(const QJsonObject &pod)
+{
+    QStringList causes;
+    QStringList written;
+    if (boolAt(pod, "spec.hostPID"))
+        causes += "pid: host";
+    for (const QJsonObject &container : deploy::containersOf(pod)) {
+        if (boolAt(container, "securityContext.privileged"))
+            causes += "privileged";
+        for (const QString &name : stringsAt(container, "securityContext.capabilities.add")) {
+            if (matchesWhole(name, "(CAP_)?(ALL|SYS_(ADMIN|MODULE|RAWIO)|DAC_READ_SEARCH)"))
+                causes += name;
+        }
+        for (const QJsonObject &mount : objectsAt(container, "volumeMounts")) {
+            if (!boolAt(mount, "readOnly"))
+                written += stringAt(mount, "name");
+        }
+    }
+    for (const QJsonObject &volume : objectsAt(pod, "spec.volumes")) {
+        const QString path = QDir::cleanPath(stringAt(volume, "hostPath.path"));
+        if (exposesNode(path, written.contains(stringAt(volume, "name"))))
+            causes += path;
+    }
+    causes.removeDuplicates();
+    return causes;
+}
+
+QList<SummaryLine> accessLines(const Change &change)
+{
+    if (const QString causes = rootAccessOf(deploy::podOf(change.object)).join(", ");
+        !causes.isEmpty() && change.action < Change::Unchanged)
+        return {
+            {serviceNameOf(change.object),
+             QObject::tr("gets root access to its node, through %1").arg(causes), true}};
+    if (!isolation::isMarked(change.object) || !arrayAt(change.object, "spec.ingress").isEmpty())
+        return {};
+    if (change.action == Change::Create)
+        return {{QObject::tr("Network"), QObject::tr("isolated from other applications")}};
+    if (change.action == Change::Delete)
+        return {{QObject::tr("Network"), QObject::tr("no longer isolated"), true}};
+    return {};
+}
+
 QStringList hostsIn(const Objects &objects)
 {
     QStringList hosts;
@@ -88,6 +149,8 @@ QList<SummaryLine> summarize(const QList<Change> &changes)
         if (!podTemplateOf(change.object).isEmpty())
             lines += serviceLines(change, before, after);
     }
+    for (const Change &change : changes)
+        lines += accessLines(change);
     QStringList gone = hostsIn(before);
     const QStringList changed = hostsIn(updated);
     for (const QString &host : hostsIn(after)) {

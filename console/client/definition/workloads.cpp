@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/client/definition/workloads.h"
 
+#include "shared/base/hidden_words.h"
 #include "shared/base/invalid.h"
 #include "shared/formats/kube/compose_pod.h"
 
@@ -163,6 +164,8 @@ QMap<QString, QJsonObject> variablesOf(const QJsonObject &workload, const Object
 {
     QMap<QString, QJsonObject> rows;
     const auto add = [&](const QString &name, const QString &value, const QString &from) {
+        if (name.startsWith(kHiddenWordPrefix))
+            return;
         rows[name] = {
             {"service", serviceNameOf(workload)},
             {"name", name},

@@ -28,6 +28,9 @@ const kube::Resource &claimResource();
 Task<QList<QJsonObject>>
 ownedObjects(kubeclient::Client client, Application application, kube::Resource type);
 
+/// Whether the cluster has the default "network-isolation".
+Task<bool> hasIsolation(kubeclient::Client client, QString ns, QString name);
+
 /// Compares with the cluster by a server-side dry run. Writes nothing.
 Task<Plan> plan(kubeclient::Client client, Application application);
 /// Plans the deletion of the application's objects and revisions; no changes if it has none.

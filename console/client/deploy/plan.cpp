@@ -202,12 +202,12 @@ void keepRestartStamp(QJsonObject &object, const QJsonObject &stored)
 }
 
 /// A confined user cannot read kube-system, and gets the choice with the namespace's deployments.
-Task<bool> hasSeamlessUpdates(Client client, Application app)
+Task<bool> hasDefault(Client client, Application app, kube::SwitchName name, const char *field)
 {
     auto reading = client.get(kube::resourceOf(kube::Kind::Namespace), {}, "kube-system");
     auto found = co_await reading;
     if (found)
-        co_return kube::isAdopted(*found, "seamless-updates");
+        co_return kube::isAdopted(*found, name);
     if (hasReason(found.error(), "Forbidden")) {
         const kubeclient::Request request{
             "GET", QString(kDeploymentsPath) + u'/' + app.ns + u'/' + app.name};
@@ -216,7 +216,7 @@ Task<bool> hasSeamlessUpdates(Client client, Application app)
     }
     if (!found && !QList{403, 404, 405}.contains(kube::httpCodeOf(found.error())))
         co_return fail(found.error());
-    co_return found &&kube::boolAt(*found, "seamlessUpdates");
+    co_return found &&kube::boolAt(*found, field);
 }
 
 /// Reads only what matters to this application.
@@ -227,7 +227,8 @@ Task<UpdateFacts> readUpdateFacts(Client client, Application app)
         return stringAt(each, "kind") == u"Ingress";
     };
     if (std::ranges::any_of(app.objects, isRoute)) {
-        QD_CO_TRY_ASSIGN(isAdopted, co_await hasSeamlessUpdates(client, app));
+        auto asking = hasDefault(client, app, "seamless-updates", "seamlessUpdates");
+        QD_CO_TRY_ASSIGN(isAdopted, co_await asking);
         facts.isAdopted = *isAdopted;
     }
     const auto asks = [](const QJsonObject &each) {
@@ -489,6 +490,12 @@ Task<QList<QJsonObject>> ownedObjects(Client client, Application application, ku
     co_return owned;
 }
 
+Task<bool> hasIsolation(Client client, QString ns, QString name)
+{
+    return hasDefault(
+        std::move(client), {std::move(ns), std::move(name)}, "network-isolation", "isolation");
+}
+
 Task<Plan> plan(Client client, Application application)
 {
     QD_CO_TRY(prepare(application));
@@ -562,6 +569,11 @@ Task<Plan> planRemoval(Client client, Application application, Removal removal)
     QD_CO_TRY_ASSIGN(secrets, co_await ownedObjects(client, application, secretType));
     const kube::Resource &mapType = kube::resourceOf(kube::Kind::ConfigMap);
     QD_CO_TRY_ASSIGN(maps, co_await ownedObjects(client, application, mapType));
+    if (history->isEmpty() && application.source == u"compose") { // only `run` has been used
+        const kube::Resource &type = kube::resourceOf(kube::Kind::NetworkPolicy);
+        const auto policies = co_await ownedObjects(client, application, type); // may be forbidden
+        further += policies.value_or(QList<QJsonObject>());
+    }
     further += *claims + *secrets + *maps;    // kept by an earlier removal, or in no revision
     for (const Revision &revision : *history) // last, so that a failed removal can be repeated
         further.append(revision.record);

@@ -4,6 +4,7 @@
 #include "console/client/project/selection.h"
 #include "shared/base/invalid.h"
 #include "shared/formats/kube/compose_options.h"
+#include "shared/formats/kube/isolation.h"
 #include "shared/formats/kube/pod.h"
 #include "shared/formats/kube/pod_output.h"
 #include "shared/formats/kube/status.h"
@@ -110,6 +111,18 @@ QJsonObject overrideVariables(QJsonObject &container, const QString &secret, con
     return data;
 }
 
+/// The service need not be deployed, so the pod names its networks itself.
+void labelNetworks(QJsonObject &pod, const QList<QJsonObject> &own)
+{
+    for (const QJsonObject &object : own) {
+        const auto member = kube::isolation::memberOf(object).value_or(kube::isolation::Member());
+        for (const QString &network : member.networks)
+            kube::setEntry(
+                pod, "metadata.labels", kube::isolation::kNetworkLabel + network,
+                member.internal.contains(network) ? "internal" : "member");
+    }
+}
+
 } // namespace
 
 Result<QList<QJsonObject>> oneOffObjects(const QList<QJsonObject> &objects, const OneOff &request)
@@ -152,6 +165,7 @@ Result<QList<QJsonObject>> oneOffObjects(const QList<QJsonObject> &objects, cons
     // No service's name has a dot.
     kube::setEntry(pod, "metadata.labels", compose::kServiceLabel, request.service + ".run");
     kube::setEntry(pod, "metadata.labels", kube::kOneOffLabel, request.service);
+    labelNetworks(pod, own);
     if (!request.user.isEmpty())
         kube::setEntry(pod, "metadata.annotations", "quarterdeck/user", request.user);
     if (request.isAttached)

@@ -86,6 +86,10 @@ inline constexpr ClusterDefault kClusterDefaults[] = {
      QT_TRANSLATE_NOOP("Defaults", "Compose projects share volumes and directories, and mounted "
                                    "files keep their owners. A setting that cannot work stops a "
                                    "deployment.")},
+    {"network-isolation", "0.4",
+     QT_TRANSLATE_NOOP("Defaults", "From its next deployment, a service from Compose or the form "
+                                   "admits only its networks and connected applications."),
+     {"Deployment Job", defaults::fromComposeOrForm}},
     {"open-firewall", "0.4",
      QT_TRANSLATE_NOOP("Defaults", "Behind ufw or iptables, new nodes open their authenticated "
                                    "ports to any address, not only to the other nodes.")},
@@ -96,7 +100,7 @@ inline constexpr ClusterDefault kClusterDefaults[] = {
     {"seamless-updates", "0.4",
      QT_TRANSLATE_NOOP("Defaults", "From its next deployment, a service with a domain and no "
                                    "writable volume starts its new version before the old stops."),
-     {"Ingress", defaults::routesOfRenderedServices}},
+     {"Ingress", defaults::fromComposeOrForm}},
 };
 // clang-format on
 

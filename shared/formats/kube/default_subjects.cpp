@@ -48,10 +48,10 @@ Objects earlierComposeServices(Objects services)
     });
 }
 
-Objects routesOfRenderedServices(Objects ingresses)
+Objects fromComposeOrForm(Objects objects)
 {
-    return keepIf(std::move(ingresses), [](const QJsonObject &ingress) {
-        const QString source = annotationOf(ingress, "app.quarterdeck/source");
+    return keepIf(std::move(objects), [](const QJsonObject &object) {
+        const QString source = annotationOf(object, "app.quarterdeck/source");
         return source == u"compose" || source == u"form";
     });
 }

@@ -15,7 +15,7 @@ inline constexpr const char *kTemplateKinds =
 
 Objects unservedBalancers(Objects services);
 Objects earlierComposeServices(Objects services);
-Objects routesOfRenderedServices(Objects ingresses);
+Objects fromComposeOrForm(Objects objects);
 Objects servingVisitors(Objects servicesAndIngresses);
 Objects unlabelledVoters(Objects nodes);
 Objects volumesKeepingGroups(Objects volumes);

@@ -73,6 +73,16 @@ class Tasks(SourcesCase, IngressCase):
             self.assertEqual([path for path, body in self.web.requests if b"want " in body], [])
 
     @proves()
+    def test_a_commit_changes_only_its_own_namespace(self) -> None:
+        self.app(*self.follow("own", self.publish("own", "one", manifest("Namespace", "own", {"team": "a"}))))
+        for other in (manifest("ConfigMap", "stray", namespace="default"), manifest("Namespace", "stray")):
+            self.publish("own", "two", other)
+            self.refused("only into the namespace own", "trigger", "own/own", "git")
+            self.assertIsNone(self.api.get(other["kind"], "stray"))
+        self.assertEqual(self.word("own"), "one")
+        self.app("unfollow", "own/own")
+
+    @proves()
     def test_git_uses_the_proxy_of_the_agent(self) -> None:
         def forward(request: WebRequest) -> tuple[dict, bytes]:
             request.path = request.path.removeprefix("http://127.0.0.9:1")

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import sample_images
 from console import Console, ConsoleCase
-from kube_case import IDLE, IMAGE, KubeCase, container, service, workload
+from kube_case import IDLE, IMAGE, KubeCase, container, manifest, service, workload
 from qdtest import main, proves, wait_for
 
 SERVE = "echo $0 started; echo $0 >/tmp/index.html; trap exit TERM; httpd -f -p 8080 -h /tmp & wait"
@@ -203,6 +203,14 @@ class Live(KubeCase, PageCase):
             "picture runs", "key Escape", "gone Run now",
             "gone Started the task", "picture tasks", "click #application.editTask.cleanup",
             "click #application.unschedule", "gone #application.editTask.cleanup"))
+
+    @proves()
+    def test_9_another_application_is_connected(self) -> None:
+        self.api.create(manifest("Namespace", "admin"))
+        self.api.create(workload("Deployment", "reports", replicas=0, namespace="admin"))
+        self.play("await store, front", "click #application.connect.store", "await Application: admin/reports",
+                  "picture connect", "click #submitButton", "await store, admin/reports, front", "picture reach",
+                  "key 5", "await #application.reset.store.client.admin/reports")
 
 
 if __name__ == "__main__":

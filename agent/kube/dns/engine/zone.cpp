@@ -247,7 +247,8 @@ Resolution Zone::resolve(const Name &name, Type type, qint64 nowUs, const Client
         const auto records = findFor(client, result.name, type, nowUs);
         if (!records || records->empty()) {
             result.apex = apexOf(result.name);
-            const bool isOutside = result.apex.isEmpty() && client.drillNs.isEmpty();
+            const bool isOutside =
+                result.apex.isEmpty() && client.drillNs.isEmpty() && !client.isSealed;
             if (!records)
                 result.outcome = isOutside ? Outcome::Forward : Outcome::NoSuchName;
             return result;

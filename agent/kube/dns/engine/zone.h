@@ -24,6 +24,7 @@ struct Client {
     QString originalNs = {};
     /// The Service that has a name on one of the client's networks. May be null.
     std::function<std::optional<Key>(const Name &)> findPeer = {};
+    bool isSealed = false; ///< see PodFirewall
 };
 
 /// The names for which the cluster is authoritative.

@@ -88,6 +88,9 @@ Pod readPod(const QJsonObject &json)
             const QString protocol = port.value(u"protocol").toString("TCP").toLower();
             if (!name.isEmpty() && number > 0 && number <= 65535)
                 pod.ports.insert(protocol + u'/' + name, int(number));
+            if (kube::integerAt(port, "hostPort") > 0 && number > 0 && number <= 65535 &&
+                !kube::stringAt(port, "hostIP").startsWith(u"127."))
+                pod.published.append({protocol, quint32(number)});
         }
     }
     const QJsonObject annotations = kube::objectAt(json, "metadata.annotations");
@@ -96,6 +99,27 @@ Pod readPod(const QJsonObject &json)
     if (annotations.contains(u"policy"))
         pod.legacyAnnotation = annotations.value(u"policy").toString();
     return pod;
+}
+
+Service readService(const QJsonObject &json)
+{
+    Service service{
+        kube::stringAt(json, "metadata.namespace"), kube::podSelectorOf(json),
+        kube::isolation::memberOf(json)};
+    if (!kube::isolation::isPublished(json))
+        return service;
+    for (const QJsonObject &port : kube::objectsAt(json, "spec.ports")) {
+        const auto number = quint16(kube::integerAt(port, "targetPort"));
+        service.published.append(
+            {port["protocol"].toString("TCP").toLower(), kube::stringAt(port, "targetPort"),
+             RangeSet(QList<RangeSet::Range>{{number, number}})});
+    }
+    const QStringList ranges = kube::stringsAt(json, "spec.loadBalancerSourceRanges");
+    if (!ranges.isEmpty())
+        service.visitors = RangeSet();
+    for (const QString &range : ranges)
+        service.visitors = service.visitors | parseCidr(range.trimmed()).value_or(RangeSet());
+    return service;
 }
 
 NetworkPolicy readNetworkPolicy(const QString &key, const QByteArray &value)
@@ -110,6 +134,10 @@ NetworkPolicy readNetworkPolicy(const QString &key, const QByteArray &value)
         return policy;
     }
     policy.pods = selectorAt(*spec, "podSelector");
+    policy.isMarked = kube::isolation::isMarked({{"kind", "NetworkPolicy"}, {"spec", *spec}});
+    if (policy.isMarked)
+        policy.pods.requirements.removeIf(
+            [](const auto &each) { return each.key == kube::isolation::kMarker; });
     const QStringList types = kube::stringsAt(*spec, "policyTypes");
     if (types.contains(u"Ingress"))
         policy.ingress = readPolicyRules(kube::objectsAt(*spec, "ingress"), "from");

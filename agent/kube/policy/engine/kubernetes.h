@@ -2,12 +2,14 @@
 #pragma once
 
 #include "agent/kube/policy/engine/range_set.h"
+#include "shared/formats/kube/isolation.h"
 #include "shared/formats/kube/labels.h"
 
-/// What the policy model needs of pods and NetworkPolicies.
+/// What the policy model needs of pods, Services and NetworkPolicies.
 namespace qd::policy {
 
 inline const QString kPolicyKeys = QStringLiteral("/registry/networkpolicies");
+inline const QString kNodeRecordKeys = QStringLiteral("/_qd/network/nodes");
 inline const QString kPolicyAnnotation = QStringLiteral("projectcalico.org/policy");
 
 struct Pod {
@@ -19,7 +21,8 @@ struct Pod {
     kube::StringMap labels;
     QMap<QString, int> ports; ///< by PROTOCOL/NAME, such as "tcp/http"
     std::optional<QString> annotation;
-    std::optional<QString> legacyAnnotation; ///< under the key "policy"
+    std::optional<QString> legacyAnnotation;      ///< under the key "policy"
+    QList<std::pair<QString, quint32>> published; ///< the targets of host ports, except on loopback
 
     bool operator==(const Pod &) const = default;
 };
@@ -49,7 +52,18 @@ struct NetworkPolicy {
     std::optional<QList<Rule>> ingress; ///< none: the policy does not isolate this direction
     std::optional<QList<Rule>> egress;
     QString problem;
+    bool isMarked = false; ///< with kube::isolation::kMarker, which `pods` then omits
 };
+
+struct Service {
+    QString ns;
+    std::optional<kube::Selector> pods;
+    std::optional<kube::isolation::Member> member;
+    QList<NetworkPolicy::Port> published = {}; ///< the target ports, if other machines may use them
+    RangeSet visitors = RangeSet::all();
+};
+
+Service readService(const QJsonObject &json);
 
 /// From a key below kPolicyKeys. A value that cannot be read gives a policy with a `problem`, which
 /// isolates all pods of its namespace in both directions.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/policy/engine/model.h"
 
+#include "shared/formats/kube/compose_sharing.h"
 #include "shared/formats/kube/drill.h"
 
 #include <QHash>
@@ -20,6 +21,74 @@ bool hasGeneratedTag(const Pod &pod, const QString &tag)
     return false;
 }
 
+/// Compose's networks, resolved to pods. Membership does not depend on any policy, so a project
+/// that is not isolated yet still reaches those that are.
+class Networks {
+public:
+    using Member = kube::isolation::Member;
+
+    explicit Networks(const Inputs &inputs)
+    {
+        for (const auto &[ns, labels] : inputs.namespaceLabels.asKeyValueRange()) {
+            if (kube::sharing::isUnconfined(labels))
+                m_unconfined += ns;
+        }
+        for (const Service &service : inputs.services) {
+            if (auto member = service.member) {
+                member->isUnconfined = m_unconfined.contains(member->ns);
+                m_services.insert({member->ns, member->service}, *member);
+            }
+        }
+        for (const Pod &pod : inputs.pods) {
+            if (pod.address != 0)
+                m_pods.append({pod.address, memberOf(pod)});
+        }
+    }
+
+    Member memberOf(const Pod &pod) const
+    {
+        using kube::isolation::kNetworkLabel;
+        Member member{
+            .ns = pod.ns,
+            .application = pod.labels["app.kubernetes.io/instance"],
+            .service = pod.labels["app.kubernetes.io/component"].section(u'.', 0, 0), // SERVICE.run
+            .isUnconfined = m_unconfined.contains(pod.ns)};
+        for (const auto &[key, value] : pod.labels.asKeyValueRange()) {
+            if (!key.startsWith(kNetworkLabel) ||
+                member.networks.size() == kube::isolation::kMaxNetworks)
+                continue;
+            member.networks += key.mid(kNetworkLabel.size());
+            if (value == u"internal")
+                member.internal += member.networks.last();
+        }
+        const Member service = m_services.value({pod.ns, member.service}, member);
+        return member.networks.isEmpty() && service.application == member.application ? service
+                                                                                      : member;
+    }
+
+    /// The pods that share a network with this one, and its replicas.
+    RangeSet peersOf(const Pod &pod) const
+    {
+        const Member server = memberOf(pod);
+        QList<RangeSet::Range> peers;
+        for (const auto &[address, client] : m_pods) {
+            if (kube::isolation::admits(server, client))
+                peers.append({address, address});
+        }
+        return RangeSet(peers);
+    }
+
+    bool isInternal(const Pod &pod) const
+    {
+        return kube::isolation::isInternal(memberOf(pod), m_services.values());
+    }
+
+private:
+    QStringList m_unconfined; ///< namespaces
+    QMap<std::pair<QString, QString>, Member> m_services;
+    QList<std::pair<Ipv4, Member>> m_pods;
+};
+
 class Compiler {
 public:
     explicit Compiler(const Inputs &inputs)
@@ -32,7 +101,7 @@ public:
         if (kube::drill::isNamespace(pod.ns))
             return addSealedPod(pod, endpoint);
         for (const NetworkPolicy &policy : m_inputs.policies) {
-            if (policy.ns != pod.ns || !policy.pods.matches(pod.labels))
+            if (policy.isMarked || policy.ns != pod.ns || !policy.pods.matches(pod.labels))
                 continue;
             const QString name = "NetworkPolicy " + policy.ns + u'/' + policy.name;
             if (!policy.problem.isEmpty())
@@ -53,6 +122,7 @@ public:
                 return QList<Rule>{rule};
             });
         }
+        isolate(pod, endpoint);
         m_model.endpoints.append(endpoint);
     }
 
@@ -100,6 +170,67 @@ private:
         }
         filter.sources.append(source);
         filter.lists.append(m_listIndexes.value(key));
+    }
+
+    /// Policies only ever add to each other. So that isolation cannot open what the user's own
+    /// policies have closed, it applies only to a direction that those leave unfiltered.
+    void isolate(const Pod &pod, Endpoint &endpoint)
+    {
+        const bool hasOwnIngress = endpoint.ingress.isIsolated();
+        bool isSelected = false;
+        for (const NetworkPolicy &policy : m_inputs.policies) {
+            if (!policy.isMarked || policy.ns != pod.ns || !policy.pods.matches(pod.labels))
+                continue;
+            isSelected = true;
+            const QString name = "NetworkPolicy " + policy.ns + u'/' + policy.name;
+            if (policy.ingress && !hasOwnIngress)
+                use(endpoint.ingress, name, "<", [&] { return policyRules(policy, name, true); });
+        }
+        if (!isSelected)
+            return;
+        if (!m_networks)
+            m_networks.emplace(m_inputs);
+        const RangeSet peers = m_networks->peersOf(pod);
+        const QString variant = endpoint.name + u' ' + pod.uid;
+        if (!hasOwnIngress)
+            use(endpoint.ingress, "its networks", variant, [&] { return entryRules(pod, peers); });
+        if (endpoint.egress.isIsolated() || !m_networks->isInternal(pod))
+            return;
+        use(endpoint.egress, "its internal networks", variant, [&peers] {
+            return QList<Rule>{{.origin = "They share a network", .destinations = peers}};
+        });
+        endpoint.isSealed = true;
+    }
+
+    /// As on a Docker host, the nodes reach every port: routes and probes come from them. A node
+    /// sends from its own address, or through a tunnel from the first one of its subnet.
+    QList<Rule> entryRules(const Pod &pod, const RangeSet &peers) const
+    {
+        QList<RangeSet::Range> nodes;
+        QList<RangeSet::Range> subnets;
+        for (const auto &[address, subnet] : m_inputs.nodes) {
+            nodes += {{address, address}, {subnet.address, subnet.gateway().address}};
+            subnets += RangeSet::of(subnet).ranges();
+        }
+        QList<Rule> rules{
+            {.origin = "They share a network", .sources = peers},
+            {.origin = "The nodes reach every service", .sources = RangeSet(nodes)}};
+        const Rule open{.origin = "The port is published"};
+        for (const auto &[protocol, number] : pod.published)
+            addPort(
+                rules, open, {protocol, {}, RangeSet(QList<RangeSet::Range>{{number, number}})});
+        for (const Service &service : m_inputs.services) {
+            if (service.ns != pod.ns || !service.pods || !service.pods->matches(pod.labels))
+                continue;
+            // The proxy checks visitors against an address list, but a pod can bypass the proxy.
+            Rule unlisted{.origin = "The port has an address list", .allows = false};
+            unlisted.sources = RangeSet(subnets) & ~(service.visitors | RangeSet(nodes));
+            for (const NetworkPolicy::Port &port : service.published) {
+                addPort(rules, unlisted, port);
+                addPort(rules, open, port);
+            }
+        }
+        return rules;
     }
 
     /// A pod of a restore drill reaches only its own namespace, whatever any policy allows.
@@ -243,6 +374,7 @@ private:
 
     const Inputs &m_inputs;
     Model m_model;
+    std::optional<Networks> m_networks; ///< resolved for the first isolated pod
     QHash<QString, qsizetype> m_listIndexes;
     QHash<QString, RangeSet> m_tags;
 };

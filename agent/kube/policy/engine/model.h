@@ -3,6 +3,7 @@
 
 #include "agent/kube/policy/engine/calico.h"
 #include "agent/kube/policy/engine/kubernetes.h"
+#include "agent/network/overlay/engine/lease.h"
 
 /// The policy model: all sources of policy, resolved to addresses and ports. Both the nftables
 /// script and the answers of network.check derive from it.
@@ -13,6 +14,8 @@ struct Inputs {
     QMap<QString, kube::StringMap> namespaceLabels;
     QList<NetworkPolicy> policies;
     Calico calico;
+    QList<Service> services = {}; ///< only if a policy is marked
+    QList<network::NodeRecord> nodes = {};
 };
 
 struct Rule {

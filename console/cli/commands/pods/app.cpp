@@ -71,6 +71,7 @@ void printApp(Output &out, const QJsonObject &app)
     }
     const std::pair<const char *, const char *> tables[] = {
         {"services", "service=name kind health image newer=newerImage restarts=pods status"},
+        {"reach", "service network=state reached-by=from visitors=entrances"},
         {"variables", kVariableColumns},
         {"domains",
          "domain=host state certificate=certificate.state expires=certificate.expires message"},

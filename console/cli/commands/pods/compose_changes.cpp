@@ -278,7 +278,8 @@ struct ProjectChange {
             for (const deploy::Change &change : std::as_const(whole.changes)) {
                 if (change.action != deploy::Change::Create ||
                     !project::serviceOf(change.object).isEmpty() ||
-                    !matchesWhole(kube::stringAt(change.object, "kind"), "Namespace|Secret"))
+                    !matchesWhole(
+                        kube::stringAt(change.object, "kind"), "Namespace|Secret|NetworkPolicy"))
                     continue;
                 auto applying = client.apply(change.object);
                 QD_CO_TRY(co_await applying);

@@ -12,11 +12,12 @@ using compose::StoredClaim;
 namespace {
 
 /// The error, or else the warnings and the objects without quotes, for the service `a` in /shop.
-QString outcomeOn(const Host &host, const QByteArray &settings)
+QString outcomeOn(const Host &host, const QByteArray &settings, bool isolates = false)
 {
     const auto project = test::convertTree(
-        {{"compose.yaml", "services:\n  a:\n    image: i\n    " + settings + '\n'}},
-        {.transfers = true, .host = std::make_shared<Host>(host)});
+        {{"compose.yaml", "services:\n  a:\n    image: i\n    " + settings + '\n'},
+         {".env", "PW=open sesame"}},
+        {.transfers = true, .host = std::make_shared<Host>(host), .isolates = isolates});
     if (!project)
         return "error " + project.error().text();
     QString text;
@@ -64,6 +65,32 @@ private Q_SLOTS:
         expectParts(outcomeOn({{other, link}}, file), {"shared-from:two/books", "!warning"});
         const StoredClaim apart{.ns = "shop", .name = "w", .node = "n2"};
         expectParts(outcomeOn({{other, apart}}, file), {"error", "volume move shop/w --to n1"});
+    }
+
+    void anInternalNetworkPublishesNoPort()
+    {
+        const QByteArray file = "ports: ['81:80']\nnetworks: {default: {internal: true}}";
+        expectParts(
+            outcomeOn({}, file, true),
+            {"internal-networks:shop-default", "Not published", "!LoadBalancer", "!not supported"});
+        expectParts(outcomeOn({}, file), {"internal is not supported", "LoadBalancer"});
+    }
+
+    void aVariableIsInNoWorkload()
+    {
+        for (const char *setting :
+             {"command: run -p $PW", "entrypoint: [run, '-p${X:-$PW}']", "labels: [a=$PW]",
+              "labels: [traefik.enable=false, traefik.http.middlewares.m.basicAuth.users=a:sesame]",
+              "labels: {quarterdeck/backup-before: dump $PW}", "healthcheck: {test: ask $PW}",
+              "healthcheck: {test: [CMD, ask, $PW]}"})
+            expectParts(outcomeOn({}, setting, true), {"!sesame", "!error", "!warning"});
+        expectParts(
+            outcomeOn({}, "command: run ${N:-4} '$PW'"), {"args:[run,4,$(QUARTERDECK_WORD_0)]"});
+        expectParts(
+            outcomeOn({}, "command: echo $$PW $COMPOSE_PROJECT_NAME"), {"args:[echo,$PW,shop]"});
+        for (const char *setting :
+             {"labels: [example.org/a=$PW]", "healthcheck: {test: [CMD, ask, $PW]}"})
+            expectParts(outcomeOn({}, setting), {"warning Viewers can read"});
     }
 
     void aDirectoryNeverChangesItsPlace()

@@ -78,6 +78,25 @@ Inputs threePods()
     return inputs;
 }
 
+/// The three pods are isolated Compose services, each with these networks.
+Inputs isolatedPods(const QList<QStringList> &networks)
+{
+    Inputs inputs = threePods();
+    for (Pod &pod : inputs.pods) {
+        pod.labels = {
+            {"app.kubernetes.io/instance", pod.ns}, {"app.kubernetes.io/component", pod.name}};
+        const kube::isolation::Member member{
+            pod.ns, pod.ns, pod.name, networks[inputs.services.size()]};
+        inputs.services.append({pod.ns, kube::Selector::fromMap(pod.labels), member});
+        inputs.namespaceLabels[pod.ns] = {};
+    }
+    for (const char *ns : {"shop", "other"})
+        inputs.policies.append({.ns = ns, .name = "isolation", .isMarked = true});
+    inputs.nodes = {{0xc0a80002, {0x0a000000, 24}}, {0xc0a80003, {0x0a000100, 24}}};
+    inputs.pods[0].address = 0x0a000009; // 10.0.0.1 is the gateway
+    return inputs;
+}
+
 QByteArray scriptOf(const Inputs &inputs)
 {
     return tableScript(compile(inputs, [](const Endpoint &) { return true; }), false);
@@ -108,6 +127,50 @@ private Q_SLOTS:
                 QCOMPARE(difference.contains(base + bit), bits[0][bit] && !bits[1][bit]);
             QVERIFY((difference | ~difference) == RangeSet::all());
         }
+    }
+
+    void isolatedPodsConnectOnlyOnACommonNetwork()
+    {
+        QRandomGenerator random(1);
+        const QStringList names{"shop/web", "shop/db", "other/web"};
+        for (int round = 0; round < 100; ++round) {
+            QList<QStringList> networks;
+            for (int i = 0; i < 3; ++i)
+                networks += QStringList{
+                    QString::number(random.bounded(4)), QString::number(random.bounded(4))};
+            Inputs inputs = isolatedPods(networks);
+            const bool isConfined = round % 2 == 0;
+            if (isConfined)
+                inputs.namespaceLabels["other"]["pod-security.kubernetes.io/enforce"] = "baseline";
+            for (int from = 0; from < 3; ++from) {
+                const int to = (from + 1) % 3;
+                const bool shares = networks[to].contains(networks[from][0]) ||
+                                    networks[to].contains(networks[from][1]);
+                QCOMPARE(
+                    decision(inputs, names[from] + u' ' + names[to]).startsWith(u'+'),
+                    shares && !(isConfined && from == 2));
+            }
+        }
+    }
+
+    void isolationAdmitsNodesAndVisitorsAndOpensNoOtherPolicy()
+    {
+        Inputs inputs = isolatedPods({{"a"}, {"a", "b"}, {"b"}});
+        const auto allows = [&inputs](const char *line) {
+            return decision(inputs, line).startsWith(u'+');
+        };
+        QVERIFY(allows("192.168.0.3 db 1") && allows("10.0.1.0 db 1") && !allows("10.0.1.7 db 1"));
+        inputs.services[0].published = {{"tcp", {}, RangeSet(QList<RangeSet::Range>{{80, 80}})}};
+        QVERIFY(allows("203.0.113.1 shop/web 80") && allows("other/web shop/web 80"));
+        QVERIFY(!allows("203.0.113.1 shop/web 81") && !allows("203.0.113.1 db 80"));
+        inputs.services[0].visitors = parseCidr("203.0.113.0/24").value_or(RangeSet());
+        QVERIFY(allows("203.0.113.1 shop/web 80") && !allows("other/web shop/web 80"));
+        inputs.services[1].member = {"shop", "shop", "db", {"a", "b"}, {"b"}};
+        QVERIFY(
+            allows("db 203.0.113.1") && allows("other/web db") && !allows("other/web 203.0.113.1"));
+        inputs.policies.append(
+            {.ns = "shop", .name = "own", .ingress = QList<NetworkPolicy::Rule>()});
+        QVERIFY(!allows("shop/web db") && !allows("203.0.113.1 shop/web 80"));
     }
 
     void anAcceptedRuleSurvivesItsTextAndItsJson()

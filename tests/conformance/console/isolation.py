@@ -1,0 +1,212 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Applications are kept apart as under Docker, on a voter and a worker. Each node has a second link, to a visitor."""
+import json
+
+from compose_data import SERVER, DataCase
+from ingress_case import IngressCase, site
+from kube_case import HTTPD, IDLE, service, workload
+from network_namespaces import NewNamespace, node_namespace
+from qdtest import main, proves, wait_for
+from web_sites import serve_http
+
+PUBLIC, VISITOR = "198.51.100.1", "198.51.100.2"
+SERVE = f"echo ok >/tmp/index.html; httpd -p 8080 -h /tmp; httpd -p 9090 -h /tmp; {IDLE}"
+
+
+def server(node: int, *networks: str, **settings: object) -> dict:
+    joined = {"networks": networks} if networks else {}
+    return {**SERVER, "command": ["sh", "-c", SERVE], "x-quarterdeck-node": f"node-{node}", **joined, **settings}
+
+
+class IsolationCase(DataCase):
+    def up(self, name: str, networks: dict, *options: str, **services: dict) -> str:
+        self.write({f"{name}/compose.yaml": json.dumps({"services": services, "networks": networks})})
+        return self.compose("-f", f"{name}/compose.yaml", *options, "up")
+
+    def app(self, *words: str) -> dict:
+        return json.loads(self.cluster.ctl("app", *words, "--json", timeout=180).stdout)
+
+    def run_in(self, client: str, script: str) -> str:
+        name, ns = client.split(".")
+        return self.kubectl("-n", ns, "exec", f"deploy/{name}", "--", "sh", "-c", script).stdout
+
+    def expect(self, client: str, allowed: str, denied: str = "") -> None:
+        """Each has HOST:PORT words. A denied one must time out, so its name resolves."""
+        script = "".join(f"(timeout 3 wget -qO /dev/null {each}; echo {each}=$?) & "
+                         for each in f"{allowed} {denied}".split()) + "wait"
+        wanted = {f"{each}=0" for each in allowed.split()} | {f"{each}=143" for each in denied.split()}
+        try:
+            wait_for(lambda: set(self.run_in(client, script).split()) == wanted, 10, client)
+        except AssertionError:
+            self.assertEqual(set(self.run_in(client, script).split()), wanted)
+
+    def reach(self, name: str) -> dict:
+        return {row["service"]: (row["state"], sorted(row["from"]), row["entrances"])
+                for row in self.app("show", name)["reach"]}
+
+
+class Networks(IsolationCase, IngressCase):
+    WORKERS = 1
+
+    @classmethod
+    def setUpClass(cls) -> None:
+        super().setUpClass()
+        cls.visitors = [cls.enterClassContext(NewNamespace()) for _ in range(2)]
+        for number, visitor in enumerate(cls.visitors, 1):
+            visitor.move_in(node_namespace(cls.cluster, number), "ip link add wan up type veth peer name eth0 "
+                            f"netns PID; ip address add {PUBLIC}/24 dev wan")
+            visitor.sh(f"ip link set eth0 up; ip address add {VISITOR}/24 dev eth0")
+            serve_http(visitor, "outside")
+        cls.cluster.ctl("ingress", "enable")
+
+    def expect_visitors(self) -> None:
+        for visitor in self.visitors:
+            for target in (f"{PUBLIC}:8081", f"-H Host:db.test {PUBLIC}"):
+                wait_for(lambda: visitor.attempt(f"curl -sm 2 {target}").stdout == "ok\n", 30, target)
+
+    def uids(self) -> set[str]:
+        return {each["metadata"]["uid"] for each in self.api.list("Pod", "shop")}
+
+    @proves()
+    def test_1_only_services_on_one_network_reach_each_other(self) -> None:
+        said = self.up("shop", {"back": {"internal": True}, "proxy": {"name": "proxy"}},
+                       web=server(1, "default", "back", "proxy", ports=["8081:8080", "127.0.0.1:9091:9090"]),
+                       db=server(2, "back", healthcheck={"test": "wget -qO- db:8080"}), cache=server(2),
+                       tool=server(1, "back", profiles=["tools"]))
+        self.assertIn("isolated from other applications", said)
+        self.assertNotIn("Warning", said)
+        self.up("blog", {"proxy": {"external": True}}, app=server(1), gate=server(2, "proxy"))
+        self.expect("web.shop", f"db:8080 cache:8080 gate:8080 {VISITOR}:8000", "app.blog:8080")
+        self.expect("cache.shop", f"web:9090 {VISITOR}:8000", "db:8080")
+        self.expect("db.shop", "web:9090", f"cache:8080 {VISITOR}:8000 {PUBLIC}:80")
+        self.assertIn("NXDOMAIN", self.run_in("db.shop", "nslookup outside.test. || true"))
+        self.assertNotIn("NXDOMAIN", self.run_in("cache.shop", "timeout 2 nslookup outside.test. || true"))
+        self.expect("gate.blog", "web:9090", "db.shop:8080 cache.shop:8080")
+        self.expect("app.blog", f"{PUBLIC}:8081 {self.ips[1]}:8081", "web.shop:9090 db.shop:8080")
+        self.assertEqual(self.reach("shop"), {
+            "web": ("isolated", ["blog/blog:gate", "cache", "db"], [":8081", "127.0.0.1:9091"]),
+            "db": ("internal", ["web"], []), "cache": ("isolated", ["web"], [])})
+
+    @proves()
+    def test_2_routes_ports_and_commands_work(self) -> None:
+        backend = service("one", namespace="shop")
+        backend["spec"]["selector"] = {"app.kubernetes.io/component": "db"}
+        self.api.create(backend)
+        self.ingress("db", site("db.test"), namespace="shop")
+        self.expect_visitors()
+        self.assertEqual(self.space.sh("curl -sm 20 127.0.0.1:9091"), "ok\n")
+        self.assertEqual(self.reach("shop")["db"][2], ["db.test"])
+        self.assertIn("ok\n", self.compose("-f", "shop/compose.yaml", "run", "tool", "sh", "-c",
+                                           f"wget -qO- db:8080 && ! timeout 2 wget -qO- {VISITOR}:8000"))
+        self.cluster.ctl("app", "schedule", "shop", "ask", "2099-01-01", "-s", "web", "--", "wget", "-qO-", "db:8080")
+        self.assertIn("ok", self.app("trigger", "shop", "ask")["output"])
+
+    @proves()
+    def test_3_a_connection_is_a_setting_and_restarts_nothing(self) -> None:
+        before = self.uids()
+        self.api.create(workload("Deployment", "plain", replicas=1))
+        self.kubectl("rollout", "status", "deploy/plain")
+        self.expect("plain.default", "", "cache.shop:8080")
+        self.app("connect", "plain", "shop")
+        self.expect("plain.default", "cache.shop:8080 db.shop:8080")
+        for _ in range(2):
+            self.app("connect", "blog", "shop", "-s", "db")
+        self.assertNotRegex(self.compose("-f", "shop/compose.yaml", "up"), ": (update|delete|create)")
+        self.expect("app.blog", "db.shop:8080", "cache.shop:8080")
+        self.assertEqual(self.reach("shop")["db"][1], ["blog/blog", "default/plain", "web"])
+        self.app("reset", "shop", "db.client.blog/blog")
+        self.expect("app.blog", "", "db.shop:8080")
+        self.assertEqual(self.uids(), before)
+        for cause, *words in (("Unknown application", "typo", "shop"), ("two different", "shop", "shop"),
+                              ("Unknown service", "blog", "shop", "-s", "x"), ("not isolated", "blog", "plain"),
+                              ("Invalid namespace", "*/*", "shop")):
+            self.assertIn(cause, self.cluster.ctl("app", "connect", *words, check=False).stderr)
+
+    @proves()
+    def test_4_a_confined_user_is_isolated_and_joins_no_other_network(self) -> None:
+        invited = self.cluster.ctl("access", "invite", "team", "--role", "operator", "--namespace", "team")
+        self.write({"kubeconfig": invited.stdout})
+        options = ("--kubeconfig", f"{self.cluster.dir}/shop/kubeconfig")
+        self.up("team", {"proxy": {"external": True}}, *options, guest=server(2, "default", "proxy"))
+        self.up("second", {}, *options, "--namespace", "team", other=server(2))
+        self.expect("guest.team", "", "web.shop:9090 other:8080")
+        self.app("connect", "team/*", "second", *options)
+        self.expect("guest.team", "other:8080")
+        self.assertEqual(self.app("show", "second", *options)["reach"][0]["from"], ["team/*"])
+
+    @proves()
+    def test_5_an_upgraded_cluster_adopts_it_one_application_at_a_time(self) -> None:
+        before = self.uids()
+        self.kubectl("annotate", "namespace", "kube-system", "quarterdeck/network-isolation-")
+        for name in ("shop", "blog"):
+            self.assertIn("no longer isolated", self.compose("-f", f"{name}/compose.yaml", "up"))
+        self.expect("app.blog", "db.shop:8080")
+        adoption = self.cluster.ctl("cluster", "defaults", "adopt", "network-isolation")
+        self.assertIn("shop/db", adoption.stdout + adoption.stderr)
+        self.assertNotIn("NetworkPolicy", self.compose("-f", "shop/compose.yaml", "up", "cache"))
+        self.compose("-f", "shop/compose.yaml", "up")
+        self.expect("gate.blog", "web:9090", "db.shop:8080")
+        self.assertEqual((self.reach("blog")["app"][0], self.uids()), ("open", before))
+
+    @proves()
+    def test_6_it_holds_on_the_mesh(self) -> None:
+        self.cluster.ctl("mesh", "enable", timeout=180)
+        address = self.api.list("Pod", "shop", labelSelector="app.kubernetes.io/component=db")[0]["status"]["podIP"]
+        wait_for(lambda: "qd-mesh" in self.space.sh(f"ip route get {address}"), 60, "pods use the mesh")
+        self.assertEqual(self.space.sh(f"curl -sm 60 {address}:8080"), "ok\n")
+        self.expect_visitors()
+        self.expect("web.shop", "db:8080")
+        self.expect("app.blog", "", "db.shop:8080")
+
+
+class OneNode(IsolationCase):
+    @proves()
+    def test_a_form_is_isolated(self) -> None:
+        for name in ("first", "second"):
+            form = {"image": "busybox", "command": f'sh -c "{HTTPD}"', "ports": "8080"}
+            self.write({f"{name}/quarterdeck.json": json.dumps(
+                {"version": 1, "ns": "default", "name": name, "kind": "form", "form": form})})
+            self.app("import", f"{self.cluster.dir}/shop/{name}")
+        self.app("connect", "first", "second", "-s", "second")
+        self.expect("first.default", "second:8080")
+        self.expect("second.default", "second:8080", "first:8080")
+        for name in ("first", "second"):
+            self.app("remove", name)
+        self.assertEqual(self.api.list("NetworkPolicy"), [])
+
+    @proves()
+    def test_a_command_is_isolated_before_the_first_deployment(self) -> None:
+        self.project("once", tool=SERVER)
+        self.compose("run", "tool", "true")
+        self.assertEqual(self.names("NetworkPolicy"), ["once.isolation"])
+        self.compose("down")
+        self.assertEqual(self.names("NetworkPolicy"), [])
+
+    @proves()
+    def test_a_plan_names_root_access(self) -> None:
+        self.project("root", a={**SERVER, "privileged": True, "volumes": ["/:/host:ro"]},
+                     b={**SERVER, "cap_add": ["NET_ADMIN"], "volumes": ["/etc/localtime:/t:ro", "/sys:/s:ro"]})
+        self.assertEqual([line for line in self.compose("up", "--dry-run").splitlines() if "root access" in line],
+                         ["a: gets root access to its node, through privileged, /"])
+
+    @proves()
+    def test_a_variable_in_a_command_stays_secret(self) -> None:
+        password = 'sesame $(HOME) $$ "x'
+        common = {**SERVER, "labels": ["token=${PW}"],
+                  "command": ["sh", "-c", f'echo "$$0" >/tmp/word; echo started; {IDLE}', "${PW}"]}
+        self.project("words", a={**common, "healthcheck": {"test": ["CMD", "grep", "-qxF", "${PW}", "/tmp/word"]}},
+                     b={**common, "healthcheck": {"test": "grep -qxF '${PW}' /tmp/word"}})
+        self.compose("up", PW=password)
+        self.assertEqual(self.shell("a", "cat /tmp/word"), password + "\n")
+        self.assertEqual(self.app("show", "words")["variables"], [])
+        self.assertNotIn("sesame", self.kubectl("-n", "words", "get", "all,events", "-o", "json").stdout)
+        containers = self.cluster.ctl("container", "list", "--json").stdout
+        self.assertIn("words", containers)
+        self.assertNotIn("sesame", containers)
+        processes = self.cluster.in_node(1, "systemctl", "status", "--full", "*.service").stdout
+        self.assertIn("[sh]", processes)
+        self.assertNotIn("sesame", processes)
+
+
+if __name__ == "__main__":
+    main()
