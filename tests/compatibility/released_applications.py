@@ -36,7 +36,8 @@ def deploy(source: str, **fields: object) -> list[str]:
 
 class ReleasedApplications(ComposeCase, ConsoleCase):
     def setUp(self) -> None:
-        self.kubectl("annotate", "namespace", "kube-system", f"{SWITCH}-")  # as after an upgrade
+        self.kubectl("annotate", "namespace", "kube-system", f"{SWITCH}-",
+                     "quarterdeck/network-isolation-")  # as after an upgrade
 
     def play(self, *acts: str, exact: bool = False) -> None:
         console = self.console(["await text: live", "go applications", "await Filter applications", *acts],

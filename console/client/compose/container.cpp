@@ -5,8 +5,6 @@
 #include "shared/formats/kube/compose_options.h"
 #include "shared/formats/kube/labels.h"
 
-#include <span>
-
 namespace qd::compose {
 namespace {
 
@@ -26,7 +24,7 @@ QString shellScript(Workload &w, const Value &script)
 }
 
 /// Viewers may read workloads, so the node fills in the secret words.
-QJsonArray commandWords(Workload &w, std::span<const Value> command)
+QJsonArray commandWords(Workload &w, const std::vector<Value> &command)
 {
     QJsonArray words;
     for (const Value &word : command) {
@@ -180,7 +178,7 @@ void convertHealthCheck(Workload &w)
     if (check["retries"])
         timing["retries"] = w.context.number(check["retries"], 0);
     w.context.seconds(check["start_period"], 0);
-    const std::span<const Value> words = check["test"].list();
+    const std::vector<Value> &words = check["test"].list();
     const bool isScript = test.size() == 2 && test[0] == u"CMD-SHELL";
     if (isScript)
         test[1] = shellScript(w, words[1]);
@@ -188,7 +186,7 @@ void convertHealthCheck(Workload &w)
     if (!isScript && !probes.isEmpty() && std::ranges::any_of(words, &Value::isSecret)) {
         // Only a cluster with that default is known to have no node that leaves them unexpanded.
         if (w.context.options.isolates && test[0] == u"CMD") {
-            const QJsonArray command = commandWords(w, words.subspan(1));
+            const QJsonArray command = commandWords(w, {words.begin() + 1, words.end()});
             kube::setAt(probes, "readinessProbe.exec.command", command);
             kube::setAt(probes, "startupProbe.exec.command", command);
         } else {

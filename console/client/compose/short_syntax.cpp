@@ -149,7 +149,7 @@ void expandService(Context &context, Value &service, const QString &directory)
         } else if (isText && matchesWhole(key, "command|entrypoint")) {
             value = splitCommand(context, value);
         } else if (isText && matchesWhole(key, "env_file|tmpfs")) {
-            value = {value.file, value.line, Value::Kind::List, {}, {value}};
+            value = {value.file, value.line, Value::Kind::List, {}, {}, {value}};
         } else if (key == u"extra_hosts" && value.kind == Value::Kind::Map) {
             for (const auto &[host, address] : std::exchange(value.fields, {}))
                 value.items.push_back(address.make(host + u'=' + address.scalar));

@@ -26,13 +26,13 @@ struct Value {
     int line = 0;
     Kind kind = Kind::Null;
     QString scalar;
+    QString written; ///< the file's own text, if a variable has supplied a part of it
     std::vector<Value> items;
     Fields fields;
     QByteArray tag;
     bool isRelative = false; ///< a path, before it was resolved
     mutable Kind readAs = Kind::Null;
     mutable bool isHandled = false; ///< the audit skips it
-    QString written; ///< the file's own text, if a variable has supplied a part of it
 
     explicit operator bool() const { return kind != Kind::Null; }
     const QString &text() const { return read(Kind::Text).scalar; }
@@ -47,11 +47,7 @@ struct Value {
 
     /// A new value with the same origin.
     Value make(Kind type) const { return {file, line, type}; }
-    Value make(const QString &content) const
-    {
-        return {
-            .file = file, .line = line, .kind = Kind::Text, .scalar = content, .written = written};
-    }
+    Value make(const QString &content) const { return {file, line, Kind::Text, content, written}; }
     /// Whether it may have a variable's value, and so a password.
     bool isSecret() const { return !written.isEmpty() && !written.contains(scalar); }
     /// Omits empty values.

@@ -101,22 +101,6 @@ QStringList rootAccessOf(const QJsonObject &pod)
     return causes;
 }
 
-QList<SummaryLine> accessLines(const Change &change)
-{
-    if (const QString causes = rootAccessOf(deploy::podOf(change.object)).join(", ");
-        !causes.isEmpty() && change.action < Change::Unchanged)
-        return {
-            {serviceNameOf(change.object),
-             QObject::tr("gets root access to its node, through %1").arg(causes), true}};
-    if (!isolation::isMarked(change.object) || !arrayAt(change.object, "spec.ingress").isEmpty())
-        return {};
-    if (change.action == Change::Create)
-        return {{QObject::tr("Network"), QObject::tr("isolated from other applications")}};
-    if (change.action == Change::Delete)
-        return {{QObject::tr("Network"), QObject::tr("no longer isolated"), true}};
-    return {};
-}
-
 QStringList hostsIn(const Objects &objects)
 {
     QStringList hosts;
@@ -148,9 +132,17 @@ QList<SummaryLine> summarize(const QList<Change> &changes)
     for (const Change &change : changes) {
         if (!podTemplateOf(change.object).isEmpty())
             lines += serviceLines(change, before, after);
+        const QString causes = rootAccessOf(deploy::podOf(change.object)).join(", ");
+        const QString text = QObject::tr("gets root access to its node, through %1");
+        if (!causes.isEmpty() && change.action < Change::Unchanged)
+            lines += {serviceNameOf(change.object), text.arg(causes), true};
+        if (!isolation::isMarked(change.object) || valueAt(change.object, "spec.ingress").isArray())
+            continue;
+        if (change.action == Change::Create)
+            lines += {QObject::tr("Network"), QObject::tr("isolated from other applications")};
+        else if (change.action == Change::Delete)
+            lines += {QObject::tr("Network"), QObject::tr("no longer isolated"), true};
     }
-    for (const Change &change : changes)
-        lines += accessLines(change);
     QStringList gone = hostsIn(before);
     const QStringList changed = hostsIn(updated);
     for (const QString &host : hostsIn(after)) {

@@ -132,6 +132,7 @@ class Sharing(DataCase):
     @proves()
     def test_2_names_resolve_on_shared_networks(self) -> None:
         """A final dot turns the search list off, as nginx's resolver has none."""
+        self.cluster.ctl("app", "connect", "three", "one", timeout=120)
         for client, name, project in (("one", "two", "two"), ("two", "one.", "one"), ("two", "app", "two"),
                                       ("three", "two", "two"), ("three", "app.one.", "one")):
             self.assertEqual(self.seen_by(client, f"wget -qO- http://{name}/hostname").strip(), f"{project}-app-1")

@@ -173,6 +173,8 @@ class OneNode(IsolationCase):
         for name in ("first", "second"):
             self.app("remove", name)
         self.assertEqual(self.api.list("NetworkPolicy"), [])
+        self.app("undelete", "default/second")
+        self.assertEqual(self.reach("second"), {"second": ("isolated", ["default/first"], [])})
 
     @proves()
     def test_a_command_is_isolated_before_the_first_deployment(self) -> None:

@@ -88,9 +88,10 @@ Pod readPod(const QJsonObject &json)
             const QString protocol = port.value(u"protocol").toString("TCP").toLower();
             if (!name.isEmpty() && number > 0 && number <= 65535)
                 pod.ports.insert(protocol + u'/' + name, int(number));
-            if (kube::integerAt(port, "hostPort") > 0 && number > 0 && number <= 65535 &&
+            if (kube::integerAt(port, "hostPort") > 0 && number == quint16(number) &&
                 !kube::stringAt(port, "hostIP").startsWith(u"127."))
-                pod.published.append({protocol, quint32(number)});
+                pod.published.append(
+                    {protocol, RangeSet(QList<RangeSet::Range>{{number, number}})});
         }
     }
     const QJsonObject annotations = kube::objectAt(json, "metadata.annotations");

@@ -21,8 +21,8 @@ struct Pod {
     kube::StringMap labels;
     QMap<QString, int> ports; ///< by PROTOCOL/NAME, such as "tcp/http"
     std::optional<QString> annotation;
-    std::optional<QString> legacyAnnotation;      ///< under the key "policy"
-    QList<std::pair<QString, quint32>> published; ///< the targets of host ports, except on loopback
+    std::optional<QString> legacyAnnotation;       ///< under the key "policy"
+    QList<std::pair<QString, RangeSet>> published; ///< targets of host ports, except on loopback
 
     bool operator==(const Pod &) const = default;
 };

@@ -39,10 +39,8 @@ public:
                 m_services.insert({member->ns, member->service}, *member);
             }
         }
-        for (const Pod &pod : inputs.pods) {
-            if (pod.address != 0)
-                m_pods.append({pod.address, memberOf(pod)});
-        }
+        for (const Pod &pod : inputs.pods)
+            m_pods.append({pod.address, memberOf(pod)});
     }
 
     Member memberOf(const Pod &pod) const
@@ -72,7 +70,7 @@ public:
         const Member server = memberOf(pod);
         QList<RangeSet::Range> peers;
         for (const auto &[address, client] : m_pods) {
-            if (kube::isolation::admits(server, client))
+            if (address != 0 && kube::isolation::admits(server, client))
                 peers.append({address, address});
         }
         return RangeSet(peers);
@@ -216,9 +214,8 @@ private:
             {.origin = "They share a network", .sources = peers},
             {.origin = "The nodes reach every service", .sources = RangeSet(nodes)}};
         const Rule open{.origin = "The port is published"};
-        for (const auto &[protocol, number] : pod.published)
-            addPort(
-                rules, open, {protocol, {}, RangeSet(QList<RangeSet::Range>{{number, number}})});
+        for (const auto &[protocol, numbers] : pod.published)
+            addPort(rules, open, {protocol, {}, numbers});
         for (const Service &service : m_inputs.services) {
             if (service.ns != pod.ns || !service.pods || !service.pods->matches(pod.labels))
                 continue;

@@ -283,6 +283,9 @@ struct AppCommands {
                  timeout},
                 kVariableColumns),
             appApplet(
+                "connect blog shop -s db", "Let CLIENT reach APP, until app reset undoes it.",
+                {{"CLIENT", "an application, or NAMESPACE/* for all pods there"}, app}, {service}),
+            appApplet(
                 "check shop", "Ask the registries whether tags have newer images.", {app}, {},
                 "service image current latest newer error"),
             appApplet(

@@ -37,13 +37,6 @@ Task<QJsonObject> changeDomain(Invocation *run)
     co_return co_await changing;
 }
 
-Task<QJsonObject> connectApp(Invocation *run)
-{
-    const Values &values = run->values();
-    return callForApp(
-        run, "connect", {{"client", values.text("CLIENT")}, {"service", values.text("service")}});
-}
-
 Task<QJsonObject> resetApp(Invocation *run)
 {
     return callForApp(
@@ -119,8 +112,6 @@ QD_COMMAND(654)
 QList<Applet> appDefinitionApplets()
 {
     const Argument app{"APP", "NAMESPACE/NAME, or a name that only one application has"};
-    const Argument client{"CLIENT", "the application that connects, or NAMESPACE/* for all there"};
-    const Option only = singleOption("service", "NAME", "only this service of APP", u's');
     const Argument host{"HOST", "such as shop.example.com"};
     return {
         definitionApplet(
@@ -138,12 +129,6 @@ QList<Applet> appDefinitionApplets()
                            .summary = "Remove a domain from an application.",
                            .arguments = {app, host},
                            .examples = {"qdctl app domain remove shop shop.example.com"}}),
-        definitionApplet(
-            connectApp, {.words = {"app", "connect"},
-                         .summary = "Let one application reach another; app reset undoes it.",
-                         .arguments = {client, app},
-                         .options = {only},
-                         .examples = {"qdctl app connect blog shop --service db"}}),
         definitionApplet(
             resetApp,
             {.words = {"app", "reset"},
