@@ -61,6 +61,11 @@ FocusScope {
                 lineHeight: 1.3
                 Accessible.role: Accessible.AlertMessage
             }
+            UiButton {
+                visible: screen.session.pairing === ConsoleSession.SigningIn
+                text: qsTr("Cancel")
+                onClicked: screen.session.cancelPairing()
+            }
             Flow {
                 width: parent.width
                 visible: !screen.hosting

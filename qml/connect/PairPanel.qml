@@ -13,6 +13,7 @@ FocusScope {
                                        || pair.session.pairing === ConsoleSession.Confirming
     readonly property bool busy: pair.session.pairing === ConsoleSession.Asking
                                  || pair.session.pairing === ConsoleSession.Confirming
+    readonly property bool signsIn: token.text.trim().startsWith("qdsso.")
 
     signal back
 
@@ -141,7 +142,8 @@ FocusScope {
                 visible: pair.confirming
                 primary: true
                 enabled: !pair.busy
-                text: pair.busy ? qsTr("Pairing…") : qsTr("Trust and pair")
+                text: pair.signsIn ? qsTr("Sign in with your browser…")
+                    : pair.busy ? qsTr("Pairing…") : qsTr("Trust and pair")
                 onClicked: pair.session.confirmPairing(profileName.text)
             }
         }

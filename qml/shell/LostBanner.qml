@@ -11,7 +11,8 @@ Rectangle {
     readonly property bool lost: banner.session.link === ConsoleSession.Lost
     readonly property bool shown: banner.lost || banner.session.link === ConsoleSession.Connecting
     readonly property int tone: banner.lost || banner.session.trouble ? Tone.Warn : Tone.Busy
-    readonly property string headline: banner.lost
+    readonly property string headline: banner.session.needsSignIn
+        ? qsTr("Your session has ended.") : banner.lost
         ? qsTr("Connection lost. Showing the last known state. Reconnecting…") : qsTr("Connecting…")
 
     implicitHeight: banner.shown ? 36 : 0
@@ -20,6 +21,15 @@ Rectangle {
     Accessible.role: Accessible.AlertMessage
     Accessible.name: banner.headline + " " + banner.session.trouble
 
+    UiButton {
+        id: signIn
+
+        x: banner.width - (visible ? width : 0) - Theme.xl
+        anchors.verticalCenter: parent.verticalCenter
+        visible: banner.session.needsSignIn
+        text: qsTr("Sign in with your browser…")
+        onClicked: banner.session.connectTo(banner.session.profile)
+    }
     Row {
         x: Theme.lg
         anchors.verticalCenter: parent.verticalCenter
@@ -36,7 +46,7 @@ Rectangle {
             Accessible.ignored: true
         }
         UiText {
-            width: Math.max(0, Math.min(implicitWidth, banner.width - x - Theme.xl * 2))
+            width: Math.max(0, Math.min(implicitWidth, signIn.x - x - Theme.xl))
             text: banner.session.trouble
             Accessible.ignored: true
         }

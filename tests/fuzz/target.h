@@ -67,6 +67,7 @@ Target kubeProtobufTarget();
 Target kubePatchTarget();
 Target kubeYamlTarget();
 Target kubeconfigTarget();
+Target idTokenTarget();
 Target containerRequestTarget();
 Target logSegmentTarget();
 Target nativeContainerTarget();

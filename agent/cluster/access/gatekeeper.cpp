@@ -123,6 +123,7 @@ Result<void> Gatekeeper::check(const security::Peer &peer) const
     if (m_workers && peer.identity.kind == security::Identity::Kind::Worker &&
         m_workers->records().value(peer.identity.nodeId).key == peer.key)
         return {};
+    QD_TRY(checkSession(peer, now()));
     return checkControl(m_registry.state(), peer);
 }
 

@@ -199,6 +199,7 @@ Task<> LocalCa::recordSelf()
     own.raftId = QString::number(m_setup.raftId, 16);
     own.servesWorkers = true;
     own.decryptsSecrets = true;
+    own.limitsSessions = true;
     own.stagedCa = find(state.nextCa) ? state.nextCa : QString();
     if (own != stored) {
         // The mirror may be behind, so a lastSeen that is recent enough is kept.

@@ -5,6 +5,7 @@
 #include "shared/base/log.h"
 #include "shared/net/rpc/serve.h"
 #include "shared/net/security/verify.h"
+#include "shared/protocol/api/methods/sso.h"
 
 #include <algorithm>
 
@@ -27,6 +28,11 @@ void noteIssued(KeyRecord &record, const QSslCertificate &certificate, const QSt
     addCertificate(record, security::certificateDigest(certificate));
     record.ca = caId;
     record.expiry = certificate.expiryDate().toSecsSinceEpoch();
+}
+
+bool isSession(const KeyRecord &record)
+{
+    return record.kind == kConsoleKind && record.name.startsWith(sso::kIdentityPrefix);
 }
 
 } // namespace
@@ -116,6 +122,8 @@ Task<api::Revocation> Service::revoke(api::RevokeRequest request)
 Task<api::RenewedCertificate> Service::renew(rpc::Caller caller)
 {
     QD_CO_TRY_ASSIGN(console, consoleOf(caller));
+    if (console->identity.name.startsWith(sso::kIdentityPrefix))
+        co_return fail(code::denied, "A session of single sign-on is not renewed. Sign in again.");
     QD_CO_TRY(co_await m_gate.recordConsole(*console));
     api::RenewedCertificate reply;
     const Registry::Edit edit = [&](KeyRecord &record) -> Result<void> {
@@ -225,6 +233,42 @@ Task<> Service::revokeNamed(QString name)
     for (auto each = keys.begin(); each != keys.end(); ++each) {
         if (each->kind == kConsoleKind && each->name == name && !each->revoked)
             QD_CO_TRY(co_await m_registry.update(each.key(), edit));
+    }
+    co_return {};
+}
+
+Task<QByteArray> Service::certifySession(QString name, QString role, QString csr, QDateTime expires)
+{
+    using namespace security;
+    constexpr qint64 kKeptSeconds =
+        3600; // a revocation must last for nodes whose clocks are behind
+    const auto keys = m_registry.state().keys;
+    for (auto each = keys.begin(); each != keys.end(); ++each) {
+        if (isSession(*each) && each->expiry + kKeptSeconds < now())
+            QD_CO_TRY(co_await m_registry.remove(each.key()));
+    }
+    const Identity person{
+        Identity::Kind::Person,
+        {},
+        roleFromName(role).value_or(Role::None),
+        sso::kIdentityPrefix + name};
+    const Validity validity{Validity::days(0).from, expires};
+    QD_CO_TRY_ASSIGN(issuer, m_ca.issuer());
+    QD_CO_TRY_ASSIGN(certificate, issuer->issueForRequest(csr.toLatin1(), {person, {}}, validity));
+    // A paired key's record must not become one that is deleted, along with its revocation.
+    if (keys.contains(keyId(QSslCertificate(*certificate))))
+        co_return fail(code::denied, "A sign-in needs a new key.");
+    QD_CO_TRY(co_await recordPairing(*certificate));
+    co_return certificate;
+}
+
+Task<> Service::revokeSessions()
+{
+    QD_CO_TRY(co_await m_registry.sync());
+    const auto keys = m_registry.state().keys;
+    for (const KeyRecord &record : keys) {
+        if (isSession(record) && !record.revoked)
+            QD_CO_TRY(co_await revokeNamed(record.name));
     }
     co_return {};
 }

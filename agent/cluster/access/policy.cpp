@@ -4,6 +4,7 @@
 #include "shared/net/security/access_id.h"
 #include "shared/net/security/verify.h"
 #include "shared/protocol/api/methods/automations.h"
+#include "shared/protocol/api/methods/sso.h"
 
 #include <algorithm>
 
@@ -78,6 +79,8 @@ bool isDropped(const State &state, const KeyRecord &console)
 Result<void> checkConsole(const State &state, const Peer &peer)
 {
     const KeyRecord *record = findRecord(state, peer.key);
+    if (record && record->revoked && record->name.startsWith(sso::kIdentityPrefix))
+        return refusal(reason::revoked, peer, "was revoked. Sign in again.");
     if (record && record->revoked)
         return refusal(reason::revoked, peer, "was revoked. Pair again with a new token.");
     if (record && record->role != security::roleName(peer.identity.role))
@@ -115,7 +118,26 @@ QDateTime dateOf(qint64 seconds)
 bool isValidAdmin(const AccessEntry &entry)
 {
     return entry.state == kValid && entry.role == security::roleName(security::Role::Admin) &&
-           !entry.name.startsWith(automations::kIdentityPrefix);
+           !entry.name.startsWith(automations::kIdentityPrefix) &&
+           !entry.name.startsWith(sso::kIdentityPrefix);
+}
+
+template <class Flag>
+Result<void> requireSupport(const State &state, Flag KeyRecord::*flag, const QString &feature)
+{
+    QStringList names;
+    for (const Member &member : state.roster.members) {
+        const KeyRecord *record = recordOf(state, member);
+        const bool reserved = member.learner && member.machineId.isEmpty();
+        if (!reserved && !(record && record->*flag))
+            names.append(member.name);
+    }
+    if (names.isEmpty())
+        return {};
+    return fail(
+        code::conflict, QStringLiteral("These voters are too old to support %2, or have never "
+                                       "started: %1. Upgrade and start them, or remove them.")
+                            .arg(names.join(QStringLiteral(", ")), feature));
 }
 
 } // namespace
@@ -190,19 +212,22 @@ QStringList unrecordedMembers(const State &state)
 
 Result<void> requireWorkerSupport(const State &state)
 {
-    QStringList names;
-    for (const Member &member : state.roster.members) {
-        const KeyRecord *record = recordOf(state, member);
-        const bool reserved = member.learner && member.machineId.isEmpty();
-        if (!reserved && !(record && record->servesWorkers))
-            names.append(member.name);
-    }
-    if (names.isEmpty())
+    return requireSupport(state, &KeyRecord::servesWorkers, "workers");
+}
+
+Result<void> requireSessionSupport(const State &state)
+{
+    return requireSupport(state, &KeyRecord::limitsSessions, "single sign-on");
+}
+
+Result<void> checkSession(const Peer &peer, qint64 now)
+{
+    if (!peer.identity.name.startsWith(sso::kIdentityPrefix) || !peer.identity.nodeId.isEmpty())
         return {};
-    return fail(
-        code::conflict, QStringLiteral("These voters are too old to support workers, or have never "
-                                       "started: %1. Upgrade and start them, or remove them.")
-                            .arg(names.join(QStringLiteral(", "))));
+    const qint64 remaining = peer.expiry.toSecsSinceEpoch() - now;
+    if (remaining < 0 || remaining > (sso::kMaxHours + 1) * 3600LL)
+        return refusal(reason::revoked, peer, "is past its session. Sign in again.");
+    return {};
 }
 
 QStringList membersWithoutEncryption(const State &state, Unrecorded unrecorded)

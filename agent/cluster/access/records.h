@@ -39,10 +39,11 @@ struct KeyRecord {
     QString stagedCa; ///< the next CA, once the node has its key
     bool servesWorkers = false;
     bool decryptsSecrets = false;
+    std::optional<bool> limitsSessions; ///< it never renews a certificate of single sign-on
 
     QD_FIELDS(
         version, kind, name, role, ca, expiry, lastSeen, revoked, verified, certificates, raftId,
-        stagedCa, servesWorkers, decryptsSecrets)
+        stagedCa, servesWorkers, decryptsSecrets, limitsSessions)
     bool operator==(const KeyRecord &) const = default;
 };
 

@@ -6,6 +6,7 @@
 #include "shared/base/invalid.h"
 #include "shared/net/security/verify.h"
 #include "shared/protocol/api/methods/automations.h"
+#include "shared/protocol/api/methods/sso.h"
 
 namespace qd::access {
 namespace {
@@ -36,6 +37,7 @@ Service::Service(LocalCa::Setup setup, const Cluster &cluster)
     };
     connect(&m_rosterTimer, &QTimer::timeout, &m_registry, &Registry::refreshRoster);
     connect(&m_seenTimer, &QTimer::timeout, this, [this] {
+        enforce(); // sessions of single sign-on end with time
         noteConnections();
         publish();
     });
@@ -63,6 +65,8 @@ Result<void> Service::start(control::ControlService &control)
         {[this] { return m_ca.issuer().map([](const auto &) {}); },
          [this](const QByteArray &certificatePem, const auto &done) {
              const QString name = security::claimedIdentity(QSslCertificate(certificatePem)).name;
+             if (name.startsWith(sso::kIdentityPrefix))
+                 return done(invalid("Names that start with \"sso:\" are reserved"));
              if (name.startsWith(automations::kIdentityPrefix))
                  return done(invalid("Names that start with \"automation:\" are reserved"));
              recordPairing(certificatePem).spawn(&m_calls, done);

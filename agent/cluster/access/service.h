@@ -58,6 +58,13 @@ public:
     Task<QByteArray> certify(security::Identity identity, QByteArray keyPem, QByteArray existing);
     /// Revokes every console's key with this name.
     Task<> revokeNamed(QString name);
+    Result<void> requireSessionSupport() const
+    {
+        return access::requireSessionSupport(m_registry.state());
+    }
+    /// Issues and records a certificate of single sign-on, and deletes the records of expired ones.
+    Task<QByteArray> certifySession(QString name, QString role, QString csr, QDateTime expires);
+    Task<> revokeSessions();
     /// Valid between start() and stop().
     WorkerAccess &workers() { return *m_workers; }
 

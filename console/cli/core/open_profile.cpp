@@ -5,6 +5,7 @@
 #include "console/client/session/renewal.h"
 #include "console/client/session/route.h"
 #include "console/client/session/user_profiles.h"
+#include "console/client/users/sign_in.h"
 
 namespace qd::cli {
 namespace {
@@ -22,6 +23,8 @@ Result<std::shared_ptr<session::Client>> startClient(
     const auto chosen = profiles->choose(name);
     if (!chosen)
         return fail(chosen.error());
+    if (!chosen->namespaces.isEmpty())
+        return users::openConfined(profiles, *chosen, route.tunnel());
     const auto credentials = profiles->store().credentials(*chosen);
     if (!credentials)
         return fail(unusable(*chosen, credentials.error()));
@@ -40,7 +43,9 @@ Result<std::shared_ptr<session::Client>> startClient(
             if (const auto kept = profiles->store().update(more); !kept)
                 qWarning("%s", qPrintable(kept.error().text()));
         });
-    session::Renewal::attach(*client, profiles, chosen->name);
+    users::noteSessionEnd(*client, profiles, *chosen);
+    if (!chosen->usesSso())
+        session::Renewal::attach(*client, profiles, chosen->name);
     session::QuorumWatch::attach(*client);
     // After the caller has connected to its signals.
     QMetaObject::invokeMethod(
@@ -56,6 +61,10 @@ Result<Opened> openProfile(const QString &config, const QString &profile)
     const auto chosen = profiles->choose(profile);
     if (!chosen)
         return fail(chosen.error());
+    if (chosen->needsSignIn())
+        return fail(
+            code::denied,
+            "Your session has ended. Run: qdctl access login --profile " + chosen->name);
     const auto route = session::Route::of(*chosen, ssh::promptOnTerminal);
     if (!route)
         return fail(unusable(*chosen, route.error()).as(code::corrupt));

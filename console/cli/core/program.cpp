@@ -8,6 +8,7 @@
 #include "console/client/kube/kubeconfig.h"
 #include "console/client/kube/open_context.h"
 #include "console/client/session/renewal.h"
+#include "shared/formats/kube/status.h"
 #include "shared/net/security/verify.h"
 
 namespace qd::cli {
@@ -130,7 +131,10 @@ void Program::awaitConnection()
     });
     connect(client, &Client::trouble, this, [this, client](const Error &error) {
         m_troubles.append(error);
-        if (m_troubles.size() < m_opened.attempts || m_over)
+        // A client with a token tries no other address after a refusal.
+        const bool isFinal = kubeclient::openContextOf(*client) &&
+                             (error.code == code::denied || kube::httpCodeOf(error) == 401);
+        if ((m_troubles.size() < m_opened.attempts && !isFinal) || m_over)
             return;
         client->disconnect(this);
         QStringList texts;

@@ -130,6 +130,8 @@ Task<QByteArray> runHelm(session::Client &session, Application release, QStringL
     const FileDescriptor file(
         memfd_create("kubeconfig", MFD_CLOEXEC)); // keeps the key off the disk
     if (const auto context = kubeclient::openContextOf(session)) {
+        if (context->path.isEmpty()) // helm would use the credentials of ~/.kube/config
+            co_return invalid("For charts, open the file that qdctl kubeconfig prints.");
         command.arguments << "--kubeconfig=" + context->path << "--kube-context=" + context->name
                           << "--kube-apiserver=" + context->server; // it may have failed over
     } else {

@@ -163,7 +163,10 @@ private:
             error = error.during("The cluster is not ready").as(code::unreachable);
         const bool isRejected = error.code == code::denied || kube::httpCodeOf(error) == 401;
         if (isRejected && m_link.isInvited)
-            error.message = "Your access has expired or was revoked. Ask for a new invitation.";
+            error.message =
+                m_context.path.isEmpty()
+                    ? "Your session has ended. Sign in again."
+                    : "Your access has expired or was revoked. Ask for a new invitation.";
         m_isReady = !isOutage(error) || isRejected;
         if (!m_isReady) {
             m_hasLearnt = false;

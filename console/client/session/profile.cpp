@@ -32,7 +32,11 @@ Result<Profile> readProfile(const QString &path)
     out.via = json.value(QLatin1String("via")).toString();
     out.voterVias = json.value(u"voterVias").toVariant().toStringList();
     out.viaIdentity = json.value(u"viaIdentity").toString();
-    if (out.name.isEmpty() || out.authority.isEmpty() || out.certificate.isEmpty())
+    out.sessionEnd = QDateTime::fromString(json.value(u"sessionEnd").toString(), Qt::ISODate);
+    out.namespaces = json.value(u"namespaces").toVariant().toStringList();
+    out.kubePort = quint16(json.value(u"kubePort").toInt());
+    if (out.name.isEmpty() || out.authority.isEmpty() ||
+        (out.certificate.isEmpty() && out.namespaces.isEmpty()))
         return fail(code::corrupt, QStringLiteral("%1 is not a profile.").arg(path));
     return out;
 }
@@ -101,6 +105,11 @@ Result<void> ProfileStore::update(const Profile &profile)
         json.insert(u"voterVias", QJsonArray::fromStringList(profile.voterVias));
     if (!profile.viaIdentity.isEmpty())
         json.insert(u"viaIdentity", profile.viaIdentity);
+    if (profile.usesSso()) {
+        json.insert(u"sessionEnd", profile.sessionEnd.toUTC().toString(Qt::ISODate));
+        json.insert(u"namespaces", QJsonArray::fromStringList(profile.namespaces));
+        json.insert(u"kubePort", profile.kubePort);
+    }
     return writePrivately(file(profile.name), QJsonDocument(json).toJson());
 }
 

@@ -21,7 +21,18 @@ struct Profile {
     QString via;            ///< SSH jump host as "[user@]host[:port]"; empty: none
     /// If the voters themselves serve as jump hosts: all of them, to try when `via` is down.
     QStringList voterVias = {};
-    QString viaIdentity = {}; ///< the only SSH key for the jump hosts; empty: as configured
+    QString viaIdentity = {};  ///< the only SSH key for the jump hosts; empty: as configured
+    QDateTime sessionEnd = {}; ///< of single sign-on; invalid for a paired profile
+    /// If a session is confined to these, it has no certificate, and its key is a token.
+    QStringList namespaces = {};
+    quint16 kubePort = 0;
+
+    bool usesSso() const { return sessionEnd.isValid(); }
+    /// A minute early, so that no request starts with a credential that is about to expire.
+    bool needsSignIn() const
+    {
+        return usesSso() && QDateTime::currentDateTimeUtc().secsTo(sessionEnd) < 60;
+    }
     bool operator==(const Profile &) const = default;
 };
 

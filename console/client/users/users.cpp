@@ -7,6 +7,7 @@
 #include "console/client/session/remote_client.h"
 #include "shared/base/host_port.h"
 #include "shared/base/invalid.h"
+#include "shared/formats/kube/confined_users.h"
 #include "shared/formats/kube/json.h"
 #include "shared/formats/kube/labels.h"
 #include "shared/formats/kube/status.h"
@@ -14,20 +15,17 @@
 #include "shared/protocol/api/methods/access.h"
 #include "shared/protocol/api/methods/invitations.h"
 #include "shared/protocol/api/methods/kube.h"
+#include "shared/protocol/api/methods/sso.h"
 
 namespace qd::users {
 namespace {
 
+using namespace kube::confined;
 using kube::stringAt;
 using Kube = kubeclient::Client;
 using Object = QJsonObject;
 
 constexpr qint64 kDaySeconds = 86'400;
-constexpr qsizetype kMaxNamespaces = 100;
-const QString kHome = "quarterdeck-users";
-const QString kUserLabel = "quarterdeck/user";
-const QString kEnforceLabel = "pod-security.kubernetes.io/enforce";
-const QMap<QString, QString> kClusterRoles{{"viewer", "view"}, {"operator", "edit"}};
 const kube::Resource kNamespaces{{}, "Namespace", {}, "namespaces"};
 const kube::Resource kAccounts{{}, "ServiceAccount",          {}, "serviceaccounts",
                                {}, kube::Resource::Namespaced};
@@ -43,15 +41,9 @@ Result<void> checkConfined(const Request &request)
 {
     if (!kube::isDnsLabel(request.name))
         return invalid("With namespaces, a name has 1 to 63 lowercase letters, digits or dashes.");
-    if (!kClusterRoles.contains(request.role))
-        return invalid("With namespaces, the role is viewer or operator.");
     if (request.ttl < 600 || request.ttl > 365 * kDaySeconds)
         return invalid("Access to namespaces lasts from 10 minutes to 365 days.");
-    for (const QString &ns : request.namespaces) {
-        if (!kube::isDnsLabel(ns) || ns == kHome || ns.startsWith(u"kube-"))
-            return invalid(QStringLiteral("The namespace \"%1\" is invalid or reserved.").arg(ns));
-    }
-    return require(request.namespaces.size() <= kMaxNamespaces, "More than 100 namespaces");
+    return checkScope(request.role, request.namespaces);
 }
 
 /// The controllers of an older voter would create pods without Pod Security. Returns their hosts.
@@ -74,24 +66,17 @@ Task<QJsonArray> requireCurrentVoters(session::Client &client)
     co_return hosts;
 }
 
-/// Creates the namespace if it is missing. `enforces`: its pods must not get root on the nodes.
-Task<> prepareNamespace(Kube server, QString ns, bool enforces, bool dryRun)
+/// Creates the namespace if it is missing.
+Task<> prepareNamespace(Kube server, QString ns, QString role, bool dryRun)
 {
     const auto stored = co_await server.get(kNamespaces, QString(), ns);
     if (!stored && !kube::hasReason(stored.error(), "NotFound"))
         co_return fail(stored.error());
-    Object object = stored.value_or(Object{{"apiVersion", "v1"}, {"kind", "Namespace"}});
-    const QString level = kube::objectAt(object, "metadata.labels").value(kEnforceLabel).toString();
-    if (enforces && level == u"privileged")
-        co_return invalid(ns + " allows privileged pods, so its users would be root on the nodes.");
-    if (stored && (!enforces || !level.isEmpty()))
+    QD_CO_TRY_ASSIGN(object, preparedNamespace(stored.value_or(Object()), ns, role));
+    if (object->isEmpty())
         co_return {};
-    Object labels = kube::objectAt(object, "metadata.labels");
-    labels.insert(kEnforceLabel, "baseline");
-    kube::setAt(object, "metadata.labels", labels);
-    kube::setAt(object, "metadata.name", ns);
     const kubeclient::WriteOptions options{.dryRun = dryRun};
-    auto write = stored ? server.replace(object, options) : server.create(object, options);
+    auto write = stored ? server.replace(*object, options) : server.create(*object, options);
     QD_CO_TRY_ASSIGN(written, co_await write);
     co_return require(written->warnings.isEmpty(), written->warnings.join("; "));
 }
@@ -111,15 +96,10 @@ Task<> removeBindings(Kube server, QString user)
 Task<QString> grant(Kube server, Request request)
 {
     QD_CO_TRY(co_await removeBindings(server, request.name)); // of an earlier user of this name
-    const Object subject{{"kind", "ServiceAccount"}, {"namespace", kHome}, {"name", request.name}};
-    const Object labels{{kUserLabel, request.name}};
-    const Object binding{
-        {"metadata", Object{{"name", "quarterdeck-user-" + request.name}, {"labels", labels}}},
-        {"roleRef", Object{{"kind", "ClusterRole"}, {"name", kClusterRoles[request.role]}}},
-        {"subjects", QJsonArray{subject}}};
     for (const QString &ns : std::as_const(request.namespaces)) {
-        QD_CO_TRY(co_await prepareNamespace(server, ns, request.role != u"viewer", false));
-        QD_CO_TRY(co_await post(server, kBindings.path(ns), binding));
+        QD_CO_TRY(co_await prepareNamespace(server, ns, request.role, false));
+        QD_CO_TRY(
+            co_await post(server, kBindings.path(ns), bindingOf(request.name, request.role, ns)));
     }
     const Object lifetime{{"spec", Object{{"expirationSeconds", request.ttl}}}};
     const QString path = kAccounts.path(kHome, request.name) + "/token";
@@ -137,16 +117,11 @@ Task<Invitation> inviteConfined(session::Client &client, Request request, QStrin
     QD_CO_TRY_ASSIGN(ca, co_await fromFuture(session::call(client, api::kAccessRotation)));
     const Kube server(kubeclient::sessionTransport(client));
     for (const QString &ns : std::as_const(request.namespaces))
-        QD_CO_TRY(co_await prepareNamespace(server, ns, request.role != u"viewer", true));
-    QD_CO_TRY(co_await prepareNamespace(server, kHome, false, false));
+        QD_CO_TRY(co_await prepareNamespace(server, ns, request.role, true));
+    QD_CO_TRY(co_await prepareNamespace(server, kHome, "viewer", false));
     const QDateTime expires = QDateTime::currentDateTimeUtc().addSecs(request.ttl);
-    const Object notes{
-        {"quarterdeck/role", request.role},
-        {"quarterdeck/namespaces", request.namespaces.join(u',')},
-        {"quarterdeck/expires", expires.toString(Qt::ISODate)},
-        {"quarterdeck/ca", ca->fingerprint}};
-    Object account{{"metadata", Object{{"name", request.name}, {"annotations", notes}}}};
-    kube::setAt(account, "metadata.labels", Object{{kUserLabel, request.name}});
+    const Object account =
+        accountOf(request.name, request.role, request.namespaces, expires, ca->fingerprint);
     const auto created = co_await post(server, kAccounts.path(kHome), account);
     if (!created && kube::hasReason(created.error(), "AlreadyExists"))
         co_return fail(code::conflict, request.name + " exists already. Revoke that user first.");
@@ -166,6 +141,14 @@ Task<Invitation> inviteConfined(session::Client &client, Request request, QStrin
     const Object file = kubeconfigOf(
         request.name + u'@' + host, cluster, {{"token", *token}}, request.namespaces.first());
     co_return Invitation{kube::toYaml(file), expires};
+}
+
+Task<QString> outsideAddress(session::Client &client, QString connectedTo)
+{
+    QD_CO_TRY_ASSIGN(book, co_await session::readAddressBook(client));
+    QD_CO_TRY_ASSIGN(own, parseHostPort(connectedTo, rpc::kControlPort));
+    const QString host = session::reachableHost(*book, {own->host});
+    co_return host == own->host ? connectedTo : formatHostPort(host, own->port);
 }
 
 } // namespace
@@ -197,10 +180,8 @@ QString addressOf(const session::Client &client)
 Task<Invitation> invite(session::Client &client, Request request, QString connectedTo)
 {
     if (request.address.isEmpty()) {
-        QD_CO_TRY_ASSIGN(book, co_await session::readAddressBook(client));
-        QD_CO_TRY_ASSIGN(own, parseHostPort(connectedTo, rpc::kControlPort));
-        const QString host = session::reachableHost(*book, {own->host});
-        request.address = host == own->host ? connectedTo : formatHostPort(host, own->port);
+        QD_CO_TRY_ASSIGN(address, co_await outsideAddress(client, connectedTo));
+        request.address = *address;
     }
     QD_CO_TRY_ASSIGN(node, parseHostPort(request.address, rpc::kControlPort));
     if (!request.namespaces.isEmpty())
@@ -209,6 +190,13 @@ Task<Invitation> invite(session::Client &client, Request request, QString connec
         session::call(client, api::kAccessInvite, {request.name, request.role, request.ttl});
     QD_CO_TRY_ASSIGN(issued, co_await fromFuture(call));
     co_return Invitation{issued->token + u'@' + request.address.trimmed(), issued->expires};
+}
+
+Task<QString> signInLink(session::Client &client, QString connectedTo)
+{
+    QD_CO_TRY_ASSIGN(ca, co_await fromFuture(session::call(client, api::kAccessRotation)));
+    QD_CO_TRY_ASSIGN(address, co_await outsideAddress(client, connectedTo));
+    co_return sso::kLinkPrefix + ca->fingerprint + u'@' + *address;
 }
 
 Task<api::Items<ConfinedUser>> listConfined(session::Client &client)

@@ -41,6 +41,8 @@ QJsonObject kubeconfigOf(
 QString addressOf(const session::Client &client);
 /// The request's address defaults to `connectedTo`, or to that node's outside address.
 Task<Invitation> invite(session::Client &client, Request request, QString connectedTo);
+/// What people need for their first sign-in. It holds no secret.
+Task<QString> signInLink(session::Client &client, QString connectedTo);
 Task<api::Items<ConfinedUser>> listConfined(session::Client &client);
 Task<> revokeConfined(session::Client &client, QString name);
 

@@ -84,7 +84,7 @@ void Clusters::update(ConsoleSession &session)
     if (isOpen == m_open.contains(&session))
         return;
     if (isOpen) {
-        if (!session.isKubernetesOnly())
+        if (!session.isKubernetesOnly() || m_lastProfiles.value(&session) == session.profile())
             m_owners.insert(&session, sessionOwner(session.profile(), session.isRecorded()));
         assignColor(session);
         m_open.append(&session);

@@ -30,6 +30,8 @@ public:
     /// Precedes open(): reads the key from the keychain and logs in to the jump host. It replaces
     /// an earlier call for that profile, and may call `done` at once.
     virtual void prepare(const QString & /*profile*/, const Done &done) { done({}); }
+    /// Whether prepare() would wait for a browser. cancelPairing() ends that wait.
+    virtual bool needsSignIn(const QString & /*profile*/) const { return false; }
     /// Precedes forget(): deletes the key from the keychain.
     virtual void removeKey(const QString & /*profile*/, const Done &done) { done({}); }
     /// A client that has begun to connect.

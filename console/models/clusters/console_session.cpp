@@ -135,6 +135,10 @@ void ConsoleSession::connectTo(const QString &profile)
     disconnectFrom();
     Q_EMIT aboutToConnect(profile);
     setNotice(tr("Connecting to %1…").arg(profile));
+    if (m_connector.needsSignIn(profile)) {
+        setNotice(tr("Sign in with your browser…"));
+        setPairing(SigningIn);
+    }
     m_connector.prepare(profile, [self = QPointer(this), profile](const Result<void> &prepared) {
         if (self)
             self->openProfile(profile, prepared);
@@ -144,6 +148,8 @@ void ConsoleSession::connectTo(const QString &profile)
 void ConsoleSession::openProfile(const QString &profile, const Result<void> &prepared)
 {
     setNotice({});
+    if (m_pairing == SigningIn)
+        setPairing(Unpaired);
     auto client = prepared.and_then([&] { return m_connector.open(profile); });
     if (!client) {
         m_trouble = client.error().text();

@@ -39,6 +39,7 @@ class ConsoleSession : public qd::models::ClusterSession {
     Q_PROPERTY(QString notice READ notice NOTIFY noticeChanged)
     Q_PROPERTY(QVariantList profiles READ profiles NOTIFY profilesChanged)
     Q_PROPERTY(Pairing pairing READ pairing NOTIFY pairingChanged)
+    Q_PROPERTY(bool needsSignIn READ needsSignIn NOTIFY linkChanged)
     Q_PROPERTY(QString fingerprint READ fingerprint NOTIFY pairingChanged)
     Q_PROPERTY(QString pairingTrouble READ pairingTrouble NOTIFY pairingChanged)
     Q_PROPERTY(qd::models::Fleet *fleet READ fleet CONSTANT)
@@ -56,7 +57,7 @@ class ConsoleSession : public qd::models::ClusterSession {
     Q_PROPERTY(qd::models::UnitDraft *draft READ draft CONSTANT)
     Q_PROPERTY(qd::models::ScriptConsole *script READ script CONSTANT)
 public:
-    enum Pairing { Unpaired, Asking, Confirm, Confirming };
+    enum Pairing { Unpaired, Asking, Confirm, Confirming, SigningIn };
     Q_ENUM(Pairing)
     static constexpr int kColorCount = 8;
 
@@ -82,6 +83,7 @@ public:
     void setNotice(const QString &notice);
     /// {name, clusterName, address, via} each.
     QVariantList profiles() const;
+    bool needsSignIn() const { return m_link != Live && m_connector.needsSignIn(m_profile); }
     Pairing pairing() const { return m_pairing; }
     QString fingerprint() const { return m_fingerprint; }
     QString pairingTrouble() const { return m_pairingTrouble; }

@@ -8,6 +8,7 @@
 #include "shared/base/log.h"
 #include "shared/net/security/join_token.h"
 #include "shared/net/security/verify.h"
+#include "shared/protocol/api/methods/sso.h"
 
 #include <QHostInfo>
 
@@ -46,6 +47,10 @@ void RemoteConnector::prepare(const QString &profile, const Done &done)
     const auto chosen = m_profiles->choose(profile);
     if (!chosen)
         return done(fail(chosen.error()));
+    if (chosen->needsSignIn())
+        return signIn({*chosen}, [this, profile, done](const Result<QString> &name) {
+            name ? prepare(profile, done) : done(fail(name.error()));
+        });
     const auto route = session::Route::of(*chosen, m_prompter);
     if (!route)
         return done(fail(route.error()));
@@ -59,6 +64,31 @@ void RemoteConnector::prepare(const QString &profile, const Done &done)
         });
 }
 
+bool RemoteConnector::needsSignIn(const QString &profile) const
+{
+    return m_profiles->store().load(profile).value_or(session::Profile()).needsSignIn();
+}
+
+void RemoteConnector::signIn(
+    users::SignIn request, const std::function<void(const Result<QString> &)> &done)
+{
+    cancelPairing();
+    request.prompter = m_prompter;
+    m_signedIn = done;
+    users::signIn(m_profiles, request).spawn(m_signIn.get(), [this](const auto &profile) {
+        std::exchange(m_signedIn, {})(profile.map(&session::Profile::name));
+    });
+}
+
+void RemoteConnector::cancelPairing()
+{
+    m_pairing.reset();
+    m_link.reset();
+    m_signIn = std::make_unique<QObject>();
+    if (m_signedIn)
+        std::exchange(m_signedIn, {})(fail(code::cancelled, "The sign-in was cancelled."));
+}
+
 void RemoteConnector::removeKey(const QString &profile, const Done &done)
 {
     m_profiles->keys().removeFromKeychain(profile, done);
@@ -69,14 +99,14 @@ Result<std::unique_ptr<session::Client>> RemoteConnector::open(const QString &pr
     const auto chosen = m_profiles->choose(profile);
     if (!chosen)
         return fail(chosen.error());
-    const auto credentials = m_profiles->store().credentials(*chosen);
-    if (!credentials)
-        return fail(credentials.error());
     session::RemoteClient::Setup setup;
-    setup.addresses = chosen->addresses;
-    setup.credentials = *credentials;
     if (const auto &preparation = m_preparations[profile])
         setup.tunnel = std::exchange(preparation->route, {}).tunnel();
+    if (!chosen->namespaces.isEmpty())
+        return users::openConfined(m_profiles, *chosen, setup.tunnel);
+    QD_TRY_ASSIGN(credentials, m_profiles->store().credentials(*chosen));
+    setup.addresses = chosen->addresses;
+    setup.credentials = *credentials;
     auto client = std::make_unique<session::RemoteClient>(setup);
     QObject::connect(
         client.get(), &session::RemoteClient::addressesLearnt, client.get(),
@@ -86,7 +116,9 @@ Result<std::unique_ptr<session::Client>> RemoteConnector::open(const QString &pr
             if (const auto kept = profiles->store().update(more); !kept)
                 qCWarning(lcSession).noquote() << kept.error().text();
         });
-    session::Renewal::attach(*client, m_profiles, chosen->name);
+    users::noteSessionEnd(*client, m_profiles, *chosen);
+    if (!chosen->usesSso())
+        session::Renewal::attach(*client, m_profiles, chosen->name);
     client->connectToCluster();
     return std::unique_ptr<session::Client>(std::move(client));
 }
@@ -105,6 +137,12 @@ void RemoteConnector::beginPairing(
     const QString &token, const QString &address, const QString &via,
     std::function<void(const Result<QString> &)> done)
 {
+    m_link.reset();
+    if (token.startsWith(sso::kLinkPrefix))
+        return done(users::parseSignInLink(token + u'@' + address).map([&](const auto &link) {
+            m_link.emplace(link).profile.via = via;
+            return security::fingerprintText(link.fingerprint);
+        }));
     const auto parsed = security::JoinToken::parse(token);
     if (!parsed) {
         done(fail(parsed.error()));
@@ -122,6 +160,10 @@ void RemoteConnector::beginPairing(
 void RemoteConnector::confirmPairing(
     const QString &profileName, std::function<void(const Result<QString> &)> done)
 {
+    if (m_link) {
+        m_link->profile.name = profileName;
+        return signIn(*m_link, done);
+    }
     if (!m_pairing) {
         done(fail(code::cancelled, QStringLiteral("Pairing was cancelled.")));
         return;

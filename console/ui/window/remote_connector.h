@@ -3,6 +3,7 @@
 
 #include "console/client/session/pairing.h"
 #include "console/client/session/user_profiles.h"
+#include "console/client/users/sign_in.h"
 #include "console/models/clusters/connector.h"
 
 namespace qd::window {
@@ -26,7 +27,8 @@ public:
         std::function<void(const Result<QString> &)> done) override;
     void confirmPairing(
         const QString &profileName, std::function<void(const Result<QString> &)> done) override;
-    void cancelPairing() override { m_pairing.reset(); }
+    void cancelPairing() override;
+    bool needsSignIn(const QString &profile) const override;
     void enableProvisioning(provision::Environment &environment) const override;
     std::unique_ptr<models::ScriptRunner> scriptRunner(const QString &profile) override;
 
@@ -36,11 +38,16 @@ private:
     void keep(
         const Result<session::Paired> &paired,
         const std::function<void(const Result<QString> &)> &done);
+    /// Cancels the previous sign-in, which has the port. `done` gets the profile's name.
+    void signIn(users::SignIn request, const std::function<void(const Result<QString> &)> &done);
 
     QString m_folder;
     QString m_scriptProgram;
     std::shared_ptr<session::UserProfiles> m_profiles;
     std::unique_ptr<session::Pairing> m_pairing;
+    std::optional<users::SignIn> m_link; ///< takes the place of m_pairing
+    std::unique_ptr<QObject> m_signIn;
+    std::function<void(const Result<QString> &)> m_signedIn; ///< empty unless one is in flight
     ssh::Prompter m_prompter;
     /// Lives from prepare() until the next one for its profile, and is the context of its steps.
     struct Preparation : QObject {

@@ -35,6 +35,68 @@ QString webKeyText(const QByteArray &bytes)
         bytes.toBase64(QByteArray::Base64UrlEncoding | QByteArray::OmitTrailingEquals));
 }
 
+/// Empty for a malformed signature.
+QByteArray derOfEs256(const QByteArray &signature)
+{
+    const SignaturePair pair(ECDSA_SIG_new());
+    if (signature.size() != 2 * kScalarBytes || !pair ||
+        ECDSA_SIG_set0(
+            pair.get(), BN_bin2bn(octetsOf(signature), kScalarBytes, nullptr),
+            BN_bin2bn(octetsOf(signature) + kScalarBytes, kScalarBytes, nullptr)) != 1)
+        return {};
+    DerSignature der{};
+    unsigned char *end = der.data();
+    const int size = i2d_ECDSA_SIG(pair.get(), &end);
+    return {reinterpret_cast<const char *>(der.data()), std::max(size, 0)};
+}
+
+bool verifySha256(EVP_PKEY *key, const QByteArray &message, const QByteArray &signature)
+{
+    const DigestContext context(EVP_MD_CTX_new());
+    const bool isValid =
+        context && EVP_DigestVerifyInit(context.get(), nullptr, EVP_sha256(), nullptr, key) == 1 &&
+        EVP_DigestVerify(
+            context.get(), octetsOf(signature), size_t(signature.size()), octetsOf(message),
+            size_t(message.size())) == 1;
+    ERR_clear_error();
+    return isValid;
+}
+
+/// An RSA or P-256 public key, or null.
+ssl::Key parseWebKey(const QJsonObject &key, bool isRsa)
+{
+    const auto field = [&key](const char *name) {
+        return QByteArray::fromBase64(
+            key[name].toString().toLatin1(), QByteArray::Base64UrlEncoding);
+    };
+    const auto number = [](const char *name, QByteArray &bytes) {
+        if (QSysInfo::ByteOrder == QSysInfo::LittleEndian)
+            std::ranges::reverse(bytes);
+        return OSSL_PARAM_construct_BN(
+            name, reinterpret_cast<uchar *>(bytes.data()), size_t(bytes.size()));
+    };
+    QByteArray modulus = field("n");
+    QByteArray exponent = field("e");
+    QByteArray curve = "P-256";
+    QByteArray point = '\x04' + field("x") + field("y");
+    // Each type of key ignores the other's parameters.
+    std::array parameters{
+        number(OSSL_PKEY_PARAM_RSA_N, modulus), number(OSSL_PKEY_PARAM_RSA_E, exponent),
+        OSSL_PARAM_construct_utf8_string(OSSL_PKEY_PARAM_GROUP_NAME, curve.data(), 0),
+        OSSL_PARAM_construct_octet_string(
+            OSSL_PKEY_PARAM_PUB_KEY, point.data(), size_t(point.size())),
+        OSSL_PARAM_construct_end()};
+    const std::unique_ptr<EVP_PKEY_CTX, ssl::Deleter<EVP_PKEY_CTX_free>> context(
+        EVP_PKEY_CTX_new_from_name(nullptr, isRsa ? "RSA" : "EC", nullptr));
+    EVP_PKEY *parsed = nullptr;
+    const bool isRead =
+        context && EVP_PKEY_fromdata_init(context.get()) == 1 &&
+        EVP_PKEY_fromdata(context.get(), &parsed, EVP_PKEY_PUBLIC_KEY, parameters.data()) == 1;
+    ERR_clear_error();
+    ssl::Key owned(parsed);
+    return isRead ? std::move(owned) : nullptr;
+}
+
 } // namespace
 
 QByteArray deriveKey(const QByteArray &secret, const QByteArray &purpose)
@@ -94,24 +156,21 @@ Result<QByteArray> SigningKey::sign(const QByteArray &message) const
 
 bool SigningKey::verifies(const QByteArray &message, const QByteArray &signature) const
 {
-    const SignaturePair pair(ECDSA_SIG_new());
-    const DigestContext context(EVP_MD_CTX_new());
-    if (signature.size() != 2 * kScalarBytes || !pair || !context ||
-        ECDSA_SIG_set0(
-            pair.get(), BN_bin2bn(octetsOf(signature), kScalarBytes, nullptr),
-            BN_bin2bn(octetsOf(signature) + kScalarBytes, kScalarBytes, nullptr)) != 1)
+    return verifySha256(m_key.get(), message, derOfEs256(signature));
+}
+
+bool verifyWithWebKey(
+    const QJsonObject &key, const QString &algorithm, const QByteArray &message,
+    const QByteArray &signature)
+{
+    constexpr int kMinRsaBits = 2048;
+    const bool isRsa = key[u"kty"] == "RSA";
+    if (algorithm != QLatin1String(isRsa ? "RS256" : "ES256") ||
+        key[u"use"].toString("sig") != u"sig")
         return false;
-    DerSignature der{};
-    unsigned char *end = der.data();
-    const int size = i2d_ECDSA_SIG(pair.get(), &end);
-    const bool isValid =
-        size > 0 &&
-        EVP_DigestVerifyInit(context.get(), nullptr, EVP_sha256(), nullptr, m_key.get()) == 1 &&
-        EVP_DigestVerify(
-            context.get(), der.data(), size_t(size), octetsOf(message), size_t(message.size())) ==
-            1;
-    ERR_clear_error();
-    return isValid;
+    const ssl::Key parsed = parseWebKey(key, isRsa);
+    return parsed && (!isRsa || EVP_PKEY_get_bits(parsed.get()) >= kMinRsaBits) &&
+           verifySha256(parsed.get(), message, isRsa ? signature : derOfEs256(signature));
 }
 
 } // namespace qd::security

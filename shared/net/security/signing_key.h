@@ -31,4 +31,9 @@ private:
     QJsonObject m_publicKey;
 };
 
+/// Checks an RS256 or ES256 signature. False also if the JSON Web Key is not for that algorithm.
+bool verifyWithWebKey(
+    const QJsonObject &key, const QString &algorithm, const QByteArray &message,
+    const QByteArray &signature);
+
 } // namespace qd::security

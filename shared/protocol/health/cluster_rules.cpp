@@ -2,6 +2,7 @@
 #include "shared/protocol/health/cluster_rules.h"
 
 #include "shared/base/string_utils.h"
+#include "shared/protocol/api/methods/sso.h"
 #include "shared/protocol/health/alarms.h"
 #include "shared/protocol/model/pod_move.h"
 
@@ -215,7 +216,7 @@ private:
         // An expired console is merely no longer in use.
         const bool hasExpired = entry.state == u"expired";
         if (entry.state == u"revoked" || !entry.expiry.isValid() ||
-            (hasExpired && entry.kind != u"node") ||
+            (hasExpired && entry.kind != u"node") || entry.name.startsWith(sso::kIdentityPrefix) ||
             entry.expiry > m_facts.now.addDays(kExpiryWarningDays))
             return;
         add(hasExpired ? RuleId("certificate.expired") : RuleId("certificate.expiring"),

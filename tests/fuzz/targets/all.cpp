@@ -34,6 +34,7 @@ std::vector<Target> targets()
         kubeValuesTarget(),
         kubeYamlTarget(),
         kubeconfigTarget(),
+        idTokenTarget(),
         kvKeyspaceTarget(),
         logMessageTarget(),
         logSegmentTarget(),

@@ -69,7 +69,8 @@ QString parameterText(QLatin1String field, const QCborValue &value, const NodeNa
         return scalarText(value).section(u'?', 0, 0);
     if (field == u"nodeId" && !value.toString().isEmpty())
         return names(scalarText(value));
-    if (field != u"names" && field != u"settings" && field != u"ports" && field != u"volumes")
+    if (field != u"names" && field != u"namespaces" && field != u"settings" && field != u"ports" &&
+        field != u"volumes")
         return scalarText(value);
     const QCborArray list = value.toArray();
     QStringList items;
@@ -142,11 +143,14 @@ void describeRequest(
         addAll(kWorkloadTargetFields, kWorkloadDetailFields);
     else if (group == u"release" || group == u"channel" || group == u"group")
         addAll(kReleaseTargetFields, kUpdateDetailFields);
+    else if (group == u"sso")
+        addAll(
+            std::array{"group", "issuer"}, std::array{"role", "namespaces", "clientId", "hours"});
     else if (group == u"update" || group == u"cloudconfig")
         addAll(kNodeTargetFields, kUpdateDetailFields);
     else
         addAll(kTargetFields, kDetailFields);
-    if (isOperation && record.target.isEmpty())
+    if ((isOperation || group == u"sso") && record.target.isEmpty())
         record.target = group;
     // Not for container.run, whose command may be only the arguments of an entrypoint.
     if (record.action == u"container.exec")
@@ -181,6 +185,9 @@ void describeResult(AuditRecord &record, const Result<QCborMap> &reply)
     // These methods have more of their result in a successful reply.
     if (record.action == u"fleet.write") {
         describeStatus(record, int(reply->value(QLatin1String("status")).toInteger()));
+    } else if (record.action == u"sso.login") {
+        record.target = scalarText(reply->value(QLatin1String("name")));
+        describeRequest(record, *reply, {"role", "namespaces"}, {});
     } else if (record.action == u"cluster.pair") {
         record.details = "role=" + reply->value(QLatin1String("role")).toString();
     } else if (record.action == u"access.revoke") {

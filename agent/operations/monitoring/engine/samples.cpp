@@ -2,6 +2,7 @@
 #include "agent/operations/monitoring/engine/samples.h"
 
 #include "agent/kube/stats/engine/exposition.h"
+#include "shared/protocol/api/methods/sso.h"
 
 #include <QMetaEnum>
 
@@ -133,7 +134,8 @@ Samples samplesOf(const UpdateGroup &group)
 
 Samples samplesOf(const AccessEntry &certificate)
 {
-    if (!certificate.expiry.isValid() || certificate.state == u"revoked")
+    if (!certificate.expiry.isValid() || certificate.state == u"revoked" ||
+        certificate.name.startsWith(sso::kIdentityPrefix))
         return {};
     const Labels labels{
         {"kind", certificate.kind}, {"name", certificate.name}, {"id", certificate.id}};

@@ -5,6 +5,7 @@
 #include "shared/net/security/join_token.h"
 #include "shared/net/security/verify.h"
 #include "shared/os/text_file.h"
+#include "shared/protocol/api/methods/sso.h"
 
 #include <QHostInfo>
 
@@ -103,6 +104,8 @@ void pair(Invocation &run)
     if (!text)
         return run.fail(text.error());
     const QString invitation = QString::fromUtf8(*text).trimmed();
+    if (invitation.startsWith(sso::kLinkPrefix))
+        return run.wrongUsage("This is a sign-in link. Pass it to qdctl access login.");
     const QString address =
         values.has("address") ? values.text("address") : invitation.section(u'@', 1);
     const auto token = security::JoinToken::parse(invitation.section(u'@', 0, 0));

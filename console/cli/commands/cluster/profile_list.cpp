@@ -36,7 +36,9 @@ void list(Invocation &run)
     QJsonArray items;
     const QList<session::Profile> all = profiles.store().all();
     for (const session::Profile &profile : all) {
-        const QDateTime expires = QSslCertificate(profile.certificate).expiryDate();
+        const QDateTime expires = profile.usesSso()
+                                      ? profile.sessionEnd
+                                      : QSslCertificate(profile.certificate).expiryDate();
         const bool over = expires < QDateTime::currentDateTimeUtc();
         const QString keyStore = locationName(profiles.keys().location(profile.name));
         QJsonObject item = describe(profile, expires, keyStore);

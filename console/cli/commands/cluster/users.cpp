@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/client/users/users.h"
 
-#include "console/cli/core/invocation.h"
+#include "console/cli/commands/cluster/user_applet.h"
 #include "console/cli/core/table.h"
 #include "console/cli/core/task_progress.h"
 #include "shared/protocol/api/methods/invitations.h"
@@ -65,10 +65,12 @@ Task<> revokeUser(Invocation &run)
     co_return {};
 }
 
+} // namespace
+
 Applet userApplet(const QString &example, const char *summary, Task<> (*task)(Invocation &))
 {
     Applet applet;
-    applet.words = QStringList{"access", example.section(u' ', 0, 0)};
+    applet.words = ("access " + example).split(u' ').first(example.startsWith(u"sso ") ? 3 : 2);
     applet.summary = summary;
     applet.examples = QStringList{"qdctl access " + example};
     applet.run = [task](Invocation &run) {
@@ -79,8 +81,6 @@ Applet userApplet(const QString &example, const char *summary, Task<> (*task)(In
     };
     return applet;
 }
-
-} // namespace
 
 QD_COMMAND(121)
 QList<Applet> userApplets()

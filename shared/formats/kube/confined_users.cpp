@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "shared/formats/kube/confined_users.h"
+
+#include "shared/base/invalid.h"
+#include "shared/formats/kube/json.h"
+#include "shared/formats/kube/labels.h"
+
+namespace qd::kube::confined {
+
+Result<void> checkScope(const QString &role, const QStringList &namespaces)
+{
+    constexpr qsizetype kMaxNamespaces = 100;
+    if (role != u"viewer" && role != u"operator")
+        return invalid("With namespaces, the role is viewer or operator.");
+    for (const QString &ns : namespaces) {
+        if (!isDnsLabel(ns) || ns == kHome || ns.startsWith(u"kube-"))
+            return invalid(QStringLiteral("The namespace \"%1\" is invalid or reserved.").arg(ns));
+    }
+    return require(namespaces.size() <= kMaxNamespaces, "More than 100 namespaces");
+}
+
+Result<QJsonObject> preparedNamespace(QJsonObject stored, const QString &ns, const QString &role)
+{
+    const QString label = "pod-security.kubernetes.io/enforce";
+    const QString level = stringMapAt(stored, "metadata.labels").value(label);
+    const bool createsPods = role != u"viewer";
+    if (createsPods && level == u"privileged")
+        return invalid(ns + " allows privileged pods, so its users would be root on the nodes.");
+    if (stored.isEmpty())
+        stored = {{"apiVersion", "v1"}, {"kind", "Namespace"}};
+    else if (!createsPods || !level.isEmpty())
+        return QJsonObject();
+    setEntry(stored, "metadata.labels", label, "baseline");
+    setAt(stored, "metadata.name", ns);
+    return stored;
+}
+
+QJsonObject accountOf(
+    const QString &user, const QString &role, const QStringList &namespaces,
+    const QDateTime &expires, const QString &caId)
+{
+    const QJsonObject notes{
+        {"quarterdeck/role", role},
+        {"quarterdeck/namespaces", namespaces.join(u',')},
+        {"quarterdeck/expires", expires.toString(Qt::ISODate)},
+        {"quarterdeck/ca", caId}};
+    QJsonObject metadata{{"name", user}, {"namespace", kHome}, {"annotations", notes}};
+    setEntry(metadata, "labels", kUserLabel, user);
+    return {{"metadata", metadata}};
+}
+
+QJsonObject bindingOf(const QString &user, const QString &role, const QString &ns)
+{
+    const QJsonObject subject{{"kind", "ServiceAccount"}, {"namespace", kHome}, {"name", user}};
+    const QJsonObject rights{
+        {"kind", "ClusterRole"}, {"name", role == u"viewer" ? "view" : "edit"}};
+    QJsonObject metadata{{"name", "quarterdeck-user-" + user}, {"namespace", ns}};
+    setEntry(metadata, "labels", kUserLabel, user);
+    return {{"metadata", metadata}, {"roleRef", rights}, {"subjects", QJsonArray{subject}}};
+}
+
+} // namespace qd::kube::confined

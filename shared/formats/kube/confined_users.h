@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "shared/base/result.h"
+
+#include <QDateTime>
+#include <QJsonObject>
+
+/// The objects of a user who is confined to namespaces, by an invitation or by single sign-on.
+namespace qd::kube::confined {
+
+inline const QString kHome = "quarterdeck-users";
+inline const QString kUserLabel = "quarterdeck/user";
+
+Result<void> checkScope(const QString &role, const QStringList &namespaces);
+/// The namespace with a Pod Security level that keeps `role` from becoming root on the nodes.
+/// `stored` is empty for a missing namespace, and the result is empty if nothing has to change.
+Result<QJsonObject> preparedNamespace(QJsonObject stored, const QString &ns, const QString &role);
+/// The annotations are only for listings; the bindings and the token decide.
+QJsonObject accountOf(
+    const QString &user, const QString &role, const QStringList &namespaces,
+    const QDateTime &expires, const QString &caId);
+QJsonObject bindingOf(const QString &user, const QString &role, const QString &ns);
+
+} // namespace qd::kube::confined
