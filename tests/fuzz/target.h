@@ -35,6 +35,7 @@ Target releaseDeltaTarget();
 Target consoleTextTarget();
 Target omahaTarget();
 Target deployFormTarget();
+Target routeOptionsTarget();
 Target devicePluginTarget();
 Target monitoringTarget();
 Target backupValuesTarget();

@@ -132,8 +132,7 @@ void Controller::wake()
 
 QString Controller::revision() const
 {
-    return m_compiledIndex == m_stored.indexOf() ? digestOf(kFormat.encode(m_plan.table))
-                                                 : QString();
+    return m_compiledIndex == m_stored.indexOf() ? digestOf(encodeTable(m_plan.table)) : QString();
 }
 
 IngressSettings Controller::describe(const Settings &settings) const
@@ -295,7 +294,7 @@ Task<> Controller::publish(QList<Source> sources)
 /// conflicting write fails.
 QList<store::WriteRequest> Controller::tableWrites() const
 {
-    const QByteArray table = kFormat.encode(m_plan.table);
+    const QByteArray table = encodeTable(m_plan.table);
     QMap<QString, QByteArray> surplus = m_tables.all();
     QList<store::WriteRequest> writes;
     for (const QString &node : m_settings.nodes) {

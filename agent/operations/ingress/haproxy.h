@@ -25,6 +25,8 @@ public:
     bool exists() const;
     /// The fields of "show info". Fails if it is not running.
     Task<Info> info() const;
+    /// The counters of the backends, as CSV.
+    Task<QString> statistics() const { return command("show stat -1 2 -1"); }
     /// The program is installed, and no other one has these ports.
     Task<> checkNode(QList<int> ports, bool withIpv6) const;
     /// code::badInput if HAProxy rejects it.

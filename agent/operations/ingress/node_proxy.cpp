@@ -6,6 +6,7 @@
 #include "agent/kube/core/cluster_switches.h"
 #include "agent/kube/core/node_view.h"
 #include "agent/kube/core/service_ports.h"
+#include "agent/operations/ingress/engine/traffic.h"
 #include "shared/base/build_version.h"
 #include "shared/base/invalid.h"
 #include "shared/protocol/health/problems.h"
@@ -54,6 +55,15 @@ NodeProxy::NodeProxy(const operations::Context &context)
     rpc::serve(context.agent.methods, api::kNodeIngressCheck, [this](const auto &call) {
         check(call->ports).spawn(this, call);
     });
+    rpc::serveTask(
+        context.agent.methods, api::kNodeIngressTraffic, this, &NodeProxy::traffic, this);
+}
+
+Task<api::IngressTraffic> NodeProxy::traffic()
+{
+    QD_CO_TRY_ASSIGN(dump, co_await m_haproxy.statistics());
+    QD_CO_TRY_ASSIGN(desired, m_desired ? Result<Desired>(*m_desired) : readDesired());
+    co_return api::IngressTraffic{parseTraffic(*dump, desired->configuration)};
 }
 
 Task<api::IngressSupport> NodeProxy::check(QList<int> ports) const
@@ -143,7 +153,7 @@ bool NodeProxy::servesIpv6() const
 Result<NodeProxy::Desired> NodeProxy::readDesired()
 {
     const QByteArray stored = value("table");
-    QD_TRY_ASSIGN(table, kFormat.decode<Table>(stored));
+    QD_TRY_ASSIGN(table, decodeTable(stored));
     Pems pems;
     for (const QString &digest : table->certificates) {
         const QByteArray pem = value(digest);

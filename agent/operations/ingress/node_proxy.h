@@ -16,6 +16,7 @@ public:
     explicit NodeProxy(const operations::Context &context);
 
     Task<api::IngressSupport> check(QList<int> ports) const;
+    Task<api::IngressTraffic> traffic();
     Task<control::Gathered<IngressNode>> gather() { return m_rows.gather(); }
 
     QList<HealthProblem> problems() const override;

@@ -5,6 +5,7 @@
 #include "agent/cluster/control/peers.h"
 #include "agent/operations/ingress/class_check.h"
 #include "agent/operations/ingress/controller.h"
+#include "agent/operations/ingress/engine/traffic.h"
 #include "agent/operations/ingress/forwards.h"
 #include "agent/operations/ingress/node_proxy.h"
 #include "agent/store/client/operations.h"
@@ -40,6 +41,7 @@ private:
     Task<> disable();
     Task<> forward(api::IngressForward request);
     Task<api::IngressStatus> status();
+    Task<api::IngressTraffic> traffic();
     Task<> checkChallenges(QStringList hosts);
 
     operations::Context m_context;
@@ -63,6 +65,7 @@ VoterService::VoterService(const operations::Context &context)
     rpc::serveTask(methods, api::kIngressEnable, this, &VoterService::enable, this);
     rpc::serveTask(methods, api::kIngressDisable, this, &VoterService::disable, this);
     rpc::serveTask(methods, api::kIngressStatus, this, &VoterService::status, this);
+    rpc::serveTask(methods, api::kIngressTraffic, this, &VoterService::traffic, this);
     rpc::serveTask(methods, api::kIngressForward, this, &VoterService::forward, this);
     rpc::serve(methods, api::kIngressUnforward, [this](const auto &call) {
         removeForward(m_context.kubernetes, call.request()).spawn(this, call);
@@ -229,6 +232,31 @@ Task<api::IngressStatus> VoterService::status()
         result.warnings << "Routes are rejected, because these namespaces have too many: " +
                                full.join(", ");
     co_return result;
+}
+
+Task<api::IngressTraffic> VoterService::traffic()
+{
+    QD_CO_TRY_ASSIGN(settings, m_controller.storedSettings().get());
+    const QStringList nodes = m_controller.describe(*settings).nodes;
+    std::vector<Task<api::IngressTraffic>> calls;
+    calls.reserve(size_t(nodes.size()));
+    for (const QString &node : nodes)
+        calls.push_back(
+            node == m_nodes.self()
+                ? m_proxy.traffic()
+                : control::callPeer(
+                      m_nodes, node, api::kNodeIngressTraffic, {}, kNodeCheckDeadlineMs));
+    auto all = runAll(std::move(calls));
+    QD_CO_TRY_ASSIGN(replies, co_await all);
+    api::IngressTraffic total;
+    for (qsizetype i = 0; i < nodes.size(); ++i) {
+        if (const auto &reply = replies->at(i))
+            total.items += reply->items;
+        else
+            total.warnings << m_nodes.nameOf(nodes[i]) + " is not counted: " + reply.error().text();
+    }
+    total.items = sumTraffic(total.items);
+    co_return total;
 }
 
 /// A broken node does not hold up a renewal, but one that is still loading does.

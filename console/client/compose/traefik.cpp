@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "shared/formats/routes/traefik.h"
 #include "console/client/compose/workload.h"
+#include "shared/base/invalid.h"
 #include "shared/base/string_utils.h"
 #include "shared/formats/kube/labels.h"
 
@@ -9,6 +11,7 @@ namespace qd::compose {
 namespace {
 
 constexpr qsizetype kMaxRuleLength = 4096;
+constexpr int kMaxMiddlewares = 32; ///< of a router, with those in chains
 
 /// The labels traefik.http.KIND.NAME.OPTION of one name, by option in lower case.
 struct Section {
@@ -29,6 +32,7 @@ struct Router {
     QString backend = {};
     QString scheme = {};
     int port = 0;
+    routes::Declaration options = {};
     QString obstacle = {}; ///< why it cannot become a route
 };
 
@@ -107,34 +111,48 @@ void readBackend(Context &context, Router &router, const Value &model, const Sec
         router.obstacle = "it needs the label traefik.http.services.NAME.loadbalancer.server.port";
 }
 
+QStringList namesIn(const QString &list)
+{
+    return list.toLower().remove(u' ').remove("@docker").split(u',', Qt::SkipEmptyParts);
+}
+
+Result<void> readMiddlewares(Router &router, const Sections &middlewares)
+{
+    QStringList pending = namesIn(router.labels.options.value("middlewares"));
+    for (int count = 0; !pending.isEmpty(); ++count) {
+        QD_TRY(require(count < kMaxMiddlewares, "it has more than 32 middlewares"));
+        const QString name = pending.takeFirst();
+        Variables settings = middlewares.value(name).options;
+        QD_TRY(require(!settings.isEmpty(), "the project's labels lack its middleware " + name));
+        pending = namesIn(settings.take("chain.middlewares")) + pending;
+        settings.remove("redirectscheme.permanent");
+        if (settings == Variables{{"redirectscheme.scheme", "https"}})
+            router.onlyRedirects = !router.hasTls;
+        else if (const auto added = routes::addMiddleware(router.options, settings); !added)
+            return fail(added.error().during("its middleware " + name));
+    }
+    QD_TRY(routes::parseOptions(router.options));
+    return {};
+}
+
 /// Any option that the ingress lacks may restrict access.
 void readOptions(Router &router, const Sections &middlewares)
 {
     const Variables &options = router.labels.options;
-    const auto listed = [&](const char *key) {
-        return options.value(key).toLower().remove(u' ').remove("@docker").split(
-            u',', Qt::SkipEmptyParts);
-    };
     for (const QString &option : options.keys()) {
         if (matchesWhole(option, R"(tls(\.certresolver|\.domains\[.*)?)"))
             router.hasTls |= options[option].toLower() != u"false";
         else if (!matchesWhole(option, "rule|service|entrypoints|middlewares"))
             router.obstacle = "its option \"" + option + "\" is not supported";
     }
-    for (const QString &name : listed("entrypoints")) {
+    for (const QString &name : namesIn(options.value("entrypoints"))) {
         if (matchesWhole(name, "web-?secure|https"))
             router.hasTls = true;
         else if (!matchesWhole(name, "web|http"))
             router.obstacle = "its entry point " + name + " may not be public";
     }
-    for (const QString &name : listed("middlewares")) {
-        Variables middleware = middlewares.value(name).options;
-        middleware.remove("redirectscheme.permanent");
-        if (middleware == Variables{{"redirectscheme.scheme", "https"}})
-            router.onlyRedirects = !router.hasTls;
-        else
-            router.obstacle = "the ingress lacks its middleware " + name;
-    }
+    if (const auto read = readMiddlewares(router, middlewares); !read)
+        router.obstacle = read.error().text();
 }
 
 void addRoute(Workload &w, const Router &router)
@@ -144,6 +162,8 @@ void addRoute(Workload &w, const Router &router)
         {"selector", w.labels()}, {"ports", QJsonArray{QJsonObject{{"port", router.port}}}}};
     w.addObject("Service", name, {{"spec", spec}});
     QJsonObject path{{"path", router.path}, {"pathType", router.isExact ? "Exact" : "Prefix"}};
+    if (!router.isExact && routes::isRestricted(router.options)) // covers /admin.php too
+        path["pathType"] = "ImplementationSpecific";
     kube::setAt(path, "backend.service.name", name);
     kube::setAt(path, "backend.service.port.number", router.port);
     QJsonObject ingress;
@@ -158,6 +178,17 @@ void addRoute(Workload &w, const Router &router)
     if (!router.scheme.isEmpty())
         kube::setEntry(
             ingress, "metadata.annotations", "quarterdeck/backend-protocol", router.scheme);
+    routes::Declaration options = router.options;
+    if (const QByteArray users = routes::moveUsersToSecret(options, name + "-users");
+        !users.isEmpty())
+        w.addObject(
+            "Secret", name + "-users",
+            {{"data", QJsonObject{{routes::kUsersKey, QString(users.toBase64())}}}});
+    for (const auto &[option, value] : options.asKeyValueRange()) {
+        if (w.context.spend(router.labels.at, value.size()))
+            kube::setEntry(
+                ingress, "metadata.annotations", routes::kAnnotationPrefix + option, value);
+    }
     w.addObject("Ingress", name, ingress);
 }
 
@@ -181,6 +212,10 @@ void convertRoutes(Context &context, Survey &survey, const Value &model)
                 refused[host] = router.name;
         }
     }
+    // Of two routers with one rule, the first is served.
+    std::stable_partition(routers.begin(), routers.end(), [](const Router &router) {
+        return routes::isRestricted(router.options);
+    });
     // The ingress redirects HTTP for a host with TLS, so a second router for that adds nothing.
     std::stable_partition(routers.begin(), routers.end(), std::mem_fn(&Router::hasTls));
     Variables served; // the backend by host and path

@@ -6,37 +6,13 @@
 #include "console/client/definition/workloads.h"
 #include "shared/base/invalid.h"
 #include "shared/formats/kube/labels.h"
+#include "shared/formats/routes/options.h"
 
 namespace qd::definition {
 
 using namespace kube;
 
 namespace {
-
-/// Each becomes the Ingress's annotation quarterdeck/NAME.
-constexpr struct {
-    const char *name;
-    const char *pattern;
-    const char *expected;
-} kDomainOptions[] = {
-    {"backend-protocol", "https?|h2c?|grpcs?", "http, https, h2c, h2, grpc or grpcs"},
-    {"issuer", "cluster|none", "cluster or none"},
-    {"redirect", "https?://[!-~]{1,1016}", "an http or https URL"},
-    {"ssl-redirect", "true|false", "true or false"},
-    {"timeout", "[1-9][0-9]{0,6}[smhd]?", "seconds, or a time such as 2h"}};
-
-Result<void> checkDomainOption(const QString &name, const QString &value)
-{
-    QStringList known;
-    for (const auto &option : kDomainOptions) {
-        if (name == option.name)
-            return require(
-                matchesWhole(value, option.pattern),
-                "Invalid " + name + " \"" + value + "\"; expected " + option.expected);
-        known += option.name;
-    }
-    return invalid("Unknown option \"" + name + "\". Available: " + known.join(", "));
-}
 
 struct Backend {
     QString service;
@@ -100,13 +76,21 @@ Result<Objects> routeObjects(const Definition &definition, const Domain &domain)
     const Map tls{{"hosts", QJsonArray{domain.host}}, {"secretName", name}};
     Map ingress =
         objectOf("Ingress", name, {{"rules", QJsonArray{rule}}, {"tls", QJsonArray{tls}}});
-    for (const auto &[option, value] : domain.options.asKeyValueRange()) {
-        QD_TRY(checkDomainOption(option, value));
-        setEntry(ingress, "metadata.annotations", "quarterdeck/" + option, value);
-    }
+    QD_TRY_ASSIGN(parsed, routes::parseOptions(domain.options));
+    QD_TRY(require(
+        parsed->secret.isEmpty() || parsed->users.isEmpty(),
+        "Use either a password or auth-secret"));
+    Objects objects;
+    routes::Declaration options = domain.options;
+    if (const QByteArray users = routes::moveUsersToSecret(options, name + "-users");
+        !users.isEmpty())
+        objects +=
+            objectOf("Secret", name + "-users", {{routes::kUsersKey, QString(users.toBase64())}});
+    for (const auto &[option, value] : options.asKeyValueRange())
+        setEntry(ingress, "metadata.annotations", routes::kAnnotationPrefix + option, value);
     const QJsonArray ports{Map{{"port", backend->port}}};
-    return Objects{
-        objectOf("Service", name, {{"selector", backend->selector}, {"ports", ports}}), ingress};
+    return objects << objectOf("Service", name, {{"selector", backend->selector}, {"ports", ports}})
+                   << ingress;
 }
 
 /// Returns warnings.
@@ -132,14 +116,26 @@ QStringList leavePortsToIngress(Objects &objects)
     return warnings;
 }
 
+/// A line for each item of a list, and NAME:VALUE for each entry of a mapping.
+QString optionText(const QJsonValue &value)
+{
+    QStringList lines;
+    for (const auto &item : value.toArray())
+        lines += optionText(item);
+    for (const QString &name : value.toObject().keys())
+        lines += name + u':' + optionText(value[name]);
+    return lines.isEmpty() ? value.toVariant().toString() : lines.join(u'\n');
+}
+
 /// `entry` is a host, or a mapping with host, port and options.
 Result<Domain> declaredDomain(const QString &service, const QJsonValue &entry)
 {
     const QJsonObject fields = entry.toObject({{"host", entry}});
     Domain domain{.service = service};
     for (auto each = fields.begin(); each != fields.end(); ++each) {
-        QD_TRY(require(!each->isArray() && !each->isObject(), each.key() + " takes one value"));
-        domain.options[each.key()] = each->toVariant().toString();
+        const bool isOne = !each->isArray() && !each->isObject();
+        QD_TRY(require(isOne || routes::isList(each.key()), each.key() + " takes one value"));
+        domain.options[each.key()] = optionText(*each);
     }
     domain.host = domain.options.take("host").toLower();
     QD_TRY(require(!domain.host.isEmpty(), "An entry has no host"));

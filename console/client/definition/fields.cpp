@@ -12,6 +12,7 @@
 #include "shared/base/string_utils.h"
 #include "shared/formats/kube/status.h"
 #include "shared/formats/kube/yaml.h"
+#include "shared/formats/routes/options.h"
 #include "shared/os/text_file.h"
 
 #include <QFileInfo>
@@ -83,6 +84,19 @@ void showStoredSource(QJsonObject &fields, const Definition &definition)
     }
 }
 
+QJsonArray optionRows(const QList<Domain> &domains)
+{
+    QJsonArray rows;
+    for (const Domain &domain : domains) {
+        const QString host = domains.size() > 1 ? domain.host : QString();
+        for (const auto &[name, value] : domain.options.asKeyValueRange()) {
+            for (const QString &line : value.split(u'\n', Qt::SkipEmptyParts))
+                rows += QJsonObject{{"domain", host}, {"option", name}, {"value", line}};
+        }
+    }
+    return rows;
+}
+
 Task<QJsonObject> chartFields(kubeclient::Client client, deploy::Application app)
 {
     QD_CO_TRY_ASSIGN(history, co_await deploy::revisions(client, app));
@@ -148,6 +162,7 @@ Task<Draft> composeDraft(kubeclient::Client client, DialogInput dialog)
         "Under another name, it would lack its uploaded files; choose the project's file"));
     const Coverage coverage = isShown ? Coverage::Everything : Coverage::Additions;
     takeSettings(draft->definition.settings, dialog.fields, coverage);
+    QD_CO_TRY(takeDomainOptions(draft->definition.settings, dialog.fields, coverage));
     QD_CO_TRY(takeTypedVariables(draft->definition.settings, dialog.fields, coverage));
     draft->keepsInactive =
         !isShown || input->options.profiles == draft->stored.source.compose.profiles;
@@ -187,6 +202,8 @@ QJsonObject fieldsOf(const Definition &definition)
     for (const Domain &domain : std::as_const(domains))
         rows += QJsonObject{{"domain", domain.host}, {"service", domain.service}};
     fields["domains"] = rows;
+    if (const QJsonArray options = optionRows(definition.settings.domains); !options.isEmpty())
+        fields["options"] = options;
     return fields;
 }
 
@@ -253,7 +270,7 @@ void takeSettings(Settings &settings, const QJsonObject &fields, Coverage covera
         for (const Domain &old : std::as_const(settings.domains)) {
             const auto same = std::ranges::find(domains, old.host, &Domain::host);
             if (same != domains.end())
-                same->options = old.options; // they have no field
+                same->options = old.options; // see takeDomainOptions()
             else if (!replaces)
                 domains += old;
         }
@@ -266,6 +283,29 @@ void takeSettings(Settings &settings, const QJsonObject &fields, Coverage covera
                 settings.logins += old;
         }
     }
+}
+
+Result<void> takeDomainOptions(Settings &settings, const QJsonObject &fields, Coverage coverage)
+{
+    QMap<QString, routes::Declaration> given; // by host
+    for (const QJsonObject &row : objectsAt(fields, "options")) {
+        const QString host = stringAt(row, "domain").trimmed().toLower();
+        const QString name = stringAt(row, "option");
+        bool isUsed = false;
+        for (const Domain &domain : std::as_const(settings.domains)) {
+            if (!host.isEmpty() && host != domain.host)
+                continue;
+            routes::declare(given[domain.host], name, stringAt(row, "value").trimmed());
+            isUsed = true;
+        }
+        QD_TRY(require(isUsed, "Add the domain of the option " + name + ", or remove the option"));
+    }
+    for (Domain &domain : settings.domains) {
+        if (coverage == Coverage::Everything && fields.contains(u"options"))
+            domain.options.clear();
+        domain.options.insert(given.value(domain.host));
+    }
+    return {};
 }
 
 Result<void> takeTypedVariables(Settings &settings, const QJsonObject &fields, Coverage coverage)
@@ -321,9 +361,9 @@ Task<Draft> draftOf(kubeclient::Client client, DialogInput input)
         co_await open(client, stringAt(input.fields, "namespace"), stringAt(input.fields, "name"));
     QD_CO_TRY(draft);
     const bool isShown = draft->definition.key() == input.shownKey;
-    takeSettings(
-        draft->definition.settings, input.fields,
-        isShown ? Coverage::Everything : Coverage::Additions);
+    const Coverage coverage = isShown ? Coverage::Everything : Coverage::Additions;
+    takeSettings(draft->definition.settings, input.fields, coverage);
+    QD_CO_TRY(takeDomainOptions(draft->definition.settings, input.fields, coverage));
     if (input.kind == u"form")
         co_return co_await withForm(client, *draft, input.fields);
     QD_CO_TRY(takeManifests(draft->definition, input.fields));

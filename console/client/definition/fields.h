@@ -20,6 +20,8 @@ Result<ComposeInput> composeInputOf(const QJsonObject &fields);
 enum class Coverage { Additions, Everything };
 /// Sets the domains and logins.
 void takeSettings(Settings &settings, const QJsonObject &fields, Coverage coverage);
+/// Sets the rows of `options`: {domain, option, value}. One without a domain applies to all.
+Result<void> takeDomainOptions(Settings &settings, const QJsonObject &fields, Coverage coverage);
 /// Sets the values for ${NAME}. An unchanged one keeps its setter, and an empty one is unset.
 Result<void> takeTypedVariables(Settings &settings, const QJsonObject &fields, Coverage coverage);
 

@@ -7,6 +7,7 @@
 #include "console/client/deploy/logins.h"
 #include "shared/base/invalid.h"
 #include "shared/formats/kube/isolation.h"
+#include "shared/formats/routes/options.h"
 
 namespace qd::definition {
 
@@ -75,13 +76,29 @@ QString whySuperseded(const Override &change, const Definition &now, const Defin
                : "";
 }
 
+Domain declaredIn(const Source &source, const QString &host)
+{
+    const auto found = std::ranges::find(source.domains, host, &Domain::host);
+    return found == source.domains.end() ? Domain() : *found;
+}
+
+/// A changed domain of the source keeps the restrictions that were set outside it, unless it has
+/// changed those. Otherwise, a new timeout would open the site. Empty if there are none.
+std::optional<Domain> withRestrictions(const Domain &set, const Source &now, const Source &before)
+{
+    const Domain declared = declaredIn(now, set.host);
+    const StringMap earlier = declaredIn(before, set.host).options;
+    Domain kept = declared;
+    for (const auto &[name, value] : set.options.asKeyValueRange()) {
+        if (routes::isRestriction(name) && declared.options.value(name) == earlier.value(name))
+            kept.options.insert(name, value);
+    }
+    return declared.host.isEmpty() || kept == declared ? std::nullopt : std::optional(kept);
+}
+
 QString whySuperseded(const Domain &domain, const Definition &now, const Definition &before)
 {
-    const auto declaredIn = [&domain](const Source &source) {
-        const auto found = std::ranges::find(source.domains, domain.host, &Domain::host);
-        return found == source.domains.end() ? Domain() : *found;
-    };
-    if (declaredIn(now.source) != declaredIn(before.source))
+    if (declaredIn(now.source, domain.host) != declaredIn(before.source, domain.host))
         return "the source changes that domain";
     const QString ingress = "Ingress/" + before.routes.value(domain.host);
     if (std::ranges::count(now.objects, ingress, deploy::nameOf) > 0)
@@ -197,7 +214,7 @@ QList<SettingRow> rowsOf(const Settings &settings)
     for (const Domain &each : settings.domains) {
         QStringList words{each.service};
         for (const auto &[name, value] : each.options.asKeyValueRange())
-            words += name + u'=' + value;
+            words += name + u'=' + (routes::isConfidential(name) ? "(set)" : value.simplified());
         rows["domain." + each.host] = words.join(u' ').trimmed();
     }
     for (const Login &each : settings.logins)
@@ -241,10 +258,15 @@ QStringList reconcile(Definition &definition, const Definition &before)
         return before.settings.overrides.contains(each) &&
                drops(each.id(), whySuperseded(each, definition, before));
     });
-    settings.domains.removeIf([&](const Domain &each) {
-        return before.settings.domains.contains(each) &&
-               drops("domain." + each.host, whySuperseded(each, definition, before));
-    });
+    for (const Domain &each : std::exchange(settings.domains, {})) {
+        if (!before.settings.domains.contains(each) ||
+            !drops("domain." + each.host, whySuperseded(each, definition, before))) {
+            settings.domains += each;
+        } else if (const auto kept = withRestrictions(each, definition.source, before.source)) {
+            settings.domains += *kept;
+            warnings.last() += ". Its restrictions stay";
+        }
+    }
     const QString secret = "Secret/" + deploy::loginSecretName({definition.ns, definition.name});
     if (std::ranges::count(definition.objects, secret, deploy::nameOf) > 0) {
         for (const Login &each : std::exchange(settings.logins, {}))

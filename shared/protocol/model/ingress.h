@@ -77,6 +77,7 @@ struct IngressRoute {
     Q_PROPERTY(QString tlsSecret MEMBER tlsSecret)
     Q_PROPERTY(State state MEMBER state)
     Q_PROPERTY(QString message MEMBER message)
+    Q_PROPERTY(QStringList restrictions MEMBER restrictions)
 
 public:
     /// Degraded: it is served, but not as written, or it has no endpoint.
@@ -92,7 +93,8 @@ public:
     qint32 endpoints = 0; ///< that are ready
     QString tlsSecret;    ///< "NAMESPACE/NAME"; empty: only HTTP
     State state = State::Rejected;
-    QString message; ///< the reason, unless the state is Active
+    QString message;               ///< the reason, unless the state is Active
+    QStringList restrictions = {}; ///< such as "password"; empty: everyone may use it
 
     bool operator==(const IngressRoute &) const = default;
 };

@@ -326,11 +326,11 @@ class Ingress(IngressCase):
         self.ingress("chart", site("chart.test"), ingressClassName="nginx", tls=[{"secretName": "pending"}])
         self.ingress("solver", rule("chart.test", (token, "Exact", "two")), annotations={
             "kubernetes.io/ingress.class": "nginx", nginx + "whitelist-source-range": "0.0.0.0/0,::/0"})
-        self.ingress("office", site("office.test"), annotations={nginx + "whitelist-source-range": "10.0.0.0/8,::/0"})
+        self.ingress("office", site("office.test"), annotations={nginx + "whitelist-source-range": "203.0.113.0/24,::/0"})
         self.ingress("plain", site("plain.test"), tls=[{"secretName": "pending"}],
                      annotations={nginx + "ssl-redirect": "False", nginx + "proxy-read-timeout": "31536000"})
         self.reaches("one", "plain.test")
-        self.assertEqual([self.fetch(host, token).code for host in ("chart.test", "office.test")], [404, 503])
+        self.assertEqual([self.fetch(host, token).code for host in ("chart.test", "office.test")], [404, 403])
         self.refuses("Invalid class", "ingress", "enable", "--class", "No Name")
         self.assertIn("Adopted classes: nginx", self.cluster.ctl("ingress", "enable", "--class", "nginx").stdout)
         self.reaches("two", "chart.test", token, node=2)

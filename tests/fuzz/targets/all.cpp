@@ -18,6 +18,7 @@ std::vector<Target> targets()
         fileTreeTarget(),
         containerRequestTarget(),
         deployFormTarget(),
+        routeOptionsTarget(),
         devicePluginTarget(),
         dockerApiTarget(),
         etcdV3Target(),

@@ -2,6 +2,7 @@
 #include "agent/operations/ingress/engine/configuration.h"
 
 #include "agent/operations/ingress/engine/plan.h"
+#include "agent/operations/ingress/engine/rules.h"
 #include "shared/base/relay_address.h"
 
 namespace qd::ingress {
@@ -88,6 +89,7 @@ frontend public
 frontend relayed
   bind unix@jail/relay.sock user haproxy mode 600
 @ROUTING@
+  http-request set-var(txn.backend) req.fhdr(x-forwarded-route)
 .if feature(LUA)
   http-request lua.hold
   http-request deny deny_status 503 unless { var(txn.released) -m found }
@@ -119,22 +121,13 @@ constexpr const char *kRouting = R"(
   acl solver var(txn.key),concat(/),map_str(@SOLVERS@) -m found
   http-request set-var(txn.backend) var(txn.host),map_str(@CHALLENGES@) if token !solver)";
 
-using Entries = QMap<QString, QString>;
-
-QString addFile(Configuration &configuration, const QString &content)
-{
-    const QByteArray bytes = content.toLatin1();
-    return configuration.files.insert(digestOf(bytes) + ".data", bytes).key();
-}
-
-/// In descending order, so that a prefix precedes the shorter ones.
-QString addMap(Configuration &configuration, const Entries &entries)
-{
-    QStringList lines;
-    for (const auto &[key, value] : entries.asKeyValueRange())
-        lines.prepend(key + u' ' + value + u'\n');
-    return addFile(configuration, lines.join(QString()));
-}
+/// Each check arrives on a new connection, and is a GET, which can be repeated.
+constexpr const char *kVerifierSection = R"(
+backend %1
+  timeout server 10s
+  http-reuse always
+  retry-on conn-failure empty-response
+)";
 
 /// Each certificate is limited to its host, whatever other names it has.
 QString addCertificates(
@@ -199,17 +192,21 @@ QString clientRules(Configuration &configuration, const std::optional<TrustedPro
     return lines.join("\n  ");
 }
 
-QString backendName(Route route)
+/// Routes to one Service share a backend, and so its connections, unless they have rules. The name
+/// outlasts a change of options, because held requests carry it.
+QString backendName(const Route &route, Backend backend, bool hasRules)
 {
-    route.backend.addresses.clear();
-    if (!route.backend.service.isEmpty())
-        return digestOf(kFormat.encode(route.backend));
-    route.backend.port.clear();
-    return digestOf(kFormat.encode(route));
+    backend.addresses.clear();
+    if (backend.service.isEmpty())
+        backend.port.clear();
+    else if (!hasRules)
+        return digestOf(kFormat.encode(backend));
+    return digestOf(kFormat.encode(Route{route.host, route.path, route.exact, backend}));
 }
 
 QString backendSection(
-    Configuration &configuration, const QString &name, const Backend &backend, int httpsPort)
+    Configuration &configuration, const QString &name, const Backend &backend, int httpsPort,
+    const QStringList &rules)
 {
     const int seconds = backend.longTimeoutSeconds.value_or(backend.timeoutSeconds);
     QStringList lines{
@@ -218,10 +215,13 @@ QString backendSection(
         "http-request disable-l7-retry unless { method GET HEAD OPTIONS }"};
     if (seconds > kTunnelTimeoutSeconds)
         lines << QStringLiteral("timeout tunnel %1s").arg(seconds);
+    if (!rules.isEmpty())
+        lines << "http-request allow if { req.fhdr(x-forwarded-route) -m found }";
     if (backend.httpsOnly)
         lines << "http-request redirect code 308 location https://%[var(txn.host)]" +
                      (httpsPort == 443 ? QString() : u':' + QString::number(httpsPort)) +
                      "%[pathq] unless { req.hdr(x-forwarded-proto) -m str https }";
+    lines += rules;
     if (!backend.redirect.isEmpty()) {
         const bool keepsPath = backend.redirect.count(u'/') == 2;
         lines << "http-request redirect code 308 location %[str(url),map_str(" +
@@ -270,6 +270,28 @@ QString detourServers(
     return lines;
 }
 
+/// Returns the lines of its detours.
+QString addPool(
+    Configuration &configuration, const QString &name, const QString &host, const Backend &backend,
+    const kube::State &state, const NodeNetwork &network)
+{
+    Configuration::Pool &pool = configuration.pools[name];
+    pool.options = serverOptions(backend);
+    const kube::Key service{kube::Kind::Service, backend.ns, backend.service};
+    QString lines;
+    for (const QString &server : serversOf(backend, state).value_or(QStringList())) {
+        const auto detour = network.detours.gateways.find({service, server});
+        if (detour == network.detours.gateways.end())
+            (network.lostServers.contains(server) ? pool.lost : pool.servers) << server;
+        else if (detour->second)
+            lines += detourServers(
+                configuration, server, pool.options, *detour->second, network.lostServers);
+        else
+            configuration.unreachable.insert(host, detour->second.error().text());
+    }
+    return lines;
+}
+
 /// A backend's servers in a running HAProxy.
 struct RunningPool {
     struct Server {
@@ -304,6 +326,21 @@ QMap<QString, RunningPool> parseServers(const QString &dump)
 
 } // namespace
 
+QString addFile(Configuration &configuration, const QString &content)
+{
+    const QByteArray bytes = content.toLatin1();
+    return configuration.files.insert(digestOf(bytes) + ".data", bytes).key();
+}
+
+/// In descending order, so that a prefix precedes the shorter ones.
+QString addMap(Configuration &configuration, const Entries &entries)
+{
+    QStringList lines;
+    for (const auto &[key, value] : entries.asKeyValueRange())
+        lines.prepend(key + u' ' + value + u'\n');
+    return addFile(configuration, lines.join(QString()));
+}
+
 Result<Configuration> render(
     const Table &table, const QMap<QString, QByteArray> &pems, const kube::State &state,
     const QString &bindIp, const Holds &holds, const NodeNetwork &network)
@@ -311,28 +348,29 @@ Result<Configuration> render(
     QD_TRY(checkTable(table));
     Configuration result;
     Entries hosts, exact, prefixes, challenges, solvers, sections, holdServers;
+    Rules rules(result, table);
     for (const Route &route : table.routes) {
-        const QString name = backendName(route);
+        QString verifier;
+        if (route.verifier) {
+            verifier = "verifier-" + backendName(route, *route.verifier, false);
+            if (!sections.contains(verifier))
+                sections[verifier] =
+                    QString(kVerifierSection).arg(verifier) +
+                    addPool(result, verifier, route.host, *route.verifier, state, network);
+        }
+        const QStringList lines = rules.of(route, verifier);
+        const QString name = backendName(route, route.backend, !lines.isEmpty());
+        result.pools[name].routes << route.host + route.path;
         hosts.insert(route.host, route.host);
         (route.exact ? exact : prefixes).insert(route.host + u'|' + route.path, name);
         if (isChallengeRoute(route))
             solvers.insert(route.host + u'|' + route.path + (route.exact ? "/" : ""), name);
         if (sections.contains(name))
             continue;
-        sections.insert(name, backendSection(result, name, route.backend, table.httpsPort));
+        sections[name] = backendSection(result, name, route.backend, table.httpsPort, lines);
+        sections[name] += addPool(result, name, route.host, route.backend, state, network);
         Configuration::Pool &pool = result.pools[name];
-        pool = {{}, serverOptions(route.backend), holds.includes(route.backend)};
-        for (const QString &server : serversOf(route.backend, state).value_or(QStringList())) {
-            const kube::Key service{kube::Kind::Service, route.backend.ns, route.backend.service};
-            const auto detour = network.detours.gateways.find({service, server});
-            if (detour == network.detours.gateways.end())
-                (network.lostServers.contains(server) ? pool.lost : pool.servers) << server;
-            else if (detour->second)
-                sections[name] += detourServers(
-                    result, server, pool.options, *detour->second, network.lostServers);
-            else
-                result.unreachable.insert(route.host, detour->second.error().text());
-        }
+        pool.holds = holds.includes(route.backend);
         if (!route.backend.service.isEmpty())
             holdServers.insert(name, holdServerOf(pool));
     }
@@ -356,9 +394,10 @@ Result<Configuration> render(
         .replace("@SCRIPT@", addFile(result, holdScript()))
         .replace("@PAGE@", addFile(result, maintenancePage()))
         .replace("@THUMBPRINT@", table.thumbprint);
+    rules.complete(text);
     result.id = QStringLiteral("%1 %2 ").arg(table.httpPort).arg(table.httpsPort) +
                 digestOf((text + sections.values().join(QString())).toLatin1());
-    text.replace("@ID@", result.id);
+    text.replace("description @ID@", "description " + result.id);
     for (const auto &[name, pool] : result.pools.asKeyValueRange()) {
         text += sections.value(name) + holdServers.value(name);
         for (const QString &server : std::as_const(pool.servers))

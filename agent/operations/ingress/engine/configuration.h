@@ -12,8 +12,9 @@ struct Configuration {
     struct Pool {
         QStringList servers; ///< each is named after its address
         QString options;
-        bool holds = false;    ///< see holding.h
-        QStringList lost = {}; ///< left out of `servers`; see lost_servers.h
+        bool holds = false;      ///< see holding.h
+        QStringList lost = {};   ///< left out of `servers`; see lost_servers.h
+        QStringList routes = {}; ///< each as its host and path
     };
 
     /// The ports, and a digest of all but the servers. HAProxy reports it as its description.
@@ -24,6 +25,12 @@ struct Configuration {
     QSet<QString> gateways = {};             ///< of its detours, as "IP:PORT"; also the lost ones
     QMap<QString, QString> unreachable = {}; ///< why a route has no detour, by host
 };
+
+using Entries = QMap<QString, QString>;
+
+/// Both return the name of the data file.
+QString addFile(Configuration &configuration, const QString &content);
+QString addMap(Configuration &configuration, const Entries &entries);
 
 /// What differs between the networks of nodes.
 struct NodeNetwork {

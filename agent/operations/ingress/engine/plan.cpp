@@ -2,6 +2,7 @@
 #include "agent/operations/ingress/engine/plan.h"
 
 #include "agent/kube/core/service_endpoints.h"
+#include "agent/operations/ingress/engine/logins.h"
 #include "agent/operations/ingress/engine/shares.h"
 #include "agent/store/raft/check.h"
 #include "shared/base/invalid.h"
@@ -30,7 +31,8 @@ IngressRoute rejectedRow(const Source &source, qsizetype index)
     const Backend &backend = route.backend;
     const QString target =
         backend.redirect.isEmpty() ? backend.service + u':' + backend.port : backend.redirect;
-    const QString path = !route.exact && route.path.size() > 1 ? route.path.chopped(1) : route.path;
+    const bool hasSlash = !route.exact && route.path.size() > 1 && route.path.endsWith(u'/');
+    const QString path = hasSlash ? route.path.chopped(1) : route.path;
     return {
         .id = source.name + u'#' + QString::number(index),
         .source = source.name,
@@ -66,12 +68,20 @@ public:
     void assignHosts(const QList<Source> &sources, const Owners &previous);
     void bindSecrets(Source &source);
     void addRoutes(const Source &source);
+    void bindVerifiers();
 
 private:
     struct Holder {
         QString source;
         qsizetype index = 0;
         bool isBrokenUnit = false;
+    };
+
+    struct Login {
+        qsizetype row = 0;
+        qsizetype route = 0;
+        QString ns;
+        QUrl url;
     };
 
     QString ownerOf(const QString &host) const
@@ -85,6 +95,7 @@ private:
     QMap<QString, QString> &m_owners;
     const kube::State &m_state;
     std::map<std::tuple<QString, QString, bool>, Holder> m_holders;
+    QList<Login> m_logins;
 };
 
 void Compiler::assignHosts(const QList<Source> &sources, const Owners &previous)
@@ -151,11 +162,10 @@ Result<void> Compiler::add(const Source &source, Route route)
     const QString owner = ownerOf(route.host);
     QD_TRY(require(
         owner.isEmpty() || owner == source.ns, "The host belongs to the namespace " + owner));
-    const Result<void> usable =
-        source.error.isEmpty() ? checkBackend(route.backend) : invalid(source.error);
+    const Result<void> usable = checkUsable(source, route);
     // Leaving the route out would hand its requests to a shorter prefix.
     if (!usable)
-        route.backend = {.ns = source.ns};
+        route.close(source.ns);
     route.backend.httpsOnly =
         route.backend.httpsOnly && m_plan.secrets.contains(route.host) && !isChallengeRoute(route);
 
@@ -166,10 +176,15 @@ Result<void> Compiler::add(const Source &source, Route route)
     Holder &holder = entry->second;
     if (isNew) {
         routes << route;
-    } else if (usable && holder.isBrokenUnit) { // one bad instance does not block the others
+    } else if (
+        usable && holder.isBrokenUnit &&
+        (route.isRestricted() || !routes[holder.index].isRestricted())) {
+        // One bad instance does not block the others.
         routes[holder.index] = route;
         holder = {source.name, holder.index};
-    } else if (usable && !merge(routes[holder.index].backend, route.backend)) {
+    } else if (
+        usable && (routes[holder.index].options != route.options ||
+                   !merge(routes[holder.index].backend, route.backend))) {
         return fail(code::conflict, holder.source + " has the same host and path");
     }
     return usable;
@@ -196,7 +211,66 @@ void Compiler::addRoutes(const Source &source)
             degrade(row, servers.error().text());
         for (const QString &note : source.notes)
             degrade(row, note);
+        const auto options = routes::parseOptions(route.declared());
+        QD_INVARIANT(options.has_value(), "a served route has valid options");
+        row.restrictions = routes::describeRestrictions(*options);
+        if (!options->authUrl.isEmpty())
+            m_logins.append(
+                {m_plan.rows.size() - 1, m_holders.at({route.host, route.path, route.exact}).index,
+                 source.ns, options->authUrl});
     }
+}
+
+/// A route without its verifier responds with 503.
+void Compiler::bindVerifiers()
+{
+    for (const Login &login : std::as_const(m_logins)) {
+        Route &route = m_plan.table.routes[login.route];
+        const auto verifier =
+            findVerifier(route, login.ns, login.url, m_plan.table.routes, m_state);
+        if (verifier)
+            route.verifier = *verifier;
+        if (const auto servers = verifier ? serversOf(*verifier, m_state) : fail(verifier.error());
+            !servers)
+            degrade(
+                m_plan.rows[login.row],
+                "Visitors are refused; auth-url: " + servers.error().text());
+    }
+}
+
+/// Another route of its host would get the requests of a restricted one that is not in the table.
+void closeUnguardedHosts(const QList<Source> &sources, QList<Source> &admitted)
+{
+    QSet<std::pair<QString, QString>> hosts;
+    for (qsizetype i = 0; i < sources.size(); ++i) {
+        const QList<Route> &wanted = sources.at(i).routes;
+        for (qsizetype k = 0; k < wanted.size(); ++k) {
+            if (wanted[k].isRestricted() &&
+                (k >= admitted[i].routes.size() || !checkMatch(wanted[k])))
+                hosts.insert({sources.at(i).ns, wanted[k].host});
+        }
+    }
+    for (Source &source : admitted) {
+        for (const Route &route : std::as_const(source.routes)) {
+            if (hosts.contains({source.ns, route.host}))
+                source.error = "A restricted route of its host is rejected";
+        }
+    }
+}
+
+QStringList podServers(const Backend &backend, const kube::State &state)
+{
+    QStringList servers;
+    for (const kube::ObjectPtr &slice : state.inNamespace(kube::Kind::EndpointSlice, backend.ns)) {
+        if (slice->labels.value("kubernetes.io/service-name") != backend.service ||
+            kube::stringAt(slice->json, "addressType") != u"IPv4")
+            continue;
+        for (const QJsonObject &endpoint : kube::objectsAt(slice->json, "endpoints")) {
+            if (kube::boolAt(endpoint, "conditions.ready", true))
+                servers << kube::stringsAt(endpoint, "addresses").value(0) + u':' + backend.port;
+        }
+    }
+    return servers;
 }
 
 /// One row stands for all of them, so that they do not fill the listings either.
@@ -229,15 +303,25 @@ Plan compile(const QList<Source> &sources, const Owners &previous, const kube::S
 {
     Plan plan;
     Compiler compiler(plan, state);
-    QList<Source> admitted = withinShares(sources);
+    QList<Source> admitted = sources;
+    for (Source &source : admitted)
+        resolveUsers(source, state);
+    admitted = withinShares(admitted);
+    closeUnguardedHosts(sources, admitted);
     plan.owners = reservedHosts(sources, admitted, previous);
     compiler.assignHosts(admitted, previous);
     for (Source &source : admitted)
         compiler.bindSecrets(source);
-    for (qsizetype i = 0; i < sources.size(); ++i) {
-        compiler.addRoutes(admitted.at(i));
-        rejectExcess(plan, sources.at(i), admitted.at(i).routes.size());
+    // A restricted route wins its path, so that an older open one cannot void the restriction.
+    for (const bool isRestricted : {true, false}) {
+        for (qsizetype i = 0; i < sources.size(); ++i) {
+            if (sources.at(i).routes.value(0).isRestricted() != isRestricted)
+                continue;
+            compiler.addRoutes(admitted.at(i));
+            rejectExcess(plan, sources.at(i), admitted.at(i).routes.size());
+        }
     }
+    compiler.bindVerifiers();
     refuseForeignWildcards(plan);
     return plan;
 }
@@ -274,7 +358,9 @@ void attachCertificates(Plan &plan, const QList<certificates::Demand> &demands, 
 Result<QStringList> serversOf(const Backend &backend, const kube::State &state)
 {
     QStringList servers = backend.addresses;
-    if (!backend.ns.isEmpty()) {
+    if (backend.isPodPort) {
+        servers = podServers(backend, state);
+    } else if (!backend.ns.isEmpty()) {
         QD_TRY(require(!backend.service.isEmpty(), "Only a Service can be a backend"));
         const kube::Key service{kube::Kind::Service, backend.ns, backend.service};
         const kube::ObjectPtr object = state.find(service);

@@ -19,7 +19,7 @@ struct Plan {
 };
 
 /// A host stays with its `previous` namespace for as long as that has a route for it. Everything
-/// else goes to the first source that asks for it.
+/// else goes to the first source that asks for it, but a path to the first restricted one.
 Plan compile(const QList<Source> &sources, const Owners &previous, const kube::State &state);
 /// Takes the plan's demands with their content.
 void attachCertificates(Plan &plan, const QList<certificates::Demand> &demands, qint64 nowMs);

@@ -11,6 +11,8 @@ constexpr qsizetype kMaxReservedBytes = 256 << 10;
 constexpr qsizetype kCertificateEntryBytes = 48;
 constexpr qsizetype kOwnerEntryBytes = 6;
 constexpr qsizetype kMaxHostLength = 255;
+/// For the stand-in that encodeTable() adds, and a verifier.
+constexpr qsizetype kRestrictionBytes = 768;
 
 using BytesByNamespace = QHash<QString, qsizetype>;
 using NamespacedHosts = QSet<std::pair<QString, QString>>;
@@ -47,8 +49,10 @@ public:
             addCertificate(source.ns, route.host);
         if (isFirstUse(m_hosts, source.ns, route.host))
             m_totals[source.ns] += route.host.size() + source.ns.size();
-        if (!checkBackend(route.backend))
-            route.backend = {.ns = source.ns};
+        if (!checkUsable(source, route))
+            route.close(source.ns);
+        if (route.isRestricted())
+            m_totals[source.ns] += kRestrictionBytes + hashingCost(route.declared().value("users"));
         if (!checkMatch(route)) // it still takes its host
             route = {route.host.left(kMaxHostLength)};
         return m_totals[source.ns] += kFormat.encode(route).size();
@@ -64,6 +68,20 @@ private:
         return isFirst && checkHost(host);
     }
 
+    /// HAProxy computes each hash when it loads. That time counts like space: a namespace has room
+    /// for 32,768 rounds of bcrypt, and another hash of crypt(3) is worth 32.
+    qsizetype hashingCost(const QString &users)
+    {
+        constexpr qsizetype kBytesPerRound = 8;
+        if (m_userLists.contains(users))
+            return 0;
+        m_userLists += users;
+        qsizetype rounds = 0;
+        for (const QString &hash : users.split(":$").mid(1))
+            rounds += hash.startsWith(u'2') ? 1 << hash.section(u'$', 1, 1).toInt() : 32;
+        return rounds * kBytesPerRound;
+    }
+
     void addCertificate(const QString &ns, const QString &host)
     {
         if (isFirstUse(m_tlsHosts, ns, host))
@@ -73,6 +91,7 @@ private:
     BytesByNamespace m_totals;
     NamespacedHosts m_hosts;
     NamespacedHosts m_tlsHosts;
+    QSet<QString> m_userLists;
 };
 
 /// Returns the totals, which exceed `share` for the namespaces that were cut.

@@ -3,6 +3,8 @@
 
 #include "agent/kube/kinds/definition.h"
 #include "agent/kube/kinds/ingress.h"
+#include "shared/base/invalid.h"
+#include "shared/base/string_utils.h"
 #include "shared/base/visible.h"
 #include "shared/formats/kube/labels.h"
 #include "shared/formats/unitfile/specifier.h"
@@ -17,25 +19,18 @@ namespace {
 constexpr qsizetype kMaxRoutesPerSource = 256;
 constexpr qsizetype kMaxNotes = 8;
 constexpr QLatin1String kClassAnnotation("kubernetes.io/ingress.class");
+constexpr QLatin1String kNginxPrefix("nginx.ingress.kubernetes.io/");
+/// ingress-nginx admits a burst of this many times the rate.
+constexpr qint64 kNginxBurst = 5;
 
-Route routeOf(const QString &host, const QString &path, bool exact, const Backend &backend)
+/// `common` has the backend and the options.
+Route routeOf(const QString &host, const QString &path, bool exact, const Route &common)
 {
     QString encoded = QString::fromLatin1(QUrl::toPercentEncoding(path, "/!$&'()*+,;=:@[]|"));
     encoded.replace("%25", "%"); // what is encoded already stays as it is
     if (!exact && !encoded.endsWith(u'/'))
         encoded += u'/';
-    return {host, encoded, exact, backend};
-}
-
-/// Seconds, or a number with the unit s, m, h or d. 0 if it is invalid.
-int timeoutSecondsOf(const QString &text)
-{
-    static const QRegularExpression form(R"(\A([0-9]{1,12})([smhd]?)\z)");
-    static const QHash<QString, int> units{{"m", 60}, {"h", 3'600}, {"d", kDaySeconds}};
-    const QRegularExpressionMatch match = form.match(text.trimmed());
-    const qint64 count = match.hasMatch() ? match.captured(1).toLongLong() : text.toInt();
-    return int(
-        std::clamp<qint64>(count * units.value(match.captured(2), 1), 0, kMaxTimeoutSeconds));
+    return {host, encoded, exact, common.backend, common.options};
 }
 
 /// cert-manager gives its solvers such a list, to override a controller's global one.
@@ -67,7 +62,7 @@ bool applyOption(Source &source, Backend &backend, const QString &name, const QS
         if (backend.http2)
             backend.protocol = "https";
     } else if (isOneOf("Timeout", "timeout", "proxy-read-timeout")) {
-        const int seconds = timeoutSecondsOf(value);
+        const int seconds = int(std::min<qint64>(routes::secondsOf(value), kMaxTimeoutSeconds));
         backend.timeoutSeconds = std::min(seconds, kDaySeconds);
         backend.longTimeoutSeconds = seconds > kDaySeconds ? std::optional(seconds) : std::nullopt;
     } else if (name == u"Issuer" || name == u"quarterdeck/issuer") {
@@ -80,42 +75,145 @@ bool applyOption(Source &source, Backend &backend, const QString &name, const QS
     return true;
 }
 
-Backend readAnnotations(Source &source)
+/// `given` is spelled as in allow-list or AllowList. False if it is unknown.
+bool declareOption(Source &source, Route &common, QString given, const QString &value)
+{
+    given = given.toLower().remove(u'-');
+    for (const QString &name : routes::optionNames()) {
+        if (QString(name).remove(u'-') != given || routes::isBackendOption(name))
+            continue;
+        common.declare(name, value.trimmed());
+        if (routes::isConfidential(name))
+            source.error = "Viewers could read a password here; name a Secret in auth-secret";
+        return true;
+    }
+    return false;
+}
+
+/// Applies an annotation of ingress-nginx. False if no option has its meaning.
+bool applyNginx(Source &source, Route &common, const QString &name, QString value)
+{
+    static const kube::StringMap equivalents{
+        {"allowlist-source-range", "allow-list"},
+        {"whitelist-source-range", "allow-list"},
+        {"denylist-source-range", "deny-list"},
+        {"auth-secret", "auth-secret"},
+        {"auth-realm", "auth-realm"},
+        {"auth-url", "auth-url"},
+        {"auth-signin", "auth-signin"},
+        {"auth-response-headers", "auth-headers"},
+        {"limit-rps", "rate-limit"},
+        {"limit-rpm", "rate-limit"},
+        {"proxy-body-size", "body-limit"},
+        {"proxy-connect-timeout", "connect-timeout"}};
+    // Annotations come in alphabetical order, so auth-secret and proxy-read-timeout are known.
+    if (name == u"auth-type")
+        return value == u"basic" && common.declared().contains("auth-secret");
+    if (name == u"proxy-send-timeout") // one timeout covers both directions
+        return routes::secondsOf(value) <=
+                   common.backend.longTimeoutSeconds.value_or(common.backend.timeoutSeconds) ||
+               applyOption(source, common.backend, "Timeout", value);
+    const QString option = equivalents.value(name);
+    if (option.isEmpty() || common.declared().contains(option))
+        return matchesWhole(
+            name + u'=' + value, "auth-method=GET|auth-secret-type=auth-file|use-regex=.*");
+
+    if (option == u"auth-secret" && value.startsWith(source.ns + u'/'))
+        value = value.section(u'/', 1);
+    else if (option == u"rate-limit")
+        value =
+            QStringLiteral("%1/%2").arg(value.toInt() * kNginxBurst).arg(kNginxBurst) + name.back();
+    if (!routes::isRestriction(option) && !routes::parseOptions({{option, value}}))
+        return false;
+    // Charts set it to raise nginx's limit, for clients such as git, which stream their uploads.
+    if (option == u"body-limit")
+        common.declare("unsized-bodies", "true");
+    common.declare(option, value);
+    return true;
+}
+
+/// Returns what all routes of the Ingress have in common.
+Route readAnnotations(Source &source)
 {
     static const QRegularExpression routing(
         "ingress|haproxy|nginx|traefik|konghq|projectcontour|^quarterdeck/");
     static const QRegularExpression restriction(
         "auth|(white|black|allow|deny)-?list|snippet|middlewares|modsecurity|plugins");
-    Backend backend{source.ns};
+    Route common{.backend = {source.ns}};
     const kube::StringMap annotations =
         kube::stringMapAt(source.object->json, "metadata.annotations");
     for (const auto &[name, value] : annotations.asKeyValueRange()) {
         if (name.startsWith(u"cert-manager.io/"))
             source.issuer = "none";
+        const QString last = name.section(u'/', 1);
+        if (name.startsWith(routes::kAnnotationPrefix)) {
+            if (common.options) // ours replaces that of ingress-nginx
+                common.options->remove(last);
+            if (declareOption(source, common, last, value))
+                continue;
+        }
         if (!name.contains(u'/') || name == kClassAnnotation ||
             name.startsWith(u"acme.cert-manager.io/") || admitsEveryone(name, value) ||
-            applyOption(source, backend, name, value) || !name.contains(routing))
+            applyOption(source, common.backend, name, value) || !name.contains(routing))
+            continue;
+        if (name.startsWith(kNginxPrefix) &&
+            (last == u"rewrite-target" || applyNginx(source, common, last, value.trimmed())))
             continue;
         if (name.contains(restriction))
             source.error = "The annotation " + name + " may restrict access, but is not supported";
         else
             source.notes << "The annotation " + name + " is ignored";
     }
-    return backend;
+    return common;
 }
 
-Backend withService(Backend backend, const QJsonObject &reference)
+Route withService(Route route, const QJsonObject &reference)
 {
+    Backend &backend = route.backend;
     backend.service = kube::stringAt(reference, "service.name");
     backend.port = kube::stringAt(reference, "service.port.name");
     if (backend.port.isEmpty())
         backend.port = QString::number(kube::integerAt(reference, "service.port.number"));
-    return backend;
+    return route;
 }
 
-void readRules(Source &source, const Backend &options)
+Route readPath(Source &source, const QString &host, const QJsonObject &entry, Route common)
 {
-    static const QRegularExpression pattern("[*(^$]");
+    static const QRegularExpression pattern(R"(.?[*?{]|\.\+|[(^$[|\\])");
+    // The two ways in which ingress-nginx strips a prefix: a path, and its rewrite-target.
+    static const QRegularExpression stripping(
+        R"(\A((?:/[\w.~-]+)*)(?:\(/\|\$\)\(\.\*\) /\$2|/\??\(\.\*\) /\$1)\z)");
+    const QString type = kube::stringAt(entry, "pathType");
+    QString path = kube::stringAt(entry, "path");
+    common = withService(common, kube::objectAt(entry, "backend"));
+    const QString rewrite = kNginxPrefix + QString("rewrite-target");
+    const QString target = kube::annotationOf(source.object->json, rewrite);
+    if (const auto match = stripping.match(path + u' ' + target); match.hasMatch()) {
+        if (match.capturedLength(1) > 0)
+            common.declare("strip-prefix", match.captured(1));
+        return routeOf(host, match.captured(1), false, common);
+    }
+    if (!target.isEmpty())
+        source.notes << "The annotation " + rewrite + " is ignored";
+
+    const qsizetype literal = type == u"Exact" ? -1 : path.indexOf(pattern);
+    const bool isOurChoice = type == u"ImplementationSpecific";
+    if (literal >= 0 && common.isRestricted()) {
+        source.error = "A restricted path cannot be a pattern";
+        path.truncate(path.contains(u'|') && !path.contains(u'(') ? 0 : literal);
+    } else if (literal >= 0 && isOurChoice) {
+        source.notes << "Paths are matched literally, not as patterns";
+    }
+    Route route = routeOf(host, path, type == u"Exact", common);
+    // In nginx and Traefik, such a restriction of /admin also covers /admin.php.
+    if (common.isRestricted() && (isOurChoice || literal >= 0) && !path.isEmpty() &&
+        !path.endsWith(u'/'))
+        route.path.chop(1);
+    return route;
+}
+
+void readRules(Source &source, const Route &common)
+{
     const QJsonObject fallback = kube::objectAt(source.object->json, "spec.defaultBackend");
     QList<QJsonObject> rules = kube::objectsAt(source.object->json, "spec.rules");
     if (rules.isEmpty())
@@ -127,16 +225,11 @@ void readRules(Source &source, const Backend &options)
         for (const QJsonObject &entry : kube::objectsAt(rule, "http.paths")) {
             if (source.routes.size() > kMaxRoutesPerSource)
                 return;
-            const QString type = kube::stringAt(entry, "pathType");
-            const QString path = kube::stringAt(entry, "path");
-            if (type == u"ImplementationSpecific" && path.contains(pattern))
-                source.notes << "Paths are matched literally, not as patterns";
-            source.routes << routeOf(
-                host, path, type == u"Exact",
-                withService(options, kube::objectAt(entry, "backend")));
+            source.routes << readPath(source, host, entry, common);
         }
         if (!fallback.isEmpty() && !hosts.contains(host))
-            source.routes << Route{host, {}, false, withService(options, fallback)};
+            source.routes << Route{
+                host, {}, false, withService(common, fallback).backend, common.options};
         hosts.insert(host);
     }
 }
@@ -161,7 +254,7 @@ void readTls(Source &source)
         // A certificate is served only for a host that has routes.
         for (const QString &host : tls.hosts) {
             for (const Route &route : general)
-                source.routes << Route{host, route.path, route.exact, route.backend};
+                source.routes << Route{host, route.path, route.exact, route.backend, route.options};
         }
     }
 }
@@ -179,6 +272,13 @@ Source withinLimits(Source source)
 }
 
 } // namespace
+
+Result<void> checkUsable(const Source &source, const Route &route)
+{
+    QD_TRY(require(source.error.isEmpty(), source.error));
+    QD_TRY(routes::parseOptions(route.declared()));
+    return checkBackend(route.backend);
+}
 
 QString classOf(const kube::Object &ingress, const QString &defaultClass)
 {
@@ -221,10 +321,15 @@ std::optional<Source> unitSource(const QString &unit, const QString &text, const
     if (!file.sections.contains(u"X-Ingress"))
         return {};
     Source source{"unit/" + unit};
-    Backend backend;
+    Route common;
+    Backend &backend = common.backend;
     QStringList hosts;
     kube::StringMap values{
-        {"Path", "/"}, {"Port", ""}, {"TLSSecret", ""}, {"Namespace", "default"}};
+        {"Path", "/"},
+        {"Port", ""},
+        {"RestrictedPort", ""},
+        {"TLSSecret", ""},
+        {"Namespace", "default"}};
     for (const unitfile::Option &option : file.options) {
         if (option.section != u"X-Ingress")
             continue;
@@ -235,10 +340,19 @@ std::optional<Source> unitSource(const QString &unit, const QString &text, const
             hosts += value->simplified().split(u' ', Qt::SkipEmptyParts);
         else if (values.contains(option.name))
             values[option.name] = *value;
-        else if (!applyOption(source, backend, option.name, *value))
+        else if (
+            !applyOption(source, backend, option.name, *value) &&
+            !declareOption(source, common, option.name, *value))
             source.notes << "The option " + visible(option.name.left(64)) + " is ignored";
     }
-    backend.port = QString::number(values["Port"].toUShort());
+    // A leader of release 0.3 ignores unknown options, but closes a route that lacks Port=.
+    const QString restrictedPort = values["RestrictedPort"];
+    if (common.isRestricted() && !values["Port"].isEmpty())
+        source.error = "With a restriction, write RestrictedPort= in place of Port=";
+    else if (!restrictedPort.isEmpty() && (!common.isRestricted() || !source.notes.isEmpty()))
+        source.error = "RestrictedPort= needs a restriction, and allows no unknown option";
+    backend.port =
+        QString::number((restrictedPort.isEmpty() ? values["Port"] : restrictedPort).toUShort());
     if (backend.port == u"0" && backend.redirect.isEmpty())
         source.error = "Port= must be a number from 1 to 65535";
     for (const QString &ip : ips)
@@ -253,7 +367,7 @@ std::optional<Source> unitSource(const QString &unit, const QString &text, const
     if (hosts.isEmpty()) // reported as an invalid host
         hosts << QString();
     for (const QString &host : hosts.mid(0, kMaxRoutesPerSource + 1))
-        source.routes << routeOf(host, values["Path"].left(2048), false, backend);
+        source.routes << routeOf(host, values["Path"].left(2048), false, common);
     return withinLimits(source);
 }
 

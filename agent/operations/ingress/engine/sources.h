@@ -26,6 +26,8 @@ struct Source {
     QString error;     ///< why its routes respond with 503; they still hold their hosts and paths
 };
 
+/// Why this route of the source must be closed.
+Result<void> checkUsable(const Source &source, const Route &route);
 /// The name that an Ingress gives, else `defaultClass`.
 QString classOf(const kube::Object &ingress, const QString &defaultClass);
 /// The Ingresses of our classes and the `adopted` ones, oldest first.

@@ -36,6 +36,51 @@ Result<void> checkProxies(const std::optional<TrustedProxies> &proxies)
 
 } // namespace
 
+void Route::declare(const QString &name, const QString &value)
+{
+    routes::declare(options ? *options : options.emplace(), name, value);
+}
+
+void Route::close(const QString &ns)
+{
+    backend = {.ns = ns};
+    const bool wasRestricted = isRestricted();
+    routes::Declaration kept{
+        {"auth-secret", "none"}, {"auth-headers", declared().value("auth-headers")}};
+    if (!routes::parseOptions(kept))
+        kept.remove("auth-headers");
+    options = wasRestricted ? std::optional(kept) : std::nullopt;
+}
+
+QByteArray encodeTable(Table table)
+{
+    QMap<QString, Route> standIns;
+    for (const Route &route : std::as_const(table.routes)) {
+        if (route.isRestricted())
+            standIns[route.host] = {
+                route.host, {}, false, {.ns = route.backend.ns, .httpsOnly = false}};
+    }
+    QList<Route> guarded;
+    for (const Route &route : std::exchange(table.routes, standIns.values()))
+        (standIns.contains(route.host) ? guarded : table.routes) << route;
+    if (!guarded.isEmpty())
+        table.guarded = guarded;
+    return kFormat.encode(table);
+}
+
+Result<Table> decodeTable(const QByteArray &stored)
+{
+    auto table = kFormat.decode<Table>(stored);
+    QD_TRY(table);
+    const QList<Route> guarded = std::exchange(table->guarded, {}).value_or(QList<Route>());
+    QSet<QString> hosts;
+    for (const Route &route : guarded)
+        hosts += route.host;
+    table->routes.removeIf([&hosts](const Route &route) { return hosts.contains(route.host); });
+    table->routes += guarded;
+    return table;
+}
+
 bool isChallengeRoute(const Route &route)
 {
     return route.path.startsWith(u"/.well-known/acme-challenge/");

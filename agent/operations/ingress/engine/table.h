@@ -3,6 +3,7 @@
 
 #include "agent/operations/certificates/engine/renewal.h"
 #include "agent/operations/core/keys.h"
+#include "shared/formats/routes/options.h"
 
 /// The stored records of the ingress.
 namespace qd::ingress {
@@ -64,19 +65,31 @@ struct Backend {
     bool httpsOnly = true;
     std::optional<int> longTimeoutSeconds = {}; ///< replaces `timeoutSeconds`
     std::optional<bool> http2 = {};             ///< for the protocol "https"
+    std::optional<bool> isPodPort = {}; ///< a verifier's headless Service need not list `port`
     QD_FIELDS(
         ns, service, port, addresses, redirect, protocol, timeoutSeconds, httpsOnly,
-        longTimeoutSeconds, http2)
+        longTimeoutSeconds, http2, isPodPort)
 
     bool operator==(const Backend &) const = default;
 };
 
 struct Route {
     QString host;
-    QString path; ///< percent-encoded. Empty: the host's default. A prefix ends with a slash.
+    /// Percent-encoded. Empty: the host's default. A prefix of whole segments ends with a slash.
+    QString path;
     bool exact = false;
     Backend backend;
-    QD_FIELDS(host, path, exact, backend)
+    std::optional<routes::Declaration> options = {}; ///< those that `backend` has no field for
+    std::optional<Backend> verifier = {};            ///< where auth-url leads
+    QD_FIELDS(host, path, exact, backend, options, verifier)
+
+    routes::Declaration declared() const { return options.value_or(routes::Declaration()); }
+    void declare(const QString &name, const QString &value);
+    bool isRestricted() const { return options && routes::isRestricted(*options); }
+    /// A closed route responds with 503. It stays restricted, which affects its host's other
+    /// routes.
+    void close(const QString &ns);
+    bool isClosed() const { return backend.port.isEmpty() && backend.redirect.isEmpty(); }
 };
 
 /// What the leader gives to a node. The node looks up the endpoints of Services by itself.
@@ -88,8 +101,15 @@ struct Table {
     QStringList challengeHosts;
     QString thumbprint;
     std::optional<TrustedProxies> proxies = {};
-    QD_FIELDS(httpPort, httpsPort, routes, certificates, challengeHosts, thumbprint, proxies)
+    std::optional<QList<Route>> guarded = {}; ///< only in the stored form
+    QD_FIELDS(
+        httpPort, httpsPort, routes, certificates, challengeHosts, thumbprint, proxies, guarded)
 };
+
+/// Release 0.3 ignores the options of routes. So all routes of a host with a restriction are stored
+/// in `guarded`, which it ignores too, and it sees one closed route in their place.
+QByteArray encodeTable(Table table);
+Result<Table> decodeTable(const QByteArray &stored);
 
 /// Whether the route leads to another ACME client, such as a solver of cert-manager.
 bool isChallengeRoute(const Route &route);

@@ -114,7 +114,8 @@ void listIngressRoutes(Invocation &run)
                                                                              : Tone::Warning;
             table.add(
                 {route.host, route.path, route.pathType, route.backend, qint64(route.endpoints),
-                 route.tlsSecret, route.source, Cell(ingressStateOf(route), tone), route.message});
+                 route.tlsSecret, route.source, Cell(ingressStateOf(route), tone),
+                 route.message.isEmpty() ? route.restrictions.join("; ") : route.message});
         }
         if (run.json())
             run.out().json({{"items", jsonArrayOf(routes.items)}});
@@ -124,6 +125,25 @@ void listIngressRoutes(Invocation &run)
             table.print(run.out());
         run.finish();
     });
+}
+
+void listIngressTraffic(Invocation &run)
+{
+    run.then(
+        run.call(api::kIngressTraffic, {}, kIngressCall),
+        [&run](const api::IngressTraffic &traffic) {
+            Table table({"ROUTES", "REQUESTS", "4XX", "5XX", "LATENCY"});
+            for (const api::RouteTraffic &row : traffic.items)
+                table.add(
+                    {row.routes, row.requests, row.clientErrors, row.serverErrors,
+                     QStringLiteral("%1 ms").arg(qRound(row.latencyMs))});
+            if (run.json())
+                run.out().json(api::jsonOf(api::toMap(traffic)));
+            else
+                table.print(run.out());
+            printWarnings(run.out(), traffic.warnings);
+            run.finish();
+        });
 }
 
 QList<Applet> forwardApplets()
@@ -207,7 +227,14 @@ QList<Applet> ingressApplets()
     routes.summary = "List the routes, and why any is not served as written.";
     routes.examples = QStringList{"qdctl ingress routes"};
     routes.run = listIngressRoutes;
-    return QList{enable, disable, status, routes} + forwardApplets();
+
+    Applet traffic;
+    traffic.words = QStringList{"ingress", "traffic"};
+    traffic.summary = "Show the requests, errors and latency of the routes.";
+    traffic.details = "The counts start again when a route or a certificate changes.";
+    traffic.examples = QStringList{"qdctl ingress traffic"};
+    traffic.run = listIngressTraffic;
+    return QList{enable, disable, status, routes, traffic} + forwardApplets();
 }
 
 } // namespace qd::cli

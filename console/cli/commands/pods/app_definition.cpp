@@ -6,6 +6,7 @@
 #include "console/client/definition/bundle.h"
 #include "console/client/definition/pipeline.h"
 #include "shared/base/invalid.h"
+#include "shared/formats/routes/options.h"
 
 namespace qd::cli {
 namespace {
@@ -29,9 +30,12 @@ Task<QJsonObject> changeDomain(Invocation *run)
     const Values &values = run->values();
     QJsonObject request{{"host", values.text("HOST")}, {"service", values.text("service")}};
     request["remove"] = run->applet().words.last() == u"remove";
+    routes::Declaration options;
     for (const QString &word : values.all("option")) {
         QD_CO_TRY(require(word.contains(u'='), "Expected --option NAME=VALUE"));
-        kube::setEntry(request, "options", word.section(u'=', 0, 0), word.section(u'=', 1));
+        const QString name = word.section(u'=', 0, 0);
+        routes::declare(options, name, word.section(u'=', 1));
+        kube::setEntry(request, "options", name, options[name]);
     }
     auto changing = callForApp(run, "domain", request);
     co_return co_await changing;
@@ -123,7 +127,9 @@ QList<Applet> appDefinitionApplets()
                  {singleOption(
                       "service", "NAME[:PORT]", "where it leads, if there is a choice", u's'),
                   {"option", "NAME=VALUE", "such as timeout=10m; an empty value removes it"}},
-             .examples = {"qdctl app domain add shop shop.example.com --service web:80"}}),
+             .examples =
+                 {"qdctl app domain add shop shop.example.com --service web:80",
+                  "qdctl app domain add shop shop.example.com --option allow-list=10.0.0.0/8"}}),
         definitionApplet(
             changeDomain, {.words = {"app", "domain", "remove"},
                            .summary = "Remove a domain from an application.",

@@ -39,6 +39,22 @@ struct IngressSupport {
     QD_FIELDS(level)
 };
 
+/// Since HAProxy was last reloaded.
+struct RouteTraffic {
+    QString routes; ///< the hosts and paths that share a backend, separated by spaces
+    qint64 requests = 0;
+    qint64 clientErrors = 0; ///< status 4xx
+    qint64 serverErrors = 0; ///< status 5xx
+    double latencyMs = 0;    ///< until the response's headers; the mean of recent requests
+    QD_FIELDS(routes, requests, clientErrors, serverErrors, latencyMs)
+};
+
+struct IngressTraffic {
+    QList<RouteTraffic> items;
+    QStringList warnings = {};
+    QD_FIELDS(items, warnings)
+};
+
 inline constexpr Method<IngressEnable, IngressStatus> kIngressEnable{
     "ingress.enable", Access::Admin, "Start or change the ingress, and wait up to 20 s for it."};
 inline constexpr Method<NoParameters, void> kIngressDisable{
@@ -47,6 +63,10 @@ inline constexpr Method<NoParameters, IngressStatus> kIngressStatus{
     "ingress.status", Access::Viewer, "Get the ingress's settings and its state on each node."};
 inline constexpr Method<NoParameters, Items<IngressRoute>> kIngressRouteList{
     "ingress.routes", Access::Viewer, "List the routes of Ingresses and units."};
+inline constexpr Method<NoParameters, IngressTraffic> kIngressTraffic{
+    "ingress.traffic", Access::Viewer, "Get the requests, errors and latency of the routes."};
+inline constexpr Method<NoParameters, IngressTraffic> kNodeIngressTraffic{
+    "nodeingress.traffic", Access::Node, "Get this node's part of ingress.traffic.", Effect::Read};
 inline constexpr Method<IngressPorts, IngressSupport> kNodeIngressCheck{
     "nodeingress.check", Access::Node, "Check that this node can run the ingress.", Effect::Read};
 

@@ -1,0 +1,260 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The options of routes, on a real HAProxy. The test is a trusted proxy, so it can name any visitor's address."""
+import base64
+import concurrent.futures
+import contextlib
+import json
+import time
+from pathlib import Path
+
+import qdtest
+from certificates import Authority
+from ingress_case import rule, site, tls_secret
+from kube_case import HTTPD, IMAGE, Response, manifest
+from qdtest import proves
+from route_case import NGINX, Mirror, RouteCase
+
+OFFICE = {"X-Forwarded-For": "203.0.113.7"}
+HASHES = {  # of "open sesame"
+    "apr": "$apr1$VgEdXFZO$AZUhFFbwukYPGSccEotYu.",
+    "bcrypt": "$2y$05$abcdefghijklmnopqrstuupx2xBUC4954936wVIjyyPHmUBFu0wCW",
+    "sha512": "$6$salt$Y6g9DOGvmKi.rUZj4wYRsu81e/xiQjZOHDVgZQsASfa8nA3EvFKBHUDMWxS2ICbOEloc1kersS3PKn8yosbNh1",
+    "sha1": "{SHA}W8r/fyL/UzygmbNAjq2HbA67qac=",
+    "plain": "{PLAIN}open sesame"}
+
+
+def ours(**options: str) -> dict[str, str]:
+    return {"quarterdeck/" + name.replace("_", "-"): value for name, value in options.items()}
+
+
+def login(user: str, password: str = "open sesame") -> dict[str, str]:
+    return {"Authorization": "Basic " + base64.b64encode(f"{user}:{password}".encode()).decode()}
+
+
+class Verifier(Mirror):
+    """The cookie is the status that it responds with."""
+
+    def decide(self) -> tuple[int, list[tuple[str, str]]]:
+        return int(self.headers.get("Cookie", 401)), [
+            ("X-Who", "ann"), ("X-Token", "t" * 6000), ("Set-Cookie", "a=1"), ("Set-Cookie", "b=2"), ("Location", "/x")]
+
+
+class Options(RouteCase):
+    @classmethod
+    def setUpClass(cls) -> None:
+        super().setUpClass()
+        cls.cluster.ctl("ingress", "enable", "--trusted-proxy", cls.ips[0])
+        cls.serve("verifier", 9002, Verifier)
+        cls.set_users("users", HASHES)
+        cls.api.create(tls_secret("tls", Authority(cls.cluster.dir, "web").issue("site", "limits.test")))
+
+    @classmethod
+    def set_users(cls, secret: str, hashes: dict[str, str]) -> None:
+        file = "".join(f"{user}:{text}\n" for user, text in hashes.items())
+        cls.api.apply(manifest("Secret", secret, data={"auth": base64.b64encode(file.encode()).decode()}))
+
+    def post(self, host: str, body: object, headers: dict[str, str] | None = None) -> Response:
+        with contextlib.closing(self.connect(host)) as client:
+            client.request("POST", "/", body, headers or {})
+            return Response(client.getresponse())
+
+    def http2(self, host: str, options: str) -> str:
+        """The status. Four bytes are on curl's standard input."""
+        return self.space.sh(f"echo abc | curl -sk --noproxy '*' --http2 -o /dev/null -w '%{{http_code}}' {options} "
+                             f"--resolve {host}:443:{self.ips[0]} https://{host}/")
+
+    @proves()
+    def test_address_lists(self) -> None:
+        self.ingress("lists", site("lists.test"), annotations={
+            NGINX + "whitelist-source-range": "203.0.113.0/24, 2001:db8::/32", **ours(deny_list="203.0.113.9")})
+        self.responds(403, "lists.test")
+        for address, code in (("203.0.113.7", 200), ("203.0.113.9", 403), ("2001:db8::1", 200), ("2001:db9::1", 403),
+                              ("::ffff:203.0.113.7", 200), ("2002:cb00:7107::1", 403),
+                              ("203.0.113.7, 198.51.100.1", 403)):
+            self.assertEqual(self.fetch("lists.test", headers={"X-Forwarded-For": address}).code, code, address)
+        passed = self.fetch("lists.test", headers=OFFICE).body
+        for name in ("x-real-ip", "x-forwarded-route"):
+            self.assertEqual(self.fetch("lists.test", headers={name: passed[name]}).code, 403)
+        self.assertIn("not from 203.0.113.9/32", self.cluster.ctl("ingress", "routes").stdout)
+
+    @proves()
+    def test_passwords(self) -> None:
+        self.ingress("word", site("word.test"), annotations={
+            NGINX + "auth-type": "basic", NGINX + "auth-secret": "late", NGINX + "auth-realm": "Staff %[src] #1"})
+        self.responds(503, "word.test")
+        self.set_users("late", HASHES)
+        self.assertIn('realm="Staff %[src] #1"', self.responds(401, "word.test").headers["WWW-Authenticate"])
+        for user in [*HASHES] * 2:
+            got = self.fetch("word.test", headers={**login(user), "Remote_User": "root", "Remote-Groups": "admins"})
+            self.assertEqual(got.code, 200, user)
+            self.assertEqual({name: value for name, value in got.body.items() if name.startswith(("remote", "auth"))},
+                             {"remote-user": user})
+            self.assertEqual(self.fetch("word.test", headers=login(user, "wrong")).code, 401)
+        for wrong in (login("nobody"), login("apr", ""), login("", ""), login("apr", HASHES["apr"]),
+                      {"Authorization": "Basic !"}, {"Authorization": "Bearer a"}):
+            self.assertEqual(self.fetch("word.test", headers=wrong).code, 401, wrong)
+        codes = [self.fetch("word.test", headers={**OFFICE, **login("plain", "wrong")}).code for _ in range(22)]
+        self.assertEqual((codes[0], codes[-1]), (401, 429))
+        self.set_users("late", {"apr": HASHES["apr"]})
+        self.responds(401, "word.test", headers=login("bcrypt"))
+
+    @proves()
+    def test_no_spelling_of_a_path_avoids_its_restriction(self) -> None:
+        self.ingress("open", rule("paths.test", ("/", "Prefix", "one"), ("/admin/public", "Prefix", "one")))
+        self.ingress("shut", rule("paths.test", ("/admin", "Prefix", "one"), ("/key", "Exact", "one"),
+                                  ("/wp", "ImplementationSpecific", "one")),
+                     annotations=ours(auth_secret="users", auth_headers="X-Who"))
+        self.responds(401, "paths.test", "/admin")
+        expected = {
+            400: "/%61dmin //admin /./admin /%2e/admin /ADMIN /admin;a /;a/admin /admin%2fa /%2fadmin /\\admin /admin. "
+                 "/admin%20 /%2561dmin /admin%00 /%61dmin/%zz /a/../admin /admin/public/..%5ca /admin/public/..;/a "
+                 "/admin/public/%252e%252e/a /%61dmin/PUBLIC /key/ /k%65y /%77p-login admin/a",
+            401: "/admin/ /admin/a%20b /key /key?a /wp-login.php http://paths.test/admin",
+            200: "/ /administrator /admin/public/a /key/a /a%2Fb /100%25 /a//b /.hidden /%C3%A9 /a?/../%zz"}
+        wanted = {path: code for code, paths in expected.items() for path in paths.split()}
+        self.assertEqual({path: self.fetch("paths.test", path).code for path in wanted}, wanted)
+        forged = dict.fromkeys(["remote-user", "x_who", "x-auth-request-email", "x-original-url"], "root")
+        self.assertNotIn("root", self.fetch("paths.test", headers=forged).text)
+
+    @proves()
+    def test_forward_authentication(self) -> None:
+        asks = ours(auth_url="http://verifier/check?a=b", auth_headers="X-Who, X-Token, X-Role", ssl_redirect="false")
+        self.ingress("asks", site("asks.test"), annotations=asks, tls=[{"secretName": "tls"}])
+        asked = self.responds(401, "asks.test", "/a?b", headers={"X-Who": "root", "X-Forwarded-Uri": "/public"}).body
+        self.assertEqual([asked.get(name) for name in ("path", "x-original-url", "x-forwarded-uri", "x-who")],
+                         ["/check?a=b", "http://asks.test/a?b", "/a?b", None])
+        got = self.post("asks.test", b"x" * 1_000_000, {"Cookie": "200", "X-Who": "root", "X-Role": "root"})
+        self.assertEqual((got.body["x-who"], len(got.body["x-token"]), got.body["size"]), ("ann", 6000, 1_000_000))
+        self.assertNotIn("root", got.text)
+        self.assertEqual(got.headers.get_all("Set-Cookie"), ["a=1", "b=2"])
+        self.assertEqual([self.http2("asks.test", f"-H 'Cookie: {code}'") for code in (200, 403)], ["200", "403"])
+        with concurrent.futures.ThreadPoolExecutor(8) as pool:
+            codes = pool.map(lambda code: self.fetch("asks.test", headers={"Cookie": str(code)}).code,
+                             [202, 302, 403, 500] * 50)
+            self.assertEqual(list(codes), [200, 302, 403, 503] * 50)
+        self.ingress("asks", site("asks.test"), annotations={**asks, **ours(auth_signin="https://$host/in")})
+        self.assertEqual(self.responds(302, "asks.test", "/a?b").headers["Location"],
+                         "https://asks.test/in?rd=http%3A%2F%2Fasks.test%2Fa%3Fb")
+        for url in ("http://missing/", "http://$host/check"):
+            self.ingress("asks", site("asks.test"), annotations=ours(auth_url="http://verifier"))
+            self.responds(401, "asks.test")
+            self.ingress("asks", site("asks.test"), annotations=ours(auth_url=url))
+            self.responds(503, "asks.test", headers={"Cookie": "200"})
+
+    @proves()
+    def test_a_verifier_of_another_namespace_must_consent(self) -> None:
+        self.api.create(manifest("Namespace", "other"))
+        self.expose("sso", 9002, "other")
+        self.ingress("guest", site("guest.test"), annotations=ours(auth_url="http://sso.other.svc.cluster.local/"))
+        self.responds(503, "guest.test")
+        self.assertIn("quarterdeck/auth-for=default", self.wait_row("ingress routes", host="guest.test")["message"])
+        self.kubectl("-n", "other", "annotate", "service", "sso", "quarterdeck/auth-for=default")
+        self.responds(401, "guest.test")
+
+    @proves()
+    def test_limits_headers_and_prefixes(self) -> None:
+        self.ingress("rate", site("rate.test"), annotations=ours(rate_limit="3/h"))
+        self.ingress("chart", rule("limits.test", ("/chart(/|$)(.*)", "ImplementationSpecific", "one")),
+                     annotations={NGINX + "rewrite-target": "/$2", NGINX + "ssl-redirect": "false"})
+        self.ingress("limits", site("limits.test"), tls=[{"secretName": "tls"}], annotations=ours(
+            body_limit="1k", strip_prefix="/app", timeout="2", connect_timeout="5", ssl_redirect="false",
+            request_headers="X-A: 'a' %[src] #$b\nX-B:\nHost: inner", response_headers="X-C: d e\nServer:"))
+        got = self.responds(200, "limits.test", "/app/a?b", headers={"X-A": "1", "X-B": "2"})
+        self.assertEqual([got.body.get(name) for name in ("path", "x-forwarded-prefix", "x-a", "x-b", "host")],
+                         ["/a?b", "/app", "'a' %[src] #$b", None, "inner"])
+        self.assertEqual((got.headers["X-C"], got.headers["Server"]), ("d e", None))
+        self.assertEqual([self.fetch("limits.test", path).body["path"] for path in ("/app", "/apple", "/chart/a")],
+                         ["/", "/apple", "/a"])
+        self.assertEqual([self.post("limits.test", b"x" * size).code for size in (1024, 1025)], [200, 413])
+        self.assertEqual(self.post("limits.test", b"1\r\nx\r\n0\r\n\r\n", {"Transfer-Encoding": "chunked"}).code, 411)
+        self.assertEqual([self.http2("limits.test", options) for options in ("", "-d a", "-X POST -T -")],
+                         ["200", "200", "411"])
+        visitors = [f"2001:db8::{n}" for n in range(1, 5)] + ["203.0.113.1"] * 4 + ["203.0.113.2"]
+        self.assertEqual([self.fetch("rate.test", headers={"X-Forwarded-For": each}).code for each in visitors],
+                         [200, 200, 200, 429] * 2 + [200])
+
+    @proves()
+    def test_a_held_request_is_checked_and_changed_once(self) -> None:
+        self.expose("slow", 9001)
+        self.ingress("held", rule("held.test", ("/a", "Prefix", "slow")),
+                     annotations=ours(auth_secret="users", strip_prefix="/a"))
+        self.responds(401, "held.test", "/a")
+        self.expose("slow", 9001, ready=False)
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            held = self.eventually(lambda: pool.submit(self.fetch, "held.test", "/a/a/b", login("plain")),
+                                   lambda each: concurrent.futures.wait([each], 1).not_done, "a request is held")
+            self.expose("slow", 9001)
+            self.assertEqual([held.result().body[name] for name in ("path", "remote-user")], ["/a/b", "plain"])
+
+    @proves()
+    def test_traffic_and_the_access_log(self) -> None:
+        class Slow(Mirror):
+            def decide(self) -> tuple[int, list[tuple[str, str]]]:
+                time.sleep(0.1)
+                return super().decide()
+        self.serve("counted", 9003, Slow)
+        self.ingress("quiet", site("quiet.test"))
+        self.ingress("loud", site("loud.test", "counted"), annotations=ours(access_log="true", deny_list="203.0.113.7"))
+        self.responds(403, "loud.test", headers=OFFICE)
+        for host in ("quiet.test", "loud.test"):
+            for path in ("/broken", "/page?token=sesame"):
+                self.fetch(host, path)
+        row = self.wait_row("ingress traffic", routes="loud.test/", requests=3, clientErrors=1, serverErrors=1)
+        self.assertGreaterEqual(row["latencyMs"], 50)
+        log = self.eventually(lambda: self.cluster.ctl("logs", "-u", "quarterdeck-ingress.service").stdout,
+                              lambda text: 'loud.test "/page" 200' in text, "the request is logged")
+        self.assertEqual([part in log for part in ('quiet.test "/broken" 500', 'quiet.test "/page', "sesame")],
+                         [True, False, False])
+
+    @proves()
+    def test_a_unit(self) -> None:
+        unit = Path(self.cluster.dir, "wiki.service")
+        unit.write_text("[Service]\nExecStart=/bin/sleep 1000\n[X-Ingress]\nHost=unit.test\nRestrictedPort=9001\n"
+                        "AuthSecret=users\nRequestHeaders=A: 1\nRequestHeaders=B: 2\n")
+        self.cluster.ctl("unit", "submit", str(unit))
+        self.cluster.ctl("unit", "start", unit.name)
+        seen = self.responds(200, "unit.test", headers=login("apr")).body
+        self.assertEqual((seen["a"], seen["b"], self.fetch("unit.test").code), ("1", "2", 401))
+
+    @proves()
+    def test_compose_and_qdctl(self) -> None:
+        def up(name: str, **web: object) -> None:
+            file = Path(self.cluster.dir, f"{name}.yaml")
+            file.write_text(json.dumps({"name": name, "services": {"web_app": {
+                "image": IMAGE, "command": ["sh", "-c", HTTPD], "restart": "always", "expose": [8080], **web}}}))
+            self.cluster.ctl("compose", "-f", str(file), "up", timeout=200)
+        labels = {"traefik.http." + name: value for name, value in {
+            "routers.a.rule": "Host(`label.test`) && PathPrefix(`/app`)", "routers.a.middlewares": "all@docker",
+            "middlewares.all.chain.middlewares": "lan,word,strip,safe", "middlewares.safe.headers.frameDeny": "true",
+            "middlewares.lan.ipAllowList.sourceRange": "203.0.113.7", "middlewares.strip.stripPrefix.prefixes": "/app",
+            "middlewares.word.basicAuth.users": "ann:" + HASHES["apr"].replace("$", "$$"),
+            "routers.b.rule": "Host(`ask.test`)", "routers.b.middlewares": "ask",
+            "middlewares.ask.forwardAuth.address": "http://web_app:8080/index.html"}.items()}
+        domain = {"host": "shop.test", "port": 8080, "ssl-redirect": False, "response-headers": {"X-A": "1"}}
+        up("shop", labels=labels, **{"x-quarterdeck-domains": [domain]})
+        got = self.responds(200, "label.test", "/app/", headers={**OFFICE, **login("ann")})
+        self.assertEqual(got.headers["X-Frame-Options"], "DENY")
+        self.assertEqual([self.fetch("label.test", "/app/", each).code for each in (OFFICE, login("ann"))], [401, 403])
+        self.responds(200, "ask.test")
+        self.ingress("borrows", site("borrows.test"), annotations=ours(auth_url="http://web-app.shop:8080/"))
+        self.responds(200, "borrows.test")  # the verifier is public at shop.test
+
+        add = ("app", "domain", "add", "shop", "shop.test", "--option")
+        self.refuses("expected USER:PASSWORD", *add, "password=sesame")
+        self.cluster.ctl(*add, "password=ann:open sesame", "--option", "password=bob:é,b:c")
+        self.responds(401, "shop.test")
+        self.responds(503, "borrows.test")
+        up("shop", labels=labels, **{"x-quarterdeck-domains": [{**domain, "response-headers": ["X-A: 2"]}]})
+        self.eventually(lambda: self.fetch("shop.test"), lambda got: got.headers["X-A"] == "2", "the header changes")
+        self.assertEqual([self.fetch("shop.test", "/", each).code for each in ({}, login("ann"), login("bob", "é,b:c"))],
+                         [401, 200, 200])
+        shown = self.cluster.ctl("app", "show", "shop", "--json").stdout
+        shown += self.kubectl("-n", "shop", "get", "ingress,deploy", "-o", "json").stdout
+        self.cluster.ctl(*add, "password=")
+        self.responds(200, "shop.test")
+        self.assertEqual([word for word in ("sesame", "apr1") if word in shown], [])
+
+
+if __name__ == "__main__":
+    qdtest.main()
