@@ -51,6 +51,9 @@ RowLayout {
     readonly property var lists: Array.from([
         ["domains", qsTr("Add a domain"), [["domain", qsTr("Domain")],
             ["service", qsTr("Service or port (optional)")]], "form compose"],
+        ["options", qsTr("Add a domain option"), [
+            ["option", qsTr("Option"), "", form.sources.domainOptions()],
+            ["value", qsTr("Value")], ["domain", qsTr("Domain (empty: all)")]], "form compose"],
         ["volumes", qsTr("Add a volume"), [["name", qsTr("Volume name"), "uploads"],
             ["volume", qsTr("Path"), "/uploads"], ["size", qsTr("Size"), "1Gi"],
             ["copies", qsTr("Copies")]], "form"],

@@ -6,7 +6,7 @@ import Quarterdeck
 Column {
     id: list
 
-    // [key, label, example]
+    // [key, label, example, choices]
     required property var columns
     required property string addText
     required property real rowWidth
@@ -40,7 +40,9 @@ Column {
                     width: (list.rowWidth - remove.width) / list.columns.length - Theme.sm
                     label: modelData[1]
                     example: modelData[2] ?? ""
+                    choices: Array.from(modelData[3] ?? [], id => ({id, "name": id}))
                     secret: objectName === "password"
+                            || objectName === "value" && list.rows[line.index]?.option === "password"
                     value: list.rows[line.index]?.[objectName] ?? ""
                     onAccepted: list.accepted()
                     onEdited: text => {

@@ -76,7 +76,7 @@ OperationsPage {
              "value": row => (row.tlsSecret ? "https://" : "http://") + row.host + row.path},
             {"title": qsTr("Backend"), "field": "backend", "kind": "mono", "width": 150},
             {"title": qsTr("Endpoints"), "field": "endpoints", "kind": "number", "width": 100},
-            {"title": qsTr("Details"), "field": "message"}
+            {"title": qsTr("Details"), "value": row => row.message || row.restrictions}
         ]
         details: [
             {"title": qsTr("Source"), "field": "source", "kind": "mono"},
@@ -108,6 +108,21 @@ OperationsPage {
                 applies: row => String(row.source).startsWith("ingress/default/forward-")
                 initial: row => ({"host": row.host})
             }
+        ]
+    }
+    CollectionPanel {
+        title: qsTr("Traffic since the last change of a route")
+        poll: ({"method": "ingress.traffic", "list": "items", "key": "routes"})
+        problem: Array.from(reply?.warnings ?? []).join("\n")
+        emptyText: qsTr("No routes. Enable the ingress and create an Ingress.")
+        sortColumn: 0
+        columns: [
+            {"title": qsTr("Routes"), "field": "routes", "kind": "mono"},
+            {"title": qsTr("HTTP requests"), "field": "requests", "kind": "number", "width": 140},
+            {"title": "4xx", "field": "clientErrors", "kind": "number", "width": 90},
+            {"title": "5xx", "field": "serverErrors", "kind": "number", "width": 90},
+            {"title": qsTr("Latency (ms)"), "value": row => Math.round(row.latencyMs),
+             "kind": "number", "width": 130}
         ]
     }
     CollectionPanel {

@@ -678,6 +678,7 @@ interface Compose {
     /** Deploys `file`, which may be a directory, or the text `compose`. Omitted domains and logins stay as they are. */
     up(request: DeployRequest & {file?: string, compose?: string, profiles?: string[],
         variables?: Record<string, string | number | boolean>, domains?: {domain: string, service?: string}[],
+        options?: {domain?: string, option: string, value: string}[],
         logins?: DeployLogin[]}): DeployReply;
 }
 

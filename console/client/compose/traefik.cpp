@@ -51,6 +51,8 @@ QMap<QString, Sections> readSections(Context &context, const Value &model)
                 context.warn(value, label + " is not supported");
                 continue;
             }
+            if (value.isSecret() && name.contains(u".customrequestheaders."))
+                context.warn(value, "Viewers can read the value of " + label + " in the Ingress");
             Section &section = kinds[name.section(u'.', 2, 2)][name.section(u'.', 3, 3)];
             if (section.service.isEmpty())
                 section = {key, value.make(QString())};

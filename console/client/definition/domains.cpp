@@ -239,13 +239,17 @@ Result<QStringList> addDomains(Objects &objects, const Definition &definition)
         if (std::ranges::count(domains, domain.host, &Domain::host) > 1)
             return invalid("The domain " + domain.host + " is listed twice");
     }
+    QStringList warnings;
     for (const Domain &domain : domains) {
         const auto route = routeObjects(definition, domain);
         if (!route)
             return fail(route.error().during(domain.host).with("domain", domain.host));
         objects += *route;
+        if (matchesWhole(
+                domain.options.value("request-headers"), "(?is).*(auth|key|secret|token).*"))
+            warnings += "Viewers can read the request-headers of " + domain.host;
     }
-    return domains.isEmpty() ? QStringList() : leavePortsToIngress(objects);
+    return domains.isEmpty() ? warnings : warnings + leavePortsToIngress(objects);
 }
 
 } // namespace qd::definition

@@ -7,6 +7,7 @@
 #include "console/client/deploy/sources.h"
 #include "shared/base/string_utils.h"
 #include "shared/formats/kube/yaml.h"
+#include "shared/formats/routes/options.h"
 #include "shared/os/home_directory.h"
 #include "shared/os/text_file.h"
 
@@ -93,6 +94,11 @@ QVariantMap DeploySources::inspectCompose(const QVariantMap &fields)
     }
     found["marks"] = marks;
     return found;
+}
+
+QStringList DeploySources::domainOptions()
+{
+    return routes::optionNames();
 }
 
 QString DeploySources::generateSecret()

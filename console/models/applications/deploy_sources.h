@@ -23,6 +23,7 @@ public:
     /// {name, text, variables, marks, error, hasBuilds}, as far as they can be determined.
     Q_INVOKABLE static QVariantMap inspectCompose(const QVariantMap &fields);
     Q_INVOKABLE static QString generateSecret();
+    Q_INVOKABLE static QStringList domainOptions();
 
     Q_INVOKABLE void reset();
     /// `command` follows `helm repo`, and runs first unless it is empty.

@@ -59,6 +59,7 @@ ScriptCall sourceCall(const deploy::Application &app)
          {"compose", input["compose"]},
          {"logins", input["logins"]},
          {"domains", list},
+         {"options", input["options"]},
          {"variables", withoutDefaults(variables)},
          {"profiles", QJsonArray::fromStringList(profiles)}}};
 }

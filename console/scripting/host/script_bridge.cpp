@@ -635,8 +635,8 @@ QString ScriptBridge::workflow(const QString &name, const QString &params)
     if (isChange && m_engine.m_options.dryRun) {
         QJsonObject shown = request;
         for (const QString &secret : QStringList{
-                 "backupTarget", "compose", "logins", "objects", "secrets", "set", "sudoPassword",
-                 "values", "variables"}) {
+                 "backupTarget", "compose", "logins", "objects", "options", "secrets", "set",
+                 "sudoPassword", "values", "variables"}) {
             if (shown.contains(secret))
                 shown[secret] = "***";
         }

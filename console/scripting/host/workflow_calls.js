@@ -40,7 +40,7 @@ const workflowCalls = function (checks, freeze) {
         compose: {
             up: workflow("compose.up", {
                 ...deployment, file: text, compose: text, profiles: texts, domains: list,
-                logins: list, variables: is.optional(is.object)
+                options: list, logins: list, variables: is.optional(is.object)
             }, ({ profiles, variables }) => ({
                 profiles: profiles?.join(" "),
                 variables: Object.entries(variables ?? {}).map(variableLine).join("\n")

@@ -116,6 +116,24 @@ class TestDefinition : public QObject {
     Q_OBJECT
 
 private Q_SLOTS:
+    void theFormShowsAndSetsTheOptionsOfDomains()
+    {
+        Definition shown{"shop", "shop", {"compose"}};
+        shown.settings.domains = {{"a.test", {}, {{"password", "a:1\nb:2"}}}, {"b.test"}};
+        QJsonObject fields = fieldsOf(shown);
+        Settings read;
+        takeSettings(read, fields, Coverage::Everything);
+        QVERIFY(takeDomainOptions(read, fields, Coverage::Everything));
+        const QJsonObject none{{"options", QJsonArray()}};
+        QVERIFY(takeDomainOptions(read, none, Coverage::Additions));
+        QCOMPARE(read.domains, shown.settings.domains);
+        QVERIFY(takeDomainOptions(read, none, Coverage::Everything));
+        QVERIFY(read.domains[0].options.isEmpty());
+        fields["domain"] = "renamed.test"; // it must not lose its password unnoticed
+        takeSettings(read, fields, Coverage::Everything);
+        QVERIFY(!takeDomainOptions(read, fields, Coverage::Everything));
+    }
+
     void aStoredDefinitionOfVersion1OpensWhole()
     {
         const QString path = qEnvironmentVariable("QD_SOURCE_DIR") +
