@@ -54,6 +54,13 @@ class Demo(ApplicationsCase):
         ], "--demo", "--profile", "harbour")
 
     @proves()
+    def test_the_form_checks_a_domains_options(self) -> None:
+        self.drive([
+            *deploy("Form", name="x", image="y", ports="80", domain="x.test"), "click #deploy.options.add", "key Down",
+            "key Tab", "type office", "picture options", "click button Show plan", 'await Invalid allow-list "office"',
+        ], "--demo", "--profile", "harbour")
+
+    @proves()
     def test_buttons_act_on_the_selected_row(self) -> None:
         self.drive([
             "await Failing, billing", "key Down", "key Down", "key Space", "key Down", "picture cursor",
