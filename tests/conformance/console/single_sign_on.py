@@ -28,6 +28,13 @@ def run(*words: str) -> Process:
     return subprocess.run(words, input="", capture_output=True, text=True, timeout=120, check=False)
 
 
+def has_ended(control: ControlClient) -> bool:
+    try:
+        return "past its session" in str(control.call("node.list"))
+    except (OSError, IndexError):  # the agent has closed it
+        return True
+
+
 class SignOnCase(ConsoleCase):
     NODES = 1
     CLAIMS_IN_ID_TOKEN = True
@@ -232,9 +239,9 @@ class Expiry(SignOnCase):
             self.allowed(self.kubectl(user, "get pods"))
         with self.control("ann") as control:
             self.clock.write_text("+11h")
-            wait_for(lambda: "logged in" in self.kubectl("kim", "get pods").stderr, 30, "the token expires")
-            self.refused(self.kubectl("ann", "get pods"), "logged in")
-            self.assertIn("past its session", str(control.call("node.list")))
+            wait_for(lambda: has_ended(control), 30, "the open connection is refused")
+        for user in ("ann", "kim"):
+            self.refused(self.kubectl(user, "get pods"), "logged in")
         self.refused(self.login("kim", "shop"), "not valid at this time")
 
 
