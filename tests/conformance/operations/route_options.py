@@ -67,9 +67,10 @@ class Options(RouteCase):
             return Response(client.getresponse())
 
     def http2(self, host: str, options: str) -> str:
-        """The status. Four bytes are on curl's standard input."""
-        return self.space.sh(f"echo abc | curl -sk --noproxy '*' --http2 -o /dev/null -w '%{{http_code}}' {options} "
-                             f"--resolve {host}:443:{self.ips[0]} https://{host}/")
+        """Returns the status."""
+        return self.space.attempt(
+            f"curl -sk --noproxy '*' --http2 -o /dev/null -w '%{{http_code}}' {options} "
+            f"--resolve {host}:443:{self.ips[0]} https://{host}/").stdout
 
     @proves()
     def test_address_lists(self) -> None:
@@ -175,7 +176,7 @@ class Options(RouteCase):
                          ["/", "/apple", "/a"])
         self.assertEqual([self.post("limits.test", b"x" * size).code for size in (1024, 1025)], [200, 413])
         self.assertEqual(self.post("limits.test", b"1\r\nx\r\n0\r\n\r\n", {"Transfer-Encoding": "chunked"}).code, 411)
-        self.assertEqual([self.http2("limits.test", options) for options in ("", "-d a", "-X POST -T -")],
+        self.assertEqual([self.http2("limits.test", options) for options in ("", "-d a", "-d a -H Content-Length:")],
                          ["200", "200", "411"])
         visitors = [f"2001:db8::{n}" for n in range(1, 5)] + ["203.0.113.1"] * 4 + ["203.0.113.2"]
         self.assertEqual([self.fetch("rate.test", headers={"X-Forwarded-For": each}).code for each in visitors],
