@@ -41,8 +41,8 @@ Column {
                     label: modelData[1]
                     example: modelData[2] ?? ""
                     choices: Array.from(modelData[3] ?? [], id => ({id, "name": id}))
-                    secret: objectName === "password"
-                            || objectName === "value" && list.rows[line.index]?.option === "password"
+                    secret: objectName === "password" || objectName === "value"
+                            && list.rows[line.index]?.option === "password"
                     value: list.rows[line.index]?.[objectName] ?? ""
                     onAccepted: list.accepted()
                     onEdited: text => {

@@ -255,8 +255,8 @@ class Options(RouteCase):
         self.responds(503, "borrows.test")
         up("shop", labels=labels, **{"x-quarterdeck-domains": [{**domain, "response-headers": ["X-A: 2"]}]})
         self.eventually(lambda: self.fetch("shop.test"), lambda got: got.headers["X-A"] == "2", "the header changes")
-        self.assertEqual([self.fetch("shop.test", "/", each).code for each in ({}, login("ann"), login("bob", "é,b:c"))],
-                         [401, 200, 200])
+        visitors = ({}, login("ann"), login("bob", "é,b:c"))
+        self.assertEqual([self.fetch("shop.test", "/", each).code for each in visitors], [401, 200, 200])
         shown = self.cluster.ctl("app", "show", "shop", "--json").stdout
         shown += self.kubectl("-n", "shop", "get", "ingress,deploy", "-o", "json").stdout
         self.cluster.ctl(*add, "password=")
