@@ -33,7 +33,7 @@ fetchJson(QString url, QString ca, QByteArray authorization = {}, QByteArray for
     if (qEnvironmentVariableIsEmpty("HTTPS_PROXY") && qEnvironmentVariableIsEmpty("https_proxy"))
         network->setProxy(QNetworkProxy::NoProxy);
     network->setRedirectPolicy(QNetworkRequest::ManualRedirectPolicy);
-    QNetworkRequest request(url);
+    QNetworkRequest request{QUrl(url)};
     QSslConfiguration tls = request.sslConfiguration();
     if (!ca.isEmpty())
         tls.setCaCertificates(QSslCertificate::fromData(ca.toLatin1()));
