@@ -8,7 +8,7 @@ import json
 import os
 import signal
 import sys
-import time
+import threading
 import unittest.mock
 from pathlib import Path
 
@@ -197,19 +197,28 @@ class Options(RouteCase):
 
     @proves()
     def test_traffic_and_the_access_log(self) -> None:
+        may_respond = threading.Event()
+
         class Slow(Mirror):
             def decide(self) -> tuple[int, list[tuple[str, str]]]:
-                time.sleep(0.1)
+                may_respond.wait()
                 return super().decide()
         self.serve("counted", 9003, Slow)
         self.ingress("quiet", site("quiet.test"))
         self.ingress("loud", site("loud.test", "counted"), annotations=ours(access_log="true", deny_list="203.0.113.7"))
         self.responds(403, "loud.test", headers=OFFICE)
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            pool.submit(self.fetch, "loud.test")
+            try:  # the request lasts at least as long as the second listing
+                for _ in range(2):
+                    self.wait_row("ingress traffic", routes="loud.test/", requests=2)
+            finally:
+                may_respond.set()
         for host in ("quiet.test", "loud.test"):
             for path in ("/broken", "/page?token=sesame"):
                 self.fetch(host, path)
-        row = self.wait_row("ingress traffic", routes="loud.test/", requests=3, clientErrors=1, serverErrors=1)
-        self.assertGreaterEqual(row["latencyMs"], 50)
+        row = self.wait_row("ingress traffic", routes="loud.test/", requests=4, clientErrors=1, serverErrors=1)
+        self.assertGreater(row["latencyMs"], 0)
         log = self.eventually(lambda: self.cluster.ctl("logs", "-u", "quarterdeck-ingress.service").stdout,
                               lambda text: 'loud.test "/page" 200' in text, "the request is logged")
         self.assertEqual([part in log for part in ('quiet.test "/broken" 500', 'quiet.test "/page', "sesame")],
