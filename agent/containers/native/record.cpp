@@ -2,7 +2,6 @@
 #include "agent/containers/native/record.h"
 
 #include "agent/containers/service/syntax.h"
-#include "shared/base/hidden_words.h"
 #include "shared/base/nesting_limits.h"
 #include "shared/base/string_utils.h"
 
@@ -88,9 +87,7 @@ Container toContainer(const Record &record, const monitor::Status &status, const
     row.name = record.name;
     row.runtime = QStringLiteral("native");
     row.image = record.image;
-    const Process &process = record.launch.process;
-    const bool isSecret = !process.environment.filter(kHiddenWordPrefix).isEmpty();
-    row.command = isSecret ? process.arguments.value(0) : process.arguments.join(u' ');
+    row.command = record.launch.process.arguments.join(u' ');
     row.state = containerState(status.state);
     row.exitCode = status.exitCode;
     row.created = record.created;

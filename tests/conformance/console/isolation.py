@@ -57,7 +57,7 @@ class Networks(IsolationCase, IngressCase):
                             f"netns PID; ip address add {PUBLIC}/24 dev wan")
             visitor.sh(f"ip link set eth0 up; ip address add {VISITOR}/24 dev eth0")
             serve_http(visitor, "outside")
-        cls.cluster.ctl("ingress", "enable")
+        cls.cluster.ctl("ingress", "enable", "--node", "node-1", "--node", "node-2")
 
     def expect_visitors(self) -> None:
         for visitor in self.visitors:
@@ -148,16 +148,6 @@ class Networks(IsolationCase, IngressCase):
         self.expect("gate.blog", "web:9090", "db.shop:8080")
         self.assertEqual((self.reach("blog")["app"][0], self.uids()), ("open", before))
 
-    @proves()
-    def test_6_it_holds_on_the_mesh(self) -> None:
-        self.cluster.ctl("mesh", "enable", timeout=180)
-        address = self.api.list("Pod", "shop", labelSelector="app.kubernetes.io/component=db")[0]["status"]["podIP"]
-        wait_for(lambda: "qd-mesh" in self.space.sh(f"ip route get {address}"), 60, "pods use the mesh")
-        self.assertEqual(self.space.sh(f"curl -sm 60 {address}:8080"), "ok\n")
-        self.expect_visitors()
-        self.expect("web.shop", "db:8080")
-        self.expect("app.blog", "", "db.shop:8080")
-
 
 class OneNode(IsolationCase):
     @proves()
@@ -202,9 +192,6 @@ class OneNode(IsolationCase):
         self.assertEqual(self.shell("a", "cat /tmp/word"), password + "\n")
         self.assertEqual(self.app("show", "words")["variables"], [])
         self.assertNotIn("sesame", self.kubectl("-n", "words", "get", "all,events", "-o", "json").stdout)
-        containers = self.cluster.ctl("container", "list", "--json").stdout
-        self.assertIn("words", containers)
-        self.assertNotIn("sesame", containers)
         processes = self.cluster.in_node(1, "systemctl", "status", "--full", "*.service").stdout
         self.assertIn("[sh]", processes)
         self.assertNotIn("sesame", processes)

@@ -4,16 +4,29 @@ import json
 import socket
 import ssl
 import subprocess
+from pathlib import Path
 
 import control_groups
 import routers
-from kube_case import KUBECTL, manifest
-from mesh import MeshCase
+import sample_images
+from kube_case import HTTPD, IMAGE, KUBECTL, manifest
+from mesh import MeshCase, Node
 from qdtest import main, program, proves
 from web_sites import browse, serve_http
 
 
 class VisitorCase(MeshCase):
+    @classmethod
+    def start_engine(cls, node: Node) -> None:
+        groups, root = control_groups.new(), node.dir
+        cls.addClassCleanup(control_groups.remove, groups)
+        engine = subprocess.Popen(
+            [*node.before, program("quarterdeck-unitd"), "--run", f"{root}/run", "--kernel-log", "",
+             "--log", f"{root}/log", "--stamps", f"{root}/stamps", "--unit-path", "/run/systemd/system"],
+            stderr=subprocess.DEVNULL, preexec_fn=lambda: control_groups.enter(groups))
+        cls.addClassCleanup(engine.wait)
+        cls.addClassCleanup(engine.terminate)
+
     def kubectl(self, *words: str, stdin: str = "") -> str:
         with open(f"{self.server.dir}/kubeconfig", "w", encoding="utf-8") as file:
             file.write(self.server.ctl("kubeconfig"))
@@ -52,6 +65,36 @@ class Upgraded(VisitorCase):
         self.assertEqual(neighbour.attempt(f"curl -sm 20 {second}:8081").returncode, 7)
 
 
+class Isolated(VisitorCase):
+    @proves()
+    def test_a_service_at_home_admits_visitors_and_no_other_pod(self) -> None:
+        public = routers.Network(self.internet, ipv6=True)
+        self.console = self.server = server = self.node("server", public, 1)
+        home, address, visitor = self.node("a", routers.Home(self.internet), 1), public.address(1), public.machine(9)
+        server.init("--mesh", "on")
+        for node in (server, home):
+            self.start_engine(node)
+        server.start().pair("127.0.0.1")
+        home.enter(server, address, worker=True)
+        server.ctl("ingress", "enable")
+        server.ctl("image", "import", sample_images.save(f"{server.dir}/image.tar", sample_images.image(IMAGE)))
+        web = {"image": IMAGE, "pull_policy": "never", "command": ["sh", "-c", HTTPD], "restart": "always",
+               "x-quarterdeck-node": "a"}
+        route = {"traefik.http.routers.a.rule": "Host(`shop.test`)"}
+        file = Path(server.dir, "compose.yaml")
+        file.write_text(json.dumps({"name": "shop", "services": {
+            "routed": {**web, "expose": [8080], "labels": route}, "open": {**web, "ports": ["8082:8080"]}}}))
+        self.addCleanup(server.ctl, "compose", "-f", file, "down")
+        server.ctl("compose", "-f", file, "up", "--wait-timeout", "90")
+        for target in (f"-H Host:shop.test {address}", f"{address}:8082", f"[{public.address6(1)}]:8082"):
+            self.expect(lambda: visitor.attempt(f"curl -sm 2 {target}").stdout.startswith("shop-"), 15, target)
+        other = self.enterContext(server.container())
+        for name, status in (("open", 0), ("routed", 28)):
+            pod = self.kubectl("get", "pod", "-n", "shop", "-l", f"app.kubernetes.io/component={name}",
+                               "-o", "jsonpath={.items[0].status.podIP}")
+            self.expect(lambda: other.attempt(f"curl -sm 2 {pod}:8080").returncode == status, 15, name)
+
+
 class FrontDoor(VisitorCase):
     @classmethod
     def setUpClass(cls) -> None:
@@ -60,14 +103,7 @@ class FrontDoor(VisitorCase):
         cls.console = cls.server = cls.node("server", cls.public, 1)
         cls.address, cls.visitor = cls.public.address(1), cls.public.machine(9)
         cls.server.init("--mesh", "on")
-        groups, root = control_groups.new(), cls.server.dir
-        cls.addClassCleanup(control_groups.remove, groups)
-        engine = subprocess.Popen(
-            [*cls.server.before, program("quarterdeck-unitd"), "--run", f"{root}/run", "--kernel-log", "",
-             "--log", f"{root}/log", "--stamps", f"{root}/stamps", "--unit-path", "/run/systemd/system"],
-            stderr=subprocess.DEVNULL, preexec_fn=lambda: control_groups.enter(groups))
-        cls.addClassCleanup(engine.wait)
-        cls.addClassCleanup(engine.terminate)
+        cls.start_engine(cls.server)
         cls.server.start().pair("127.0.0.1")
         for number, name in enumerate("ab", 1):
             cls.node(name, cls.home, number).enter(cls.server, cls.address, worker=True)
