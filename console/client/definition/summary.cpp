@@ -63,14 +63,14 @@ QList<SummaryLine> serviceLines(const Change &change, const Objects &before, con
 /// what the node runs. A socket works through a read-only mount too.
 bool exposesNode(const QString &path, bool isWritable)
 {
-    return matchesWhole(
-               path,
-               R"(/|/(etc|root|proc|dev|var|var/lib|(var/)?run)|/root/\.ssh.*|)"
-               R"(/(etc|var/lib|(var/)?run)/quarterdeck(/.*)?|(/var)?/run/(dbus|systemd)(/.*)?|)"
-               R"(.*/(docker|containerd|podman)\.sock|/dev/(mem|[sv]d[a-z]|nvme|mmcblk|mapper|disk).*)") ||
-           (isWritable && matchesWhole(
-                              path, "/(sys|boot|usr|s?bin|lib|lib/modules|home|opt|var/lib/"
-                                    "docker|etc/(cron|systemd|sudoers|ssh|passwd|shadow).*)"));
+    constexpr const char *kAlways =
+        R"(/|/(etc|root|proc|dev|var|var/lib|(var/)?run)|/root/\.ssh.*|)"
+        R"(/(etc|var/lib|(var/)?run)/quarterdeck(/.*)?|(/var)?/run/(dbus|systemd)(/.*)?|)"
+        R"(.*/(docker|containerd|podman)\.sock|/dev/(mem|[sv]d[a-z]|nvme|mmcblk|mapper|disk).*)";
+    constexpr const char *kIfWritable =
+        "/(sys|boot|usr|s?bin|lib|lib/modules|home|opt|var/lib/docker)|"
+        "/etc/(cron|systemd|sudoers|ssh|passwd|shadow).*";
+    return matchesWhole(path, kAlways) || (isWritable && matchesWhole(path, kIfWritable));
 }
 
 /// The settings by which the pod can become root on its node.

@@ -10,6 +10,7 @@ import control_groups
 import routers
 import sample_images
 from kube_case import HTTPD, IMAGE, KUBECTL, manifest
+from local_cluster import NODE_TOOLS
 from mesh import MeshCase, Node
 from qdtest import main, program, proves
 from web_sites import browse, serve_http
@@ -73,6 +74,7 @@ class Isolated(VisitorCase):
         home, address, visitor = self.node("a", routers.Home(self.internet), 1), public.address(1), public.machine(9)
         server.init("--mesh", "on")
         for node in (server, home):
+            node.host.sh(f"mount -t tmpfs tools /usr/local/sbin; ln -s {NODE_TOOLS}/usr/sbin/runc /usr/local/sbin")
             self.start_engine(node)
         server.start().pair("127.0.0.1")
         home.enter(server, address, worker=True)

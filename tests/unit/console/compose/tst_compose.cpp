@@ -353,13 +353,20 @@ private Q_SLOTS:
             const QString text = randomText(random);
             const QByteArray quoted =
                 text.toUtf8().replace("\\", "\\\\").replace("\"", "\\\"").replace("$", "\\$");
-            const auto project = convertService("command: [$A]", "A=\"" + quoted + "\"");
+            const QByteArray literal = kube::toCompactJson(
+                {{"command", QJsonArray{QString(text).replace("$", "$$"), "${A}-$A"}}});
+            const auto project = convertService("<<: " + literal, "A=\"" + quoted + "\"");
             QCOMPARE(problemsOf(project), "");
             const auto containers =
                 kube::objectsAt(project->objects.last(), "spec.template.spec.containers");
             QString argument = kube::stringsAt(containers.value(0), "args").value(0);
             QVERIFY(!argument.replace("$$", "@").contains("$(")); // the kubelet expands nothing
             QCOMPARE(argument.replace("@", "$"), text);
+            const QString hidden =
+                kube::stringAt(project->objects.first(), "data.QUARTERDECK_WORD_0");
+            QCOMPARE(
+                QString::fromUtf8(QByteArray::fromBase64(hidden.toLatin1())),
+                text.isEmpty() ? text : QString(text + u'-' + text));
         }
     }
 
