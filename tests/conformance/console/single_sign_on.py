@@ -16,7 +16,7 @@ from control_client import ControlClient
 from kube_case import KUBECTL
 from local_cluster import LocalCluster
 from oidc_provider import OidcProvider, client, sign_in
-from qdtest import main, program, wait_for
+from qdtest import main, program, proves, wait_for
 
 REDIRECT = "http://127.0.0.1:17443/callback"
 SECRET = "s3cret +:%"
@@ -108,6 +108,7 @@ class CommandLine(SignOnCase):
     NODES = 3
     CLAIMS_IN_ID_TOKEN = False
 
+    @proves()
     def test_a_group_gives_a_role_for_hours(self) -> None:
         self.allowed(self.login("ann", "Deck Admins", "shop"))
         self.assertEqual(self.qdctl("ann", "store", "set", "/a", "b").stderr, "")
@@ -125,6 +126,7 @@ class CommandLine(SignOnCase):
         paired = next(entry for entry in entries if entry["role"] == "admin" and "sso:" not in entry["name"])
         self.refused(self.qdctl("ann", "access", "revoke", paired["id"]), "last valid admin")
 
+    @proves()
     def test_a_group_is_confined_to_namespaces(self) -> None:
         self.allowed(self.sso("grant", "readers", "viewer", "--namespace", "shop,blog"))
         self.allowed(self.login("maria", "shop", "readers"))
@@ -141,6 +143,7 @@ class CommandLine(SignOnCase):
         self.allowed(self.login("maria", "shop"))
         self.refused(self.kubectl("maria", "-n blog get pods"), "forbidden")
 
+    @proves()
     def test_the_next_sign_in_is_one_step(self) -> None:
         for user, group in (("bob", "Deck Admins"), ("kim", "shop")):
             self.allowed(self.login(user, group))
@@ -152,6 +155,7 @@ class CommandLine(SignOnCase):
             self.allowed(self.kubectl(user, "get pods"))
             self.allowed(self.qdctl(user, "app", "list"))
 
+    @proves()
     def test_taking_a_right_away_ends_the_sessions(self) -> None:
         for change in (["grant", "more", "none"], ["disable"]):
             for user, group in (("eve", "Deck Admins"), ("joe", "shop")):
@@ -163,6 +167,7 @@ class CommandLine(SignOnCase):
                 self.refused(self.qdctl(user, "app", "list"), "Sign in again")
         self.refused(self.login("eve", "Deck Admins"), "is off")
 
+    @proves()
     def test_the_provider_stops_and_changes_its_key(self) -> None:
         self.allowed(self.login("lee", "Deck Admins"))
         self.provider.stop()
@@ -175,6 +180,7 @@ class CommandLine(SignOnCase):
             self.provider.rotate_key(algorithm)
             self.allowed(self.qdctl("lee", "access", "login"))
 
+    @proves()
     def test_a_client_secret_stays_in_the_cluster(self) -> None:
         self.allowed(self.sso("set", "--client-id", "private"))
         self.refused(self.login("sam", "Deck Admins"), "client authentication failed")
@@ -185,6 +191,7 @@ class CommandLine(SignOnCase):
         self.allowed(self.login("sam", "Deck Admins"))
         self.assertNotIn("s3cret", self.sso("show", "--json").stdout + self.cluster.ctl("audit").stdout)
 
+    @proves()
     def test_mistakes_are_explained(self) -> None:
         for words, why in ((f"set --issuer {self.provider.issuer}/", "issuer is"), ("set --hours 25", "24 hours"),
                            ("set --issuer http://127.0.0.1:9400", "not HTTPS"), ("set --ca-file=", "Cannot reach"),
@@ -199,6 +206,7 @@ class CommandLine(SignOnCase):
         self.refused(self.cluster.ctl("access", "login", self.link, check=False), "local is in use")
         self.refused(self.qdctl("guest", "pair", self.cluster.ctl("access", "invite", "sso:a").stdout), "reserved")
 
+    @proves()
     def test_the_response_to_another_request_is_refused(self) -> None:
         self.provider.set_user("ann", "Deck Admins")
         os.environ["BROWSER"] = "true"
@@ -214,6 +222,7 @@ class CommandLine(SignOnCase):
             self.assertIn(why, login.communicate(timeout=60)[1])
             self.assertEqual(login.returncode, 1)
 
+    @proves()
     def test_z_a_profile_outlives_the_ca_and_its_first_node(self) -> None:
         self.allowed(self.login("zoe", "shop"))
         self.cluster.ctl("access", "rotate-ca")
@@ -233,6 +242,7 @@ class Expiry(SignOnCase):
         with unittest.mock.patch.dict(os.environ, fake_clock.environment(cls.clock)):
             cls.cluster.start()
 
+    @proves()
     def test_the_cluster_ends_sessions_by_its_own_clock(self) -> None:
         for user, group in (("ann", "Deck Admins"), ("kim", "shop")):
             self.allowed(self.login(user, group))
@@ -246,6 +256,7 @@ class Expiry(SignOnCase):
 
 
 class Window(SignOnCase):
+    @proves()
     def test_the_console_signs_in_and_does_so_again(self) -> None:
         for user, group in (("ann", "Deck Admins"), ("kim", "shop")):
             self.browse_as(user, group)
