@@ -121,8 +121,7 @@ OperationsPage {
             {"title": qsTr("HTTP requests"), "field": "requests", "kind": "number", "width": 140},
             {"title": "4xx", "field": "clientErrors", "kind": "number", "width": 90},
             {"title": "5xx", "field": "serverErrors", "kind": "number", "width": 90},
-            {"title": qsTr("Latency (ms)"), "value": row => Math.round(row.latencyMs),
-             "kind": "number", "width": 130}
+            {"title": qsTr("Latency (ms)"), "field": "latencyMs", "kind": "number", "width": 130}
         ]
     }
     CollectionPanel {

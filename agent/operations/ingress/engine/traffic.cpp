@@ -16,8 +16,7 @@ QList<api::RouteTraffic> parseTraffic(const QString &dump, const Configuration &
         const QString routes = configuration.pools.value(cells.first()).routes.join(u' ');
         if (!routes.isEmpty())
             rows.append(
-                {routes, cell(u"stot"), cell(u"hrsp_4xx"), cell(u"hrsp_5xx"),
-                 double(cell(u"rtime"))});
+                {routes, cell(u"stot"), cell(u"hrsp_4xx"), cell(u"hrsp_5xx"), cell(u"rtime")});
     }
     return rows;
 }
@@ -31,10 +30,10 @@ QList<api::RouteTraffic> sumTraffic(const QList<api::RouteTraffic> &rows)
         sum.requests += row.requests;
         sum.clientErrors += row.clientErrors;
         sum.serverErrors += row.serverErrors;
-        if (row.requests > 0)
-            sum.latencyMs +=
-                (row.latencyMs - sum.latencyMs) * double(row.requests) / double(sum.requests);
+        sum.latencyMs += row.latencyMs * row.requests;
     }
+    for (api::RouteTraffic &sum : sums)
+        sum.latencyMs /= std::max<qint64>(sum.requests, 1);
     return sums.values();
 }
 

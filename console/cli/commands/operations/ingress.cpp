@@ -136,7 +136,7 @@ void listIngressTraffic(Invocation &run)
             for (const api::RouteTraffic &row : traffic.items)
                 table.add(
                     {row.routes, row.requests, row.clientErrors, row.serverErrors,
-                     QStringLiteral("%1 ms").arg(qRound(row.latencyMs))});
+                     QStringLiteral("%1 ms").arg(row.latencyMs)});
             if (run.json())
                 run.out().json(api::jsonOf(api::toMap(traffic)));
             else

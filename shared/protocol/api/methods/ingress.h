@@ -45,7 +45,7 @@ struct RouteTraffic {
     qint64 requests = 0;
     qint64 clientErrors = 0; ///< status 4xx
     qint64 serverErrors = 0; ///< status 5xx
-    double latencyMs = 0;    ///< until the response's headers; the mean of recent requests
+    qint64 latencyMs = 0;    ///< until the response's headers; the mean of recent requests
     QD_FIELDS(routes, requests, clientErrors, serverErrors, latencyMs)
 };
 

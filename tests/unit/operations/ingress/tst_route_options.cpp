@@ -154,7 +154,7 @@ private Q_SLOTS:
     {
         const auto sum = sumTraffic({{"a"}, {"a", 3, 1, 0, 10}, {"a", 1, 0, 1, 50}}).value(0);
         QCOMPARE(sum.requests, 4);
-        QCOMPARE(sum.latencyMs, 20.);
+        QCOMPARE(sum.latencyMs, 20);
     }
 };
 
