@@ -90,6 +90,10 @@ inline constexpr ClusterDefault kClusterDefaults[] = {
      QT_TRANSLATE_NOOP("Defaults", "From its next deployment, a service from Compose or the form "
                                    "admits only its networks and connected applications."),
      {"Deployment Job", defaults::fromComposeOrForm}},
+    {"nginx-annotations", "0.4",
+     QT_TRANSLATE_NOOP("Defaults", "The ingress obeys ingress-nginx's annotations for limits and "
+                                   "for stripping a prefix."),
+     {"Ingress", defaults::withNginxLimits}},
     {"open-firewall", "0.4",
      QT_TRANSLATE_NOOP("Defaults", "Behind ufw or iptables, new nodes open their authenticated "
                                    "ports to any address, not only to the other nodes.")},

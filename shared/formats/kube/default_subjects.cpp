@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/formats/kube/default_subjects.h"
 
+#include "shared/base/string_utils.h"
 #include "shared/formats/kube/cluster_defaults.h"
 
 #include <algorithm>
@@ -37,6 +38,15 @@ Objects servingVisitors(Objects servicesAndIngresses)
     return keepIf(std::move(servicesAndIngresses), [](const QJsonObject &object) {
         const QString type = stringAt(object, "spec.type");
         return type != u"ClusterIP" && type != u"ExternalName";
+    });
+}
+
+Objects withNginxLimits(Objects ingresses)
+{
+    return keepIf(std::move(ingresses), [](const QJsonObject &ingress) {
+        return std::ranges::any_of(
+            objectAt(ingress, "metadata.annotations").keys(),
+            [](const QString &name) { return matchesWhole(name, kNginxLimits); });
     });
 }
 
