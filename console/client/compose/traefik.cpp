@@ -125,7 +125,7 @@ Result<void> readMiddlewares(Router &router, const Sections &middlewares)
         QD_TRY(require(count < kMaxMiddlewares, "it has more than 32 middlewares"));
         const QString name = pending.takeFirst();
         Variables settings = middlewares.value(name).options;
-        QD_TRY(require(!settings.isEmpty(), "the project's labels lack its middleware " + name));
+        QD_TRY(require(!settings.isEmpty(), "the project lacks its middleware " + name));
         pending = namesIn(settings.take("chain.middlewares")) + pending;
         settings.remove("redirectscheme.permanent");
         if (settings == Variables{{"redirectscheme.scheme", "https"}})
@@ -206,6 +206,10 @@ void convertRoutes(Context &context, Survey &survey, const Value &model)
     for (auto each = sections.begin(); each != sections.end() && !context.error; ++each) {
         Router &router = routers.emplace_back(Router{each.key(), *each});
         readOptions(router, kinds["middlewares"]);
+        // Release 0.3 gave it no route. A new one could displace what was set up in its place.
+        if (!router.options.isEmpty() && context.options.host && !context.actsAsDockerHost)
+            router.obstacle = "its middlewares need the cluster default docker-host, or "
+                              "x-quarterdeck-docker-host: true in the file";
         readRule(router);
         if (!router.onlyRedirects && router.obstacle.isEmpty())
             readBackend(context, router, model, kinds["services"]);

@@ -85,7 +85,7 @@ inline constexpr ClusterDefault kClusterDefaults[] = {
     {"docker-host", "0.4",
      QT_TRANSLATE_NOOP("Defaults", "Compose projects share volumes and directories, and mounted "
                                    "files keep their owners. A setting that cannot work stops a "
-                                   "deployment.")},
+                                   "deployment. Traefik's routers with middlewares are served.")},
     {"network-isolation", "0.4",
      QT_TRANSLATE_NOOP("Defaults", "From its next deployment, a service from Compose or the form "
                                    "admits only its networks and connected applications."),
