@@ -94,6 +94,10 @@ OperationsPage {
                      "required": true},
                     {"name": "target", "label": qsTr("URL"), "example": "http://192.168.1.5:5000",
                      "required": true},
+                    {"name": "allow-list", "label": qsTr("Allowed addresses"),
+                     "example": "192.168.1.0/24", "within": "options", "sparse": true},
+                    {"name": "password", "label": qsTr("Login (USER:PASSWORD)"),
+                     "type": "secret", "within": "options", "sparse": true},
                     {"name": "via", "label": qsTr("Through nodes (empty: automatic)"),
                      "type": "list", "advanced": true, "offer": () => page.dialog.nodeChoices()}
                 ]

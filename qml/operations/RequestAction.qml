@@ -25,6 +25,7 @@ Command {
     // or "output" (a directory for the reply's `files`). The default is text. A field with `local`
     // is only checked, not sent. "path" is a local file's name; "schedule" also takes cron syntax.
     // `advanced` puts a field behind More options, and `sparse` sends it only if it was changed.
+    // `within` names the map that gets its value.
     // `offer()` returns [{id, name}] to choose from, and `note(values)` a line below the field.
     property var fields: []
     // Returns what is wrong with the values, or the empty string.

@@ -95,6 +95,9 @@ FormDialog {
                 return qsTr("Enter a valid value for: %1").arg(field.label);
             if (field.type === "output")
                 output = value;
+            else if (field.within)
+                parameters[field.within] = Object.assign({[field.name]: value},
+                                                         parameters[field.within]);
             else if (field.type !== "file" && !field.local)
                 parameters[field.name] = value;
             else if (field.type === "file" && value !== "")

@@ -215,10 +215,11 @@ private Q_SLOTS:
     {
         Desk desk;
         QVERIFY(open(desk, 1, "ingress.forward"));
-        submit(desk, {"nas.test", "192.168.1.5:5000"});
+        submit(desk, {"nas.test", "192.168.1.5:5000", "10.0.0.0/8", "ann:a b"});
         QVERIFY(desk.says("The route is set"));
         QVERIFY(sent(desk, "ingress.forward")
-                    .contains("'host':'nas.test','target':'192.168.1.5:5000'"));
+                    .contains("'host':'nas.test','options':{'allow-list':'10.0.0.0/8',"
+                              "'password':'ann:a b'},'target':'192.168.1.5:5000'"));
     }
 
     void sendsFilesAndNoHiddenField()

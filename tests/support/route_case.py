@@ -19,6 +19,12 @@ class Mirror(http.server.BaseHTTPRequestHandler):
 
     def do_GET(self) -> None:
         size = len(self.rfile.read(int(self.headers.get("Content-Length", 0))))
+        while self.headers["Transfer-Encoding"]:
+            if not (line := self.rfile.readline()):
+                return  # aborted
+            size += len(self.rfile.read(int(line, 16) + 2)) - 2
+            if int(line, 16) == 0:
+                break
         seen = {name.lower(): ",".join(self.headers.get_all(name, [])) for name in self.headers}
         body = json.dumps({"path": self.path, "size": size, **seen}).encode()
         status, headers = self.decide()

@@ -104,7 +104,8 @@ Controller::Controller(const operations::Context &context, certificates::Manager
 operations::Controller::Spec Controller::specFor(operations::Scope scope)
 {
     using enum kube::Kind;
-    static const QList kinds{kIngress, kIngressClass, Service, EndpointSlice, Node, Secret};
+    static const QList kinds{kIngress, kIngressClass, Service,  EndpointSlice,
+                             Node,     Secret,        Namespace};
     const bool leads = scope != operations::Scope::EveryNode;
     return {
         .name = "ingress",

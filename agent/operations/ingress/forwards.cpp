@@ -49,17 +49,60 @@ QJsonObject forwardIngress(const QString &host, const QString &scheme, bool hasT
     return ingress;
 }
 
-using KindAndObject = std::pair<kube::Kind, QJsonObject>;
+struct OptionChanges {
+    QJsonObject patch;               ///< a merge patch of the Ingress
+    std::optional<QByteArray> users; ///< the new content of its Secret
+};
 
-QList<KindAndObject>
-forwardBackend(const kube::Object &ingress, const QUrl &target, const QStringList &via)
+/// Fails unless the options of `ingress` are valid afterwards.
+Result<OptionChanges>
+optionChanges(const QJsonObject &ingress, routes::Declaration given, const QString &secret)
+{
+    OptionChanges changes;
+    routes::Declaration merged;
+    for (const QString &name : routes::optionNames())
+        merged[name] = kube::annotationOf(ingress, routes::kAnnotationPrefix + name);
+    merged.insert(given);
+    if (given.contains("password") || given.contains("users")) {
+        given.insert("auth-secret", given.value("auth-secret")); // removes the former users
+        changes.users = routes::moveUsersToSecret(given, secret);
+        merged.insert(given);
+    }
+    merged.removeIf([](routes::Declaration::iterator each) {
+        return each->isEmpty() && routes::optionNames().contains(each.key());
+    });
+    QD_TRY(routes::parseOptions(merged));
+    QJsonObject annotations;
+    for (const auto &[name, value] : given.asKeyValueRange())
+        annotations[routes::kAnnotationPrefix + name] = value.isEmpty() ? QJsonValue() : value;
+    changes.patch["metadata"] = QJsonObject{{"annotations", annotations}};
+    return changes;
+}
+
+QJsonObject metadataOwnedBy(const kube::Object &ingress)
 {
     const QJsonObject owner{
         {"apiVersion", "networking.k8s.io/v1"},
         {"kind", "Ingress"},
         {"name", ingress.key.name},
         {"uid", ingress.uid}};
-    const QJsonObject metadata{{"ownerReferences", QJsonArray{owner}}};
+    return {{"ownerReferences", QJsonArray{owner}}};
+}
+
+QJsonObject usersSecret(const kube::Object &ingress, const QByteArray &users)
+{
+    QJsonObject secret{{"apiVersion", "v1"}, {"kind", "Secret"}};
+    secret["metadata"] = metadataOwnedBy(ingress);
+    kube::setEntry(secret, "data", routes::kUsersKey, QString(users.toBase64()));
+    return secret;
+}
+
+using KindAndObject = std::pair<kube::Kind, QJsonObject>;
+
+QList<KindAndObject>
+forwardBackend(const kube::Object &ingress, const QUrl &target, const QStringList &via)
+{
+    const QJsonObject metadata = metadataOwnedBy(ingress);
     const QJsonArray ports{QJsonObject{{"name", "web"}, {"port", target.port()}}};
     QJsonObject service{{"apiVersion", "v1"}, {"kind", "Service"}, {"metadata", metadata}};
     service["spec"] = QJsonObject{{"clusterIP", "None"}, {"ports", ports}};
@@ -91,15 +134,27 @@ Task<> setForward(kube::Context context, control::NodeLookup nodes, api::Ingress
         QD_CO_TRY_ASSIGN(id, nodes.find(node));
         node = nodes.nameOf(*id);
     }
-    const auto apply = [&context, key = forwardKey(host)](kube::Kind kind, QJsonObject object) {
-        setAt(object, "metadata.name", key.name);
+    const kube::Key key = forwardKey(host);
+    const QString secret = key.name + "-users";
+    const kube::ObjectPtr old = context.state().find(key);
+    QD_CO_TRY_ASSIGN(
+        changes, optionChanges(old ? old->json : QJsonObject(), request.options, secret));
+    const auto apply = [&](kube::Kind kind, QJsonObject object) {
+        const QString name = kind == kube::Kind::Secret ? secret : key.name;
+        setAt(object, "metadata.name", name);
         setAt(object, "metadata.namespace", key.ns);
         return context.api.patch(
-            {kind, key.ns, key.name}, kube::PatchType::Apply, object,
+            {kind, key.ns, name}, kube::PatchType::Apply, object,
             {.manager = "ingress-forward", .force = true});
     };
     const QJsonObject ingress = forwardIngress(host, target->scheme(), !request.httpOnly);
     QD_CO_TRY_ASSIGN(written, co_await apply(kube::kinds::kIngress, ingress));
+    if (const auto users = changes->users)
+        QD_CO_TRY(co_await apply(kube::Kind::Secret, usersSecret(*written->object, *users)));
+    // The backend comes last, so that it is never served without its restrictions.
+    auto patching = context.api.patch(
+        key, kube::PatchType::Merge, changes->patch, {.manager = "ingress-options"});
+    QD_CO_TRY(co_await patching);
     const QList<KindAndObject> backend = forwardBackend(*written->object, *target, request.via);
     for (const KindAndObject &part : backend)
         QD_CO_TRY(co_await apply(part.first, part.second));

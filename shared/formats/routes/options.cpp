@@ -42,10 +42,9 @@ bool readText(Options &options, const QString &value)
     return true;
 }
 
-template <bool Options::*field>
-bool readFlag(Options &options, const QString &value)
+bool readAccessLog(Options &options, const QString &value)
 {
-    options.*field = value == u"true";
+    options.hasAccessLog = value == u"true";
     return true;
 }
 
@@ -186,8 +185,7 @@ constexpr Spec kSpecs[] = {
     {"response-headers", nullptr, kHeadersHint, readHeaders<&Options::responseHeaders>},
     {"strip-prefix", R"((/[\w.~-]{1,64}){1,16}/?)", "a path such as /api", readPrefix},
     {"body-limit", R"((?i)\d{1,15}|\d{1,9}[kmg]i?b?)", "a size such as 10M", readBodyLimit},
-    {"unsized-bodies", "true|false", "true or false", readFlag<&Options::allowsUnsizedBodies>},
-    {"access-log", "true|false", "true or false", readFlag<&Options::hasAccessLog>},
+    {"access-log", "true|false", "true or false", readAccessLog},
     {"connect-timeout", kTimePattern, "seconds, or a time such as 1m", readConnectTimeout},
     {"timeout", kTimePattern, "seconds, or a time such as 2h"},
     {"backend-protocol", "https?|h2c?|grpcs?", "http, https, h2c, h2, grpc or grpcs"},
@@ -222,6 +220,16 @@ void declare(Declaration &declaration, const QString &name, const QString &value
 {
     QString &declared = declaration[name];
     declared = isList(name) && !declared.isEmpty() ? declared + u'\n' + value : value;
+}
+
+Result<Declaration> declarationOf(const QStringList &assignments)
+{
+    Declaration declaration;
+    for (const QString &word : assignments) {
+        QD_TRY(require(word.contains(u'='), "Expected --option NAME=VALUE"));
+        declare(declaration, word.section(u'=', 0, 0), word.section(u'=', 1));
+    }
+    return declaration;
 }
 
 Result<Options> parseOptions(const Declaration &declaration)

@@ -36,7 +36,6 @@ struct Options {
     Headers responseHeaders;
     QString prefix; ///< without a trailing slash
     qint64 maxBodyBytes = 0;
-    bool allowsUnsizedBodies = false;
     int connectSeconds = 0;
     bool hasAccessLog = false;
 
@@ -50,6 +49,8 @@ QStringList optionNames();
 bool isList(const QString &name);
 /// Adds to the value of a list, and replaces any other.
 void declare(Declaration &declaration, const QString &name, const QString &value);
+/// From the arguments of --option.
+Result<Declaration> declarationOf(const QStringList &assignments);
 /// An error never quotes a confidential value.
 Result<Options> parseOptions(const Declaration &declaration);
 

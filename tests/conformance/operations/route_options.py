@@ -66,6 +66,10 @@ class Options(RouteCase):
             client.request("POST", "/", body, headers or {})
             return Response(client.getresponse())
 
+    def post_chunked(self, host: str, size: int, headers: dict[str, str] | None = None) -> Response:
+        body = b"%x\r\n%s\r\n0\r\n\r\n" % (size, b"x" * size)
+        return self.post(host, body, {"Transfer-Encoding": "chunked", **(headers or {})})
+
     def http2(self, host: str, options: str) -> str:
         """Returns the status."""
         return self.space.attempt(
@@ -175,9 +179,10 @@ class Options(RouteCase):
         self.assertEqual([self.fetch("limits.test", path).body["path"] for path in ("/app", "/apple", "/chart/a")],
                          ["/", "/apple", "/a"])
         self.assertEqual([self.post("limits.test", b"x" * size).code for size in (1024, 1025)], [200, 413])
-        self.assertEqual(self.post("limits.test", b"1\r\nx\r\n0\r\n\r\n", {"Transfer-Encoding": "chunked"}).code, 411)
-        self.assertEqual([self.http2("limits.test", options) for options in ("", "-d a", "-d a -H Content-Length:")],
-                         ["200", "200", "411"])
+        self.assertEqual([self.post_chunked("limits.test", size).code for size in (1024, 1025)], [200, 413])
+        unsized = [f"-d {'x' * size} -H Content-Length:" for size in (1024, 1025)]
+        self.assertEqual([self.http2("limits.test", options) for options in ("", "-d a", *unsized)],
+                         ["200", "200", "200", "413"])
         visitors = [f"2001:db8::{n}" for n in range(1, 5)] + ["203.0.113.1"] * 4 + ["203.0.113.2"]
         self.assertEqual([self.fetch("rate.test", headers={"X-Forwarded-For": each}).code for each in visitors],
                          [200, 200, 200, 429] * 2 + [200])
@@ -194,6 +199,61 @@ class Options(RouteCase):
                                    lambda each: concurrent.futures.wait([each], 1).not_done, "a request is held")
             self.expose("slow", 9001)
             self.assertEqual([held.result().body[name] for name in ("path", "remote-user")], ["/a/b", "plain"])
+
+    @proves()
+    def test_streamed_bodies_with_a_login_and_a_restart(self) -> None:
+        """These requests run all three Lua scripts."""
+        def upload(size: int) -> int:
+            got = self.post_chunked("stream.test", size, {"Cookie": "200"})
+            return got.body["size"] if got.code == 200 else got.code
+        self.expose("store", 9001)
+        self.ingress("stream", site("stream.test", "store"),
+                     annotations={NGINX + "proxy-body-size": "100k", **ours(auth_url="http://verifier")})
+        self.responds(200, "stream.test", headers={"Cookie": "200"})
+        with concurrent.futures.ThreadPoolExecutor(8) as pool:
+            self.assertEqual(list(pool.map(upload, [102_400, 102_401] * 100)), [102_400, 413] * 100)
+            self.expose("store", 9001, ready=False)
+            held = self.eventually(lambda: pool.submit(upload, 102_400),
+                                   lambda each: concurrent.futures.wait([each], 1).not_done, "a request is held")
+            self.expose("store", 9001)
+            self.assertEqual(held.result(), 102_400)
+
+    @proves()
+    def test_upgraded_clusters_adopt_the_limits_of_nginx(self) -> None:
+        self.kubectl("annotate", "namespace", "kube-system", "quarterdeck/nginx-annotations-")
+        paths = rule("old.test", ("/", "Prefix", "one"), ("/a/(.*)", "ImplementationSpecific", "one"))
+        self.ingress("old", paths, annotations={
+            NGINX + "proxy-body-size": "1", NGINX + "limit-rpm": "1", NGINX + "rewrite-target": "/$1"})
+        self.assertEqual(self.responds(200, "old.test", "/a/b").body["path"], "/a/b")
+        self.assertEqual({self.post("old.test", b"xx").code for _ in range(6)}, {200})
+        self.assertIn("default nginx-annotations", self.wait_row("ingress routes", host="old.test")["message"])
+        adoption = self.cluster.ctl("cluster", "defaults", "adopt", "nginx-annotations")
+        self.assertRegex(adoption.stdout + adoption.stderr, r"/old\b")
+        self.eventually(lambda: self.post("old.test", b"xx").code, lambda code: code == 413, "the limit applies")
+        self.assertEqual(self.fetch("old.test", "/a/b").body["path"], "/b")
+        self.responds(429, "old.test")
+
+    @proves()
+    def test_a_forwarded_domain(self) -> None:
+        def forward(*options: str) -> list[str]:
+            return ["ingress", "forward", "--http-only", "nas.test", f"{self.ips[0]}:9001",
+                    *(f"--option={each}" for each in options)]
+        for mistake, cause in (("password=sesame", "USER:PASSWORD"), ("pasword=", "Unknown"), ("a", "NAME=VALUE")):
+            self.refuses(cause, *forward(mistake))
+        self.assertNotIn("nas.test", self.kubectl("get", "ingress").stdout)
+        self.cluster.ctl(*forward("password=ann:open sesame", "timeout=1h"))
+        self.responds(200, "nas.test", headers=login("ann"))
+        self.refuses("either a password or auth-url", *forward("auth-url=http://verifier"))
+        self.cluster.ctl(*forward())
+        self.cluster.ctl(*forward("allow-list=203.0.113.7", "allow-list=::1"))
+        self.responds(403, "nas.test")
+        self.assertEqual(self.fetch("nas.test", headers=OFFICE).code, 401)
+        self.assertNotIn("sesame", self.kubectl("get", "ingress", "-o", "json").stdout)
+        self.cluster.ctl(*forward("password=", "allow-list="))
+        self.responds(200, "nas.test")
+        self.cluster.ctl("ingress", "unforward", "nas.test")
+        self.eventually(lambda: self.kubectl("get", "secrets").stdout, lambda text: "forward-" not in text,
+                        "its Secret is deleted")
 
     @proves()
     def test_traffic_and_the_access_log(self) -> None:
@@ -236,11 +296,11 @@ class Options(RouteCase):
 
     @proves()
     def test_compose_and_qdctl(self) -> None:
-        def up(name: str, **web: object) -> None:
+        def up(name: str, **web: object) -> str:
             file = Path(self.cluster.dir, f"{name}.yaml")
             file.write_text(json.dumps({"name": name, "services": {"web_app": {
                 "image": IMAGE, "command": ["sh", "-c", HTTPD], "restart": "always", "expose": [8080], **web}}}))
-            self.cluster.ctl("compose", "-f", str(file), "up", timeout=200)
+            return self.cluster.ctl("compose", "-f", str(file), "up", timeout=200).stderr
         labels = {"traefik.http." + name: value for name, value in {
             "routers.a.rule": "Host(`label.test`) && PathPrefix(`/app`)", "routers.a.middlewares": "all@docker",
             "middlewares.all.chain.middlewares": "lan,word,strip,safe", "middlewares.safe.headers.frameDeny": "true",
@@ -249,6 +309,10 @@ class Options(RouteCase):
             "routers.b.rule": "Host(`ask.test`)", "routers.b.middlewares": "ask",
             "middlewares.ask.forwardAuth.address": "http://web_app:8080/index.html"}.items()}
         domain = {"host": "shop.test", "port": 8080, "ssl-redirect": False, "response-headers": {"X-A": "1"}}
+        self.kubectl("annotate", "namespace", "kube-system", "quarterdeck/docker-host-")  # as after an upgrade
+        self.assertIn("need the cluster default docker-host", up("shop", labels=labels))
+        self.assertEqual(self.kubectl("-n", "shop", "get", "ingress").stdout, "")
+        self.cluster.ctl("cluster", "defaults", "adopt", "docker-host")
         up("shop", labels=labels, **{"x-quarterdeck-domains": [domain]})
         got = self.responds(200, "label.test", "/app/", headers={**OFFICE, **login("ann")})
         self.assertEqual(got.headers["X-Frame-Options"], "DENY")

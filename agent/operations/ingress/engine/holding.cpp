@@ -39,7 +39,8 @@ end
 
 local function await_turn(name)
   local now = now_ms()
-  turns[name] = math.max(turns[name] or 0, now) + TURN_MS
+  local queues = core.thread > 0 and core.get_info().Nbthread or 1 -- if loaded in each thread
+  turns[name] = math.max(turns[name] or 0, now) + TURN_MS * queues
   core.msleep(turns[name] - now)
 end
 

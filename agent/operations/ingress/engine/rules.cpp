@@ -70,10 +70,42 @@ constexpr const char *kRateRules =
   http-request deny deny_status 429 hdr retry-after %2 unless { sc0_gpc0_rate lt %1 }
   http-request sc-inc-gpc0(0))";
 
-/// HAProxy cannot count a body while it passes. In HTTP/2, no header announces one.
-constexpr const char *kUnsizedBodyRules = R"(acl sized req.hdr(content-length) -m found
-  http-request wait-for-body time 15s at-least 1 if !sized !{ req.hdr(upgrade) -m found }
-  http-request deny deny_status 411 content-type text/plain string "Length required\n" if { req.hdr(transfer-encoding) -m found } || !sized { req.body_len gt 0 })";
+constexpr const char *kBodyRules =
+    R"(http-request deny deny_status 413 if { req.hdr_val(content-length) gt %1 }
+.if feature(LUA)
+  filter lua.limit
+  http-request set-var(txn.body_limit) int(%1) unless { req.hdr(content-length) -m found }
+  http-error status 400
+  http-after-response set-status 413 if { var(txn.too_large) -m found }
+.else
+  http-request deny deny_status 503
+.endif)";
+
+/// Counts a body without a length while it passes. Only an error ends a request cleanly at that
+/// stage: the server's connection is closed, and the client gets the response for the status 400.
+constexpr const char *kBodyScript = R"lua(
+local Limit = {id = "body limit", flags = filter.FLT_CFG_FL_HTX}
+Limit.__index = Limit
+
+function Limit:new() return setmetatable({}, Limit) end
+
+function Limit:http_headers(txn, message)
+  if message:is_resp() then return end
+  self.left = txn:get_var("txn.body_limit")
+  if self.left then filter.register_data_filter(self, message.channel) end
+end
+
+function Limit:http_payload(txn, message)
+  local size = message:input() -- includes the trailers
+  if size > self.left then size = #(message:body() or "") end
+  self.left = self.left - size
+  if self.left >= 0 then return end
+  txn:set_var("txn.too_large", true)
+  error("a request exceeds its route's body-limit", 0)
+end
+
+core.register_filter("limit", Limit, function(class) return class end)
+)lua";
 
 /// The route's path as kPlainPathRules would leave it, in hexadecimal. A semicolon marks the end.
 QString fenceKey(const Route &route)
@@ -103,10 +135,7 @@ QStringList limitRules(const Options &options)
     if (options.rateRequests > 0)
         lines << QString(kRateRules).arg(options.rateRequests).arg(options.rateSeconds);
     if (options.maxBodyBytes > 0)
-        lines << "http-request deny deny_status 413 if { req.hdr_val(content-length) gt " +
-                     QString::number(options.maxBodyBytes) + " }";
-    if (options.maxBodyBytes > 0 && !options.allowsUnsizedBodies)
-        lines << kUnsizedBodyRules;
+        lines << QString(kBodyRules).arg(options.maxBodyBytes);
     return lines;
 }
 
@@ -254,6 +283,7 @@ QStringList Rules::of(const Route &route, const QString &verifier)
     if (!options || route.isClosed() || (!options->authUrl.isEmpty() && !route.verifier))
         return {"http-request deny deny_status 503"};
     m_hasLogin |= options->hasLogin();
+    m_hasBodyLimit |= options->maxBodyBytes > 0;
     m_hasAccessLog |= options->hasAccessLog;
     m_addsHeaders |= !options->identityHeaders.isEmpty() || !options->requestHeaders.isEmpty() ||
                      !options->responseHeaders.isEmpty() || route.verifier.has_value();
@@ -276,10 +306,18 @@ QStringList Rules::of(const Route &route, const QString &verifier)
 
 void Rules::complete(QString &text)
 {
+    const auto load = [&](const char *script) {
+        text.insert(
+            text.indexOf(u"  lua-load "), "  lua-load " + addFile(m_configuration, script) + u'\n');
+    };
     if (m_hasLogin)
-        text.replace(
-            "  lua-load ",
-            "  lua-load " + addFile(m_configuration, kLoginScript) + "\n  lua-load ");
+        load(kLoginScript);
+    if (m_hasBodyLimit) {
+        load(kBodyScript);
+        // HAProxy 2.6.12 does not lock the shared Lua state for a filter, and one request cannot
+        // use both that state and its thread's.
+        text.replace("  lua-load ", "  lua-load-per-thread ");
+    }
     // A body fills the buffer up to this reserve, which by default has no room for a token.
     if (m_addsHeaders)
         text.replace("tune.bufsize 32768", "tune.bufsize 49152\n  tune.maxrewrite 17408");

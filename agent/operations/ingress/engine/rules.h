@@ -39,6 +39,7 @@ private:
     QHash<QString, Site> m_sites;
     Entries m_userLists; ///< sections, by name
     bool m_hasLogin = false;
+    bool m_hasBodyLimit = false;
     bool m_addsHeaders = false;
     bool m_hasAccessLog = false;
 };

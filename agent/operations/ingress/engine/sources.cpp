@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/operations/ingress/engine/sources.h"
 
+#include "agent/kube/core/cluster_switches.h"
 #include "agent/kube/kinds/definition.h"
 #include "agent/kube/kinds/ingress.h"
 #include "shared/base/invalid.h"
@@ -125,9 +126,6 @@ bool applyNginx(Source &source, Route &common, const QString &name, QString valu
             QStringLiteral("%1/%2").arg(value.toInt() * kNginxBurst).arg(kNginxBurst) + name.back();
     if (!routes::isRestriction(option) && !routes::parseOptions({{option, value}}))
         return false;
-    // Charts set it to raise nginx's limit, for clients such as git, which stream their uploads.
-    if (option == u"body-limit")
-        common.declare("unsized-bodies", "true");
     common.declare(option, value);
     return true;
 }
@@ -156,6 +154,11 @@ Route readAnnotations(Source &source)
             name.startsWith(u"acme.cert-manager.io/") || admitsEveryone(name, value) ||
             applyOption(source, common.backend, name, value) || !name.contains(routing))
             continue;
+        if (!source.obeysNginxLimits && matchesWhole(name, kube::defaults::kNginxLimits)) {
+            source.notes << "The annotation " + name +
+                                " is ignored without the cluster default nginx-annotations";
+            continue;
+        }
         if (name.startsWith(kNginxPrefix) &&
             (last == u"rewrite-target" || applyNginx(source, common, last, value.trimmed())))
             continue;
@@ -187,7 +190,8 @@ Route readPath(Source &source, const QString &host, const QJsonObject &entry, Ro
     QString path = kube::stringAt(entry, "path");
     common = withService(common, kube::objectAt(entry, "backend"));
     const QString rewrite = kNginxPrefix + QString("rewrite-target");
-    const QString target = kube::annotationOf(source.object->json, rewrite);
+    const QString target =
+        source.obeysNginxLimits ? kube::annotationOf(source.object->json, rewrite) : QString();
     if (const auto match = stripping.match(path + u' ' + target); match.hasMatch()) {
         if (match.capturedLength(1) > 0)
             common.declare("strip-prefix", match.captured(1));
@@ -303,6 +307,7 @@ QList<Source> ingressSources(const kube::State &state, const QStringList &adopte
         if (!isOurs && !adopted.contains(name))
             continue;
         Source source{"ingress/" + key.ns + u'/' + key.name, key.ns, object};
+        source.obeysNginxLimits = kube::isSwitchedOn(state, "nginx-annotations");
         readRules(source, readAnnotations(source));
         readTls(source);
         sources << withinLimits(source);

@@ -2,6 +2,7 @@
 #include "shared/protocol/api/methods/ingress.h"
 #include "console/cli/core/confirm.h"
 #include "console/cli/core/workload_output.h"
+#include "shared/formats/routes/options.h"
 #include "shared/protocol/api/methods/forwards.h"
 
 namespace qd::cli {
@@ -151,17 +152,22 @@ QList<Applet> forwardApplets()
     Applet forward;
     forward.words = QStringList{"ingress", "forward"};
     forward.summary = "Route a domain to a machine outside the cluster, such as a NAS.";
-    forward.details = "Run it again to replace the route.";
+    forward.details = "Run it again to replace the route. Each --option stays until it is removed.";
     forward.arguments = {
         {"DOMAIN", "The name that visitors use"}, {"URL", "The machine's IPv4 address and port"}};
     forward.options = {
         {"via", "NODE", "on a mesh, a node that reaches the machine; may be repeated"},
+        {"option", "NAME=VALUE", "such as allow-list=10.0.0.0/8; an empty value removes it"},
         {"http-only", {}, "serve the domain without HTTPS"}};
     forward.examples = QStringList{"qdctl ingress forward nas.example.com http://192.168.1.5:5000"};
     forward.run = [](Invocation &run) {
         const Values &values = run.values();
+        const auto options = routes::declarationOf(values.all("option"));
+        if (!options)
+            return run.wrongUsage(options.error().text());
         const api::IngressForward request{
-            values.text("DOMAIN"), values.text("URL"), values.all("via"), values.has("http-only")};
+            values.text("DOMAIN"), values.text("URL"), values.all("via"), values.has("http-only"),
+            *options};
         run.then(run.call(api::kIngressForward, request), [&run, request] {
             run.succeed({{"host", request.host}}, "The route is set; see qdctl ingress routes.");
         });

@@ -30,13 +30,9 @@ Task<QJsonObject> changeDomain(Invocation *run)
     const Values &values = run->values();
     QJsonObject request{{"host", values.text("HOST")}, {"service", values.text("service")}};
     request["remove"] = run->applet().words.last() == u"remove";
-    routes::Declaration options;
-    for (const QString &word : values.all("option")) {
-        QD_CO_TRY(require(word.contains(u'='), "Expected --option NAME=VALUE"));
-        const QString name = word.section(u'=', 0, 0);
-        routes::declare(options, name, word.section(u'=', 1));
-        kube::setEntry(request, "options", name, options[name]);
-    }
+    QD_CO_TRY_ASSIGN(options, routes::declarationOf(values.all("option")));
+    for (const auto &[name, value] : options->asKeyValueRange())
+        kube::setEntry(request, "options", name, value);
     auto changing = callForApp(run, "domain", request);
     co_return co_await changing;
 }

@@ -10,7 +10,8 @@ struct IngressForward {
     QString target;        ///< such as http://192.168.1.5:5000
     QStringList via;       ///< the nodes that reach the target; empty: those on its subnet
     bool httpOnly = false; ///< visitors get no HTTPS
-    QD_FIELDS(host, target, via, httpOnly)
+    QMap<QString, QString> options = {}; ///< an omitted one stays; an empty value removes one
+    QD_FIELDS(host, target, via, httpOnly, options)
 };
 
 struct IngressHost {
