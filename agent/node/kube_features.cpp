@@ -223,7 +223,7 @@ void startOperations(
     }
     all.operations.add(deployments::start(
         context, all.server ? &all.server->authenticator() : nullptr,
-        all.server ? &all.server->deployments : nullptr));
+        all.server ? &all.server->deployments : nullptr, core.audit));
 }
 
 } // namespace

@@ -508,10 +508,11 @@ Task<QString> ImageService::replacementOf(QString name, QString pin)
     return d->native().replacementOf(std::move(name), std::move(pin));
 }
 
-Result<UnpackedImage> ImageService::findUnpacked(const QString &digest)
+Result<UnpackedImage> ImageService::findUnpacked(const QString &digest, const QString &name)
 {
     ImageStore &files = d->files();
-    if (!files.roots().contains(digest))
+    if (!files.roots().contains(digest) ||
+        (!name.isEmpty() && !d->native().isVersionOf(name, digest)))
         return fail(code::notFound, QStringLiteral("The image %1 is not on this node").arg(digest));
     QD_TRY_ASSIGN(config, files.configOf(digest));
     return UnpackedImage{digest, files.rootDirectory(digest), config->config};

@@ -25,8 +25,9 @@ public:
     /// The pin of the image that a user has pulled on this node after `pin` was deployed; empty if
     /// there is none.
     Task<QString> replacementOf(QString name, QString pin);
-    /// The image with this digest, if it is on this node. It needs no store.
-    Result<UnpackedImage> findUnpacked(const QString &digest);
+    /// The image with this digest, if it is on this node. It needs no store. With `name`, it must
+    /// have come from that name's repository.
+    Result<UnpackedImage> findUnpacked(const QString &digest, const QString &name = {});
     /// Lets Docker finish its start with the images that it has, although the catalog is unknown.
     void proceedWithoutCatalog();
     /// Removes the pulled images that no container uses. False if there were none.

@@ -45,6 +45,7 @@ NativeLibrary::NativeLibrary(
         &m_evictionTimer, &QTimer::timeout, &m_tasks, [this] { evict().spawn(&m_tasks, ignore); });
     connect(&m_store, &ImageStore::unpinned, &m_tasks, [this] { scheduleSweep(); });
     connect(&m_catalog, &Catalog::changed, &m_tasks, [this] {
+        noteOrigins();
         scheduleSweep();
         evict().spawn(&m_tasks, ignore);
     });
@@ -67,6 +68,7 @@ NativeLibrary::prepare(QString name, PullPolicy policy, RegistryAuths auths, QSt
         scheduleSweep();
     });
     touch(*digest);
+    noteOrigins();
     co_return UnpackedImage{*digest, m_store.rootDirectory(*digest), config->config};
 }
 
@@ -126,6 +128,7 @@ Task<QString> NativeLibrary::pull(Reference reference, RegistryAuths auths)
     Puller::Request request{std::move(reference), std::move(auths), findPulled(name), &transfer};
     auto image = co_await m_puller.pull(&request);
     if (image) {
+        noteOrigins();
         QList<PulledImage> &pulled = m_store.record().pulled;
         // A pod that has followed a user's pull must not return to its older pin.
         image->replaces = findPulled(name).value_or(PulledImage()).replaces;

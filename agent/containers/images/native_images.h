@@ -32,6 +32,8 @@ public:
     Task<QString> pullOnRequest(QString name);
     /// As in ImageService.
     Task<QString> replacementOf(QString name, QString pin);
+    /// Whether a pin, which any author of a pod can write, may select this local image for `name`.
+    bool isVersionOf(const QString &name, const QString &digest);
     /// `name` is normalized, or a digest. Gives a warning if files have to stay; code::conflict if
     /// the name does.
     Task<QString> remove(QString name, QString importedDigest);
@@ -51,6 +53,8 @@ private:
     };
 
     Task<QString> obtainPinned(QString name, QString pin, PullPolicy policy, RegistryAuths auths);
+    /// Adds the current names to NodeRecord::origins, where they outlast a moved tag.
+    void noteOrigins();
     QString pinOf(const QString &name, const QString &digest) const;
     Task<> noteReplaced(QString name, QStringList digests);
     Task<QString> unpackImported(ImportedImage image);

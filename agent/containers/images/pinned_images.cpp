@@ -13,7 +13,48 @@ QString nameWithDigest(const Reference &reference, const QString &digest)
     return Reference{reference.registry, reference.repository, {}, digest}.shortName();
 }
 
+QString repositoryOf(const QString &name)
+{
+    const Reference reference = parseReference(name).value_or(Reference());
+    return reference.registry + u'/' + reference.repository;
+}
+
 } // namespace
+
+void NativeLibrary::noteOrigins()
+{
+    QMap<QString, QString> origins = m_store.record().origins;
+    const auto note = [&origins](const auto &image) {
+        QString &known = origins[image.digest];
+        if (const QString repository = repositoryOf(image.name);
+            !known.split(u' ').contains(repository))
+            known = (known + u' ' + repository).trimmed();
+    };
+    std::ranges::for_each(m_catalog.images(), note);
+    std::ranges::for_each(m_store.record().pulled, note);
+    origins.removeIf([this](QMap<QString, QString>::iterator each) {
+        return !m_store.roots().contains(each.key());
+    });
+    if (std::exchange(m_store.record().origins, origins) != origins)
+        m_store.saveRecord().spawn(&m_tasks, [this](const Result<void> &saved) {
+            m_isRecordDirty = m_isRecordDirty || !saved;
+        });
+}
+
+bool NativeLibrary::isVersionOf(const QString &name, const QString &digest)
+{
+    const QString manifest = parseReference(name).value_or(Reference()).digest;
+    const auto isNamed = [&](const PulledImage &image) {
+        return image.digest == digest && image.manifest == manifest;
+    };
+    if (!m_store.roots().contains(digest) ||
+        (!manifest.isEmpty() && std::ranges::none_of(m_store.record().pulled, isNamed)))
+        return false;
+    noteOrigins();
+    // It has no origin if it lost its last name under release 0.3. A rollback may need it.
+    const QString known = m_store.record().origins.value(digest);
+    return known.isEmpty() || known.split(u' ').contains(repositoryOf(name));
+}
 
 QString NativeLibrary::pinOf(const QString &name, const QString &digest) const
 {
@@ -34,8 +75,10 @@ NativeLibrary::obtainPinned(QString name, QString pin, PullPolicy policy, Regist
 {
     QD_CO_TRY_ASSIGN(reference, parseReference(name));
     const QString digest = pin.section(u' ', 0, 0);
-    if (m_store.roots().contains(digest))
+    if (isVersionOf(name, digest))
         co_return digest;
+    if (!reference->digest.isEmpty())
+        co_return co_await obtain(name, policy, auths);
     if (const QString manifest = pin.section(u' ', 1); isDigest(manifest))
         co_return co_await obtain(nameWithDigest(*reference, manifest), policy, auths);
     const PullPolicy renewal = policy == PullPolicy::Never ? policy : PullPolicy::Always;
@@ -133,7 +176,7 @@ Task<api::PinReply> NativeLibrary::resolve(api::PinRequest request)
     touch(*digest);
     // Without a name, it would be deleted with its last container. With one, it ages like any
     // other.
-    if (m_store.roots().contains(old) && !namedDigests().contains(old)) {
+    if (isVersionOf(name, old) && !namedDigests().contains(old)) {
         if (kept.digest != old)
             kept = {.digest = old};
         kept.name = nameWithDigest(*reference, kept.manifest.isEmpty() ? old : kept.manifest);

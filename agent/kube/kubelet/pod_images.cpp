@@ -99,7 +99,7 @@ Task<> PodWorker::pull(QJsonObject container)
     }
     const QString deployed = imagePinsOf(inputs().pod).value(image).toString().section(u' ', 0, 0);
     if (!unpacked && !deployed.isEmpty()) { // a failover must not need the registry
-        auto local = m_node.images.findUnpacked(deployed);
+        auto local = m_node.images.findUnpacked(deployed, image);
         const QString choice = local ? "Using the deployed image: " : "Using the tag's image: ";
         if (!local && policy != u"Always")
             local = co_await m_node.images.prepare(image, images::PullPolicy::Never);

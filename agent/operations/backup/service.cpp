@@ -13,6 +13,7 @@
 #include "agent/operations/backup/file_reader.h"
 #include "agent/operations/backup/namespace_restore.h"
 #include "agent/operations/backup/volume_restore.h"
+#include "agent/operations/core/confined_caller.h"
 #include "shared/base/log.h"
 #include "shared/net/rpc/serve.h"
 #include "shared/os/text_file.h"
@@ -30,6 +31,8 @@ constexpr qint64 kMaxTickMs = 60'000; ///< also notices a change of the wall clo
 constexpr std::chrono::seconds kRestoreRetry{30};
 constexpr std::chrono::seconds kBackupRetry{2}; ///< of an attempt that could not be recorded
 constexpr int kMaxResumptions = 20;
+constexpr qsizetype kMaxConfinedBackups = 10; ///< of one namespace, in the window
+constexpr qint64 kConfinedWindowMs = 3'600'000;
 
 struct WorkerService final : operations::Feature {
     explicit WorkerService(const operations::Context &context)
@@ -54,6 +57,7 @@ private:
         const rpc::CallPtr &call, const QString &activity, const char *done,
         const std::function<Task<Backup>(Job)> &make);
     Task<Backup> exclusively(const QString &activity, Task<Backup> job);
+    Task<Backup> backUpApplication(api::AppVolumes request, bool isConfined);
     Task<BackupStatus> statusAfter(Task<> change);
     BackupStatus status() const;
     QList<Backup> backups() const;
@@ -77,6 +81,7 @@ private:
     FileReader m_files{m_job};
     Drills m_drills{m_job};
     int m_resumptions = 0;
+    QMultiMap<QString, qint64> m_confinedStartsMs; ///< by namespace
     TaskHandle m_background;
     QObject m_tasks;
     operations::Controller m_publisher{
@@ -159,7 +164,9 @@ Service::Service(const operations::Context &context)
     });
     for (const auto &method : {api::kAppBackup, api::kNodeAppBackup})
         rpc::serve(methods, method, [this](const auto &call) {
-            exclusively("backup", backUpClaims(m_job, call->ns, call->claims))
+            const bool isConfined =
+                call->confined.value_or(false) || operations::isConfined(call.raw()->caller());
+            exclusively("backup", backUpApplication(call.request(), isConfined))
                 .spawn(&m_tasks, call);
         });
     for (const auto &method : {api::kAppRestore, api::kNodeAppRestore})
@@ -221,6 +228,23 @@ void Service::stream(
 Task<Backup> Service::exclusively(const QString &activity, Task<Backup> job)
 {
     return m_catalog.exclusively(activity + " on " + m_context.agent.nodeName, std::move(job));
+}
+
+/// Each attempt holds the lock that the cluster's own backups need, so failed ones count too.
+Task<Backup> Service::backUpApplication(api::AppVolumes request, bool isConfined)
+{
+    if (isConfined) {
+        const qint64 now = m_context.agent.clock.monotonicMs();
+        m_confinedStartsMs.removeIf([now](QMultiMap<QString, qint64>::iterator start) {
+            return now - *start >= kConfinedWindowMs;
+        });
+        if (m_confinedStartsMs.count(request.ns) >= kMaxConfinedBackups)
+            co_return fail(
+                code::limit,
+                "The users of " + request.ns + " can start 10 backups an hour. Try again later.");
+        m_confinedStartsMs.insert(request.ns, now);
+    }
+    co_return co_await backUpClaims(m_job, request.ns, request.claims);
 }
 
 Task<BackupStatus> Service::statusAfter(Task<> change)

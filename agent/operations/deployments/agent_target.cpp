@@ -9,6 +9,7 @@
 #include "agent/operations/volumes/engine/target_choice.h"
 #include "shared/async/run_all.h"
 #include "shared/formats/kube/image_pins.h"
+#include "shared/formats/kube/status.h"
 #include "shared/protocol/api/methods/applications.h"
 
 namespace qd::deployments {
@@ -87,6 +88,16 @@ Task<server::User> AgentTarget::authorize(const char *verb, const char *resource
     return authorize({verb, {}, resource, {}, ns});
 }
 
+void AgentTarget::audit(
+    const server::User &user, const QString &action, QStringList target, int status) const
+{
+    target.removeAll(QString());
+    const QString path = target.join(u'/').left(http::kMaxChangeTarget);
+    if (m_setup.authors.audit)
+        m_setup.authors.audit(
+            {user.auditName, "kubernetes", action, path, status, user.certificate});
+}
+
 Task<QJsonObject> AgentTarget::send(Request request)
 {
     using http::Method;
@@ -118,13 +129,20 @@ Task<QJsonObject> AgentTarget::send(Request request)
         route->resource->endpoint != server::Endpoint::Alias)
         co_return fail(server::methodNotAllowedError());
     const rbac::Action action = server::actionOf(*route, {});
-    QD_CO_TRY_ASSIGN(user, co_await authorize(action));
+    QD_CO_TRY_ASSIGN(user, co_await m_setup.authors.verify(m_setup.author));
     call->route = *route;
     call->user = *user;
     const auto handler = reads                            ? server::serveRead
                          : call->method == Method::Delete ? server::serveDelete
                                                           : server::serveWrite;
-    QD_CO_TRY_ASSIGN(response, co_await handler(context, call));
+    Result<http::Response> response = fail(rbac::refusalOf(user->name, action));
+    if (server::isAllowed(state(), *user, action))
+        response = co_await handler(context, call);
+    if (!reads && !call->isDryRun)
+        audit(
+            *user, action.resource + u'.' + action.verb, {route->ns, call->route.name},
+            response ? response->status : httpCodeOf(response.error()));
+    QD_CO_TRY(response);
     co_return parseJsonObject(response->body);
 }
 
@@ -223,15 +241,20 @@ Task<deploy::ImagePins> AgentTarget::pull(deploy::ImageNeed need)
 
 Task<deploy::DataCopy> AgentTarget::copyData(QStringList claims, QString backup)
 {
-    const api::AppVolumes request{m_setup.plan.application.ns, claims, backup};
+    api::AppVolumes request{m_setup.plan.application.ns, claims, backup};
     QD_CO_TRY(co_await m_setup.confirm());
     QD_CO_TRY(co_await authorize("create", "pods", request.ns));
-    QD_CO_TRY(co_await authorize("create", "secrets", request.ns));
+    QD_CO_TRY_ASSIGN(user, co_await authorize("create", "secrets", request.ns));
+    if (user->name.startsWith(rbac::kAccountPrefix))
+        request.confined = true;
     const control::NodeLookup nodes(m_setup.context.agent);
     auto copying = control::callPeer(
         nodes, nodes.self(), backup.isEmpty() ? api::kNodeAppBackup : api::kNodeAppRestore, request,
         control::kNoDeadline);
     const auto copied = co_await copying;
+    audit(
+        *user, backup.isEmpty() ? "app.backup" : "app.restore", {request.ns},
+        copied ? 200 : httpCodeOf(copied.error()));
     if (copied)
         co_return describeCopy(request, *copied);
     const bool isBusy = copied.error().text().contains(u"Another operation is in progress");

@@ -34,6 +34,9 @@ private:
     const kube::State &state() const { return m_setup.context.kubernetes.state(); }
     Task<kube::server::User> authorize(kube::rbac::Action action);
     Task<kube::server::User> authorize(const char *verb, const char *resource, const QString &ns);
+    void audit(
+        const kube::server::User &user, const QString &action, QStringList target,
+        int status) const;
     /// As it will be when the plan has been applied.
     Task<QJsonObject> planned(QJsonObject reference);
     Task<QList<api::RegistryAuth>> credentialsOf(QJsonObject pod);

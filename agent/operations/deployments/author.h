@@ -2,6 +2,7 @@
 #pragma once
 
 #include "agent/kube/server/authenticator.h"
+#include "shared/net/http/change.h"
 #include "shared/protocol/api/wire.h"
 
 namespace qd::deployments {
@@ -18,10 +19,13 @@ struct Author {
     QD_FIELDS(certificate, ns, account, uid, expirySeconds, bindings, issuer)
 };
 
-/// The authenticator is null in the simulator, which has only service accounts.
+using Audit = std::function<void(const http::Change &)>;
+
+/// The authenticator and `audit` are null in the simulator, which has only service accounts.
 struct Authors {
     kube::Context context;
     kube::server::Authenticator *authenticator;
+    Audit audit;
 
     /// Fails with code::unsupported for a caller that cannot be verified later.
     Result<Author> of(const kube::server::Call &call, const QByteArray &certificate) const;

@@ -89,9 +89,9 @@ private:
 /// What a voter adds: the requests of users, and on the leader, the steps.
 class VoterService final : public NodeService {
 public:
-    VoterService(const operations::Context &context, kube::server::Authenticator *authenticator)
+    VoterService(const operations::Context &context, Authors authors)
         : NodeService(context)
-        , m_authors{context.kubernetes, authenticator}
+        , m_authors(std::move(authors))
     {
     }
 
@@ -367,11 +367,12 @@ private:
 
 operations::FeaturePtr start(
     const operations::Context &context, kube::server::Authenticator *authenticator,
-    Handler *handler)
+    Handler *handler, const Audit &audit)
 {
     if (!handler)
         return std::make_unique<NodeService>(context);
-    auto service = std::make_unique<VoterService>(context, authenticator);
+    auto service =
+        std::make_unique<VoterService>(context, Authors{context.kubernetes, authenticator, audit});
     *handler = std::bind_front(&VoterService::serve, service.get());
     return service;
 }

@@ -14,6 +14,6 @@ using Handler = std::function<Task<http::Response>(kube::server::CallPtr, QByteA
 /// A node that serves the Kubernetes API passes `handler`, which this sets.
 operations::FeaturePtr start(
     const operations::Context &context, kube::server::Authenticator *authenticator,
-    Handler *handler);
+    Handler *handler, const Audit &audit = {});
 
 } // namespace qd::deployments

@@ -10,6 +10,7 @@
 #include "shared/os/text_file.h"
 
 #include <QDir>
+#include <QDirIterator>
 #include <QProcessEnvironment>
 #include <QUrl>
 
@@ -18,6 +19,8 @@ namespace {
 
 constexpr int kCloneTimeoutMs = 300'000;
 constexpr int kMaxGitRedirects = 5;
+constexpr qint64 kMaxConfinedCloneBytes = 256 << 20;
+constexpr int kMaxConfinedCloneFiles = 20'000;
 constexpr const char *kGitTraceFile = "git-trace";
 
 /// It uses none of the node's keys, known hosts or settings.
@@ -69,13 +72,33 @@ QStringList gitEnvironment(const automations::Job &job)
     return variables.toStringList();
 }
 
+/// Measures the files, because a small download can unpack to any size.
+Result<void> checkCloneSize(const automations::Job &job)
+{
+    // Only a confined user's follower is a viewer. Other authors are root on the nodes anyway.
+    if (job.definition.file != applications::kFollowerFile || job.definition.role != u"viewer")
+        return {};
+    const auto everything = QDir::AllEntries | QDir::Hidden | QDir::NoDotAndDotDot;
+    QDirIterator each(job.checkout, everything, QDirIterator::Subdirectories);
+    qint64 bytes = 0;
+    for (int files = 1; each.hasNext(); ++files) {
+        bytes += each.nextFileInfo().size();
+        if (bytes > kMaxConfinedCloneBytes || files > kMaxConfinedCloneFiles)
+            return fail(
+                code::limit, "A confined user's clone is limited to 256 MiB and 20,000 files");
+    }
+    return {};
+}
+
 Task<QString> runGit(QStringList arguments, automations::Job job)
 {
     const os::Command command{
         .arguments = QStringList{"git"} + arguments,
         .timeoutMs = kCloneTimeoutMs,
-        .environment = gitEnvironment(job)};
+        .environment = gitEnvironment(job),
+        .check = std::bind_front(checkCloneSize, job)};
     QD_CO_TRY_ASSIGN(result, co_await os::run(command));
+    QD_CO_TRY(checkCloneSize(job));
     if (result->exitCode == 0)
         co_return QString::fromUtf8(result->output).trimmed();
     if (result->errors.contains("Host key verification failed"))
@@ -140,6 +163,8 @@ Result<QString> redirectedRepository(const QString &url, const QString &location
 
 Task<QString> pollRepository(automations::Job job)
 {
+    if (!QDir(job.checkout).removeRecursively()) // what a crash has left would count as the clone
+        co_return fail(code::io, "Cannot remove " + job.checkout);
     const QString ref = job.definition.gitRef;
     QStringList options{"ls-remote"};
     QStringList names{"HEAD"};

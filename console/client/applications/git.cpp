@@ -152,8 +152,8 @@ Task<QStringList> deployCommit(kubeclient::Client client, Checkout checkout, Tas
     const bool isDown = draft->last.number == 0 && !state.value("commit").isEmpty();
     QD_CO_TRY(require(
         !isDown, commit + " waits, because the project is down; to deploy it, follow again"));
-    QD_CO_TRY_ASSIGN(cloned, co_await cloning);
-    if (*cloned != checkout.commit) { // another push has followed the poll
+    const auto cloned = co_await cloning;
+    if (cloned && *cloned != checkout.commit) { // another push has followed the poll
         checkout.commit = *cloned;
         commit = "Commit " + checkout.commit.left(12);
         attempts = 0;
@@ -165,6 +165,9 @@ Task<QStringList> deployCommit(kubeclient::Client client, Checkout checkout, Tas
             resourceOf(Kind::ConfigMap), checkout.ns, gitStateName(checkout.name), PatchType::Merge,
             toCompactJson({{"data", toJsonObject(state)}}));
     };
+    if (!cloned && cloned.error().code == code::limit) // or each poll would download it again
+        QD_CO_TRY(co_await save(kMaxAttempts, cloned.error().text()));
+    QD_CO_TRY(cloned);
     QD_CO_TRY(co_await save(attempts + 1, "Interrupted"));
     QStringList log;
     const auto deployment = co_await deployFiles(client, checkout, *draft, &log);

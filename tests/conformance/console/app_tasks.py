@@ -264,6 +264,23 @@ class Tasks(SourcesCase, IngressCase):
         self.assert_tasks_end("cron")
 
     @proves()
+    def test_the_clone_of_a_confined_user_is_limited(self) -> None:
+        invitation = self.cluster.ctl("access", "invite", "ben", "--role=operator", "--namespace=large").stdout
+        self.user = ("--kubeconfig", self.file("ben", invitation))
+        url = self.publish("large", "one")
+        self.app(*self.follow("large", url))
+        for number in range(26):  # a download of a few KiB
+            os.truncate(self.file(f"git/large/zeros/{number}", ""), 10 << 20)
+        self.publish("large", "two")
+        self.refused("limited to 256 MiB", "trigger", "large/large", "git")
+        self.refused("not tried again", "trigger", "large/large", "git")
+        self.assertEqual(self.word("large"), "one")
+        self.user = ()
+        self.app(*self.follow("large", url))
+        self.assertEqual(self.word("large"), "two")
+        self.app("unfollow", "large/large")
+
+    @proves()
     def test_the_tasks_of_a_confined_user_end_with_the_access(self) -> None:
         invitation = self.cluster.ctl("access", "invite", "ana", "--role=operator", "--namespace=own").stdout
         self.up("own", web={**SERVER, "image": self.push("own:1", "first"), "volumes": ["one:/one"]}, idle=SERVER)

@@ -177,6 +177,10 @@ class Deployments(DeploymentCase):
         confined.call("POST", self.path, order)
         self.assertIn("forbidden", self.outcome("Failed")["cause"])
         self.assertIsNone(self.api.get("ConfigMap", "outside"))
+        writes = {(f"{self.ns}/web", "Ok"), (f"{self.ns}/data", "Ok"), ("default/outside", "Refused")}
+        wait_for(lambda: writes <= {(each["target"], each["result"])
+                                    for each in self.cluster.items("audit", "--caller", self.ns)
+                                    if each["action"] != "deployment.start"}, 15, "each write is audited")
         for method in ("POST", "PATCH", "DELETE"):
             self.assertEqual(self.client(role="viewer").request(method, self.path, order).code, 403)
         for path in ("/quarterdeck-deployments/v1", "/quarterdeck-deployments/v1/default"):
@@ -255,6 +259,42 @@ class Deployments(DeploymentCase):
         self.assertEqual(self.shell("cat /text"), "two")
         self.deploy({"revision": 3})
         self.assertEqual(self.shell("cat /text"), "one")
+
+    @proves()
+    def test_a_pin_selects_no_image_of_another_name(self) -> None:
+        def start(name: str, image: str, pin: str = "") -> None:
+            pod = manifest("Pod", name, None, self.ns, spec={"containers": [container(image=image)]})
+            pod["metadata"]["annotations"] = {"quarterdeck/images": json.dumps({image: pin}),
+                                              "quarterdeck/images-held": "never"}
+            self.api.create(pod)
+
+        def text_in(name: str) -> str:
+            self.wait_ready(name, self.ns)
+            return self.kubectl("-n", self.ns, "exec", name, "--", "cat", "/text").stdout
+        for name in ("allowed", "other"):
+            self.import_images(sample_images.image(f"{name}:1", {"/text": name}))
+        [digest] = [each["digest"] for each in self.cluster.items("image", "list") if each["name"] == "other:1"]
+        self.api.create(manifest("Namespace", self.ns))
+        start("owner", "other:1")
+        self.assertEqual(text_in("owner"), "other")
+        self.import_images(sample_images.image("other:1", {"/text": "newer"}))  # the first one now has no name
+        for name in ("allowed", "other"):
+            start(name, f"{name}:1", digest)
+            self.assertEqual(text_in(name), name)
+        start("missing", f"{self.registry().host}/missing:1", digest)
+        wait_for(lambda: "ImagePull" in str(self.api.get("Pod", "missing", self.ns)["status"]), 30, "the pull fails")
+
+    @proves()
+    def test_too_many_backups_of_a_confined_user_are_refused(self) -> None:
+        self.confine()
+        self.deploy(web())
+        self.cluster.ctl("backup", "disable", check=False)  # failed attempts count too, and are fast
+        command = ("app", "backup", f"{self.ns}/web")
+        errors = [self.cluster.ctl(*command, "--kubeconfig", self.config, check=False).stderr for _ in range(11)]
+        self.assertEqual(["10 backups an hour" in error for error in errors], [False] * 10 + [True], errors)
+        self.enable_backups()
+        self.assertIn("10 backups an hour", self.deploy(web(MIGRATE), "Refused", backsUp=True)["cause"])
+        self.cluster.ctl(*command, timeout=300)
 
     @proves("APP8")
     def test_going_back_restores_the_data(self) -> None:

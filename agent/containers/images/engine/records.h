@@ -59,7 +59,9 @@ struct NodeRecord {
     /// For those names, the IDs that Docker may give the image, separated by spaces. With its
     /// containerd image store, an ID is not the digest of the configuration.
     QMap<QString, QString> idsInDocker = {};
-    QD_FIELDS(version, pulled, inDocker, idsInDocker)
+    /// By digest, the repositories that have had a name for an unpacked image, separated by spaces.
+    QMap<QString, QString> origins = {};
+    QD_FIELDS(version, pulled, inDocker, idsInDocker, origins)
 
     /// Whether Docker's image `id` is the one that it received as `name` with `digest`.
     bool isImportInDocker(const QString &name, const QString &digest, const QString &id) const;

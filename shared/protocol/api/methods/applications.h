@@ -17,8 +17,9 @@ struct AppName {
 struct AppVolumes {
     QString ns;
     QStringList claims;
-    QString id = {}; ///< of the backup to restore
-    QD_FIELDS(ns, claims, id)
+    QString id = {};                   ///< of the backup to restore
+    std::optional<bool> confined = {}; ///< a backup counts as a confined user's, whoever calls
+    QD_FIELDS(ns, claims, id, confined)
 };
 
 /// The tag of a container's image. The digests are those of manifests.
