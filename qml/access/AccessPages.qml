@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 import Quarterdeck
 
-// The tokens, the namespace users, or the CA. Only the visible panel sends requests.
+// The tokens, the namespace users, single sign-on, or the CA. Only the visible panel sends requests.
 OperationsPage {
     id: page
 
@@ -47,6 +47,70 @@ OperationsPage {
             danger: true
             needsRow: true
             initial: row => ({"name": row.name})
+        }
+    }
+    CollectionPanel {
+        visible: page.shown === "sso"
+        title: qsTr("Single sign-on")
+        poll: ({"method": "console.ssoProvider", "list": "items", "key": "link"})
+        details: [
+            {"title": qsTr("Issuer"), "value": row => row.issuer || qsTr("None")},
+            {"title": qsTr("Sign-in link"), "value": row => row.issuer && row.link, "kind": "mono"}
+        ]
+        actions: [
+            RequestAction {
+                text: qsTr("Set provider")
+                method: "sso.set"
+                description: qsTr("The OpenID Connect provider must allow the redirect URI %1")
+                    .arg("http://127.0.0.1:17443/callback")
+                doneText: qsTr("The provider is set")
+                initial: row => row.settings
+                fields: [
+                    {"name": "issuer", "label": qsTr("Issuer"), "required": true, "wide": true,
+                     "example": "https://id.example.org"},
+                    {"name": "clientId", "label": qsTr("Client ID"), "required": true},
+                    {"name": "clientSecret", "label": qsTr("New client secret (optional)"),
+                     "type": "secret", "sparse": true},
+                    {"name": "ca", "label": qsTr("New CA file (optional)"), "type": "file",
+                     "advanced": true},
+                    {"name": "scopes", "label": qsTr("Scopes"), "advanced": true},
+                    {"name": "nameClaim", "label": qsTr("Name claim"), "advanced": true},
+                    {"name": "groupsClaim", "label": qsTr("Groups claim"), "advanced": true},
+                    {"name": "hours", "label": qsTr("Session length (hours)"), "type": "number",
+                     "advanced": true}
+                ]
+            },
+            RequestAction {
+                text: qsTr("Disable single sign-on")
+                method: "sso.disable"
+                description: qsTr("All sessions end, and the settings and roles are deleted.")
+                doneText: qsTr("Single sign-on is off")
+                danger: true
+                applies: row => row.issuer
+            }
+        ]
+    }
+    CollectionPanel {
+        visible: page.shown === "sso"
+        title: qsTr("Roles of groups")
+        poll: ({"method": "sso.get", "list": "grants", "key": "group"})
+        emptyText: qsTr("No groups. Only the members of a group with a role can sign in.")
+        columns: [{"title": qsTr("Group"), "field": "group"}, page.commonColumns[2],
+                  {"title": qsTr("Namespaces (empty: whole cluster)"), "field": "namespaces"}]
+        actions: RequestAction {
+            text: qsTr("Set role")
+            method: "sso.grant"
+            description: qsTr("Taking a right away ends the sessions of all who have signed in.")
+            doneText: qsTr("The role is set")
+            check: values => /^[\s,]+$/.test(values.namespaces) ? qsTr("Enter a namespace.") : ""
+            fields: [
+                {"name": "group", "label": qsTr("Group"), "required": true},
+                {"name": "role", "label": qsTr("Role"),
+                 "choices": Array.from(["viewer", "operator", "admin", "none"], id => (
+                     {id, "name": id === "none" ? qsTr("None") : Format.role(id)}))},
+                {"name": "namespaces", "label": qsTr("Namespaces (empty: whole cluster)"),
+                 "type": "list", "wide": true}
+            ]
         }
     }
     CollectionPanel {

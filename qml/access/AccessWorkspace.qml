@@ -64,7 +64,7 @@ Workspace {
         return true;
     }
     function reveal(kind: string, key: string, node: string): void {
-        tabs.value = "certificates";
+        tabs.value = kind === "sso" ? "sso" : "certificates";
         workspace.entries.filter = "";
         workspace.entries.currentKey = key;
     }
@@ -175,6 +175,7 @@ Workspace {
             choices: [
                 {"value": "certificates", "text": qsTr("Certificates")},
                 {"value": "users", "text": qsTr("Namespace users")},
+                {"value": "sso", "text": qsTr("SSO")},
                 {"value": "tokens", "text": qsTr("Tokens")},
                 {"value": "ca", "text": qsTr("CA")}
             ]

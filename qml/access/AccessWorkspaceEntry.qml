@@ -5,7 +5,7 @@ WorkspaceEntry {
     name: "access"
     title: qsTranslate("Workspaces", "Access")
     file: "AccessWorkspace.qml"
-    kinds: ["certificate"]
+    kinds: ["certificate", "sso"]
     group: "security"
     glyph: "key"
     letter: "a"

@@ -47,6 +47,7 @@ RequestDialog {
         [qsTr("Troubleshoot"), "pod.failing pod.unschedulable object.failing workload.stalled "
          + "workload.unavailable service.endpoints", "kube", "pods"],
         [qsTr("Troubleshoot"), "application.unhealthy deployment.failed", "application"],
+        [qsTr("Open settings"), "sso.provider", "sso"],
         [qsTr("Manage access"), "certificate.expired certificate.expiring", "certificate"]
     ]
     readonly property RequestAction uncordon: RequestAction {

@@ -16,6 +16,7 @@
 #include "shared/async/async.h"
 #include "shared/async/timeout.h"
 #include "shared/base/log.h"
+#include "shared/formats/kube/confined_users.h"
 #include "shared/formats/kube/status.h"
 #include "shared/net/http/client.h"
 #include "shared/net/http/site_guard.h"
@@ -34,6 +35,7 @@ constexpr qsizetype kMaxConnections = 2'048;
 constexpr qint64 kAwaitNodesMs = 3'000;
 constexpr std::chrono::milliseconds kAwaitNodesStep(10);
 constexpr std::chrono::seconds kAwaitDnsService(3);
+constexpr std::chrono::seconds kTokenRecheck(4);
 
 http::Limits httpLimits()
 {
@@ -92,6 +94,18 @@ bool hasPlaceholderOrigin(const http::Request &request)
            (origin == "http://localhost" || origin == "http://localhost/") &&
            !request.field("Sec-WebSocket-Key").isEmpty() &&
            !request.field("User-Agent").startsWith("Mozilla/");
+}
+
+/// Ends the response once its token has expired or was revoked.
+Task<> closeWithToken(Authenticator *authenticator, http::Answer answer, QByteArray token)
+{
+    co_await sleepFor(kTokenRecheck);
+    while (answer.isOpen()) {
+        if (const auto user = co_await authenticator->identifyToken(token); !user)
+            answer.abort();
+        co_await sleepFor(kTokenRecheck);
+    }
+    co_return {};
 }
 
 Error noPodAccessError()
@@ -253,8 +267,10 @@ Task<> Server::serve(CallPtr call, Credentials credentials)
         QD_CO_TRY(trackStream(*call, *peer));
         co_return co_await forward(call, *path, apiService);
     }
-    if (path->size() == 3 && path->at(0) == u"quarterdeck" && path->at(1) == u"v1")
+    if (path->size() == 3 && path->at(0) == u"quarterdeck" && path->at(1) == u"v1") {
+        QD_CO_TRY(trackStream(*call, *peer));
         co_return co_await m_gateway.serve(call, path->last());
+    }
     if (deployments && path->value(0) == u"quarterdeck-deployments")
         co_return co_await serveDeployments(call, *path, credentials.certificate);
     const auto send = [&call](const http::Response &response) { call->answer.send(response); };
@@ -434,9 +450,12 @@ Task<> Server::forward(CallPtr call, QStringList path, ObjectPtr apiService)
     co_return co_await serveAggregated(m_context, call, std::move(apiService), *authority);
 }
 
-/// Lets recheck() close the response.
+/// Closes the response when a person's access ends. A workload's stays open, as in Kubernetes.
 Result<void> Server::trackStream(const Call &call, const std::optional<security::Peer> &peer)
 {
+    if (!peer && call.user.auditName.startsWith(rbac::kAccountPrefix + confined::kHome + u':'))
+        closeWithToken(&m_authenticator, call.answer, bearerTokenOf(call.header("Authorization")))
+            .spawn(&m_calls, ignore);
     if (!peer)
         return {};
     // It may have been revoked while the request waited for the activation.

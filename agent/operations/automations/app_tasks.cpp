@@ -5,19 +5,25 @@
 #include "agent/kube/server/engine/token.h"
 #include "agent/operations/core/confined_caller.h"
 #include "shared/base/invalid.h"
+#include "shared/formats/kube/confined_users.h"
 #include "shared/formats/kube/labels.h"
 
 namespace qd::automations {
 namespace {
+
+constexpr qint64 kSignOnTaskMs = 365 * 86'400'000LL; ///< as the longest invitation
 
 Result<QByteArray> tokenOf(const operations::Context &context, const QString &user)
 {
     const kube::Key key{
         kube::Kind::ServiceAccount, user.section(u':', 2, 2), user.section(u':', 3)};
     const kube::ObjectPtr account = context.kubernetes.state().find(key);
-    const auto expiryMs =
+    auto expiryMs =
         kube::parseTime(account ? kube::annotationOf(account->json, "quarterdeck/expires") : "");
     QD_TRY(require(expiryMs.has_value(), "Only invited users can follow Git or schedule tasks"));
+    // A task must outlast a session of hours. The person cannot read this token.
+    if (!kube::annotationOf(account->json, kube::confined::kPersonAnnotation).isEmpty())
+        expiryMs = context.kubernetes.nowMs() + kSignOnTaskMs;
     QD_TRY_ASSIGN(ca, context.access->installedCa());
     QD_TRY_ASSIGN(keys, kube::server::tokenKeysOf(ca->keyPem()));
     return kube::server::signToken(

@@ -14,8 +14,6 @@ namespace {
 using kube::Kind;
 using namespace kube::confined;
 
-const QString kPersonAnnotation = "quarterdeck/person";
-
 Task<kube::Written>
 putObject(const kube::Context &cluster, Kind kind, const QJsonObject &object, bool dryRun = false)
 {

@@ -24,8 +24,8 @@ QByteArray formField(const char *name, const QString &value)
 }
 
 /// A POST if there is a form. It follows no redirect, which would pass on the credentials.
-Task<QJsonObject>
-fetchJson(QString url, QString ca, QByteArray authorization = {}, QByteArray form = {})
+Task<QJsonObject> fetchJson(
+    QString url, std::optional<QString> ca, QByteArray authorization = {}, QByteArray form = {})
 {
     QD_CO_TRY(require(url.startsWith(u"https://"), "The provider's URL is not HTTPS: " + url));
     const QScopedPointer<QNetworkAccessManager, QScopedPointerDeleteLater> network(
@@ -35,8 +35,8 @@ fetchJson(QString url, QString ca, QByteArray authorization = {}, QByteArray for
     network->setRedirectPolicy(QNetworkRequest::ManualRedirectPolicy);
     QNetworkRequest request{QUrl(url)};
     QSslConfiguration tls = request.sslConfiguration();
-    if (!ca.isEmpty())
-        tls.setCaCertificates(QSslCertificate::fromData(ca.toLatin1()));
+    if (ca && !ca->isEmpty())
+        tls.setCaCertificates(QSslCertificate::fromData(ca->toLatin1()));
     request.setSslConfiguration(tls);
     request.setRawHeader("Authorization", authorization); // a null value sets no header
     if (!form.isEmpty())
@@ -68,6 +68,13 @@ Task<QJsonObject> discover(api::SsoProvider provider)
 
 } // namespace
 
+Task<> checkProvider(api::SsoProvider provider)
+{
+    QD_CO_TRY_ASSIGN(metadata, co_await discover(provider));
+    QD_CO_TRY(co_await fetchJson(stringAt(*metadata, "jwks_uri"), provider.ca));
+    co_return {};
+}
+
 Task<api::SsoPage> findSignInPage(api::SsoProvider provider)
 {
     QD_CO_TRY_ASSIGN(metadata, co_await discover(provider));
@@ -84,13 +91,14 @@ Task<QJsonObject> redeem(api::SsoProvider provider, api::SsoProof proof, qint64 
     const auto ask = [&](const char *endpoint, const auto &...request) {
         return fetchJson(stringAt(*metadata, endpoint), provider.ca, request...);
     };
-    const QByteArray form = "grant_type=authorization_code" + formField("code", proof.code) +
-                            formField("code_verifier", proof.verifier) +
-                            formField("redirect_uri", kRedirectUri) +
-                            formField("client_id", provider.clientId);
+    QByteArray form = "grant_type=authorization_code" + formField("code", proof.code) +
+                      formField("code_verifier", proof.verifier) +
+                      formField("redirect_uri", kRedirectUri);
     const QByteArray secret = QUrl::toPercentEncoding(provider.clientSecret.value_or(QString()));
     const QByteArray login = QUrl::toPercentEncoding(provider.clientId) + ':' + secret;
     const QByteArray basic = secret.isEmpty() ? QByteArray() : "Basic " + login.toBase64();
+    if (secret.isEmpty()) // a provider may refuse a client that names itself twice
+        form += formField("client_id", provider.clientId);
     QD_CO_TRY_ASSIGN(tokens, co_await ask("token_endpoint", basic, form));
     QD_CO_TRY_ASSIGN(keys, co_await ask("jwks_uri"));
     const QByteArray token = stringAt(*tokens, "id_token").toLatin1();

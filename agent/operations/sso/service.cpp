@@ -9,14 +9,16 @@
 #include "shared/base/invalid.h"
 #include "shared/formats/kube/confined_users.h"
 #include "shared/net/rpc/serve.h"
+#include "shared/protocol/health/problems.h"
 
 namespace qd::sso {
 namespace {
 
 const QString kSettingsKey = "/_qd/_secrets/sso";
 constexpr int kMaxAnonymousCalls = 16;
+constexpr qint64 kProbeIntervalMs = 60'000;
 
-/// Serves the sso.* methods. It keeps no state, so any voter can complete a sign-in.
+/// Serves the sso.* methods. A sign-in has no state here, so any voter can complete it.
 class Service final : public operations::Feature {
 public:
     explicit Service(operations::Context context)
@@ -35,10 +37,29 @@ public:
         });
     }
 
+    QList<HealthProblem> problems() const override
+    {
+        const auto settings = m_settings.get();
+        const QString cause = settings ? m_prober.error() : settings.error().text();
+        if (cause.isEmpty() || !m_context.runtime.isLeader())
+            return {};
+        return {
+            health::problemOf("sso.provider", health::Severity::Warning, {"sso", "sso"}, cause)};
+    }
+
 private:
     struct Stored : api::SsoSettings {
         quint64 index = 0;
     };
+
+    void probe(operations::Step &step)
+    {
+        const api::SsoProvider provider = m_settings.all().value(QString()).provider;
+        if (provider.issuer.isEmpty())
+            return;
+        step.act({}, checkProvider(provider));
+        step.repeatIn(kProbeIntervalMs);
+    }
 
     /// These callers have no certificate, and each call makes requests to the provider.
     template <class T>
@@ -102,10 +123,12 @@ private:
         QD_CO_TRY(
             require(provider.scopes.split(u' ').contains(u"openid"), "The scopes lack openid."));
         QD_CO_TRY(m_context.access->requireSessionSupport());
-        QD_CO_TRY(co_await findSignInPage(provider));
         QD_CO_TRY_ASSIGN(stored, co_await load());
         if (!provider.clientSecret && provider.issuer == stored->provider.issuer)
             provider.clientSecret = stored->provider.clientSecret;
+        if (!provider.ca && provider.issuer == stored->provider.issuer)
+            provider.ca = stored->provider.ca;
+        QD_CO_TRY(co_await checkProvider(provider));
         const api::SsoSettings settings{provider, stored->grants};
         co_return co_await save(*stored, settings);
     }
@@ -157,8 +180,7 @@ private:
                 ? m_context.access->certifySession(person->name, person->role, proof.csr, expires)
                 : issueToken(m_context.kubernetes, *person, expires, *ca);
         QD_CO_TRY_ASSIGN(credential, co_await issuing);
-        // Either this read sees a concurrent change, or that change sees the credential and ends
-        // it.
+        // Either this read sees a concurrent change, or that change ends the new session.
         QD_CO_TRY_ASSIGN(current, co_await load());
         if (withdrawsAccess(*stored, *current))
             co_return fail(code::conflict, "The settings have just changed. Sign in again.");
@@ -175,6 +197,15 @@ private:
 
     operations::Context m_context;
     int m_anonymousCalls = 0;
+    operations::Records<api::SsoSettings> m_settings{m_context.agent.store, kSettingsKey, kFormat};
+    operations::Controller m_prober{
+        m_context.runtime,
+        {.name = "single sign-on",
+         .records = {&m_settings},
+         .backoff = {std::chrono::seconds(2), std::chrono::seconds(30)},
+         .needsQuorum = false,
+         .reportsFailures = false,
+         .step = std::bind_front(&Service::probe, this)}};
 };
 
 } // namespace

@@ -4,6 +4,7 @@
 #include "console/client/doctor/bundle.h"
 #include "console/client/doctor/examine.h"
 #include "console/client/kube/client.h"
+#include "console/client/session/calls.h"
 #include "console/client/users/users.h"
 #include "console/models/common/guarded_client.h"
 #include "console/models/common/recorded_workflow.h"
@@ -12,6 +13,7 @@
 #include "shared/formats/kube/json.h"
 #include "shared/os/home_directory.h"
 #include "shared/os/process.h"
+#include "shared/protocol/api/methods/sso.h"
 
 #include <QCborArray>
 #include <QCoreApplication>
@@ -22,13 +24,29 @@ namespace {
 
 constexpr int kBundleTimeoutMs = 60'000;
 
+QString connectedAddress(session::Client &client)
+{
+    const auto *const guarded = qobject_cast<GuardedClient *>(&client);
+    return users::addressOf(guarded ? guarded->inner() : client);
+}
+
+Task<QCborMap> describeSsoProvider(session::Client &client)
+{
+    QD_CO_TRY_ASSIGN(stored, co_await fromFuture(session::call(client, api::kSsoGet)));
+    QD_CO_TRY_ASSIGN(link, co_await users::signInLink(client, connectedAddress(client)));
+    api::SsoProvider shown = stored->provider;
+    shown.ca.reset(); // the form takes a file name
+    const QCborMap row{{"issuer", shown.issuer}, {"link", *link}, {"settings", api::toMap(shown)}};
+    const QCborMap reply{{"items", QCborArray{row}}};
+    co_return reply;
+}
+
 Task<QCborMap> inviteUser(session::Client &client, QCborMap parameters)
 {
     auto request = api::fromCbor<users::Request>(parameters);
     QD_CO_TRY(request);
-    const auto *const guarded = qobject_cast<GuardedClient *>(&client);
-    const QString connectedTo = users::addressOf(guarded ? guarded->inner() : client);
-    QD_CO_TRY_ASSIGN(invitation, co_await users::invite(client, *request, connectedTo));
+    QD_CO_TRY_ASSIGN(
+        invitation, co_await users::invite(client, *request, connectedAddress(client)));
     co_return api::toMap(*invitation);
 }
 
@@ -106,6 +124,8 @@ Task<QCborMap> callProcedure(
 {
     if (name == u"console.invite")
         return inviteUser(client, parameters);
+    if (name == u"console.ssoProvider")
+        return describeSsoProvider(client);
     if (name == u"console.users")
         return listUsers(client);
     if (name == u"console.namespaces")

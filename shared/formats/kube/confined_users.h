@@ -11,6 +11,7 @@ namespace qd::kube::confined {
 
 inline const QString kHome = "quarterdeck-users";
 inline const QString kUserLabel = "quarterdeck/user";
+inline const QString kPersonAnnotation = "quarterdeck/person"; ///< marks single sign-on
 
 Result<void> checkScope(const QString &role, const QStringList &namespaces);
 /// The namespace with a Pod Security level that keeps `role` from becoming root on the nodes.

@@ -270,6 +270,8 @@ inline constexpr Rule kRules[] = {
     {"certificate.expiring", "certificate",
      QT_TRANSLATE_NOOP("Health", "The certificate of %1 expires soon"),
      QT_TRANSLATE_NOOP("Health", "Connect it to the cluster to renew it, or revoke it.")},
+    {"sso.provider", "sso", QT_TRANSLATE_NOOP("Health", "Single sign-on is unavailable"),
+     QT_TRANSLATE_NOOP("Health", "Check the identity provider. Paired profiles still work.")},
     {"check.node", "node", QT_TRANSLATE_NOOP("Health", "%1 has not been checked"),
      QT_TRANSLATE_NOOP("Health", "Check that its agent is running and up to date.")},
     {"check.failed", "", QT_TRANSLATE_NOOP("Health", "Some checks could not run"),

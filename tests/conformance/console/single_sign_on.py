@@ -2,6 +2,7 @@
 """Single sign-on with a real provider and real agents, for qdctl, kubectl and the console."""
 import json
 import os
+import re
 import subprocess
 import sys
 import tempfile
@@ -95,6 +96,20 @@ class SignOnCase(ConsoleCase):
         wait_for(lambda: any(all(text in line for text in texts)
                              for line in self.cluster.ctl("audit").stdout.splitlines()), 15, f"a record with {texts}")
 
+    def await_outage(self, is_reported: bool) -> None:
+        wait_for(lambda: ("Single sign-on is unavailable" in self.cluster.ctl("cluster", "health", check=False).stdout)
+                 == is_reported, 40, "health follows the provider")
+
+    def watch(self, user: str) -> subprocess.Popen[str]:
+        """Returns once the watch is open. Unlike `get -w`, it does not reconnect."""
+        self.allowed(self.kubectl(user, "get pods"))
+        command = [KUBECTL, "--kubeconfig", f"{self.cluster.dir}/{user}/kubeconfig", "get", "--raw",
+                   "/api/v1/namespaces/shop/serviceaccounts?watch=true"]
+        watch = self.enterContext(subprocess.Popen(command, stdout=subprocess.PIPE, text=True))
+        self.addCleanup(watch.kill)
+        self.assertIn("ADDED", watch.stdout.readline())
+        return watch
+
     def allowed(self, result: Process) -> str:
         self.assertEqual(result.returncode, 0, result.stderr)
         return result.stdout
@@ -162,7 +177,10 @@ class CommandLine(SignOnCase):
                 self.allowed(self.login(user, group))
                 self.allowed(self.sso("grant", "more", "viewer"))
                 self.allowed(self.qdctl(user, "app", "list"))
+            watches = [self.watch("eve"), self.watch("joe")]
             self.allowed(self.sso(*change))
+            for watch in watches:
+                watch.wait(timeout=60)
             for user in ("eve", "joe"):
                 self.refused(self.qdctl(user, "app", "list"), "Sign in again")
         self.refused(self.login("eve", "Deck Admins"), "is off")
@@ -174,7 +192,9 @@ class CommandLine(SignOnCase):
         self.refused(self.qdctl("lee", "access", "login"), "Cannot reach")
         self.allowed(self.qdctl("lee", "node", "list"))
         self.allowed(self.sso("grant", "shop", "none"))
+        self.await_outage(True)
         self.provider.rotate_key("EdDSA")
+        self.await_outage(False)
         self.refused(self.qdctl("lee", "access", "login"), "unsupported algorithm")
         for algorithm in ("ES256", "RS256"):
             self.provider.rotate_key(algorithm)
@@ -204,7 +224,8 @@ class CommandLine(SignOnCase):
         self.refused(self.qdctl("guest", "pair", self.link), "qdctl access login")
         self.refused(self.qdctl("guest", "access", "login", f"qdsso.{'0' * 64}@127.0.0.71"), "fingerprint")
         self.refused(self.cluster.ctl("access", "login", self.link, check=False), "local is in use")
-        self.refused(self.qdctl("guest", "pair", self.cluster.ctl("access", "invite", "sso:a").stdout), "reserved")
+        token = re.search(r"qd1\.\S+", self.cluster.ctl("cluster", "token", "--role", "viewer").stdout)[0]
+        self.refused(self.qdctl("guest", "pair", token, "--address=127.0.0.71", "--user=sso:a"), "reserved")
 
     @proves()
     def test_the_response_to_another_request_is_refused(self) -> None:
@@ -246,16 +267,36 @@ class Expiry(SignOnCase):
     def test_the_cluster_ends_sessions_by_its_own_clock(self) -> None:
         for user, group in (("ann", "Deck Admins"), ("kim", "shop")):
             self.allowed(self.login(user, group))
-            self.allowed(self.kubectl(user, "get pods"))
+        watches = [self.watch("ann"), self.watch("kim")]
+        self.allowed(self.qdctl("kim", "app", "follow", "shop/shop", "http://127.0.0.1:1/a", "--schedule=2099-01-01"))
+        [task] = self.cluster.items("automation", "list")
         with self.control("ann") as control:
+            [token] = re.findall(r"eyJ[\w.-]+", str(control.call("automation.get", {"name": task["name"]})))
             self.clock.write_text("+11h")
             wait_for(lambda: has_ended(control), 30, "the open connection is refused")
+        for watch in watches:
+            watch.wait(timeout=120)
+        self.allowed(self.kubectl("kim", f"get pods --token={token}"))  # a task outlasts its author's session
         for user in ("ann", "kim"):
             self.refused(self.kubectl(user, "get pods"), "logged in")
         self.refused(self.login("kim", "shop"), "not valid at this time")
 
 
 class Window(SignOnCase):
+    @proves()
+    def test_an_admin_changes_the_settings(self) -> None:
+        self.allowed(self.sso("disable"))
+        config = ["--config", f"{self.cluster.dir}/console", "--profile", "local"]
+        self.console(
+            ["go access", "click button SSO", "await No groups", "await Issuer", "picture off", "click #sso.set",
+             "await field: Issuer", f"type {self.provider.issuer}", "key Tab", "type private", "key Tab",
+             f"type {SECRET}", "key Return", "await Cannot reach", "click #request.more", "click field New CA file",
+             f"type {self.provider.ca_file}", "picture provider", "key Return", f"await {self.link}",
+             "click #sso.set", "await field: Issuer", "key Return", "gone field: Issuer",  # keeps the secret and the CA
+             "click #sso.grant", "await field: Group", "type staff", "picture role", "key Return", "gone No groups",
+             "picture on"], *config).finish()
+        self.assertIn("Signed in as viewer", self.login("sam", "staff").stderr)
+
     @proves()
     def test_the_console_signs_in_and_does_so_again(self) -> None:
         for user, group in (("ann", "Deck Admins"), ("kim", "shop")):

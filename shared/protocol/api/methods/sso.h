@@ -22,7 +22,7 @@ struct SsoProvider {
     QString clientId;
     /// Never returned. If it is absent, the same issuer keeps its stored one.
     std::optional<QString> clientSecret;
-    QString ca; ///< PEM; empty: the node's CAs
+    std::optional<QString> ca; ///< PEM; empty: the node's CAs; absent: as for the secret
     QString scopes = "openid email profile groups";
     QString nameClaim = "email";
     QString groupsClaim = "groups";
