@@ -80,6 +80,17 @@ class ReleasedApplications(ComposeCase, ConsoleCase):
         self.kubectl("annotate", "namespace", "kube-system", f"{SWITCH}=on")
         self.assertIn("Unknown key", self.compose("up", status=1))
 
+    def test_a_variable_in_a_command_restarts_nothing(self) -> None:
+        common = {"image": IMAGE, "command": ["sh", "-c", IDLE, "${PW}"], "labels": ["token=${PW}"]}
+        self.write({"words/.env": "PW='a $(b) $$'", "words/compose.yaml": json.dumps({"services": {
+            "a": {**common, "healthcheck": {"test": ["CMD", "echo", "${PW}"]}},
+            "b": {**common, "healthcheck": {"test": "echo '${PW}'"}}}})})
+        subprocess.run([released_builds.require("baea79e2") / "bin/qdctl", "--config", self.config_directory(),
+                        "compose", "up"], cwd=f"{self.cluster.dir}/shop/words", check=True, capture_output=True,
+                       timeout=180)
+        self.assertIn("Viewers can read", self.compose("-f", "words/compose.yaml", "up"))
+        self.assertEqual(len(self.api.list("ReplicaSet", "words")), 2)
+
     def test_the_new_project_of_a_confined_user_has_the_same_defaults_for_an_admin(self) -> None:
         project = {"name": "team", "services": {"web": {"image": IMAGE, "scale": 0}}}
         self.write({"compose.yaml": json.dumps(project)})

@@ -11,8 +11,8 @@ namespace qd::kube {
 class PodFirewall {
 public:
     virtual ~PodFirewall() = default;
-    /// The pod's sandbox has this address. An empty one is ignored.
-    virtual void attach(const QJsonObject &pod, const QString &address) = 0;
+    /// The pod's sandbox has this address and network namespace. An empty address is ignored.
+    virtual void attach(const QJsonObject &pod, const QString &address, const QString &netns) = 0;
     /// Ends once the rules for an attached pod are in place. No container may start before.
     virtual Task<> admit(QString uid) = 0;
     virtual void detach(const QString &uid) = 0;

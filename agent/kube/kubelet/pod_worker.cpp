@@ -127,7 +127,7 @@ PodWorker::PodWorker(NodeServices &node, const QJsonObject &pod)
 {
     if (!m_sandboxId.isEmpty())
         m_sandbox->adopt();
-    node.context.firewall->attach(pod, m_sandbox->address());
+    node.context.firewall->attach(pod, m_sandbox->address(), m_sandbox->access().namespacePath);
     node.pauses->thaw(m_uid);
     m_isAdmitted =
         !needsAdmission(pod) || sandbox() || !node.runtime.podContainers(m_uid).isEmpty();
@@ -371,7 +371,7 @@ Task<> PodWorker::createSandbox()
     done = co_await m_sandbox->create();
     if (done)
         done = co_await m_sandbox->connect();
-    m_node.context.firewall->attach(m_machine.pod(), m_sandbox->address());
+    m_node.context.firewall->attach(pod, m_sandbox->address(), m_sandbox->access().namespacePath);
     if (done)
         done = co_await m_node.context.firewall->admit(m_uid);
     if (done)

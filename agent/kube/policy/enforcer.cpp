@@ -27,9 +27,10 @@ constexpr std::chrono::seconds kSettleTimeout{30};
 
 Enforcer::Enforcer(
     const control::FeatureContext &agent, Sources &sources, network::FirewallKeeper &firewall,
-    QString nodeName, Publish publish)
+    network::NodeStatus &status, QString nodeName, Publish publish)
     : m_sources(sources)
     , m_firewall(firewall)
+    , m_status(status)
     , m_events(agent.events)
     , m_membership(agent.membership)
     , m_nodeName(std::move(nodeName))
@@ -58,10 +59,11 @@ Enforcer::Enforcer(
     }
 }
 
-void Enforcer::attach(const QJsonObject &pod, const QString &address)
+void Enforcer::attach(const QJsonObject &pod, const QString &address, const QString &netns)
 {
     Pod local = readPod(pod);
     local.node = m_nodeName;
+    local.netns = netns;
     local.address = network::parseIpv4(address).value_or(0);
     if (local.address == 0)
         return;
@@ -131,9 +133,10 @@ void Enforcer::schedule()
     // A pod that is deleted by force keeps its last labels while it still runs.
     for (Pod &local : m_localPods) {
         if (const Pod *current = m_sources.find(local)) {
-            const Ipv4 address = local.address;
-            local = *current;
-            local.address = address;
+            local.labels = current->labels;
+            local.annotation = current->annotation;
+            local.legacyAnnotation = current->legacyAnnotation;
+            local.isStopping = current->isStopping;
         }
     }
     ++m_requested;
@@ -153,11 +156,12 @@ Task<> Enforcer::run()
 {
     while (m_completed != m_requested) {
         const quint64 count = m_requested;
-        const bool isNeeded = hasPolicy();
-        if (isNeeded || m_isMarked) {
+        if (hasPolicy() || m_isMarked) {
+            const auto found = co_await findPorts();
             const bool isCalicoHost = m_sources.calico().hosts.contains(m_nodeName);
             const Model model =
                 compile(inputs(), [this](const Endpoint &each) { return each.node == m_nodeName; });
+            const bool isNeeded = hasPolicy();
             if (!m_isMarked) { // so there is no table either
                 m_installed = removalScript();
                 m_forwards = false;
@@ -172,8 +176,8 @@ Task<> Enforcer::run()
             Result<void> routed;
             if (installed)
                 routed = co_await route(isCalicoHost);
-            m_outcome = installed;
-            if (!installed || !routed)
+            m_outcome = installed ? found : installed;
+            if (!m_outcome || !routed)
                 m_retryTimer.start(kPassRetryDelay);
             else if (!isNeeded)
                 m_isMarked = QFile::exists(m_markerPath) && !QFile::remove(m_markerPath);
@@ -187,6 +191,19 @@ Task<> Enforcer::run()
     co_return {};
 }
 
+Task<> Enforcer::findPorts()
+{
+    const QList<Pod> pods = m_sources.isolates() ? m_localPods.values() : QList<Pod>();
+    for (const Pod &pod : pods) {
+        if (pod.port != 0)
+            continue;
+        QD_CO_TRY_ASSIGN(port, co_await inWorker(m_worker, findPort, pod.netns));
+        if (m_localPods.value(pod.uid).address == pod.address)
+            std::tie(m_localPods[pod.uid].port, m_localPods[pod.uid].mac) = *port;
+    }
+    co_return {};
+}
+
 Task<> Enforcer::install(Model model, bool isCalicoHost)
 {
     const QByteArray script = tableScript(model, isCalicoHost);
@@ -196,10 +213,17 @@ Task<> Enforcer::install(Model model, bool isCalicoHost)
         m_filtersBridge = false;
         done = co_await m_nftables.apply(script);
     }
+    const QByteArray bridgeRemoval = removalScript("bridge");
+    if (script.contains(bridgeRemoval))
+        m_mayHaveBridgeTable = true;
+    else if (std::exchange(m_mayHaveBridgeTable, false))
+        ignore(co_await m_nftables.apply(bridgeRemoval)); // a kernel may lack that family
     if (!done) {
         // The old rules may allow what the new ones do not. Without rules, nothing is allowed.
         for (QList<Rule> &rules : model.lists)
             rules.clear();
+        for (Endpoint &endpoint : model.endpoints) // the bridge's table may be the cause
+            endpoint.port = 0;
         const QByteArray closedScript = tableScript(model, isCalicoHost);
         const auto closed = co_await m_nftables.apply(closedScript);
         m_installed.clear();
@@ -277,6 +301,8 @@ void Enforcer::publish(const Model &model, const Result<void> &routed)
                                          : PolicyEndpoint::State::Degraded;
     }
     m_publish(rows);
+    m_status.setProblem(
+        network::NodeStatus::Part::Policy, m_outcome ? "" : m_outcome.error().text());
     if (!m_outcome || !routed)
         problems.append((m_outcome ? routed : m_outcome).error().text());
     for (const QString &problem : std::as_const(problems)) {

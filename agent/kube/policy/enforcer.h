@@ -22,9 +22,9 @@ public:
 
     Enforcer(
         const control::FeatureContext &agent, Sources &sources, network::FirewallKeeper &firewall,
-        QString nodeName, Publish publish);
+        network::NodeStatus &status, QString nodeName, Publish publish);
 
-    void attach(const QJsonObject &pod, const QString &address) override;
+    void attach(const QJsonObject &pod, const QString &address, const QString &netns) override;
     Task<> admit(QString uid) override;
     void detach(const QString &uid) override;
     std::pair<QString, QString> podAt(quint32 address) const override;
@@ -43,6 +43,7 @@ private:
     void schedule();
     bool hasPolicy() const;
     Task<> run();
+    Task<> findPorts();
     Task<> install(Model model, bool isCalicoHost);
     Task<> route(bool isCalicoHost);
     void publish(const Model &model, const Result<void> &routed);
@@ -50,6 +51,7 @@ private:
 
     Sources &m_sources;
     network::FirewallKeeper &m_firewall;
+    network::NodeStatus &m_status;
     control::EventSink &m_events;
     const control::Membership &m_membership;
     const QString m_nodeName;
@@ -63,6 +65,7 @@ private:
     QByteArray m_installed;         ///< the script of the kernel's table; empty: unknown
     std::optional<bool> m_forwards; ///< for Calico's interfaces
     bool m_isMarked;
+    bool m_mayHaveBridgeTable = m_isMarked;
     bool m_filtersBridge = false;
     quint64 m_requested = 0; ///< counts the changes
     quint64 m_completed = 0; ///< the count at the start of the last finished pass

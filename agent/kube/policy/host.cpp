@@ -5,9 +5,13 @@
 #include "agent/containers/native/network_config.h"
 #include "agent/network/firewall/iptables.h"
 #include "agent/network/overlay/driver/netlink.h"
+#include "shared/os/files.h"
 
 #include <QFile>
+#include <QJsonArray>
+#include <QJsonDocument>
 #include <net/if.h>
+#include <thread>
 
 namespace qd::policy {
 namespace {
@@ -77,11 +81,29 @@ Result<bool> filterBridge()
     const QString bridge = QLatin1String(nativeruntime::kBridgeName);
     if (if_nametoindex(qPrintable(bridge)) == 0)
         return false;
-    if (!QFile::exists("/proc/sys/net/bridge")) {
+    const QString setting = "/proc/sys/net/bridge/bridge-nf-call-iptables";
+    if (!QFile::exists(setting))
         QD_TRY(runLine("modprobe br_netfilter"));
-    }
+    if (!QFile::exists(setting)) // modprobe.d can disable a module without an error
+        return fail(code::unsupported, "The kernel module br_netfilter is disabled; load it");
     return runLine("ip link set " + bridge + " type bridge nf_call_iptables 1 nf_call_ip6tables 1")
         .map([] { return true; });
+}
+
+Result<std::pair<int, QString>> findPort(const QString &namespacePath)
+{
+    Result<QByteArray> links;
+    std::thread([&] {
+        if (setns(openFile(namespacePath).get(), CLONE_NEWNET) == 0)
+            links = nativeruntime::runProgram({{"ip", "-json", "link", "show", "type", "veth"}});
+    }).join();
+    QD_TRY(links);
+    // A pod with NET_ADMIN can add and rename links, but only this one leaves its namespace.
+    for (const QJsonValue link : QJsonDocument::fromJson(*links).array()) {
+        if (link["link_netnsid"].isDouble())
+            return std::pair{link["link_index"].toInt(), link["address"].toString()};
+    }
+    return {};
 }
 
 Result<void> setCalicoForwarding(bool isOn)

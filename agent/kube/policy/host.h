@@ -10,6 +10,8 @@ Result<QList<network::Subnet>> readLocalSubnets();
 /// Passes the traffic between the ports of the pods' bridge through the IP hooks. False if
 /// there is no bridge yet.
 Result<bool> filterBridge();
+/// Pod::port and Pod::mac; 0 if the namespace or its link is gone.
+Result<std::pair<int, QString>> findPort(const QString &namespacePath);
 /// Lets Calico's interfaces past the FORWARD policy that Docker sets, or undoes that.
 Result<void> setCalicoForwarding(bool isOn);
 /// Routes to each container: through its interface, or through its node. Removes other routes of

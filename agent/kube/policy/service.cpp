@@ -22,7 +22,7 @@ public:
               &PolicyEndpoint::id)
         , m_sources(agent.store, context.cache, view)
         , m_enforcer(
-              agent, m_sources, *context.hostFirewall, context.nodeName,
+              agent, m_sources, *context.hostFirewall, *context.networkStatus, context.nodeName,
               [this](const QList<PolicyEndpoint> &rows) { m_rows.assignLocal(rows); })
         , m_calico(agent, m_enforcer, context.nodeName, std::move(calico))
     {

@@ -62,7 +62,8 @@ void Sources::noteChange(const kube::Change &change)
     } else if (key.kind == kube::Kind::Pod) {
         m_pods.remove(key);
     } else if (key.kind == kube::Kind::Service) {
-        m_services.remove(key);
+        if (const Service old = m_services.take(key); old.member && !change.after)
+            retain(old, {});
         if (!isolates())
             return;
     } else if (key.kind != kube::Kind::Namespace) {
@@ -96,15 +97,27 @@ void Sources::put(const store::Node &node)
 void Sources::removeBelow(const QString &key)
 {
     const auto isBelow = [&key](const QString &each) { return store::isAtOrBelow(each, key); };
+    for (const auto &[stored, policy] : m_policies.asKeyValueRange()) {
+        if (policy.isMarked && isBelow(stored))
+            retain({policy.ns, policy.pods}, policy.name); // without its rules, so it admits nobody
+    }
     m_policies.removeIf([&](decltype(m_policies)::iterator each) { return isBelow(each.key()); });
     m_nodes.removeIf([&](decltype(m_nodes)::iterator each) { return isBelow(each.key()); });
     if (m_calicoKeys.removeIf([&](Keys::iterator each) { return isBelow(each.key()); }) > 0)
         m_calico.reset();
 }
 
+void Sources::retain(const Service &subject, const QString &policy)
+{
+    constexpr std::chrono::seconds kGrace{10};
+    m_removed.append({subject, policy, QDeadlineTimer(kGrace)});
+    QTimer::singleShot(kGrace + std::chrono::seconds(1), this, &Sources::changed);
+}
+
 bool Sources::hasNetworkPolicies() const
 {
-    return !m_policies.isEmpty() || !m_view.state().all(kube::Kind::NetworkPolicy).empty();
+    return !m_removed.isEmpty() || !m_policies.isEmpty() ||
+           !m_view.state().all(kube::Kind::NetworkPolicy).empty();
 }
 
 const Calico &Sources::calico() const
@@ -142,7 +155,20 @@ Inputs Sources::inputs(const QMap<QString, Pod> &local) const
     }
     for (const auto &[key, object] : m_view.state().all(kube::Kind::Namespace))
         inputs.namespaceLabels.insert(key.name, object->labels);
-    if (!isolates())
+    m_removed.removeIf([&inputs](const Removed &removed) {
+        return std::ranges::none_of(inputs.pods, [&, &subject = removed.subject](const Pod &pod) {
+            return pod.ns == subject.ns && subject.pods && subject.pods->matches(pod.labels) &&
+                   (pod.isStopping || !removed.grace.hasExpired());
+        });
+    });
+    for (const auto &[subject, policy, grace] : std::as_const(m_removed)) {
+        if (subject.member) // first, so that a new Service of that name replaces it
+            inputs.services.append(subject);
+        else if (subject.pods)
+            inputs.policies.append(
+                {.ns = subject.ns, .name = policy, .pods = *subject.pods, .isMarked = true});
+    }
+    if (!isolates() && m_removed.isEmpty())
         return inputs;
     inputs.nodes = m_nodes.values();
     for (const auto &[key, object] : m_view.state().all(kube::Kind::Service)) {

@@ -19,6 +19,7 @@ public:
     bool isCurrent() const { return m_isCurrent; }
     /// As far as is known, also before isCurrent().
     bool hasNetworkPolicies() const;
+    bool isolates() const { return std::ranges::any_of(m_policies, &NetworkPolicy::isMarked); }
     const Calico &calico() const;
     quint64 calicoIndex() const { return m_calicoMirror.index(); }
     /// The same pod in the API; null if there is none.
@@ -30,9 +31,16 @@ Q_SIGNALS:
     void changed();
 
 private:
+    /// A deleted isolation policy or member of a network, which lasts while its pods are stopping.
+    struct Removed {
+        Service subject; ///< of a policy, only the namespace and the selector
+        QString policy;
+        QDeadlineTimer grace; ///< for the garbage collector to get from the workloads to the pods
+    };
+
     Task<> load();
     void restore();
-    bool isolates() const { return std::ranges::any_of(m_policies, &NetworkPolicy::isMarked); }
+    void retain(const Service &subject, const QString &policy);
     const Pod &summaryOf(const kube::Object &pod) const;
     void noteChange(const kube::Change &change);
     store::KeyMirror::Handlers handlers();
@@ -47,6 +55,7 @@ private:
     QMap<QString, NetworkPolicy> m_policies;     ///< by store key
     mutable QMap<kube::Key, Service> m_services; ///< as m_pods
     QMap<QString, network::NodeRecord> m_nodes;  ///< by store key
+    mutable QList<Removed> m_removed;
     Keys m_calicoKeys;
     mutable std::optional<Calico> m_calico; ///< parsed on demand
     store::KeyMirror m_policyMirror;

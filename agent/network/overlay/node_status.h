@@ -20,6 +20,7 @@ public:
         Dns,          ///< cluster DNS is not listening
         Ports,        ///< a warning: another program listens on a published port
         Mesh,         ///< its device or records are not as they should be
+        Policy,       ///< network policy and isolation are not applied in full
     };
 
     std::optional<MeshRoutes> mesh; ///< set if the node has a tunnel

@@ -165,6 +165,9 @@ Task<Draft> Adoption::convert()
     if (*host)
         input.options.host = std::make_shared<compose::Host>(
             withExternalVolumes(**host, m_claims.ns, m_comparison.externalVolumes));
+    QD_CO_TRY_ASSIGN(
+        isolates, co_await deploy::hasIsolation(m_client, m_claims.ns, m_application.name));
+    input.options.isolates = *isolates;
     auto draft = co_await definition::open(m_client, m_claims.ns, m_application.name);
     QD_CO_TRY(draft);
     // It has Docker's defaults on any cluster, because those of 0.2 upload no data.

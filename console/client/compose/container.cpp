@@ -10,6 +10,14 @@ namespace {
 
 using kube::composepod::escaped;
 
+/// Hiding restarts a deployed service, and an older node leaves a probe's words unexpanded.
+bool mayHide(Workload &w, const Value &secret)
+{
+    if (!w.context.options.isolates && w.context.options.host)
+        w.context.warn(secret, "Viewers can read this value until you adopt network-isolation");
+    return w.context.options.isolates;
+}
+
 /// Returns the name of the variable that holds the text.
 QString hide(Workload &w, const Value &word)
 {
@@ -20,7 +28,8 @@ QString hide(Workload &w, const Value &word)
 
 QString shellScript(Workload &w, const Value &script)
 {
-    return script.isSecret() ? QString("eval \"$" + hide(w, script) + u'"') : script.text();
+    const bool hides = script.isSecret() && mayHide(w, script);
+    return hides ? QString("eval \"$" + hide(w, script) + u'"') : script.text();
 }
 
 /// Viewers may read workloads, so the node fills in the secret words.
@@ -28,7 +37,7 @@ QJsonArray commandWords(Workload &w, const std::vector<Value> &command)
 {
     QJsonArray words;
     for (const Value &word : command) {
-        if (word.isSecret() && w.context.spend(word, kFileCost))
+        if (word.isSecret() && mayHide(w, word) && w.context.spend(word, kFileCost))
             words += QString("$(" + hide(w, word) + u')');
         else
             words += escaped(QStringList(word.text())).first();
@@ -97,7 +106,7 @@ void convertLabels(Workload &w, const Value &labels)
         if (matchesWhole(name, "quarterdeck/backup-(before|after)"))
             w.annotations[name] = shellScript(w, value);
         else if (isSecret && !name.contains(u'/')) // no program reads it from the pod
-            w.annotations[name] = "(hidden)";
+            w.annotations[name] = mayHide(w, value) ? "(hidden)" : value.text();
         else if (isSecret)
             w.context.warn(value, "Viewers can read the variable in the annotation " + name);
     }
@@ -183,15 +192,10 @@ void convertHealthCheck(Workload &w)
     if (isScript)
         test[1] = shellScript(w, words[1]);
     QJsonObject probes = kube::composepod::probesFor(test, timing);
-    if (!isScript && !probes.isEmpty() && std::ranges::any_of(words, &Value::isSecret)) {
-        // Only a cluster with that default is known to have no node that leaves them unexpanded.
-        if (w.context.options.isolates && test[0] == u"CMD") {
-            const QJsonArray command = commandWords(w, {words.begin() + 1, words.end()});
-            kube::setAt(probes, "readinessProbe.exec.command", command);
-            kube::setAt(probes, "startupProbe.exec.command", command);
-        } else {
-            w.context.warn(check["test"], "Viewers can read its variables; write it as one string");
-        }
+    if (!probes.isEmpty() && test[0] == u"CMD" && std::ranges::any_of(words, &Value::isSecret)) {
+        const QJsonArray command = commandWords(w, {words.begin() + 1, words.end()});
+        kube::setAt(probes, "readinessProbe.exec.command", command);
+        kube::setAt(probes, "startupProbe.exec.command", command);
     }
     w.context.expect(check["test"], !probes.isEmpty(), "CMD or CMD-SHELL, and a command");
     for (const QString &field : probes.keys())

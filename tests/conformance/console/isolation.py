@@ -1,11 +1,14 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Applications are kept apart as under Docker, on a voter and a worker. Each node has a second link, to a visitor."""
+import contextlib
 import json
+import socket
+from pathlib import Path
 
 from compose_data import SERVER, DataCase
 from ingress_case import IngressCase, site
 from kube_case import HTTPD, IDLE, service, workload
-from network_namespaces import NewNamespace, node_namespace
+from network_namespaces import Namespace, NewNamespace, node_namespace
 from qdtest import main, proves, wait_for
 from web_sites import serve_http
 
@@ -140,6 +143,7 @@ class Networks(IsolationCase, IngressCase):
         self.kubectl("annotate", "namespace", "kube-system", "quarterdeck/network-isolation-")
         for name in ("shop", "blog"):
             self.assertIn("no longer isolated", self.compose("-f", f"{name}/compose.yaml", "up"))
+        wait_for(lambda: "pod/shop/" not in self.cluster.ctl("network", "policy").stdout, 20, "the isolation ends")
         self.expect("app.blog", "db.shop:8080")
         adoption = self.cluster.ctl("cluster", "defaults", "adopt", "network-isolation")
         self.assertIn("shop/db", adoption.stdout + adoption.stderr)
@@ -195,6 +199,99 @@ class OneNode(IsolationCase):
         processes = self.cluster.in_node(1, "systemctl", "status", "--full", "*.service").stdout
         self.assertIn("[sh]", processes)
         self.assertNotIn("sesame", processes)
+
+    @proves()
+    def test_an_upgraded_cluster_hides_variables_once_it_adopts_the_default(self) -> None:
+        self.kubectl("annotate", "namespace", "kube-system", "quarterdeck/network-isolation-")
+        self.addCleanup(self.kubectl, "annotate", "--overwrite", "ns/kube-system", "quarterdeck/network-isolation=on")
+        self.project("old", a={**SERVER, "command": ["sh", "-c", IDLE, "${PW}"]})
+        self.assertIn("Viewers can read", self.compose("up", PW="sesame"))
+        self.cluster.ctl("cluster", "defaults", "adopt", "network-isolation")
+        self.assertNotIn("Warning", self.compose("up", PW="sesame"))
+        self.assertNotIn("sesame", json.dumps(self.api.get("Deployment", "a", "old")))
+
+
+class Bridge(IsolationCase):
+    """The test has a UDP socket in each pod. The cases build on each other."""
+
+    PORT = 5353
+    spaces: dict[str, Namespace] = {}
+    sockets: dict[str, socket.socket] = {}
+    addresses: dict[str, str] = {}
+
+    def enter(self, name: str) -> None:
+        for process in Path("/proc").glob("[0-9]*"):
+            with contextlib.suppress(OSError):
+                if f"ROLE={name}\0".encode() in (process / "environ").read_bytes():
+                    self.spaces[name] = Namespace(int(process.name))
+                    break
+        own = self.sockets[name] = self.enterClassContext(self.spaces[name].socket(socket.SOCK_DGRAM))
+        own.bind(("", self.PORT))
+        own.settimeout(0.2)
+        self.addresses[name] = self.pods(name)[0]["status"]["podIP"]
+
+    def receivers(self, sender: str, target: str, source: str = "") -> set[str]:
+        """The other pods that get a datagram. It has a new port, so it belongs to no known connection."""
+        source = source or self.addresses[sender]
+        client = self.enterClassContext(self.spaces[sender].socket(socket.SOCK_DGRAM))
+        client.setsockopt(socket.SOL_SOCKET, socket.SO_BROADCAST, 1)
+        client.setsockopt(socket.SOL_IP, socket.IP_TRANSPARENT, 1)
+        client.bind((source, 0))
+        client.sendto(b"?", (self.addresses.get(target, target), self.PORT))
+        found = set()
+        for name, own in self.sockets.items():
+            with contextlib.suppress(TimeoutError):
+                self.assertEqual(own.recvfrom(1)[1], client.getsockname())
+                found.add(name)
+        return found - {sender}
+
+    @proves()
+    def test_1_a_broadcast_stays_in_its_network(self) -> None:
+        def member(name: str, network: str) -> dict:
+            script = "trap 'until [ -e /tmp/end ]; do sleep 1; done; exit' TERM; sleep 10000 & wait"
+            return server(1, network, command=["sh", "-c", script], stop_grace_period="5m", environment={"ROLE": name})
+        self.ns = "lan"
+        networks = {"a": "default", "b": "default", "c": "back", "d": "back"}
+        self.up("lan", {"back": {"internal": True}}, **{name: member(name, each) for name, each in networks.items()})
+        for name in networks:
+            self.enter(name)
+        subnet = node_namespace(self.cluster, 1).ip("address show qd0")[0]["addr_info"][0]["broadcast"]
+        for target in (subnet, "255.255.255.255", "224.0.0.1"):
+            self.assertEqual((self.receivers("a", target), self.receivers("c", target)), ({"b"}, {"d"}), target)
+
+    @proves()
+    def test_2_a_pod_sends_only_from_its_own_address(self) -> None:
+        self.assertEqual(self.receivers("c", "d"), {"d"})
+        self.assertEqual(self.receivers("a", "d", self.addresses["c"]), set())
+        self.assertEqual(self.receivers("c", "a", self.addresses["b"]), set())
+
+    @proves()
+    def test_3_health_reports_a_node_that_cannot_filter(self) -> None:
+        def is_reported() -> bool:
+            return "br_netfilter is disabled" in self.cluster.ctl("cluster", "health", check=False).stdout
+        node = node_namespace(self.cluster, 1)
+        node.sh("mount --bind /bin/true /usr/sbin/modprobe; "
+                "mount -t tmpfs none /proc/sys/net/bridge; nft delete table bridge quarterdeck-policy")
+        try:
+            wait_for(is_reported, 15, "the problem")
+        finally:
+            node.sh("umount /usr/sbin/modprobe /proc/sys/net/bridge")
+        wait_for(lambda: not is_reported(), 15, "the recovery")
+        self.assertEqual(self.receivers("a", "d", self.addresses["c"]), set())
+
+    @proves()
+    def test_4_isolation_lasts_until_the_pods_have_stopped(self) -> None:
+        def is_filtered(name: str) -> bool:
+            return f"pod/{name}/" in self.cluster.ctl("network", "policy").stdout
+        self.up("clock", {}, only=server(1))
+        self.kubectl("-n", "lan", "delete", "--wait=false", "--all", "networkpolicy,service,deployment")
+        self.kubectl("-n", "clock", "delete", "--all", "networkpolicy")
+        wait_for(lambda: not is_filtered("clock"), 20, "a pod that keeps running is no longer isolated")
+        self.assertEqual([self.receivers(*pair) for pair in ("ab", "cd", "ad", "ca")], [{"b"}, {"d"}, set(), set()])
+        for space in self.spaces.values():
+            Path(f"/proc/{space.pid}/root/tmp/end").touch()
+        node = node_namespace(self.cluster, 1)
+        wait_for(lambda: "quarterdeck-policy" not in node.sh("nft list tables"), 20, "the tables are removed")
 
 
 if __name__ == "__main__":

@@ -23,6 +23,7 @@ ip address add 10.244.7.0/32 dev lo label lo:flannel
 ip route add blackhole 10.244.0.0/16 protocol 113
 nft add table ip quarterdeck
 nft add table inet quarterdeck-policy
+nft add table bridge quarterdeck-policy
 iptables -N FLANNEL-FWD
 iptables -A FORWARD -m comment --comment 'two words' -j FLANNEL-FWD
 iptables -A FORWARD -m comment --comment quarterdeck-policy -j ACCEPT

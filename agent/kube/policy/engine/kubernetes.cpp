@@ -77,6 +77,7 @@ Pod readPod(const QJsonObject &json)
     pod.uid = kube::stringAt(json, "metadata.uid");
     pod.node = kube::stringAt(json, "spec.nodeName");
     pod.labels = kube::stringMapAt(json, "metadata.labels");
+    pod.isStopping = !kube::stringAt(json, "metadata.deletionTimestamp").isEmpty();
     const QString phase = kube::stringAt(json, "status.phase");
     if (!kube::boolAt(json, "spec.hostNetwork") && phase != u"Succeeded" && phase != u"Failed")
         pod.address = network::parseIpv4(kube::stringAt(json, "status.podIP")).value_or(0);

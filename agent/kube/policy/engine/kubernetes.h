@@ -23,6 +23,10 @@ struct Pod {
     std::optional<QString> annotation;
     std::optional<QString> legacyAnnotation;       ///< under the key "policy"
     QList<std::pair<QString, RangeSet>> published; ///< targets of host ports, except on loopback
+    bool isStopping = false;
+    QString netns = {}; ///< of a local pod: the path of its network namespace
+    int port = 0;       ///< the interface index of its port on the bridge; 0: unknown
+    QString mac = {};   ///< known with `port`
 
     bool operator==(const Pod &) const = default;
 };

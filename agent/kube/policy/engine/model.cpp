@@ -190,6 +190,7 @@ private:
             m_networks.emplace(m_inputs);
         const RangeSet peers = m_networks->peersOf(pod);
         const QString variant = endpoint.name + u' ' + pod.uid;
+        endpoint.neighbours = hasOwnIngress ? RangeSet() : peers;
         if (!hasOwnIngress)
             use(endpoint.ingress, "its networks", variant, [&] { return entryRules(pod, peers); });
         if (endpoint.egress.isIsolated() || !m_networks->isInternal(pod))
@@ -381,6 +382,7 @@ private:
 Model compile(const Inputs &inputs, const std::function<bool(const Endpoint &)> &isWanted)
 {
     Compiler compiler(inputs);
+    const bool isolates = std::ranges::any_of(inputs.policies, &NetworkPolicy::isMarked);
     std::set<std::pair<QString, Ipv4>> taken;
     for (const Pod &pod : inputs.pods) {
         Endpoint endpoint;
@@ -388,6 +390,8 @@ Model compile(const Inputs &inputs, const std::function<bool(const Endpoint &)> 
         endpoint.name = "pod/" + pod.ns + u'/' + pod.name;
         endpoint.node = pod.node;
         endpoint.addresses = {pod.address};
+        endpoint.port = isolates ? pod.port : 0;
+        endpoint.mac = pod.mac;
         if (pod.address != 0 && taken.emplace(pod.node, pod.address).second && isWanted(endpoint))
             compiler.addPod(pod, endpoint);
     }

@@ -45,12 +45,14 @@ struct Endpoint {
     QString name; ///< "pod/NAMESPACE/NAME", "container/NAME", "node/NAME" or an address
     QString node;
     QList<Ipv4> addresses;
-    QString interface; ///< this and `mac`: containers only
+    QString interface; ///< containers only
     QString mac;
     Filter ingress;
     Filter egress;
     QStringList problems;  ///< what cannot be read, and therefore allows nothing
     bool isSealed = false; ///< it cannot reach its own node either, except for DNS
+    int port = 0;          ///< see Pod; only while the cluster has an isolated application
+    RangeSet neighbours;   ///< the pods whose broadcasts pass its isolation
 
     bool isFiltered() const { return ingress.isIsolated() || egress.isIsolated(); }
 };

@@ -9,6 +9,7 @@ namespace qd::policy {
 namespace {
 
 constexpr char kAcceptEstablished[] = "ct state established,related accept\n";
+const QByteArray kIsBroadcast = "fib daddr type { broadcast, multicast } ";
 
 QByteArray dottedQuad(quint32 address)
 {
@@ -73,6 +74,8 @@ QByteArrayList addFilter(QByteArray &chains, const Endpoint &endpoint, bool isIn
         // It may reach itself through a Service.
         QByteArray rules = (isIngress ? "ip saddr " : "ip daddr ") + dottedQuad(address) +
                            " ct status dnat accept\n";
+        if (!isIngress && endpoint.isSealed && !endpoint.neighbours.isEmpty())
+            rules += "oifname \"qd0\" " + kIsBroadcast + "accept\n"; // bridgeScript() decides
         for (const qsizetype list : filter.lists)
             rules += "jump rules-" + QByteArray::number(list) + '\n';
         chains += chainText(name, rules + "drop\n");
@@ -81,11 +84,44 @@ QByteArrayList addFilter(QByteArray &chains, const Endpoint &endpoint, bool isIn
     return elements;
 }
 
+/// The IP hooks cannot tell the ports of the bridge apart. This table binds each pod to its
+/// addresses, and decides who receives a broadcast. Empty if no endpoint has a port.
+QByteArray bridgeScript(const Model &model, const RangeSet &sealed)
+{
+    QByteArray chains;
+    QByteArrayList from;
+    QByteArrayList to;
+    for (const Endpoint &pod : model.endpoints) {
+        if (pod.port == 0)
+            continue;
+        const QByteArray port = QByteArray::number(pod.port);
+        const QByteArray own = dottedQuad(pod.addresses.first()) + " accept\n";
+        // "ether type" excludes frames with a VLAN tag, which would skip the IP hooks.
+        const QByteArray sent = "ether saddr != " + pod.mac.toLatin1() + " drop\n" +
+                                "ether type ip ip saddr " + own + "ether type arp arp saddr ip " +
+                                own;
+        QByteArray received = "ether type ip ip daddr " + own + "ether type arp accept\n";
+        const RangeSet senders = pod.ingress.isIsolated() ? pod.neighbours : ~sealed;
+        if (!senders.isEmpty())
+            received += setMatch("ip saddr", senders) + "pkttype { broadcast, multicast } accept\n";
+        chains += chainText("from-" + port, sent + "drop\n");
+        chains += chainText("to-" + port, received + "drop\n");
+        from.append(port + " : goto from-" + port);
+        to.append(port + " : goto to-" + port);
+    }
+    if (from.isEmpty())
+        return {};
+    const QByteArray toOthers = ruleLine({.allows = false, .sources = sealed});
+    return removalScript("bridge") + "table bridge " + kPolicyTable + " {\n" + chains +
+           baseChain("senders", "prerouting", -300, dispatch("iif", from)) +
+           baseChain("receivers", "forward", -200, dispatch("oif", to) + toOthers) + "}\n";
+}
+
 } // namespace
 
-QByteArray removalScript()
+QByteArray removalScript(const char *family)
 {
-    const QByteArray table = "table inet " + QByteArray(kPolicyTable) + '\n';
+    const QByteArray table = "table " + QByteArray(family) + ' ' + kPolicyTable + '\n';
     return "add " + table + "delete " + table;
 }
 
@@ -102,7 +138,7 @@ QByteArray tableScript(const Model &model, bool isCalicoHost)
     QByteArrayList to;
     QByteArrayList fromContainers;
     QByteArray genuine;
-    QByteArray sealed;
+    QList<RangeSet::Range> sealed;
     bool hasFilteredPod = false;
     for (const Endpoint &endpoint : model.endpoints) {
         const QByteArrayList egress = addFilter(chains, endpoint, false);
@@ -111,7 +147,7 @@ QByteArray tableScript(const Model &model, bool isCalicoHost)
         if (endpoint.type == Endpoint::Type::Pod) {
             hasFilteredPod = hasFilteredPod || endpoint.isFiltered();
             if (endpoint.isSealed)
-                sealed += "ip saddr " + dottedQuad(endpoint.addresses.first()) + " drop\n";
+                sealed.append({endpoint.addresses.first(), endpoint.addresses.first()});
             continue;
         }
         isCalicoHost = true;
@@ -120,19 +156,25 @@ QByteArray tableScript(const Model &model, bool isCalicoHost)
             genuine += "iifname \"" + endpoint.interface.toLatin1() + "\" ether saddr " +
                        endpoint.mac.toLatin1() + " ip saddr " + dottedQuad(address) + " accept\n";
     }
+    const QByteArray bridge = bridgeScript(model, RangeSet(sealed));
     if (!hasFilteredPod && !isCalicoHost)
-        return removalScript();
+        return bridge + removalScript();
 
     // The forward hook comes after the DNAT of Services and before masquerading. An accept ends
     // only its own base chain, so a packet must pass both.
     QByteArray ingress = kAcceptEstablished + dispatch("ip daddr", to);
-    if (hasFilteredPod) // these would reach a pod without naming its address
+    if (!bridge.isEmpty()) // NAT would hide the sender
+        chains += baseChain(
+            "broadcasts", "prerouting", -300, "iifname \"qd0\" " + kIsBroadcast + "notrack\n");
+    else if (hasFilteredPod) // these would reach a pod without naming its address
         ingress += "oifname \"qd0\" meta nfproto ipv6 drop\n"
-                   "oifname \"qd0\" fib daddr type { broadcast, multicast } drop\n";
+                   "oifname \"qd0\" " +
+                   kIsBroadcast + "drop\n";
     if (!sealed.isEmpty()) { // the node's ingress and published ports lead to other pods
         const QByteArray dns = "meta l4proto { tcp, udp } th dport " +
                                QByteArray::number(kube::proxy::kDnsListenPort) + " accept\n";
-        chains += baseChain("sealed", "input", -10, kAcceptEstablished + dns + sealed);
+        const QByteArray rest = ruleLine({.allows = false, .sources = RangeSet(sealed)});
+        chains += baseChain("sealed", "input", -10, kAcceptEstablished + dns + rest);
     }
     // What the node relays for a visitor does not pass the forward hook.
     const QByteArray isRelayed = "ip dscp " + QByteArray::number(kube::proxy::kVisitorDscp);
@@ -145,7 +187,7 @@ QByteArray tableScript(const Model &model, bool isCalicoHost)
                       "node", "input", -10,
                       kAcceptEstablished + dispatch("iifname \"cali*\" ip saddr", fromContainers));
     }
-    return removalScript() + "table inet " + kPolicyTable + " {\n" + chains +
+    return bridge + removalScript() + "table inet " + kPolicyTable + " {\n" + chains +
            baseChain("outbound", "forward", -11, kAcceptEstablished + dispatch("ip saddr", from)) +
            baseChain("inbound", "forward", -10, ingress) + "}\n";
 }

@@ -9,9 +9,9 @@ namespace qd::policy {
 
 inline constexpr char kPolicyTable[] = "quarterdeck-policy";
 
-/// Replaces the table in one transaction. `model` has one node's endpoints. If none is filtered and
-/// the node is no Calico host, the result is removalScript().
+/// Replaces the tables in one transaction. `model` has one node's endpoints. If none is filtered or
+/// has a port, and the node is no Calico host, the result is removalScript().
 QByteArray tableScript(const Model &model, bool isCalicoHost);
-QByteArray removalScript();
+QByteArray removalScript(const char *family = "inet");
 
 } // namespace qd::policy

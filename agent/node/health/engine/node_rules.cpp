@@ -119,7 +119,8 @@ Problems networkProblems(const network::NodeStatus &status, const Subject &node)
             problems.append(problemOf(rule, severity, node, cause));
     };
     check(Part::Mesh, "mesh.node", Severity::Error);
-    check(Part::Firewall, "overlay.firewall", Severity::Error);
+    const Part rules = status.problem(Part::Firewall).isEmpty() ? Part::Policy : Part::Firewall;
+    check(rules, "overlay.firewall", Severity::Error);
     check(Part::Services, "service.rules", Severity::Error);
     check(Part::ServiceRange, "service.range", Severity::Warning);
     check(Part::Ports, "service.port", Severity::Warning);

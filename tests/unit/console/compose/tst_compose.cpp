@@ -355,7 +355,9 @@ private Q_SLOTS:
                 text.toUtf8().replace("\\", "\\\\").replace("\"", "\\\"").replace("$", "\\$");
             const QByteArray literal = kube::toCompactJson(
                 {{"command", QJsonArray{QString(text).replace("$", "$$"), "${A}-$A"}}});
-            const auto project = convertService("<<: " + literal, "A=\"" + quoted + "\"");
+            const auto project = convertTree(
+                {{"compose.yaml", serviceWith("<<: " + literal)}, {".env", "A=\"" + quoted + "\""}},
+                {.isolates = true});
             QCOMPARE(problemsOf(project), "");
             const auto containers =
                 kube::objectsAt(project->objects.last(), "spec.template.spec.containers");

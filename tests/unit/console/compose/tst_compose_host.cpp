@@ -85,12 +85,15 @@ private Q_SLOTS:
               "healthcheck: {test: [CMD, ask, $PW]}"})
             expectParts(outcomeOn({}, setting, true), {"!sesame", "!error", "!warning"});
         expectParts(
-            outcomeOn({}, "command: run ${N:-4} '$PW'"), {"args:[run,4,$(QUARTERDECK_WORD_0)]"});
+            outcomeOn({}, "command: run ${N:-4} '$PW'", true),
+            {"args:[run,4,$(QUARTERDECK_WORD_0)]"});
         expectParts(
-            outcomeOn({}, "command: echo $$PW $COMPOSE_PROJECT_NAME"), {"args:[echo,$PW,shop]"});
+            outcomeOn({}, "command: echo $$PW $COMPOSE_PROJECT_NAME", true),
+            {"args:[echo,$PW,shop]"});
         for (const char *setting :
-             {"labels: [example.org/a=$PW]", "healthcheck: {test: [CMD, ask, $PW]}"})
-            expectParts(outcomeOn({}, setting), {"warning Viewers can read"});
+             {"labels: [example.org/a=$PW]", "labels: [a=$PW]", "command: [$PW]",
+              "healthcheck: {test: [CMD, ask, $PW]}"})
+            expectParts(outcomeOn({}, setting), {"warning Viewers can read", "sesame", "!WORD"});
     }
 
     void aDirectoryNeverChangesItsPlace()
