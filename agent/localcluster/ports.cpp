@@ -6,6 +6,7 @@
 #include "shared/net/http/fetch.h"
 #include "shared/os/files.h"
 #include "shared/os/proc.h"
+#include "shared/os/socket_owners.h"
 #include <QDeadlineTimer>
 #include <QDir>
 #include <QFile>
@@ -61,21 +62,11 @@ QByteArray listeningInode(const QString &address, quint16 port)
 /// "name (pid 123)" of the process that holds the socket, as far as this user may see it.
 QString holderOf(const QByteArray &inode)
 {
-    const QString wanted = QStringLiteral("socket:[%1]").arg(QString::fromLatin1(inode));
-    for (const pid_t pid : allProcesses()) {
-        const QDir files(QStringLiteral("/proc/%1/fd").arg(pid));
-        const QStringList names = files.entryList(QDir::Files | QDir::System);
-        for (const QString &name : names) {
-            char target[64] = {};
-            const QByteArray path = QFile::encodeName(files.filePath(name));
-            if (readlink(path.constData(), target, sizeof target - 1) < 0 ||
-                wanted != QString::fromLatin1(target))
-                continue;
-            return QStringLiteral("%1 (pid %2)")
-                .arg(QString::fromUtf8(procFile(pid, "comm")).trimmed(), QString::number(pid));
-        }
-    }
-    return QStringLiteral("another process");
+    const pid_t pid = os::socketOwners().value(inode.toULongLong());
+    if (pid == 0)
+        return QStringLiteral("another process");
+    return QStringLiteral("%1 (pid %2)")
+        .arg(QString::fromUtf8(procFile(pid, "comm")).trimmed(), QString::number(pid));
 }
 
 } // namespace

@@ -3,6 +3,7 @@
 
 #include "agent/cluster/external_etcd/migration.h"
 #include "agent/cluster/membership/recovery.h"
+#include "agent/node/firewall/host.h"
 #include "agent/node/heap.h"
 #include "agent/node/reconnect/former_voters.h"
 #include "agent/node/role_changes.h"
@@ -415,11 +416,7 @@ Result<void> VoterNode::startConsensus()
         return fail(started.error().during(
             QStringLiteral("starting with the log in %1").arg(m_config.paths.wal())));
     membersChanged();
-    for (const auto &[address, port] : peerListeners()) {
-        if (const auto listening = m_network->listen(address, port); !listening)
-            return listening;
-    }
-    listenToOldPort();
+    QD_TRY(listenToPeers());
     m_ticks.start();
     const raft::Membership &members = m_replica->membership();
     if (members.voters.size() == 1 && raft::isVoter(members, m_identity.self.id))
@@ -431,6 +428,23 @@ Result<void> VoterNode::rememberStart()
 {
     m_identity.started = true;
     return saveIdentity(m_config.paths, m_identity);
+}
+
+/// A host that 0.4 or later has set up opens no port that nobody needs. A removed member needs the
+/// peer port to learn of its removal.
+Result<void> VoterNode::listenToPeers()
+{
+    const bool isNewHost = QFile::exists(m_config.paths.state + firewall::kAdmitsNodesFile);
+    const raft::Membership &members = m_replica->membership();
+    m_awaitsPeers = isNewHost && m_config.etcd.listenPeer.isEmpty() && members.learners.empty() &&
+                    members.removed.empty() && members.voters == std::vector{m_identity.self.id};
+    if (m_awaitsPeers)
+        return {};
+    for (const auto &[address, port] : peerListeners())
+        QD_TRY(m_network->listen(address, port));
+    if (!isNewHost || m_config.isPeerOldPortSet)
+        listenToOldPort();
+    return {};
 }
 
 /// Nobody needs it to live: one who has it already may keep it.
@@ -456,6 +470,8 @@ void VoterNode::membersChanged()
             peers[member.id] = places;
     }
     m_network->setPeers(peers);
+    if (const auto listening = m_awaitsPeers ? listenToPeers() : Result<void>(); !listening)
+        QTimer::singleShot(0, this, [this, listening] { Q_EMIT failed(listening.error()); });
     if (m_access)
         m_access->membersChanged();
 }

@@ -40,6 +40,7 @@ private:
     Result<void> startConsensus();
     QList<std::pair<QHostAddress, quint16>> peerListeners() const;
     Result<void> startServices();
+    Result<void> listenToPeers();
     void listenToOldPort();
     void lookAtCertificate();
     void repairCertificate();
@@ -63,6 +64,7 @@ private:
     SystemRandom m_random;
     SeededRandom m_numbers{m_random.next()}; ///< for each write one: the kernel's take too long
     QTimer m_ticks;
+    bool m_awaitsPeers = false; ///< the peer port opens with the second member
     QTimer m_looksAtCertificate;
     QTimer m_repairTimer;
     qint64 m_dateAheadMs = 0;        ///< of the monotonic clock, at the last look

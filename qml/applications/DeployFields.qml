@@ -34,7 +34,7 @@ RowLayout {
         ["file", 6, qsTr("File"), "", "compose manifests"],
         ["image", 3, qsTr("Image"), "nginx:1.27", "form"],
         ["ports", 3, qsTr("Ports (a domain uses the first; 8080:80 publishes 80 as 8080)"),
-         "80", "form"],
+         "80, 5432:5432 from 10.0.0.0/8", "form"],
         ["domain", 3, qsTr("Domain for HTTPS (optional)"), "example.com", "form compose"],
         ["service", 3, qsTr("Its service (optional)"), "web:80", "compose"],
         ["profiles", 6, qsTr("Profiles (optional)"), "", "compose"],

@@ -6,7 +6,7 @@ WorkspaceEntry {
     title: qsTr("Operations")
     file: "OperationsWorkspace.qml"
     kinds: ["ingress", "route", "tlsCertificate", "address", "backup", "volume", "encryption",
-            "autonomy", "monitoring", "doctor", "alertReceiver", "trash", "defaults"]
+            "autonomy", "monitoring", "doctor", "alertReceiver", "trash", "defaults", "exposure"]
     group: "cluster"
     glyph: "M8 2 l5 2 v4 q0 4 -5 6 q-5 -2 -5 -6 v-4 z M6 8 l1.5 1.5 l2.5 -3"
     letter: "b"
@@ -21,6 +21,7 @@ WorkspaceEntry {
         page("autonomy", qsTr("Autonomy"), "cluster", "unlink"),
         page("defaults", qsTr("Defaults"), "cluster", "check"),
         page("encryption", qsTr("Encryption"), "security", "lock"),
+        page("exposure", qsTr("Exposure"), "security", "plug"),
         page("alertReceiver", qsTr("Alerts"), "observe", "bell"),
         page("monitoring", qsTr("Monitoring"), "observe", "pulse"),
         page("doctor", qsTr("Doctor"), "observe", "check")

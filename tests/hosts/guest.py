@@ -9,6 +9,7 @@ import internet
 import packages
 import sample_images
 from container_host import ContainerHost
+from exposure import assert_listed
 from host_cluster import HostCase, HostCluster, eventually
 from lived_in import UNLISTED_PORT, knock
 from qdtest import main
@@ -125,6 +126,7 @@ class Firewalls(HostCase):
         host.run(eventually(find_fix, 20, "doctor has a fix"))
         self.cluster.await_working()
         self.cluster.await_healthy()
+        assert_listed(host, range(1, 11000))
 
     def test_4_doctors_fix_works_if_the_agent_must_not_open_ports(self) -> None:
         for host in self.cluster.nodes:

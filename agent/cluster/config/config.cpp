@@ -287,8 +287,12 @@ QList<Setting> portSettings()
          QStringLiteral("port for Raft peer traffic (default: 2380)"),
          [](Config &c, const QString &v) { return wholeNumber(c.peerPort, v, 1, 65535); }},
         {QStringLiteral("peer-old-port"), own("QD_PEER_OLD_PORT"),
-         QStringLiteral("legacy peer port, used before etcd 2.0 (default: 7001; 0 disables)"),
-         [](Config &c, const QString &v) { return wholeNumber(c.peerOldPort, v, 0, 65535); }},
+         QStringLiteral("legacy peer port, used before etcd 2.0 (default: 7001, or 0 on a new "
+                        "host; 0 disables)"),
+         [](Config &c, const QString &v) {
+             c.isPeerOldPortSet = true;
+             return wholeNumber(c.peerOldPort, v, 0, 65535);
+         }},
         {QStringLiteral("control-port"), own("QD_CONTROL_PORT"),
          QStringLiteral("port of the control API (default: 7443)"),
          [](Config &c, const QString &v) {

@@ -64,9 +64,10 @@ struct Config {
     QString serviceNetwork;        ///< for init: a range; empty: the default
     QString updateListen;          ///< IP:PORT of a listener for Omaha alone; empty: none
     bool isControlPortSet = false; ///< by the operator, as opposed to the default
+    bool isPeerOldPortSet = false; ///< likewise
     bool isMachineIdSet = false;   ///< likewise
     QStringList outsideAddresses;  ///< host names and IP addresses at which people reach this node
-    QString mesh;                  ///< for init: "on" or a /16; empty: no mesh
+    QString mesh;                  ///< for init: "on" or a /16; "off" or empty: no mesh
     bool isOnMesh = false;         ///< `address` is the node's address inside the mesh
     QString openFirewall = QStringLiteral("auto");
 };

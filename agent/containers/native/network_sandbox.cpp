@@ -5,6 +5,7 @@
 #include "agent/containers/native/bridge_firewall.h"
 #include "agent/containers/native/monitor/protocol.h"
 #include "agent/network/firewall/chain.h"
+#include "agent/network/firewall/loopback.h"
 #include "agent/network/overlay/driver/firewall.h"
 #include "agent/network/overlay/driver/netlink.h"
 #include "agent/network/overlay/driver/used_ranges.h"
@@ -227,6 +228,7 @@ Result<QString> connectSandbox(const SandboxSetup &setup, NodeNetwork *node)
     QD_TRY(installFirewall(*node, *range));
     QD_TRY_ASSIGN(bridged, runPlugin(setup, "ADD", bridgeConfig(*range, setup.layout.addresses())));
     if (!setup.ports.isEmpty()) {
+        QD_TRY(network::guardLoopback(kBridgeName));
         const QJsonObject config = portMapConfig(setup.ports, *bridged);
         const auto mapped = runPlugin(setup, "ADD", config).and_then([&](const QJsonObject &) {
             return savePortMap(setup, config);
@@ -297,6 +299,9 @@ Result<void> repairFirewall(const Layout &layout)
         outcome = nodeAddressRange(layout).and_then(
             [&](const AddressRange &range) { return installFirewall(unconfigured, range); });
     }
+    const QString sysctl = QString("/proc/sys/net/ipv4/conf/%1/route_localnet").arg(kBridgeName);
+    if (outcome && readOrEmpty(sysctl, 1) == "1")
+        outcome = network::guardLoopback(kBridgeName);
     const bool hasJumps = saved->count("--dst-type LOCAL -j CNI-HOSTPORT-DNAT") >= 2;
     for (const QString &id :
          QDir(layout.sandboxRun({})).entryList(QDir::Dirs | QDir::NoDotAndDotDot)) {

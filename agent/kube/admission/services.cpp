@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/admission/field.h"
 #include "shared/formats/kube/labels.h"
+#include "shared/formats/routes/options.h"
 
 #include <QHostAddress>
 
@@ -55,6 +56,19 @@ void checkServicePorts(const Field &spec, bool hasNodePorts)
                 port[name].invalid("is used twice with the same protocol");
             used.insert(key);
         }
+    }
+}
+
+/// Unlike in Kubernetes, the list also restricts node ports, so a NodePort Service may have one.
+void checkAddressList(const Field &list, bool hasNodePorts)
+{
+    if (!list.isEmpty() && !hasNodePorts)
+        list.forbidden("may only be used when `type` is 'LoadBalancer'");
+    list.expectMaxItems(256);
+    for (const Field &range : list.elements()) {
+        const auto parsed = routes::parseRanges(range.text());
+        if (!parsed || !range.text().contains(u'/') || range.text().contains(u','))
+            range.invalid("must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)");
     }
 }
 
@@ -129,6 +143,7 @@ void checkService(const Field &spec, const QJsonObject &previous)
         spec["clusterIP"].invalid("may not be set to 'None' for " + type + " services");
     }
     checkServicePorts(spec, hasNodePorts);
+    checkAddressList(spec["loadBalancerSourceRanges"], hasNodePorts);
     spec["selector"].expectLabels();
     spec["sessionAffinity"].expectOneOf({"ClientIP", "None"});
     spec["sessionAffinityConfig.clientIP.timeoutSeconds"].expectBetween(1, 86400);

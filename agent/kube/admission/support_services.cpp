@@ -6,13 +6,11 @@ namespace qd::kube::admission {
 UnsupportedFields unsupportedInServices()
 {
     constexpr auto warn = UnsupportedField::Verdict::Warn;
-    constexpr auto refuse = UnsupportedField::Verdict::Refuse;
     constexpr const char *noBalancer = "the Service gets the nodes' addresses";
     constexpr const char *onlyIpv4 = "Services have only IPv4 addresses";
     return {
         {"loadBalancerIP", warn, noBalancer},
         {"healthCheckNodePort", warn, noBalancer},
-        {"loadBalancerSourceRanges", refuse, "node ports accept clients from any address"},
         {"ports[].protocol", warn, "only TCP and UDP are forwarded", {"TCP", "UDP"}},
         {"ipFamilies[]", warn, onlyIpv4, {"IPv4"}},
         {"ipFamilyPolicy", warn, onlyIpv4, {"SingleStack", "PreferDualStack"}},

@@ -14,7 +14,7 @@ constexpr size_t kMaxDatagramBytes = 64 << 10;
 
 } // namespace
 
-Result<void> Ipv6Relay::serve(std::map<NodePort, Backends> ports)
+Result<void> Ipv6Relay::serve(std::map<NodePort, Port> ports)
 {
     m_ports = std::move(ports);
     std::set<Front> fronts;
@@ -28,7 +28,7 @@ Result<void> Ipv6Relay::serve(std::map<NodePort, Backends> ports)
     std::erase_if(m_flows, [&](const auto &each) {
         const Front &front = each.first.first;
         return !fronts.contains(front) || each.second.expiry.hasExpired() ||
-               std::ranges::count(m_ports.at(front.first), each.second.backend) == 0;
+               std::ranges::count(m_ports.at(front.first).backends, each.second.backend) == 0;
     });
     Result<void> outcome;
     for (const Front &front : fronts) {
@@ -58,8 +58,10 @@ bool Ipv6Relay::owns(const ListeningSocket &socket) const
 /// provides session affinity.
 std::optional<Target> Ipv6Relay::backendFor(const Front &front, const QHostAddress &client) const
 {
-    const Backends &backends = m_ports.at(front.first);
-    if (backends.empty() || !client.isGlobal())
+    const auto &[backends, allowed] = m_ports.at(front.first);
+    const auto hasClient = [&client](const auto &range) { return client.isInSubnet(range); };
+    if (backends.empty() || !client.isGlobal() ||
+        (allowed && std::ranges::none_of(*allowed, hasClient)))
         return std::nullopt;
     return backends[qHash(client) % backends.size()];
 }

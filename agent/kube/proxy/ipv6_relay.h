@@ -15,8 +15,13 @@ public:
     static constexpr qsizetype kMaxConnections = 4096;
     static constexpr size_t kMaxFlows = 1024;
 
+    struct Port {
+        Backends backends;
+        AddressList allowed;
+    };
+
     /// Call it every few seconds: it also follows the addresses, and ends idle UDP flows.
-    Result<void> serve(std::map<NodePort, Backends> ports);
+    Result<void> serve(std::map<NodePort, Port> ports);
     bool owns(const ListeningSocket &socket) const;
 
 private:
@@ -33,7 +38,7 @@ private:
     void forwardRequest(const Front &front);
     void forwardReply(const FlowKey &key);
 
-    std::map<NodePort, Backends> m_ports;
+    std::map<NodePort, Port> m_ports;
     std::map<Front, WatchedSocket> m_listeners; ///< each has an entry in m_ports
     std::map<FlowKey, Flow> m_flows;            ///< each has a listener
     QObject m_connections;

@@ -13,6 +13,7 @@ namespace qd::kube::proxy {
 namespace {
 
 constexpr int kPortCheckDeadlineMs = 3000;
+constexpr char kAddressListPath[] = "spec.loadBalancerSourceRanges";
 
 QSet<QString> requestedPorts(const State &state, const QJsonObject &service)
 {
@@ -53,10 +54,36 @@ QSet<QString> nodesWithOwnListeners(
     return names;
 }
 
+/// An agent of 0.3 or earlier would admit anyone. It lacks this method.
+Task<> checkAddressListSupport(control::NodeLookup nodes, Key key)
+{
+    const QStringList peers = control::peersOf(nodes);
+    std::vector<Task<api::PortsInUse>> calls;
+    calls.reserve(size_t(peers.size()));
+    for (const QString &id : peers)
+        calls.push_back(
+            control::callPeer(nodes, id, api::kNodePortsInUse, {}, kPortCheckDeadlineMs));
+    auto all = runAll(std::move(calls));
+    QD_CO_TRY_ASSIGN(replies, co_await all);
+    for (qsizetype i = 0; i < peers.size(); ++i) {
+        if (const auto &reply = replies->at(i); reply || reply.error().code != code::unsupported)
+            continue;
+        const QString why = nodes.nameOf(peers[i]) + " would admit any address; upgrade it first";
+        co_return fail(invalidError(key, {{"FieldValueForbidden", kAddressListPath, why}}));
+    }
+    co_return {};
+}
+
 } // namespace
 
 Task<> checkNewPorts(control::NodeLookup nodes, const Cache &cache, Key key, QJsonObject service)
 {
+    if (const ObjectPtr stored = cache.state().find(key);
+        !stringsAt(service, kAddressListPath).isEmpty() &&
+        (!stored || stringsAt(stored->json, kAddressListPath).isEmpty())) {
+        auto checking = checkAddressListSupport(nodes, key);
+        QD_CO_TRY(co_await checking);
+    }
     const State &state = cache.state();
     QSet<QString> ports = requestedPorts(state, service);
     if (const ObjectPtr current = state.find(key))

@@ -29,7 +29,7 @@ PublishedPorts::PublishedPorts(
     : m_context(context)
     , m_view(view)
     , m_changed(std::move(changed))
-    , m_path(agent.workloads.stateDirectory + "/ports_in_use.v1")
+    , m_path(agent.workloads.stateDirectory + kCededPortsFile)
     , m_saved(readOrEmpty(m_path))
     , m_bootGraceEndMs(context.clock.monotonicMs() + kBootGraceMs)
 {
@@ -69,7 +69,7 @@ void PublishedPorts::claim(Service &service)
             port.claim.reservedUntilMs = m_bootGraceEndMs;
         else if (const auto rivals = readRivals()) // check() reports a failure
             port.claim.observe(rivals->value(nameOfPort(key)), m_context.clock.monotonicMs());
-        port.backends = usableBackends(each, onNode);
+        port.relayed = {usableBackends(each, onNode), service.allowed};
         port.isOwnListener = std::ranges::any_of(each.backends, [&](const Backend &backend) {
             return backend.endpoint.address == nodeIp && backend.port == key.second;
         });
@@ -84,7 +84,7 @@ void PublishedPorts::check()
 {
     const auto rivals = readRivals();
     const bool servesIpv6 = isSwitchedOn(m_view.state(), "published-ports");
-    std::map<NodePort, Backends> relayed;
+    std::map<NodePort, Ipv6Relay::Port> relayed;
     QStringList problems;
     QByteArray ceded;
     bool hasChanged = false;
@@ -105,7 +105,7 @@ void PublishedPorts::check()
                 problems << "A user's program listens in vain on port " + name + " of " + owner;
             }
             if (port.claim.isServed && servesIpv6)
-                relayed[key] = port.backends;
+                relayed[key] = port.relayed;
         }
     }
     const Result<void> saved = ceded == m_saved ? Result<void>() : overwriteFile(m_path, ceded);

@@ -10,6 +10,9 @@
 
 namespace qd::kube::proxy {
 
+/// In the state directory: a line such as "80/TCP" for each port that is left to a program.
+inline constexpr char kCededPortsFile[] = "/ports_in_use.v1";
+
 /// Shares the node's ports between Services and its other programs, and serves them over IPv6.
 class PublishedPorts {
 public:
@@ -24,7 +27,7 @@ public:
 private:
     struct Port {
         PortClaim claim;
-        Backends backends;
+        Ipv6Relay::Port relayed;
         bool isOwnListener = false; ///< a pod of the Service listens there, on the host's network
     };
 

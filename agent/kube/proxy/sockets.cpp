@@ -7,6 +7,7 @@
 #include <QTimer>
 #include <linux/inet_diag.h>
 #include <linux/netlink.h>
+#include <linux/rtnetlink.h>
 #include <linux/sock_diag.h>
 #include <netinet/tcp.h>
 
@@ -16,6 +17,17 @@ namespace {
 constexpr int kSocketFlags = SOCK_NONBLOCK | SOCK_CLOEXEC;
 constexpr int kAcceptPauseMs = 1000;
 constexpr uid_t kNobody = 65534;
+
+bool isIpv6Only(nlmsghdr *header)
+{
+    int size = int(NLMSG_PAYLOAD(header, sizeof(inet_diag_msg)));
+    auto *each = reinterpret_cast<rtattr *>(static_cast<inet_diag_msg *>(NLMSG_DATA(header)) + 1);
+    for (; RTA_OK(each, size); each = RTA_NEXT(each, size)) {
+        if (each->rta_type == INET_DIAG_SKV6ONLY)
+            return *static_cast<quint8 *>(RTA_DATA(each)) != 0;
+    }
+    return false;
+}
 
 /// sock_diag(7) skips the connections, of which /proc/net/tcp may have very many.
 Result<void> appendListening(quint8 family, Protocol protocol, QList<ListeningSocket> &found)
@@ -42,7 +54,12 @@ Result<void> appendListening(quint8 family, Protocol protocol, QList<ListeningSo
                 family == AF_INET ? QHostAddress(ntohl(words[0]))
                                   : QHostAddress(reinterpret_cast<const quint8 *>(words));
             if (!address.isLoopback())
-                found.append({address, {protocol, ntohs(entry.id.idiag_sport)}, entry.idiag_uid});
+                found.append(
+                    {address,
+                     {protocol, ntohs(entry.id.idiag_sport)},
+                     entry.idiag_uid,
+                     entry.idiag_inode,
+                     isIpv6Only(header)});
         }
     }
     return {};

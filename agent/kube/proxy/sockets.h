@@ -34,6 +34,8 @@ struct ListeningSocket {
     QHostAddress address;
     NodePort port;
     quint32 uid = 0;
+    quint32 inode = 0;
+    bool isIpv6Only = false;
 };
 
 /// Those of all programs, except on loopback addresses.

@@ -28,7 +28,7 @@ Result<QByteArray> runIptables(os::Command command)
 /// add the same rules again.
 Result<void> checkTablesAreListed(const QByteArray &saved, const QByteArray &script)
 {
-    for (const QByteArray table : {"filter", "nat", "raw"}) {
+    for (const QByteArray table : {"filter", "mangle", "nat", "raw"}) {
         if (script.contains('*' + table + '\n') &&
             saved.contains("Table `" + table + "' is incompatible")) {
             return fail(

@@ -5,6 +5,7 @@
 #include "agent/kube/core/cache.h"
 #include "agent/kube/core/cluster_switches.h"
 #include "agent/network/overlay/firewall_keeper.h"
+#include "agent/node/firewall/denials.h"
 #include "agent/node/firewall/host.h"
 #include "shared/os/files.h"
 
@@ -48,8 +49,24 @@ private:
         update();
     }
 
+    /// Pods may run before the store is reachable. Until then, a new node assumes a new cluster.
+    void updateDenials()
+    {
+        const kube::State &state = m_context.kubernetes.state();
+        const bool applies = state.find(kube::switchesKey())
+                                 ? kube::isSwitchedOn(state, "published-ports")
+                                 : admissionOf(m_context.config) == Admission::Anyone;
+        const QString pods = applies && m_overlay ? m_overlay->config.network.text() : QString();
+        if (std::exchange(m_deniedPods, pods) == pods)
+            return;
+        m_keeper.add("denials", [pods] {
+            return network::updateFirewall(std::bind_front(denialChanges, pods));
+        });
+    }
+
     void update()
     {
+        updateDenials();
         const node::Config &config = m_context.config;
         const Admission admission = admissionOf(config);
         const Needs needs = needsOf(config, m_context.agent.isWorker, hasMeshDevice(), m_overlay);
@@ -64,6 +81,7 @@ private:
     network::FirewallKeeper &m_keeper;
     std::optional<network::Assignment> m_overlay;
     std::optional<std::pair<Needs, Admission>> m_kept;
+    QString m_deniedPods;
     std::unique_ptr<network::KernelMonitor> m_meshMonitor;
 };
 

@@ -7,11 +7,35 @@
 #include "shared/formats/kube/compose_sharing.h"
 #include "shared/formats/kube/isolation.h"
 #include "shared/formats/kube/labels.h"
+#include "shared/formats/routes/options.h"
 
 #include <QRegularExpression>
 
 namespace qd::compose {
 namespace {
+
+constexpr char kAllowListKey[] = "x-quarterdeck-allow-list";
+
+/// The ranges that may use the service's published ports. Empty: anyone.
+QJsonArray addressListOf(Workload &w, bool hasServices)
+{
+    const Value &list = w.service[kAllowListKey];
+    if (!list)
+        return {};
+    const bool hasHostPort =
+        std::ranges::any_of(kube::objectsAt(w.container, "ports"), [](const QJsonObject &port) {
+            return port.contains(u"hostPort") && !port["hostIP"].toString().startsWith(u"127.");
+        });
+    const auto ranges =
+        routes::parseRanges(list.kind == Value::Kind::List ? list.texts().join(u',') : list.text());
+    if (!ranges)
+        w.context.reject(list, ranges.error().text());
+    else if (!hasServices || hasHostPort)
+        w.context.reject(
+            list, "An address list applies only to ports that are published without an address, "
+                  "such as 5432:5432");
+    return QJsonArray::fromStringList(ranges.value_or(QStringList()));
+}
 
 void convertPorts(Workload &w)
 {
@@ -54,9 +78,12 @@ void convertPorts(Workload &w)
             byType["LoadBalancer"] += entry;
         }
     }
+    const QJsonArray allowed = addressListOf(w, !byType.empty());
     for (const auto &[type, ports] : byType) {
         QJsonObject object{
             {"spec", QJsonObject{{"type", type}, {"selector", w.labels()}, {"ports", ports}}}};
+        if (!allowed.isEmpty())
+            kube::setAt(object, "spec.loadBalancerSourceRanges", allowed);
         if (w.context.hasDockerDefaults) // a network policy may admit only the nodes
             kube::setEntry(object, "metadata.annotations", kube::composepod::kPublished, "true");
         if (w.options.contains(u"healthcheck")) // the image's check may not suit this service
@@ -214,6 +241,8 @@ void convertNetwork(Workload &w)
     w.context.expect(
         mode, mode.accept("|bridge|default|host|none|service:.+"),
         "the network mode bridge, host, none or service:NAME");
+    if (w.service[kAllowListKey] && mode.accept("host|service:.+"))
+        w.context.reject(w.service[kAllowListKey], "An address list conflicts with network_mode");
     const QString owner = networkOwnerOf(w.model, w.key);
     if (w.model["services"][owner]["network_mode"].text() == u"host") {
         w.pod["hostNetwork"] = true;

@@ -5,6 +5,7 @@
 #include "shared/base/string_utils.h"
 #include "shared/formats/kube/labels.h"
 #include "shared/formats/kube/quantity.h"
+#include "shared/formats/routes/options.h"
 #include "shared/protocol/deployment/plan.h"
 
 #include <QProcess>
@@ -39,7 +40,14 @@ Result<void> addPorts(FormApplication &app, const Map &labels, Map &container)
 {
     static const QRegularExpression syntax(R"(^(?:([1-9]\d{0,4}):)?([1-9]\d{0,4})(/udp|/tcp)?$)");
     std::map<QString, QJsonArray> byType;
-    for (const QString &word : QProcess::splitCommand(typed(app.form.ports).replace(u',', u' '))) {
+    QStringList words = QProcess::splitCommand(typed(app.form.ports).replace(u',', u' '));
+    QStringList allowed;
+    if (const qsizetype from = words.indexOf(u"from"); from >= 0) {
+        QD_TRY_ASSIGN(ranges, routes::parseRanges(words.mid(from + 1).join(u',')));
+        allowed = *ranges;
+        words.resize(from);
+    }
+    for (const QString &word : std::as_const(words)) {
         const auto match = syntax.match(word);
         const int published = match.captured(1).toInt();
         const int port = match.captured(2).toInt();
@@ -58,9 +66,14 @@ Result<void> addPorts(FormApplication &app, const Map &labels, Map &container)
     }
     for (const auto &[type, ports] : byType) {
         const QString name = app.name + (type == u"ClusterIP" ? "" : "-published");
-        add(app, "Service", name, {{"type", type}, {"selector", labels}, {"ports", ports}});
+        Map spec{{"type", type}, {"selector", labels}, {"ports", ports}};
+        if (type != u"ClusterIP" && !allowed.isEmpty())
+            spec["loadBalancerSourceRanges"] = QJsonArray::fromStringList(allowed);
+        add(app, "Service", name, spec);
     }
-    return {};
+    return require(
+        allowed.isEmpty() || byType.contains("LoadBalancer"),
+        "An address list needs a published port; for a domain, use its option allow-list");
 }
 
 Result<void> addHealthAndLimits(const FormApplication &app, Map &container)

@@ -103,7 +103,8 @@ void CollectionModel::poll()
 {
     const auto publish = [this](const Result<QCborMap> &reply) {
         if (reply || reply.error().code != code::denied)
-            QTimer::singleShot(kPollMs, m_source.get(), [this] { poll(); });
+            QTimer::singleShot(
+                m_poll.value("intervalMs", kPollMs).toInt(), m_source.get(), [this] { poll(); });
         const auto before = std::exchange(m_reply, reply.value_or(QCborMap()).toJsonObject());
         if (!reply)
             return Q_EMIT m_source->failed(reply.error());

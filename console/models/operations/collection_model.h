@@ -31,7 +31,7 @@ class CollectionModel : public qd::models::FeatureModel {
     Q_OBJECT
     QML_ELEMENT
     Q_PROPERTY(QString collection MEMBER m_collection NOTIFY sourceChanged)
-    /// {method, list, key}: polls a method instead. `list` is the field of its reply with the rows.
+    /// {method, list, key, intervalMs}: polls a method instead. Its reply has the rows in `list`.
     Q_PROPERTY(QVariantMap poll MEMBER m_poll NOTIFY sourceChanged)
     Q_PROPERTY(QVariant reply READ reply NOTIFY rowsChanged)
     /// The collection is subscribed to only while this is true.

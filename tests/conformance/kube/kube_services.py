@@ -325,7 +325,9 @@ class Services(KubeCase):
         self.assertEqual(create(type="NodePort").warnings, [])
         self.assertEqual(create(type="LoadBalancer").warnings, [])
         self.assertIn("ignored", create(type="LoadBalancer", loadBalancerIP="192.0.2.1").warnings[0])
-        self.assertEqual(create(type="LoadBalancer", loadBalancerSourceRanges=["192.0.2.0/24"]).code, 422)
+        for kind, ranges, code in (("LoadBalancer", "192.0.2.0/24", 201), ("LoadBalancer", "192.0/16", 422),
+                                   ("ClusterIP", "192.0.2.0/24", 422)):
+            self.assertEqual(create(type=kind, loadBalancerSourceRanges=[ranges]).code, code)
 
     @proves()
     def test_z_rules_outlast_a_restart_without_quorum(self):

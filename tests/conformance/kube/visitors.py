@@ -44,8 +44,10 @@ class Visitors(IngressCase):
         cls.home = int(cls.api.list("Pod", "shop")[0]["spec"]["nodeName"][-1])
 
     @classmethod
-    def up(cls, *ports: str, name: str = "shop") -> subprocess.CompletedProcess:
+    def up(cls, *ports: str, name: str = "shop", allow: object = None) -> subprocess.CompletedProcess:
         web = {"image": IMAGE, "entrypoint": ["sh", "-c", f"{IDLE} # web".replace("$", "$$")], "ports": ports}
+        if allow is not None:
+            web["x-quarterdeck-allow-list"] = allow
         file = pathlib.Path(cls.cluster.dir, "compose.yaml")
         file.write_text(json.dumps({"name": name, "services": {"web": web}}))
         return cls.cluster.ctl("compose", "up", "-f", str(file), check=False, timeout=120)
@@ -93,6 +95,22 @@ class Visitors(IngressCase):
         for node in self.nodes:
             self.expect(TIMED_OUT[0], node, PUBLIC6)
             self.expect("web", node, PUBLIC6, 8081, UDP)
+
+    @proves()
+    def test_2_an_address_list_holds_at_every_node(self) -> None:
+        ports = ("8081:8080", "8081:8080/udp", "30081:8080")
+        self.addCleanup(self.up, *ports)
+        for admitted, refused, visitor in ((PUBLIC4, PUBLIC6, VISITOR4 + "/32"), (PUBLIC6, PUBLIC4, VISITOR6 + "/128")):
+            self.up(*ports, allow=[visitor]).check_returncode()
+            for node in self.nodes:
+                for target in ((8081, TCP), (8081, UDP), (30081, TCP)):
+                    self.expect("web", node, admitted, *target)
+                    wait_for(lambda: self.ask(node, refused, *target)[0] != "web", 10, f"{refused} refuses")
+            rows = [row for row in self.cluster.items("network", "exposure") if "shop/" in row["reason"]]
+            self.assertEqual([(row["from"], admitted in row["addresses"]) for row in rows], [([visitor], True)] * 6)
+        for cause, port, allow in (("Invalid address list", "8081:8080", "10.1"), ("Invalid address", "8081:8080", []),
+                                   ("without an address", f"{PUBLIC4}:8081:8080", VISITOR4)):
+            self.assertIn(cause, self.up(port, allow=allow).stderr)
 
     @proves()
     def test_3_the_port_of_a_program_is_refused(self) -> None:

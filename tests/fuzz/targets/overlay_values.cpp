@@ -5,6 +5,7 @@
 #include "agent/network/overlay/engine/flannel_options.h"
 #include "agent/network/overlay/engine/guard_rules.h"
 #include "agent/network/overlay/engine/packets.h"
+#include "agent/node/exposure/reach.h"
 #include "agent/node/firewall/advice.h"
 #include "tests/fuzz/target.h"
 
@@ -28,12 +29,25 @@ const char *readMeshValue(const QByteArray &input)
     return nullptr;
 }
 
+const char *readRuleset(const QByteArray &input)
+{
+    const QHostAddress address("192.0.2.1");
+    exposure::Machine machine{{{"eth0", address}}, {}, {{"tcp", 22, address, "ssh"}}};
+    if (!firewall::readNftables(machine.rules, input) &&
+        !firewall::readIptables(machine.rules, "ip", input))
+        return "rules within the limit are refused";
+    const bool isClosed = exposure::openPorts(machine).isEmpty();
+    return isClosed && machine.rules.hooks.isEmpty() ? "a port is closed without a hook" : nullptr;
+}
+
 /// Reads the input as a configuration, a lease, a saved assignment, options, a firewall's rules
 /// and a packet.
 Finding readOverlayValue(const QByteArray &input)
 {
     using namespace network;
     if (const char *fault = readMeshValue(input))
+        return {fault, {}};
+    if (const char *fault = readRuleset(input))
         return {fault, {}};
     const auto config = parseNetworkConfig(input);
     if (config) {
@@ -100,6 +114,10 @@ QByteArrayList overlayValueSeeds()
             {"2001:db8::2/64"}}),
         "[2001:db8::2]:51871",
         "key\tkey\t51871\toff\nkey\t(none)\t192.0.2.7:1\t10.209.0.2/32\t1\t2\t3\t20\n",
+        "*filter\n:INPUT DROP\n-A INPUT ! -s 10.0.0.0/8 -j a\n-A a -p tcp --dport 1:80 -j ACCEPT\n",
+        QByteArray(R"({"nftables":[{"chain":{"family":"ip","type":"filter","hook":"input"}},)"
+                   R"({"rule":{"family":"ip","expr":[{"vmap":{"key":{"meta":{"key":"iif"}},)"
+                   R"("data":{"set":[["eth0",{"drop":null}]]}}}]}}]})"),
         formatLeaseValue(holder),
         formatClusterRanges({Subnet{0x0af40000, 16}}),
         formatAssignment({vxlan, {}, {0x0af40100, 24}, {{{0x0af40200, 24}, holder}}}),

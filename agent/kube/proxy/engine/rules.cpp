@@ -51,7 +51,7 @@ public:
         addFrontend({m_service.clusterIp, m_port.port}, addBalancer(isLocal), !isLocal, isLocal);
         if (m_port.nodePort == 0 && m_port.published == 0 && m_service.externalIps.empty())
             return;
-        const QByteArray external = addExternalChain();
+        const QByteArray external = addAddressList(addExternalChain());
         for (const Ipv4 address : m_service.externalIps)
             addFrontend({address, m_port.port}, external, true, m_service.isExternalLocal);
         if (m_port.published != 0)
@@ -97,6 +97,19 @@ private:
             "-external",
             {"iifname @bridges" + toAll, "fib saddr type local " + (kMarkForMasquerade + toAll),
              "goto " + addBalancer(true)});
+    }
+
+    QByteArray addAddressList(const QByteArray &next)
+    {
+        if (!m_service.allowed)
+            return next;
+        QByteArrayList rules{"fib saddr type local goto " + next};
+        for (const auto &[address, length] : *m_service.allowed) {
+            if (address.protocol() == QAbstractSocket::IPv4Protocol)
+                rules << "ip saddr " + addressText(address.toIPv4Address()) + '/' +
+                             QByteArray::number(length) + " goto " + next;
+        }
+        return addChain("-allowed", rules << "drop");
     }
 
     QByteArray addBalancer(bool isLocal)

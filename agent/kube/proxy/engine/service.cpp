@@ -103,6 +103,19 @@ bool readPublishedPorts(Service &service, const QJsonObject &json)
     return isGranted;
 }
 
+/// An invalid range admits nobody. Releases up to 0.3 ignored the annotation.
+AddressList addressListOf(const QJsonObject &json, bool obeysAnnotation)
+{
+    QStringList texts = stringsAt(json, "spec.loadBalancerSourceRanges");
+    if (texts.isEmpty() && obeysAnnotation)
+        texts = annotationOf(json, "service.beta.kubernetes.io/load-balancer-source-ranges")
+                    .split(u',', Qt::SkipEmptyParts);
+    AddressList::value_type ranges;
+    for (const QString &text : std::as_const(texts))
+        ranges << QHostAddress::parseSubnet(text.trimmed());
+    return texts.isEmpty() ? AddressList() : ranges;
+}
+
 bool isInService(const QJsonObject &endpoint)
 {
     return boolAt(endpoint, "conditions.serving", true) &&
@@ -196,6 +209,7 @@ std::vector<Service> ServiceTracker::takeChanges(const State &state)
             continue;
         readServiceSpec(service, objectAt(object->json, "spec"), state.serviceRange());
         service.isPublished = hasDockerPorts(state, object->json);
+        service.allowed = addressListOf(object->json, publishes);
         if (!publishes || !readPublishedPorts(service, object->json))
             readBalancerAddresses(service, object->json, state.serviceRange());
         if (forgoesNodePorts(state, object->json)) { // it may have them from an earlier release

@@ -4,6 +4,7 @@
 #include "agent/kube/core/state.h"
 #include "agent/network/overlay/engine/subnet.h"
 
+#include <QHostAddress>
 #include <set>
 
 namespace qd::kube::proxy {
@@ -35,6 +36,9 @@ struct ServicePort {
     quint16 published = 0; ///< served at all of the node's addresses, unless a program has it
 };
 
+/// The ranges of the clients that may use a Service from outside. Unset: anyone.
+using AddressList = std::optional<QList<QPair<QHostAddress, int>>>;
+
 inline constexpr qsizetype kMaxServiceAliases = 32;
 
 /// A Service joined with its EndpointSlices. Invalid addresses, ports and protocols are left out.
@@ -52,6 +56,7 @@ struct Service {
     QStringList aliases = {};        ///< further DNS names in its namespace
     QString addressOf = {};          ///< see composepod::kAddressOf
     bool isPublished = false;        ///< see hasDockerPorts()
+    AddressList allowed = {};
 };
 
 /// Indexes EndpointSlices by Service, and collects the Services that have changed.
