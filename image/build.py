@@ -99,13 +99,14 @@ def build(options: argparse.Namespace, debian: system.Base, scratch: Path) -> li
     public_key = subprocess.check_output(["openssl", "pkey", "-pubout", "-in", key])
     system.add_own_files(debian, usr, version, board, public_key, scratch)
     shutil.copytree(runtime.files(CACHE), usr, dirs_exist_ok=True)
+    system.write(usr / "bin/lego-stable", debian.read("usr/bin/lego"), 0o755)  # for providers that unstable's lacks
     packages = dict(line.split() for line in debian.read("usr/share/debian-packages.txt").decode().splitlines())
     omitted: set[str] = set()
     if options.variant == "minimal":
         omitted = minimal.reduce(debian, usr, scratch)
         for name in minimal.omitted_packages(debian):
             del packages[name]
-    packages["runc"] = runtime.version(usr)
+    packages |= runtime.versions(usr)
     system.write(usr / "share/debian-packages.txt", "".join(f"{name} {packages[name]}\n" for name in packages).encode())
     if options.broken in system.FAULTS:
         name, content = system.FAULTS[options.broken]

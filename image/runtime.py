@@ -1,71 +1,68 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The node image's runc, from Debian unstable, because the runc of Debian 12 and 13 has published container escapes.
+"""The programs that the node image and the node's archive take from Debian unstable.
 
-It needs a newer C library than the image has, so it gets private copies of its libraries in /usr/lib/runc.
+They need a newer C library than the image has, so they get private copies of their libraries in /usr/lib/unstable.
 """
+import hashlib
 import shutil
 import subprocess
-import sys
 import tempfile
 from pathlib import Path
 
-from base import BuildError, apt_sources
+from base import BuildError
+from unpack import Packages, output, patch, unstable_sources
 
-MIN_VERSION = "1.3.6"  # fixes CVE-2025-31133, CVE-2025-52565, CVE-2025-52881 and CVE-2026-41579
+MIN_VERSIONS = {
+    "runc": "1.3.6",  # fixes CVE-2025-31133, CVE-2025-52565, CVE-2025-52881 and CVE-2026-41579
+    "haproxy": "3.2", "lego": "4.35", "restic": "0.19", "skopeo": "1.22"}
+LIBRARIES = "lib/unstable"
 LOADER = "ld-linux-x86-64.so.2"
-LIBRARIES = {"libc6": (LOADER, "libc.so.6"), "libseccomp2": ("libseccomp.so.2",)}
+# The host's NSS modules need the parts of glibc, which must all be of one version.
+LOADED = "libgcc_s.so.1 libdl.so.2 libpthread.so.0 libresolv.so.2 librt.so.1 libutil.so.1 libnss_compat.so.2".split()
 
 
-def _download(scratch: Path) -> None:
-    """apt verifies the packages with Debian's keys. Its lists on this machine stay unchanged."""
-    mirror = next((line.split()[1] for line in apt_sources() if "security" not in line), None)
-    if not mirror:
-        raise BuildError("apt has no source for Debian's main archive.")
-    (scratch / "lists/partial").mkdir(parents=True)
-    (scratch / "sources.list").write_text(
-        f"deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] {mirror} sid main\n")
-    settings = {"Dir::Etc::sourcelist": scratch / "sources.list", "Dir::Etc::sourceparts": "-",
-                "Dir::State::lists": scratch / "lists", "Dir::State::status": "/dev/null", "Dir::Cache": scratch,
-                "APT::Sandbox::User": "", "APT::Update::Error-Mode": "any"}
-    apt = ["apt-get", "-q", *(f"-o{name}={value}" for name, value in settings.items())]
-    for command in (["update"], ["download", "runc", *LIBRARIES]):
-        subprocess.run([*apt, *command], cwd=scratch, stdout=sys.stderr, check=True)
+def download(directory: Path, architecture: str) -> Packages:
+    packages = Packages(directory, architecture, unstable_sources(), MIN_VERSIONS)
+    for name, minimum in MIN_VERSIONS.items():
+        release = packages.version(name)
+        if subprocess.run(["dpkg", "--compare-versions", release, "ge", minimum], check=False).returncode != 0:
+            raise BuildError(f"Debian unstable has {name} {release}, but a node needs {minimum} or later.")
+    return packages
 
 
-def _assemble(scratch: Path, usr: Path) -> None:
-    root = scratch / "root"
-    for package in scratch.glob("*.deb"):
-        subprocess.run(["dpkg-deb", "--extract", package, root], check=True)
-    [runc] = scratch.glob("runc_*.deb")
-    release = subprocess.check_output(["dpkg-deb", "--field", runc, "Version"], text=True).strip()
-    if subprocess.run(["dpkg", "--compare-versions", release, "ge", MIN_VERSION], check=False).returncode != 0:
-        raise BuildError(f"Debian unstable has runc {release}, but the image needs {MIN_VERSION} or later.")
-    private, program = usr / "lib/runc", usr / "sbin/runc"
-    for directory in (private, program.parent):
-        directory.mkdir(parents=True)
-    (private / "version").write_text(release)
-    shutil.copy(root / "usr/sbin/runc", program)
-    for name in ("runc", *LIBRARIES):
-        shutil.copy(root / "usr/share/doc" / name / "copyright", private / f"copyright.{name}")
-        for library in LIBRARIES.get(name, ()):
-            shutil.copy(root / "usr/lib/x86_64-linux-gnu" / library, private)
-    subprocess.run([private / LOADER, "--library-path", private, program, "--version"], stdout=sys.stderr, check=True)
-    # runc executes a copy of itself, so a wrapper script would not do.
-    subprocess.run(["patchelf", "--set-interpreter", f"/usr/lib/runc/{LOADER}", program], check=True)
-    subprocess.run(["patchelf", "--force-rpath", "--set-rpath", "/usr/lib/runc", program], check=True)
+def libraries(packages: Packages) -> list[Path]:
+    return packages.libraries_of([*map(packages.program, MIN_VERSIONS)], LOADED)
+
+
+def _assemble(packages: Packages, usr: Path) -> None:
+    private, installed = usr / LIBRARIES, Path("/usr", LIBRARIES)
+    private.mkdir(parents=True)
+    (private / "versions").write_text("".join(f"{name} {packages.version(name)}\n" for name in MIN_VERSIONS))
+    programs, shared = [*map(packages.program, MIN_VERSIONS)], libraries(packages)
+    for name in {packages.owners[file.resolve()].split()[0] for file in programs + shared}:
+        shutil.copy(packages.find(f"share/doc/{name}/copyright")[0], private / f"copyright.{name}")
+    for library in shared:
+        shutil.copy(library, private)
+    for source in programs:
+        (usr / source.parent.name).mkdir(exist_ok=True)
+        program = Path(shutil.copy(source, usr / source.parent.name))
+        # runc and HAProxy execute themselves again, so a wrapper script would not do.
+        patch(program, str(installed), installed / LOADER)
+        # patchelf corrupts some Go programs.
+        output(private / LOADER, "--inhibit-rpath", "", "--library-path", private, program,
+               "version" if program.name == "restic" else "-v")
 
 
 def files(cache: Path) -> Path:
-    """A directory to copy to /usr. It is cached until MIN_VERSION changes."""
-    usr = cache / f"runc-{MIN_VERSION}"
+    """A directory to copy to /usr, over Debian stable's programs. It is cached until MIN_VERSIONS changes."""
+    usr = cache / f"unstable-{hashlib.sha256(repr(MIN_VERSIONS).encode()).hexdigest()[:16]}"
     if not usr.exists():
         cache.mkdir(parents=True, exist_ok=True)
         with tempfile.TemporaryDirectory(dir=cache) as scratch:
-            _download(Path(scratch))
-            _assemble(Path(scratch), Path(scratch, "usr"))
+            _assemble(download(Path(scratch), "amd64"), Path(scratch, "usr"))
             Path(scratch, "usr").rename(usr)
     return usr
 
 
-def version(usr: Path) -> str:
-    return (usr / "lib/runc/version").read_text()
+def versions(usr: Path) -> dict[str, str]:
+    return dict(line.split() for line in (usr / LIBRARIES / "versions").read_text().splitlines())

@@ -16,7 +16,7 @@ HERE = Path(__file__).resolve().parent
 sys.path.append(str(HERE.parents[1] / "image"))
 import bundle  # noqa: E402
 from base import BuildError  # type: ignore[import]  # noqa: E402
-from unpack import FIELDS, output  # noqa: E402
+from unpack import FIELDS, needed, output  # type: ignore[import]  # noqa: E402
 
 IS_FAST = bool(os.environ.get("QD_ARCHIVE_FAST"))
 CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "quarterdeck/portable"
@@ -26,7 +26,7 @@ SIGN = HERE.parent / "sign.sh"
 
 
 def add_third_party(root: Path, kind: str, architecture: str, programs: list[Path]) -> None:
-    libraries = sorted({name for file in programs for name in bundle.needed(file) if not name.startswith("ld-")})
+    libraries = sorted({name for file in programs for name in needed(file) if not name.startswith("ld-")})
     recipe = " ".join([*libraries, (HERE / "bundle.py").read_text(), Path("/etc/debian_version").read_text()])
     cached = CACHE / f"{kind}-{architecture}-{hashlib.sha256(recipe.encode()).hexdigest()[:16]}"
     CACHE.mkdir(parents=True, exist_ok=True)

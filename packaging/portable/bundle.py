@@ -6,9 +6,9 @@ import re
 import shutil
 from pathlib import Path
 
+import runtime  # type: ignore[import]
 from base import apt_sources  # type: ignore[import]
-from runtime import MIN_VERSION as MIN_RUNC_VERSION  # type: ignore[import]
-from unpack import Packages, output, unstable_sources
+from unpack import Packages, needed, output, patch  # type: ignore[import]
 
 INSTALLED = Path("/opt/quarterdeck")
 LIBRARIES = "lib/bundled"
@@ -17,9 +17,8 @@ QT = "lib/*-linux-gnu/qt6/"
 NODE_TOOLS = {
     "containernetworking-plugins": "bridge host-local portmap", "curl": "curl", "esbuild": "esbuild", "git": "git",
     "drbd-utils": "drbdadm drbdadm-84 drbdmeta drbdsetup drbdsetup-84", "e2fsprogs": "e2fsck mkfs.ext4 resize2fs",
-    "gpgv": "gpgv", "haproxy": "haproxy", "iproute2": "ip ss", "iptables": "xtables-nft-multi", "lego": "lego",
-    "nftables": "nft", "openssh-client": "ssh", "restic": "restic", "rsync": "rsync", "skopeo": "skopeo",
-    "umoci": "umoci", "wireguard-tools": "wg"}
+    "gpgv": "gpgv", "iproute2": "ip ss", "iptables": "xtables-nft-multi", "lego": "lego", "nftables": "nft",
+    "openssh-client": "ssh", "rsync": "rsync", "umoci": "umoci", "wireguard-tools": "wg"}
 QML_MODULES = ("qtqml qtqml-models qtqml-workerscript qtquick qtquick-controls qtquick-dialogs qtquick-layouts "
                "qtquick-shapes qtquick-templates qtquick-window qt-labs-folderlistmodel").split()
 PACKAGES = {
@@ -29,26 +28,7 @@ PACKAGES = {
 CONSOLE_PLUGINS = ("platforms/libqxcb.so platforms/libqoffscreen.so platforms/libqwayland-generic.so imageformats/* "
                    "platforminputcontexts/* wayland-decoration-client/* wayland-shell-integration/libxdg*").split()
 FONTS = "Inter-*.otf NotoSansMono-*.ttf NotoMono-*.ttf DejaVuSans.ttf DejaVuSansMono.ttf DroidSansFallback*.ttf".split()
-# Loaded at run time. The host's NSS modules need the parts of glibc, which must all be of one version.
-LOADED = ("libsecret-1.so.0 libgcc_s.so.1 libdl.so.2 libpthread.so.0 libresolv.so.2 librt.so.1 libutil.so.1 "
-          "libnss_compat.so.2").split()
-
-
-def needed(file: Path) -> list[str]:
-    """The libraries that a file names. Empty for a static program, and for any file that is not ELF."""
-    with file.open("rb") as stream:
-        if stream.read(4) != b"\x7fELF":
-            return []
-    lines = output("readelf", "--dynamic", file).splitlines()
-    return [line.split("[")[1].rstrip("]") for line in lines if "(NEEDED)" in line]
-
-
-def patch(program: Path, search_path: str, loader: Path | None) -> None:
-    # In two steps, because patchelf 0.14 corrupts some programs otherwise. Unlike RUNPATH, libraries inherit RPATH.
-    if loader:
-        output("patchelf", "--set-interpreter", loader, program)
-    output("patchelf", "--remove-rpath", program)
-    output("patchelf", "--force-rpath", "--set-rpath", search_path, program)
+LOADED = ["libsecret-1.so.0", *runtime.LOADED]  # at run time
 
 
 def link_to_bundle(program: Path, root: Path) -> None:
@@ -97,23 +77,27 @@ class Bundle:
         for file in (file for pattern in patterns for file in self.packages.find(QT + pattern)):
             self.add(file, "lib/qt6/" + str(file.parent).rpartition("/qt6/")[2])
 
-    def add_loader(self, name: str, libraries: list[str]) -> Path:
+    def add_loader(self, name: str, libraries: list[Path]) -> Path:
         """Returns the loader's path on a node. Its directory is named after its content."""
-        files = [self.packages.library(library) for library in ("ld-linux-*", *libraries)]
+        files = [self.packages.library("ld-linux-*"), *libraries]
         directory = f"loader/{name}-" + hashlib.sha256(b"".join(map(Path.read_bytes, files))).hexdigest()[:16]
         for file in files:
             self.copy(file, directory)
         return INSTALLED / directory / files[0].name
 
-    def add_runc(self) -> None:
-        """runc executes a copy of itself from memory, where $ORIGIN means nothing."""
-        source = self.packages.program("runc")
-        output("dpkg", "--compare-versions", self.packages.owners[source].split("\t")[1], "ge", MIN_RUNC_VERSION)
-        libraries = needed(source)
-        for name in libraries:
-            libraries += [more for more in needed(self.packages.library(name)) if more not in libraries]
-        loader = self.add_loader("runc", libraries)
-        patch(self.copy(source, "libexec"), str(loader.parent), loader)
+    def add_unstable_programs(self) -> None:
+        # Unstable's lego lacks some DNS providers of stable's, which clusters may use.
+        self.path("libexec/lego").rename(self.path("libexec/lego-stable"))
+        # runc executes a copy of itself from memory, where $ORIGIN means nothing.
+        runc = self.packages.program("runc")
+        loader = self.add_loader("runc", self.packages.libraries_of([runc]))
+        patch(self.copy(runc, "libexec"), str(loader.parent), loader)
+        patch(self.copy(self.packages.program("haproxy"), "libexec"), f"$ORIGIN/../{runtime.LIBRARIES}", loader)
+        for name in ("lego", "restic", "skopeo"):
+            self.copy(self.packages.program(name), "libexec").chmod(0o644)  # run-tool passes them to their loader
+        for library in runtime.libraries(self.packages):
+            self.copy(library, runtime.LIBRARIES)
+        self.copy(self.packages.find("etc/containers/policy.json")[0], "share/quarterdeck")
 
     def add_node_files(self) -> None:
         self.add_loader("libc", [])
@@ -132,8 +116,7 @@ class Bundle:
         os.symlink("git", self.path("libexec/git-upload-pack"))
         for extension in self.packages.find("lib/*-linux-gnu/xtables/*"):
             self.add(extension, "lib/xtables")
-        for name in ("etc/containers/policy.json", "etc/mke2fs.conf"):
-            self.copy(self.packages.find(name)[0], "share/quarterdeck")
+        self.copy(self.packages.find("etc/mke2fs.conf")[0], "share/quarterdeck")
         certificates = self.packages.find("share/ca-certificates/mozilla/*")
         self.credit(certificates[0])
         self.path("share/quarterdeck/ca-certificates.crt").write_bytes(b"\n".join(map(Path.read_bytes, certificates)))
@@ -161,8 +144,8 @@ def assemble(kind: str, architecture: str, libraries: list[str], scratch: Path) 
     bundle.add_qt("plugins/tls/libqopensslbackend.so")
     if kind == "node":
         bundle.add_node_files()
-        bundle.packages = Packages(scratch / "unstable", architecture, unstable_sources(), ["runc"])
-        bundle.add_runc()
+        bundle.packages = runtime.download(scratch / "unstable", architecture)
+        bundle.add_unstable_programs()
     else:
         bundle.add_console_files()
     bundle.path("share/quarterdeck/components.tsv").write_text(

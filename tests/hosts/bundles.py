@@ -13,7 +13,8 @@ from stock_host import GATEWAY, Host, Site
 TOOLS = "/opt/quarterdeck/current/tools"
 CONSOLE = "/home/user/my programs/quarterdeck-console"
 VERSION_COMMANDS = ("bridge, curl -V, drbdadm --version, e2fsck -V, esbuild --version, haproxy -v, host-local, ip -V, "
-                    "lego -v, nft -v, portmap, restic version, rsync -V, runc -v, skopeo -v, ss -V, umoci -v, wg -v")
+                    "lego -v, nft -v, portmap, restic version, rsync -V, runc -v, skopeo -v, ss -V, umoci -v, wg -v, "
+                    "lego-stable -v")
 SCRIPT = "const answer: number = 6 * 7; print(answer, cluster.nodes().length)"
 
 

@@ -16,7 +16,7 @@ from pathlib import Path
 import debian_root
 from qdtest import BUILD, SOURCE, Case, main, proves
 
-sys.path += [f"{SOURCE}/{name}" for name in ("tools", "image", "packaging/portable")]
+sys.path += [f"{SOURCE}/{name}" for name in ("tools", "image")]
 import sample_image  # noqa: E402
 from unpack import Packages  # noqa: E402
 

@@ -296,7 +296,8 @@ Task<Contents> Repository::listOrCreate() const
     const auto contents = co_await list();
     if (contents || contents.error().code != code::notFound)
         co_return contents;
-    const os::Command command{{"init"}, 3 * kListingMs};
+    // By default, a later restic could choose a format that the 0.14 of other nodes cannot read.
+    const os::Command command{{"init", "--repository-version=2"}, 3 * kListingMs};
     QD_CO_TRY(co_await write(command));
     co_return Contents();
 }

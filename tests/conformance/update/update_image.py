@@ -194,7 +194,7 @@ class Node(MachineCase):
         self.assertEqual(shell("type -P apt apt-get dpkg perl python3; ls -d /etc/apt; getent passwd core"),
                          "core:x:500:500:CoreOS Admin:/home/core:/bin/bash")
         shell("type cgpt update_engine_client locksmithctl coreos-cloudinit qdctl runc skopeo umoci /usr/sbin/nft")
-        shell("runc --version | grep -F \"$(cut -d+ -f1 /usr/lib/runc/version)\"")
+        shell("runc --version | grep -F \"$(grep -oP '^runc .[0-9.]*' /usr/lib/unstable/versions | cut -c6-)\"")
         shell("actool version && systemctl show -p Environment quarterdeckd | grep QD_REGISTER_MACHINES=on")
         table = shell("sudo cgpt show /dev/vda")
         for row in ('4096 +262144 +1 +Label: "EFI-SYSTEM"', '2 +Label: "BIOS-BOOT"', '2097152 +3 +Label: "USR-A"',

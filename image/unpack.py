@@ -7,13 +7,30 @@ import sys
 from collections.abc import Iterable
 from pathlib import Path
 
-from base import BuildError, apt_sources  # type: ignore[import]
+from base import BuildError, apt_sources
 
 FIELDS = "${Package}\t${Version}\thttps://snapshot.debian.org/package/${source:Package}/${source:Version}/"
 
 
 def output(*command: str | Path) -> str:
     return subprocess.check_output(command, text=True).strip()
+
+
+def needed(file: Path) -> list[str]:
+    """The libraries that a file names. Empty for a static program, and for any file that is not ELF."""
+    with file.open("rb") as stream:
+        if stream.read(4) != b"\x7fELF":
+            return []
+    lines = output("readelf", "--dynamic", file).splitlines()
+    return [line.split("[")[1].rstrip("]") for line in lines if "(NEEDED)" in line]
+
+
+def patch(program: Path, search_path: str, loader: Path | None) -> None:
+    # In two steps, because patchelf 0.14 corrupts some programs otherwise. Unlike RUNPATH, libraries inherit RPATH.
+    if loader:
+        output("patchelf", "--set-interpreter", loader, program)
+    output("patchelf", "--remove-rpath", program)
+    output("patchelf", "--force-rpath", "--set-rpath", search_path, program)
 
 
 def unstable_sources() -> list[str]:
@@ -56,6 +73,16 @@ class Packages:
 
     def library(self, name: str) -> Path:
         return self.find(f"lib/*-linux-gnu/{name}", f"lib/*-linux-gnu/*/{name}")[0]
+
+    def libraries_of(self, programs: list[Path], loaded: Iterable[str] = ()) -> list[Path]:
+        """The libraries `loaded`, and all that those and the programs need, directly or not."""
+        files = [*programs, *map(self.library, loaded)]
+        for file in files:
+            files += [library for library in map(self.library, needed(file)) if library not in files]
+        return files[len(programs):]
+
+    def version(self, program: str) -> str:
+        return self.owners[self.program(program)].split()[1]
 
     def program(self, name: str) -> Path:
         return self.find(*(f"{directory}/{name}" for directory in ("lib/cni", "bin", "sbin", "lib/drbd")))[0]
