@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/operations/certificates/lego.h"
 
-#include "shared/async/file_worker.h"
+#include "agent/operations/certificates/dns_api.h"
 #include "shared/base/effect.h"
 #include "shared/base/retry_after.h"
+#include "shared/base/string_utils.h"
 #include "shared/base/visible.h"
+#include "shared/net/http/server.h"
 #include "shared/os/files.h"
 #include "shared/os/process.h"
 #include "shared/os/text_file.h"
@@ -25,6 +27,18 @@ constexpr int kHttpOrderTimeoutMs = 4 * 60'000;
 constexpr qsizetype kMaxFailureLength = 800;
 /// Shorter values are settings such as timeouts, and hiding them would garble the message.
 constexpr qsizetype kMinCredentialLength = 4;
+
+QStringList environmentOf(const QString &directory, const api::IssuerSettings &settings)
+{
+    QStringList environment{"HOME=" + directory};
+    for (const auto &[name, value] : settings.dnsCredentials.asKeyValueRange())
+        environment << name + u'=' + value;
+    for (const char *name : {"PATH", "HTTPS_PROXY", "https_proxy", "NO_PROXY", "no_proxy"}) {
+        if (qEnvironmentVariableIsSet(name))
+            environment << QString(name) + u'=' + qEnvironmentVariable(name);
+    }
+    return environment;
+}
 
 /// The runs of lego for one certificate, in a directory that lasts as long as this. It blocks.
 class Order {
@@ -63,15 +77,8 @@ private:
 Result<os::Output> Order::execute(const QStringList &words) const
 {
     const bool isLego = words.first() == m_program;
-    QStringList environment{"HOME=" + m_directory};
-    for (const auto &[name, value] : m_settings.dnsCredentials.asKeyValueRange()) {
-        if (isLego)
-            environment << name + u'=' + value;
-    }
-    for (const char *name : {"PATH", "HTTPS_PROXY", "https_proxy", "NO_PROXY", "no_proxy"}) {
-        if (qEnvironmentVariableIsSet(name))
-            environment << QString(name) + u'=' + qEnvironmentVariable(name);
-    }
+    QStringList environment =
+        environmentOf(m_directory, isLego ? m_settings : api::IssuerSettings());
     if (!m_settings.serverCa.isEmpty())
         environment << (isLego ? "LEGO_CA_CERTIFICATES=" : "CURL_CA_BUNDLE=") + m_directory +
                            "/server-ca.pem";
@@ -107,9 +114,12 @@ Result<void> Order::lego(const QStringList &command, QStringList options) const
                             legoFailure(run->output + run->errors, m_settings);
     if (failure.contains(u"unrecognized DNS provider"))
         return fail(
-            code::io, m_program + " has no DNS provider \"" + m_settings.dnsProvider +
-                          "\". Debian's build omits some that it lists; put a release of lego 4 or "
-                          "5 in /usr/local/bin on every voter, or use exec or httpreq");
+            code::unsupported,
+            m_program + " has no DNS provider \"" + m_settings.dnsProvider +
+                "\". Debian's build omits some that it lists; put a release of lego 4 or "
+                "5 in /usr/local/bin on every voter, or use exec or httpreq");
+    if (failure.contains(u"credentials information are missing"))
+        return fail(code::unsupported, failure);
     return fail(code::io, failure + retryHint(failure));
 }
 
@@ -198,6 +208,53 @@ Result<security::WebCertificate> Order::obtain(const QStringList &hosts)
     return security::readWebCertificate(*chain, *key);
 }
 
+Task<security::WebCertificate>
+orderWithFallback(QString program, QString directory, Issuer issuer, QStringList hosts)
+{
+    const auto orderWith = [&](const QString &lego) {
+        return onWorker<security::WebCertificate>([=](const CancelFlag &cancelled) {
+            return Order(lego, directory, issuer, cancelled).obtain(hosts);
+        });
+    };
+    const auto ordered = co_await orderWith(program);
+    if (ordered || ordered.error().code != code::unsupported)
+        co_return ordered;
+    // lego could not set the provider up, so it has read only the CA's directory.
+    api::IssuerSettings &settings = issuer.settings;
+    auto dns = dnsApi(settings.dnsProvider, settings.dnsCredentials);
+    if (!dns && dns.error().code == code::unsupported) {
+        const QString stable = os::findProgram("lego-stable");
+        if (stable.isEmpty() || !ordered.error().text().contains(u"has no DNS provider"))
+            co_return ordered;
+        co_return co_await orderWith(stable);
+    }
+    QD_CO_TRY(dns);
+    dns->environment = environmentOf(directory, settings);
+    dns->directory = directory;
+    const QString secret = u'/' + randomHex(16); // any local user can connect
+    http::Server server([&](const http::Request &request, const http::Answer &answer) {
+        if (sha256Hex(request.path.toByteArray().left(secret.size())) !=
+            sha256Hex(secret.toUtf8())) {
+            answer.send(http::text(404, "Not found"));
+            return;
+        }
+        const bool adds = request.path.endsWith("/present");
+        onWorker<void>(std::bind_front(changeTxt, *dns, adds, request.body.toByteArray()))
+            .spawn(&server, [answer](const Result<void> &done) {
+                answer.send(
+                    done ? http::Response() : http::text(502, done.error().text().toUtf8()));
+            });
+    });
+    QD_CO_TRY(server.listen(QHostAddress::LocalHost, 0));
+    auto &variables = settings.dnsCredentials;
+    const QString timeout = settings.dnsProvider.toUpper() + "_PROPAGATION_TIMEOUT";
+    variables["HTTPREQ_PROPAGATION_TIMEOUT"] = variables.value(timeout, "900");
+    variables["HTTPREQ_HTTP_TIMEOUT"] = "300";
+    variables["HTTPREQ_ENDPOINT"] = "http://127.0.0.1:" + QString::number(server.port()) + secret;
+    settings.dnsProvider = "httpreq";
+    co_return co_await orderWith(program);
+}
+
 } // namespace
 
 Result<QString> requireProgram(const QString &name, const QString &nodeName)
@@ -213,9 +270,7 @@ QD_EFFECT Task<security::WebCertificate> runLego(
     const QString &program, const QString &directory, const Issuer &issuer,
     const QStringList &hosts)
 {
-    return onWorker<security::WebCertificate>([=](const CancelFlag &cancelled) {
-        return Order(program, directory, issuer, cancelled).obtain(hosts);
-    });
+    return orderWithFallback(program, directory, issuer, hosts);
 }
 
 QString legoFailure(const QByteArray &log, const api::IssuerSettings &settings)

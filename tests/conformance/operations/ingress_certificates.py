@@ -193,7 +193,7 @@ class Certificates(CertificateCase):
 class Refusals(CertificateCase):
     @proves()
     def test_1_a_dns_provider_is_checked_when_it_is_set(self):
-        for provider, cause in (("cloudflare", "no DNS provider .*/usr/local/bin"), ("httpreq", "HTTPREQ_ENDPOINT")):
+        for provider, cause in (("azure", "no DNS provider .*/usr/local/bin"), ("httpreq", "HTTPREQ_ENDPOINT")):
             with self.assertRaisesRegex(AssertionError, cause):
                 self.use_acme("--dns", provider)
         self.assertIn("Issuer: none", self.cluster.ctl("certificate", "issuer").stdout)
