@@ -63,10 +63,10 @@ Result<QMap<Subnet, Ipv4>> syncMeshRoutes(int device, const QList<PeerPlan> &pee
     return pods;
 }
 
-Result<Ipv4> routeVisitors(int device, const QList<PeerPlan> &peers)
+Result<Ipv4> routeVisitors(int device, const DeviceDump &dump, const DevicePlan &plan)
 {
-    const auto entry = std::ranges::find_if(peers, &PeerPlan::isEntry);
-    if (entry == peers.end())
+    const auto entry = std::ranges::find_if(plan.peers, &PeerPlan::isEntry);
+    if (entry == plan.peers.end() || !carriesVisitors(dump, plan, *entry))
         return 0;
     QD_TRY_ASSIGN(netlink, Netlink::open());
     QD_TRY_ASSIGN(routes, (*netlink)->routes());
@@ -144,7 +144,7 @@ syncDevice(const DevicePlan &plan, const QString &keyFile, const QString &public
     }
     if (const QStringList words = peerChanges(dump, plan, *pods); !words.isEmpty())
         QD_TRY(network::runWg(set + words));
-    DeviceReport report{{}, pods->keys(), localAddresses(), routeVisitors(*device, plan.peers)};
+    DeviceReport report{{}, pods->keys(), localAddresses(), routeVisitors(*device, dump, plan)};
     for (const PeerPlan &peer : plan.peers)
         report.endpoints.insert(peer.address, dump.peers.value(peer.publicKey).endpoint);
     return report;

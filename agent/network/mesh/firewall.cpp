@@ -16,11 +16,14 @@ Result<void> syncIptables(bool isPresent)
         [&relay](const QByteArray &saved) { return network::chainChanges(saved, relay); });
 }
 
-Firewall::Firewall(network::FirewallKeeper &keeper, const network::Subnet &range, TablePlan plan)
+Firewall::Firewall(
+    network::FirewallKeeper &keeper, const network::Subnet &range, TablePlan plan,
+    std::function<void(bool)> confined)
     : m_keeper(keeper)
     , m_range(range)
     , m_plan(std::move(plan))
-    , m_nftables([this] { m_timer.schedule(); }, kMeshTable)
+    , m_confined(std::move(confined))
+    , m_nftables([this] { repair(); }, kMeshTable)
 {
     m_keeper.add(api::kMeshDevice, [] { return syncIptables(true); });
     install();
@@ -31,8 +34,9 @@ Firewall::~Firewall()
     m_installing.cancel();
 }
 
-void Firewall::setPlan(const TablePlan &plan)
+void Firewall::setPlan(TablePlan plan)
 {
+    plan.hasEntry |= m_plan.hasEntry; // the device may still trust a former one
     if (std::exchange(m_plan, plan) != plan)
         install();
 }
@@ -42,13 +46,22 @@ void Firewall::install()
     if (m_installing.isRunning())
         return m_timer.schedule();
     const QByteArray script = tableScript(m_range, m_plan);
-    m_installing = m_nftables.apply(script).spawn(this, [this](const Result<void> &done) {
+    const auto finish = [this, hasEntry = m_plan.hasEntry](const Result<void> &done) {
         m_keeper.setError(
             kMeshTable,
             done ? QString() : done.error().during("Cannot install the mesh's rules").text());
         if (!done)
-            m_timer.schedule();
-    });
+            repair();
+        else if (!m_timer.isActive()) // else the table may have been changed meanwhile
+            m_confined(hasEntry);
+    };
+    m_installing = m_nftables.apply(script).spawn(this, finish);
+}
+
+void Firewall::repair()
+{
+    m_confined(false);
+    m_timer.schedule();
 }
 
 Result<void> Firewall::removeNow()

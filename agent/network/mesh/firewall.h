@@ -14,19 +14,24 @@ Result<void> syncIptables(bool isPresent);
 /// device, clamps TCP's segment size, and keeps visitors' addresses.
 class Firewall : public QObject {
 public:
-    Firewall(network::FirewallKeeper &keeper, const network::Subnet &range, TablePlan plan);
+    /// `confined` is told whether the installed table confines an entry node.
+    Firewall(
+        network::FirewallKeeper &keeper, const network::Subnet &range, TablePlan plan,
+        std::function<void(bool)> confined);
     ~Firewall() override;
 
-    void setPlan(const TablePlan &plan);
+    void setPlan(TablePlan plan);
     /// For the exit of a removed node. Blocks.
     Result<void> removeNow();
 
 private:
     void install();
+    void repair();
 
     network::FirewallKeeper &m_keeper;
     network::Subnet m_range;
     TablePlan m_plan;
+    std::function<void(bool)> m_confined;
     network::Nftables m_nftables;
     SingleShotTimer m_timer{[this] { install(); }, 1'000};
     TaskHandle m_installing;

@@ -80,7 +80,9 @@ void MeshService::startTunnel(State state)
     state.self.outside = m_agent.config.outsideAddresses;
     const Subnet range = networkOf(addressOf(state.self));
     m_tunnel = std::make_unique<Tunnel>(m_agent.config.paths.state, std::move(state));
-    m_firewall = std::make_unique<Firewall>(m_agent.firewall, range, m_tunnel->tablePlan());
+    m_firewall = std::make_unique<Firewall>(
+        m_agent.firewall, range, m_tunnel->tablePlan(),
+        std::bind_front(&Tunnel::setEntryConfined, m_tunnel.get()));
     m_directory = std::make_unique<Directory>(m_context, *m_tunnel);
     connect(m_tunnel.get(), &Tunnel::updated, this, &MeshService::publish);
     publish();

@@ -52,6 +52,12 @@ void Tunnel::setMembers(const QList<Member> &members)
     m_passTimer.schedule();
 }
 
+void Tunnel::setEntryConfined(bool isConfined)
+{
+    if (std::exchange(m_isEntryConfined, isConfined) != isConfined)
+        m_passTimer.schedule();
+}
+
 Task<> Tunnel::edit(const std::function<void(State &)> &change)
 {
     change(m_state);
@@ -219,7 +225,8 @@ void Tunnel::runPass()
 Task<> Tunnel::pass()
 {
     m_applied = m_paths.plan();
-    const DevicePlan plan{addressOf(m_state.self), m_applied, std::exchange(m_dials, {})};
+    const DevicePlan plan{
+        addressOf(m_state.self), m_applied, std::exchange(m_dials, {}), m_isEntryConfined};
     auto syncing =
         inWorker(m_worker, syncDevice, plan, keyPath(m_directory), m_state.self.publicKey);
     const auto report = co_await syncing;
@@ -229,7 +236,9 @@ Task<> Tunnel::pass()
         m_paths.noteEndpoint(each.key(), each.value());
     m_around.local = report->local;
     m_around.tunnelled = report->pods + QList<Subnet>{networkOf(plan.address)};
-    m_entry = report->entry.value_or(0);
+    if (const Ipv4 entry = report->entry.value_or(0);
+        std::exchange(m_entry, entry) != entry && m_socket.isValid())
+        sendReports();
     const auto opened = openSockets();
     // Last, so that a full disk does not take the tunnel down.
     auto saving = edit([this](State &state) {

@@ -22,6 +22,8 @@ public:
 
     const State &state() const { return m_state; }
     void setMembers(const QList<Member> &members);
+    /// See DevicePlan::confinesEntry.
+    void setEntryConfined(bool isConfined);
     /// Completes once the change is on disk.
     Task<> edit(const std::function<void(State &)> &change);
 
@@ -54,6 +56,7 @@ private:
     QList<PeerPlan> m_applied;
     DirectLinks m_reported;
     Ipv4 m_entry = 0; ///< reported only once the device and the routes are ready for it
+    std::optional<bool> m_isEntryConfined;
     QSet<QString> m_pendingLookups;
     quint64 m_round = 0;
     QString m_problem;

@@ -27,7 +27,8 @@ QStringList admittedMatches(
     if (admitsCluster && !needs.pods.isEmpty()) // the overlay's probes
         matches << "-s " + needs.pods + " -p icmp";
     // Nodes with new addresses find each other by broadcasts, which do not cross a router.
-    if (admitsCluster && admission == Admission::Anyone && !needs.nodes.isEmpty())
+    if (admitsCluster && admission == Admission::Anyone && !needs.nodes.isEmpty() &&
+        !Opening{From::Anyone, "udp", 7443}.isNamedIn(hostRules))
         matches << "-p udp -m udp --dport 7443 -m addrtype --dst-type BROADCAST";
     for (const Opening &each : needs.openings) {
         const QString port = QString("-p %1 -m %1 --dport %2").arg(each.protocol, each.ports(':'));

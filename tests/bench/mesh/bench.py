@@ -47,13 +47,13 @@ def connect_by_hand(sender: KernelHost, receivers: list[KernelHost]) -> None:
         eventually(lambda: host.output("ss -Hltn sport 5201 | grep ."), 20, "iperf3 listens")
 
 
-def rates(sender: KernelHost, receiver: KernelHost, options: argparse.Namespace) -> list[list[float]]:
-    """For each of DEVICES. They take turns, and swap their order in each round."""
-    measured: dict[str, list[float]] = {address_on(receiver, device): [] for device in DEVICES}
+def transfers(sender: KernelHost, receiver: KernelHost, options: argparse.Namespace) -> list[list[dict]]:
+    """iperf3's reports for each of DEVICES. They take turns, and swap their order in each round."""
+    measured: dict[str, list[dict]] = {address_on(receiver, device): [] for device in DEVICES}
     for number in range(options.rounds):
         for address in sorted(measured, reverse=number % 2 == 1):
             result = json.loads(sender.output(f"iperf3 --json --client {address} --omit 1 --time {options.seconds}"))
-            measured[address].append(result["end"]["sum_received"]["bits_per_second"] / 1e6)
+            measured[address].append(result)
     return list(measured.values())
 
 
@@ -63,9 +63,17 @@ def measure(hosts: SitesCase, options: argparse.Namespace) -> Report:
     connect_by_hand(sender, [neighbour, hosts.server])
     report = Report("by hand", TARGETS)
     for name, receiver in ((LAN, neighbour), (LINE, hosts.server)):
-        both = rates(sender, receiver, options)
+        runs = transfers(sender, receiver, options)
+        both = [[each["end"]["sum_received"]["bits_per_second"] / 1e6 for each in device] for device in runs]
         for label, summary in ((name, statistics.median), ("  slowest round", min), ("  fastest round", max)):
             report.tell(Figure(label, *map(summary, both), more_is_better=True))
+        for label, values in (
+                ("  segment, bytes", [device[-1]["start"]["tcp_mss_default"] for device in runs]),
+                ("  retransmitted", [sum(run["end"]["sum_sent"]["retransmits"] for run in device) for device in runs])):
+            report.tell(Figure(label, *values))
+        ratios = [ours / peer for ours, peer in zip(*both)]
+        report.tell(Figure("  mean ratio of a round, %", 100 * statistics.mean(ratios)))
+        report.tell(Figure("  its standard error", 100 * statistics.pstdev(ratios) / len(ratios) ** 0.5))
     status = hosts.server.output("cat /proc/$(systemctl show --property MainPID --value quarterdeckd)/status")
     for label, field in ((MEMORY, "VmRSS"), ("  anonymous", "RssAnon")):
         report.tell(Figure(label, int(re.search(rf"{field}:\s*(\d+)", status)[1]) / 1024))
@@ -74,8 +82,8 @@ def measure(hosts: SitesCase, options: argparse.Namespace) -> Report:
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--rounds", type=int, default=8)
-    parser.add_argument("--seconds", type=int, default=3, help="of each transfer")
+    parser.add_argument("--rounds", type=int, default=24)
+    parser.add_argument("--seconds", type=int, default=2, help="of each transfer")
     options = parser.parse_args()
     hosts = Hosts()
     try:

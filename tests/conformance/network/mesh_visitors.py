@@ -148,6 +148,25 @@ class FrontDoor(VisitorCase):
             node.start()
             self.assertEqual(self.sources_seen(), [self.visitor.address])
         self.shows("web.test", "pod")
+        self.check_the_entry_node_is_trusted_only_with_the_table()
+
+    def check_the_entry_node_is_trusted_only_with_the_table(self) -> None:
+        host = self.nodes["a"].host
+
+        def trusts() -> bool:
+            return "0.0.0.0/0" in host.sh("wg show qd-mesh allowed-ips")
+
+        self.expect(trusts, 30, "the server is the entry node")
+        self.assertNotIn("chain visitors", self.server.host.sh("nft list table ip quarterdeck-mesh"))
+        host.sh("cp /usr/sbin/nft /run/nft; mount --bind /bin/false /usr/sbin/nft")
+        try:
+            host.sh("/run/nft delete table ip quarterdeck-mesh")
+            self.expect(lambda: not trusts(), 10, "only the server's own addresses are accepted")
+            self.expect(lambda: self.visitor.attempt(f"curl -sm 2 {self.address}:8081").stdout == "pod None", 10,
+                        "the server masquerades its visitors")
+        finally:
+            host.sh("umount -l /usr/sbin/nft")
+        self.expect(lambda: self.sources_seen() == [self.visitor.address], 30, "the visitor's address")
 
     @proves()
     def test_2_a_route_leads_to_a_machine_at_home(self) -> None:

@@ -18,13 +18,19 @@ DeviceDump parseDump(const QByteArray &text)
     return dump;
 }
 
+bool carriesVisitors(const DeviceDump &dump, const DevicePlan &plan, const PeerPlan &peer)
+{
+    const bool doesAlready = dump.peers.value(peer.publicKey).allowed.contains(u"0.0.0.0/0");
+    return peer.isEntry && plan.confinesEntry.value_or(doesAlready);
+}
+
 QStringList
 peerChanges(const DeviceDump &dump, const DevicePlan &plan, const QMap<Subnet, Ipv4> &pods)
 {
     QMap<Ipv4, QStringList> allowed;
     for (const PeerPlan &peer : plan.peers) {
         allowed[peer.address] << Subnet{linkAddress(peer.address), 32}.text();
-        if (peer.isEntry)
+        if (carriesVisitors(dump, plan, peer))
             allowed[peer.address] << "0.0.0.0/0";
         for (const Subnet &range : pods.keys(peer.address) + QList{Subnet{peer.address, 32}})
             allowed[peer.relay != 0 ? peer.relay : peer.address] << range.text();

@@ -9,6 +9,8 @@ struct DevicePlan {
     Ipv4 address = 0;
     QList<PeerPlan> peers;
     QMap<Ipv4, QString> dials;
+    /// Whether the table that confines the entry node is installed. Unset: not known.
+    std::optional<bool> confinesEntry = {};
 };
 
 struct DeviceDump {
@@ -23,6 +25,10 @@ struct DeviceDump {
 
 /// Reads the output of `wg show DEVICE dump`.
 DeviceDump parseDump(const QByteArray &text);
+
+/// Whether the peer may send from any address. Until it is known whether that is safe, the device
+/// gains nothing, and keeps what it has: a restart of the agent must not cut the visitors off.
+bool carriesVisitors(const DeviceDump &dump, const DevicePlan &plan, const PeerPlan &peer);
 
 /// The arguments of `wg set DEVICE` for the peers; none if they are as planned. Unlike
 /// `wg syncconf`, this keeps the endpoints that WireGuard has learned. `pods` has the node's

@@ -267,7 +267,9 @@ TablePlan Paths::tablePlan() const
     }
     // A firewall may pass only the tunnel's own port, so that has every second turn.
     const int otherPort = kFirstSourcePort + int(m_portChanges / 2 % kSourcePorts);
-    return {peers, m_portChanges % 2 == 0 ? 0 : otherPort};
+    return {
+        peers, m_portChanges % 2 == 0 ? 0 : otherPort,
+        std::ranges::any_of(known(), &KnownPath::isEntry)};
 }
 
 bool Paths::needsBeacon() const

@@ -24,25 +24,11 @@ QString sourcePortScript(int port)
     return script.arg(kMeshTable).arg(api::kMeshPort).arg(port);
 }
 
-} // namespace
-
-QByteArray tableScript(const network::Subnet &range, const TablePlan &plan)
+/// WireGuard accepts any source from the entry node, so `visitor` confines what is not routed
+/// through the device: it may pass neither for a machine of the LAN, nor reach the node itself.
+QString visitorScript(const network::Subnet &range)
 {
-    // WireGuard accepts any source from the entry node, so `visitor` confines what is not routed
-    // through the device: it may pass neither for a machine of the LAN, nor reach the node itself.
-    // 0x4000 is the Service proxy's request for masquerading. The first NAT rule that matches wins.
-    QString script = QStringLiteral(R"(add table ip %1
-delete table ip %1
-table ip %1 {
-    set returning { type ipv4_addr; }
-    set private {
-        type ipv4_addr; flags interval;
-        elements = { 10.0.0.0/8, 100.64.0.0/10, 169.254.0.0/16, 172.16.0.0/12, 192.168.0.0/16 }
-    }
-    chain sources {
-        type filter hook prerouting priority -300;
-        ip saddr %2 iifname != "qd-mesh" iifname != "lo" counter drop
-    }
+    const QString script = QStringLiteral(R"(table ip %1 {
     chain visitor {
         fib daddr type != unicast counter drop
         ct state related accept
@@ -55,6 +41,16 @@ table ip %1 {
         iifname "qd-mesh" ip saddr != %2 fib saddr . iif oif missing goto visitor
         ct mark %3 ct direction reply meta mark set %3
     }
+}
+)");
+    return script.arg(kMeshTable, range.text(), QString::number(kVisitorMark));
+}
+
+/// 0x4000 is the Service proxy's request for masquerading. The first NAT rule that matches wins.
+QString entryScript(const network::Subnet &range, const QStringList &peers)
+{
+    const QString script = QStringLiteral(R"(table ip %1 {
+    set returning { type ipv4_addr; elements = { %3 } }
     chain entry {
         type nat hook postrouting priority 80;
         oifname != "qd-mesh" accept
@@ -62,6 +58,26 @@ table ip %1 {
         ip saddr @private accept
         fib saddr type local accept
         meta mark & 0x4000 != 0 rt ip nexthop @returning snat to ip saddr
+    }
+}
+)");
+    return script.arg(kMeshTable, range.text(), peers.join(", "));
+}
+
+} // namespace
+
+QByteArray tableScript(const network::Subnet &range, const TablePlan &plan)
+{
+    QString script = QStringLiteral(R"(add table ip %1
+delete table ip %1
+table ip %1 {
+    set private {
+        type ipv4_addr; flags interval;
+        elements = { 10.0.0.0/8, 100.64.0.0/10, 169.254.0.0/16, 172.16.0.0/12, 192.168.0.0/16 }
+    }
+    chain sources {
+        type filter hook prerouting priority -300;
+        ip saddr %2 iifname != "qd-mesh" iifname != "lo" counter drop
     }
     chain destinations {
         type filter hook postrouting priority 0;
@@ -74,11 +90,13 @@ table ip %1 {
     }
 }
 )");
-    for (const QString &peer : plan.returningPeers)
-        script += "add element ip %1 returning { " + peer + " }\n";
+    if (plan.hasEntry)
+        script += visitorScript(range);
+    if (!plan.returningPeers.isEmpty())
+        script += entryScript(range, plan.returningPeers);
     if (plan.sourcePort != 0)
         script += sourcePortScript(plan.sourcePort);
-    return script.arg(kMeshTable, range.text(), QString::number(kVisitorMark)).toLatin1();
+    return script.arg(kMeshTable, range.text()).toLatin1();
 }
 
 } // namespace qd::mesh

@@ -18,6 +18,7 @@ struct TablePlan {
     /// their address on the way to these.
     QStringList returningPeers;
     int sourcePort = 0; ///< of the tunnel, towards public nodes; 0: its own
+    bool hasEntry = false;
 
     bool operator==(const TablePlan &) const = default;
 };

@@ -198,6 +198,7 @@ private Q_SLOTS:
         DevicePlan plan{inner(1), {{"B", inner(2), 0, 1420, "192.0.2.1:1"}}};
         QCOMPARE(peerChanges(dump, plan, {}), QStringList());
         QCOMPARE(peerChanges(dump, {}, {}).join(u' '), "peer B remove");
+        plan.peers[0].isEntry = true; // but no table confines it yet
         plan.peers.append({"C", inner(3), inner(2), 1420, "192.0.2.3:1"});
         QCOMPARE(
             peerChanges(dump, plan, {{{0x0af40300, 24}, inner(3)}}).join(u' '),

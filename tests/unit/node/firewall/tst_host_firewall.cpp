@@ -73,6 +73,9 @@ private Q_SLOTS:
         QVERIFY(
             admitted(Admission::Anyone, own).contains("-s 10.0.0.2/32 -p tcp -m tcp --dport 7443"));
         QVERIFY(!admitted(Admission::Anyone, own, IpVersion::V6).contains("7443"));
+        QVERIFY(admitted(Admission::Anyone, own).contains("BROADCAST"));
+        QVERIFY(
+            !admitted(Admission::Anyone, QString(own).replace("tcp", "udp")).contains("BROADCAST"));
         QCOMPARE(
             admitted(Admission::Anyone, admitted(Admission::Anyone)), admitted(Admission::Anyone));
     }
