@@ -33,6 +33,8 @@ bool namesSecret(const QString &name)
 /// Whether the field `name` of an object holds a secret.
 bool holdsSecret(const QJsonObject &object, const QString &name)
 {
+    if (name == u"value" && object.contains(u"option")) // of a route
+        return object[u"option"] == "password" || object[u"option"] == "users";
     if (name == u"value") // of an environment variable, a header or a store key
         return namesSecret(object[u"name"].toString()) || namesSecret(object[u"key"].toString());
     if (object[u"kind"] == "Secret" && (name == u"data" || name == u"stringData"))

@@ -54,7 +54,7 @@ class Options(RouteCase):
         cls.cluster.ctl("ingress", "enable", "--trusted-proxy", cls.ips[0])
         cls.serve("verifier", 9002, Verifier)
         cls.set_users("users", HASHES)
-        cls.api.create(tls_secret("tls", Authority(cls.cluster.dir, "web").issue("site", "limits.test")))
+        cls.api.create(tls_secret("tls", Authority(cls.cluster.dir, "web").issue("limits.test")))
 
     @classmethod
     def set_users(cls, secret: str, hashes: dict[str, str]) -> None:
@@ -279,7 +279,7 @@ class Options(RouteCase):
                 self.fetch(host, path)
         row = self.wait_row("ingress traffic", routes="loud.test/", requests=4, clientErrors=1, serverErrors=1)
         self.assertGreater(row["latencyMs"], 0)
-        log = self.eventually(lambda: self.cluster.ctl("logs", "-u", "quarterdeck-ingress.service").stdout,
+        log = self.eventually(lambda: self.cluster.ctl("logs", "--unit", "quarterdeck-ingress.service").stdout,
                               lambda text: 'loud.test "/page" 200' in text, "the request is logged")
         self.assertEqual([part in log for part in ('quiet.test "/broken" 500', 'quiet.test "/page', "sesame")],
                          [True, False, False])
