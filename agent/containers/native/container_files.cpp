@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/containers/native/container_files.h"
 
+#include "agent/containers/native/app_armor.h"
 #include "agent/containers/native/blocking.h"
+#include "agent/containers/native/monitor/id_mapping.h"
 #include "agent/containers/native/root_directory.h"
 #include "agent/containers/service/limit_support.h"
 #include "agent/host/trash/item_files.h"
@@ -43,13 +45,17 @@ bool hasLayers(const Record &record)
 }
 
 /// An overlay's root has the owner and mode of its upper directory.
-Result<void> createUpperDirectory(const QString &path, const QString &imageRoot)
+Result<void> createUpperDirectory(const QString &path, const Record &record)
 {
+    const QString &imageRoot = record.imageRoot;
+    const auto shift =
+        uid_t(record.pod.value_or(PodMember()).access.users.value_or(UserNamespace()).firstId);
     struct stat root {};
     if (stat(QFile::encodeName(imageRoot).constData(), &root) != 0)
         return systemError(u"Cannot open the image at", imageRoot);
     auto done = makeDirectory(path, root.st_mode & ALLPERMS);
-    if (done && chown(QFile::encodeName(path).constData(), root.st_uid, root.st_gid) != 0)
+    if (done &&
+        chown(QFile::encodeName(path).constData(), root.st_uid + shift, root.st_gid + shift) != 0)
         return systemError(u"Cannot set the owner of", path);
     return done;
 }
@@ -120,6 +126,35 @@ Result<void> prepareMountSharing(const QString &bundle)
     return writeFile(bundle + QLatin1String(monitor::kSharesMountsMarker), {});
 }
 
+/// Asks the monitor for ID-mapped mounts, and makes those the sources of the container's.
+Result<void> prepareIdMapping(const QString &bundle, Launch &launch, SandboxAccess &sandbox)
+{
+    if (!sandbox.users)
+        return {};
+    if (std::ranges::any_of(launch.mounts, &Mount::sharesMounts))
+        return fail(code::unsupported, "A Bidirectional mount needs hostUsers: true");
+    const QString mapped = monitor::kMappedDirectory;
+    QD_TRY(makeDirectory(mapped + "rootfs")); // `runc exec` starts there, outside the monitor
+    QD_TRY(makeDirectory(QDir::cleanPath(bundle + monitor::kSourceLinks)));
+    const QString link = bundle + monitor::kUsersLink;
+    const auto root = uid_t(sandbox.users->firstId);
+    if (!QFile::link(sandbox.users->path, link) ||
+        lchown(QFile::encodeName(link).constData(), root, root) != 0)
+        return systemError(u"Cannot create", link);
+    for (Mount &file : sandbox.files)
+        file.readOnly = launch.readOnlyRoot;
+    int count = 0;
+    for (QList<Mount> *mounts : {&launch.mounts, &sandbox.files}) {
+        for (Mount &mount : *mounts) {
+            const QString name = (mount.readOnly ? "r" : "w") + QString::number(count++);
+            if (!QFile::link(mount.source, bundle + monitor::kSourceLinks + name))
+                return systemError(u"Cannot create a link to", mount.source);
+            mount.source = mapped + name;
+        }
+    }
+    return {};
+}
+
 Result<void> makeFifo(const QString &path)
 {
     if (mkfifo(QFile::encodeName(path).constData(), 0600) != 0)
@@ -175,7 +210,7 @@ Result<void> createData(const Layout &layout, const Record &record)
             sizeLimitError(kMaxRecordBytes).during(QStringLiteral("Invalid configuration")));
     return makeDirectory(data)
         .and_then([&] { return writeFile(recordPath(layout, record.id, false), json); })
-        .and_then([&] { return createUpperDirectory(data + "/upper", record.imageRoot); })
+        .and_then([&] { return createUpperDirectory(data + "/upper", record); })
         .and_then([&] { return makeDirectory(data + "/work"); })
         .and_then(linkImage);
 }
@@ -205,7 +240,7 @@ bool isStoppedByRequest(const Layout &layout, const QString &id)
     return QFileInfo::exists(stoppedMarkerPath(layout, id));
 }
 
-Result<void> createBundle(const Layout &layout, const Record &record, const SandboxAccess &sandbox)
+Result<void> createBundle(const Layout &layout, const Record &record, SandboxAccess sandbox)
 {
     const auto image = hasLayers(record) ? RootDirectory::openLayers(record.imageRoot)
                                          : RootDirectory::open(record.imageRoot);
@@ -215,11 +250,14 @@ Result<void> createBundle(const Layout &layout, const Record &record, const Sand
     Launch launch = record.launch;
     launch.mounts = *mounts;
     containers::dropUnenforceable(launch.limits); // the kubelet and container.run warn
+    QD_TRY(prepareIdMapping(layout.bundle(record.id), launch, sandbox));
+    QD_TRY_ASSIGN(profile, prepareAppArmor(launch));
     const QByteArray config = ociText(ociConfig(
         launch, *user, sandbox, QLatin1String(monitor::kCgroupPrefix) + record.id,
         {launch.limits.memoryBytes > 0 && containers::canLimitSwap(),
          launch.privileged ? nodeDevices(QStringLiteral("/dev")) : QJsonArray(),
-         mappedGroupCount()}));
+         sandbox.users ? quint32(kMappedIds) : mappedGroupCount(), *profile,
+         int(sysconf(_SC_NPROCESSORS_CONF))}));
     const QString bundle = layout.bundle(record.id) + u'/';
     if (std::ranges::any_of(launch.mounts, &Mount::sharesMounts))
         QD_TRY(prepareMountSharing(bundle));

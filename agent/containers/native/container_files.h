@@ -19,7 +19,7 @@ Result<void> setStoppedByRequest(const Layout &layout, const QString &id, bool i
 bool isStoppedByRequest(const Layout &layout, const QString &id);
 
 /// Creates the volumes and the bundle directory for one start.
-Result<void> createBundle(const Layout &layout, const Record &record, const SandboxAccess &sandbox);
+Result<void> createBundle(const Layout &layout, const Record &record, SandboxAccess sandbox);
 /// Removes runc's state, with any process that is left, and the bundle directory.
 Result<void> removeBundle(const Layout &layout, const QString &id);
 

@@ -4,6 +4,7 @@
 #include "agent/containers/native/blocking.h"
 #include "agent/containers/native/container_files.h"
 #include "agent/containers/native/monitor/descriptor_passing.h"
+#include "agent/containers/native/monitor/id_mapping.h"
 #include "agent/containers/native/root_directory.h"
 #include "shared/async/async.h"
 #include "shared/base/json_text.h"
@@ -11,7 +12,9 @@
 #include "shared/formats/tree/tool.h"
 #include "shared/os/files.h"
 #include "shared/os/terminal.h"
+#include "shared/os/text_file.h"
 
+#include <QJsonDocument>
 #include <sys/stat.h>
 
 namespace qd::nativeruntime {
@@ -54,7 +57,8 @@ Result<void> takeExecOptions(Process &process, const RootDirectory &root)
     return {};
 }
 
-Result<QByteArray> execProcessJson(const Record &record, int pid, const api::ContainerExec &request)
+Result<QByteArray> execProcessJson(
+    const QString &bundle, const Record &record, int pid, const api::ContainerExec &request)
 {
     Process process = planExec(record.launch.process, request);
     QD_TRY_ASSIGN(root, RootDirectory::open(QStringLiteral("/proc/%1/root").arg(pid)));
@@ -62,6 +66,9 @@ Result<QByteArray> execProcessJson(const Record &record, int pid, const api::Con
         QD_TRY(takeExecOptions(process, *root));
     QD_TRY_ASSIGN(user, root->lookUpUser(process.user));
     QJsonObject json = ociProcess(process, *user);
+    // runc would not take this from the container's configuration.
+    QD_TRY_ASSIGN(config, readFileBytes(bundle + "/config.json", 2 * kMaxRecordBytes));
+    json.insert(u"apparmorProfile", QJsonDocument::fromJson(*config)["process"]["apparmorProfile"]);
     if (request.terminal) {
         json.insert(u"terminal", true);
         json.insert(
@@ -78,7 +85,7 @@ spawnExecMonitor(const Layout &layout, const Record &record, int pid, api::Conta
         mode = "tool";
         request.command = QStringList{"/proc/self/fd/3", "files"} + request.command.mid(1);
     }
-    const auto json = execProcessJson(record, pid, request);
+    const auto json = execProcessJson(layout.bundle(record.id), record, pid, request);
     const auto runc = findRunc();
     if (!json || !runc)
         return fail(json ? runc.error() : json.error());
@@ -101,6 +108,8 @@ spawnExecMonitor(const Layout &layout, const Record &record, int pid, api::Conta
          directory, mode});
     spawn.descriptors = {
         input.reader.get(), output.writer.get(), errors.writer.get(), monitorChannel.get()};
+    if (!monitor::givePipesToContainer(layout.bundle(record.id).toStdString(), spawn.descriptors))
+        return errnoFailure("Cannot set the owner of the command's pipes");
     const pid_t child = monitor::spawnProcess(std::move(spawn));
     if (child < 0)
         return systemError(u"Cannot run", layout.monitorProgram);

@@ -67,9 +67,13 @@ struct Launch {
     int cpuWeight = 0;   ///< of the unit, as CPUWeight=; 0: the default
     QStringList sysctls; ///< NAME=VALUE
     Hardware hardware;
+    bool strict = false; ///< created under the cluster's default container-confinement
+    /// Empty: kDefaultAppArmor if it is strict and not privileged. Ignored without AppArmor.
+    QString appArmorProfile = {};
     QD_FIELDS(
         process, mounts, limits, readOnlyRoot, restartPolicy, stopSignal, slice, privileged,
-        unconfined, input, inputOnce, terminal, cpuWeight, sysctls, hardware)
+        unconfined, input, inputOnce, terminal, cpuWeight, sysctls, hardware, strict,
+        appArmorProfile)
 };
 
 /// The network namespace and host name that containers join.
@@ -84,6 +88,13 @@ struct SandboxSpec {
     QD_FIELDS(network, hostname, ports, fullName, extraHosts, resolvConf, hostsHeader)
 };
 
+/// Maps kMappedIds user and group IDs, from 0 on, to the node's from `firstId` on.
+struct UserNamespace {
+    QString path;
+    qint64 firstId = 0;
+    QD_FIELDS(path, firstId)
+};
+
 /// What a container joins of its network sandbox.
 struct SandboxAccess {
     QString hostname;
@@ -94,15 +105,19 @@ struct SandboxAccess {
     QString ipcNamespacePath; ///< empty: a new namespace
     bool usesHostIpc = false;
     bool usesHostPids = false;
-    QString pidNamespacePath; ///< empty: a new namespace
+    QString pidNamespacePath;                ///< empty: a new namespace
+    std::optional<UserNamespace> users = {}; ///< it owns the other namespaces
     QD_FIELDS(
         hostname, usesHostNetwork, namespacePath, readyHook, files, ipcNamespacePath, usesHostIpc,
-        usesHostPids, pidNamespacePath)
+        usesHostPids, pidNamespacePath, users)
 };
 
 inline constexpr qint64 kMinMemoryBytes = 6 << 20;
 inline constexpr qint64 kMinCpuMillicores = 10;
 inline constexpr qsizetype kMaxImageVolumes = 64;
+inline constexpr qint64 kMappedIds = 65536;
+inline constexpr const char *kDefaultAppArmor = "quarterdeck-default";
+inline constexpr const char *kNoAppArmor = "unconfined";
 
 /// Docker's default set.
 QStringList defaultCapabilities();

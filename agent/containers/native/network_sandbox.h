@@ -36,6 +36,8 @@ public:
     Task<> create();
     /// Makes connect() use this address instead of the next free one.
     void requestAddress(const QString &address) { m_setup.requestedAddress = address; }
+    /// Makes create() use this empty namespace instead of a new one.
+    void useNamespace(const QString &path) { m_setup.givenNamespace = path; }
     /// Attaches the namespace to the bridge and publishes the ports.
     Task<> connect();
     /// Takes over a sandbox that an earlier agent created.
@@ -56,6 +58,7 @@ public:
         SandboxSpec spec;
         QList<containers::PortMapping> ports;
         QString requestedAddress = {};
+        QString givenNamespace = {};
     };
 
 private:

@@ -16,6 +16,8 @@ struct NodeFeatures {
     bool canLimitSwap = false;       ///< runc refuses a swap limit that the kernel cannot enforce
     QJsonArray devices = {};         ///< added to the standard ones in a privileged container
     quint32 groupCount = UINT32_MAX; ///< of the node's user namespace
+    QString appArmorProfile = {};    ///< from prepareAppArmor()
+    int cpuCount = 0;                ///< with those that are offline
 };
 
 /// config.json for a bundle whose root is `rootfs`. The sources of the mounts must be paths.

@@ -514,7 +514,8 @@ void checkPodAnnotations(const Field &annotations)
         const bool isAppArmor = key.startsWith("container.apparmor.security.beta.kubernetes.io/");
         const bool isSeccomp = key.contains("seccomp.security.alpha.kubernetes.io/");
         if (isAppArmor && annotation.text() != "unconfined")
-            annotation.forbidden("not supported: containers get no AppArmor profile");
+            annotation.forbidden(
+                "not supported: omit it to get the node's default AppArmor profile");
         else if (isSeccomp)
             annotation.warn("ignored: use securityContext.seccompProfile");
         if (key == u"controller.kubernetes.io/pod-deletion-cost" &&
@@ -556,6 +557,10 @@ void checkPodSpec(const Field &spec, const QList<QJsonObject> &claimTemplates)
     if (spec["hostPID"].value().toBool() && spec["shareProcessNamespace"].value().toBool())
         strict["shareProcessNamespace"].invalid(
             "ShareProcessNamespace and HostPID cannot both be enabled");
+    for (const char *shared : {"hostNetwork", "hostPID", "hostIPC"}) {
+        if (spec["hostUsers"].value() == false && spec[shared].value().toBool())
+            spec[shared].forbidden("when `hostUsers` is false");
+    }
     strict["os.name"].expectOneOf({"linux", "windows"});
     spec["restartPolicy"].expectOneOf({"Always", "OnFailure", "Never"});
     spec["terminationGracePeriodSeconds"].expectBetween(0, kMaxUserId);

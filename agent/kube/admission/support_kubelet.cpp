@@ -30,10 +30,9 @@ constexpr const char *kUnsupportedVolumes[] = {
 UnsupportedFields refusedByKubelet()
 {
     constexpr auto refuse = UnsupportedField::Verdict::Refuse;
-    const char *const noAppArmor = "containers get no AppArmor profile";
+    const char *const noAppArmor = "omit it to get the node's default AppArmor profile";
     const char *const builtInSeccomp = "only the built-in seccomp filter is available";
     UnsupportedFields rules{
-        {"hostUsers", refuse, "pods have no user namespace", {true}},
         {"os.name", refuse, "only Linux is supported", {"linux"}},
         {"resources.limits", refuse, "set limits on each container"},
         {"securityContext.supplementalGroupsPolicy",

@@ -63,6 +63,7 @@ private:
     void accept(const Object &pod);
     void add(const QJsonObject &pod);
     void followInputs(const QString &uid, const QJsonObject &pod);
+    void followConfinement();
     void monitorPressure();
     void monitorStorage();
     void manageDevices(const Settings &settings);
@@ -108,6 +109,7 @@ Kubelet::Kubelet(
           agent.workloads.stateDirectory + "/kube/log-cursor"}
 {
     m_node.workers = &m_workers;
+    followConfinement();
     connect(&m_node.context.cache, &Cache::changed, this, &Kubelet::handle);
     connect(
         &m_node.runtime, &nativeruntime::NativeRuntime::podChanged, this,
@@ -210,6 +212,7 @@ void Kubelet::handle(const Change &change)
         for (const auto &[uid, worker] : m_workers)
             worker->schedule();
     } else if (key == switchesKey()) {
+        followConfinement();
         monitorStorage();
         noteFreeResources();
     } else {
@@ -272,6 +275,16 @@ Task<qint64> Kubelet::whilePaused(QList<Key> claims, qint64 limitMs, PodPauses::
     for (const auto &[uid, worker] : m_workers)
         pods.append(worker->machine().pod());
     co_return co_await m_node.pauses->run(pods, claims, limitMs, work);
+}
+
+/// Only a current cache turns it off: an old part of the log may predate the adoption.
+void Kubelet::followConfinement()
+{
+    const bool isOn = isSwitchedOn(m_node.context.state(), "container-confinement");
+    if (isOn || m_node.isSynced)
+        m_node.runtime.setStrict(isOn);
+    else if (m_node.runtime.isStrict() && m_node.context.state().find(switchesKey()))
+        requestSync();
 }
 
 void Kubelet::accept(const Object &pod)
@@ -409,6 +422,7 @@ Task<> Kubelet::synchronize()
 void Kubelet::reconcile()
 {
     const bool isFirst = !std::exchange(m_node.isSynced, true);
+    followConfinement();
     std::set<QString> bound;
     for (const ObjectPtr &pod : m_node.context.state().podsOnNode(m_node.context.nodeName)) {
         bound.insert(pod->uid);

@@ -68,14 +68,22 @@ QMap<QString, qint64> ulimitCeilings(bool mayRaise)
 }
 
 /// A container takes only the network from a sandbox, which is ready by then.
-nativeruntime::SandboxAccess withOwnNamespaces(
+Result<nativeruntime::SandboxAccess> withOwnNamespaces(
     nativeruntime::SandboxAccess access, const QJsonObject &pod, const PodPaths &paths)
 {
+    QD_TRY_ASSIGN(users, userNamespaceOf(paths, pod));
+    access.users = *users;
     access.readyHook.clear();
     access.ipcNamespacePath = paths.ipcNamespace();
     access.usesHostIpc = boolAt(pod, "spec.hostIPC");
     access.usesHostPids = boolAt(pod, "spec.hostPID");
     return access;
+}
+
+bool allowsPrivileges(const ObjectPtr &ns)
+{
+    return ns &&
+           ns->labels.value("pod-security.kubernetes.io/enforce", "privileged") == u"privileged";
 }
 
 } // namespace
@@ -113,19 +121,34 @@ Result<void> PodWorker::applyComposeOptions(ContainerPlan &plan) const
         QD_TRY_ASSIGN(number, nativeruntime::parseSignal(stringAt(options, "stopSignal")));
         plan.launch.stopSignal = *number;
     }
+    applyComposeAppArmor(plan.launch);
     if (!options.contains(u"ulimits"))
         return {};
     // Raising a hard limit takes CAP_SYS_RESOURCE, which the other levels of pod security forbid.
     const ObjectPtr ns = objects().find({Kind::Namespace, {}, m_key.ns});
     const bool mayRaise =
-        ns &&
-        ns->labels.value("pod-security.kubernetes.io/enforce", "privileged") == u"privileged" &&
+        allowsPrivileges(ns) &&
         (readNodeFacts(m_usesHostNetwork).capabilities >> CAP_SYS_RESOURCE & 1) != 0;
     const QStringList lowered = planUlimits(plan.launch.process, options, ulimitCeilings(mayRaise));
     if (!lowered.isEmpty())
         record(
             {true, "UlimitLowered", "The node or pod security allows only " + lowered.join(u", ")});
     return {};
+}
+
+/// Pod security does not see this option, so its level is checked here.
+void PodWorker::applyComposeAppArmor(nativeruntime::Launch &launch) const
+{
+    const QString name = stringAt(composepod::optionsOf(m_machine.pod()), "appArmor");
+    if (name.isEmpty() || !launch.appArmorProfile.isEmpty() || !m_node.runtime.isStrict())
+        return;
+    // Until the namespace is known, the decision for an earlier run holds.
+    const auto hasIt = [&name](auto *run) { return run->record().launch.appArmorProfile == name; };
+    const ObjectPtr ns = objects().find({Kind::Namespace, {}, m_key.ns});
+    if (ns ? allowsPrivileges(ns) : std::ranges::any_of(m_node.runtime.podContainers(m_uid), hasIt))
+        launch.appArmorProfile = name;
+    else
+        record({true, "AppArmor", "Pod security allows only the default profile, not " + name});
 }
 
 /// The pod's own sandbox, or that of the service whose network it shares. Never the node's network.

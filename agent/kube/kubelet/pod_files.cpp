@@ -16,6 +16,7 @@
 
 #include <QCryptographicHash>
 #include <QDir>
+#include <QScopeGuard>
 #include <QSysInfo>
 #include <linux/magic.h>
 #include <sched.h>
@@ -30,6 +31,10 @@ namespace {
 
 constexpr qsizetype kMaxUidLength = 64;
 constexpr qint64 kSharedMemoryBytes = 64 << 20;
+/// Above the ranges of useradd, LXD and systemd-nspawn, and below 2^31.
+constexpr qint64 kFirstPodId = 0x7000'0000;
+constexpr qint64 kMaxIdRanges = 4000;
+constexpr const char *kFirstIdFile = "/first-id";
 
 QByteArray nativePath(const QString &path)
 {
@@ -166,6 +171,59 @@ Result<void> createIpcNamespace(const QString &path)
     if (done)
         std::thread(enter).join();
     return done;
+}
+
+/// The pods' own files are the only record, so a crash can neither leak nor forget a range.
+Result<qint64> reserveIds(const PodPaths &paths)
+{
+    static QMutex mutex;
+    const QMutexLocker locked(&mutex);
+    QSet<qint64> taken;
+    const QDir pods = QFileInfo(paths.run).dir();
+    for (const QString &uid : pods.entryList(QDir::Dirs | QDir::NoDotAndDotDot))
+        taken << readOrEmpty(pods.filePath(uid) + kFirstIdFile).toLongLong();
+    for (qint64 i = 0; i < kMaxIdRanges; ++i) {
+        if (const qint64 first = kFirstPodId + i * nativeruntime::kMappedIds;
+            !taken.contains(first)) {
+            QD_TRY(nativeruntime::writeFile(paths.run + kFirstIdFile, QByteArray::number(first)));
+            return first;
+        }
+    }
+    return fail(code::limit, "This node has no free range of user IDs");
+}
+
+/// With the IPC and network namespaces that it must own. No volume stores its IDs on the node, so
+/// the pod's next sandbox may get others.
+Result<void> createUserNamespace(const PodPaths &paths)
+{
+    QD_TRY_ASSIGN(first, reserveIds(paths));
+    // A process with threads cannot enter a user namespace, so a child holds it until it is bound.
+    constexpr long kFlags = CLONE_NEWUSER | CLONE_NEWIPC | CLONE_NEWNET | CLONE_FILES | SIGCHLD;
+    const pid_t parent = getpid();
+    const auto child = pid_t(syscall(SYS_clone, kFlags, nullptr, nullptr, nullptr, nullptr));
+    if (child < 0)
+        return errnoFailure(
+            "hostUsers: false needs user namespaces; check the sysctl user.max_user_namespaces");
+    if (child == 0) {
+        if (prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 && getppid() == parent)
+            pause();
+        _exit(0);
+    }
+    const auto reap = qScopeGuard([child] {
+        kill(child, SIGKILL);
+        monitor::waitForExit(child);
+    });
+    const QString process = "/proc/" + QString::number(child);
+    const QByteArray map = QString("0 %1 %2").arg(*first).arg(nativeruntime::kMappedIds).toLatin1();
+    if (!writeKernelFile(process + "/uid_map", map) || !writeKernelFile(process + "/gid_map", map))
+        return errnoFailure("hostUsers: false needs a node outside an unprivileged container");
+    for (const QString &path :
+         {paths.userNamespace(), paths.ipcNamespace(), paths.netNamespace()}) {
+        const QByteArray source = QFile::encodeName(process + "/ns/" + QFileInfo(path).fileName());
+        QD_TRY(nativeruntime::writeFile(path, {}));
+        QD_TRY(bindMount(source, path));
+    }
+    return {};
 }
 
 /// With an fsGroup, that group owns the file and also gets `groupMode`.
@@ -434,10 +492,12 @@ Result<void>
 createVolumes(const PodPaths &paths, const QJsonObject &pod, const Projections &projections)
 {
     auto done = makeDirectory(paths.state).and_then([&] { return mountMemory(paths.run, "0700"); });
-    if (done && !boolAt(pod, "spec.hostIPC"))
-        done = createIpcNamespace(paths.ipcNamespace()).and_then([&] {
-            return mountMemory(paths.run + "/shm", "1777", kSharedMemoryBytes);
-        });
+    if (done && !boolAt(pod, "spec.hostIPC")) {
+        const bool hasHostUsers = boolAt(pod, "spec.hostUsers", true);
+        QD_TRY(
+            hasHostUsers ? createIpcNamespace(paths.ipcNamespace()) : createUserNamespace(paths));
+        done = mountMemory(paths.run + "/shm", "1777", kSharedMemoryBytes);
+    }
     for (const QJsonObject &volume : objectsAt(pod, "spec.volumes")) {
         if (const auto created = done ? createPodVolume(paths, pod, volume) : Result<void>();
             !created)
@@ -553,6 +613,17 @@ Result<QString> pinPidNamespace(const PodPaths &paths, const QString &runId, int
         return systemError(u"Cannot create", path);
     QD_TRY(bindMount("/proc/self/fd/" + QByteArray::number(space.get()), path));
     return path;
+}
+
+Result<std::optional<nativeruntime::UserNamespace>>
+userNamespaceOf(const PodPaths &paths, const QJsonObject &pod)
+{
+    if (boolAt(pod, "spec.hostUsers", true))
+        return std::nullopt;
+    const qint64 first = readOrEmpty(paths.run + kFirstIdFile).toLongLong();
+    if (first < kFirstPodId)
+        return fail(code::notFound, "the pod's sandbox has no user namespace; delete the pod");
+    return nativeruntime::UserNamespace{paths.userNamespace(), first};
 }
 
 QString readTerminationMessage(const PodPaths &paths, const QString &runId)

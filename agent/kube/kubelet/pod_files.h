@@ -24,6 +24,9 @@ struct PodPaths {
 
     QString message(const QString &runId) const { return state + "/messages/" + runId; }
     QString ipcNamespace() const { return run + "/ipc"; }
+    /// These two exist only with `hostUsers: false`.
+    QString userNamespace() const { return run + "/user"; }
+    QString netNamespace() const { return run + "/net"; }
     /// Written last, so it shows that the sandbox is complete. It holds Observation::sandbox.
     QString marker() const { return run + "/sandbox"; }
 
@@ -61,6 +64,9 @@ Result<QList<nativeruntime::Mount>> prepareRunMounts(
     const QString &runId, const ContainerPlan &plan);
 /// Binds the PID namespace of a run's process to a file, and returns its path.
 Result<QString> pinPidNamespace(const PodPaths &paths, const QString &runId, int pid);
+/// Empty for a pod that uses the node's.
+Result<std::optional<nativeruntime::UserNamespace>>
+userNamespaceOf(const PodPaths &paths, const QJsonObject &pod);
 QString readTerminationMessage(const PodPaths &paths, const QString &runId);
 
 NodeFacts readNodeFacts(bool usesHostNetwork);

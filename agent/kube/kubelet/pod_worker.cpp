@@ -365,6 +365,8 @@ Task<> PodWorker::createSandbox()
     if (!done)
         co_return failWithReason("FailedMount", done.error());
     m_sandbox = makeSandbox();
+    if (!boolAt(pod, "spec.hostUsers", true))
+        m_sandbox->useNamespace(m_paths.netNamespace());
     // The endpoints and policies of other nodes without a quorum still have the old address.
     if (usesCheckpoint() && !std::exchange(m_hasTriedSavedAddress, true))
         m_sandbox->requestAddress(savedPod().address);
@@ -501,7 +503,7 @@ void PodWorker::recordStart(const nativeruntime::Record &run) const
     }
 }
 
-/// It needs no image: its root is empty but for the monitor and the node's libraries.
+/// It needs no image: its root is empty but for the monitor, which is static.
 Task<> PodWorker::startPause()
 {
     QD_CO_TRY(co_await removePause());
@@ -511,12 +513,10 @@ Task<> PodWorker::startPause()
     run.launch = {.readOnlyRoot = true, .restartPolicy = "no", .slice = podSlice(m_uid)};
     run.launch.process = {{"/pause", "pause"}, {}, "/", "65535:65535", {}, {}, true};
     run.launch.mounts.append({m_services.layout.monitorProgram, "/pause", true});
-    for (const char *path : {"/lib", "/lib64", "/usr/lib"}) {
-        if (QFileInfo::exists(path))
-            run.launch.mounts.append({path, path, true});
-    }
     run.sandbox.network = QStringLiteral("none");
-    run.pod = stoppedLast({m_uid, kPauseContainer});
+    QD_CO_TRY_ASSIGN(users, userNamespaceOf(m_paths, m_machine.pod()));
+    run.pod =
+        stoppedLast({.uid = m_uid, .container = kPauseContainer, .access = {.users = *users}});
     QD_CO_TRY(makeDirectory(run.imageRoot, 0755));
     co_return co_await m_node.runtime.runInPod(run);
 }

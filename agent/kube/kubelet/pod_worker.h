@@ -116,6 +116,7 @@ private:
     // pod_compose.cpp
     Task<> addDockerResolver();
     Result<void> applyComposeOptions(ContainerPlan &plan) const;
+    void applyComposeAppArmor(nativeruntime::Launch &launch) const;
     Result<nativeruntime::SandboxAccess> networkAccess() const;
     void followSharedNetwork();
 

@@ -137,7 +137,9 @@ void convertSecurity(Workload &w)
     for (const QString &name : service["cap_drop"].texts())
         append(w.container, "securityContext.capabilities.drop", name.toUpper().remove("CAP_"));
     for (const Value &option : service["security_opt"].list()) {
-        option.accept("apparmor[:=]unconfined|label[:=]disable|no-new-privileges[:=]false");
+        option.accept("label[:=]disable|no-new-privileges[:=]false");
+        if (!option.accept("apparmor[:=]docker-default") && option.accept("apparmor[:=].{1,255}"))
+            w.options["appArmor"] = option.text().mid(QStringView(u"apparmor=").size());
         if (!w.context.flag(service["privileged"]) && option.accept("no-new-privileges([:=]true)?"))
             kube::setAt(w.container, "securityContext.allowPrivilegeEscalation", false);
         if (option.accept("seccomp[:=]unconfined"))

@@ -82,6 +82,10 @@ inline constexpr ClusterDefault kClusterDefaults[] = {
      QT_TRANSLATE_NOOP("Defaults", "Pod traffic between public addresses is encrypted. The nodes "
                                    "need UDP port 8285."),
      {}, ClusterDefault::Storage::WireGuard},
+    {"container-confinement", "0.4",
+     QT_TRANSLATE_NOOP("Defaults", "New containers get Docker's system call allow list, masked "
+                                   "paths and AppArmor rules."),
+     {"Pod", [](defaults::Objects all) { return all; }}},
     {"docker-host", "0.4",
      QT_TRANSLATE_NOOP("Defaults", "Compose projects share volumes and directories, and mounted "
                                    "files keep their owners. A setting that cannot work stops a "

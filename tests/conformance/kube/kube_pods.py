@@ -210,7 +210,7 @@ class Pods(PodCase):
         with self.assertRaisesRegex(ApiError, "400 .*is waiting to start: ErrImageNeverPull"):
             self.api.logs("never")
         with self.assertRaisesRegex(ApiError, "422 .*hostUsers"):
-            self.create(pod("isolated", hostUsers=False))
+            self.create(pod("isolated", hostUsers=False, hostNetwork=True))
 
         def reported():
             rows = json.loads(self.cluster.ctl("events", "--kind", "pod", "--json").stdout)["items"]

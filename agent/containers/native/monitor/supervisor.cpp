@@ -3,6 +3,7 @@
 #include "agent/containers/native/monitor/commands.h"
 #include "agent/containers/native/monitor/container_input.h"
 #include "agent/containers/native/monitor/descriptor_passing.h"
+#include "agent/containers/native/monitor/id_mapping.h"
 #include "agent/containers/native/monitor/log_framer.h"
 #include "agent/containers/native/monitor/output_copy.h"
 #include "agent/containers/native/monitor/process.h"
@@ -86,8 +87,14 @@ std::string prepareRoot(const SupervisorOptions &options)
     if (unshare(CLONE_NEWNS) != 0 ||
         mount(nullptr, isolated, nullptr, MS_REC | MS_SLAVE, nullptr) != 0)
         return withErrno("Cannot create a mount namespace");
+    const std::string &bundle = options.bundleDirectory;
+    const FileDescriptor users(open((bundle + kUsersLink).c_str(), O_RDONLY | O_CLOEXEC));
+    if (users.isValid()) {
+        if (auto error = mapMounts(users.get(), bundle, options.dataDirectory); !error.empty())
+            return error;
+    }
+    const std::string target = (users.isValid() ? kMappedDirectory : bundle + '/') + "rootfs";
     // Relative paths, because commas and colons have a meaning in these options.
-    const std::string target = options.bundleDirectory + "/rootfs";
     const std::string layers = lowerLayersOption(options.dataDirectory);
     const std::string paths = (layers.empty() ? "lowerdir=lower" : layers) +
                               ",upperdir=upper,workdir=work,index=off" + overlayAttributeOption();
@@ -222,7 +229,8 @@ bool Supervisor::start()
         listener = listenForTerminal();
         spawn.arguments.insert(spawn.arguments.end() - 1, {"--console-socket", kConsoleSocket});
     }
-    m_child = spawnProcess(std::move(spawn));
+    const bool hasPipes = givePipesToContainer(m_options.bundleDirectory, spawn.descriptors);
+    m_child = hasPipes ? spawnProcess(std::move(spawn)) : -1;
     if (m_child < 0) {
         m_status.error = withErrno("Cannot run " + m_options.container.program);
         return false;

@@ -318,6 +318,10 @@ Result<ContainerPlan> planContainer(
     if (!launch || !mounts)
         return fail(launch ? mounts.error() : launch.error());
     applySecurity(*launch, security, node);
+    const QString prefix = "container.apparmor.security.beta.kubernetes.io/";
+    if (stringAt(security, "appArmorProfile.type") == u"Unconfined" ||
+        annotationOf(inputs.pod, prefix + stringAt(container, "name")) == u"unconfined")
+        launch->appArmorProfile = nativeruntime::kNoAppArmor;
     launch->process.oomScoreAdjust = oomScoreOf(inputs.pod, container, node);
     launch->slice = podSlice(stringAt(inputs.pod, "metadata.uid"));
     launch->cpuWeight = cpuWeightFor(milliOf(valueAt(container, "resources.requests.cpu")));

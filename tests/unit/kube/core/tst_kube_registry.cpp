@@ -162,8 +162,9 @@ private Q_SLOTS:
         QCOMPARE(warned.value().warnings.first(), "unknown field \"spec.zz\"");
         QVERIFY(warned->warnings.last().startsWith("spec.priorityClassName: ignored: "));
         const auto refused = servers.create(
-            Kind::Pod, named("b", "spec: {hostUsers: false, containers: [{name: a, image: b}]}"));
-        QCOMPARE(firstInvalidField(refused), "spec.hostUsers");
+            Kind::Pod,
+            named("b", "spec: {os: {name: windows}, containers: [{name: a, image: b}]}"));
+        QCOMPARE(firstInvalidField(refused), "spec.os.name");
         QCOMPARE(servers.create(Kind::Pod, named("c", kPlainPod)).value().warnings, QStringList());
     }
 

@@ -1,0 +1,11 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "agent/containers/native/launch.h"
+
+namespace qd::nativeruntime {
+
+/// The container's profile, which is loaded by then; empty if it gets none. It blocks.
+Result<QString> prepareAppArmor(const Launch &launch);
+
+} // namespace qd::nativeruntime
