@@ -279,7 +279,7 @@ class Options(RouteCase):
                 self.fetch(host, path)
         row = self.wait_row("ingress traffic", routes="loud.test/", requests=4, clientErrors=1, serverErrors=1)
         self.assertGreater(row["latencyMs"], 0)
-        log = self.eventually(lambda: self.cluster.ctl("logs", "--unit", "quarterdeck-ingress.service").stdout,
+        log = self.eventually(lambda: self.cluster.ctl("logs", "quarterdeck-ingress.service").stdout,
                               lambda text: 'loud.test "/page" 200' in text, "the request is logged")
         self.assertEqual([part in log for part in ('quiet.test "/broken" 500', 'quiet.test "/page', "sesame")],
                          [True, False, False])
