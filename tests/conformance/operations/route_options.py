@@ -285,6 +285,15 @@ class Options(RouteCase):
                          [True, False, False])
 
     @proves()
+    def test_a_silent_backend_times_out(self) -> None:
+        listener = self.enterContext(self.space.socket())
+        listener.bind((self.ips[0], 9004))
+        listener.listen()
+        self.expose("silent", 9004)
+        self.ingress("silent", site("silent.test", "silent"), annotations=ours(timeout="1"))
+        self.responds(504, "silent.test")
+
+    @proves()
     def test_a_unit(self) -> None:
         unit = Path(self.cluster.dir, "wiki.service")
         unit.write_text("[Service]\nExecStart=/bin/sleep 1000\n[X-Ingress]\nHost=unit.test\nRestrictedPort=9001\n"
