@@ -30,7 +30,7 @@ QString codeOfToolMessage(const QString &message)
         return code::noSpace;
     if (mentions("^cannot mount an overlay"))
         return code::unsupported;
-    if (mentions("unauthorized|authentication required|denied:|image rejected"))
+    if (mentions("unauthorized|authentication required|denied:|(:|is) denied$|image rejected"))
         return code::denied;
     if (mentions("manifest unknown|name unknown"))
         return code::notFound;

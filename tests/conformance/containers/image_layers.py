@@ -139,6 +139,16 @@ class ImageLayers(Case):
         self.assertEqual(self.proxy.requests, [("HEAD", "/v2/web/manifests/a")])
 
     @proves()
+    def test_a_refusal_is_denied_in_the_wording_of_every_skopeo(self) -> None:
+        name = self.push("private", from_layers(None, [BASE]))
+        self.proxy.faults = {"private": [403] * 4}
+        self.addCleanup(setattr, self.proxy, "fault_body", b"")
+        self.proxy.fault_body = b'{"errors": [{"code": "DENIED"}, {"code": "UNAUTHORIZED"}]}'
+        with self.assertRaises(Refused) as caught:
+            self.node.pull(name)
+        self.assertEqual(caught.exception.code, "denied", caught.exception)
+
+    @proves()
     def test_faults_are_retried_and_finished_layers_are_kept(self) -> None:
         image = from_layers(None, [BASE, OTHER])
         name = self.push("flaky", image)

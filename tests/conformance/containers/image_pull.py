@@ -174,7 +174,7 @@ class ImagePull(Case):
         private = self.enterContext(Registry(htpasswd=HTPASSWD))
         name = private.push(self.web, options=["--dest-creds", f"deploy:{PASSWORD}"])
         self.node.configure(insecure=[private.host, self.mock.host])
-        self.assertEqual(self.refuses(name, "unauthorized"), "denied")
+        self.assertEqual(self.refuses(name, "authentication required"), "denied")
         with self.assertRaisesRegex(Refused, "admin"):
             self.node.call("image.login", self.node.pair("operator"), name=private.host, username="a", password="b")
         self.node.call("image.login", name=private.host, username="deploy", password=PASSWORD)
@@ -197,7 +197,7 @@ class ImagePull(Case):
 
         self.node.remove_all()
         self.node.call("image.login", name=private.host)
-        self.refuses(name, "unauthorized")
+        self.refuses(name, "authentication required")
         auth_file = Path(self.node.environment["XDG_RUNTIME_DIR"], "containers/auth.json")
         auth_file.parent.mkdir(parents=True)
         auth_file.write_text(json.dumps({"auths": {private.host: {"auth": encoded}}}))

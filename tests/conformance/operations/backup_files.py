@@ -25,6 +25,9 @@ class FilesCase(BackupCase):
     def start_shop(self) -> None:
         self.api.create(manifest("Namespace", "shop"))
         self.api.create(manifest("PersistentVolumeClaim", "data", namespace="shop", spec=CLAIM))
+        self.start_web()
+
+    def start_web(self) -> None:
         self.api.create(pod("web", container(volumeMounts=[{"name": "data", "mountPath": "/data"}]), namespace="shop",
                             volumes=[{"name": "data", "persistentVolumeClaim": {"claimName": "data"}}]))
         self.wait_ready("web", "shop", seconds=90)

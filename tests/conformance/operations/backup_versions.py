@@ -1,17 +1,38 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Debian's restic and that of the archive take turns on one target, as in a cluster with both kinds of node."""
+import contextlib
+import http.client
+import http.server
 import json
 import os
 import subprocess
+import threading
 import unittest.mock
 
 import unstable_programs
-from backup import KEEP_ONE, PASSWORD
+from backup import KEEP_ONE, PASSWORD, RCLONE, listens
 from backup_files import FilesCase
 from qdtest import main, proves, wait_for
 
 OLD, NEW = "/usr/bin/restic", "restic-unstable"
 DESCRIBE = "cd /data; md5sum kept changed; stat -c '%N %a %u %h' *"
+
+
+class PrefixPolicy(http.server.BaseHTTPRequestHandler):
+    """In front of an S3 server, it allows only the objects below site/, and listings of them."""
+
+    def do_GET(self) -> None:
+        body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        if not self.path.startswith("/bucket/site/") and "prefix=site%2F" not in self.path:
+            self.wfile.write(b"HTTP/1.0 403 Forbidden\r\n\r\n<Error><Code>AccessDenied</Code></Error>")
+            return
+        with contextlib.closing(http.client.HTTPConnection("127.0.0.1", 9000)) as origin:
+            origin.request(self.command, self.path, body, dict(self.headers))
+            reply = origin.getresponse()
+            head = "".join(f"{name}: {value}\r\n" for name, value in reply.getheaders() if name != "Transfer-Encoding")
+            self.wfile.write(f"HTTP/1.0 {reply.status} X\r\n{head}\r\n".encode() + reply.read())
+
+    do_HEAD = do_PUT = do_POST = do_DELETE = do_GET
 
 
 class Versions(FilesCase):
@@ -30,6 +51,22 @@ class Versions(FilesCase):
     def read_cluster(self, *words: str) -> bytes:
         return subprocess.check_output([self.restic, "-q", "--no-cache", "-r", self.directory / "cluster", *words],
                                        env={"RESTIC_PASSWORD": PASSWORD})
+
+    @proves()
+    def test_an_s3_key_may_be_limited_to_a_prefix(self) -> None:
+        (self.files / "s3/bucket").mkdir(parents=True)
+        server = self.enterContext(subprocess.Popen(
+            [RCLONE, "serve", "s3", "--addr", "127.0.0.1:9000", "--auth-key", "test,s3-secret", self.files / "s3"],
+            stderr=subprocess.DEVNULL, env={"HOME": str(self.files)}))
+        self.addCleanup(server.kill)
+        wait_for(lambda: listens(9000), 30, "the server")
+        policy = self.enterContext(http.server.ThreadingHTTPServer(("127.0.0.1", 0), PrefixPolicy))
+        threading.Thread(target=policy.serve_forever, daemon=True).start()
+        self.addCleanup(policy.shutdown)
+        self.use(NEW)
+        self.backup("target", f"s3:http://127.0.0.1:{policy.server_port}/bucket/site", *self.secret,
+                    "--s3-key-id", "test", "--s3-secret-file", self.file("s3-secret", "s3-secret"))
+        self.assertEqual(self.backup("create")["state"], "complete")
 
     @proves()
     def test_each_restores_what_the_other_has_written_and_pruned(self) -> None:
@@ -51,8 +88,9 @@ class Versions(FilesCase):
             self.read_cluster("check", "--read-data")
             self.shell("rm /data/*")
             self.backup("restore", "shop/data", "--replace")
-            command = ["-n", "shop", "exec", "web", "--", "sh", "-c", DESCRIBE]
-            wait_for(lambda: self.kubectl(*command, check=False).stdout == saved, 60, f"the files, from {reader}")
+            self.wait_gone("Pod", "web", "shop")
+            self.start_web()
+            self.assertEqual(self.shell(DESCRIBE), saved, reader)
         self.assertEqual(json.loads(self.read_cluster("cat", "config"))["version"], 2)
 
 
