@@ -57,7 +57,8 @@ class AppArmor(Case):
         run("apparmor_parser own; docker load -i image.tar; quarterdeckd init --start")
         run("qdctl image import image.tar")
         self.assertIn("quarterdeck-default (enforce)",
-                      run("qdctl compose up -d; qdctl compose exec -T admin cat /proc/1/attr/current"))
+                      run("qdctl container run --rm --runtime native busybox cat /proc/1/attr/current"))
+        run("qdctl compose up -d")
         for name, (_, flags, profile, may_mount) in SERVICES.items():
             with self.subTest(name):
                 ours = run(f'qdctl compose exec -T {name} sh -c "$(<probes)"')

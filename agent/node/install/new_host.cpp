@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/node/install/new_host.h"
 
+#include "agent/containers/native/layout.h"
 #include "agent/network/overlay/driver/docker_restart.h"
 #include "agent/node/firewall/host.h"
 #include "shared/os/files.h"
@@ -37,6 +38,7 @@ Result<void> prepareHost(const node::Config &config)
         QD_TRY(appendToFile(paths.state + network::kUnmanagedDockerFile, {}));
     for (const char *name : {firewall::kAdmitsNodesFile, firewall::kAdmitsAnyoneFile})
         QD_TRY(appendToFile(paths.state + name, {}));
+    QD_TRY(appendToFile(nativeruntime::Layout{paths.state}.strictMarker(), {}));
     return syncPath(paths.state);
 }
 
