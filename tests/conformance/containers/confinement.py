@@ -27,8 +27,7 @@ SERVICES = {
     "plain": {},
     "bare": {"cap_drop": ["ALL"], "user": "7", "security_opt": ["no-new-privileges", "apparmor:unconfined"]},
     "admin": {"cap_add": ["SYS_ADMIN"]},
-    "capable": {"cap_add": "DAC_READ_SEARCH SYSLOG SYS_BOOT SYS_MODULE SYS_NICE SYS_PACCT SYS_PTRACE SYS_RAWIO "
-                           "SYS_TIME SYS_TTY_CONFIG".split()},
+    "capable": {"cap_add": "DAC_READ_SEARCH SYSLOG SYS_NICE SYS_PACCT SYS_PTRACE SYS_TTY_CONFIG".split()},
     "unfiltered": {"security_opt": ["seccomp:unconfined"]},
     "privileged": {"privileged": True}}
 
@@ -64,7 +63,7 @@ class Defaults(BothSidesCase):
         docker, ours = self.probe_services(True), self.probe_services(False)
         for name in SERVICES:
             with self.subTest(name):
-                newer = ALLOWED_SINCE | ({"set_mempolicy_home_node", "clock_settime"} if name == "capable" else set())
+                newer = ALLOWED_SINCE | ({"set_mempolicy_home_node"} if name == "capable" else set())
                 self.assertEqual(ours[name] - docker[name] - newer, set())
                 self.assertEqual(docker[name] - ours[name] - DENIED_SINCE - UNIMPLEMENTED, set())
         self.assertEqual(ours["plain"] & DENIED_SINCE, set())

@@ -67,8 +67,12 @@ inline std::string mapMounts(int users, const std::string &bundle, const std::st
 {
     using std::filesystem::directory_iterator;
     const std::string directory = kMappedDirectory;
+    // A user namespace may mount proc and sysfs only beside instances without covered files, which
+    // a local cluster's node lacks. The container does not get these two.
     if (mount("tmpfs", kMappedDirectory, "tmpfs", 0, "mode=0755") != 0 ||
-        mkdir((directory + "rootfs").c_str(), 0) != 0)
+        chdir(kMappedDirectory) != 0 || mkdir("rootfs", 0) != 0 || mkdir("proc", 0) != 0 ||
+        mkdir("sys", 0) != 0 || mount("proc", "proc", "proc", 0, nullptr) != 0 ||
+        mount("sysfs", "sys", "sysfs", 0, nullptr) != 0)
         return "Cannot mount " + directory + ": " + strerror(errno);
     std::error_code missing;
     for (const auto &link : directory_iterator(bundle + kSourceLinks, missing)) {
