@@ -19,8 +19,8 @@ ALL_PORTS, LOW_PORTS = range(1, 65536), range(1, 11000)
 BATCH = 900
 SERVER = {"image": "busybox", "init": True, "command": "nc -ll -p 80 -e echo hello", "restart": "always"}
 PROJECT = {"name": "shop", "services": {
-    "web": {**SERVER, "ports": ["8081:80", "10.0.0.11:8083:80", "127.0.0.1:8084:80"]},
-    "db": {**SERVER, "ports": ["8082:80"], "x-quarterdeck-allow-list": FRIEND}}}
+    "web": {**SERVER, "ports": ["8081:80", "10.0.0.11:8083:80"]},
+    "db": {**SERVER, "ports": ["8082:80", "127.0.0.1:8084:80"], "x-quarterdeck-allow-list": FRIEND}}}
 
 
 def connectable(address: str, ports: list[int], source: str, seconds: float) -> set[int]:

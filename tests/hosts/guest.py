@@ -64,6 +64,7 @@ class Firewalls(HostCase):
         second.run("systemctl enable --now rules")
         output = first.run("quarterdeckd init --start")
         assert "the agent will open" in output and "ufw allow 443/tcp" in output, output
+        assert "blocks the search" not in output, output
         log(second.run(first.run("quarterdeckd token --print-join-command")))
         cls.cluster.deploy_sample()
 

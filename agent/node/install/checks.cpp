@@ -80,7 +80,7 @@ QList<Finding> checkFirewall(const MachineFacts &facts)
     };
     using enum firewall::Opening::From;
     suggest({{{Anyone, "tcp", 80}, {Anyone, "tcp", 443}}}, "the visitors of sites on this node");
-    if (!needs.nodes.contains(kEachOtherNode))
+    if (!manual.isEmpty() && !needs.nodes.contains(kEachOtherNode)) // else the agent admits it
         suggest(
             {{{Nodes, "udp", rpc::kControlPort}}, false, needs.nodes},
             "the search for nodes whose addresses have changed");

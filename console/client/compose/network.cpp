@@ -64,6 +64,12 @@ void convertPorts(Workload &w)
         } else if (reserved.contains(published) || !w.survey.taken.insert(id).second) {
             w.context.warn(port, "Not published: the nodes or the project already use this port");
         } else if (!address.isEmpty()) {
+            // A container's ports are keyed by their number and protocol.
+            if (!w.survey.taken.insert(w.name + u':' + protocol + QString::number(target)).second)
+                w.context.reject(
+                    port,
+                    QString("A port can have only one address; publish it without one, and set ") +
+                        kAllowListKey);
             const QJsonObject bound{
                 {"containerPort", target},
                 {"protocol", protocol},

@@ -111,6 +111,7 @@ class Visitors(IngressCase):
         for cause, port, allow in (("Invalid address list", "8081:8080", "10.1"), ("Invalid address", "8081:8080", []),
                                    ("without an address", f"{PUBLIC4}:8081:8080", VISITOR4)):
             self.assertIn(cause, self.up(port, allow=allow).stderr)
+        self.assertIn("only one address", self.up("127.0.0.1:8081:8080", f"{PUBLIC4}:8081:8080").stderr)
 
     @proves()
     def test_3_the_port_of_a_program_is_refused(self) -> None:

@@ -208,7 +208,9 @@ private:
         QList<RangeSet::Range> nodes;
         QList<RangeSet::Range> subnets;
         for (const auto &[address, subnet] : m_inputs.nodes) {
-            nodes += {{address, address}, {subnet.address, subnet.gateway().address}};
+            const auto bridge = quint32(subnet.gateway().address + subnet.size() / 2); // of pods
+            nodes +=
+                {{address, address}, {subnet.address, subnet.gateway().address}, {bridge, bridge}};
             subnets += RangeSet::of(subnet).ranges();
         }
         QList<Rule> rules{
