@@ -224,7 +224,7 @@ class CommandLine(SignOnCase):
         self.refused(self.qdctl("guest", "pair", self.link), "qdctl access login")
         self.refused(self.qdctl("guest", "access", "login", f"qdsso.{'0' * 64}@127.0.0.71"), "fingerprint")
         self.refused(self.cluster.ctl("access", "login", self.link, check=False), "local is in use")
-        token = re.search(r"qd1\.\S+", self.cluster.ctl("cluster", "token", "--role", "viewer").stdout)[0]
+        token = re.search(r"qd1\.\S+", self.cluster.ctl("cluster", "token", "--kind", "console").stdout)[0]
         self.refused(self.qdctl("guest", "pair", token, "--address=127.0.0.71", "--user=sso:a"), "reserved")
 
     @proves()
@@ -268,15 +268,16 @@ class Expiry(SignOnCase):
         for user, group in (("ann", "Deck Admins"), ("kim", "shop")):
             self.allowed(self.login(user, group))
         watches = [self.watch("ann"), self.watch("kim")]
-        self.allowed(self.qdctl("kim", "app", "follow", "shop/shop", "http://127.0.0.1:1/a", "--schedule=2099-01-01"))
-        [task] = self.cluster.items("automation", "list")
+        self.allowed(self.kubectl("kim", "create secret generic git"))
+        self.refused(self.qdctl("kim", "app", "follow", "shop/shop", self.provider.issuer, "--secret=git", "--wait",
+                                "--schedule=2099-01-01"), "Cannot read the repository")
         with self.control("ann") as control:
-            [token] = re.findall(r"eyJ[\w.-]+", str(control.call("automation.get", {"name": task["name"]})))
             self.clock.write_text("+11h")
             wait_for(lambda: has_ended(control), 30, "the open connection is refused")
         for watch in watches:
             watch.wait(timeout=120)
-        self.allowed(self.kubectl("kim", f"get pods --token={token}"))  # a task outlasts its author's session
+        # A task outlasts its author's session: it still gets past reading the Secret.
+        self.refused(self.cluster.ctl("app", "trigger", "shop/shop", "git", check=False), "Cannot read the repository")
         for user in ("ann", "kim"):
             self.refused(self.kubectl(user, "get pods"), "logged in")
         self.refused(self.login("kim", "shop"), "not valid at this time")
