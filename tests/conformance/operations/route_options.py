@@ -294,6 +294,19 @@ class Options(RouteCase):
         self.responds(504, "silent.test")
 
     @proves()
+    def test_an_old_connection_is_not_held_for_a_missing_service(self) -> None:
+        client = self.enterContext(contextlib.closing(self.connect("missing.test")))
+        client.request("GET", "/")
+        self.assertEqual(Response(client.getresponse()).code, 404)
+        self.ingress("missing", site("missing.test", "missing"))
+        self.responds(503, "missing.test")
+
+        def status() -> int:
+            client.request("GET", "/")  # the socket times out before a hold ends
+            return Response(client.getresponse()).code
+        self.eventually(status, lambda code: code == 503, "the old process relays the request")
+
+    @proves()
     def test_a_unit(self) -> None:
         unit = Path(self.cluster.dir, "wiki.service")
         unit.write_text("[Service]\nExecStart=/bin/sleep 1000\n[X-Ingress]\nHost=unit.test\nRestrictedPort=9001\n"

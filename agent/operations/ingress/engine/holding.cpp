@@ -23,11 +23,17 @@ local function now_ms()
   return now.sec * 1000 + now.usec // 1000
 end
 
+-- An old process also relays requests for a backend that does not hold any.
+local function holds(name)
+  local backend = name and core.backends[name]
+  local server = backend and backend.servers.%1
+  return server and server:get_stats().status ~= "MAINT"
+end
+
 local function has_server(name)
   local tick = now_ms() // POLL_MS
   if seen[name] == tick then return false end
-  local backend = core.backends[name]
-  if not backend or not backend.servers.%1 or backend:get_stats().act > 0 then return true end
+  if core.backends[name]:get_stats().act > 0 then return true end
   seen[name] = tick
   return false
 end
@@ -47,7 +53,8 @@ end
 core.register_action("hold", {"http-req"}, function(txn)
   local name = txn:get_var("txn.backend")
   local deadline = now_ms() + %2
-  while name and not is_stopping(txn) and not has_server(name) do
+  local is_held = holds(name)
+  while is_held and not is_stopping(txn) and not has_server(name) do
     if now_ms() >= deadline then return end
     core.msleep(POLL_MS)
     if has_server(name) then await_turn(name) end
