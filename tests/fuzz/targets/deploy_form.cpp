@@ -32,7 +32,8 @@ Finding storeDefinitionAgain(const deploy::Revision &revision)
     const auto app = test::applicationOf(draft);
     if (!app || app->source != u"compose")
         return {{}, "not rendered"};
-    const auto again = test::definitionOf(*app).and_then(definition::render);
+    const auto again = test::definitionOf(*app).and_then(
+        [](const auto &read) { return definition::render(read); });
     return {
         again && again->objects == app->objects ? "" : "storing changes a definition", "rendered"};
 }
