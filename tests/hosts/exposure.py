@@ -96,6 +96,8 @@ class Exposure(HostCase):
 
     def test_3_without_a_firewall(self) -> None:
         self.host.run("ufw disable")
+        for match in ("-m multiport --dports 9001,9002", "-i wg0 --dport 9003", f"-s {FRIEND} --dport 9004"):
+            self.host.run(f"iptables -t nat -A PREROUTING -p tcp {match} -j DNAT --to {self.host.address}:80")
         self.await_port(8081, "open")
         wait_for(lambda: "ingress" in self.host.output("qdctl network exposure"), 30, "the ingress")
         log(self.host.output("qdctl network exposure"))

@@ -55,7 +55,7 @@ QSet<QString> nodesWithOwnListeners(
 }
 
 /// An agent of 0.3 or earlier would admit anyone. It lacks this method.
-Task<> checkAddressListSupport(control::NodeLookup nodes, Key key)
+Task<> checkAddressListSupport(control::NodeLookup nodes, Key key, bool mayHaveOldNodes)
 {
     const QStringList peers = control::peersOf(nodes);
     std::vector<Task<api::PortsInUse>> calls;
@@ -66,9 +66,14 @@ Task<> checkAddressListSupport(control::NodeLookup nodes, Key key)
     auto all = runAll(std::move(calls));
     QD_CO_TRY_ASSIGN(replies, co_await all);
     for (qsizetype i = 0; i < peers.size(); ++i) {
-        if (const auto &reply = replies->at(i); reply || reply.error().code != code::unsupported)
+        const auto &reply = replies->at(i);
+        const bool isOld = !reply && reply.error().code == code::unsupported;
+        if (reply || (!isOld && !mayHaveOldNodes))
             continue;
-        const QString why = nodes.nameOf(peers[i]) + " would admit any address; upgrade it first";
+        const QString why =
+            nodes.nameOf(peers[i]) +
+            (isOld ? " would admit any address; upgrade it first"
+                   : " does not respond, and may run a release that admits any address");
         co_return fail(invalidError(key, {{"FieldValueForbidden", kAddressListPath, why}}));
     }
     co_return {};
@@ -81,7 +86,8 @@ Task<> checkNewPorts(control::NodeLookup nodes, const Cache &cache, Key key, QJs
     if (const ObjectPtr stored = cache.state().find(key);
         !stringsAt(service, kAddressListPath).isEmpty() &&
         (!stored || stringsAt(stored->json, kAddressListPath).isEmpty())) {
-        auto checking = checkAddressListSupport(nodes, key);
+        auto checking =
+            checkAddressListSupport(nodes, key, !isSwitchedOn(cache.state(), "published-ports"));
         QD_CO_TRY(co_await checking);
     }
     const State &state = cache.state();

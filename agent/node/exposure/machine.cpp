@@ -46,18 +46,25 @@ Result<void> readRules(firewall::Ruleset &set)
     return firewall::readNftables(set, listed->output);
 }
 
-/// A port of Docker, a pod's host port, or a rule of the user.
+/// A port of Docker, a pod's host port, or a rule of the user. The caller sets the port.
 Listener forwardedBy(const QString &chain, const firewall::Rule &rule, const Known &known)
 {
     using enum firewall::Match::Field;
     const QString pod = known.pods.value(rule.target.section(u':', 0, 0));
     const QString any = chain.startsWith(u"ip6") ? "::" : "0.0.0.0";
     const QString by = chain.endsWith(u" DOCKER") ? "Docker" : "iptables";
-    return {
-        rule.valuesOf(Protocol).value(0), rule.valuesOf(Port).value(0).toInt(),
+    Listener listener{
+        rule.valuesOf(Protocol).value(0), 0,
         QHostAddress(rule.valuesOf(Destination).value(0, any).section(u'/', 0, 0)),
         pod.isEmpty() ? QString(by + " forwards it to " + rule.target) : QString("Pod " + pod),
         pod.isEmpty() ? Listener::Path::Forwarded : Listener::Path::ToPod};
+    for (const firewall::Match &match : rule.matches) {
+        if (match.field == Source && !match.isNegated)
+            listener.allowed = match.ranges;
+        else if (match.field == Interface)
+            listener.interface = match;
+    }
+    return listener;
 }
 
 QString describeProgram(pid_t pid)
@@ -100,10 +107,15 @@ Result<api::OpenPorts> listOpenPorts(const Known &known)
         for (const firewall::Rule &rule : std::as_const(rules)) {
             if (rule.verdict != firewall::Rule::Verdict::Translate || chain.endsWith(u"OUTPUT"))
                 continue;
-            if (const Listener listener = forwardedBy(chain, rule, known); listener.port != 0)
-                machine.listeners << listener;
-            else
-                warnings << "iptables forwards further ports to " + rule.target;
+            Listener listener = forwardedBy(chain, rule, known);
+            const QStringList ports = rule.valuesOf(firewall::Match::Field::Port);
+            for (const QString &port : ports.isEmpty() ? QStringList("1:65535") : ports) {
+                listener.port = port.toInt();
+                if (listener.port != 0)
+                    machine.listeners << listener;
+                else
+                    warnings << "iptables also forwards the ports " + port + " to " + rule.target;
+            }
         }
     }
     QD_TRY(readSockets(machine, known));

@@ -116,7 +116,8 @@ private:
         }
     }
 
-    /// If `isLenient`, a rule with an unknown match may apply or not. Otherwise it does not.
+    /// If `isLenient`, a rule with an unknown match may apply or not. Otherwise the match
+    /// holds only if it is negated, as for a client that is in no set.
     bool passes(const Attempt &attempt, bool isLenient)
     {
         const Listener &listener = attempt.listener;
@@ -141,7 +142,7 @@ private:
         const auto holds = [&](const Match &match) {
             m_steps += match.values.size();
             return match.field == Match::Field::Unknown
-                       ? isLenient
+                       ? isLenient || match.isNegated
                        : hasValueOf(match, attempt) != match.isNegated;
         };
         bool mayReturn = false;
@@ -159,7 +160,8 @@ private:
             if (own.returns && rule.verdict == Verdict::Jump)
                 continue;
             mayReturn |= own.returns;
-            if (std::ranges::count(rule.matches, Match::Field::Unknown, &Match::field) == 0)
+            if (!isLenient ||
+                std::ranges::count(rule.matches, Match::Field::Unknown, &Match::field) == 0)
                 return {false, mayReturn};
         }
         return {false, true};
@@ -188,15 +190,18 @@ QList<api::OpenPort> openPorts(const Machine &machine)
         QSet<QString> taken;
         for (const Listener &each : machine.listeners) {
             const QString name = QString("%1/%2").arg(each.port, 5).arg(each.protocol);
-            if (!listensAt(each, address) || taken.contains(name))
+            const Attempt attempt{each, interface, address, {address, 0}};
+            if (!listensAt(each, address) || taken.contains(name) ||
+                hasValueOf(each.interface, attempt) == each.interface.isNegated)
                 continue;
-            taken += name;
-            const QStringList from = evaluator.admitted({each, interface, address, {address, 0}});
+            if (!each.allowed || each.path != Listener::Path::Forwarded) // else the others pass by
+                taken += name;
+            const QStringList from = evaluator.admitted(attempt);
             if (from.isEmpty())
                 continue;
             api::OpenPort &row = rows[name + from.join(u' ') + each.reason];
             if (row.addresses.isEmpty()) {
-                const QString id = address.toString() + u' ' + name.trimmed();
+                const QString id = address.toString() + u' ' + name.trimmed() + u' ' + each.reason;
                 row = {id, {}, each.protocol, each.port, {}, from, each.reason};
             }
             row.addresses << address.toString();

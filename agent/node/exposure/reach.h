@@ -19,6 +19,7 @@ struct Listener {
     QString reason;
     Path path = Path::Input;
     std::optional<QList<firewall::Range>> allowed = {}; ///< its own address list
+    firewall::Match interface = {};
 };
 
 struct Machine {

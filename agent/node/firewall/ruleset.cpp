@@ -20,13 +20,13 @@ constexpr qsizetype kMaxMatchValues = 1024;
 Match matchOf(Field field, const QStringList &values, bool isNegated = false)
 {
     if (values.size() > kMaxMatchValues || values.contains(QString()))
-        return {};
+        return {.isNegated = isNegated};
     Match match{field, values, isNegated};
     if (field != Field::Source && field != Field::Destination)
         return match;
     for (const QString &value : values) {
         if (match.ranges.emplace_back(QHostAddress::parseSubnet(value)).first.isNull())
-            return {};
+            return {.isNegated = isNegated};
     }
     return match;
 }

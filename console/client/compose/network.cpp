@@ -66,10 +66,10 @@ void convertPorts(Workload &w)
         } else if (!address.isEmpty()) {
             // A container's ports are keyed by their number and protocol.
             if (!w.survey.taken.insert(w.name + u':' + protocol + QString::number(target)).second)
-                w.context.reject(
-                    port,
-                    QString("A port can have only one address; publish it without one, and set ") +
-                        kAllowListKey);
+                w.context.refuse(
+                    port, QString("A container's port can have only one mapping with an address; "
+                                  "leave the addresses out, and set ") +
+                              kAllowListKey);
             const QJsonObject bound{
                 {"containerPort", target},
                 {"protocol", protocol},

@@ -143,6 +143,10 @@ void Context::audit(const Value &value, const QString &path)
     for (size_t i = 0; i < value.items.size(); ++i)
         audit(value.items[i], path + u'[' + QString::number(i) + u']');
     for (const auto &[key, field] : value.fields) {
+        if (key.startsWith(u"x-quarterdeck-allow") && field.readAs == Value::Kind::Null)
+            reject(
+                field, key + " restricts nothing here; set x-quarterdeck-allow-list on a service "
+                             "that has ports");
         if (!key.startsWith(u"x-") || field.readAs != Value::Kind::Null)
             audit(field, path.isEmpty() ? key : path + u'.' + key);
     }

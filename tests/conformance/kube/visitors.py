@@ -109,9 +109,10 @@ class Visitors(IngressCase):
             rows = [row for row in self.cluster.items("network", "exposure") if "shop/" in row["reason"]]
             self.assertEqual([(row["from"], admitted in row["addresses"]) for row in rows], [([visitor], True)] * 6)
         for cause, port, allow in (("Invalid address list", "8081:8080", "10.1"), ("Invalid address", "8081:8080", []),
+                                   ("restricts nothing", {"target": 80, "x-quarterdeck-allow-list": VISITOR4}, None),
                                    ("without an address", f"{PUBLIC4}:8081:8080", VISITOR4)):
             self.assertIn(cause, self.up(port, allow=allow).stderr)
-        self.assertIn("only one address", self.up("127.0.0.1:8081:8080", f"{PUBLIC4}:8081:8080").stderr)
+        self.assertIn("only one mapping", self.up("127.0.0.1:8081:8080", f"{PUBLIC4}:8081:8080").stderr)
 
     @proves()
     def test_3_the_port_of_a_program_is_refused(self) -> None:

@@ -35,6 +35,8 @@ private Q_SLOTS:
             admitted("-A INPUT -j a\n-A INPUT -j ACCEPT\n-A a -j RETURN\n-A a -j DROP"), "anyone");
         QCOMPARE(admitted("-A INPUT -g a\n-A INPUT -j ACCEPT"), "");
         QCOMPARE(admitted("-A INPUT -m set --match-set friends src -j ACCEPT"), "perhaps anyone");
+        QCOMPARE(
+            admitted("-A INPUT ! --match-set friends src -j DROP", "ACCEPT"), "perhaps anyone");
         QCOMPARE(admitted("-A INPUT -j INPUT\n-A INPUT -j INPUT"), "perhaps anyone");
     }
 
