@@ -71,7 +71,8 @@ private Q_SLOTS:
                     const bool isSent = !field.contains("local") && field["type"] != "output";
                     QCOMPARE(
                         std::ranges::count(
-                            method->request.children, field["name"].toString(), &Schema::field),
+                            method->request.children,
+                            field.value("within", field["name"]).toString(), &Schema::field),
                         isSent ? 1 : 0);
                 }
             }
