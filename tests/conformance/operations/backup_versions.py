@@ -10,7 +10,7 @@ import threading
 import unittest.mock
 
 import unstable_programs
-from backup import KEEP_ONE, PASSWORD, RCLONE, listens
+from backup import KEEP_ONE, PASSWORD, RCLONE, BackupCase, listens
 from backup_files import FilesCase
 from qdtest import main, proves, wait_for
 
@@ -20,6 +20,9 @@ DESCRIBE = "cd /data; md5sum kept changed; stat -c '%N %a %u %h' *"
 
 class PrefixPolicy(http.server.BaseHTTPRequestHandler):
     """In front of an S3 server, it allows only the objects below site/, and listings of them."""
+
+    def log_message(self, *_: object) -> None:
+        pass
 
     def do_GET(self) -> None:
         body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
@@ -35,7 +38,7 @@ class PrefixPolicy(http.server.BaseHTTPRequestHandler):
     do_HEAD = do_PUT = do_POST = do_DELETE = do_GET
 
 
-class Versions(FilesCase):
+class VersionsCase(BackupCase):
     @classmethod
     def setUpClass(cls) -> None:
         directory = cls.enterClassContext(unstable_programs.programs())
@@ -52,6 +55,8 @@ class Versions(FilesCase):
         return subprocess.check_output([self.restic, "-q", "--no-cache", "-r", self.directory / "cluster", *words],
                                        env={"RESTIC_PASSWORD": PASSWORD})
 
+
+class S3(VersionsCase):
     @proves()
     def test_an_s3_key_may_be_limited_to_a_prefix(self) -> None:
         (self.files / "s3/bucket").mkdir(parents=True)
@@ -68,6 +73,8 @@ class Versions(FilesCase):
                     "--s3-key-id", "test", "--s3-secret-file", self.file("s3-secret", "s3-secret"))
         self.assertEqual(self.backup("create")["state"], "complete")
 
+
+class Mixed(VersionsCase, FilesCase):
     @proves()
     def test_each_restores_what_the_other_has_written_and_pruned(self) -> None:
         self.start_shop()

@@ -1,15 +1,13 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """DNS challenges at mocks of Cloudflare, Porkbun, Hetzner and Gandi, with the lego that is first in PATH."""
-import shutil
 import socketserver
 import threading
 from pathlib import Path
 
-from ingress_certificates import CertificateCase, set_dns
+from ingress_certificates import IS_UNSTABLE, CertificateCase, set_dns
 from mock_dns_providers import EMAIL, SECOND_TOKEN, TOKEN, Providers, ZoneResolver
 from qdtest import main, proves
 
-IS_UNSTABLE = bool(shutil.which("lego-stable"))
 WRONG = "wrong-token-of-the-account"
 
 
@@ -42,7 +40,6 @@ class DnsProviders(CertificateCase):
         self.providers.records = dict(kept)
         name = domain.replace(".", "-")
         self.secure(name, domain, f"*.{domain}", f"a.b.{domain}")
-        self.wait_row("certificate list", id=f"default/{name}", state="Valid")
         self.serial(f"www.{domain}", self.trust)
         self.assertEqual({name: values for name, values in self.providers.records.items() if values}, kept)
         self.assertEqual("curl" not in self.providers.clients, by_lego)

@@ -6,6 +6,7 @@ import http.server
 import json
 import os
 import pathlib
+import shutil
 import socket
 import ssl
 import subprocess
@@ -25,6 +26,7 @@ from qdtest import proves, wait_for
 
 DNS = "127.0.0.1:8053"
 DNS_CONTROL = "127.0.0.1:8055"
+IS_UNSTABLE = bool(shutil.which("lego-stable"))  # see unstable_programs.py
 PASSWORD = "password-of-the-dns-account"
 
 
@@ -208,9 +210,11 @@ class Refusals(CertificateCase):
         self.addCleanup(server.shutdown)
         self.use_acme(port=server.server_port)
         self.secure("busy", "busy.test")
-        self.assertIn("Service busy (retry after", self.wait_row("certificate list", state="Failed")["message"])
-        wait_for(lambda: len(server.attempts) > 1, 60, "the second attempt")
-        self.assertGreaterEqual(server.attempts[1] - server.attempts[0], 9)
+        tries, cause = (6, "503 Busy") if IS_UNSTABLE else (1, "Service busy")  # a newer lego first retries by itself
+        wait_for(lambda: len(server.attempts) >= tries, 90, "the first attempt")
+        self.assertIn(f"{cause} (retry after", self.wait_row("certificate list", state="Failed")["message"])
+        wait_for(lambda: len(server.attempts) > tries, 60, "the second attempt")
+        self.assertGreaterEqual(server.attempts[tries] - server.attempts[tries - 1], 9)
 
 
 class Lego5(CertificateCase):
