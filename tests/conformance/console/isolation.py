@@ -275,7 +275,7 @@ class Bridge(IsolationCase):
         try:
             wait_for(is_reported, 15, "the problem")
         finally:
-            node.sh("umount /usr/sbin/modprobe /proc/sys/net/bridge")
+            node.sh("umount /proc/sys/net/bridge")
         wait_for(lambda: not is_reported(), 15, "the recovery")
         self.assertEqual(self.receivers("a", "d", self.addresses["c"]), set())
 
