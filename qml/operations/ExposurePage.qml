@@ -37,7 +37,8 @@ OperationsPage {
             {"title": qsTr("URL"), "kind": "mono",
              "value": row => (row.tlsSecret ? "https://" : "http://") + row.host + row.path},
             {"title": qsTr("Who may use it"),
-             "value": row => row.state === "Rejected" ? qsTr("Nobody") : page.who(row.restrictions)},
+             "value": row => row.state === "Rejected" ? qsTr("Nobody")
+                                                      : page.who(row.restrictions)},
             {"title": qsTr("Why it is open"), "field": "source", "kind": "mono"}
         ]
     }

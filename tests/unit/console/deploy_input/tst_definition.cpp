@@ -2,6 +2,7 @@
 #include "console/client/compose/merged_file.h"
 #include "console/client/definition/bundle.h"
 #include "console/client/definition/domains.h"
+#include "console/client/definition/form.h"
 #include "console/client/definition/relocation.h"
 #include "console/client/definition/summary.h"
 #include "console/client/definition/workloads.h"
@@ -116,6 +117,20 @@ class TestDefinition : public QObject {
     Q_OBJECT
 
 private Q_SLOTS:
+    void theFormsPortsTakeAnAddressList()
+    {
+        const auto objectsFor = [](const QString &ports) {
+            return convertForm("db", {.image = "db:1", .ports = ports});
+        };
+        const Objects objects = objectsFor("80, 5432:5432 from 10.0.0.0/8, 2001:db8::1").value();
+        QStringList ranges;
+        for (const QJsonObject &object : objects)
+            ranges += kube::stringsAt(object, "spec.loadBalancerSourceRanges");
+        QCOMPARE(ranges.join(u' '), "10.0.0.0/8 2001:db8::1/128");
+        for (const char *ports : {"80 from 10.0.0.0/8", "81:80 from", "81:80 from 10.0.0.1, 82:80"})
+            QVERIFY(objectsFor(ports).error().text().contains("address list"));
+    }
+
     void theFormShowsAndSetsTheOptionsOfDomains()
     {
         Definition shown{"shop", "shop", {"compose"}};
