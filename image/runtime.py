@@ -44,8 +44,9 @@ def _assemble(packages: Packages, usr: Path) -> None:
     for library in shared:
         shutil.copy(library, private)
     for source in programs:
-        (usr / source.parent.name).mkdir(exist_ok=True)
-        program = Path(shutil.copy(source, usr / source.parent.name))
+        directory = usr / ("sbin" if source.name in ("runc", "haproxy") else "bin")  # stable's, not unstable's
+        directory.mkdir(exist_ok=True)
+        program = Path(shutil.copy(source, directory))
         # runc and HAProxy execute themselves again, so a wrapper script would not do.
         patch(program, str(installed), installed / LOADER)
         # patchelf corrupts some Go programs.
@@ -54,8 +55,8 @@ def _assemble(packages: Packages, usr: Path) -> None:
 
 
 def files(cache: Path) -> Path:
-    """A directory to copy to /usr, over Debian stable's programs. It is cached until MIN_VERSIONS changes."""
-    usr = cache / f"unstable-{hashlib.sha256(repr(MIN_VERSIONS).encode()).hexdigest()[:16]}"
+    """A directory to copy to /usr, over Debian stable's programs. It is cached until this file changes."""
+    usr = cache / f"unstable-{hashlib.sha256(Path(__file__).read_bytes()).hexdigest()[:16]}"
     if not usr.exists():
         cache.mkdir(parents=True, exist_ok=True)
         with tempfile.TemporaryDirectory(dir=cache) as scratch:

@@ -22,12 +22,13 @@ IS_FAST = bool(os.environ.get("QD_ARCHIVE_FAST"))
 CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "quarterdeck/portable"
 COMPONENTS = {"node": ("agent", "cli"), "console": ("console", "cli")}
 COMPILED_IN = ("libboost-dev", "libexpected-dev", "libprotozero-dev", "libtomlplusplus-dev")
+RECIPE = ("bundle.py", "../../image/runtime.py", "/etc/debian_version")
 SIGN = HERE.parent / "sign.sh"
 
 
 def add_third_party(root: Path, kind: str, architecture: str, programs: list[Path]) -> None:
     libraries = sorted({name for file in programs for name in needed(file) if not name.startswith("ld-")})
-    recipe = " ".join([*libraries, (HERE / "bundle.py").read_text(), Path("/etc/debian_version").read_text()])
+    recipe = " ".join([*libraries, *(Path(HERE, name).read_text() for name in RECIPE)])
     cached = CACHE / f"{kind}-{architecture}-{hashlib.sha256(recipe.encode()).hexdigest()[:16]}"
     CACHE.mkdir(parents=True, exist_ok=True)
     with open(CACHE / f"{kind}-{architecture}.lock", "w") as lock, tempfile.TemporaryDirectory(dir=CACHE) as scratch:
