@@ -74,13 +74,11 @@ Result<void> writeSandboxFiles(const SandboxSetup &setup)
             [&] { return writeFile(sandboxDataFile(setup, "hostname"), hostname + '\n', 0644); });
 }
 
-/// Moves the calling thread to the `given` network namespace or a new one, and binds that to
-/// `path`.
+/// Moves the calling thread to the namespace `given` or a new one, and binds that to `path`.
 Result<void> enterNewNamespace(const QString &path, const QString &given)
 {
     const QByteArray target = QFile::encodeName(path);
-    if ((given.isEmpty() ? unshare(CLONE_NEWNET) : setns(openFile(given).get(), CLONE_NEWNET)) !=
-            0 ||
+    if ((given.isEmpty() ? unshare(CLONE_NEWNET) : setns(openFile(given).get(), 0)) != 0 ||
         mount("/proc/thread-self/ns/net", target.constData(), nullptr, MS_BIND, nullptr) != 0)
         return systemError(u"Cannot create the network namespace", path);
     const FileDescriptor control(socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0));

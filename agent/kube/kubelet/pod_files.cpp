@@ -31,9 +31,8 @@ namespace {
 
 constexpr qsizetype kMaxUidLength = 64;
 constexpr qint64 kSharedMemoryBytes = 64 << 20;
-/// Above the ranges of useradd, LXD and systemd-nspawn, and below 2^31.
+/// Above the ranges of useradd, LXD and systemd-nspawn. 4,096 pods fit below 2^31.
 constexpr qint64 kFirstPodId = 0x7000'0000;
-constexpr qint64 kMaxIdRanges = 4000;
 constexpr const char *kFirstIdFile = "/first-id";
 
 QByteArray nativePath(const QString &path)
@@ -182,14 +181,11 @@ Result<qint64> reserveIds(const PodPaths &paths)
     const QDir pods = QFileInfo(paths.run).dir();
     for (const QString &uid : pods.entryList(QDir::Dirs | QDir::NoDotAndDotDot))
         taken << readOrEmpty(pods.filePath(uid) + kFirstIdFile).toLongLong();
-    for (qint64 i = 0; i < kMaxIdRanges; ++i) {
-        if (const qint64 first = kFirstPodId + i * nativeruntime::kMappedIds;
-            !taken.contains(first)) {
-            QD_TRY(nativeruntime::writeFile(paths.run + kFirstIdFile, QByteArray::number(first)));
-            return first;
-        }
-    }
-    return fail(code::limit, "This node has no free range of user IDs");
+    qint64 first = kFirstPodId;
+    while (taken.contains(first))
+        first += nativeruntime::kMappedIds;
+    QD_TRY(nativeruntime::writeFile(paths.run + kFirstIdFile, QByteArray::number(first)));
+    return first;
 }
 
 /// With the IPC and network namespaces that it must own. No volume stores its IDs on the node, so
@@ -202,8 +198,7 @@ Result<void> createUserNamespace(const PodPaths &paths)
     const pid_t parent = getpid();
     const auto child = pid_t(syscall(SYS_clone, kFlags, nullptr, nullptr, nullptr, nullptr));
     if (child < 0)
-        return errnoFailure(
-            "hostUsers: false needs user namespaces; check the sysctl user.max_user_namespaces");
+        return errnoFailure("hostUsers: false needs user namespaces (user.max_user_namespaces)");
     if (child == 0) {
         if (prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 && getppid() == parent)
             pause();
@@ -493,9 +488,8 @@ createVolumes(const PodPaths &paths, const QJsonObject &pod, const Projections &
 {
     auto done = makeDirectory(paths.state).and_then([&] { return mountMemory(paths.run, "0700"); });
     if (done && !boolAt(pod, "spec.hostIPC")) {
-        const bool hasHostUsers = boolAt(pod, "spec.hostUsers", true);
-        QD_TRY(
-            hasHostUsers ? createIpcNamespace(paths.ipcNamespace()) : createUserNamespace(paths));
+        const bool isShared = boolAt(pod, "spec.hostUsers", true);
+        QD_TRY(isShared ? createIpcNamespace(paths.ipcNamespace()) : createUserNamespace(paths));
         done = mountMemory(paths.run + "/shm", "1777", kSharedMemoryBytes);
     }
     for (const QJsonObject &volume : objectsAt(pod, "spec.volumes")) {

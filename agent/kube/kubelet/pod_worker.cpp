@@ -518,7 +518,10 @@ Task<> PodWorker::startPause()
     run.pod =
         stoppedLast({.uid = m_uid, .container = kPauseContainer, .access = {.users = *users}});
     QD_CO_TRY(makeDirectory(run.imageRoot, 0755));
-    co_return co_await m_node.runtime.runInPod(run);
+    QD_CO_TRY(co_await m_node.runtime.runInPod(run));
+    if (!runningInstance(kPauseContainer))
+        recordStart(run); // with the reason, which no status shows
+    co_return {};
 }
 
 Task<> PodWorker::removePause()

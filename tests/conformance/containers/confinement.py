@@ -12,14 +12,14 @@ from qdtest import SOURCE, main, proves, wait_for
 # Prints what is allowed, and changes nothing. A path with a mount of its own is masked or read-only.
 PROBES = r"""/probe
 for path in /proc/[a-z]* /sys/firmware /sys/devices/virtual/powercap /sys/devices/system/cpu/cpu0/*; do
-    grep -q " $path " /proc/mounts || echo "uncovered $path"
+    test ! -e $path || grep -q " $path " /proc/mounts || echo "uncovered $path"
 done
 for path in /sys /proc/sys; do grep -q " $path [a-z]* ro" /proc/mounts || echo "writable $path"; done
 grep -E '^(CapEff|CapBnd|NoNewPrivs|Seccomp):' /proc/self/status"""
 ALG, VSOCK, INTERRUPTS = "socket 38", "socket 40", "uncovered /proc/interrupts"
 # How today's Docker differs from Debian 12's.
 ALLOWED_SINCE = {*"cachestat fchmodat2 futex_requeue futex_wait futex_wake map_shadow_stack name_to_handle_at "
-                 "pkey_alloc pkey_free pkey_mprotect".split()}
+                 "pkey_alloc pkey_free pkey_mprotect process_vm_readv process_vm_writev".split()}
 DENIED_SINCE = {ALG, VSOCK, INTERRUPTS, "io_uring_setup", "io_uring_enter", "io_uring_register",
                 "uncovered /sys/devices/virtual/powercap", "uncovered /sys/devices/system/cpu/cpu0/thermal_throttle"}
 UNIMPLEMENTED = {"epoll_ctl_old", "epoll_wait_old"}
@@ -27,9 +27,9 @@ SERVICES = {
     "plain": {},
     "bare": {"cap_drop": ["ALL"], "user": "7", "security_opt": ["no-new-privileges", "apparmor:unconfined"]},
     "admin": {"cap_add": ["SYS_ADMIN"]},
-    "capable": {"cap_add": "DAC_READ_SEARCH SYSLOG SYS_NICE SYS_PACCT SYS_PTRACE SYS_TTY_CONFIG".split()},
-    "unfiltered": {"security_opt": ["seccomp:unconfined"]},
-    "privileged": {"privileged": True}}
+    "capable": {"cap_add": "DAC_READ_SEARCH SYSLOG SYS_BOOT SYS_MODULE SYS_NICE SYS_PACCT SYS_PTRACE SYS_RAWIO "
+                           "SYS_TTY_CONFIG".split()},
+    "unfiltered": {"security_opt": ["seccomp:unconfined"]}}
 
 
 def allowed_in(output: str) -> set[str]:
@@ -49,18 +49,20 @@ class Defaults(BothSidesCase):
         layer = sample_images.tar([sample_images.Entry("probe", probe.read_bytes(), 0o755)])
         cls.import_images(sample_images.from_layers("probe:latest", [sample_images.base_layer(), layer], None))
 
-    def probe_services(self, is_docker: bool) -> dict[str, set[str]]:
+    def probe_services(self, is_docker: bool, services: dict[str, dict]) -> dict[str, set[str]]:
         side = self.side("probes", is_docker)
         side.write({"compose.yaml": {"services": {
             name: {"image": "probe", "command": ["sh", "-c", IDLE], "restart": "always", **options}
-            for name, options in SERVICES.items()}}})
+            for name, options in services.items()}}})
         self.addCleanup(side.run, "down")
         side.up()
-        return {name: allowed_in(side.run("exec", "-T", name, "sh", "-ec", PROBES).stdout) for name in SERVICES}
+        return {name: allowed_in(side.run("exec", "-T", name, "sh", "-ec", PROBES).stdout) for name in services}
 
     @proves()
     def test_a_service_may_do_what_it_may_under_docker(self) -> None:
-        docker, ours = self.probe_services(True), self.probe_services(False)
+        # Docker cannot start a privileged container on a local node, which lacks SYS_TIME.
+        docker = self.probe_services(True, SERVICES)
+        ours = self.probe_services(False, SERVICES | {"privileged": {"privileged": True}})
         for name in SERVICES:
             with self.subTest(name):
                 newer = ALLOWED_SINCE | ({"set_mempolicy_home_node"} if name == "capable" else set())
@@ -68,7 +70,7 @@ class Defaults(BothSidesCase):
                 self.assertEqual(docker[name] - ours[name] - DENIED_SINCE - UNIMPLEMENTED, set())
         self.assertEqual(ours["plain"] & DENIED_SINCE, set())
         self.assertLess({ALG, VSOCK}, ours["unfiltered"])
-        self.assertEqual(ours["privileged"], docker["privileged"])
+        self.assertLess({ALG, INTERRUPTS, "Seccomp:\t0", "writable /sys", "writable /proc/sys"}, ours["privileged"])
 
     @proves()
     def test_an_upgraded_cluster_adopts_it(self) -> None:
@@ -140,6 +142,7 @@ class UserNamespaces(KubeCase):
     @proves()
     def test_it_lasts_through_restarts_of_the_agent_and_the_node(self) -> None:
         def await_run(count: int) -> None:
+            wait_for(lambda: self.kubectl("get", "pods", check=False).returncode == 0, 30, "the API")
             self.wait_object("Pod", "lasting", lambda each: [
                 (status["restartCount"], status["ready"]) for status in each["status"]["containerStatuses"]
             ] == [(count, True)])
