@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 import Quarterdeck
 
-// The tokens, the namespace users, single sign-on, or the CA. Only the visible panel sends requests.
+// The tabs of the Access view, except certificates. Only the visible panels send requests.
 OperationsPage {
     id: page
 
@@ -62,7 +62,7 @@ OperationsPage {
                 text: qsTr("Set provider")
                 method: "sso.set"
                 description: qsTr("The OpenID Connect provider must allow the redirect URI %1")
-                    .arg("http://127.0.0.1:17443/callback")
+                    .arg("\nhttp://127.0.0.1:17443/callback")
                 doneText: qsTr("The provider is set")
                 initial: row => row.settings
                 fields: [

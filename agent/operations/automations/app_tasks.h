@@ -9,7 +9,7 @@
 namespace qd::automations {
 
 /// Completes the result of applications::automationOf(). The task of a confined user is only a
-/// viewer, and acts with a token that ends with the user's.
+/// viewer, and acts with a token that ends with the user's account or invitation.
 Result<Definition>
 withRightsOf(const operations::Context &context, const rpc::Caller &author, Definition definition);
 /// Whether it is a task whose application has been removed.
