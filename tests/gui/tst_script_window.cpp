@@ -149,8 +149,9 @@ private Q_SLOTS:
             statementsOf(deploymentCall(plan, {}, false)),
             "cluster.helm.upgrade({chart:c,name:a,namespace:n,rollBack:true,values:token:+secret("
             "SECRET_1)});");
-        const QJsonObject login{{"option", "password"}, {"value", "ann:sesame"}};
-        plan.application = {"n", "a", "compose", {}, {{"options", QJsonArray{login}}}};
+        const QJsonObject domain{{"host", "a.test"}, {"options", QJsonObject{{"password", "a:b"}}}};
+        plan.application = {"n", "a", "compose"};
+        qd::kube::setAt(plan.application.input, "definition.settings.domains", QJsonArray{domain});
         QVERIFY(statementsOf(deploymentCall(plan, {}, false)).contains("value:secret(SECRET_1)"));
         const qd::provision::Plan machines{{qd::provision::Action::Add}, {{"h", "10.0.0.1", true}}};
         QCOMPARE(

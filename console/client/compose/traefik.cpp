@@ -125,7 +125,10 @@ Result<void> readMiddlewares(Router &router, const Sections &middlewares)
         QD_TRY(require(count < kMaxMiddlewares, "it has more than 32 middlewares"));
         const QString name = pending.takeFirst();
         Variables settings = middlewares.value(name).options;
-        QD_TRY(require(!settings.isEmpty(), "the project lacks its middleware " + name));
+        QD_TRY(require(
+            !settings.isEmpty(), "the project lacks its middleware " + name +
+                                     "; copy its labels here, and write the host of another "
+                                     "project's service as NAME.NAMESPACE"));
         pending = namesIn(settings.take("chain.middlewares")) + pending;
         settings.remove("redirectscheme.permanent");
         if (settings == Variables{{"redirectscheme.scheme", "https"}})

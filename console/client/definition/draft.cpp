@@ -108,8 +108,10 @@ Result<QStringList> settle(Draft &draft)
 {
     QD_TRY_ASSIGN(held, draft.project ? takeProject(draft) : Result<QStringList>());
     draft.warnings += reconcile(draft.definition, draft.stored);
-    if (draft.project)
+    if (draft.project) {
         keepUnrecordedValues(draft);
+        inheritDeclaredOptions(draft.definition, draft.stored);
+    }
     settleDomains(draft.definition);
     return held;
 }

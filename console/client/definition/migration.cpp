@@ -8,6 +8,7 @@
 #include "console/client/definition/workloads.h"
 #include "console/client/deploy/logins.h"
 #include "shared/formats/kube/isolation.h"
+#include "shared/formats/routes/options.h"
 
 namespace qd::definition {
 
@@ -16,16 +17,26 @@ using namespace kube;
 namespace {
 
 /// A domain among the fields counts only if it has an Ingress: some clients dropped that alone.
-void recoverDomains(Definition &definition, const deploy::Application &app)
+/// `stale` is from a definition that such a client has carried along. Its restricted domains were
+/// hidden from that client, so they always count.
+void recoverDomains(Definition &definition, const deploy::Application &app, const Settings &stale)
 {
-    for (const Domain &domain : domainsIn(app.input).mid(0, kMaxDomains)) {
+    QList<Domain> domains = domainsIn(app.input).mid(0, kMaxDomains);
+    for (const Domain &old : stale.domains.mid(0, kMaxDomains)) {
+        if (const auto same = std::ranges::find(domains, old.host, &Domain::host);
+            same != domains.end())
+            same->options = old.options;
+        else if (routes::isRestricted(old.options))
+            domains += old;
+    }
+    for (const Domain &domain : std::as_const(domains)) {
         for (const QJsonObject &object : app.objects) {
             if (deploy::nameOf(object).startsWith("Ingress/" + app.name + "-https") &&
-                objectsAt(object, "spec.rules").value(0).value("host") == domain.host) {
-                definition.settings.domains += domain;
+                objectsAt(object, "spec.rules").value(0).value("host") == domain.host)
                 definition.routes[domain.host] = stringAt(object, "metadata.name");
-            }
         }
+        if (definition.routes.contains(domain.host) || routes::isRestricted(domain.options))
+            definition.settings.domains += domain;
     }
 }
 
@@ -33,7 +44,7 @@ Objects withoutSettings(Objects objects, const Definition &definition)
 {
     QStringList names;
     for (const QString &route : definition.routes)
-        names << "Service/" + route << "Ingress/" + route;
+        names << "Service/" + route << "Ingress/" + route << "Secret/" + route + "-users";
     if (!definition.settings.logins.isEmpty())
         names += "Secret/" + deploy::loginSecretName({definition.ns, definition.name});
     objects.removeIf([&names](const auto &each) { return names.contains(deploy::nameOf(each)); });
@@ -118,7 +129,9 @@ Result<Definition> migrate(const QList<deploy::Revision> &history)
         }
     }
     definition.settings.logins = loginsIn(app.input);
-    recoverDomains(definition, app);
+    QD_TRY_ASSIGN(stale, fromJson<Settings>(objectAt(app.input, "definition.settings")));
+    definition.settings.connections = stale->connections;
+    recoverDomains(definition, app, *stale);
     definition.objects = withoutSettings(app.objects, definition);
     settleDomains(definition);
     const Objects original = withoutSettings(originalOf(history).objects, definition);

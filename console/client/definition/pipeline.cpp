@@ -258,6 +258,7 @@ Task<Proposal> propose(Client client, Draft draft)
         draft.services.isEmpty()) // the revision, which comes first, takes over
         plan->changes.append({Change::Delete, draft.kept, draft.kept});
     plan->warnings += draft.warnings + rendered->warnings + storeIn(plan->application, definition);
+    plan->warnings += lostRestrictions(plan->changes);
     plan->warnings.removeDuplicates();
 
     Proposal proposal{*plan, summarize(plan->changes) + keptSettings(draft), definition.routes};
@@ -274,6 +275,7 @@ Task<Proposal> proposeChart(session::Client &session, deploy::Application releas
 {
     QD_CO_TRY_ASSIGN(plan, co_await deploy::planHelm(session, release));
     Proposal proposal{*plan, summarize(plan->changes)};
+    proposal.plan.warnings += lostRestrictions(plan->changes);
     proposal.helm = deploy::helmUpgrade(plan->application);
     co_return proposal;
 }
@@ -284,6 +286,7 @@ Proposal proposeChartRollback(const deploy::Revision &revision, const deploy::Re
     deploy::Plan plan{.application = revision.application, .baseRevision = newest.number};
     plan.application.note = "Rollback to " + number;
     plan.changes = deploy::compare(newest.application.objects, plan.application.objects);
+    plan.warnings = lostRestrictions(plan.changes);
     return {
         .plan = plan,
         .summary = summarize(plan.changes),

@@ -4,6 +4,7 @@
 #include "console/client/definition/fields.h"
 #include "shared/base/invalid.h"
 #include "shared/base/string_utils.h"
+#include "shared/formats/routes/options.h"
 
 namespace qd::definition {
 
@@ -102,6 +103,9 @@ QJsonObject inputOf(const Definition &definition, const Objects &rendered)
     Definition shown = definition;
     shown.settings.variables.removeIf(
         [](const auto &each) { return each.setBy == setter::kShell; });
+    // They would also serve a domain without its options.
+    shown.settings.domains.removeIf(
+        [](const Domain &each) { return routes::isRestricted(each.options); });
     QJsonObject input = fieldsOf(shown);
     input.insert(u"definition", record);
     return input;

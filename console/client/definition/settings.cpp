@@ -244,6 +244,23 @@ Result<void> removeSetting(Settings &settings, const QString &id)
         "Unknown setting \"" + id + "\". Available: " + (ids.isEmpty() ? "none" : ids.join(", ")));
 }
 
+void inheritDeclaredOptions(Definition &definition, const Definition &before)
+{
+    for (Domain &domain : definition.settings.domains) {
+        const Domain declared = declaredIn(definition.source, domain.host);
+        const auto old = std::ranges::find(before.settings.domains, domain.host, &Domain::host);
+        if (domain.service.isEmpty())
+            domain.service = declared.service;
+        for (const auto &[name, value] : declared.options.asKeyValueRange()) {
+            const QString earlier = declaredIn(before.source, domain.host).options.value(name);
+            const bool wasRemoved = old != before.settings.domains.end() &&
+                                    !old->options.contains(name) && value == earlier;
+            if (!wasRemoved && domain.options.value(name, earlier) == earlier)
+                domain.options.insert(name, value);
+        }
+    }
+}
+
 QStringList reconcile(Definition &definition, const Definition &before)
 {
     QStringList warnings;

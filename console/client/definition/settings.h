@@ -23,6 +23,10 @@ Result<void> removeSetting(Settings &settings, const QString &id);
 /// Drops the settings of `before` that the new source supersedes. Returns a warning for each.
 QStringList reconcile(Definition &definition, const Definition &before);
 
+/// A setting replaces the source's domain of the same host. So it takes over the options that it
+/// has neither changed nor removed, or naming a host would remove its password.
+void inheritDeclaredOptions(Definition &definition, const Definition &before);
+
 struct Rendered {
     Objects objects;
     QStringList warnings;

@@ -114,7 +114,49 @@ QStringList hostsIn(const Objects &objects)
     return hosts;
 }
 
+/// Adds what restricts each route or Service of the object, in our words or ingress-nginx's.
+void addRestrictions(QMap<QString, QStringList> &all, const QJsonObject &object)
+{
+    QStringList kinds;
+    for (const QString &name : objectAt(object, "metadata.annotations").keys()) {
+        if (matchesWhole(name, ".*/auth-(secret|url)"))
+            kinds += "a login";
+        else if (matchesWhole(name, ".*/(allow|white|deny)-?list(-source-range)?"))
+            kinds += name.contains(u"/deny") ? "a deny list" : "an allow list";
+    }
+    if (!arrayAt(object, "spec.loadBalancerSourceRanges").isEmpty())
+        kinds += "an allow list";
+    if (matchesWhole(stringAt(object, "spec.type"), "LoadBalancer|NodePort"))
+        all[deploy::nameOf(object)] += kinds;
+    for (const QJsonObject &rule : objectsAt(object, "spec.rules")) {
+        for (const QJsonObject &path : objectsAt(rule, "http.paths"))
+            all[rule["host"].toString("*") + stringAt(path, "path")] += kinds;
+    }
+}
+
 } // namespace
+
+QStringList lostRestrictions(const QList<Change> &changes)
+{
+    QMap<QString, QStringList> before;
+    QMap<QString, QStringList> after;
+    for (const Change &change : changes) {
+        addRestrictions(before, change.before);
+        if (change.action != Change::Delete)
+            addRestrictions(after, change.after.isEmpty() ? change.object : change.after);
+    }
+    QStringList warnings;
+    for (const auto &[subject, kinds] : before.asKeyValueRange()) {
+        // The root of its host gets the requests of a removed route.
+        const QStringList left =
+            after.value(subject, after.value(subject.section(u'/', 0, 0) + u'/', kinds));
+        for (const QString &kind : std::as_const(kinds)) {
+            if (!left.contains(kind))
+                warnings += subject + " is no longer restricted by " + kind;
+        }
+    }
+    return warnings;
+}
 
 QList<SummaryLine> summarize(const QList<Change> &changes)
 {

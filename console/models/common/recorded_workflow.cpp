@@ -5,6 +5,7 @@
 #include "console/client/compose/compose.h"
 #include "console/client/definition/fields.h"
 #include "console/client/definition/form.h"
+#include "console/client/definition/record.h"
 
 namespace qd::models {
 namespace {
@@ -45,7 +46,12 @@ ScriptCall sourceCall(const deploy::Application &app)
         std::copy(app.objects.cbegin(), app.objects.cend(), std::back_inserter(list));
         return {"apps.deploy", {{"objects", list}}};
     }
-    for (const definition::Domain &domain : definition::domainsIn(input))
+    // `input` itself lacks the restricted domains.
+    const auto settings =
+        definition::fromJson<definition::Settings>(kube::objectAt(input, "definition.settings"));
+    const QJsonObject fields =
+        definition::fieldsOf({.settings = settings.value_or(definition::Settings())});
+    for (const definition::Domain &domain : definition::domainsIn(fields))
         list += withoutDefaults({{"domain", domain.host}, {"service", domain.service}});
     QJsonObject variables;
     const auto given = definition::parseVariables(input["variables"].toString(), "variables")
@@ -59,7 +65,7 @@ ScriptCall sourceCall(const deploy::Application &app)
          {"compose", input["compose"]},
          {"logins", input["logins"]},
          {"domains", list},
-         {"options", input["options"]},
+         {"options", fields["options"]},
          {"variables", withoutDefaults(variables)},
          {"profiles", QJsonArray::fromStringList(profiles)}}};
 }

@@ -120,8 +120,9 @@ Task<QJsonObject> deployProject(
     const kubeclient::Client client(kubeclient::sessionTransport(session));
     auto draft = co_await definition::open(client, input);
     if (draft) {
-        definition::takeSettings(
-            draft->definition.settings, request, definition::Coverage::Everything);
+        constexpr auto coverage = definition::Coverage::Everything;
+        definition::takeSettings(draft->definition.settings, request, coverage);
+        QD_CO_TRY(definition::takeDomainOptions(draft->definition.settings, request, coverage));
         draft = co_await definition::withCompose(client, *draft, input);
     }
     QD_CO_TRY(guard.check(draft ? *draft->project : compose::Project()));

@@ -7,6 +7,7 @@ import contextlib
 import json
 import os
 import signal
+import subprocess
 import sys
 import threading
 import unittest.mock
@@ -357,6 +358,49 @@ class Options(RouteCase):
         self.cluster.ctl(*add, "password=")
         self.responds(200, "shop.test")
         self.assertEqual([word for word in ("sesame", "apr1") if word in shown], [])
+
+    def project(self, name: str, *domains: object) -> str:
+        """Returns its file. It runs no pod, so an admitted visitor gets 503."""
+        file = Path(self.cluster.dir, f"{name}.yaml")
+        file.write_text(json.dumps({"name": name, "services": {"web": {
+            "image": IMAGE, "scale": 0, "restart": "always", "expose": [8080], "x-quarterdeck-domains": domains}}}))
+        return str(file)
+
+    def restrictions(self, namespace: str) -> list[set[str]]:
+        ingresses = json.loads(self.kubectl("-n", namespace, "get", "ingress", "-o", "json").stdout)["items"]
+        return [{name for name in ("allow-list", "auth-secret")
+                 if f"quarterdeck/{name}" in each["metadata"]["annotations"]} for each in ingresses]
+
+    @proves()
+    def test_a_script_adds_to_the_options_of_the_file(self) -> None:
+        file = self.project("blog", {"host": "blog.test", "password": "ann:open sesame", "ssl-redirect": False})
+        request = {"file": file, "domains": [{"domain": "blog.test"}],
+                   "options": [{"option": "allow-list", "value": "203.0.113.7"}]}
+        up = ("run", "--allow-read", self.cluster.dir, "-e", f"cluster.compose.up({json.dumps(request)})")
+        for _ in range(2):
+            self.cluster.ctl(*up)
+            self.assertEqual(self.restrictions("blog"), [{"allow-list", "auth-secret"}])
+        self.responds(401, "blog.test", headers=OFFICE)
+        self.cluster.ctl("app", "domain", "add", "blog", "blog.test", "--option", "password=")
+        self.cluster.ctl(*up)
+        self.assertEqual(self.restrictions("blog"), [{"allow-list"}])
+
+    @proves()
+    def test_neither_an_older_client_nor_a_rollback_opens_a_site_unnoticed(self) -> None:
+        def older(*words: str) -> None:
+            subprocess.run([OlderNode.released("qdctl"), "--config", f"{self.cluster.dir}/console", *words],
+                           check=True, stdout=subprocess.DEVNULL, timeout=180)
+        up = ("compose", "-f", self.project("docs"), "up")
+        self.cluster.ctl(*up)
+        for option in ("timeout=1h", "password=ann:open sesame"):
+            self.cluster.ctl("app", "domain", "add", "docs", "docs.test", "--option", option)
+        for words, left in ((("app", "env", "docs", "A=1"), [{"auth-secret"}]), (up, [])):
+            older(*words)
+            self.assertEqual(self.restrictions("docs"), left)
+            self.assertNotIn("no longer", self.cluster.ctl("app", "env", "docs", f"B={len(left)}").stderr)
+            self.assertEqual(self.restrictions("docs"), [{"auth-secret"}])
+        self.assertIn("docs.test/ is no longer restricted by a login",
+                      self.cluster.ctl("app", "rollback", "docs", "2").stderr)
 
 
 class OlderNode(RouteCase):
