@@ -159,6 +159,20 @@ class CommandLine(SignOnCase):
         self.refused(self.kubectl("maria", "-n blog get pods"), "forbidden")
 
     @proves()
+    def test_a_namespace_is_not_cut_off_from_a_shared_network(self) -> None:
+        self.allowed(self.login("ann", "Deck Admins"))
+        for ns in ("front", "back"):
+            for words in (f"create namespace {ns}", "create service clusterip web --clusterip=None",
+                          "set selector service web app.kubernetes.io/component=web",
+                          'annotate service web quarterdeck/networks={"proxy":[]}'):
+                self.allowed(self.kubectl("ann", f"-n {ns} {words}"))
+        for words in ("sso grant team operator", "invite team --role=operator"):
+            self.refused(self.qdctl("ann", "access", *words.split(), "--namespace=front"), "proxy.*qdctl app connect")
+        self.allowed(self.sso("grant", "team", "viewer", "--namespace=front"))
+        self.allowed(self.kubectl("ann", "-n back delete service web"))
+        self.allowed(self.sso("grant", "team", "operator", "--namespace=front"))
+
+    @proves()
     def test_the_next_sign_in_is_one_step(self) -> None:
         for user, group in (("bob", "Deck Admins"), ("kim", "shop")):
             self.allowed(self.login(user, group))

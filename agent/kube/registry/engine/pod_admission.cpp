@@ -4,6 +4,8 @@
 #include "agent/kube/admission/pod_security.h"
 #include "agent/kube/core/settings.h"
 #include "agent/kube/core/static_pod.h"
+#include "shared/formats/kube/compose_sharing.h"
+#include "shared/formats/kube/isolation.h"
 
 namespace qd::kube::registry {
 namespace {
@@ -88,6 +90,25 @@ bool hasNewOwner(const Inputs &in, const QJsonObject &pod)
                    parseTime(stringAt(owner->json, "metadata.creationTimestamp")).value_or(0);
 }
 
+/// A Pod Security level takes a namespace off the networks that it shares with others.
+QStringList warnAboutSharedNetworks(const Inputs &in, const StringMap &labels)
+{
+    if (!in.current || !sharing::isUnconfined(in.current->labels) || sharing::isUnconfined(labels))
+        return {};
+    QSet<QString> own;
+    QSet<QString> others;
+    for (const auto &[key, service] : in.state.all(Kind::Service)) {
+        if (const auto member = isolation::memberOf(service->json))
+            (key.ns == in.key.name ? own : others) +=
+                QSet<QString>(member->networks.begin(), member->networks.end());
+    }
+    if (own.intersect(others).isEmpty())
+        return {};
+    return {
+        "A Pod Security level takes " + in.key.name + " off the shared network " +
+        *std::ranges::min_element(own) + ". Replace that network with qdctl app connect"};
+}
+
 } // namespace
 
 Result<QStringList> applyServiceAccount(const Inputs &in, QJsonObject &pod)
@@ -145,7 +166,8 @@ Result<QStringList> admitByPodSecurity(const Inputs &in, const QJsonObject &obje
         QList<QJsonObject> pods;
         for (const ObjectPtr &pod : in.state.inNamespace(Kind::Pod, in.key.name))
             pods.append(pod->json);
-        return admission::warnAboutExistingPods(object, previous, pods);
+        return admission::warnAboutExistingPods(object, previous, pods) +
+               warnAboutSharedNetworks(in, stringMapAt(object, "metadata.labels"));
     }
     const ObjectPtr ns = in.state.find({Kind::Namespace, {}, in.key.ns});
     if (!ns || (in.key.kind != Kind::Pod && !valueAt(object, "spec.template").isObject() &&
