@@ -117,6 +117,12 @@ class Adopt(BothSidesCase):
         self.assertEqual(self.sh(fetch), "old")
 
     @proves()
+    def test_an_internal_network_stays_internal(self) -> None:
+        self.start("inner", {**SIMPLE, "networks": {"default": {"internal": True}}})
+        self.assert_adopts()
+        self.assertRegex(self.sh("qdctl app show inner"), "web +internal")
+
+    @proves()
     def test_a_failure_restarts_the_original(self) -> None:
         script = f"test -e /.dockerenv -o -e /data/works || {{ echo damaged >/data/row; exit 1; }}; {IDLE}"
         web = SIMPLE["services"]["web"] | {"command": ["sh", "-c", script]}

@@ -201,6 +201,20 @@ class OneNode(IsolationCase):
         self.assertNotIn("sesame", processes)
 
     @proves()
+    def test_an_internal_database_is_backed_up_with_a_secret_hook(self) -> None:
+        self.ns = "saved"
+        self.write({"password": "correct horse", "saved/.env": "PW=sesame"})
+        self.up("saved", {"default": {"internal": True}},
+                db=server(1, volumes=["./data:/data"], labels={"quarterdeck/backup-before": "echo ${PW} >/data/dump"}))
+        self.cluster.ctl("backup", "target", f"{self.cluster.dir}/backups",
+                         "--password-file", f"{self.cluster.dir}/shop/password", timeout=300)
+        self.app("backup", "saved")
+        self.shell("db", "rm /data/dump")
+        self.app("restore", "saved")
+        self.assertEqual(self.shell("db", "cat /data/dump"), "sesame\n")
+        self.assertNotIn("sesame", json.dumps(self.pods("db")))
+
+    @proves()
     def test_an_upgraded_cluster_hides_variables_once_it_adopts_the_default(self) -> None:
         self.kubectl("annotate", "namespace", "kube-system", "quarterdeck/network-isolation-")
         self.addCleanup(self.kubectl, "annotate", "--overwrite", "ns/kube-system", "quarterdeck/network-isolation=on")
