@@ -373,7 +373,7 @@ class Options(RouteCase):
 
     @proves()
     def test_a_script_adds_to_the_options_of_the_file(self) -> None:
-        file = self.project("blog", {"host": "blog.test", "password": "ann:open sesame", "ssl-redirect": False})
+        file = self.project("blog", {"host": "blog.test", "port": 8080, "password": "ann:sesame", "ssl-redirect": False})
         request = {"file": file, "domains": [{"domain": "blog.test"}],
                    "options": [{"option": "allow-list", "value": "203.0.113.7"}]}
         up = ("run", "--allow-read", self.cluster.dir, "-e", f"cluster.compose.up({json.dumps(request)})")
@@ -393,7 +393,7 @@ class Options(RouteCase):
         up = ("compose", "-f", self.project("docs"), "up")
         self.cluster.ctl(*up)
         for option in ("timeout=1h", "password=ann:open sesame"):
-            self.cluster.ctl("app", "domain", "add", "docs", "docs.test", "--option", option)
+            self.cluster.ctl("app", "domain", "add", "docs", "docs.test", "--service", "web:8080", "--option", option)
         for words, left in ((("app", "env", "docs", "A=1"), [{"auth-secret"}]), (up, [])):
             older(*words)
             self.assertEqual(self.restrictions("docs"), left)
