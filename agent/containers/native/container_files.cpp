@@ -47,12 +47,11 @@ bool hasLayers(const Record &record)
 /// An overlay's root has the owner and mode of its upper directory.
 Result<void> createUpperDirectory(const QString &path, const Record &record)
 {
-    const QString &imageRoot = record.imageRoot;
     const auto shift =
         uid_t(record.pod.value_or(PodMember()).access.users.value_or(UserNamespace()).firstId);
     struct stat root {};
-    if (stat(QFile::encodeName(imageRoot).constData(), &root) != 0)
-        return systemError(u"Cannot open the image at", imageRoot);
+    if (stat(QFile::encodeName(record.imageRoot).constData(), &root) != 0)
+        return systemError(u"Cannot open the image at", record.imageRoot);
     auto done = makeDirectory(path, root.st_mode & ALLPERMS);
     if (done &&
         chown(QFile::encodeName(path).constData(), root.st_uid + shift, root.st_gid + shift) != 0)

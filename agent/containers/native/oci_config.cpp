@@ -265,19 +265,6 @@ QJsonObject ociSeccomp(const Launch &launch)
     return seccomp;
 }
 
-QJsonArray maskedPaths(const Launch &launch, const NodeFeatures &node)
-{
-    QJsonArray paths =
-        wordArray("/proc/acpi /proc/asound /proc/kcore /proc/keys /proc/latency_stats "
-                  "/proc/sched_debug /proc/scsi /proc/timer_list /proc/timer_stats "
-                  "/sys/devices/virtual/powercap /sys/firmware");
-    if (!launch.strict)
-        return paths;
-    for (int cpu = 0; cpu < node.cpuCount; ++cpu)
-        paths << QStringLiteral("/sys/devices/system/cpu/cpu%1/thermal_throttle").arg(cpu);
-    return paths << "/proc/interrupts";
-}
-
 } // namespace
 
 QJsonObject ociProcess(const Process &process, const Credentials &user)
@@ -325,12 +312,21 @@ QJsonObject ociConfig(
     const Launch &launch, const Credentials &user, const SandboxAccess &sandbox,
     const QString &cgroup, const NodeFeatures &node)
 {
+    QJsonArray masked =
+        wordArray("/proc/acpi /proc/asound /proc/kcore /proc/keys /proc/latency_stats "
+                  "/proc/sched_debug /proc/scsi /proc/timer_list /proc/timer_stats "
+                  "/sys/devices/virtual/powercap /sys/firmware");
+    if (launch.strict) {
+        masked << "/proc/interrupts";
+        for (int cpu = 0; cpu < node.cpuCount; ++cpu)
+            masked << QStringLiteral("/sys/devices/system/cpu/cpu%1/thermal_throttle").arg(cpu);
+    }
     QJsonObject platform{
         {"namespaces", ociNamespaces(sandbox)},
         {"cgroupsPath", cgroup}, // relative: below the unit's cgroup
         {"resources", ociResources(launch.limits, launch.privileged, node.canLimitSwap)},
         {"seccomp", ociSeccomp(launch)},
-        {"maskedPaths", maskedPaths(launch, node)},
+        {"maskedPaths", masked},
         {"readonlyPaths", wordArray("/proc/bus /proc/fs /proc/irq /proc/sys /proc/sysrq-trigger")}};
     if (launch.unconfined)
         platform.remove(u"seccomp");

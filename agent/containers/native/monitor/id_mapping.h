@@ -65,7 +65,6 @@ mountMapped(int users, const std::string &link, const std::string &target, bool 
 /// a private mount namespace. Returns an error message, or nothing.
 inline std::string mapMounts(int users, const std::string &bundle, const std::string &data)
 {
-    using std::filesystem::directory_iterator;
     const std::string directory = kMappedDirectory;
     // A user namespace may mount proc and sysfs only beside instances without covered files, which
     // a local cluster's node lacks. The container does not get these two.
@@ -75,13 +74,13 @@ inline std::string mapMounts(int users, const std::string &bundle, const std::st
         mount("sysfs", "sys", "sysfs", 0, nullptr) != 0)
         return "Cannot mount " + directory + ": " + strerror(errno);
     std::error_code missing;
-    for (const auto &link : directory_iterator(bundle + kSourceLinks, missing)) {
+    for (const auto &link : std::filesystem::directory_iterator(bundle + kSourceLinks, missing)) {
         const std::string name = link.path().filename();
         if (auto error = mountMapped(users, link.path(), directory + name, name[0] == 'r');
             !error.empty())
             return error;
     }
-    for (const auto &layer : directory_iterator(data + "/layers", missing)) {
+    for (const auto &layer : std::filesystem::directory_iterator(data + "/layers", missing)) {
         if (auto error = mountMapped(users, layer.path(), layer.path(), true); !error.empty())
             return error;
     }

@@ -135,7 +135,8 @@ void applySelfReport(QJsonObject &node, const SelfReport &report, qint64 nowMs)
     for (auto it = report.nodeInfo.begin(); it != report.nodeInfo.end(); ++it)
         info.insert(it.key(), it.value());
     setAt(node, "status.nodeInfo", info);
-    setAt(node, "status.runtimeHandlers", QJsonArray{QJsonObject{{"name", "runc"}}});
+    const QJsonObject runc{{"name", "runc"}, {"features", QJsonObject{{"userNamespaces", true}}}};
+    setAt(node, "status.runtimeHandlers", QJsonArray{runc});
 
     for (const Pressure pressure : kPressures) { // the kubelet maintains them from here on
         if (findCondition(node, kPressureTexts[size_t(pressure)].condition).isEmpty())
