@@ -106,7 +106,7 @@ def build(options: argparse.Namespace, debian: system.Base, scratch: Path) -> li
         omitted = minimal.reduce(debian, usr, scratch)
         for name in minimal.omitted_packages(debian):
             del packages[name]
-    packages |= runtime.versions(usr)
+    packages |= dict(line.split() for line in (usr / runtime.LIBRARIES / "versions").read_text().splitlines())
     system.write(usr / "share/debian-packages.txt", "".join(f"{name} {packages[name]}\n" for name in packages).encode())
     if options.broken in system.FAULTS:
         name, content = system.FAULTS[options.broken]

@@ -63,7 +63,3 @@ def files(cache: Path) -> Path:
             _assemble(download(Path(scratch), "amd64"), Path(scratch, "usr"))
             Path(scratch, "usr").rename(usr)
     return usr
-
-
-def versions(usr: Path) -> dict[str, str]:
-    return dict(line.split() for line in (usr / LIBRARIES / "versions").read_text().splitlines())

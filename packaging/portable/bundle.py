@@ -28,7 +28,6 @@ PACKAGES = {
 CONSOLE_PLUGINS = ("platforms/libqxcb.so platforms/libqoffscreen.so platforms/libqwayland-generic.so imageformats/* "
                    "platforminputcontexts/* wayland-decoration-client/* wayland-shell-integration/libxdg*").split()
 FONTS = "Inter-*.otf NotoSansMono-*.ttf NotoMono-*.ttf DejaVuSans.ttf DejaVuSansMono.ttf DroidSansFallback*.ttf".split()
-LOADED = ["libsecret-1.so.0", *runtime.LOADED]  # at run time
 
 
 def link_to_bundle(program: Path, root: Path) -> None:
@@ -79,7 +78,7 @@ class Bundle:
 
     def add_loader(self, name: str, libraries: list[Path]) -> Path:
         """Returns the loader's path on a node. Its directory is named after its content."""
-        files = [self.packages.library("ld-linux-*"), *libraries]
+        files: list[Path] = [self.packages.library("ld-linux-*"), *libraries]
         directory = f"loader/{name}-" + hashlib.sha256(b"".join(map(Path.read_bytes, files))).hexdigest()[:16]
         for file in files:
             self.copy(file, directory)
@@ -139,7 +138,7 @@ def assemble(kind: str, architecture: str, libraries: list[str], scratch: Path) 
     """Returns a directory in `scratch` with `libraries` and all else that the archive takes from Debian."""
     names = {*installed_owners(libraries), "libsecret-1-0", *PACKAGES[kind]}
     bundle = Bundle(scratch / "bundle", Packages(scratch / "stable", architecture, apt_sources(), names))
-    for name in libraries + LOADED:
+    for name in (*libraries, "libsecret-1.so.0", *runtime.LOADED):  # the last are loaded at run time
         bundle.add_library(name)
     bundle.add_qt("plugins/tls/libqopensslbackend.so")
     if kind == "node":
