@@ -50,8 +50,7 @@ QJsonArray ociMounts(const Launch &launch, const SandboxAccess &sandbox)
             binds.append({file.source, file.target, launch.readOnlyRoot});
     }
     for (const Mount &bind : std::as_const(binds)) {
-        // "rro" makes the mounts below the source read-only too. For a user namespace, in which
-        // runc may not remount them, the monitor has done that.
+        // "rro" covers the mounts below the source too. For a user namespace, the monitor sets it.
         const QByteArray options = QByteArray(
                                        bind.sharesMounts     ? "rbind rshared"
                                        : bind.receivesMounts ? "rbind rslave"
