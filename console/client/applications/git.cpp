@@ -116,8 +116,16 @@ Task<deploy::Deployment> deployFiles(
     QD_CO_TRY_ASSIGN(proposal, co_await definition::propose(client, *draft));
     // The task may have rights in every namespace, which those who can push must not get.
     deploy::Plan others = proposal->plan;
-    others.changes.removeIf([&checkout](const deploy::Change &change) {
-        return deploy::nameOf(change.object) == "Namespace/" + checkout.ns;
+    const auto securityOf = [](const QJsonObject &ns) {
+        kube::StringMap labels = kube::stringMapAt(ns, "metadata.labels");
+        const QString level = "pod-security.kubernetes.io/enforce";
+        return std::pair(labels[level], labels[level + "-version"]);
+    };
+    others.changes.removeIf([&](const deploy::Change &change) {
+        const bool isHarmless = change.action == deploy::Change::Create ||
+                                (change.action == deploy::Change::Update &&
+                                 securityOf(change.before) == securityOf(change.after));
+        return isHarmless && deploy::nameOf(change.object) == "Namespace/" + checkout.ns;
     });
     if (const auto own = co_await requireOwnNamespace(client, others, QStringList()); !own)
         co_return fail(own.error().during("Git deploys only into the namespace " + checkout.ns));

@@ -64,12 +64,12 @@ QList<SummaryLine> serviceLines(const Change &change, const Objects &before, con
 bool exposesNode(const QString &path, bool isWritable)
 {
     constexpr const char *kAlways =
-        R"(/|/(etc|root|proc|dev|var|var/lib|(var/)?run)|/root/\.ssh.*|)"
+        R"(/|/(etc|root|proc|dev|var|var/lib|(var/)?run)|.*/\.ssh(/.*)?|)"
         R"(/(etc|var/lib|(var/)?run)/quarterdeck(/.*)?|(/var)?/run/(dbus|systemd)(/.*)?|)"
         R"(.*/(docker|containerd|podman)\.sock|/dev/(mem|[sv]d[a-z]|nvme|mmcblk|mapper|disk).*)";
     constexpr const char *kIfWritable =
-        "/(sys|boot|usr|s?bin|lib|lib/modules|home|opt|var/lib/docker)|"
-        "/etc/(cron|systemd|sudoers|ssh|passwd|shadow).*";
+        "/(boot|(usr/)?(local/)?(s?bin|lib)|var/spool/cron)(/.*)?|/(sys|usr|usr/local|home|opt)|"
+        "/var/(spool|lib/docker)|/etc/(cron|systemd|sudoers|ssh|passwd|shadow).*";
     return matchesWhole(path, kAlways) || (isWritable && matchesWhole(path, kIfWritable));
 }
 

@@ -79,6 +79,10 @@ class Tasks(SourcesCase, IngressCase):
             self.publish("own", "two", other)
             self.refused("only into the namespace own", "trigger", "own/own", "git")
             self.assertIsNone(self.api.get(other["kind"], "stray"))
+        level = "pod-security.kubernetes.io/enforce"
+        self.kubectl("label", "namespace", "own", f"{level}=baseline")
+        self.publish("own", "two", manifest("Namespace", "own", {level: "privileged"}))
+        self.refused("would change Namespace/own", "trigger", "own/own", "git")
         self.assertEqual(self.word("own"), "one")
         self.app("unfollow", "own/own")
 

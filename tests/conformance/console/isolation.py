@@ -180,10 +180,10 @@ class OneNode(IsolationCase):
 
     @proves()
     def test_a_plan_names_root_access(self) -> None:
-        self.project("root", a={**SERVER, "privileged": True, "volumes": ["/:/host:ro"]},
+        self.project("root", a={**SERVER, "privileged": True, "volumes": ["/:/host:ro", "/usr/local/bin:/tools"]},
                      b={**SERVER, "cap_add": ["NET_ADMIN"], "volumes": ["/etc/localtime:/t:ro", "/sys:/s:ro"]})
         self.assertEqual([line for line in self.compose("up", "--dry-run").splitlines() if "root access" in line],
-                         ["a: gets root access to its node, through privileged, /"])
+                         ["a: gets root access to its node, through privileged, /, /usr/local/bin"])
 
     @proves()
     def test_a_variable_in_a_command_stays_secret(self) -> None:
