@@ -26,6 +26,13 @@ SERVICES = {
     "off": ({"security_opt": ["apparmor:unconfined"]}, "--security-opt apparmor=unconfined", "unconfined", True),
     "own": ({"security_opt": ["apparmor=own"]}, "--security-opt apparmor=own", "own", True),
     "privileged": ({"privileged": True}, "--privileged", "unconfined", True)}
+RUN_POD = """qdctl run -e "cluster.kube.apply($(<pod.json))"
+for _ in {1..12}; do
+    sleep 2
+    qdctl run -e 'print(JSON.stringify(cluster.kube.get("Pod", "mapped").status))' >status
+    grep -q Pending status || break
+done
+cat status; qdctl events --kind pod"""
 OWN_PROFILE = "profile own flags=(attach_disconnected) { capability, file, network, mount, signal, ptrace, }\n"
 
 
@@ -58,6 +65,7 @@ class AppArmor(Case):
         run("qdctl image import image.tar")
         self.assertIn("quarterdeck-default (enforce)",
                       run("qdctl container run --rm --runtime native busybox cat /proc/1/attr/current"))
+        self.assertIn("hostUsers: false needs Linux 6.3", run(RUN_POD))  # Debian 12's kernel cannot map a tmpfs
         run("qdctl compose up -d")
         for name, (_, flags, profile, may_mount) in SERVICES.items():
             with self.subTest(name):
@@ -66,9 +74,6 @@ class AppArmor(Case):
                 self.assertEqual(ours.split(), [profile, profile, *(["mount"] if may_mount else []), *ORDINARY])
                 self.assertEqual(ours, docker.replace("docker-default", "quarterdeck-default"))
         run("qdctl compose cp own admin:/own; qdctl compose exec -T admin test -s /own; qdctl compose down")
-        # Debian 12's kernel cannot map a tmpfs.
-        run('qdctl run -e "cluster.kube.apply($(<pod.json))"; for _ in {1..20}; do sleep 1; '
-            "journalctl --identifier container | grep 'hostUsers: false needs Linux 6.3' && exit; done; false")
 
 
 if __name__ == "__main__":

@@ -6,6 +6,16 @@
 
 namespace qd::kube::kubelet {
 
+std::unique_ptr<nativeruntime::NetworkSandbox> PodWorker::makeSandbox() const
+{
+    NodeFacts facts = readNodeFacts(m_usesHostNetwork);
+    facts.serviceRange = objects().serviceRange();
+    facts.address = m_node.context.nodeIp;
+    return std::make_unique<nativeruntime::NetworkSandbox>(
+        m_services.layout, m_services.workers, m_services.network, "pod-" + m_uid,
+        planPodSandbox(m_machine.pod(), facts));
+}
+
 /// If the unit engine refuses, the first container creates the slice with the default weight.
 Task<> PodWorker::createSlice()
 {

@@ -759,16 +759,6 @@ Result<void> PodWorker::project(Projections &projections) const
     return done;
 }
 
-std::unique_ptr<nativeruntime::NetworkSandbox> PodWorker::makeSandbox() const
-{
-    NodeFacts facts = readNodeFacts(m_usesHostNetwork);
-    facts.serviceRange = objects().serviceRange();
-    facts.address = m_node.context.nodeIp;
-    return std::make_unique<nativeruntime::NetworkSandbox>(
-        m_services.layout, m_services.workers, m_services.network, "pod-" + m_uid,
-        planPodSandbox(m_machine.pod(), facts));
-}
-
 /// Older exits were reported when they happened, possibly by the agent before a restart.
 void PodWorker::reportFailedRuns(const Observation &observation) const
 {
