@@ -373,7 +373,7 @@ class Options(RouteCase):
 
     @proves()
     def test_a_script_adds_to_the_options_of_the_file(self) -> None:
-        file = self.project("blog", {"host": "blog.test", "port": 8080, "password": "ann:sesame", "ssl-redirect": False})
+        file = self.project("blog", {"host": "blog.test", "port": 8080, "password": "ann:word", "ssl-redirect": False})
         request = {"file": file, "domains": [{"domain": "blog.test"}],
                    "options": [{"option": "allow-list", "value": "203.0.113.7"}]}
         up = ("run", "--allow-read", self.cluster.dir, "-e", f"cluster.compose.up({json.dumps(request)})")
