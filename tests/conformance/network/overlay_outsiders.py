@@ -86,6 +86,13 @@ class OverlayOutsiders(KubeCase):
                 self.assert_open()
 
     @proves()
+    def test_2_a_pod_cannot_send_to_the_tunnel_of_another_node(self):
+        with NewNamespace() as other:
+            other.attach_to_overlay(node_namespace(self.cluster, 1)).sh("ip address add 10.244.0.9/32 dev lo")
+            wait_for(lambda: "route" in self.open_ways(other), 20, "the overlay")
+            self.assertNotIn("tunnel", self.open_ways(other))
+
+    @proves()
     def test_2_a_second_interface_is_closed_too(self):
         other = self.enterContext(NewNamespace()).attach(self.node, "192.168.77.0/24", 1500)
         other.sh("ip address add 10.244.0.9/32 dev lo")

@@ -136,7 +136,7 @@ QByteArray guardServicesScript(const Subnet &services)
 QByteArray guardOverlayScript(const std::optional<Assignment> &assignment, int uplink)
 {
     QList<Subnet> members, routed;
-    QStringList overlay, pods, docker, tunnel;
+    QStringList overlay, pods, docker, tunnel, peers;
     if (assignment) {
         const NetworkConfig &config = assignment->config;
         for (const Peer &peer : assignment->peers) {
@@ -158,10 +158,17 @@ QByteArray guardOverlayScript(const std::optional<Assignment> &assignment, int u
         if (hasOpenTunnel(config)) {
             for (const char *verdict : {"jump members", "jump allowed", "counter drop"})
                 tunnel << QStringLiteral("udp dport %1 %2").arg(config.port).arg(verdict);
+            // Masqueraded, a pod's packet would pass for this node's, with any inner source.
+            for (const Subnet &member : std::as_const(members))
+                peers << "ip daddr " + formatIpv4(member.address) + " counter drop";
+            docker << QString("udp dport %1 ip saddr %2 jump peers")
+                          .arg(config.port)
+                          .arg(assignment->subnet.text());
         }
     }
     return replaceChain("members", acceptSources(members)) + replaceChain("overlay", overlay) +
-           replaceChain("pods", pods, kBeforeDnat) + replaceChain("docker", docker, kForwardHook) +
+           replaceChain("peers", peers) + replaceChain("pods", pods, kBeforeDnat) +
+           replaceChain("docker", docker, kForwardHook) +
            replaceChain("tunnel-port", tunnel, kInputHook);
 }
 
