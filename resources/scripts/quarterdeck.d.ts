@@ -1796,6 +1796,7 @@ interface IngressRoute {
     readonly tlsSecret: string;
     readonly state: ("Active" | "Degraded" | "Rejected");
     readonly message: string;
+    readonly restrictions: string[];
 }
 
 interface IngressSettings {
@@ -2593,9 +2594,9 @@ interface Api {
     };
     readonly app: {
         /** Back up only these claims. Role: operator. */
-        backup(request?: {ns?: string, claims?: string[], id?: string}, node?: string): Backup;
+        backup(request?: {ns?: string, claims?: string[], id?: string, confined?: boolean}, node?: string): Backup;
         /** Replace the data of these claims with that of a backup. Role: operator. */
-        restore(request?: {ns?: string, claims?: string[], id?: string}, node?: string): Backup;
+        restore(request?: {ns?: string, claims?: string[], id?: string, confined?: boolean}, node?: string): Backup;
         /** List the deleted applications of one namespace, or all. Role: operator. */
         deleted(request?: {ns?: string, name?: string}, node?: string): {items: TrashEntry[]};
         /** Restore a deleted application, by its ID in the trash. Role: operator. */
@@ -2803,7 +2804,7 @@ interface Api {
     };
     readonly ingress: {
         /** Route a domain to a machine outside the cluster. Role: admin. */
-        forward(request?: {host?: string, target?: string, via?: string[], httpOnly?: boolean}, node?: string): {};
+        forward(request?: {host?: string, target?: string, via?: string[], httpOnly?: boolean, options?: Record<string, string>}, node?: string): {};
         /** Remove a route that ingress.forward has made. Role: admin. */
         unforward(request?: {host?: string}, node?: string): {};
         /** Start or change the ingress, and wait up to 20 s for it. Role: admin. */
@@ -2814,6 +2815,8 @@ interface Api {
         status(request?: {}, node?: string): {settings: IngressSettings, nodes: IngressNode[], ready: boolean, warnings: string[], classes: string[], trustedProxies: string[], proxyProtocol: boolean};
         /** List the routes of Ingresses and units. Role: viewer. */
         routes(request?: {}, node?: string): {items: IngressRoute[]};
+        /** Get the requests, errors and latency of the routes. Role: viewer. */
+        traffic(request?: {}, node?: string): {items: {routes: string, requests: number, clientErrors: number, serverErrors: number, latencyMs: number}[], warnings: string[]};
     };
     readonly journal: {
         /** List the boots, oldest first. Role: viewer. */
@@ -2935,6 +2938,10 @@ interface Api {
         /** Read a page of one node's logs of workloads, also of past pods. Role: viewer. */
         logs(request?: {ns?: string, workloads?: string[], pods?: string[], node?: string, sinceUs?: number, untilUs?: number, cursor?: string, includesCursor?: boolean, newestFirst?: boolean, limit?: number}, node?: string): {lines: {timeUs: number, pod: string, text: string}[], cursor: string, isLast: boolean};
     };
+    readonly ports: {
+        /** List the ports that other machines can reach, and who may. Role: viewer. */
+        open(request?: {}, node?: string): {items: {id: string, nodeName: string, protocol: string, port: number, addresses: string[], from: string[], reason: string}[], warnings: string[]};
+    };
     readonly raft: {
         /** Get every member's Raft status. Role: viewer. */
         status(request?: {}, node?: string): {revision: number, items: RaftStatus[]};
@@ -2968,6 +2975,16 @@ interface Api {
         remove(request?: {version?: string, board?: string}, node?: string): {};
         /** Stop offering a release on every channel. Role: admin. */
         withdraw(request?: {version?: string}, node?: string): {items: UpdateChannel[]};
+    };
+    readonly sso: {
+        /** Get the settings of single sign-on. Role: admin. */
+        get(request?: {}, node?: string): {provider: {issuer: string, clientId: string, clientSecret?: string, ca?: string, scopes: string, nameClaim: string, groupsClaim: string, hours: number}, grants: {group: string, role: string, namespaces: string[]}[]};
+        /** Set the OpenID Connect provider. Role: admin. */
+        set(request?: {issuer?: string, clientId?: string, clientSecret?: string, ca?: string, scopes?: string, nameClaim?: string, groupsClaim?: string, hours?: number}, node?: string): {};
+        /** Set the role of one of the provider's groups. Role: admin. */
+        grant(request?: {group?: string, role?: string, namespaces?: string[]}, node?: string): {};
+        /** Turn single sign-on off, and end all of its sessions. Role: admin. */
+        disable(request?: {}, node?: string): {};
     };
     readonly store: {
         /** Move the cluster's data to an external etcd. Role: admin. */
