@@ -21,6 +21,7 @@ extra:
     defaults: guide/upgrading.md#turn-on-the-new-defaults
     doctor: guide/troubleshooting.md
     encryption: guide/users.md#encrypt-secrets
+    exposure: guide/network.md#see-what-outsiders-can-reach
     events: guide/monitoring.md#see-what-happened
     fleet: guide/units.md#choose-where-units-run
     images: guide/containers.md#images
