@@ -326,7 +326,8 @@ class Ingress(IngressCase):
         self.ingress("chart", site("chart.test"), ingressClassName="nginx", tls=[{"secretName": "pending"}])
         self.ingress("solver", rule("chart.test", (token, "Exact", "two")), annotations={
             "kubernetes.io/ingress.class": "nginx", nginx + "whitelist-source-range": "0.0.0.0/0,::/0"})
-        self.ingress("office", site("office.test"), annotations={nginx + "whitelist-source-range": "203.0.113.0/24,::/0"})
+        self.ingress("office", site("office.test"),
+                     annotations={nginx + "whitelist-source-range": "203.0.113.0/24,::/0"})
         self.ingress("plain", site("plain.test"), tls=[{"secretName": "pending"}],
                      annotations={nginx + "ssl-redirect": "False", nginx + "proxy-read-timeout": "31536000"})
         self.reaches("one", "plain.test")
