@@ -14,7 +14,7 @@ Result<void> syncIptables(bool isPresent);
 /// device, clamps TCP's segment size, and keeps visitors' addresses.
 class Firewall : public QObject {
 public:
-    /// `confined` is told whether the installed table confines an entry node.
+    /// `confined` receives true once the table confines an entry node, and false when it does not.
     Firewall(
         network::FirewallKeeper &keeper, const network::Subnet &range, TablePlan plan,
         std::function<void(bool)> confined);
