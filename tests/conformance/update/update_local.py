@@ -76,14 +76,14 @@ class Slots(SlotCase):
 
     @proves("U72", "U145")
     def test_3_a_reboot_runs_the_programs_of_the_other_slot(self):
-        self.stage((build_full_release if FULL else build_release)(self.cluster, "0.4.0"), USR_B)
+        self.stage((build_full_release if FULL else build_release)(self.cluster, "1.4.0"), USR_B)
         self.reboot()
         self.wait_booted(USR_B)
-        self.assertEqual(self.version(1), "0.4.0")
+        self.assertEqual(self.version(1), "1.4.0")
         for pid in (self.cluster.agent_pid(1), self.cluster.engine_pid(1)):
             self.assertIn("/node-1/slots/", self.command_of(pid))
         wait_for(lambda: self.slot_flags(1, USR_B) == (2, 0, 1), 60, "the slot to be marked successful")
-        self.wait_status(1, version="0.4.0", group="beta", strategy="off")  # the file and the drop-in survive
+        self.wait_status(1, version="1.4.0", group="beta", strategy="off")  # the file and the drop-in survive
         agent = self.cluster.agent_pid(1)
         self.cluster.restart_agent(1)
         self.assertIn("/node-1/slots/", self.command_of(wait_for(
@@ -99,36 +99,36 @@ class Slots(SlotCase):
 
     @proves("U73")
     def test_5_a_release_whose_agent_keeps_exiting_falls_back(self):
-        self.stage(build_release(self.cluster, "0.4.0", broken=True), USR_B)
+        self.stage(build_release(self.cluster, "1.4.0", broken=True), USR_B)
         self.reboot()
-        wait_for(lambda: "0.4.0 failed its trial: the agent or the unit engine" in self.host_log(1), 60, "the watchdog")
+        wait_for(lambda: "1.4.0 failed its trial: the agent or the unit engine" in self.host_log(1), 60, "the watchdog")
         self.wait_booted(USR_A)
         self.assertEqual((self.version(1), self.slot_flags(1, USR_B)[1:]), (BUILT_IN_VERSION, (0, 0)))
 
     @proves()
     def test_6_a_slot_that_does_not_verify_is_skipped(self):
-        self.stage(build_release(self.cluster, "0.5.0"), USR_B)
+        self.stage(build_release(self.cluster, "1.5.0"), USR_B)
         with open(self.disk(1), "r+b") as disk:
             disk.seek((1 << 30) + (1 << 20) + 512)
             disk.write(b"damage")
         self.reboot()
         self.wait_booted(USR_A)
-        self.assertIn("does not match the hash of release 0.5.0", self.host_log(1))
+        self.assertIn("does not match the hash of release 1.5.0", self.host_log(1))
         self.assertEqual(os.listdir(f"{self.cluster.dir}/node-1/slots"), [])
 
     if FULL:
         @proves()
         def test_7_a_release_whose_agent_hangs_falls_back(self):
             self.sh(1, "echo HEALTH_TIMEOUT=1 >>/etc/coreos/update.conf")
-            self.stage(build_release(self.cluster, "0.5.0", agent=b"#!/bin/sh\nexec sleep 1000\n"), USR_B)
+            self.stage(build_release(self.cluster, "1.5.0", agent=b"#!/bin/sh\nexec sleep 1000\n"), USR_B)
             self.reboot()
-            wait_for(lambda: "0.5.0 failed its trial: it was not marked" in self.host_log(1), 60, "the watchdog")
+            wait_for(lambda: "1.5.0 failed its trial: it was not marked" in self.host_log(1), 60, "the watchdog")
             self.wait_booted(USR_A)
             self.assertEqual(self.version(1), BUILT_IN_VERSION)
 
         @proves()
         def test_8_an_image_with_a_path_outside_its_directory_is_skipped(self):
-            self.stage(str(release.pack(Path(program("quarterdeck-update")), Path(self.cluster.dir), "0.6.0",
+            self.stage(str(release.pack(Path(program("quarterdeck-update")), Path(self.cluster.dir), "1.6.0",
                                         {"../../escaped": b"x"})), USR_B)
             self.reboot()
             self.wait_booted(USR_A)
@@ -204,11 +204,11 @@ class CloudConfig(SlotCase):
         self.assertEqual(self.read_pairs(1, "/etc/environment")["ADDRESS"], self.cluster.node_ips[0])
         self.wait_status(1, group="alpha")
 
-        self.stage(build_release(self.cluster, "0.4.0"), USR_B)
+        self.stage(build_release(self.cluster, "1.4.0"), USR_B)
         self.reboot()
         self.wait_booted(USR_B)
         self.wait_applied()
-        self.assertEqual((self.version(1), self.sh(1, f"cat /opt/{self.user}").split()), ("0.4.0", ["boot", "boot"]))
+        self.assertEqual((self.version(1), self.sh(1, f"cat /opt/{self.user}").split()), ("1.4.0", ["boot", "boot"]))
         self.assertEqual((self.scratch / "host-file").read_text(), "the host's")
         self.assertEqual([top for top in ("", "/opt", "/home") if os.path.exists(f"{top}/{self.user}")], [])
         self.assertNotIn(self.user, Path("/etc/passwd").read_text())
