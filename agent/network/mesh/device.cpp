@@ -142,7 +142,9 @@ syncDevice(const DevicePlan &plan, const QString &keyFile, const QString &public
             "listen-port", QString::number(api::kMeshPort), "private-key", "/dev/stdin"};
         QD_TRY(network::runWg(set + words, *key));
     }
-    if (const QStringList words = peerChanges(dump, plan, *pods); !words.isEmpty())
+    QMap<Subnet, Ipv4> allowedPods = plan.expectedPods;
+    allowedPods.insert(*pods);
+    if (const QStringList words = peerChanges(dump, plan, allowedPods); !words.isEmpty())
         QD_TRY(network::runWg(set + words));
     DeviceReport report{{}, pods->keys(), localAddresses(), routeVisitors(*device, dump, plan)};
     for (const PeerPlan &peer : plan.peers)

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/network/mesh/tunnel.h"
 
+#include "agent/network/overlay/engine/lease.h"
 #include "shared/async/async.h"
 #include "shared/base/log.h"
+#include "shared/os/files.h"
 
 #include <QHostInfo>
 #include <QNetworkDatagram>
@@ -25,6 +27,28 @@ struct LinkReport {
     QD_FIELDS(direct, entry)
 };
 constexpr api::RecordFormat kLinkReportFormat{"a mesh peer", 1, 8 << 10};
+
+/// The peers' pod subnets, while the cluster moves onto the mesh. WireGuard must allow a subnet
+/// before its route changes, or the kernel refuses new connections to it as unreachable.
+QMap<Subnet, Ipv4> podsDuringMove(const QString &stateDirectory, const State &state)
+{
+    const auto hasMoved = [](const Member &each) { return each.formerAddress.isEmpty(); };
+    if (hasMoved(state.self) && std::ranges::all_of(state.peers, hasMoved))
+        return {};
+    const auto assignment =
+        network::parseAssignment(readOrEmpty(stateDirectory + "/network/assignment.json"));
+    if (!assignment) // the overlay is off, or reports the error
+        return {};
+    QMap<Subnet, Ipv4> pods;
+    for (const network::Peer &lease : assignment->peers) {
+        const QString holder = network::formatIpv4(lease.holder.publicIp);
+        for (const Member &peer : state.peers) {
+            if (holder == peer.formerAddress || holder == peer.address)
+                pods.insert(lease.subnet, addressOf(peer));
+        }
+    }
+    return pods;
+}
 
 } // namespace
 
@@ -226,7 +250,8 @@ Task<> Tunnel::pass()
 {
     m_applied = m_paths.plan();
     const DevicePlan plan{
-        addressOf(m_state.self), m_applied, std::exchange(m_dials, {}), m_isEntryConfined};
+        addressOf(m_state.self), m_applied, std::exchange(m_dials, {}), m_isEntryConfined,
+        podsDuringMove(m_directory, m_state)};
     auto syncing =
         inWorker(m_worker, syncDevice, plan, keyPath(m_directory), m_state.self.publicKey);
     const auto report = co_await syncing;

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A visitor enters at a server, and reaches a pod and a NAS in a home that has the workers a and b."""
+import http.client
 import json
 import socket
 import ssl
@@ -12,6 +13,7 @@ import sample_images
 from kube_case import HTTPD, IMAGE, KUBECTL, manifest
 from local_cluster import NODE_TOOLS
 from mesh import MeshCase, Node
+from network_namespaces import Namespace
 from qdtest import main, program, proves
 from web_sites import browse, serve_http
 
@@ -64,6 +66,47 @@ class Upgraded(VisitorCase):
         self.expect(lambda: "10.209.0.2 . tcp" in node.host.sh("nft list ruleset"), 30, "the new rules")
         self.expect(lambda: neighbour.attempt(f"curl -sm 2 {address}:8081").stdout == "pod None", 30, "the port")
         self.assertEqual(neighbour.attempt(f"curl -sm 20 {second}:8081").returncode, 7)
+
+
+class OpenConnections(VisitorCase):
+    def connect(self, space: Namespace, address: str, port: int) -> http.client.HTTPConnection:
+        self.expect(lambda: space.attempt(f"curl -sm 2 {address}:{port}").stdout == "pod None", 30, address)
+        client = http.client.HTTPConnection(address)
+        client.sock = self.enterContext(space.socket())
+        client.sock.settimeout(60)
+        client.sock.connect((address, port))
+        return client
+
+    @proves()
+    def test_connections_through_a_service_outlast_each_change_of_the_tunnel(self) -> None:
+        home = routers.Home(self.internet)
+        a, b, c = (self.node(name, home, number) for number, name in enumerate("abc", 1))
+        self.console = self.server = a
+        a.init("--address", a.host.address).start().pair(a.host.address)
+        for node in (b, c):
+            node.enter(a, a.host.address, worker=True)
+        self.publish()
+        service = json.loads(self.kubectl("get", "service", "web", "-o", "json"))["spec"]
+        clients = [self.connect(home.machine(5), b.host.address, service["ports"][0]["nodePort"]),
+                   self.connect(c.host, service["clusterIP"], 8081)]
+
+        def change(*command: str) -> None:
+            a.ctl(*command)
+            for client in clients:
+                client.request("GET", "/")
+                self.assertEqual(client.getresponse().read(), b"pod None")
+
+        change("network", "backend", "wireguard")
+        change("network", "backend", "vxlan")
+        Path(a.dir, "step.js").write_text("await cluster.api.mesh.enable({})")
+        change("run", f"{a.dir}/step.js")
+        for node in (a, b, c):  # only one has moved, but the others' routes may now change at any time
+            self.assertEqual(node.host.sh("wg show qd-mesh allowed-ips").count("/24"), 2)
+        self.expect(lambda: "10.209." in a.ctl("node", "list", check=False), 30, "the first node has moved")
+        self.await_links("path", a_b="Lan", a_c="Lan", b_c="Lan")
+        change("mesh", "enable")
+        self.expect(lambda: not any(node.host.ip("link show flannel.1") for node in (a, b, c)), 30, "vxlan is gone")
+        change("mesh", "status")
 
 
 class Isolated(VisitorCase):

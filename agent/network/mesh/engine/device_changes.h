@@ -11,6 +11,8 @@ struct DevicePlan {
     QMap<Ipv4, QString> dials;
     /// Whether the table that confines the entry node is installed. Unset: not known.
     std::optional<bool> confinesEntry = {};
+    /// The pod subnets that the overlay is about to route through the device, with their nodes.
+    QMap<Subnet, Ipv4> expectedPods = {};
 };
 
 struct DeviceDump {

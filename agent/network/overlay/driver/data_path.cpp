@@ -295,12 +295,15 @@ Result<DataPathState> DataPath::apply(Netlink &netlink, Plan plan)
     QStringList devices{config.device()};
     if (config.isSwitching)
         devices.append(config.deviceOf(standby));
-    QD_TRY(removeDevicesExcept(netlink, devices));
+    if (!plan.isOnMesh()) // an old device may hold the port of the new one
+        QD_TRY(removeDevicesExcept(netlink, devices));
     DataPathState state;
     QD_TRY_ASSIGN(device, prepare(netlink, plan, config.backend, state));
     state.device = *device;
     // Routes come last, so that no packet finds an incomplete path.
     QD_TRY(syncRoutes(netlink, plannedRoutes(plan, *device), state));
+    if (plan.isOnMesh())
+        QD_TRY(removeDevicesExcept(netlink, devices));
     if (config.isSwitching) {
         if (const auto prepared = prepare(netlink, plan, standby, state); !prepared)
             state.standbyError =

@@ -9,9 +9,10 @@ namespace qd::network {
 namespace {
 
 /// After connection tracking and before DNAT, where a published port still has a node's address.
-constexpr char kBeforeDnat[] = "prerouting priority -140";
-constexpr char kForwardHook[] = "forward priority -10";
-constexpr char kInputHook[] = "input priority -10";
+constexpr char kBeforeDnat[] = "filter hook prerouting priority -140";
+constexpr char kForwardHook[] = "filter hook forward priority -10";
+constexpr char kInputHook[] = "filter hook input priority -10";
+constexpr char kBeforeMasquerade[] = "nat hook postrouting priority 85";
 
 /// The tunnels, and what container runtimes create.
 constexpr const char *kInnerInterfaces[] = {"qd0",   "flannel*", "docker0", "lo",
@@ -23,7 +24,7 @@ QByteArray replaceChain(const char *name, const QStringList &rules, const char *
     const QByteArray chain = QByteArray("ip ") + kGuardTable + ' ' + name;
     QByteArray script = "add chain " + chain;
     if (hook)
-        script += QByteArray(" { type filter hook ") + hook + "; }";
+        script += QByteArray(" { type ") + hook + "; }";
     script += "\nflush chain " + chain + '\n';
     for (const QString &rule : rules)
         script += "add rule " + chain + ' ' + rule.toLatin1() + '\n';
@@ -69,6 +70,18 @@ QString dropForgedTunnelPackets(const Assignment &assignment)
     return QString("udp dport %1 ip saddr %2 ip daddr != %3 %4 counter drop")
         .arg(
             QString::number(config.port), assignment.subnet.text(), config.network.text(), payload);
+}
+
+/// The kernel forgets a masqueraded connection when its route moves to another device, as it does
+/// for the mesh or another back end. So a Service's clients get the same address by plain SNAT.
+/// 0x4000 is the Service proxy's request for masquerading; the outer packet must not inherit it.
+QStringList translateServiceClients(const Assignment &assignment)
+{
+    const QString snat = " snat to " + formatIpv4(assignment.subnet.address) + " fully-random";
+    return {
+        R"(oifname != "flannel*" accept)",
+        "meta mark & 0x4000 != 0 meta mark set meta mark ^ 0x4000" + snat,
+        "ct status dnat fib saddr type local" + snat};
 }
 
 /// As iptables-save prints it.
@@ -154,7 +167,7 @@ QByteArray guardServicesScript(const Subnet &services)
 QByteArray guardOverlayScript(const std::optional<Assignment> &assignment, int uplink)
 {
     QList<Subnet> members, routed;
-    QStringList overlay, pods, docker, tunnel;
+    QStringList overlay, pods, docker, tunnel, clients;
     if (assignment) {
         const NetworkConfig &config = assignment->config;
         for (const Peer &peer : assignment->peers) {
@@ -169,6 +182,7 @@ QByteArray guardOverlayScript(const std::optional<Assignment> &assignment, int u
                        " meta iifkind \"bridge\" fib saddr . iif oif exists accept";
         pods << "ip daddr " + config.network.text() + " fib daddr type unicast jump sources"
              << "ip daddr " + assignment->subnet.text() + " jump sources";
+        clients = translateServiceClients(*assignment);
         docker << guardBridge("docker0");
         // Other sites of a mesh must not use this node as a gateway to its LAN.
         docker << R"(iifname "qd-mesh" oifname != "qd-mesh" ip daddr != )" + config.network.text() +
@@ -181,7 +195,8 @@ QByteArray guardOverlayScript(const std::optional<Assignment> &assignment, int u
     }
     return replaceChain("members", acceptSources(members)) + replaceChain("overlay", overlay) +
            replaceChain("pods", pods, kBeforeDnat) + replaceChain("docker", docker, kForwardHook) +
-           replaceChain("tunnel-port", tunnel, kInputHook);
+           replaceChain("tunnel-port", tunnel, kInputHook) +
+           replaceChain("clients", clients, kBeforeMasquerade);
 }
 
 QByteArray guardFallbackChanges(const QByteArray &saved, const std::optional<GuardInputs> &inputs)

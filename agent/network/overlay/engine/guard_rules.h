@@ -3,7 +3,8 @@
 
 #include "agent/network/overlay/engine/lease.h"
 
-/// The nftables table that keeps other machines from the addresses of pods and Services.
+/// The nftables table that keeps other machines from the addresses of pods and Services. It also
+/// sets the source address with which the clients of Services enter a tunnel.
 namespace qd::network {
 
 inline constexpr char kGuardTable[] = "quarterdeck-guard";
