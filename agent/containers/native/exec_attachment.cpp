@@ -26,14 +26,6 @@ constexpr qsizetype kExecReadBytes = 64 * 1024;
 constexpr qint64 kMaxDrainBytes = 2 << 20;
 constexpr char kEndOfTransmission = 4;
 
-/// The agent's ends of the monitor's descriptors. Those that the request does not need are invalid.
-struct ExecDescriptors {
-    FileDescriptor channel;
-    FileDescriptor input;
-    FileDescriptor output;
-    FileDescriptor errors;
-};
-
 /// The right to exec gives no more than the container's user has, so only root can become another.
 Result<void> takeExecOptions(Process &process, const RootDirectory &root)
 {
@@ -77,14 +69,22 @@ Result<QByteArray> execProcessJson(
     return ociText(json);
 }
 
-Result<std::shared_ptr<ExecDescriptors>>
-spawnExecMonitor(const Layout &layout, const Record &record, int pid, api::ContainerExec request)
+Error execError(const FileDescriptor &errors)
 {
-    QString mode = request.terminal ? "terminal" : "pipes";
-    if (!request.terminal && request.command.value(0) == QLatin1String(tree::kToolCommand)) {
-        mode = "tool";
-        request.command = QStringList{"/proc/self/fd/3", "files"} + request.command.mid(1);
-    }
+    QString text = QString::fromUtf8(readUpTo(errors.get(), kExecReadBytes)).trimmed();
+    text.remove(QStringLiteral("exec failed: "));
+    text.remove(QStringLiteral("unable to start container process: "));
+    if (text.isEmpty())
+        text = QStringLiteral("runc failed");
+    return {text.startsWith(u"exec: ") ? code::badInput : code::io, text, {}, nullptr};
+}
+
+} // namespace
+
+Result<std::shared_ptr<ExecDescriptors>> spawnExecMonitor(
+    const Layout &layout, const Record &record, int pid, const api::ContainerExec &request,
+    const QString &mode)
+{
     const auto json = execProcessJson(layout.bundle(record.id), record, pid, request);
     const auto runc = findRunc();
     if (!json || !runc)
@@ -118,18 +118,6 @@ spawnExecMonitor(const Layout &layout, const Record &record, int pid, api::Conta
         std::move(channel), std::move(input.writer), std::move(output.reader),
         std::move(errors.reader)});
 }
-
-Error execError(const FileDescriptor &errors)
-{
-    QString text = QString::fromUtf8(readUpTo(errors.get(), kExecReadBytes)).trimmed();
-    text.remove(QStringLiteral("exec failed: "));
-    text.remove(QStringLiteral("unable to start container process: "));
-    if (text.isEmpty())
-        text = QStringLiteral("runc failed");
-    return {text.startsWith(u"exec: ") ? code::badInput : code::io, text, {}, nullptr};
-}
-
-} // namespace
 
 void ExecAttachment::Stream::open(FileDescriptor descriptor)
 {
@@ -168,8 +156,14 @@ Task<std::unique_ptr<containers::Attachment>> ExecAttachment::start(
 {
     const bool hasTerminal = request.terminal;
     QD_CO_TRY_ASSIGN(room, co_await reserveUpload(&workers, layout, pid, &request.command));
+    QString mode = request.terminal ? "terminal" : "pipes";
+    if (!request.terminal && request.command.value(0) == QLatin1String(tree::kToolCommand)) {
+        mode = "tool";
+        request.command = QStringList{"/proc/self/fd/3", "files"} + request.command.mid(1);
+    }
     const auto spawned = co_await inWorker(
-        workers, spawnExecMonitor, std::move(layout), std::move(record), pid, std::move(request));
+        workers, spawnExecMonitor, std::move(layout), std::move(record), pid, std::move(request),
+        mode);
     QD_CO_TRY(spawned);
     ExecDescriptors &descriptors = **spawned;
     std::unique_ptr<ExecAttachment> self(new ExecAttachment);

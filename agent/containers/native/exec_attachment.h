@@ -13,6 +13,19 @@
 
 namespace qd::nativeruntime {
 
+/// The agent's ends of the monitor's descriptors. Those that the request does not need are invalid.
+struct ExecDescriptors {
+    FileDescriptor channel;
+    FileDescriptor input;
+    FileDescriptor output;
+    FileDescriptor errors;
+};
+
+/// Starts `quarterdeck-monitor exec` in this mode. It blocks.
+Result<std::shared_ptr<ExecDescriptors>> spawnExecMonitor(
+    const Layout &layout, const Record &record, int pid, const api::ContainerExec &request,
+    const QString &mode);
+
 /// A command in a running container, under `quarterdeck-monitor exec`. Destroying this object, or
 /// the agent, kills the command and the other processes of its session.
 class ExecAttachment : public containers::Attachment {

@@ -7,6 +7,7 @@
 #include "agent/containers/native/exec_attachment.h"
 #include "agent/containers/native/instance.h"
 #include "agent/containers/native/log_attachment.h"
+#include "agent/containers/native/probe_runners.h"
 #include "agent/containers/native/run_attachment.h"
 #include "agent/host/trash/node_trash.h"
 #include "shared/async/async.h"
@@ -139,6 +140,8 @@ NativeRuntime::InstancePointer NativeRuntime::add(const Record &record)
         m_podContainers.insert(record.pod->uid, instance.get());
     connect(instance.get(), &Instance::changed, this, [this, changing = instance.get()] {
         const std::optional<PodMember> &pod = changing->record().pod;
+        if (changing->isRemoved() || changing->status().pid == 0)
+            m_probeRunners.remove(changing->record().id);
         if (changing->isRemoved()) {
             if (pod)
                 m_podContainers.remove(pod->uid, changing);
@@ -275,6 +278,18 @@ NativeRuntime::exec(QString id, api::ContainerExec request)
         co_return fail(started.error().during(
             QStringLiteral("Cannot run the command in container %1").arg(record.name)));
     co_return std::move(started);
+}
+
+std::shared_ptr<ProbeRunners> NativeRuntime::probeRunners(const QString &id)
+{
+    const auto instance = findRunning(id);
+    if (!instance || (*instance)->status().state != monitor::Status::State::Running)
+        return nullptr;
+    std::shared_ptr<ProbeRunners> &runners = m_probeRunners[id];
+    if (!runners)
+        runners = std::make_shared<ProbeRunners>(
+            *m_services, (*instance)->record(), (*instance)->status().pid);
+    return runners;
 }
 
 Task<containers::Counters> NativeRuntime::counters(QString id)

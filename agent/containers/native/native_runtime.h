@@ -15,6 +15,7 @@ class NodeTrash;
 namespace qd::nativeruntime {
 
 class Instance;
+class ProbeRunners;
 struct LogSelection;
 struct Record;
 struct Services;
@@ -60,6 +61,8 @@ public:
     Task<std::unique_ptr<containers::Attachment>> attach(QString id, bool withInput);
     /// All streams of a container with `holdsOutput`, even after its exit. It works once.
     Result<std::unique_ptr<containers::Attachment>> attachFromStart(const QString &id);
+    /// Null unless the container is running.
+    std::shared_ptr<ProbeRunners> probeRunners(const QString &id);
 
 Q_SIGNALS:
     void podChanged(const QString &uid);
@@ -79,8 +82,9 @@ private:
     bool m_isStrict = false;
     std::unique_ptr<trash::NodeTrash> m_trash;
     std::unique_ptr<Services> m_services;
-    std::map<QString, InstancePointer> m_instances;        ///< by ID
-    QMultiHash<QString, const Instance *> m_podContainers; ///< by pod UID
+    std::map<QString, InstancePointer> m_instances;               ///< by ID
+    QMultiHash<QString, const Instance *> m_podContainers;        ///< by pod UID
+    QHash<QString, std::shared_ptr<ProbeRunners>> m_probeRunners; ///< by ID
     QThread m_logThread;
     QObject m_operations; ///< owns the tasks; last, so that they are cancelled first
 };

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/kubelet/handlers.h"
 
+#include "agent/containers/native/probe_runners.h"
 #include "agent/kube/kubelet/engine/pod_inputs.h"
 #include "agent/kube/kubelet/engine/wire_fields.h"
 #include "shared/base/hidden_words.h"
@@ -228,7 +229,12 @@ Task<> connectTcp(http::Exchange::Place place, qint64 seconds)
     co_return {};
 }
 
-Task<> runCommand(containers::Runtime *runtime, Action action, QStringList environment)
+Result<void> commandOutcome(int exitCode, const QByteArray &output)
+{
+    return exitCode == 0 ? Result<void>() : fail(code::io, QString::fromUtf8(output));
+}
+
+Task<> runCommand(nativeruntime::NativeRuntime *runtime, Action action, QStringList environment)
 {
     api::ContainerExec request;
     request.command = stringsAt(action.handler, "exec.command");
@@ -243,6 +249,13 @@ Task<> runCommand(containers::Runtime *runtime, Action action, QStringList envir
         for (QString &word : request.command)
             word = expandVariables(word, variables);
     }
+    if (const auto runners = action.seconds > 0 ? runtime->probeRunners(action.runId) : nullptr) {
+        const auto ran = co_await runners->run(request.command, timerDuration(action.seconds));
+        if (!ran)
+            co_return fail(ran.error().during("command"));
+        if (const auto &output = *ran)
+            co_return commandOutcome(output->exitCode, output->tail);
+    }
     auto attachment = co_await runtime->exec(action.runId, request);
     if (!attachment)
         co_return fail(
@@ -252,14 +265,12 @@ Task<> runCommand(containers::Runtime *runtime, Action action, QStringList envir
         co_await collectOutput(std::move(*attachment), kMaxProbeOutputBytes, action.seconds);
     if (!output)
         co_return fail(output.error().during("command"));
-    if (output->exitCode != 0)
-        co_return fail(code::io, QString::fromUtf8(output->tail));
-    co_return {};
+    co_return commandOutcome(output->exitCode, output->tail);
 }
 
 } // namespace
 
-Task<> runHandler(containers::Runtime *runtime, Action action, HandlerSetup setup)
+Task<> runHandler(nativeruntime::NativeRuntime *runtime, Action action, HandlerSetup setup)
 {
     const QJsonObject &handler = action.handler;
     if (handler.contains(u"exec"))

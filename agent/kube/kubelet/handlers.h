@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "agent/containers/service/runtime.h"
+#include "agent/containers/native/native_runtime.h"
 #include "agent/kube/kubelet/engine/pod_machine.h"
 
 namespace qd::kube::kubelet {
@@ -18,7 +18,7 @@ struct HandlerSetup {
 };
 
 /// Runs a probe or a lifecycle hook. Error code::unknownOutcome: it could not be run.
-Task<> runHandler(containers::Runtime *runtime, Action action, HandlerSetup setup);
+Task<> runHandler(nativeruntime::NativeRuntime *runtime, Action action, HandlerSetup setup);
 
 struct CollectedOutput {
     QByteArray tail;

@@ -8,3 +8,8 @@ if(QD_SANITIZE) # the sanitizers' libraries need the loader
     target_compile_options(quarterdeck-monitor PRIVATE -fno-sanitize=all -fsanitize=undefined -fsanitize-undefined-trap-on-error)
     target_link_options(quarterdeck-monitor PRIVATE -fno-sanitize=all)
 endif()
+
+# Embedded, so that it is wherever the monitor is. ccache would miss a change behind the assembler's .incbin.
+add_custom_command(OUTPUT probe_runner.cpp DEPENDS qd-probe embed_runner.cmake VERBATIM
+    COMMAND ${CMAKE_COMMAND} -DPROGRAM=$<TARGET_FILE:qd-probe> -P ${CMAKE_CURRENT_SOURCE_DIR}/embed_runner.cmake)
+target_sources(quarterdeck-monitor PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/probe_runner.cpp)

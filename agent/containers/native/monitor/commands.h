@@ -28,6 +28,7 @@ int supervise(SupervisorOptions options);
 /// Runs `directory`/process.json in a container and reports on kExecChannel. If the channel closes
 /// first, it kills the command's session. It continues in the background and removes `directory`.
 /// `mode` is "terminal", "pipes", or "tool", which passes a copy of this program as descriptor 3.
+/// With proberunner::kMode it passes the probe runner, only reports its PID, and exits.
 int execute(const RuncContainer &container, const std::string &directory, const std::string &mode);
 
 /// Lists, sends or receives files, inside a container. Returns the exit status.

@@ -5,6 +5,7 @@
 #include "agent/containers/native/monitor/kill_session.h"
 #include "agent/containers/native/monitor/process.h"
 #include "agent/containers/native/monitor/protocol.h"
+#include "agent/containers/native/probe_runner/messages.h"
 
 #include <cstdio>
 #include <cstdlib>
@@ -14,6 +15,9 @@
 #include <sys/sendfile.h>
 
 namespace qd::monitor {
+
+extern const std::string_view kProbeRunnerProgram; // see embed_runner.cmake
+
 namespace {
 
 /// Returns the child's exit code. Kills its session if the agent disconnects first.
@@ -28,6 +32,21 @@ int waitOrKill(pid_t pid)
     return waitForExit(pid);
 }
 
+bool seal(const FileDescriptor &file)
+{
+    return fcntl(
+               file.get(), F_ADD_SEALS, F_SEAL_SEAL | F_SEAL_SHRINK | F_SEAL_GROW | F_SEAL_WRITE) ==
+           0;
+}
+
+FileDescriptor sealedProbeRunner()
+{
+    FileDescriptor copy(memfd_create(proberunner::kName, MFD_CLOEXEC | MFD_ALLOW_SEALING));
+    if (!writeFully(copy.get(), kProbeRunnerProgram) || !seal(copy))
+        return {};
+    return copy;
+}
+
 /// A container could overwrite the node's own file through /proc.
 FileDescriptor sealedCopyOfProgram()
 {
@@ -36,8 +55,7 @@ FileDescriptor sealedCopyOfProgram()
     ssize_t size = 1;
     while (size > 0)
         size = sendfile(copy.get(), program.get(), nullptr, 1 << 30);
-    const int seals = F_SEAL_SEAL | F_SEAL_SHRINK | F_SEAL_GROW | F_SEAL_WRITE;
-    if (size < 0 || fcntl(copy.get(), F_ADD_SEALS, seals) != 0)
+    if (size < 0 || !seal(copy))
         return {};
     return copy;
 }
@@ -70,12 +88,18 @@ pid_t startCommand(const RuncContainer &container, const std::string &mode)
         listener = listenForTerminal();
         runc.arguments.insert(runc.arguments.end(), {"--console-socket", kConsoleSocket});
     }
-    runc.descriptors = {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO};
-    const FileDescriptor tool = mode == "tool" ? sealedCopyOfProgram() : FileDescriptor();
+    const bool isRunner = mode == proberunner::kMode;
+    runc.descriptors = {STDIN_FILENO, STDOUT_FILENO, isRunner ? -1 : STDERR_FILENO};
+    runc.environment.emplace_back("GOGC=400"); // runc then ends before its first collection
+    FileDescriptor tool;
+    if (isRunner)
+        tool = sealedProbeRunner();
+    else if (mode == "tool")
+        tool = sealedCopyOfProgram();
     if (tool.isValid()) {
         runc.arguments.insert(runc.arguments.end(), {"--preserve-fds", "1"});
         runc.descriptors.push_back(tool.get());
-    } else if (mode == "tool") {
+    } else if (mode != "pipes" && !hasTerminal) {
         perror("Cannot copy the file tool");
         return 0;
     }
@@ -87,7 +111,7 @@ pid_t startCommand(const RuncContainer &container, const std::string &mode)
     if (waitForExit(runcPid) != 0)
         return 0;
     const pid_t pid = atoi(readSmallFile("pid").c_str());
-    SocketMessage started{kExecStarted, {}};
+    SocketMessage started{isRunner ? std::to_string(pid) : kExecStarted, {}};
     if (hasTerminal)
         started.descriptor = acceptTerminal(listener);
     if (pid > 0)
@@ -112,6 +136,8 @@ int execute(const RuncContainer &container, const std::string &directory, const 
     rmdir(directory.c_str());
     if (pid <= 0)
         return 1;
+    if (mode == proberunner::kMode)
+        return 0;
     for (const int stream : {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO})
         close(stream);
     sendMessage(kExecChannel, {std::to_string(waitOrKill(pid)), {}});

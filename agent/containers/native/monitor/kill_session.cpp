@@ -2,6 +2,7 @@
 #include "agent/containers/native/monitor/kill_session.h"
 
 #include "agent/containers/native/monitor/process.h"
+#include "agent/containers/native/monitor/protocol.h"
 
 #include <algorithm>
 #include <chrono>
@@ -125,6 +126,22 @@ void killSession(pid_t leader)
     // A process that was forking when it was stopped may have a child that the last pass missed.
     for (const auto &late : stopSession(leader))
         kill(late.first, SIGKILL);
+}
+
+void killProbe(const std::string &containerId, pid_t runner)
+{
+    const std::string groups = readSmallFile("/proc/" + std::to_string(runner) + "/cgroup");
+    if (groups.find(kCgroupPrefix + containerId) == std::string::npos)
+        return; // its PID may have been reused
+    DIR *processes = opendir("/proc");
+    if (!processes)
+        return;
+    while (const dirent *entry = readdir(processes)) {
+        if (const pid_t pid = atoi(entry->d_name); pid > 0 && parentOf(pid) == runner)
+            killSession(pid);
+    }
+    closedir(processes);
+    kill(runner, SIGCONT); // it has to reap the command, and to see its pipes close
 }
 
 } // namespace qd::monitor

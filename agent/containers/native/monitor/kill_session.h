@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include <string>
 #include <sys/types.h>
 
 namespace qd::monitor {
@@ -12,5 +13,8 @@ namespace qd::monitor {
 /// the children die first, and each parent runs only until it has reaped them: a shell must not go
 /// on to its next command.
 void killSession(pid_t leader);
+
+/// Kills the session of a probe runner's command, and resumes the runner if it is stopped.
+void killProbe(const std::string &containerId, pid_t runner);
 
 } // namespace qd::monitor

@@ -3,6 +3,7 @@
 #include "agent/containers/native/monitor/commands.h"
 #include "agent/containers/native/monitor/freezer.h"
 #include "agent/containers/native/monitor/init_command.h"
+#include "agent/containers/native/monitor/kill_session.h"
 #include "agent/containers/native/monitor/process.h"
 #include "agent/containers/native/monitor/protocol.h"
 
@@ -65,6 +66,10 @@ int main(int argc, char **argv)
              words.back() == "terminal"});
     if (words.size() == 6 && words[0] == "exec")
         return qd::monitor::execute({words[1], words[2], words[3]}, words[4], words[5]);
+    if (words.size() == 3 && words[0] == "kill-probe") {
+        qd::monitor::killProbe(words[1], atoi(words[2].c_str()));
+        return 0;
+    }
     if (!words.empty() && words[0] == "files")
         return qd::monitor::serveFiles({words.begin() + 1, words.end()});
     if (words.size() == 2 && words[0] == "await-network")
