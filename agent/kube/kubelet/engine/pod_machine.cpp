@@ -51,6 +51,14 @@ QJsonObject listeningProbes(const QJsonObject &pod, const QJsonObject &container
     return {{"startupProbe", probe}};
 }
 
+/// Requests may be waiting for a pod with a handover, so its startup probe gets extra attempts. The
+/// pause grows with the container's age, and faster for a command, which may be expensive.
+qint64 extraProbePauseMs(const QJsonObject &probe, qint64 ageMs)
+{
+    return probe.contains(u"exec") ? std::max<qint64>(ageMs / 2, 50)
+                                   : std::max<qint64>(ageMs / 8, 10);
+}
+
 } // namespace
 
 void PodMachine::Retry::fail(qint64 nowMs, qint64 firstDelayMs)
@@ -353,10 +361,15 @@ void PodMachine::advanceProbe(Slot &slot, Action::Type type)
 {
     const QJsonObject spec = slot.probe(kProbeKinds[size_t(type)].field);
     Probe &probe = slot.supervision.probes[size_t(type)];
-    if (spec.isEmpty() || probe.isInFlight || !isDue(probe.atMs))
+    if (spec.isEmpty() || probe.isInFlight)
+        return;
+    probe.isExtra = !isDue(probe.atMs);
+    if (probe.isExtra && !(probe.extraAtMs && isDue(*probe.extraAtMs)))
         return;
     probe.isInFlight = true;
-    probe.atMs = m_seen.nowMs + std::max<qint64>(durationAt(spec, "periodSeconds", 10), 1000);
+    probe.extraAtMs.reset();
+    if (!probe.isExtra)
+        probe.atMs = m_seen.nowMs + std::max<qint64>(durationAt(spec, "periodSeconds", 10), 1000);
     const qint64 timeoutSeconds = std::max<qint64>(integerAt(spec, "timeoutSeconds"), 1);
     m_step.actions.append({type, slot.spec, slot.supervision.runId, spec, timeoutSeconds});
 }
@@ -484,6 +497,11 @@ void PodMachine::completeProbe(Slot &slot, const Action &action, const Result<vo
         }
         return;
     }
+    if (action.type == ActionType::StartupProbe && slot.current && handoverOf(m_pod))
+        probe.extraAtMs = m_seen.nowMs +
+                          extraProbePauseMs(action.handler, m_seen.nowMs - slot.current->startedMs);
+    if (probe.isExtra)
+        return;
     const bool isUnknown = outcome.error().code == code::unknownOutcome;
     note(
         true, "Unhealthy",

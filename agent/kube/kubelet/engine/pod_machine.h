@@ -134,7 +134,9 @@ private:
     struct Probe {
         bool isInFlight = false;
         qint64 atMs = 0;
-        qint64 streak = 0; ///< of successes if positive, of failures if negative
+        qint64 streak = 0;               ///< of successes if positive, of failures if negative
+        std::optional<qint64> extraAtMs; ///< of an attempt between the regular ones
+        bool isExtra = false;            ///< the last attempt; its failure does not count
     };
 
     /// The supervision of a container's current run.
