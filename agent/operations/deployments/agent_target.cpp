@@ -75,6 +75,16 @@ deploy::DataCopy describeCopy(const api::AppVolumes &request, const Backup &back
 
 } // namespace
 
+void AgentTarget::startWatching()
+{
+    const auto note = [this](const Change &change) {
+        if (change.kind() != Kind::Event && change.object().key.ns == m_setup.plan.application.ns)
+            noteChange();
+    };
+    QObject::connect(&m_setup.context.kubernetes.cache, &Cache::changed, &m_receiver, note);
+    noteChange(); // one may have preceded this
+}
+
 Task<server::User> AgentTarget::authorize(rbac::Action action)
 {
     QD_CO_TRY_ASSIGN(user, co_await m_setup.authors.verify(m_setup.author));

@@ -31,6 +31,7 @@ public:
     Task<deploy::DataCopy> copyData(QStringList claims, QString backup) override;
 
 private:
+    void startWatching() override;
     const kube::State &state() const { return m_setup.context.kubernetes.state(); }
     Task<kube::server::User> authorize(kube::rbac::Action action);
     Task<kube::server::User> authorize(const char *verb, const char *resource, const QString &ns);
@@ -42,6 +43,7 @@ private:
     Task<QList<api::RegistryAuth>> credentialsOf(QJsonObject pod);
 
     Setup m_setup;
+    QObject m_receiver;
 };
 
 } // namespace qd::deployments

@@ -31,6 +31,7 @@ constexpr qsizetype kMaxRecordsPerNamespace = 200;
 constexpr qsizetype kMaxRunningPerNamespace = 20;
 constexpr qint64 kResumeGraceMs = 120'000;
 constexpr int kProbeMs = 2'000;
+constexpr int kMaxWaitMs = 1'000;
 
 struct Record {
     deploy::Execution run;
@@ -128,6 +129,14 @@ public:
                 co_return fail(kube::badRequestError("Invalid name of an application"));
             QD_CO_TRY(co_await change(call, key, certificate));
             QD_CO_TRY(co_await m_records.sync());
+        } else if (const QByteArray *waitMs = call->query.find("waitMs")) {
+            const std::function<bool()> hasEnded = [this, &key] {
+                return !m_records.all().value(key).run.deployment.isRunning();
+            };
+            auto ending = waitUntil<operations::RecordMirror>(
+                &m_records, &operations::RecordMirror::changed, hasEnded,
+                QDeadlineTimer(std::clamp(waitMs->toInt(), 0, kMaxWaitMs)));
+            ignore(co_await ending); // the response shows that it is still running
         }
         QJsonArray items;
         for (const auto &[name, record] : m_records.all().asKeyValueRange()) {

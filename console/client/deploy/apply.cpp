@@ -34,6 +34,16 @@ Task<QJsonObject> ClientTarget::send(Request request)
     co_return response->object;
 }
 
+/// Only Deployments, because each watch takes a connection.
+void ClientTarget::startWatching()
+{
+    m_watch = m_client.transport().open(
+        {.path = kube::resourceOf(kube::Kind::Deployment).path(namespaceOf({})),
+         .query = {{"watch", "true"}},
+         .isOpenEnded = true});
+    QObject::connect(m_watch.get(), &kubeclient::Stream::received, [this] { noteChange(); });
+}
+
 Task<QByteArray> ClientTarget::readLog(QJsonObject pod, QString container, bool previous)
 {
     kubeclient::Request request;

@@ -29,7 +29,10 @@ protected:
 private:
     static inline const SystemClock kSystemClock;
 
+    void startWatching() override;
+
     QString m_pullObstacle;
+    std::unique_ptr<kubeclient::Stream> m_watch;
 };
 
 /// Fails if the application was deployed after the plan.

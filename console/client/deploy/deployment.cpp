@@ -16,13 +16,15 @@ using kubeclient::Client;
 constexpr std::chrono::minutes kMaxSilence{2};
 
 /// Fails with code::unsupported if the server runs no deployments, or not this one.
-Task<QList<Deployment>>
-askCluster(Client client, QByteArray method, QString ns, QString name, QByteArray body)
+Task<QList<Deployment>> askCluster(
+    Client client, QByteArray method, QString ns, QString name, QByteArray body, qint64 waitMs = 0)
 {
     QStringList path{kDeploymentsPath, ns, ns.isEmpty() ? QString() : name};
     path.removeAll(QString());
-    const kubeclient::Request request{
+    kubeclient::Request request{
         method, path.join(u'/'), {}, body.isEmpty() ? "" : "application/json", body};
+    if (waitMs > 0)
+        request.add("waitMs", QString::number(waitMs));
     const auto response = co_await client.send(request);
     if (!response) {
         // Other servers refuse the unknown path, and name it.
@@ -144,12 +146,15 @@ Task<Deployment> followDeployment(Client client, Deployment deployment, Observer
     Backoff pause(std::chrono::milliseconds(100), std::chrono::milliseconds(400));
     QDeadlineTimer silence(kMaxSilence);
     bool hasAborted = false;
+    QDeadlineTimer next(0);
     while (deployment.isRunning()) {
-        co_await sleepFor(pause.next());
+        // The server holds each request until `next` or the end, unless it is older or has failed.
+        co_await sleepFor(std::chrono::milliseconds(next.remainingTime()));
+        next.setRemainingTime(pause.next());
         const bool aborts = !hasAborted && observer.wantsAbort && observer.wantsAbort();
         const QByteArray method = aborts ? "PATCH" : "GET";
-        const auto found =
-            co_await askCluster(client, method, deployment.ns, deployment.name, QByteArray());
+        const auto found = co_await askCluster(
+            client, method, deployment.ns, deployment.name, QByteArray(), next.remainingTime());
         if (!found && (silence.hasExpired() || kube::httpCodeOf(found.error()) < 429))
             co_return fail(
                 found.error().during("Cannot follow the deployment, which may continue"));

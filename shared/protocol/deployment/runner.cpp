@@ -10,7 +10,9 @@ namespace {
 
 using kube::stringAt;
 
-constexpr std::chrono::milliseconds kPollInterval{400};
+/// Between two attempts at a step. The maximum applies after an error, and to what is not watched.
+constexpr qint64 kMinPauseMs = 20;
+constexpr qint64 kMaxPauseMs = 400;
 /// A container without a probe is ready for a moment even if it exits at once, or soon.
 constexpr qint64 kBriefSettleMs = 1'200;
 constexpr qint64 kSettleMs = 10'000;
@@ -59,6 +61,19 @@ struct Attempt {
     Execution &run;
     Deployment &record = run.deployment;
     const QList<Change> changes = changesOf(order, run);
+    const qint64 beganMs = target.nowMs();
+    qint64 settlesAtMs = LLONG_MAX; ///< when the step succeeds, if nothing changes
+
+    /// However often objects change, the attempts at a large plan take only a part of the time.
+    Task<> awaitNext(bool hasFailed) const
+    {
+        const qint64 nowMs = target.nowMs();
+        const qint64 limitMs = std::clamp<qint64>(settlesAtMs - nowMs, 1, kMaxPauseMs);
+        const qint64 restMs =
+            hasFailed ? limitMs : std::min(kMinPauseMs + 4 * (nowMs - beganMs), limitMs);
+        co_await sleepFor(std::chrono::milliseconds(restMs));
+        co_return co_await target.awaitChange(std::chrono::milliseconds(limitMs - restMs));
+    }
 
     void report(const QJsonObject &object, const Status &status)
     {
@@ -309,6 +324,8 @@ struct Attempt {
             seen += *each;
         }
         const Result<bool> verdict = judge(run, seen, settleMs, target.nowMs());
+        if (run.wait.readySinceMs != 0)
+            settlesAtMs = run.wait.readySinceMs + settleMs;
         if (verdict || run.isRollingBack() || seen[0].pod.isEmpty() ||
             order.mode == Order::WaitOnly)
             co_return verdict;
@@ -443,7 +460,7 @@ Task<Execution> advance(Target *target, Order order, Execution run, bool waits)
             outcome = co_await attempt.perform(steps[run.next]);
         conclude(order, run, outcome, target->nowMs());
         if (run.deployment.isRunning() && place == std::pair(run.next, run.failedAt))
-            co_await sleepFor(kPollInterval);
+            QD_CO_TRY(co_await attempt.awaitNext(!outcome));
     } while (waits && api::toMap(run) == before);
     co_return run;
 }

@@ -36,6 +36,28 @@ Task<> Target::runHelm(bool)
     co_return fail(code::unsupported, "Only a client runs helm");
 }
 
+Task<> Target::awaitChange(std::chrono::milliseconds limit)
+{
+    if (!std::exchange(m_isWatching, true))
+        startWatching();
+    m_wake.setSingleShot(true);
+    m_wake.setTimerType(Qt::PreciseTimer);
+    m_wake.start(m_hasChanged ? std::chrono::milliseconds(0) : limit);
+    const QObject receiver;
+    auto woken = fromCallback<void>([&](const auto &done) {
+        m_wake.callOnTimeout(&receiver, [done] { done(Result<void>()); });
+    });
+    QD_CO_TRY(co_await woken);
+    m_hasChanged = false;
+    co_return {};
+}
+
+void Target::noteChange()
+{
+    if (!std::exchange(m_hasChanged, true) && m_wake.isActive())
+        m_wake.start(0);
+}
+
 QString Target::namespaceOf(const QJsonObject &manifest) const
 {
     const QString ns = stringAt(manifest, "metadata.namespace");

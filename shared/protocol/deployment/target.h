@@ -6,6 +6,7 @@
 #include "shared/protocol/deployment/plan.h"
 
 #include <QHash>
+#include <QTimer>
 
 namespace qd::deploy {
 
@@ -77,6 +78,13 @@ public:
     Task<QJsonObject> write(Verb verb, QJsonObject object, bool isDryRun = false);
     /// Deletes only this incarnation, if it exists. A workload remains until its pods are gone.
     Task<> erase(QJsonObject stored);
+    /// Ends once a watched object has changed since the previous call, or after the limit.
+    Task<> awaitChange(std::chrono::milliseconds limit);
+
+protected:
+    /// Called before the first wait. A change that it does not report is seen after the limit.
+    virtual void startWatching() {}
+    void noteChange();
 
 private:
     Task<QString> pathOf(QJsonObject manifest);
@@ -85,6 +93,9 @@ private:
     const Clock &m_clock;
     qint64 m_epochMs = m_clock.wallUs() / 1000 - m_clock.monotonicMs();
     QHash<QString, QJsonObject> m_resources; ///< by apiVersion and kind
+    QTimer m_wake;
+    bool m_isWatching = false;
+    bool m_hasChanged = false;
 };
 
 /// Only what identifies it.
