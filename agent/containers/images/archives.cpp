@@ -3,154 +3,15 @@
 
 #include "agent/containers/images/engine/limits.h"
 #include "agent/containers/images/engine/reference.h"
+#include "agent/containers/images/tar_walk.h"
 #include "shared/base/invalid.h"
 
 #include <QDir>
 #include <QFileInfo>
 #include <QJsonArray>
-#include <archive.h>
-#include <archive_entry.h>
 
 namespace qd::images {
 namespace {
-
-using ArchivePtr = std::unique_ptr<archive, int (*)(archive *)>;
-using ByteSink = std::function<Result<void>(QByteArrayView)>;
-
-Error tarError(archive *handle)
-{
-    const char *const cause = archive_error_string(handle);
-    return {
-        code::badInput,
-        QStringLiteral("it is not a valid tar archive (%1)")
-            .arg(QString::fromUtf8(cause ? cause : "unexpected end")),
-        {},
-        nullptr};
-}
-
-/// Walks a tar file that may be compressed. One libarchive reader decompresses and feeds a second,
-/// so that every uncompressed byte is counted, including those between and after the entries.
-class TarWalk {
-public:
-    using Visitor = std::function<Result<void>(archive_entry *, const QByteArray &path)>;
-
-    TarWalk(UnpackBudget &budget, const CancelFlag &cancelled)
-        : m_budget(budget)
-        , m_cancelled(cancelled)
-    {
-        archive_read_support_filter_gzip(m_stream.get());
-        archive_read_support_filter_zstd(m_stream.get());
-        archive_read_support_format_raw(m_stream.get());
-        archive_read_support_format_empty(m_stream.get());
-        archive_read_support_format_tar(m_tar.get());
-        archive_read_support_format_empty(m_tar.get());
-    }
-
-    Result<void> open(const QString &path)
-    {
-        archive_entry *entry = nullptr;
-        if (archive_read_open_filename(m_stream.get(), QFile::encodeName(path), kMebibyte) < 0)
-            return fail(tarError(m_stream.get()));
-        const int status = archive_read_next_header(m_stream.get(), &entry);
-        m_isAtEnd = status == ARCHIVE_EOF;
-        return status < 0 ? fail(tarError(m_stream.get())) : Result<void>();
-    }
-
-    bool isCompressed() const { return archive_filter_count(m_stream.get()) > 1; }
-    bool isZstd() const { return archive_filter_code(m_stream.get(), 0) == ARCHIVE_FILTER_ZSTD; }
-    /// For a visitor: where the entry's first header starts, which may be an extended one.
-    qint64 headerOffset() const { return archive_read_header_position(m_tar.get()); }
-    /// Accepts a stream that ends right after the data of its last entry, as Go's reader does.
-    void allowMissingPadding() { m_allowsMissingPadding = true; }
-
-    /// `sink` gets the uncompressed stream.
-    Result<void> run(ByteSink sink, const Visitor &visit)
-    {
-        m_sink = std::move(sink);
-        if (archive_read_open(m_tar.get(), this, nullptr, &TarWalk::feed, nullptr) < 0)
-            return fail(cause());
-        archive_entry *entry = nullptr;
-        // A warning is about the character set of a name.
-        for (int status = 0;
-             (status = archive_read_next_header(m_tar.get(), &entry)) != ARCHIVE_EOF;) {
-            if (status != ARCHIVE_OK && status != ARCHIVE_WARN)
-                return fail(cause());
-            m_entryEnd = archive_filter_bytes(m_tar.get(), 0) +
-                         std::min<qint64>(archive_entry_size(entry), kMaxUnpackedBytes);
-            const QByteArray path(archive_entry_pathname(entry));
-            const auto accepted =
-                m_budget.addEntry(path, archive_entry_hardlink(entry), archive_entry_size(entry))
-                    .and_then([&] { return visit(entry, path); });
-            QD_TRY(accepted);
-        }
-        while (refill() > 0) {
-        }
-        return m_state;
-    }
-
-    /// For a visitor: passes the entry's data to `sink`.
-    Result<void> readData(const std::function<void(QByteArrayView)> &sink)
-    {
-        QByteArray buffer(kBufferBytes, Qt::Uninitialized);
-        for (;;) {
-            const la_ssize_t count = archive_read_data(m_tar.get(), buffer.data(), kBufferBytes);
-            if (count <= 0)
-                return count == 0 ? Result<void>() : fail(cause());
-            sink(QByteArrayView(buffer).first(count));
-        }
-    }
-
-private:
-    static constexpr qsizetype kBufferBytes = 256 * 1024;
-
-    static la_ssize_t feed(archive *, void *self, const void **bytes)
-    {
-        auto *const walk = static_cast<TarWalk *>(self);
-        *bytes = walk->m_buffer.constData();
-        const la_ssize_t count = walk->refill();
-        walk->m_fedBytes += count;
-        return count == 0 ? walk->pad() : count;
-    }
-
-    la_ssize_t pad()
-    {
-        constexpr qint64 blockBytes = 512;
-        const qint64 missing = (m_entryEnd + blockBytes - 1) / blockBytes * blockBytes - m_fedBytes;
-        if (!m_allowsMissingPadding || m_fedBytes < m_entryEnd || missing <= 0)
-            return 0;
-        std::fill_n(m_buffer.data(), missing, '\0');
-        m_fedBytes += missing;
-        return missing;
-    }
-
-    la_ssize_t refill()
-    {
-        if (m_isAtEnd || !m_state)
-            return m_state ? 0 : -1;
-        const la_ssize_t count = archive_read_data(m_stream.get(), m_buffer.data(), kBufferBytes);
-        m_isAtEnd = count == 0;
-        if (count < 0 || m_cancelled)
-            m_state = fail(count < 0 ? tarError(m_stream.get()) : control::cancelledError());
-        else
-            m_state = m_budget.addStreamBytes(count).and_then(
-                [&] { return m_sink(QByteArrayView(m_buffer).first(count)); });
-        return m_state ? count : -1;
-    }
-
-    Error cause() const { return m_state ? tarError(m_tar.get()) : m_state.error(); }
-
-    UnpackBudget &m_budget;
-    const CancelFlag &m_cancelled;
-    ByteSink m_sink;
-    Result<void> m_state;
-    bool m_isAtEnd = false;
-    bool m_allowsMissingPadding = false;
-    qint64 m_fedBytes = 0; ///< to the tar reader
-    qint64 m_entryEnd = 0; ///< the offset after the current entry's data
-    QByteArray m_buffer{kBufferBytes, Qt::Uninitialized};
-    ArchivePtr m_stream{archive_read_new(), &archive_read_free};
-    ArchivePtr m_tar{archive_read_new(), &archive_read_free};
-};
 
 /// What the entries of an uploaded archive have shown.
 struct UploadedEntries {
@@ -376,7 +237,7 @@ Result<ArchiveContents> inspectArchive(const QString &path, const CancelFlag &ca
 
 Result<VerifiedImage> verifyCopiedImage(
     const QString &directory, qint64 sourceBytes, const CancelFlag &cancelled,
-    const SkippedLayers &skipped)
+    const SkippedLayers &skipped, qint64 streamBytes)
 {
     auto manifest =
         readRange(directory + "/manifest.json", 0, kMaxDocumentBytes + 1).and_then(parseManifest);
@@ -392,6 +253,7 @@ Result<VerifiedImage> verifyCopiedImage(
     if (configuration->diffIds.size() != manifest->layers.size())
         return fail(code::corrupt, "the manifest and the configuration list different layers");
     UnpackBudget budget(std::min(manifest->totalBytes(), sourceBytes));
+    QD_TRY(budget.addStreamBytes(streamBytes));
     const auto layers =
         verifyLayers(directory, *manifest, configuration->diffIds, skipped, budget, cancelled);
     QD_TRY(layers);

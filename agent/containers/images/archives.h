@@ -27,15 +27,16 @@ struct VerifiedImage {
     QList<LayerRecord> layers = {}; ///< empty if another node has checked them
 };
 
-/// The layers that were not copied because they are already unpacked, by their position.
+/// The layers that are already checked and unpacked, by their position.
 using SkippedLayers = QMap<qsizetype, LayerRecord>;
 
 /// Checks the image that `skopeo copy` wrote to `directory`, and turns that into an OCI layout.
 /// The compression ratio is relative to `sourceBytes` if the layers are larger than that.
 /// A zstd layer is decompressed, because neither umoci nor Docker 20.10 reads one.
+/// `streamBytes` have already been decompressed from skipped layers, and count against the limits.
 Result<VerifiedImage> verifyCopiedImage(
     const QString &directory, qint64 sourceBytes, const CancelFlag &cancelled,
-    const SkippedLayers &skipped = {});
+    const SkippedLayers &skipped = {}, qint64 streamBytes = 0);
 
 /// Writes an uncompressed copy of a verified layer whose PAX global headers have no effect. Docker
 /// ignores them, but umoci refuses them.

@@ -162,14 +162,15 @@ Result<void> ImageStore::checkRunnable(const QString &digest, const QString &nam
     return checkArchitecture(name, configuration->architecture);
 }
 
-Task<> ImageStore::unpack(VerifiedImage image, Pin source)
+Task<> ImageStore::unpack(VerifiedImage image, Pin source, LooseLayers loose)
 {
     const QString digest = image.digest;
-    auto shared = m_unpacks.run(digest, unpackOnce(std::move(image), std::move(source)));
+    auto shared =
+        m_unpacks.run(digest, unpackOnce(std::move(image), std::move(source), std::move(loose)));
     co_return co_await shared;
 }
 
-Task<> ImageStore::unpackOnce(VerifiedImage image, Pin source)
+Task<> ImageStore::unpackOnce(VerifiedImage image, Pin source, LooseLayers loose)
 {
     const Pin held = std::move(source);
     if (m_roots.contains(image.digest))
@@ -186,9 +187,13 @@ Task<> ImageStore::unpackOnce(VerifiedImage image, Pin source)
         pins.append(pin(id));
         std::ignore = stored.addLayer(m_layers.value(id).entries, m_layers.value(id).fileBytes);
     }
+    qint64 neededBytes = image.diskBytes - stored.diskBytes();
+    for (auto it = loose.cbegin(); it != loose.cend(); ++it) {
+        if (!it->directory.isEmpty() && !m_layers.contains(ids[it.key()]))
+            neededBytes -= it->content.diskBytes();
+    }
     const QString root = scratch + "/root";
-    QD_CO_TRY_ASSIGN(
-        room, co_await reserveForImage(m_directory, image.diskBytes - stored.diskBytes()));
+    QD_CO_TRY_ASSIGN(room, co_await reserveForImage(m_directory, neededBytes));
     auto done = makeSubdirectory(scratch + "/layers").and_then([&] {
         return writeRoot(root, ids, parts->configuration);
     });
@@ -199,7 +204,9 @@ Task<> ImageStore::unpackOnce(VerifiedImage image, Pin source)
             scratch,          i, blobPath(image.layout, blob.digest), blob, parts->diffIds[i],
             digestHex(ids[i])};
         const bool isStored = m_layers.contains(ids[i]);
-        if (!isStored)
+        if (!isStored && loose.contains(i))
+            done = co_await adoptLayer(job, loose.take(i));
+        else if (!isStored)
             done = co_await unpackLayer(&job);
         top = (isStored ? layerDirectory(ids[i]) : scratch + u'/' + job.name) + "/fs";
         if (done)

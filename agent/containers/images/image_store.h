@@ -35,8 +35,9 @@ public:
     Result<Configuration> configOf(const QString &digest);
     /// Fails if this node cannot run the programs of an unpacked image, which `name` refers to.
     Result<void> checkRunnable(const QString &digest, const QString &name);
-    /// Does nothing if the image is unpacked. `source` keeps `image.layout` in existence.
-    Task<> unpack(VerifiedImage image, Pin source);
+    /// Does nothing if the image is unpacked. `source` keeps `image.layout` and `loose` in
+    /// existence.
+    Task<> unpack(VerifiedImage image, Pin source, LooseLayers loose = {});
 
     /// The layers that the roots share, by their ID.
     const QHash<QString, LayerRecord> &layers() const { return m_layers; }
@@ -68,7 +69,7 @@ private:
         quint64 generation = 0;
     };
 
-    Task<> unpackOnce(VerifiedImage image, Pin source);
+    Task<> unpackOnce(VerifiedImage image, Pin source, LooseLayers loose);
     Task<> commitLayers(const QString *scratch, const QStringList *ids, const VerifiedImage *image);
     QString unpackedDirectory(const QString &digest) const;
     QString layerDirectory(const QString &id) const;

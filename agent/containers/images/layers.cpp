@@ -4,6 +4,7 @@
 #include "agent/containers/images/engine/limits.h"
 #include "agent/containers/images/tool.h"
 #include "shared/base/layer_stack.h"
+#include "shared/base/log.h"
 #include "shared/base/user_namespace.h"
 
 #include <QFile>
@@ -84,9 +85,11 @@ Result<ImageParts> readImageParts(const QString &layout, const QString &manifest
 
 Task<> unpackLayer(const LayerJob *job)
 {
-    const auto first = co_await runUmoci(job);
-    if (first || !first.error().text().contains(u"unknown typeflag '\\x67'"))
-        co_return first;
+    if (!job->isZstd) {
+        const auto first = co_await runUmoci(job);
+        if (first || !first.error().text().contains(u"unknown typeflag '\\x67'"))
+            co_return first;
+    }
     const QString result = job->scratch + u'/' + job->name;
     LayerJob second = *job;
     second.name += "-plain";
@@ -99,8 +102,34 @@ Task<> unpackLayer(const LayerJob *job)
     second.blob = *blob;
     second.diffId = blob->digest;
     QD_CO_TRY(co_await runUmoci(&second));
-    QD_CO_TRY(renamePath(result, result + "-failed"));
+    if (!job->isZstd)
+        QD_CO_TRY(renamePath(result, result + "-failed"));
     co_return renamePath(result + "-plain", result);
+}
+
+Task<> adoptLayer(LayerJob job, LooseLayer layer)
+{
+    if (!layer.directory.isEmpty()) {
+        auto fit = onWorker<void>([layer, scratch = job.scratch](const CancelFlag &) {
+            return fitLayer(layer, scratch);
+        });
+        const auto fitted = co_await fit;
+        if (fitted)
+            co_return renamePath(layer.directory, job.scratch + u'/' + job.name);
+        QD_CO_TRY(co_await discardLooseLayer(&layer, fitted.error().text()));
+    }
+    job.blobFile = layer.blobFile;
+    job.blob = layer.blob;
+    job.isZstd = layer.isZstd;
+    co_return co_await unpackLayer(&job);
+}
+
+Task<> discardLooseLayer(const LooseLayer *layer, QString cause)
+{
+    qCInfo(lcNode) << "images: leaving the layer" << layer->blob.digest << "to umoci:" << cause;
+    const ToolCall call{"rm", {"-rf", "--one-file-system", "--", layer->directory}};
+    QD_CO_TRY(co_await runTool(call));
+    co_return {};
 }
 
 Result<void> copyOwnerAndMode(const QString &from, const QString &to)

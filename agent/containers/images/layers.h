@@ -2,6 +2,7 @@
 #pragma once
 
 #include "agent/containers/images/archives.h"
+#include "agent/containers/images/loose_layer.h"
 
 /// Unpacks layers into the lower directories of an overlay.
 namespace qd::images {
@@ -25,11 +26,16 @@ struct LayerJob {
     Blob blob;
     QString diffId;
     QString name; ///< the result is `scratch`/`name`/fs
+    bool isZstd = false;
 };
 
 /// umoci applies the layer to an overlay of those below it, so paths and whiteouts resolve as in a
 /// complete root, and the overlay's upper directory receives the difference.
 Task<> unpackLayer(const LayerJob *job);
+/// The same result from a loose layer, or from its blob if it does not fit.
+Task<> adoptLayer(LayerJob job, LooseLayer layer);
+/// Deletes its files, and logs why the layer takes longer.
+Task<> discardLooseLayer(const LooseLayer *layer, QString cause);
 /// Gives a directory the owner and mode of another.
 Result<void> copyOwnerAndMode(const QString &from, const QString &to);
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/containers/images/puller.h"
 
+#include "agent/containers/images/arriving_layers.h"
 #include "agent/containers/images/engine/limits.h"
 #include "agent/containers/images/registry_probe.h"
 #include "agent/containers/images/skopeo.h"
@@ -82,6 +83,8 @@ struct Puller::Job {
     bool isMetered = false;
     std::optional<Manifest> manifest = {}; ///< only for the size of the download
     QSet<QString> placeholders = {};
+    ArrivingLayers arriving{*layout, *staging};
+    LooseLayers loose = {};
 
     qint64 totalBytes() const
     {
@@ -191,7 +194,7 @@ Task<PulledImage> Puller::pullWith(Job *job, const QJsonObject *authFile)
         request->transfer->report("Unpacking");
         const auto sources = std::make_shared<QList<ImageStore::Pin>>(request->pins);
         *sources << job->staging << job->layout;
-        QD_CO_TRY(co_await m_store.unpack(*copied, sources));
+        QD_CO_TRY(co_await m_store.unpack(*copied, sources, job->loose));
         image = PulledImage{name, copied->digest, copied->sizeBytes, copied->createdSeconds};
     }
     // skopeo does not report the digest of a list, and the tag may have moved while it ran.
@@ -208,9 +211,15 @@ Task<VerifiedImage> Puller::download(Job *job)
 {
     const QString layout = *job->layout;
     job->placeholders = blobsWorthSkipping(m_store.layers());
-    // Each further round has fewer placeholders.
+    // Each further round has fewer placeholders, or no longer extracts layers.
     for (;;) {
         const auto digest = co_await downloadBlobs(job);
+        if (!digest && digest.error().code == code::noSpace) {
+            // Once the size of the layers is known, unused images can be deleted for them.
+            QD_CO_TRY_ASSIGN(hasFreedSpace, co_await job->arriving.abandon());
+            if (*hasFreedSpace)
+                continue;
+        }
         if (!digest) {
             if (!QList{code::noSpace, code::limit, code::corrupt}.contains(digest.error().code))
                 keepPartial(*job);
@@ -227,19 +236,30 @@ Task<VerifiedImage> Puller::download(Job *job)
             return !QFile::exists(blobPath(layout, blob.digest));
         };
         if (manifest ? std::ranges::any_of(manifest->layers, isMissing)
-                     : document && (*document)[u"schemaVersion"] == 1)
+                     : document && (*document)[u"schemaVersion"] == 1) {
+            QD_CO_TRY(co_await job->arriving.abandon());
             co_return co_await job->skopeo.downloadConverted(
                 job->request->reference, job->request->transfer);
+        }
         QD_CO_TRY_ASSIGN(parts, readImageParts(layout, *digest));
         const qsizetype before = job->placeholders.size();
-        const SkippedLayers skipped = checkPlaceholders(job, *parts);
+        SkippedLayers skipped = checkPlaceholders(job, *parts);
         if (job->placeholders.size() < before)
             continue;
         job->request->transfer->report("Verifying");
+        QD_CO_TRY_ASSIGN(loose, co_await job->arriving.finish(*parts));
+        job->loose = *loose;
+        qint64 streamBytes = 0;
+        for (auto it = loose->cbegin(); it != loose->cend(); ++it) {
+            skipped.insert(
+                it.key(), {kRecordVersion, it->content.entries(), it->content.fileBytes()});
+            streamBytes += it->streamBytes;
+        }
         auto verify = onWorker<VerifiedImage>([directory = layout + "/blobs/sha256", bytes = *text,
-                                               skipped](const CancelFlag &cancelled) {
+                                               skipped, streamBytes](const CancelFlag &cancelled) {
             return appendToFile(directory + "/manifest.json", bytes).and_then([&] {
-                return verifyCopiedImage(directory, kMaxArchiveBytes, cancelled, skipped);
+                return verifyCopiedImage(
+                    directory, kMaxArchiveBytes, cancelled, skipped, streamBytes);
             });
         });
         co_return co_await verify;
@@ -254,6 +274,7 @@ Task<QString> Puller::downloadBlobs(Job *job)
         });
     QD_CO_TRY(co_await write);
     QObject scope;
+    job->arriving.watch().spawn(&scope, ignore);
     if (!job->manifest && !job->isMetered)
         findSize(job).spawn(&scope, ignore);
     auto download = withRetries<QString>(

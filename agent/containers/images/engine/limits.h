@@ -42,6 +42,8 @@ public:
     Result<void> addLayer(qint64 entries, qint64 fileBytes);
     /// Bytes that came out of the decompressor, including headers and padding.
     Result<void> addStreamBytes(qint64 count);
+    /// More of the stored content has arrived.
+    void addStoredBytes(qint64 count) { m_storedBytes += count; }
 
     qint64 entries() const { return m_entries; }
     qint64 fileBytes() const { return m_fileBytes; }
