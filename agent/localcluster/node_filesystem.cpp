@@ -7,6 +7,7 @@
 #include "shared/os/text_file.h"
 
 #include "shared/os/files.h"
+#include "shared/os/mounts.h"
 #include "shared/os/process.h"
 #include <QCoreApplication>
 #include <QDir>
@@ -100,8 +101,8 @@ QStringList pathsToKeep(const QString &directory, const NodeSpec &spec)
     QStringList paths{
         QFileInfo(QFileInfo(spec.dir).path()).canonicalFilePath(),
         QCoreApplication::applicationDirPath()};
-    for (const QByteArray &line : readOrEmpty("/proc/self/mounts").split('\n'))
-        paths.append(QFile::decodeName(line.split(' ').value(1).replace("\\040", " ")));
+    for (const os::Mount &each : os::readMounts())
+        paths.append(QFile::decodeName(each.point));
     paths.sort();
     QStringList kept;
     for (const QString &path : std::as_const(paths)) {

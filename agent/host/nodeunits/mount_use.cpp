@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/host/nodeunits/mount_use.h"
 
-#include <QFile>
-#include <sys/statvfs.h>
+#include "shared/os/mounts.h"
 
 namespace qd::nodeunits {
 
@@ -19,12 +18,12 @@ bool mayNotAnswer(const QString &fileSystem)
 
 void measure(NodeUnit &row)
 {
-    struct statvfs of {};
-    if (row.where.isEmpty() || mayNotAnswer(row.fileSystem) ||
-        ::statvfs(QFile::encodeName(row.where).constData(), &of) != 0)
+    if (row.where.isEmpty() || mayNotAnswer(row.fileSystem))
         return;
-    row.size = qint64(of.f_blocks) * qint64(of.f_frsize);
-    row.used = qint64(of.f_blocks - of.f_bfree) * qint64(of.f_frsize);
+    if (const auto disk = os::fileSystemUsage(row.where)) {
+        row.size = disk->totalBytes;
+        row.used = disk->usedBytes;
+    }
 }
 
 } // namespace qd::nodeunits

@@ -4,6 +4,7 @@
 #include "shared/base/effect.h"
 #include "shared/base/string_utils.h"
 #include "shared/os/files.h"
+#include "shared/os/mounts.h"
 #include "shared/os/process.h"
 #include "shared/os/replace_file.h"
 
@@ -67,7 +68,7 @@ Item placeholderFor(const QFileInfo &directory, const QString &area)
 
 QD_EFFECT QByteArray mountTable()
 {
-    return readOrEmpty("/proc/self/mountinfo");
+    return os::readMountInfo();
 }
 
 StoredItems loadItems(const QString &stateDirectory)

@@ -11,6 +11,7 @@
 #include "shared/formats/kube/labels.h"
 #include "shared/formats/kube/quantity.h"
 #include "shared/os/files.h"
+#include "shared/os/mounts.h"
 #include "shared/os/proc.h"
 #include "shared/os/text_file.h"
 
@@ -120,16 +121,12 @@ Result<void> unmountBelow(const QString &directory)
     constexpr int kMaxMounts = 1024;
     const QByteArray root = nativePath(QFileInfo(directory).canonicalFilePath());
     for (int count = 0; !root.isEmpty(); ++count) {
-        const QByteArray table = readOrEmpty("/proc/self/mountinfo");
+        const QList<os::Mount> table = os::readMounts();
         QByteArray outermost;
-        for (const QByteArray &line : table.split('\n')) {
-            QByteArray point = line.split(' ').value(4);
-            point.replace("\\040", " ")
-                .replace("\\011", "\t")
-                .replace("\\012", "\n")
-                .replace("\\134", "\\");
-            if (point.startsWith(root + '/') && (outermost.isEmpty() || point < outermost))
-                outermost = point;
+        for (const os::Mount &each : table) {
+            if (each.point.startsWith(root + '/') &&
+                (outermost.isEmpty() || each.point < outermost))
+                outermost = each.point;
         }
         if (outermost.isEmpty() && !table.isEmpty())
             break;
@@ -150,9 +147,8 @@ Result<void> checkDriverPropagation(const QString &source)
         statx(AT_FDCWD, nativePath(source).constData(), 0, STATX_MNT_ID, &about) != 0 ||
         (about.stx_mask & STATX_MNT_ID) == 0)
         return {};
-    const QByteArray id = QByteArray::number(about.stx_mnt_id) + ' ';
-    for (const QByteArray &line : readOrEmpty("/proc/self/mountinfo").split('\n')) {
-        if (line.startsWith(id) && !line.contains(" shared:"))
+    for (const os::Mount &each : os::readMounts()) {
+        if (each.id == about.stx_mnt_id && !each.isShared)
             return fail(
                 code::unsupported,
                 source + " is not on a shared mount; run mount --make-rshared /");
@@ -359,10 +355,10 @@ bool isVersionMounted(const QJsonObject &pod, const QString &version)
         return false;
     const QByteArray source = '/' + version.toUtf8() + '/';
     const QByteArray target = stringAt(pod, "metadata.uid").toUtf8() + "/subpaths/";
-    return std::ranges::any_of(
-        readOrEmpty("/proc/self/mountinfo").split('\n'), [&](const QByteArray &line) {
-            return line.contains(source) && line.contains(target) && !line.contains("//deleted");
-        });
+    return std::ranges::any_of(os::readMounts(), [&](const os::Mount &each) {
+        return each.root.contains(source) && each.point.contains(target) &&
+               !each.root.endsWith("//deleted");
+    });
 }
 
 /// The layout of Kubernetes, on which programs that watch their configuration rely: each name is a

@@ -4,12 +4,11 @@
 #include "agent/host/trash/node_trash.h"
 #include "shared/base/log.h"
 #include "shared/os/files.h"
+#include "shared/os/mounts.h"
 #include "shared/os/proc.h"
 #include "shared/os/process.h"
 
 #include <QDeadlineTimer>
-#include <QFile>
-#include <sys/statvfs.h>
 
 namespace qd::kube::kubelet {
 namespace {
@@ -29,10 +28,8 @@ Supply readSupply(Pressure resource, const QString &stateDirectory)
                    ? Supply()
                    : Supply{availableKiB * 1024, numberAfter(text, "MemTotal:") * 1024};
     }
-    struct statvfs disk {};
-    if (statvfs(QFile::encodeName(stateDirectory).constData(), &disk) != 0)
-        return {};
-    return {qint64(disk.f_bavail * disk.f_frsize), qint64(disk.f_blocks * disk.f_frsize)};
+    const auto disk = os::fileSystemUsage(stateDirectory);
+    return disk ? Supply{disk->availableBytes, disk->totalBytes} : Supply();
 }
 
 } // namespace

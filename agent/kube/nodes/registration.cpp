@@ -8,9 +8,9 @@
 #include "shared/base/architecture.h"
 #include "shared/base/log.h"
 #include "shared/formats/kube/status.h"
+#include "shared/os/mounts.h"
 
 #include <QCryptographicHash>
-#include <QStorageInfo>
 #include <QSysInfo>
 
 namespace qd::kube::nodes {
@@ -111,7 +111,8 @@ std::optional<QString> Registration::followSite()
 void Registration::describeMachine()
 {
     const QString version = QStringLiteral("v1.34.0+quarterdeck");
-    m_report.storageBytes = std::max<qint64>(0, QStorageInfo(m_stateDirectory).bytesTotal());
+    m_report.storageBytes =
+        os::fileSystemUsage(m_stateDirectory).value_or(os::FileSystemUsage()).totalBytes;
     m_report.nodeInfo = QJsonObject{
         {"machineID", m_context.machineId},
         {"systemUUID", ""},

@@ -11,8 +11,7 @@
 #include "shared/formats/kube/status.h"
 #include "shared/net/rpc/serve.h"
 #include "shared/os/files.h"
-
-#include <sys/statvfs.h>
+#include "shared/os/mounts.h"
 
 namespace qd::kube::stats {
 namespace {
@@ -25,10 +24,10 @@ constexpr std::chrono::milliseconds kRateWindow{1000};
 Result<NodeStats> withLiveFigures(NodeStats node, const QString &stateDirectory)
 {
     readFigures(node, [](const QString &path) { return readOrEmpty(path, kMaxKernelFileBytes); });
-    if (struct statvfs disk{}; statvfs(qPrintable(stateDirectory), &disk) == 0) {
-        node.diskBytes = qint64(disk.f_blocks) * qint64(disk.f_frsize);
-        node.diskUsedBytes = qint64(disk.f_blocks - disk.f_bfree) * qint64(disk.f_frsize);
-        node.diskAvailableBytes = qint64(disk.f_bavail) * qint64(disk.f_frsize);
+    if (const auto disk = os::fileSystemUsage(stateDirectory)) {
+        node.diskBytes = disk->totalBytes;
+        node.diskUsedBytes = disk->usedBytes;
+        node.diskAvailableBytes = disk->availableBytes;
     }
     return node;
 }

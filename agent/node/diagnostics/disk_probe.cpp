@@ -2,11 +2,11 @@
 #include "agent/node/diagnostics/disk_probe.h"
 
 #include "shared/os/file_descriptor.h"
+#include "shared/os/mounts.h"
 
 #include <QElapsedTimer>
 #include <QFile>
 #include <fcntl.h>
-#include <sys/statvfs.h>
 
 namespace qd::diagnostics {
 
@@ -14,19 +14,18 @@ api::DiskProbe probeDisk(const QString &directory)
 {
     api::DiskProbe disk;
     disk.path = directory;
-    QByteArray path = QFile::encodeName(directory);
-    struct statvfs usage = {};
-    if (statvfs(path.constData(), &usage) != 0) {
-        disk.error = qt_error_string(errno);
+    const auto usage = os::fileSystemUsage(directory);
+    if (!usage) {
+        disk.error = usage.error().message;
         return disk;
     }
-    disk.availableBytes = qint64(usage.f_bavail) * qint64(usage.f_frsize);
-    disk.totalBytes = qint64(usage.f_blocks) * qint64(usage.f_frsize);
-    disk.freeInodes = usage.f_files == 0 ? -1 : qint64(usage.f_favail);
+    disk.availableBytes = usage->availableBytes;
+    disk.totalBytes = usage->totalBytes;
+    disk.freeInodes = usage->availableInodes.value_or(-1);
 
     QElapsedTimer timer;
     timer.start();
-    path += "/.doctor-XXXXXX";
+    QByteArray path = QFile::encodeName(directory + "/.doctor-XXXXXX");
     const FileDescriptor file(mkostemp(path.data(), O_CLOEXEC));
     const QByteArray block(4096, 'x');
     errno = ENOSPC; // a short write sets none

@@ -2,11 +2,11 @@
 #include "agent/node/metrics/kernel_counters.h"
 
 #include "shared/os/files.h"
+#include "shared/os/mounts.h"
 #include "shared/os/proc.h"
 
 #include <QFile>
 #include <dirent.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
 namespace qd::metrics {
@@ -189,10 +189,9 @@ Result<KernelCounters> readKernelCounters(const CounterSource &source)
     node.memoryPressure = pressure("memory");
     node.ioPressure = pressure("io");
 
-    // As in df, the blocks that are reserved for root count as neither used nor available.
-    if (struct statvfs disk{}; ::statvfs(source.stateDirectory.constData(), &disk) == 0) {
-        node.diskBytes = qint64(disk.f_blocks - disk.f_bfree) * qint64(disk.f_frsize);
-        node.diskCapacityBytes = node.diskBytes + qint64(disk.f_bavail) * qint64(disk.f_frsize);
+    if (const auto disk = os::fileSystemUsage(QString::fromUtf8(source.stateDirectory))) {
+        node.diskBytes = disk->usedBytes;
+        node.diskCapacityBytes = disk->usedBytes + disk->availableBytes;
     }
     readTraffic(readKernelText(source.root + "/proc/net/dev"), counters);
     if (source.withCgroups)

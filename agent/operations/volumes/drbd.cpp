@@ -381,14 +381,14 @@ QD_EFFECT QMap<int, Device> Drbd::devices() const
 }
 
 /// ext4 has these counters in memory, and the root of a mount needs no lookup on its disk.
-QD_EFFECT std::optional<struct statvfs> Drbd::figuresOf(const QString &name) const
+QD_EFFECT std::optional<os::FileSystemUsage> Drbd::figuresOf(const QString &name) const
 {
     const QString path = kube::kubelet::mountPointOf(stateDirectory, name);
-    struct statvfs figures {};
+    const auto figures = os::fileSystemUsage(path);
     // In this order, a concurrent unmount cannot yield the figures of the node's own disk.
-    if (statvfs(QFile::encodeName(path).constData(), &figures) != 0 || !isDrbdMount(path))
+    if (!figures || !isDrbdMount(path))
         return std::nullopt;
-    return figures;
+    return *figures;
 }
 
 QD_EFFECT Task<> Drbd::perform(Operation operation, int slot, DeviceInput input) const

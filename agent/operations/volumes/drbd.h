@@ -3,8 +3,7 @@
 
 #include "agent/operations/volumes/engine/device_plan.h"
 #include "shared/async/task.h"
-
-#include <sys/statvfs.h>
+#include "shared/os/mounts.h"
 
 namespace qd::volumes {
 
@@ -18,7 +17,7 @@ struct Drbd {
     /// The slots that this boot has configured.
     QMap<int, Device> devices() const;
     /// Of the file system in the copy with this name; empty unless it is mounted. It never blocks.
-    std::optional<struct statvfs> figuresOf(const QString &name) const;
+    std::optional<os::FileSystemUsage> figuresOf(const QString &name) const;
     /// Grant takes effect before the task first suspends.
     Task<> perform(Operation operation, int slot, DeviceInput input) const;
 };

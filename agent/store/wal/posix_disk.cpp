@@ -2,6 +2,7 @@
 #include "agent/store/wal/posix_disk.h"
 
 #include "shared/os/files.h"
+#include "shared/os/mounts.h"
 
 #include <QDir>
 #include <QDirIterator>
@@ -11,7 +12,6 @@
 #include <cstring>
 #include <fcntl.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
 namespace qd::wal {
@@ -165,14 +165,13 @@ Result<void> PosixDisk::syncFolder()
 
 Space PosixDisk::space() const
 {
-    struct statvfs info {};
-    if (::statvfs(QFile::encodeName(m_folder).constData(), &info) != 0)
+    const auto disk = os::fileSystemUsage(m_folder);
+    if (!disk)
         return {};
-    const auto unit = qint64(info.f_frsize);
     qint64 occupied = 0;
     for (QDirIterator files(m_folder, QDir::Files); files.hasNext();)
         occupied += files.nextFileInfo().size();
-    return {qint64(info.f_bavail) * unit, qint64(info.f_blocks) * unit, occupied};
+    return {disk->availableBytes, disk->totalBytes, occupied};
 }
 
 ThreadSyncRunner::ThreadSyncRunner(Post post)

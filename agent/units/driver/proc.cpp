@@ -42,18 +42,6 @@ QByteArray quoted(const QByteArray &word)
 
 } // namespace
 
-QString unescapedTableField(const QByteArray &field)
-{
-    QByteArray out;
-    for (qsizetype i = 0; i < field.size(); ++i) {
-        bool ok = false;
-        const int code = field[i] == '\\' ? field.mid(i + 1, 3).toInt(&ok, 8) : 0;
-        out.append(ok ? char(code) : field[i]);
-        i += ok ? 3 : 0;
-    }
-    return QString::fromUtf8(out);
-}
-
 QList<pid_t> procChildren(pid_t pid)
 {
     QList<pid_t> out;

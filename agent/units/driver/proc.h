@@ -11,8 +11,6 @@ namespace qd::units {
 
 /// The children of a process and of its threads, the ended ones that are not reaped as well.
 QList<pid_t> procChildren(pid_t pid);
-/// A field of /proc/mounts and its like, where "\\040" is a blank.
-QString unescapedTableField(const QByteArray &field);
 /// The value of a variable in the environment that the process began with.
 QByteArray procEnvironment(pid_t pid, const QByteArray &name);
 /// The program that it runs; empty when it may not be known.

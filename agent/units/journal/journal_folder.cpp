@@ -4,11 +4,11 @@
 #include "shared/base/log.h"
 
 #include "shared/base/string_utils.h"
+#include "shared/os/mounts.h"
 #include <QDateTime>
 #include <QDir>
 #include <QFile>
 #include <QRandomGenerator>
-#include <QStorageInfo>
 
 namespace qd::journal {
 
@@ -162,12 +162,11 @@ void JournalFolder::clear()
 
 JournalFolder::Space JournalFolder::space() const
 {
-    const QStorageInfo storage(m_path);
+    const auto disk = os::fileSystemUsage(m_path).value_or(os::FileSystemUsage());
     Space out;
-    out.limits = limitsFor(quint64(std::max<qint64>(storage.bytesTotal(), 0)), m_settings);
+    out.limits = limitsFor(quint64(disk.totalBytes), m_settings);
     out.used = usedBy(m_path);
-    out.allowed =
-        allowance(out.limits, out.used, quint64(std::max<qint64>(storage.bytesAvailable(), 0)));
+    out.allowed = allowance(out.limits, out.used, quint64(disk.availableBytes));
     return out;
 }
 

@@ -5,6 +5,7 @@
 
 #include "shared/os/cgroup.h"
 #include "shared/os/files.h"
+#include "shared/os/mounts.h"
 #include "shared/os/proc.h"
 #include <QDBusConnection>
 #include <QDBusMessage>
@@ -29,7 +30,7 @@ Result<void> moveIntoCgroup(const QString &directory)
 QStringList ownServiceCgroups()
 {
     const QByteArray cgroups = procFile(getpid(), "cgroup");
-    const QByteArray mounts = procFile(getpid(), "mountinfo");
+    const QByteArray mounts = os::readMountInfo();
     QStringList directories;
     for (const QByteArray &line : cgroups.split('\n')) {
         const QByteArray controller = line.split(':').value(1).split(',').value(0);

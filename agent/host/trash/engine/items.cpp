@@ -2,6 +2,7 @@
 #include "agent/host/trash/engine/items.h"
 
 #include "shared/base/string_utils.h"
+#include "shared/os/mounts.h"
 
 #include <QHash>
 #include <QSet>
@@ -70,28 +71,20 @@ std::optional<Item> surplusOf(const QList<Item> &items, const RedundantItems &re
 
 bool isMountedIn(const QByteArray &table, const QString &path)
 {
-    struct Mount {
-        QString device;
-        QString root; ///< within its file system
-        QString point;
-    };
-    QString escaped = path; // as the kernel writes it
-    for (const char special : {'\\', ' ', '\t', '\n'})
-        escaped.replace(QLatin1Char(special), QString::asprintf("\\%03o", special));
-    QList<Mount> mounts;
-    Mount parent;
-    for (const QString &line : QString::fromUtf8(table).split(u'\n', Qt::SkipEmptyParts)) {
-        const QStringList fields = line.split(u' ');
-        const Mount mount{fields.value(2), fields.value(3), fields.value(4)};
-        if (isPathWithin(escaped, mount.point) && mount.point.size() >= parent.point.size())
+    const QList<os::Mount> mounts = os::parseMounts(table);
+    os::Mount parent;
+    for (const os::Mount &mount : mounts) {
+        if (isPathWithin(path, QString::fromUtf8(mount.point)) &&
+            mount.point.size() >= parent.point.size())
             parent = mount;
-        mounts.append(mount);
     }
-    const auto asPrefix = [](const QString &each) { return each == u"/" ? QString() : each; };
-    const QString root = asPrefix(parent.root) + escaped.mid(asPrefix(parent.point).size());
-    return std::ranges::any_of(mounts, [&](const Mount &mount) {
-        return isPathWithin(mount.point, escaped) ||
-               (mount.device == parent.device && isPathWithin(mount.root, root));
+    const auto asPrefix = [](const QByteArray &each) {
+        return each == "/" ? QString() : QString::fromUtf8(each);
+    };
+    const QString root = asPrefix(parent.root) + path.mid(asPrefix(parent.point).size());
+    return std::ranges::any_of(mounts, [&](const os::Mount &mount) {
+        return isPathWithin(QString::fromUtf8(mount.point), path) ||
+               (mount.device == parent.device && isPathWithin(QString::fromUtf8(mount.root), root));
     });
 }
 

@@ -2,9 +2,8 @@
 #pragma once
 
 #include "agent/operations/core/keys.h"
+#include "shared/os/mounts.h"
 #include "shared/protocol/api/stored_record.h"
-
-#include <sys/statvfs.h>
 
 namespace qd::volumes {
 
@@ -21,16 +20,14 @@ struct VolumeUsage {
     std::optional<int> inodePercent = {};
     QD_FIELDS(volume, bytes, spacePercent, inodePercent)
 
-    /// As df: the blocks that only the kernel can use count as neither used nor free.
-    static VolumeUsage ofFileSystem(const QString &volume, const struct statvfs &figures)
+    static VolumeUsage ofFileSystem(const QString &volume, const os::FileSystemUsage &figures)
     {
         const auto percent = [](quint64 used, quint64 free) {
             return used == 0 ? 0 : int((100 * used + used + free - 1) / (used + free));
         };
-        const quint64 blocks = figures.f_blocks - figures.f_bfree;
         return {
-            volume, qint64(blocks * figures.f_frsize), percent(blocks, figures.f_bavail),
-            percent(figures.f_files - figures.f_ffree, figures.f_favail)};
+            volume, figures.usedBytes, percent(figures.usedBytes, figures.availableBytes),
+            percent(figures.usedInodes, figures.availableInodes.value_or(0))};
     }
 };
 

@@ -1,10 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/units/driver/activation/autofs.h"
 
-#include "agent/units/driver/proc.h"
-
 #include "shared/os/files.h"
-#include "shared/os/proc.h"
+#include "shared/os/mounts.h"
 #include <QFile>
 #include <QSocketNotifier>
 #include <QTimer>
@@ -60,10 +58,9 @@ constexpr unsigned long kExpire = callOf(0x7c);
 std::optional<dev_t> automounterAt(const QString &where)
 {
     std::optional<dev_t> out;
-    for (const QByteArray &line : procFile(getpid(), "mountinfo").split('\n')) {
-        const QByteArrayList fields = line.split(' ');
-        const QByteArrayList device = fields.value(2).split(':');
-        if (line.contains(" - autofs ") && unescapedTableField(fields.value(4)) == where)
+    for (const os::Mount &mount : os::readMounts()) {
+        const QByteArrayList device = mount.device.split(':');
+        if (mount.type == "autofs" && mount.point == where.toUtf8())
             out = makedev(device.value(0).toUInt(), device.value(1).toUInt());
     }
     return out;

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/units/driver/activation/mount_table.h"
 
-#include "agent/units/driver/proc.h"
-
 #include "shared/os/files.h"
+#include "shared/os/mounts.h"
 #include <QSocketNotifier>
 #include <limits>
 #include <poll.h>
@@ -23,7 +22,7 @@ QString joined(const QByteArray &ofMount, const QByteArray &ofSystem)
         if (option != "rw" && option != "ro" && !option.isEmpty() && !out.contains(option))
             out.append(option);
     }
-    return unescapedTableField(out.join(','));
+    return QString::fromUtf8(out.join(','));
 }
 
 } // namespace
@@ -31,19 +30,14 @@ QString joined(const QByteArray &ofMount, const QByteArray &ofSystem)
 QList<MountPoint> parseMountTable(const QByteArray &text)
 {
     QList<MountPoint> out;
-    for (const QByteArray &line : text.split('\n')) {
-        const qsizetype dash = line.indexOf(" - ");
-        const QByteArrayList before = line.left(dash).split(' ');
-        const QByteArrayList after = line.mid(dash + 3).split(' ');
-        if (dash < 0 || before.size() < 6 || after.size() < 2)
-            continue;
-        MountPoint point;
-        point.where = unescapedTableField(before[4]);
-        point.type = unescapedTableField(after[0]);
-        point.what = unescapedTableField(after[1]);
-        if (point.type == u"autofs")
+    for (const os::Mount &mount : os::parseMounts(text)) {
+        if (mount.type.isEmpty() || mount.type == "autofs")
             continue; // waits to be mounted
-        point.options = joined(before[5], after.value(2));
+        MountPoint point;
+        point.where = QString::fromUtf8(mount.point);
+        point.type = QString::fromUtf8(mount.type);
+        point.what = QString::fromUtf8(mount.source);
+        point.options = joined(mount.options, mount.fileSystemOptions);
         out.append(point);
     }
     return out;

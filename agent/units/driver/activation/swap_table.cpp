@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/units/driver/activation/swap_table.h"
 
-#include "agent/units/driver/proc.h"
-
 #include "shared/os/files.h"
+#include "shared/os/mounts.h"
 #include <QSocketNotifier>
 
 namespace qd::units {
@@ -23,7 +22,8 @@ QList<SwapArea> parseSwapTable(const QByteArray &text)
     for (const QByteArray &line : std::as_const(lines)) {
         const QByteArrayList fields = line.simplified().split(' ');
         if (fields.size() >= 5)
-            out.append(SwapArea{unescapedTableField(fields[0]), fields.last().toInt()});
+            out.append(SwapArea{
+                QString::fromUtf8(os::unescapeTableField(fields[0])), fields.last().toInt()});
     }
     return out;
 }

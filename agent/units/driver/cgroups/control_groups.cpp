@@ -2,11 +2,11 @@
 #include "agent/units/driver/cgroups/control_groups.h"
 
 #include "agent/units/driver/cgroups/process_groups.h"
-#include "agent/units/driver/proc.h"
 #include "shared/base/log.h"
 
 #include "shared/os/cgroup.h"
 #include "shared/os/files.h"
+#include "shared/os/mounts.h"
 #include "shared/os/proc.h"
 #include <QDir>
 #include <QFile>
@@ -224,28 +224,17 @@ std::optional<QString> pathIn(const QByteArray &cgroups, bool unified)
 
 namespace {
 
-/// A line of mountinfo.
-struct MountLine {
-    QByteArray root, point, type;
-    QList<QByteArray> options; ///< of the file system
-};
-
-std::optional<MountLine> mountLine(const QByteArray &line)
+bool isLegacyHierarchy(const os::Mount &mount, const QByteArray &controller)
 {
-    const QList<QByteArray> fields = line.split(' ');
-    const qsizetype dash = fields.indexOf("-");
-    if (dash < 6 || fields.size() < dash + 4)
-        return std::nullopt;
-    return MountLine{
-        fields.at(3), fields.at(4), fields.at(dash + 1), fields.at(dash + 3).split(',')};
+    return mount.type == "cgroup" && mount.fileSystemOptions.split(',').contains(controller);
 }
 
 /// Where a process with this path is in what is mounted; nothing when that is out of reach.
-std::optional<GroupPlace> placeIn(const MountLine &mount, const QString &path)
+std::optional<GroupPlace> placeIn(const os::Mount &mount, const QString &path)
 {
     GroupPlace place;
-    place.mountPoint = unescapedTableField(mount.point);
-    place.mountRoot = withoutSlash(unescapedTableField(mount.root));
+    place.mountPoint = QString::fromUtf8(mount.point);
+    place.mountRoot = withoutSlash(QString::fromUtf8(mount.root));
     place.ownPath = path;
     place.unified = mount.type == "cgroup2";
     const bool reachable = !path.startsWith(QStringLiteral("/..")) &&
@@ -258,17 +247,14 @@ std::optional<GroupPlace> placeIn(const MountLine &mount, const QString &path)
 std::optional<GroupPlace> findGroupPlace(const QByteArray &cgroups, const QByteArray &mountInfo)
 {
     std::optional<GroupPlace> out;
-    for (const QByteArray &line : mountInfo.split('\n')) {
-        const auto mount = mountLine(line);
-        if (!mount)
-            continue;
-        const bool unified = mount->type == "cgroup2";
-        const bool own = mount->type == "cgroup" && mount->options.contains("name=systemd");
+    for (const os::Mount &mount : os::parseMounts(mountInfo)) {
+        const bool unified = mount.type == "cgroup2";
+        const bool own = isLegacyHierarchy(mount, "name=systemd");
         const auto path = pathIn(cgroups, unified);
         // Later mounts cover earlier ones; the unified hierarchy is the better one.
         if ((!unified && !own) || !path || (out && out->unified && !unified))
             continue;
-        if (const auto place = placeIn(*mount, *path))
+        if (const auto place = placeIn(mount, *path))
             out = place;
     }
     return out;
@@ -283,11 +269,10 @@ findHierarchy(const QByteArray &cgroups, const QByteArray &mountInfo, const QByt
             path = withoutSlash(membership.path);
     }
     std::optional<GroupPlace> out;
-    for (const QByteArray &line : path ? mountInfo.split('\n') : QList<QByteArray>()) {
-        const auto mount = mountLine(line);
-        if (!mount || mount->type != "cgroup" || !mount->options.contains(controller))
+    for (const os::Mount &mount : os::parseMounts(mountInfo)) {
+        if (!path || !isLegacyHierarchy(mount, controller))
             continue;
-        if (const auto place = placeIn(*mount, *path))
+        if (const auto place = placeIn(mount, *path))
             out = place; // later mounts cover earlier ones
     }
     return out;
@@ -308,8 +293,7 @@ void ProcessGroups::endOldGroup(const QString &group)
 
 std::unique_ptr<ProcessGroups> openProcessGroups(const QString &runFolder)
 {
-    const auto place =
-        findGroupPlace(procFile(getpid(), "cgroup"), procFile(getpid(), "mountinfo"));
+    const auto place = findGroupPlace(procFile(getpid(), "cgroup"), os::readMountInfo());
     if (!place)
         return openProcessTree(runFolder);
     QString base = place->ownPath;

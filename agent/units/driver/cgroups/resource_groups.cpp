@@ -6,6 +6,7 @@
 
 #include "shared/os/cgroup.h"
 #include "shared/os/files.h"
+#include "shared/os/mounts.h"
 #include "shared/os/proc.h"
 #include <QDir>
 #include <QFile>
@@ -469,7 +470,7 @@ std::unique_ptr<ResourceGroups> openResourceGroups(
     QMap<Controller, ControllerPlace> places;
     QStringList own;
     const QByteArray groups = procFile(getpid(), "cgroup");
-    const QByteArray mounts = procFile(getpid(), "mountinfo");
+    const QByteArray mounts = os::readMountInfo();
     const auto legacy = findControllers(groups, mounts);
     const auto tracking = findGroupPlace(groups, mounts);
     if (apart && !unifiedFolder.isEmpty()) { // no service manager has delegated any controller

@@ -4,6 +4,7 @@
 #include "agent/units/driver/exit_status.h"
 #include "agent/units/engine/own_folders.h"
 
+#include "shared/os/mounts.h"
 #include "shared/os/proc.h"
 #include <QFile>
 #include <QFileInfo>
@@ -30,7 +31,7 @@ std::optional<PathSight> look(const QString &path)
 QStringList mountPoints()
 {
     QStringList out;
-    for (const MountPoint &mount : parseMountTable(procFile(getpid(), "mountinfo")))
+    for (const MountPoint &mount : parseMountTable(os::readMountInfo()))
         out.append(mount.where);
     return out;
 }

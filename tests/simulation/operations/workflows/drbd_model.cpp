@@ -364,7 +364,7 @@ QMap<int, Device> Drbd::devices() const
     return all;
 }
 
-std::optional<struct statvfs> Drbd::figuresOf(const QString &name) const
+std::optional<os::FileSystemUsage> Drbd::figuresOf(const QString &name) const
 {
     const auto *const device = opsim::deviceAt(kube::kubelet::mountPointOf(stateDirectory, name));
     return device && device->isMounted ? std::optional(opsim::g_imageFigures) : std::nullopt;

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "shared/os/mounts.h"
 #include "tests/simulation/operations/pods.h"
-
-#include <sys/statvfs.h>
 
 /// A model of DRBD 8.4 with protocol C and fencing. An image's files are in its directory "fs".
 namespace qd::opsim {
@@ -16,7 +15,7 @@ QString mirrorOf(const QString &path);
 /// Copies the mounted files to the disks. False unless acceptsWrites().
 bool flushWrites(const QString &path);
 /// What every mounted image reports of its file system.
-inline struct statvfs g_imageFigures = {};
+inline os::FileSystemUsage g_imageFigures = {};
 void failDisk(int node, int ms);
 /// Only DRBD's connections.
 void cutReplication(int ms);

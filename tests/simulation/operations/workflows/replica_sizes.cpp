@@ -181,12 +181,12 @@ private:
             {22, 200, ""}};
         for (const auto &each : cases) {
             const auto [freeBlocks, freeInodes, expected] = each;
-            g_imageFigures.f_frsize = 4096;
-            g_imageFigures.f_blocks = 102;
-            g_imageFigures.f_bfree = freeBlocks;
-            g_imageFigures.f_bavail = freeBlocks - 2;
-            g_imageFigures.f_files = 1000;
-            g_imageFigures.f_ffree = g_imageFigures.f_favail = freeInodes;
+            constexpr qint64 block = 4096;
+            g_imageFigures = {
+                .usedBytes = (102 - freeBlocks) * block,
+                .availableBytes = (freeBlocks - 2) * block,
+                .usedInodes = 1000 - freeInodes,
+                .availableInodes = freeInodes};
             co_await sleepFor(62s);
             const QString causes = causesOf("volume.full");
             expect(

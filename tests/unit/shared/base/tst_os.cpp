@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "shared/base/random.h"
 #include "shared/os/cgroup.h"
 #include "shared/os/files.h"
 #include "shared/os/memory_budget.h"
+#include "shared/os/mounts.h"
 #include "shared/os/proc.h"
 #include "shared/os/terminal.h"
 #include "tests/support/proof.h"
@@ -9,9 +11,22 @@
 #include <QScopeGuard>
 #include <QTemporaryDir>
 #include <pty.h>
+#include <sched.h>
+#include <sys/mount.h>
+#include <sys/stat.h>
 #include <termios.h>
 
 using namespace qd;
+
+namespace {
+
+bool enterPrivateMounts()
+{
+    return unshare(CLONE_NEWNS) == 0 &&
+           mount(nullptr, "/", nullptr, MS_REC | MS_PRIVATE, nullptr) == 0;
+}
+
+} // namespace
 
 class TestOs : public QObject {
     Q_OBJECT
@@ -26,6 +41,62 @@ private Q_SLOTS:
         const Error error = systemError(u"Cannot open", "x").value();
         QCOMPARE(error.code, code::notFound);
         QCOMPARE(error.message, "Cannot open x: Not a directory");
+    }
+
+    void aMountHasAnyNumberOfTags()
+    {
+        const auto mounts = os::parseMounts("7 1 8:2 /a /b rw master:1 shared:2 - ext4 /dev/c ro\n"
+                                            "damaged\n"
+                                            "8 7 0:9 / /d rw - tmpfs  size=1k\n"
+                                            "9 7 0:9 / /e rw - nfs shared:/x rw\n");
+        QStringList lines;
+        for (const os::Mount &each : mounts)
+            lines += QString::fromUtf8(QByteArrayList{
+                QByteArray::number(each.id), each.device, each.root, each.point, each.options,
+                each.isShared ? "shared" : "", each.type, each.source, each.fileSystemOptions}
+                                           .join('|'));
+        QCOMPARE(
+            lines, QStringList(
+                       {"7|8:2|/a|/b|rw|shared|ext4|/dev/c|ro", "8|0:9|/|/d|rw||tmpfs||size=1k",
+                        "9|0:9|/|/e|rw||nfs|shared:/x|rw"}));
+    }
+
+    void aMountPointKeepsItsBytes()
+    {
+        const QList<std::pair<QByteArray, QByteArray>> parts{{" ", "\\040"},  {"\n", "\\012"},
+                                                             {"\\", "\\134"}, {"040", "040"},
+                                                             {"-", "-"},      {"\xff", "\xff"}};
+        SeededRandom random(1);
+        for (int round = 0; round < 500; ++round) {
+            QByteArray path = "/";
+            QByteArray line = "1 0 8:1 / /";
+            while (random.below(6) != 0) {
+                const auto &[plain, escaped] = parts[qsizetype(random.below(parts.size()))];
+                path += plain;
+                line += escaped;
+            }
+            const os::Mount parsed = os::parseMounts(line + " rw - ext4 /dev/a rw").value(0);
+            QCOMPARE(parsed.point, path);
+            QCOMPARE(parsed.type, "ext4");
+        }
+    }
+
+    void aFileSystemIsListedAndMeasured()
+    {
+        const QTemporaryDir directory;
+        const QByteArray path = directory.path().toUtf8();
+        QVERIFY(enterPrivateMounts());
+        QCOMPARE(mount("none", path.constData(), "tmpfs", 0, "size=1m,nr_inodes=10"), 0);
+        const auto unmount = qScopeGuard([&] { umount(path.constData()); });
+        QCOMPARE(std::ranges::count(os::readMounts(), path, &os::Mount::point), 1);
+        QVERIFY(overwriteFile(directory.filePath("file"), QByteArray(256 << 10, 'x')));
+        const os::FileSystemUsage usage = os::fileSystemUsage(directory.path()).value();
+        QCOMPARE(usage.totalBytes, 1 << 20);
+        QCOMPARE(usage.usedBytes, 256 << 10);
+        QCOMPARE(usage.availableBytes, 768 << 10);
+        QCOMPARE(usage.usedInodes, 2);
+        QCOMPARE(usage.availableInodes, 8);
+        QVERIFY(!os::fileSystemUsage(directory.filePath("missing")));
     }
 
     void theMemoryBudgetFollowsTheLowestLimit()
