@@ -10,12 +10,12 @@
 #include "shared/options/gnu_parser.h"
 
 #include "shared/base/invalid.h"
+#include "shared/os/remove_tree.h"
 #include <QDir>
 #include <QFile>
 #include <QHostAddress>
 #include <csignal>
 #include <cstdio>
-#include <filesystem>
 #include <pwd.h>
 
 namespace qd::host {
@@ -178,14 +178,10 @@ Result<void> forget(const QString &dir)
     if (const auto down = cluster.down(); !down)
         return down;
     for (const NodeSpec &spec : cluster.nodes) {
-        // QDir cannot remove files whose names are not valid UTF-8, which images may contain.
-        std::error_code ignored;
         for (const QString &path : spec.containerDirs())
-            std::filesystem::remove_all(QFile::encodeName(path).constData(), ignored);
+            ignore(removeTree(path));
     }
-    if (!QDir(dir).removeRecursively())
-        return fail(code::io, QStringLiteral("cannot remove %1").arg(dir));
-    return {};
+    return removeTree(dir);
 }
 
 /// A node with its own network reaches this machine's loopback only through relayed ports.

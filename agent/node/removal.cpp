@@ -10,10 +10,10 @@
 #include "agent/node/setup/worker_setup.h"
 #include "agent/operations/backup/cluster_files.h"
 #include "agent/operations/ingress/haproxy.h"
+#include "shared/os/remove_tree.h"
 
 #include <QDeadlineTimer>
 #include <QDir>
-#include <filesystem>
 
 namespace qd::node {
 namespace {
@@ -59,11 +59,8 @@ Result<void> eraseSecrets(const NodePaths &paths, Leftovers which)
                 << paths.run + "/automations";
     Result<void> outcome;
     for (const QString &path : std::as_const(secrets)) {
-        std::error_code error;
-        std::filesystem::remove_all(QFile::encodeName(path).toStdString(), error);
-        if (error)
-            outcome =
-                fail(code::io, "cannot erase " + path + ": " + qt_error_string(error.value()));
+        if (const auto removed = removeTree(path); !removed)
+            outcome = removed;
     }
     return outcome;
 }

@@ -5,7 +5,6 @@
 #include "shared/os/files.h"
 #include "shared/os/process.h"
 
-#include <QFileInfo>
 #include <sys/stat.h>
 
 namespace qd::nativeruntime {
@@ -23,17 +22,6 @@ Result<void> writeFile(const QString &path, const QByteArray &bytes, mode_t mode
         chmod(name.c_str(), mode) != 0)
         return systemError(u"Cannot write", path);
     return {};
-}
-
-Result<void> removeTree(const QString &path)
-{
-    if (!QFileInfo::exists(path))
-        return {};
-    // rm works relative to descriptors, so it handles a tree of any depth.
-    const Program remove{
-        {QStringLiteral("rm"), QStringLiteral("-rf"), QStringLiteral("--one-file-system"),
-         QStringLiteral("--"), path}};
-    return runProgram(remove).map([](const QByteArray &) {});
 }
 
 Result<QByteArray> runProgram(const Program &program)

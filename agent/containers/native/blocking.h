@@ -11,8 +11,6 @@ namespace qd::nativeruntime {
 
 /// Replaces a file atomically, without fsync.
 Result<void> writeFile(const QString &path, const QByteArray &bytes, mode_t mode = 0600);
-/// Does not follow symbolic links or enter other file systems. A missing path is no error.
-Result<void> removeTree(const QString &path);
 
 struct Program {
     QStringList arguments; ///< the first is the program

@@ -10,6 +10,7 @@
 #include "shared/base/user_namespace.h"
 #include "shared/os/bundle.h"
 #include "shared/os/files.h"
+#include "shared/os/remove_tree.h"
 #include "shared/os/text_file.h"
 
 #include <QDir>

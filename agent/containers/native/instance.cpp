@@ -6,6 +6,7 @@
 #include "agent/host/trash/node_trash.h"
 #include "shared/async/async.h"
 #include "shared/base/log.h"
+#include "shared/os/remove_tree.h"
 
 #include <QDir>
 #include <QFileInfo>

@@ -14,6 +14,7 @@
 #include "shared/base/log.h"
 #include "shared/os/bundle.h"
 #include "shared/os/files.h"
+#include "shared/os/remove_tree.h"
 #include "shared/os/text_file.h"
 
 #include <QDir>
@@ -255,13 +256,13 @@ Result<void> releaseSandbox(const SandboxSetup &setup)
         // Allocations are released by container ID, whatever the range.
         auto done = runPlugin(setup, "DEL", bridgeConfig({}, setup.layout.addresses()));
         umount2(path.constData(), MNT_DETACH);
-        QDir(setup.layout.sandboxRun(setup.id)).removeRecursively();
+        ignore(removeTree(setup.layout.sandboxRun(setup.id)));
         if (done && !setup.ports.isEmpty())
             done = runPlugin(setup, "DEL", portMapConfig(setup.ports, {}));
         if (!done && done.error().code != code::unsupported)
             return fail(done.error());
     }
-    QDir(setup.layout.sandboxData(setup.id)).removeRecursively();
+    ignore(removeTree(setup.layout.sandboxData(setup.id)));
     return {};
 }
 

@@ -2,6 +2,7 @@
 #include "agent/containers/rkt/common.h"
 
 #include "shared/base/nesting_limits.h"
+#include "shared/os/remove_tree.h"
 
 #include <QDir>
 #include <QTemporaryDir>

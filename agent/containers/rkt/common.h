@@ -14,7 +14,6 @@
 
 namespace qd::appc {
 
-using nativeruntime::removeTree;
 using nativeruntime::runProgram;
 using nativeruntime::writeFile;
 

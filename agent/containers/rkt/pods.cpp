@@ -4,6 +4,7 @@
 #include "agent/containers/native/container_files.h"
 #include "agent/containers/native/network_sandbox.h"
 #include "agent/containers/rkt/metadata_service.h"
+#include "shared/os/remove_tree.h"
 
 #include <QCoreApplication>
 #include <QFileInfo>

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/containers/rkt/store.h"
 
+#include "shared/os/remove_tree.h"
 #include "shared/os/replace_file.h"
 
 #include <QCryptographicHash>

@@ -151,15 +151,6 @@ Result<void> moveOut(const QString &place, const QString &target)
     return {};
 }
 
-Task<> eraseTree(QString path)
-{
-    const os::Command command{{"rm", "-rf", "--one-file-system", "--", std::move(path)}};
-    QD_CO_TRY_ASSIGN(ran, co_await os::run(command));
-    if (ran->exitCode != 0)
-        co_return fail(code::io, QString::fromUtf8(ran->errors).section(u'\n', 0, 0));
-    co_return {};
-}
-
 Task<qint64> diskUsage(QString path)
 {
     const os::Command command{{"nice", "du", "-sxDB1", "--", std::move(path)}};

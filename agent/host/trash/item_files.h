@@ -40,7 +40,6 @@ inline QString condemnedPath(const QString &place)
     return place + ".purging";
 }
 
-Task<> eraseTree(QString path);
 /// The space that a directory's files take on its file system.
 Task<qint64> diskUsage(QString path);
 

@@ -7,6 +7,7 @@
 #include "agent/store/client/operations.h"
 #include "shared/async/async.h"
 #include "shared/base/string_utils.h"
+#include "shared/os/remove_tree.h"
 
 #include <QFileInfo>
 

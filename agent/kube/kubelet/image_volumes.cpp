@@ -13,6 +13,7 @@
 #include "shared/formats/kube/image_volume.h"
 #include "shared/formats/kube/pod.h"
 #include "shared/os/files.h"
+#include "shared/os/remove_tree.h"
 
 #include <QDir>
 #include <filesystem>
@@ -36,12 +37,12 @@ Result<VolumeDirectories> missingIn(const QString &claim, VolumeDirectories kept
 Result<void> stageImageFiles(const FileDescriptor &source, const QString &staged)
 {
     const QString partial = staged + ".partial";
-    QD_TRY(nativeruntime::removeTree(partial));
+    QD_TRY(removeTree(partial));
     QD_TRY(makeDirectory(QFileInfo(staged).path()));
     const auto copied =
         nativeruntime::runProgram({{"cp", "-aT", ".", partial}, {}, {}, source.get()});
     if (!copied) {
-        ignore(nativeruntime::removeTree(partial)); // the next attempt also removes it
+        ignore(removeTree(partial)); // the next attempt also removes it
         return fail(copied.error());
     }
     if (syncfs(openFile(partial).get()) != 0)
@@ -70,7 +71,7 @@ Result<void> installImageFiles(const QString &staged, const QString &directory)
     if (stat(from.c_str(), &about) != 0 || chown(to.c_str(), about.st_uid, about.st_gid) != 0 ||
         chmod(to.c_str(), about.st_mode & ALLPERMS) != 0)
         return systemError(u"Cannot set the permissions of", directory);
-    return nativeruntime::removeTree(staged);
+    return removeTree(staged);
 }
 
 Result<void> fillVolume(const QString &imageRoot, const QString &target, const QString &directory)
@@ -172,15 +173,15 @@ Result<void> moveIntoClaim(const QFileInfo &volume, const QFileInfo &claim, bool
         const FileDescriptor source = openFile(volume.filePath());
         if (!source.isValid())
             return systemError(u"Cannot open", volume.filePath());
-        QD_TRY(nativeruntime::removeTree(staged));
+        QD_TRY(removeTree(staged));
         QD_TRY(stageImageFiles(source, staged));
         error = moveFrom(staged);
-        QD_TRY(nativeruntime::removeTree(staged));
+        QD_TRY(removeTree(staged));
     }
     if (error != 0)
         return fail(errnoError("Cannot move " + volume.filePath(), error));
     QD_TRY(syncPath(claim.filePath()));
-    return nativeruntime::removeTree(volume.filePath());
+    return removeTree(volume.filePath());
 }
 
 /// The sandbox may be older than the claim, so this also mounts it.

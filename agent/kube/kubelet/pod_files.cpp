@@ -13,6 +13,7 @@
 #include "shared/os/files.h"
 #include "shared/os/mounts.h"
 #include "shared/os/proc.h"
+#include "shared/os/remove_tree.h"
 #include "shared/os/text_file.h"
 
 #include <QCryptographicHash>
@@ -393,7 +394,7 @@ writeProjection(const QString &root, const ProjectedFiles &files, const QJsonObj
         if (entry.isSymLink())
             unlink(at(entry.fileName()).constData());
         else if (entry.fileName().startsWith(u"..") && !isVersionMounted(pod, entry.fileName()))
-            QDir(entry.filePath()).removeRecursively();
+            ignore(removeTree(entry.filePath()));
     }
     return {};
 }
@@ -536,7 +537,7 @@ Result<void> removeVolumes(const PodPaths &paths, bool keepsData)
     if (rmdir(nativePath(paths.run).constData()) != 0 && errno != ENOENT)
         return systemError(u"Cannot remove", paths.run);
     QD_TRY(unmountBelow(paths.state + "/volumes"));
-    return keepsData ? Result<void>() : nativeruntime::removeTree(paths.state + "/volumes");
+    return keepsData ? Result<void>() : removeTree(paths.state + "/volumes");
 }
 
 Result<QList<nativeruntime::Mount>> prepareRunMounts(

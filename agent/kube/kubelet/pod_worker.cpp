@@ -25,6 +25,7 @@
 #include "shared/formats/kube/pod_output.h"
 #include "shared/formats/kube/status.h"
 #include "shared/os/files.h"
+#include "shared/os/remove_tree.h"
 
 #include <QFileInfo>
 #include <QTimeZone>
@@ -674,8 +675,7 @@ Task<> PodWorker::removeAll()
         ids += instance->record().id;
     for (const QString &id : std::as_const(ids))
         ignore(co_await removeRun(id));
-    const auto done =
-        co_await inWorker(m_services.workers, nativeruntime::removeTree, m_paths.state);
+    const auto done = co_await inWorker(m_services.workers, removeTree, m_paths.state);
     if (done && m_node.runtime.podContainers(m_uid).isEmpty()) {
         Q_EMIT removed();
         co_return {};

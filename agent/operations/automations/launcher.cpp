@@ -8,6 +8,7 @@
 #include "shared/base/invalid.h"
 #include "shared/os/files.h"
 #include "shared/os/process.h"
+#include "shared/os/remove_tree.h"
 #include "shared/os/replace_file.h"
 
 #include <QCoreApplication>
@@ -163,7 +164,7 @@ QD_EFFECT Task<> Launcher::startUnit(Job job)
     const auto result = co_await start;
     if (result == QStringLiteral("done"))
         co_return {};
-    QDir(directory).removeRecursively();
+    ignore(removeTree(directory));
     co_return fail(
         code::io, "Cannot start " + unit + ": " + (result ? *result : result.error().text()));
 }

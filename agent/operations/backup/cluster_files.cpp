@@ -4,10 +4,10 @@
 #include "agent/cluster/control/disk_space.h"
 #include "agent/cluster/control/file_digest.h"
 #include "agent/cluster/control/peers.h"
-#include "agent/containers/native/blocking.h"
 #include "agent/kube/core/storage.h"
 #include "agent/store/encryption/key_directory.h"
 #include "shared/os/files.h"
+#include "shared/os/remove_tree.h"
 #include "shared/os/text_file.h"
 #include "shared/protocol/api/methods/releases.h"
 
@@ -41,7 +41,7 @@ Task<Inventory> stageStore(const QString &stage, const store::StoreImage &image,
     files.insert("store.v2", image.v2);
     files.insert("store.v3", image.v3);
     return onWorker<Inventory>([stage, image, files](const CancelFlag &) -> Result<Inventory> {
-        QD_TRY(nativeruntime::removeTree(stage));
+        QD_TRY(removeTree(stage));
         QD_TRY(makeDirectory(stage + "/releases"));
         for (auto each = files.begin(); each != files.end(); ++each) {
             const QString path = stage + u'/' + each.key();

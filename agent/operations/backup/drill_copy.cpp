@@ -16,6 +16,7 @@
 #include "shared/base/invalid.h"
 #include "shared/formats/kube/drill.h"
 #include "shared/net/rpc/serve.h"
+#include "shared/os/remove_tree.h"
 #include "shared/protocol/api/methods/metrics.h"
 
 #include <QDir>
@@ -155,7 +156,7 @@ Task<> DrillNode::erase(api::Name request)
         const QString path = QFileInfo(volumes.filePath(name)).canonicalFilePath();
         if (trash::isMountedIn(trash::mountTable(), path))
             co_return fail(code::conflict, name + " is still mounted");
-        QD_CO_TRY(co_await trash::eraseTree(volumes.filePath(name)));
+        QD_CO_TRY(co_await eraseTree(volumes.filePath(name)));
     }
     // The claims that controllers have added to the copy were reclaimed in the usual way.
     auto loading = onWorker<trash::StoredItems>(

@@ -8,6 +8,7 @@
 #include "shared/base/log.h"
 #include "shared/formats/kube/json.h"
 #include "shared/os/files.h"
+#include "shared/os/remove_tree.h"
 
 #include <QDeadlineTimer>
 #include <QDir>
@@ -122,7 +123,7 @@ Result<void> requireRestic()
 
 Task<> removeDirectory(const QString &path)
 {
-    return onWorker<void>([path](const CancelFlag &) { return nativeruntime::removeTree(path); });
+    return onWorker<void>([path](const CancelFlag &) { return removeTree(path); });
 }
 
 Repository::Repository(api::BackupTarget location, QString workDirectory)

@@ -16,6 +16,7 @@
 #include "shared/net/rpc/serve.h"
 #include "shared/os/files.h"
 #include "shared/os/process.h"
+#include "shared/os/remove_tree.h"
 #include "shared/protocol/api/methods/volumes.h"
 
 #include <QDir>
@@ -40,7 +41,7 @@ Result<api::VolumeCopyFound> setAside(const CopyPaths &paths)
 {
     if (QFileInfo::exists(paths.mountPoint))
         return fail(code::conflict, "DRBD still uses it");
-    QD_TRY(nativeruntime::removeTree(paths.staging));
+    QD_TRY(removeTree(paths.staging));
     if (QFileInfo::exists(paths.installed)) {
         QD_TRY(makeDirectory(QFileInfo(paths.fenced).path()));
         QD_TRY(renamePath(paths.installed, paths.fenced));
@@ -52,7 +53,7 @@ Result<api::VolumeCopyFound> setAside(const CopyPaths &paths)
 Result<void> removeLeftovers(const QFileInfoList &directories)
 {
     for (const QFileInfo &directory : directories)
-        QD_TRY(nativeruntime::removeTree(directory.filePath()));
+        QD_TRY(removeTree(directory.filePath()));
     return {};
 }
 

@@ -3,7 +3,6 @@
 
 #include "agent/cluster/control/disk_space.h"
 #include "agent/cluster/control/peers.h"
-#include "agent/containers/native/blocking.h"
 #include "agent/host/trash/node_trash.h"
 #include "agent/kube/kubelet/engine/claimed_volume.h"
 #include "agent/network/overlay/engine/flannel_options.h"
@@ -14,6 +13,7 @@
 #include "shared/base/log.h"
 #include "shared/base/string_utils.h"
 #include "shared/net/rpc/serve.h"
+#include "shared/os/remove_tree.h"
 #include "shared/protocol/api/methods/volumes.h"
 
 #include <QDir>
@@ -47,7 +47,7 @@ Task<> performOnDevice(const Drbd *drbd, Operation operation, int slot, DeviceIn
 {
     const QString stray = strayStaging(*drbd, input.device.name);
     if (operation == Operation::Down && !input.device.isMounted && QFileInfo::exists(stray))
-        QD_CO_TRY(co_await inWorker(fileWorkers(), nativeruntime::removeTree, stray));
+        QD_CO_TRY(co_await inWorker(fileWorkers(), removeTree, stray));
     co_return co_await drbd->perform(operation, slot, input);
 }
 
@@ -89,7 +89,7 @@ NodeReplicas::NodeReplicas(const operations::Context &context)
     for (const Device &device : m_drbd.devices())
         unused.removeOne(device.name);
     for (const QString &name : std::as_const(unused)) {
-        if (const auto removed = nativeruntime::removeTree(strayStaging(m_drbd, name)); !removed)
+        if (const auto removed = removeTree(strayStaging(m_drbd, name)); !removed)
             qCWarning(lcNode).noquote() << removed.error().text();
         else if (!mountPoints.rmdir(name))
             qCWarning(lcNode).noquote() << "Cannot remove" << mountPoints.filePath(name);

@@ -18,32 +18,6 @@ struct CloseDir {
     void operator()(DIR *dir) const { closedir(dir); }
 };
 
-bool removeAt(int parent, const char *name);
-
-bool emptyFolder(int folder)
-{
-    const std::unique_ptr<DIR, CloseDir> dir(fdopendir(folder));
-    if (!dir) {
-        close(folder);
-        return false;
-    }
-    bool all = true;
-    while (const dirent *entry = readdir(dir.get())) {
-        if (strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0)
-            all = removeAt(dirfd(dir.get()), entry->d_name) && all;
-    }
-    return all;
-}
-
-bool removeAt(int parent, const char *name)
-{
-    const int folder =
-        openat(parent, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC | O_NONBLOCK);
-    if (folder >= 0)
-        return emptyFolder(folder) && unlinkat(parent, name, AT_REMOVEDIR) == 0;
-    return unlinkat(parent, name, 0) == 0 || errno == ENOENT;
-}
-
 bool giveAt(int parent, const char *name, uid_t uid, gid_t gid)
 {
     struct stat found {};
@@ -96,11 +70,6 @@ bool makeFoldersAbove(const QString &path, uint mode)
 bool giveTree(int folder, uint uid, uint gid)
 {
     return giveAt(folder, ".", uid, gid);
-}
-
-bool removeTree(const QString &path)
-{
-    return removeAt(AT_FDCWD, QFile::encodeName(path).constData());
 }
 
 } // namespace qd::units

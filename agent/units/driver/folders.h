@@ -26,8 +26,5 @@ bool makeFoldersAbove(const QString &path, uint mode);
 /// Makes an open folder, with all that is in it, somebody's; what ran with the rights of its owner
 /// does so no more. No link is followed. False, with errno, when something stays another one's.
 bool giveTree(int folder, uint uid, uint gid);
-/// Removes a folder with all that is in it, or a file, or a link; no link is followed, whoever
-/// exchanges what for one meanwhile. True when nothing is left.
-bool removeTree(const QString &path);
 
 } // namespace qd::units

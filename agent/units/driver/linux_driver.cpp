@@ -23,6 +23,7 @@
 #include "shared/base/invalid.h"
 #include "shared/os/files.h"
 #include "shared/os/proc.h"
+#include "shared/os/remove_tree.h"
 #include <QDir>
 #include <QFile>
 #include <QFileInfo>

@@ -6,10 +6,10 @@
 #include "agent/units/driver/exec/terminal.h"
 #include "agent/units/driver/exec/users.h"
 #include "agent/units/driver/exit_status.h"
-#include "agent/units/driver/folders.h"
 #include "agent/units/driver/linux_driver.h"
 #include "agent/units/driver/notify_socket.h"
 #include "agent/units/engine/own_folders.h"
+#include "shared/os/remove_tree.h"
 
 #include <fcntl.h>
 #include <sys/mman.h>

@@ -3,6 +3,7 @@
 #include "agent/containers/rkt/download.h"
 #include "agent/containers/rkt/keystore.h"
 #include "agent/containers/rkt/pods.h"
+#include "shared/os/remove_tree.h"
 #include "shared/os/replace_file.h"
 
 #include <QDir>

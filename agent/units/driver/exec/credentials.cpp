@@ -2,6 +2,7 @@
 #include "agent/units/driver/exec/credentials.h"
 
 #include "agent/units/driver/folders.h"
+#include "shared/os/remove_tree.h"
 
 #include <QDir>
 #include <QFile>

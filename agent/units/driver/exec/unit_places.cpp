@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/units/driver/exec/unit_places.h"
 
-#include "agent/units/driver/folders.h"
 #include "shared/base/log.h"
 
 #include "shared/os/files.h"
 #include "shared/os/proc.h"
+#include "shared/os/remove_tree.h"
 #include <QDir>
 #include <QFile>
 #include <sys/stat.h>

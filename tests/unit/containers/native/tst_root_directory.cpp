@@ -3,6 +3,7 @@
 #include "agent/containers/native/container_files.h"
 #include "agent/containers/native/root_directory.h"
 #include "shared/os/files.h"
+#include "shared/os/remove_tree.h"
 #include "tests/support/proof.h"
 
 #include <QDir>

@@ -6,6 +6,7 @@
 #include "agent/operations/backup/tree_copy.h"
 #include "agent/operations/backup/tree_survey.h"
 #include "shared/os/process.h"
+#include "shared/os/remove_tree.h"
 #include "tests/support/proof.h"
 
 #include <QRandomGenerator>
@@ -36,6 +37,9 @@ struct Volume {
     QTemporaryDir stage;
     FileMirror::Admit room = [](qint64) { return Result<void>(); };
     TreeCopy copy{{{root.path()}, stage.path(), 0, [this](qint64 bytes) { return room(bytes); }}};
+
+    /// QTemporaryDir cannot remove a name that is not UTF-8.
+    ~Volume() { QVERIFY(removeTree(root.path()) && removeTree(stage.path())); }
 
     Result<QString> finish()
     {

@@ -5,9 +5,11 @@
 #include "shared/os/memory_budget.h"
 #include "shared/os/mounts.h"
 #include "shared/os/proc.h"
+#include "shared/os/remove_tree.h"
 #include "shared/os/terminal.h"
 #include "tests/support/proof.h"
 
+#include <QDir>
 #include <QScopeGuard>
 #include <QTemporaryDir>
 #include <pty.h>
@@ -97,6 +99,42 @@ private Q_SLOTS:
         QCOMPARE(usage.usedInodes, 2);
         QCOMPARE(usage.availableInodes, 8);
         QVERIFY(!os::fileSystemUsage(directory.filePath("missing")));
+    }
+
+    void aTreeOfAnyDepthIsRemoved()
+    {
+        const QTemporaryDir top;
+        FileDescriptor level = openFile(top.path());
+        for (int depth = 0; depth < 2500; ++depth) { // beyond PATH_MAX
+            QCOMPARE(mkdirat(level.get(), "\xff", 0700), 0);
+            level = FileDescriptor(openat(level.get(), "\xff", O_RDONLY));
+        }
+        level = FileDescriptor();
+        QVERIFY(removeTree(top.path()));
+        QVERIFY(!QFile::exists(top.path()));
+        QVERIFY(removeTree(top.path()));
+    }
+
+    void removalStaysInsideItsTree()
+    {
+        const QTemporaryDir top;
+        for (const char *name : {"kept/data", "tree/a/b", "tree/mounted", "tree/y/z"})
+            QVERIFY(makeDirectory(top.filePath(name)));
+        for (const char *name : {"link", "tree/a/link"})
+            QVERIFY(QFile::link(top.filePath("kept"), top.filePath(name)));
+        const QByteArray point = top.filePath("tree/mounted").toUtf8();
+        QVERIFY(enterPrivateMounts());
+        QCOMPARE(
+            mount(qPrintable(top.filePath("kept")), point.constData(), nullptr, MS_BIND, nullptr),
+            0);
+        const auto unmount = qScopeGuard([&] { umount(point.constData()); });
+
+        QVERIFY(!removeTree(top.filePath("tree/..")));
+        QVERIFY(!removeTree(top.filePath("tree")));
+        QCOMPARE(QDir(top.filePath("tree")).entryList(), QStringList({".", "..", "mounted"}));
+        QVERIFY(removeTree(top.filePath("link/")));
+        QVERIFY(!QFile::exists(top.filePath("link")));
+        QVERIFY(QFile::exists(top.filePath("kept/data")));
     }
 
     void theMemoryBudgetFollowsTheLowestLimit()

@@ -5,11 +5,11 @@
 #include "agent/units/driver/exec/shared_spaces.h"
 #include "agent/units/driver/exec/terminal.h"
 #include "agent/units/driver/exec/users.h"
-#include "agent/units/driver/folders.h"
 #include "agent/units/driver/linux_driver.h"
 #include "agent/units/driver/output_stream.h"
 #include "shared/base/clock.h"
 #include "shared/os/proc.h"
+#include "shared/os/remove_tree.h"
 #include "tests/support/proof.h"
 
 #include <QDir>
