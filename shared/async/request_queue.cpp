@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/async/request_queue.h"
 
+#include "shared/base/system_clock.h"
+
 #include <QAbstractEventDispatcher>
 #include <QPointer>
 
@@ -23,10 +25,9 @@ RequestQueue::RequestQueue(const Clock &clock, QObject *parent)
 
 RequestQueue &RequestQueue::ofThread()
 {
-    static const SystemClock clock;
     thread_local QPointer<RequestQueue> queue;
     if (!queue)
-        queue = new RequestQueue(clock, QAbstractEventDispatcher::instance());
+        queue = new RequestQueue(kSystemClock, QAbstractEventDispatcher::instance());
     return *queue;
 }
 

@@ -39,12 +39,6 @@ QuorumWatch *QuorumWatch::of(const Client &client)
     return client.findChild<QuorumWatch *>(QString(), Qt::FindDirectChildrenOnly);
 }
 
-const Clock &QuorumWatch::systemClock()
-{
-    static const SystemClock clock;
-    return clock;
-}
-
 void QuorumWatch::whenKnown(QObject *context, std::function<void()> next)
 {
     if (m_known || !m_connected) {

@@ -3,7 +3,7 @@
 
 #include "console/client/api/staleness.h"
 #include "console/client/session/client.h"
-#include "shared/base/clock.h"
+#include "shared/base/system_clock.h"
 #include "shared/protocol/model/quorum_tracker.h"
 
 #include <QMap>
@@ -19,7 +19,7 @@ class QuorumWatch : public QObject {
     Q_OBJECT
 public:
     /// Starts the client's watch. The client owns it; `clock` must outlive both.
-    static QuorumWatch &attach(Client &client, const Clock &clock = systemClock());
+    static QuorumWatch &attach(Client &client, const Clock &clock = kSystemClock);
     /// The client's watch, or null if none was attached.
     static QuorumWatch *of(const Client &client);
 
@@ -34,7 +34,6 @@ Q_SIGNALS:
 
 private:
     QuorumWatch(Client &client, const Clock &clock);
-    static const Clock &systemClock();
     void subscribe();
     void subscribeToRaft();
     void takeState(Client::State state);

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "console/client/deploy/deployment.h"
+#include "shared/base/system_clock.h"
 #include "shared/protocol/deployment/runner.h"
 
 namespace qd::deploy {
@@ -27,8 +28,6 @@ protected:
     kubeclient::Client m_client;
 
 private:
-    static inline const SystemClock kSystemClock;
-
     void startWatching() override;
 
     QString m_pullObstacle;

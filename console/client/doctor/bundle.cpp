@@ -4,6 +4,7 @@
 #include "console/client/capture/recorder.h"
 #include "console/client/session/calls.h"
 #include "shared/async/run_all.h"
+#include "shared/base/system_clock.h"
 #include "shared/base/visible.h"
 #include "shared/formats/journal/export_format.h"
 #include "shared/os/replace_file.h"
@@ -126,14 +127,13 @@ QString withoutSecrets(QString text)
 
 Task<QStringList> writeBundle(session::Client &client, Report report, QString path)
 {
-    static const SystemClock clock;
     for (Finding &finding : report.findings)
         finding.message = withoutSecrets(finding.message);
     QByteArray tar = tarEntry("doctor.json", QJsonDocument(report.toJson()).toJson());
     QStringList missing;
 
     const QScopedPointer<capture::Recorder, QScopedPointerDeleteLater> recorder(
-        new capture::Recorder(client, clock, withoutSecrets));
+        new capture::Recorder(client, kSystemClock, withoutSecrets));
     const auto capture = co_await recorder->snapshot();
     if (capture)
         tar += tarEntry("cluster.qdcapture", capture->encode());

@@ -4,6 +4,7 @@
 #include "console/client/api/store_event_lines.h"
 #include "console/models/common/value_text.h"
 #include "shared/async/while_alive.h"
+#include "shared/base/system_clock.h"
 #include "shared/protocol/model/etcd_error.h"
 
 namespace qd::models {
@@ -64,8 +65,7 @@ StoreTree::StoreTree(QObject *parent)
     : QAbstractListModel(parent)
     , m_frame([this] { rebuildRows(); }, kFrameMs)
 {
-    static const SystemClock ofTheMachine;
-    m_clock = &ofTheMachine;
+    m_clock = &kSystemClock;
     m_second.setInterval(kSecondMs);
     connect(&m_second, &QTimer::timeout, this, &StoreTree::tick);
 }

@@ -2,47 +2,23 @@
 #include "agent/kube/kubelet/engine/csi_messages.h"
 
 #include "agent/kube/kinds/csi.h"
+#include "agent/kube/kubelet/engine/wire_fields.h"
 #include "shared/base/invalid.h"
 #include "shared/base/string_utils.h"
 #include "shared/formats/kube/labels.h"
 
-#include <protozero/pbf_reader.hpp>
 #include <protozero/pbf_writer.hpp>
 
 namespace qd::kube::kubelet::csi {
 namespace {
 
-/// One level of a message, by field number.
-struct WireFields {
-    QMap<quint32, QByteArrayList> blobs;
-    QMap<quint32, qint64> numbers;
-
-    QByteArray blob(quint32 tag) const
-    {
-        return blobs.contains(tag) ? blobs.value(tag).constLast() : QByteArray();
-    }
-    QString text(quint32 tag) const { return QString::fromUtf8(blob(tag)); }
-};
-
 Result<WireFields> readWireFields(const QByteArray &bytes)
 {
     if (bytes.size() > kMaxResponseBytes)
         return fail(code::limit, "the response is too long");
-    WireFields fields;
-    try {
-        for (protozero::pbf_reader reader(bytes.constData(), size_t(bytes.size()));
-             reader.next();) {
-            const quint32 tag = reader.tag();
-            if (reader.wire_type() == protozero::pbf_wire_type::varint)
-                fields.numbers.insert(tag, reader.get_int64());
-            else if (reader.wire_type() == protozero::pbf_wire_type::length_delimited)
-                fields.blobs[tag].append(QByteArray::fromStdString(reader.get_bytes()));
-            else
-                reader.skip();
-        }
-    } catch (const protozero::exception &) {
+    auto fields = WireFields::parse(bytes);
+    if (!fields)
         return invalid("the response is not a protobuf message");
-    }
     return fields;
 }
 
@@ -98,7 +74,7 @@ Result<PluginInfo> decodePluginInfo(const QByteArray &bytes)
         return invalid("the driver's name is invalid");
     if (!matchesWhole(info.endpoint, "(/[^[:cntrl:]]{1,1023})?"))
         return invalid("the driver's endpoint is not an absolute path");
-    if (std::ranges::none_of(fields->blobs.value(4), [](const QByteArray &version) {
+    if (std::ranges::none_of(fields->all(4), [](const QByteArray &version) {
             return version.startsWith("1.") || version.startsWith("v1.");
         }))
         return invalid("the driver does not support CSI 1.x");
@@ -118,12 +94,12 @@ Result<NodeInfo> decodeNodeInfo(const QByteArray &bytes)
     QD_TRY_ASSIGN(fields, readWireFields(bytes));
     NodeInfo info{
         fields->text(1),
-        std::clamp<qint64>(fields->numbers.value(2), 0, std::numeric_limits<qint32>::max()),
+        std::clamp<qint64>(qint64(fields->integer(2)), 0, std::numeric_limits<qint32>::max()),
         {}};
     if (info.id.isEmpty() || info.id.toUtf8().size() > kMaxNodeIdLength)
         return invalid("the node's ID is empty or too long");
-    QD_TRY_ASSIGN(topology, readWireFields(fields->blob(3)));
-    const QByteArrayList segments = topology->blobs.value(1);
+    QD_TRY_ASSIGN(topology, readWireFields(fields->bytes(3)));
+    const QByteArrayList segments = topology->all(1);
     if (segments.size() > kMaxTopologyKeys)
         return fail(code::limit, "the topology has too many keys");
     for (const QByteArray &segment : segments) {
@@ -138,11 +114,11 @@ Result<NodeInfo> decodeNodeInfo(const QByteArray &bytes)
 Result<Capabilities> decodeCapabilities(const QByteArray &bytes)
 {
     QD_TRY_ASSIGN(fields, readWireFields(bytes));
-    QSet<qint64> types;
-    for (const QByteArray &each : fields->blobs.value(1)) {
+    QSet<quint64> types;
+    for (const QByteArray &each : fields->all(1)) {
         QD_TRY_ASSIGN(capability, readWireFields(each));
-        QD_TRY_ASSIGN(method, readWireFields(capability->blob(1)));
-        types.insert(method->numbers.value(1));
+        QD_TRY_ASSIGN(method, readWireFields(capability->bytes(1)));
+        types.insert(method->integer(1));
     }
     return Capabilities{
         .stages = types.contains(1),

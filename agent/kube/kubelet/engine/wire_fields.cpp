@@ -44,10 +44,10 @@ QByteArray WireFields::encode(quint32 number, quint64 integer)
     return QByteArray::fromStdString(out);
 }
 
-QString WireFields::text(quint32 number) const
+QByteArray WireFields::bytes(quint32 number) const
 {
     const QByteArrayList values = all(number);
-    return QString::fromUtf8(QByteArrayView(values.value(values.size() - 1)));
+    return values.value(values.size() - 1);
 }
 
 } // namespace qd::kube::kubelet

@@ -19,7 +19,9 @@ public:
     static QByteArray encode(quint32 number, quint64 integer);
 
     QByteArrayList all(quint32 number) const { return m_bytes.value(number); }
-    QString text(quint32 number) const;
+    /// The last value.
+    QByteArray bytes(quint32 number) const;
+    QString text(quint32 number) const { return QString::fromUtf8(QByteArrayView(bytes(number))); }
     quint64 integer(quint32 number) const { return m_integers.value(number); }
 
 private:

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/cli/core/invocation.h"
 #include "console/client/capture/recorder.h"
+#include "shared/base/system_clock.h"
 
 namespace qd::cli {
 namespace {
@@ -9,11 +10,11 @@ constexpr qint64 kMaxCaptureSeconds = 24 * 60 * 60;
 
 void recordCapture(Invocation &run)
 {
-    static const SystemClock clock;
     const qint64 seconds = run.values().number(QStringLiteral("duration"), 0);
     if (seconds > kMaxCaptureSeconds)
         return run.wrongUsage(QStringLiteral("--duration is at most %1.").arg(kMaxCaptureSeconds));
-    auto *const recorder = run.keep(std::make_unique<capture::Recorder>(run.client(), clock));
+    auto *const recorder =
+        run.keep(std::make_unique<capture::Recorder>(run.client(), kSystemClock));
     const auto save = [&run](const Result<capture::Capture> &capture) {
         const auto saved = capture.and_then([&run](const capture::Capture &recorded) {
             return recorded.save(run.values().text(QStringLiteral("FILE")));
