@@ -9,6 +9,7 @@
 #include "agent/kube/controllers/autoscaler.h"
 #include "agent/kube/controllers/controllers.h"
 #include "agent/kube/dns/cluster_dns.h"
+#include "agent/kube/kinds/api_service.h"
 #include "agent/kube/kubelet/kubelet.h"
 #include "agent/kube/nodes/nodes.h"
 #include "agent/kube/policy/service.h"
@@ -16,6 +17,7 @@
 #include "agent/kube/proxy/proxy.h"
 #include "agent/kube/registry/registry.h"
 #include "agent/kube/scheduling/scheduler.h"
+#include "agent/kube/server/api_services.h"
 #include "agent/kube/server/engine/node_name.h"
 #include "agent/kube/server/metrics_client.h"
 #include "agent/kube/server/server.h"
@@ -181,7 +183,6 @@ void startApiServer(Kubernetes &all, const control::FeatureContext &agent, const
         accessPolicy(config),
         {core.access->gate(), [access = core.access] { return access->installedCa(); }},
         core.audit,
-        *all.leadership,
         [&fleet = core.fleet] { return fleet.state().lease().has_value(); },
         std::bind_front(&kube::stats::NodePages::get, &*all.pages),
         [access = core.access] { return access->credentials(); },
@@ -197,9 +198,40 @@ void startApiServer(Kubernetes &all, const control::FeatureContext &agent, const
     QObject::connect(
         core.access, &access::Service::rulesChanged, all.server.get(),
         &kube::server::Server::recheck);
-    QObject::connect(
-        core.access, &access::Service::caInstalled, all.server.get(),
-        &kube::server::Server::noteAuthorityChange);
+}
+
+/// The API server's work on the leader. Both parts issue credentials that depend on the CA.
+operations::FeaturePtr startApiControllers(
+    const operations::Context &context, kube::server::Authenticator &authenticator,
+    access::Service &access)
+{
+    constexpr qint64 kAvailabilityPeriodMs = 5'000;
+    const kube::Context kubernetes = context.kubernetes;
+    auto feature = std::make_unique<operations::Feature>();
+    const auto add = [&](operations::Controller::Spec spec) {
+        spec.scope = operations::Scope::LeaderWithPods;
+        spec.needsQuorum = false; // they delete nothing, and most steps write nothing
+        auto *const controller = new operations::Controller(context.runtime, std::move(spec));
+        controller->setParent(feature.get());
+        QObject::connect(
+            &access, &access::Service::caInstalled, controller, &operations::Controller::wake);
+    };
+    add(
+        {.name = "API services",
+         .isRelevant =
+             std::bind_front(kube::server::concernsApiServices, std::cref(kubernetes.state())),
+         .step = [kubernetes, &authenticator](operations::Step &step) {
+             step.act({}, kube::server::checkApiServices(kubernetes, authenticator.authority()));
+             if (!kubernetes.state().all(kube::kinds::kApiService).empty())
+                 step.repeatIn(kAvailabilityPeriodMs);
+         }});
+    add(
+        {.name = "token Secrets",
+         .isRelevant = kube::server::concernsTokenSecrets,
+         .step = [kubernetes, &authenticator](operations::Step &step) {
+             step.act({}, kube::server::fillTokenSecrets(kubernetes, &authenticator.tokens()));
+         }});
+    return feature;
 }
 
 void startOperations(
@@ -221,6 +253,8 @@ void startOperations(
         if (const auto *start = std::get_if<OperationsStarter>(&starter))
             all.operations.add((*start)(context));
     }
+    if (all.server)
+        all.operations.add(startApiControllers(context, all.server->authenticator(), *core.access));
     all.operations.add(deployments::start(
         context, all.server ? &all.server->authenticator() : nullptr,
         all.server ? &all.server->deployments : nullptr, core.audit));

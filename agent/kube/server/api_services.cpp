@@ -134,11 +134,11 @@ bool concernsApiServices(const State &state, const Change &change)
            });
 }
 
-Task<bool> checkApiServices(Context context, Result<security::Authority> authority)
+Task<> checkApiServices(Context context, Result<security::Authority> authority)
 {
     const bool hasServices = !context.state().all(kinds::kApiService).empty();
     if (!hasServices && (!authority || !context.state().find(kProxyNamespace)))
-        co_return false;
+        co_return {};
     QD_CO_TRY(authority);
     const auto published = co_await publishProxyConfig(context, *authority);
     std::vector<Task<>> checks;
@@ -146,8 +146,7 @@ Task<bool> checkApiServices(Context context, Result<security::Authority> authori
         checks.push_back(checkApiService(context, entry.second, *authority));
     auto all = runAllOrFail(std::move(checks));
     QD_CO_TRY(co_await all);
-    QD_CO_TRY(published);
-    co_return hasServices;
+    co_return published;
 }
 
 } // namespace qd::kube::server

@@ -12,7 +12,7 @@ Result<http::Exchange::Place> extensionServerOf(
     const State &state, const Object &apiService, const security::Authority &authority);
 
 bool concernsApiServices(const State &state, const Change &change);
-/// A step of a LeaderLoop: publishes that certificate's CA, and sets the conditions Available.
-Task<bool> checkApiServices(Context context, Result<security::Authority> authority);
+/// Publishes that certificate's CA, and sets the conditions Available.
+Task<> checkApiServices(Context context, Result<security::Authority> authority);
 
 } // namespace qd::kube::server

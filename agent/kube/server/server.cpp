@@ -6,7 +6,6 @@
 #include "agent/kube/core/dns_service.h"
 #include "agent/kube/core/settings.h"
 #include "agent/kube/server/action_review.h"
-#include "agent/kube/server/api_services.h"
 #include "agent/kube/server/engine/forwarding.h"
 #include "agent/kube/server/engine/impersonation.h"
 #include "agent/kube/server/engine/options.h"
@@ -125,13 +124,6 @@ Server::Server(
           m_context, m_setup.access,
           QStringList{m_setup.address, context.nodeIp, context.nodeName} + m_setup.outsideAddresses)
     , m_gateway({context.cache, agent.methods, m_membership, agent.machineId, m_setup.credentials})
-    , m_apiServices(
-          context.cache, m_setup.leadership,
-          std::bind_front(concernsApiServices, std::cref(context.state())),
-          [this] { return checkApiServices(m_context, m_authenticator.authority()); })
-    , m_tokenSecrets(
-          context.cache, m_setup.leadership, concernsTokenSecrets,
-          [this] { return fillTokenSecrets(m_context, &m_authenticator.tokens()); })
     , m_http(std::bind_front(&Server::accept, this), httpLimits())
 {
     m_http.setTrustCheck([this](const http::Client &client, QByteArrayView input) {
@@ -217,12 +209,6 @@ void Server::recheck()
         if (!m_authenticator.isStillAccepted(stream.peer))
             stream.answer.abort();
     }
-}
-
-void Server::noteAuthorityChange()
-{
-    m_apiServices.wake();
-    m_tokenSecrets.wake();
 }
 
 void Server::accept(const http::Request &request, const http::Answer &answer)

@@ -3,7 +3,6 @@
 
 #include "agent/cluster/control/feature.h"
 #include "agent/cluster/control/floating_listener.h"
-#include "agent/kube/core/leader_loop.h"
 #include "agent/kube/core/pod_access.h"
 #include "agent/kube/server/authenticator.h"
 #include "agent/kube/server/engine/request_metrics.h"
@@ -24,7 +23,6 @@ public:
         http::AccessPolicy localAccess;
         AccessControl access;
         std::function<void(const http::Change &)> audit;
-        Leadership &leadership;
         std::function<bool()> hasLeader;
         /// A page of a node's kubelet.
         std::function<Task<http::Response>(QString nodeName, QString path)> nodePage;
@@ -38,8 +36,6 @@ public:
 
     /// Closes the watches and streams of the certificates that are no longer accepted.
     void recheck();
-    /// Renews the credentials that depend on the CA.
-    void noteAuthorityChange();
     Authenticator &authenticator() { return m_authenticator; }
 
     /// Serves and authorizes /quarterdeck-deployments/v1, given the caller's certificate, if any.
@@ -89,8 +85,6 @@ private:
     bool m_isActivated = false;
     std::vector<std::function<void(Result<void>)>> m_activationWaiters;
     std::vector<OpenStream> m_streams;
-    LeaderLoop m_apiServices;
-    LeaderLoop m_tokenSecrets;
     http::Server m_http;
     std::unique_ptr<control::FloatingListener> m_floating;
     std::optional<store::KeyMirror> m_floatingKey; ///< in its place, with `listensOnAll`

@@ -30,8 +30,8 @@ inline const QString kIssuerAnnotation = QStringLiteral("quarterdeck/issuer");
 QString issuerIdOf(const security::Authority &authority);
 
 bool concernsTokenSecrets(const Change &change);
-/// A step of a LeaderLoop, for the Secrets of the type kubernetes.io/service-account-token.
-Task<bool> fillTokenSecrets(Context context, const TokenIssuer *tokens);
+/// For the Secrets of the type kubernetes.io/service-account-token.
+Task<> fillTokenSecrets(Context context, const TokenIssuer *tokens);
 
 /// Decides from the cache. Only a refusal needs a quorum, because the cache may be behind.
 template <class T>

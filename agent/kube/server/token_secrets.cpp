@@ -57,14 +57,14 @@ bool concernsTokenSecrets(const Change &change)
                             (change.kind() == Kind::ServiceAccount && !change.before));
 }
 
-Task<bool> fillTokenSecrets(Context context, const TokenIssuer *tokens)
+Task<> fillTokenSecrets(Context context, const TokenIssuer *tokens)
 {
     std::vector<ObjectPtr> secrets;
     for (const auto &entry : context.state().all(Kind::Secret)) {
         if (isTokenSecret(*entry.second))
             secrets.push_back(entry.second);
     }
-    Result<bool> outcome = false;
+    Result<void> outcome;
     for (const ObjectPtr &secret : secrets) {
         const Mutation fill = std::bind_front(fillTokenSecret, context, tokens);
         const auto written = co_await context.api.mutate(secret->key, secret->uid, fill);
