@@ -3,7 +3,7 @@
 
 #include "agent/cluster/control/node_links.h"
 #include "agent/cluster/control/node_lookup.h"
-#include "shared/async/task.h"
+#include "shared/async/run_each.h"
 #include "shared/protocol/api/method.h"
 
 namespace qd::control {
@@ -31,6 +31,19 @@ Task<Reply> callPeer(
 {
     return decodeReply<Reply>(
         callPeer(&nodes.links(), node, method.name, api::toMap(request), deadlineMs));
+}
+
+/// Calls the nodes concurrently. `here`, if given, replaces the call to this node.
+template <class Request, class Reply>
+Task<KeyedResults<QString, Reply>> callEach(
+    const NodeLookup &nodes, const QStringList &ids, const api::Method<Request, Reply> &method,
+    const Request &request, int deadlineMs,
+    const std::type_identity_t<std::function<Task<Reply>()>> &here = {})
+{
+    return runEach<Reply>(ids, [=](const QString &id) {
+        return here && id == nodes.self() ? here()
+                                          : callPeer(nodes, id, method, request, deadlineMs);
+    });
 }
 
 /// The machine IDs of the other members.

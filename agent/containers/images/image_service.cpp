@@ -10,7 +10,6 @@
 #include "agent/containers/images/native_images.h"
 #include "agent/containers/images/platform.h"
 #include "agent/containers/images/skopeo.h"
-#include "shared/async/run_all.h"
 #include "shared/async/shared_tasks.h"
 #include "shared/base/invalid.h"
 
@@ -380,19 +379,13 @@ Task<ImageListing> ImageService::Private::remove(api::ImageRemove request)
     if (!digest)
         co_return fail(digest.error().during("Cannot remove " + *name));
     const api::ImageDelete deletion{*name, request.runtime, *digest};
-    std::vector<Task<api::ImageDeleted>> calls;
-    for (const QString &node : *nodes) {
-        calls.push_back(
-            node == m_nodes.self()
-                ? deleteHere(deletion)
-                : control::callPeer(
-                      m_nodes, node, api::kImageDelete, deletion, control::kPeerDeadlineMs));
-    }
-    const auto results = co_await runAll(std::move(calls));
+    auto all = control::callEach(
+        m_nodes, *nodes, api::kImageDelete, deletion, control::kPeerDeadlineMs,
+        [&] { return deleteHere(deletion); });
+    QD_CO_TRY_ASSIGN(results, co_await all);
     ImageListing listing;
-    for (qsizetype i = 0; i < nodes->size(); ++i) {
-        const QString prefix = m_nodes.nameOf(nodes->at(i)) + ": ";
-        const auto &deleted = results->at(i);
+    for (const auto &[node, deleted] : *results) {
+        const QString prefix = m_nodes.nameOf(node) + ": ";
         if (!deleted) {
             const bool isDeferred = !digest->isEmpty() && deleted.error().code != code::unsupported;
             listing.warnings.append(
@@ -405,7 +398,7 @@ Task<ImageListing> ImageService::Private::remove(api::ImageRemove request)
         for (const Image &row : before->rows) {
             const bool isSelected = request.runtime.isEmpty() ? row.runtime != kRktRuntime
                                                               : request.runtime == row.runtime;
-            if (row.node == nodes->at(i) && row.name == *name && isSelected &&
+            if (row.node == node && row.name == *name && isSelected &&
                 !deleted->keptRuntimes.contains(row.runtime))
                 listing.items.append(row);
         }
@@ -455,24 +448,18 @@ Task<ImageListing> ImageService::Private::prune(api::ImagePrune request)
 {
     QD_CO_TRY_ASSIGN(nodes, selectNodes(std::exchange(request.node, {})));
     const auto before = co_await m_rows.gather();
-    std::vector<Task<api::ImageNames>> calls;
-    for (const QString &node : *nodes) {
-        calls.push_back(
-            node == m_nodes.self() ? m_native.prune()
-                                   : control::callPeer(
-                                         m_nodes, node, api::kImageCollect, api::NoParameters(),
-                                         control::kPeerDeadlineMs));
-    }
-    const auto results = co_await runAll(std::move(calls));
+    auto all = control::callEach(
+        m_nodes, *nodes, api::kImageCollect, {}, control::kPeerDeadlineMs,
+        [this] { return m_native.prune(); });
+    QD_CO_TRY_ASSIGN(results, co_await all);
     ImageListing listing;
-    for (qsizetype i = 0; i < nodes->size(); ++i) {
-        const auto &removed = results->at(i);
+    for (const auto &[node, removed] : *results) {
         if (!removed) {
-            listing.warnings.append(m_nodes.nameOf(nodes->at(i)) + ": " + removed.error().text());
+            listing.warnings.append(m_nodes.nameOf(node) + ": " + removed.error().text());
             continue;
         }
         for (const Image &row : before->rows) {
-            if (row.node == nodes->at(i) && row.runtime == kNativeRuntime &&
+            if (row.node == node && row.runtime == kNativeRuntime &&
                 removed->names.contains(row.name))
                 listing.items.append(row);
         }

@@ -4,7 +4,6 @@
 #include "agent/cluster/control/peers.h"
 #include "agent/containers/images/engine/limits.h"
 #include "agent/containers/images/skopeo.h"
-#include "shared/async/run_all.h"
 #include "shared/base/string_utils.h"
 
 #include <QFileInfo>
@@ -134,19 +133,15 @@ Task<> Importer::replicate(Job *job)
     job->transfer->report("Copying to the other nodes");
     job->unsynced = peers;
     const api::ImageFetch request{job->images, m_nodes.self()};
-    std::vector<Task<>> calls;
-    for (const QString &node : peers)
-        calls.push_back(
-            control::callPeer(m_nodes, node, api::kImageFetch, request, control::kNoDeadline));
-    const auto results = co_await runAll(std::move(calls));
+    auto all = control::callEach(m_nodes, peers, api::kImageFetch, request, control::kNoDeadline);
+    QD_CO_TRY_ASSIGN(results, co_await all);
     QStringList causes;
-    for (qsizetype i = 0; i < peers.size(); ++i) {
-        const Result<void> &copied = results->at(i);
+    for (const auto &[node, copied] : *results) {
         if (copied) {
-            job->copied.append(peers[i]);
+            job->copied.append(node);
             continue;
         }
-        const QString name = m_nodes.nameOf(peers[i]);
+        const QString name = m_nodes.nameOf(node);
         const bool canRetry = copied.error().code != code::unsupported;
         if (canRetry)
             causes.append(name + ": " + copied.error().text());
@@ -171,19 +166,15 @@ Task<> Importer::publish(Job *job)
         return {};
     });
     QD_CO_TRY(co_await edit);
-    std::vector<Task<>> calls;
-    for (const QString &node : std::as_const(job->copied)) {
+    for (const QString &node : std::as_const(job->copied))
         job->unsynced.removeOne(node);
-        calls.push_back(
-            control::callPeer(m_nodes, node, api::kImageSync, job->names, control::kNoDeadline));
-    }
-    calls.push_back(m_syncHere(job->names));
-    const auto results = co_await runAll(std::move(calls));
-    for (qsizetype i = 0; i < results->size(); ++i) {
-        if (const Result<void> &synced = results->at(i); !synced) {
-            const QString node = job->copied.value(i, m_nodes.self());
+    auto all = control::callEach(
+        m_nodes, job->copied + QStringList{m_nodes.self()}, api::kImageSync, job->names,
+        control::kNoDeadline, [&] { return m_syncHere(job->names); });
+    QD_CO_TRY_ASSIGN(results, co_await all);
+    for (const auto &[node, synced] : *results) {
+        if (!synced)
             job->warnings.append(m_nodes.nameOf(node) + ": " + synced.error().text());
-        }
     }
     co_return {};
 }

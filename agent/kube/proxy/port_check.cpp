@@ -57,21 +57,15 @@ QSet<QString> nodesWithOwnListeners(
 /// An agent of 0.3 or earlier would admit anyone. It lacks this method.
 Task<> checkAddressListSupport(control::NodeLookup nodes, Key key, bool mayHaveOldNodes)
 {
-    const QStringList peers = control::peersOf(nodes);
-    std::vector<Task<api::PortsInUse>> calls;
-    calls.reserve(size_t(peers.size()));
-    for (const QString &id : peers)
-        calls.push_back(
-            control::callPeer(nodes, id, api::kNodePortsInUse, {}, kPortCheckDeadlineMs));
-    auto all = runAll(std::move(calls));
-    QD_CO_TRY_ASSIGN(replies, co_await all);
-    for (qsizetype i = 0; i < peers.size(); ++i) {
-        const auto &reply = replies->at(i);
+    auto all = control::callEach(
+        nodes, control::peersOf(nodes), api::kNodePortsInUse, {}, kPortCheckDeadlineMs);
+    QD_CO_TRY_ASSIGN(results, co_await all);
+    for (const auto &[node, reply] : *results) {
         const bool isOld = !reply && reply.error().code == code::unsupported;
         if (reply || (!isOld && !mayHaveOldNodes))
             continue;
         const QString why =
-            nodes.nameOf(peers[i]) +
+            nodes.nameOf(node) +
             (isOld ? " would admit any address; upgrade it first"
                    : " does not respond, and may run a release that admits any address");
         co_return fail(invalidError(key, {{"FieldValueForbidden", kAddressListPath, why}}));

@@ -7,7 +7,6 @@
 #include "agent/kube/proxy/published_ports.h"
 #include "agent/node/exposure/machine.h"
 #include "shared/async/async.h"
-#include "shared/async/run_all.h"
 #include "shared/net/rpc/serve.h"
 #include "shared/os/files.h"
 #include "shared/protocol/api/methods/mesh.h"
@@ -101,21 +100,15 @@ private:
     Task<api::OpenPorts> listAll()
     {
         const control::NodeLookup nodes(m_context.agent);
-        const QList<control::Member> members = nodes.members();
-        std::vector<Task<api::OpenPorts>> calls;
-        calls.reserve(size_t(members.size()));
-        for (const control::Member &member : members)
-            calls.push_back(
-                member.nodeId == nodes.self()
-                    ? listOwn()
-                    : control::callPeer(
-                          nodes, member.nodeId, api::kNodeOpenPorts, {}, kNodeDeadlineMs));
-        auto all = runAll(std::move(calls));
-        QD_CO_TRY_ASSIGN(replies, co_await all);
+        QStringList ids;
+        for (const control::Member &member : nodes.members())
+            ids << member.nodeId;
+        auto all = control::callEach(
+            nodes, ids, api::kNodeOpenPorts, {}, kNodeDeadlineMs, [this] { return listOwn(); });
+        QD_CO_TRY_ASSIGN(results, co_await all);
         api::OpenPorts total;
-        for (qsizetype i = 0; i < members.size(); ++i) {
-            const QString &name = members[i].name;
-            const auto &reply = replies->at(size_t(i));
+        for (const auto &[node, reply] : *results) {
+            const QString name = nodes.nameOf(node);
             if (!reply) {
                 total.warnings << name + " is not listed: " + reply.error().text();
                 continue;

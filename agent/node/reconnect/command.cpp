@@ -7,7 +7,7 @@
 #include "agent/node/reconnect/probe.h"
 #include "agent/node/reconnect/stored_node.h"
 #include "agent/node/setup/run_task.h"
-#include "shared/async/run_all.h"
+#include "shared/async/run_each.h"
 #include "shared/base/invalid.h"
 #include "shared/protocol/api/methods/recovery.h"
 
@@ -41,19 +41,16 @@ Task<> visit(StoredNode self, quint16 port, QStringList addresses)
     // Other nodes take no hints from a worker, which reports its address once it is connected.
     const api::AddressHints hints{addresses + QStringList{self.address}};
     const Request request{self.isWorker ? "" : api::kAgentReconnect.name, api::toMap(hints)};
-    std::vector<Task<Sighting>> probes;
-    probes.reserve(size_t(addresses.size()));
-    for (const QString &address : std::as_const(addresses))
-        probes.push_back(probeAgent({address, port}, self.credentials, request));
-    auto all = runAll(std::move(probes));
+    auto all = runEach<Sighting>(addresses, [&](const QString &address) {
+        return probeAgent({address, port}, self.credentials, request);
+    });
     QD_CO_TRY_ASSIGN(results, co_await all);
     Result<void> outcome;
-    for (qsizetype i = 0; i < addresses.size(); ++i) {
-        Result<Sighting> seen = results->at(i);
+    for (auto [address, seen] : *results) {
         if (seen && seen->refusal && (seen->isVoter || !self.isWorker))
             seen = fail(Error(*seen->refusal));
         const QString text = seen ? QString("found " + seen->name) : seen.error().text();
-        printf("%s: %s\n", qPrintable(addresses[i]), qPrintable(text));
+        printf("%s: %s\n", qPrintable(address), qPrintable(text));
         if (!seen)
             outcome = fail(
                 code::unreachable, "not every host was reached; the agent tries them for 10 "

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/operations/backup/greeting.h"
 
-#include "shared/async/run_all.h"
+#include "shared/async/run_each.h"
 #include "shared/net/rpc/dial.h"
 #include "shared/net/security/trust.h"
 
@@ -47,16 +47,13 @@ Task<QStringList> findResponding(QList<FormerMachine> machines, QSslCertificate 
     QStringList responding;
     for (qsizetype first = 0; first < machines.size(); first += kParallelGreetings) {
         const QList<FormerMachine> batch = machines.mid(first, kParallelGreetings);
-        std::vector<Task<QString>> greetings;
-        greetings.reserve(size_t(batch.size()));
-        for (const FormerMachine &each : batch)
-            greetings.push_back(
-                greetAgent(each.address, quint16(each.controlPort), authority, each.id));
-        auto all = runAll(std::move(greetings));
-        QD_CO_TRY_ASSIGN(replies, co_await all);
-        for (qsizetype i = 0; i < batch.size(); ++i) {
-            if (replies->at(i))
-                responding.append(batch.at(i).id);
+        auto all = runEach<QString>(batch, [&](const FormerMachine &each) {
+            return greetAgent(each.address, quint16(each.controlPort), authority, each.id);
+        });
+        QD_CO_TRY_ASSIGN(results, co_await all);
+        for (const auto &[machine, reply] : *results) {
+            if (reply)
+                responding.append(machine.id);
         }
     }
     responding.removeDuplicates();

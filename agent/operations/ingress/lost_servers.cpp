@@ -3,6 +3,7 @@
 
 #include "agent/kube/core/service_endpoints.h"
 #include "shared/async/run_all.h"
+#include "shared/async/run_each.h"
 #include "shared/async/timeout.h"
 
 #include <QNetworkProxy>
@@ -41,13 +42,11 @@ Task<> collectLost(QStringList servers, QSet<QString> *lost)
     const QString discard = servers.first().section(u':', 0, 0) + ":9";
     if (const auto refused = co_await reach(discard))
         co_return {};
-    std::vector<Task<>> probes;
-    std::ranges::transform(servers, std::back_inserter(probes), reach);
-    auto all = runAll(std::move(probes));
+    auto all = runEach<void>(servers, reach);
     QD_CO_TRY_ASSIGN(results, co_await all);
-    for (qsizetype i = 0; i < servers.size(); ++i) {
-        if (!results->at(i))
-            lost->insert(servers[i]);
+    for (const auto &[server, reached] : *results) {
+        if (!reached)
+            lost->insert(server);
     }
     co_return {};
 }

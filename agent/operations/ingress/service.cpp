@@ -9,7 +9,6 @@
 #include "agent/operations/ingress/forwards.h"
 #include "agent/operations/ingress/node_proxy.h"
 #include "agent/store/client/operations.h"
-#include "shared/async/run_all.h"
 #include "shared/base/invalid.h"
 #include "shared/protocol/api/methods/ingress.h"
 
@@ -125,28 +124,23 @@ Task<> VoterService::checkNodes(Settings settings)
         level = 2;
     QStringList nodes = level > 0 ? serving + control::votingPeersOf(m_nodes) : serving;
     nodes.removeDuplicates();
-    std::vector<Task<api::IngressSupport>> checks;
-    checks.reserve(size_t(nodes.size()));
-    for (const QString &node : std::as_const(nodes)) {
+    auto all = runEach<api::IngressSupport>(nodes, [&](const QString &node) {
         const api::IngressPorts request = serving.contains(node) ? ports : api::IngressPorts();
-        checks.push_back(
-            node == m_nodes.self()
-                ? m_proxy.check(request.ports)
-                : control::callPeer(
-                      m_nodes, node, api::kNodeIngressCheck, request, kNodeCheckDeadlineMs));
-    }
-    auto all = runAll(std::move(checks));
+        return node == m_nodes.self()
+                   ? m_proxy.check(request.ports)
+                   : control::callPeer(
+                         m_nodes, node, api::kNodeIngressCheck, request, kNodeCheckDeadlineMs);
+    });
     QD_CO_TRY_ASSIGN(results, co_await all);
-    for (qsizetype i = 0; i < nodes.size(); ++i) {
-        const auto &reply = results->at(i);
+    for (const auto &[node, reply] : *results) {
         const QString cause = reply ? QString() : reply.error().code;
         const bool isRefused = cause == code::notFound || cause == code::conflict;
-        if (isRefused && serving.contains(nodes[i]))
+        if (isRefused && serving.contains(node))
             co_return fail(reply.error());
         // Only an older agent refuses a request without ports.
         if (isRefused || cause == code::unsupported || (reply && reply->level < level))
             co_return fail(
-                code::unsupported, "Upgrade the agent of " + m_nodes.nameOf(nodes[i]) + " first");
+                code::unsupported, "Upgrade the agent of " + m_nodes.nameOf(node) + " first");
     }
     co_return {};
 }
@@ -238,22 +232,16 @@ Task<api::IngressTraffic> VoterService::traffic()
 {
     QD_CO_TRY_ASSIGN(settings, m_controller.storedSettings().get());
     const QStringList nodes = m_controller.describe(*settings).nodes;
-    std::vector<Task<api::IngressTraffic>> calls;
-    calls.reserve(size_t(nodes.size()));
-    for (const QString &node : nodes)
-        calls.push_back(
-            node == m_nodes.self()
-                ? m_proxy.traffic()
-                : control::callPeer(
-                      m_nodes, node, api::kNodeIngressTraffic, {}, kNodeCheckDeadlineMs));
-    auto all = runAll(std::move(calls));
-    QD_CO_TRY_ASSIGN(replies, co_await all);
+    auto all = control::callEach(
+        m_nodes, nodes, api::kNodeIngressTraffic, {}, kNodeCheckDeadlineMs,
+        [this] { return m_proxy.traffic(); });
+    QD_CO_TRY_ASSIGN(results, co_await all);
     api::IngressTraffic total;
-    for (qsizetype i = 0; i < nodes.size(); ++i) {
-        if (const auto &reply = replies->at(i))
+    for (const auto &[node, reply] : *results) {
+        if (reply)
             total.items += reply->items;
         else
-            total.warnings << m_nodes.nameOf(nodes[i]) + " is not counted: " + reply.error().text();
+            total.warnings << m_nodes.nameOf(node) + " is not counted: " + reply.error().text();
     }
     total.items = sumTraffic(total.items);
     co_return total;
