@@ -119,12 +119,13 @@ Task<> ClusterModel::evaluate()
         const QStringList parts = problem.object.split(u'/') + problem.name.split(u'/');
         return std::ranges::any_of(parts, kube::drill::isNamespace);
     });
-    const ProblemWorkloads workloads = workloadsOf(problems, m_setup.kubernetes.state());
+    const GroupedProblems grouped = groupedByApplication(problems, m_setup.kubernetes.state());
     if (kube::isSwitchedOn(m_setup.kubernetes.state(), "application-problems"))
-        problems = groupedByApplication(problems, m_setup.kubernetes.state());
+        problems = grouped.problems;
     problems = ranked(problems);
     IncidentFacts links = incidentFacts(problems, checked);
-    links.evidence = evidenceFor(problems, workloads, m_setup.kubernetes.state(), links.now);
+    links.evidence =
+        evidenceFor(problems, grouped.workloads, m_setup.kubernetes.state(), links.now);
     publish(problems, links);
 
     for (qsizetype i = 0; i < earlierRequests; ++i) {

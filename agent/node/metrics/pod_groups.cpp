@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/node/metrics/pod_groups.h"
 
+#include "agent/kube/core/pod_restarts.h"
 #include "shared/formats/kube/pod.h"
 
 namespace qd::metrics {
@@ -12,6 +13,23 @@ constexpr qsizetype kMinListedPerNode = 3;
 constexpr qsizetype kMaxPodMessageLength = 300;
 constexpr int kPodsPerBatch = 250;
 constexpr int kPodCoalescingMs = 500;
+
+JudgedPod withCrashes(PodState state, const QJsonObject &pod, qint64 nowMs)
+{
+    using enum kube::RecentRestart::Pattern;
+    const auto restart =
+        kube::recentRestartOf(kube::objectsAt(pod, "status.containerStatuses"), nowMs);
+    if (!restart || restart->pattern == Occasional)
+        return {state, {}};
+    state.unstable = restart->pattern == SlowCrashes;
+    if (state.exitCode < 0)
+        state.exitCode = qint32(restart->exitCode);
+    if (restart->pattern == FastCrashes && state.health != PodState::Health::Failing) {
+        state.health = PodState::Health::Failing;
+        state.message = "It keeps exiting";
+    }
+    return {state, restart->settlesAtMs};
+}
 
 } // namespace
 
@@ -27,7 +45,7 @@ QString machineIdOf(const kube::State &state, const QString &nodeName)
     return node ? kube::stringAt(node->json, "status.nodeInfo.machineID") : QString();
 }
 
-PodState podStateOf(const kube::Object &pod)
+JudgedPod judgePod(const kube::Object &pod, qint64 nowMs)
 {
     using Health = PodState::Health;
     const QJsonObject json = pod.json.only(
@@ -72,7 +90,10 @@ PodState podStateOf(const kube::Object &pod)
     } else if (kube::isPodReady(json)) {
         state.health = Health::Ready;
     }
-    return state;
+    // One that is backing off is reported for that.
+    if (pod.deleting || kube::isPodTerminal(json) || summary.status == u"CrashLoopBackOff")
+        return {state, {}};
+    return withCrashes(state, json, nowMs);
 }
 
 PodGroups::PodGroups(kube::Cache &cache, const QString &machineId)
@@ -109,13 +130,28 @@ void PodGroups::enqueue(const kube::Object &pod)
         m_batchTimer.start(kPodCoalescingMs);
 }
 
+PodState PodGroups::judge(const kube::Object &pod)
+{
+    constexpr qint64 kMaxWaitMs = 60'000; // the time comes from another node's clock
+    const qint64 nowMs = QDateTime::currentMSecsSinceEpoch();
+    const JudgedPod judged = judgePod(pod, nowMs);
+    if (judged.expiresAtMs) {
+        const int waitMs =
+            int(std::clamp<qint64>(*judged.expiresAtMs - nowMs, kPodCoalescingMs, kMaxWaitMs));
+        m_expiring.emplace(pod.nodeName, pod.key);
+        if (!m_expiryTimer.isActive() || waitMs < m_expiryTimer.remainingTime())
+            m_expiryTimer.start(waitMs);
+    }
+    return judged.state;
+}
+
 void PodGroups::readBatch()
 {
     for (int count = 0; m_cache && count < kPodsPerBatch && !m_queue.empty(); ++count) {
         const auto [nodeName, key] = m_queue.extract(m_queue.begin()).value();
         const kube::ObjectPtr pod = m_cache->state().find(key);
         if (pod && pod->nodeName == nodeName)
-            m_byNode[nodeName][key] = podStateOf(*pod);
+            m_byNode[nodeName][key] = judge(*pod);
         else
             m_byNode[nodeName].erase(key);
         m_changedNodes.insert(nodeName);
@@ -141,7 +177,10 @@ void PodGroups::publish(const QString &nodeName)
     std::array<QList<PodState>, 5> byHealth;
     for (const auto &entry : m_byNode[nodeName]) {
         const auto health = size_t(entry.second.health);
-        if (++*counts[health] <= limit)
+        ++*counts[health];
+        if (entry.second.unstable) // health reports only those that are listed
+            byHealth[health].prepend(entry.second);
+        else if (*counts[health] <= limit)
             byHealth[health].append(entry.second);
     }
     for (const QList<PodState> &pods : byHealth)

@@ -13,7 +13,13 @@ namespace qd::metrics {
 
 /// How many workloads one node's row lists, so that all rows together stay small.
 qsizetype listedPerNode(qsizetype nodes);
-PodState podStateOf(const kube::Object &pod);
+
+struct JudgedPod {
+    PodState state;
+    std::optional<qint64> expiresAtMs; ///< when the state changes even if the pod does not
+};
+JudgedPod judgePod(const kube::Object &pod, qint64 nowMs);
+
 /// Empty if there is no such Node object.
 QString machineIdOf(const kube::State &state, const QString &nodeName);
 
@@ -29,6 +35,7 @@ public:
 
 private:
     void enqueue(const kube::Object &pod);
+    PodState judge(const kube::Object &pod);
     void readBatch();
     void publish(const QString &nodeName);
 
@@ -39,6 +46,11 @@ private:
     QSet<QString> m_changedNodes;
     QList<std::function<void()>> m_waiting;
     SingleShotTimer m_batchTimer{[this] { readBatch(); }};
+    decltype(m_queue) m_expiring;
+    SingleShotTimer m_expiryTimer{[this] {
+        m_queue.merge(std::exchange(m_expiring, {}));
+        m_batchTimer.start(0);
+    }};
 };
 
 } // namespace qd::metrics

@@ -172,6 +172,10 @@ private:
             failing += group.failing;
             unschedulable += group.unschedulable;
             for (const PodState &pod : group.pods) {
+                if (pod.unstable)
+                    add("object.failing", Severity::Warning,
+                        {"pods/" + pod.name, "Pod " + pod.name},
+                        QStringLiteral("It keeps exiting with code %1").arg(pod.exitCode));
                 if (pod.health == PodState::Health::Unschedulable) {
                     --unschedulable;
                     add("pod.unschedulable", Severity::Warning, {"pods/" + pod.name, pod.name},

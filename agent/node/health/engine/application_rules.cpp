@@ -189,7 +189,9 @@ private:
     std::map<QString, std::vector<std::pair<ObjectPtr, StringMap>>> m_templates; ///< by namespace
 };
 
-ApplicationProblems byApplication(const Problems &problems, const kube::State &state)
+} // namespace
+
+GroupedProblems groupedByApplication(const Problems &problems, const kube::State &state)
 {
     Problems ordered = problems;
     std::ranges::stable_sort(
@@ -198,19 +200,7 @@ ApplicationProblems byApplication(const Problems &problems, const kube::State &s
     for (const HealthProblem &problem : std::as_const(ordered))
         groups.add(problem);
     QD_INVARIANT(statusOf(groups.result()) == statusOf(problems), "grouping hides no severity");
-    return groups;
-}
-
-} // namespace
-
-Problems groupedByApplication(const Problems &problems, const kube::State &state)
-{
-    return byApplication(problems, state).result();
-}
-
-ProblemWorkloads workloadsOf(const Problems &problems, const kube::State &state)
-{
-    return byApplication(problems, state).workloads();
+    return {groups.result(), groups.workloads()};
 }
 
 } // namespace qd::health

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/node/health/engine/evidence.h"
 
+#include "agent/kube/core/pod_restarts.h"
 #include "agent/kube/kinds/storage.h"
-#include "agent/node/health/engine/workload_rules.h"
 #include "shared/base/string_utils.h"
 #include "shared/formats/kube/pod.h"
 #include "shared/formats/kube/quantity.h"
@@ -16,7 +16,8 @@ using namespace kube;
 using Fault = Evidence::Fault;
 
 constexpr int kMaxWitnesses = 10;
-constexpr qint64 kSettleSeconds = 10;
+/// A pod's problem may still be listed this long after the pod has settled.
+constexpr qint64 kProblemLagMs = 6'000;
 /// A failure that begins later than this is not blamed on the update.
 constexpr qint64 kUpdateBlameSeconds = 1'800;
 
@@ -107,19 +108,6 @@ void examinePod(Evidence &evidence, const State &state, const QJsonObject &pod)
     }
 }
 
-/// Without a probe, a container that keeps crashing is ready for a moment after each start.
-bool hasJustRestarted(const Document &pod, const QDateTime &now)
-{
-    return std::ranges::any_of(
-        objectsAt(pod, "status.containerStatuses"), [&now](const QJsonObject &status) {
-            if (keepsCrashing(status, now.toMSecsSinceEpoch()))
-                return true;
-            return integerAt(status, "restartCount") > 0 &&
-                   momentOf(stringAt(status, "state.running.startedAt")).secsTo(now) <
-                       kSettleSeconds;
-        });
-}
-
 Evidence examineWorkload(const State &state, const ObjectPtr &workload, const QDateTime &now)
 {
     Evidence evidence{
@@ -137,7 +125,9 @@ Evidence examineWorkload(const State &state, const ObjectPtr &workload, const QD
         const Fault before = evidence.fault;
         for (const ObjectPtr &pod : state.dependentsOf(owner->uid)) {
             if (budget > 0 && pod->key.kind == Kind::Pod &&
-                (!isPodReady(pod->json) || hasJustRestarted(pod->json, now)) &&
+                (!isPodReady(pod->json) || recentRestartOf(
+                                               objectsAt(pod->json, "status.containerStatuses"),
+                                               now.toMSecsSinceEpoch() - kProblemLagMs)) &&
                 stringAt(pod->json, "status.phase") != u"Succeeded") {
                 --budget;
                 examinePod(evidence, state, pod->json);

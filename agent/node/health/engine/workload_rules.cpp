@@ -5,7 +5,6 @@
 #include "agent/kube/kinds/api_service.h"
 #include "agent/kube/kinds/storage.h"
 #include "agent/kube/kinds/workloads.h"
-#include "shared/formats/kube/compose_pod.h"
 #include "shared/formats/kube/labels.h"
 #include "shared/formats/kube/pod.h"
 
@@ -19,13 +18,6 @@ using namespace kube;
 /// These bound the work for one workload, and for all of them.
 constexpr int kMaxExaminedPods = 10;
 constexpr int kMaxExaminedWorkloads = 500;
-constexpr qint64 kLongRunMs = 10'000;
-
-qint64 lastRunMs(const QJsonObject &status)
-{
-    return parseTime(stringAt(status, "lastState.terminated.finishedAt")).value_or(0) -
-           parseTime(stringAt(status, "lastState.terminated.startedAt")).value_or(0);
-}
 
 QString pathOf(const Key &key)
 {
@@ -119,8 +111,6 @@ public:
             if (stringAt(entry.second->json, "status.phase") == u"Lost")
                 addFailing(entry.first, Severity::Error, "It has lost its PersistentVolume");
         }
-        for (const auto &entry : m_state.all(Kind::Pod))
-            checkCrashes(*entry.second);
         for (const auto &entry : m_state.all(kinds::kCronJob))
             checkLatestJob(*entry.second);
         for (const auto &entry : m_state.all(Kind::Node))
@@ -158,26 +148,6 @@ private:
         if (fails)
             addFailing(object.key, Severity::Warning, stringAt(condition, "message"));
         return fails;
-    }
-
-    /// Without a probe, a Compose service is ready between its crashes. One that has run for 10 s
-    /// restarts at once, so it is never seen backing off.
-    void checkCrashes(const Object &pod)
-    {
-        if (pod.deleting || !pod.labels.contains(QStringLiteral("app.kubernetes.io/component")) ||
-            composepod::serviceOf(pod.json.only({"metadata.annotations", "metadata.labels"}))
-                .isEmpty())
-            return;
-        const QJsonObject status = objectsAt(pod.json, "status.containerStatuses").value(0);
-        if (!keepsCrashing(status, m_nowMs))
-            return;
-        const QString why = QStringLiteral("It keeps exiting with code %1")
-                                .arg(integerAt(status, "lastState.terminated.exitCode"));
-        if (lastRunMs(status) >= kLongRunMs)
-            addFailing(pod.key, Severity::Warning, why);
-        else
-            m_problems.append(
-                problemOf("pod.failing", Severity::Error, {linkTo(pod.key), pathOf(pod.key)}, why));
     }
 
     void checkPressure(const Object &node)
@@ -380,21 +350,6 @@ private:
 };
 
 } // namespace
-
-bool keepsCrashing(const QJsonObject &status, qint64 nowMs)
-{
-    constexpr qint64 kMinRestarts = 3;
-    constexpr qint64 kMaxRunMs = 600'000;
-    constexpr qint64 kReportDelayMs = 4'000; // times are whole seconds, and a status lags
-    const qint64 runMs = lastRunMs(status);
-    if (integerAt(status, "restartCount") < kMinRestarts || runMs >= kMaxRunMs ||
-        !matchesWhole(stringAt(status, "lastState.terminated.reason"), "Error|OOMKilled"))
-        return false;
-    const auto started = parseTime(stringAt(
-        status,
-        runMs >= kLongRunMs ? "lastState.terminated.finishedAt" : "state.running.startedAt"));
-    return started && nowMs - *started < std::max(2 * runMs, runMs + kReportDelayMs);
-}
 
 Problems workloadProblems(const kube::State &state, qint64 nowMs)
 {

@@ -15,7 +15,4 @@ inline constexpr qint64 kStartGraceMs = 60'000;
 /// Stalled or unavailable workloads, and Services without endpoints.
 Problems workloadProblems(const kube::State &state, qint64 nowMs);
 
-/// Whether a container has crashed repeatedly, and has not yet run twice as long as last time.
-bool keepsCrashing(const QJsonObject &status, qint64 nowMs);
-
 } // namespace qd::health

@@ -7,6 +7,7 @@
 #include "agent/node/health/engine/metrics.h"
 #include "agent/node/health/engine/node_rules.h"
 #include "agent/node/health/engine/workload_rules.h"
+#include "agent/node/metrics/pod_groups.h"
 #include "shared/net/rpc/frame.h"
 #include "tests/support/proof.h"
 
@@ -23,6 +24,17 @@ QStringList linesOf(const Problems &problems)
     for (const HealthProblem &each : ranked(problems))
         lines.append(QStringList{statusOf({each}), each.summary, each.cause}.join(u'|'));
     return lines;
+}
+
+Problems podProblems(const kube::State &state, qint64 nowMs)
+{
+    ClusterFacts facts;
+    PodGroup &group = facts.pods["n1"];
+    for (const auto &entry : state.all(kube::Kind::Pod)) {
+        group.pods += metrics::judgePod(*entry.second, nowMs).state;
+        group.failing += group.pods.last().health == PodState::Health::Failing;
+    }
+    return clusterProblems(facts);
 }
 
 QString subnetOf(int node)
@@ -207,28 +219,26 @@ private Q_SLOTS:
                            "'1970-01-01T00:00:40Z'}}}]}")
                     .replace("SS", started));
             IncidentFacts facts{.now = QDateTime::fromSecsSinceEpoch(seconds, Qt::UTC)};
-            const Problems found = workloadProblems(state, facts.now.toMSecsSinceEpoch());
-            const Problems problems = groupedByApplication(found, state);
-            facts.evidence = evidenceFor(problems, workloadsOf(found, state), state, facts.now);
+            const Problems found = podProblems(state, facts.now.toMSecsSinceEpoch());
+            const auto [problems, workloads] = groupedByApplication(found, state);
+            facts.evidence = evidenceFor(problems, workloads, state, facts.now);
             QVERIFY(
                 incidentsOf(problems, facts).value(0).summary.endsWith("web runs out of memory"));
-            QCOMPARE(workloadProblems(state, 100'000).size(), 0);
+            QCOMPARE(podProblems(state, 101'000).size(), 0);
         }
     }
 
-    void aComposeServiceThatRestartsWithoutBackingOffIsReported()
+    void aPodThatRestartsWithoutBackingOffIsReported()
     {
         for (const QByteArray reason : {"Error", "Completed"}) {
             kube::State state;
             put(state, kube::Kind::Pod, "web",
-                "'metadata': {'labels': {'app.kubernetes.io/component': 'web'},"
-                "'annotations': {'quarterdeck/keep-image-volumes': 'true'}},"
                 "'status': {'containerStatuses': [{'restartCount': 3, 'lastState': {'terminated': {"
                 "'startedAt': '1970-01-01T00:00:10Z', 'finishedAt': '1970-01-01T00:00:40Z',"
                 "'reason': '" +
                     reason + "'}}}]}");
-            QCOMPARE(workloadProblems(state, 99'000).size(), reason == "Error" ? 1 : 0);
-            QCOMPARE(workloadProblems(state, 100'000).size(), 0);
+            QCOMPARE(podProblems(state, 99'000).size(), reason == "Error" ? 1 : 0);
+            QCOMPARE(podProblems(state, 100'000).size(), 0);
         }
     }
 
@@ -265,7 +275,8 @@ private Q_SLOTS:
                    "'kind': '" +
                    kind + "', 'name': '" + name + "', 'uid': '" + name + "'}]}";
         };
-        const Problems early = groupedByApplication(workloadProblems(state, 15'000), state);
+        const Problems early =
+            groupedByApplication(workloadProblems(state, 15'000), state).problems;
         put(state, kube::Kind::ReplicaSet, "rs", ownedBy("Deployment", "shop"));
         put(state, kube::Kind::Pod, "killed",
             ownedBy("ReplicaSet", "rs") +
@@ -282,7 +293,7 @@ private Q_SLOTS:
                 "ingress.route", Severity::Warning, {"ingress/default/site#0", "a"},
                 "ingress/default/site: " + cause);
 
-        const Problems grouped = groupedByApplication(all, state);
+        const Problems grouped = groupedByApplication(all, state).problems;
         QCOMPARE(grouped.size(), 3);
         QCOMPARE(grouped[0].summary, "Application default/shop is unhealthy");
         QCOMPARE(grouped[0].cause, "Deployment shop · Out of memory at its limit of 8Mi · Crash");

@@ -67,7 +67,7 @@ PodState stateOfPod(const char *status)
     const QJsonObject json{
         {"metadata", QJsonObject{{"name", "web"}, {"namespace", "shop"}}},
         {"status", QJsonDocument::fromJson(status).object()}};
-    return podStateOf(*kube::makeObject(kube::Kind::Pod, json, 1));
+    return judgePod(*kube::makeObject(kube::Kind::Pod, json, 1), 0).state;
 }
 
 } // namespace
