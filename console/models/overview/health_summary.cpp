@@ -2,19 +2,17 @@
 #include "console/models/overview/health_summary.h"
 
 #include "console/models/overview/attention.h"
-#include "shared/protocol/api/methods/health.h"
 #include "shared/protocol/health/wording.h"
 
 namespace qd::models {
 
 void HealthSummary::follow(session::Client *client)
 {
-    m_health.follow(client, api::kHealth, invalidator());
-    m_incidents.follow(client, api::kIncidents, invalidator());
+    m_health.follow(client, invalidator());
     disconnect(m_reconnection);
     if (client) { // the next agent may be a newer one
         m_reconnection = connect(client, &session::Client::stateChanged, this, [this](auto state) {
-            if ((m_unsupported || !m_incidents.error.isEmpty()) &&
+            if ((m_unsupported || !m_health.incidents.error.isEmpty()) &&
                 state == session::Client::State::Connected)
                 Q_EMIT scopeChanged();
         });
@@ -29,11 +27,9 @@ QVariantList HealthSummary::incidents() const
 
 void HealthSummary::refresh()
 {
-    m_ranked = !m_incidents.isSettled || !m_incidents.rows.isEmpty()
-                   ? health::rankedIncidents(m_incidents.rows.values())
-                   : health::incidentsOf(m_health.rows.values(), {});
-    m_isLoading = !m_health.isSettled || !m_incidents.isSettled;
-    m_unsupported = !m_health.error.isEmpty();
+    m_ranked = m_health.ranked([this] { return m_health.problems.rows.values(); });
+    m_isLoading = !m_health.isSettled();
+    m_unsupported = !m_health.problems.error.isEmpty();
     m_errors = health::countOf(m_ranked, Incident::Severity::Error);
     m_warnings = health::countOf(m_ranked, Incident::Severity::Warning);
     m_unchecked = health::countOf(m_ranked, Incident::Severity::Unknown);

@@ -1,10 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "console/models/common/collection_mirror.h"
 #include "console/models/common/visible_model.h"
-#include "shared/protocol/model/health_problem.h"
-#include "shared/protocol/model/incident.h"
+#include "console/models/overview/health_mirror.h"
 
 namespace qd::models {
 
@@ -47,8 +45,7 @@ private:
     QVariantMap m_countByApplication;
     QVariantMap m_summaryByApplication;
     QList<Incident> m_ranked;
-    CollectionMirror<HealthProblem> m_health;
-    CollectionMirror<Incident> m_incidents; ///< an older agent has none
+    HealthMirror m_health;
     QMetaObject::Connection m_reconnection;
 };
 

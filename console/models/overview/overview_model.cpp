@@ -7,7 +7,6 @@
 #include "console/models/overview/map_tiles.h"
 #include "shared/protocol/api/methods/access.h"
 #include "shared/protocol/api/methods/fleet.h"
-#include "shared/protocol/api/methods/health.h"
 #include "shared/protocol/api/methods/metrics.h"
 #include "shared/protocol/api/methods/releases.h"
 #include "shared/protocol/api/methods/updates.h"
@@ -30,15 +29,14 @@ void OverviewModel::follow(session::Client *client)
     m_pods.follow(client, api::kPodGroups, changed);
     m_tasks.follow(client, api::kFleetTasks, changed);
     m_updateGroups.follow(client, api::kUpdateGroups, changed);
-    m_incidents.follow(client, api::kIncidents, changed);
     const auto followForLocalChecks = [this, changed](session::Client *source) {
         m_checksLocally = source != nullptr;
         m_nodeUpdates.follow(source, api::kNodeUpdates, changed);
         m_certificates.follow(source, api::kAccess, changed);
     };
     followForLocalChecks(nullptr);
-    m_health.follow(client, api::kHealth, [=, this] {
-        if (!m_health.error.isEmpty() && !m_checksLocally)
+    m_health.follow(client, [=, this] {
+        if (!m_health.problems.error.isEmpty() && !m_checksLocally)
             followForLocalChecks(client);
         changed();
     });
@@ -65,8 +63,8 @@ ClusterState OverviewModel::collect() const
         .updateGroups = m_updateGroups.rows,
         .nodeUpdates = m_nodeUpdates.rows,
         .certificates = m_certificates.rows};
-    if (m_health.error.isEmpty())
-        state.reported = m_health.rows.values();
+    if (m_health.problems.error.isEmpty())
+        state.reported = m_health.problems.rows.values();
     noteSilentWorkers(state);
     session()->nodes()->forEach([&state](const Node &node) { state.nodes.append(node); });
     std::ranges::sort(
@@ -123,11 +121,11 @@ OverviewModel::summarize(const ClusterState &state, const QList<Incident> &incid
     QStringList unchecked{m_usage.error, m_pods.error, m_tasks.error, m_updateGroups.error};
     if (!state.reported)
         unchecked +=
-            {tr("The network and the workloads were not checked: %1").arg(m_health.error),
+            {tr("The network and the workloads were not checked: %1").arg(m_health.problems.error),
              m_nodeUpdates.error, m_certificates.error};
     // The merged collections wait for unreachable nodes, which are reported anyway.
-    bool isLoading = !m_health.isSettled || !m_incidents.isSettled || !m_pods.isSettled ||
-                     !m_tasks.isSettled || !m_updateGroups.isSettled;
+    bool isLoading = !m_health.isSettled() || !m_pods.isSettled || !m_tasks.isSettled ||
+                     !m_updateGroups.isSettled;
     for (const LiveTable *table : tables) {
         isLoading |= table->phase() == LiveTable::Idle || table->phase() == LiveTable::Loading;
         unchecked.append(table->errorText());
@@ -170,9 +168,8 @@ void OverviewModel::refresh()
 {
     const ClusterState state = collect();
     m_throttleMs = state.nodes.size() > 100 ? 2000 : state.units.size() > 100 ? 1000 : 200;
-    const health::Incidents incidents = !m_incidents.isSettled || !m_incidents.rows.isEmpty()
-                                            ? health::rankedIncidents(m_incidents.rows.values())
-                                            : health::incidentsOf(Attention::problems(state), {});
+    const health::Incidents incidents =
+        m_health.ranked([&state] { return Attention::problems(state); });
     const auto assign = [this](auto &member, const auto &value, void (OverviewModel::*signal)()) {
         if (std::exchange(member, value) != value)
             Q_EMIT(this->*signal)();

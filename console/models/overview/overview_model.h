@@ -4,7 +4,7 @@
 #include "cluster_state.h"
 #include "console/models/common/collection_mirror.h"
 #include "console/models/common/visible_model.h"
-#include "shared/protocol/model/incident.h"
+#include "console/models/overview/health_mirror.h"
 
 namespace qd::models {
 
@@ -55,8 +55,7 @@ private:
     QVariantMap m_summary;
     QVariant m_map;
     std::unique_ptr<QObject> m_connections;
-    CollectionMirror<HealthProblem> m_health;
-    CollectionMirror<Incident> m_incidents; ///< an older agent has none
+    HealthMirror m_health;
     CollectionMirror<NodeUsage> m_usage;
     CollectionMirror<PodGroup> m_pods;
     CollectionMirror<FleetTask> m_tasks;
