@@ -3,6 +3,7 @@
 #include "agent/update/client/package_engine.h"
 #include "agent/update/delta/make_delta.h"
 #include "agent/update/disk/board.h"
+#include "shared/async/file_worker.h"
 #include "shared/os/files.h"
 #include "tests/support/proof.h"
 
@@ -224,6 +225,13 @@ struct PackageNode {
     UpdateEngine::Setup setup()
     {
         return {{}, "id", "node", directory.path(), world, settings, server, *coordinator, world};
+    }
+
+    /// A write that is in flight would create the directory again.
+    ~PackageNode()
+    {
+        engine.reset();
+        fileWorkers().waitForDone();
     }
 
     void start(const QString &version)
