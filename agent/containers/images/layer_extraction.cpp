@@ -3,6 +3,8 @@
 #include "agent/containers/images/loose_layer.h"
 #include "agent/containers/images/tar_walk.h"
 
+#include <QSemaphore>
+#include <array>
 #include <clocale>
 #include <sys/xattr.h>
 #include <tar.h>
@@ -56,6 +58,38 @@ bool isOrdinaryEntry(archive_entry *entry, char typeFlag)
         return typeFlag == BLKTYPE || typeFlag == DIRTYPE || typeFlag == FIFOTYPE;
     }
 }
+
+/// Hashes on a second thread. That is a third of the work, and most images have one large layer.
+class ParallelHasher {
+public:
+    ParallelHasher() { m_thread.setMaxThreadCount(1); }
+
+    void add(QByteArrayView bytes)
+    {
+        m_free.acquire();
+        std::string &copy = m_copies[m_added++ % kCopies];
+        copy.assign(bytes.data(), size_t(bytes.size()));
+        m_thread.start([this, &copy] {
+            m_hash.add(copy);
+            m_free.release();
+        });
+    }
+
+    QString finish()
+    {
+        m_thread.waitForDone();
+        return m_hash.finish();
+    }
+
+private:
+    static constexpr int kCopies = 4;
+
+    control::Hasher m_hash;
+    std::array<std::string, kCopies> m_copies;
+    size_t m_added = 0;
+    QSemaphore m_free{kCopies};
+    QThreadPool m_thread; ///< last, so that its destructor waits for the work first
+};
 
 /// Passes a layer's entries to libarchive's extractor, which writes to the current directory.
 ///
@@ -206,7 +240,7 @@ private:
     SharedBudget &m_budget;
     GzipReader m_gzip{m_layer.blobFile};
     TarWalk m_walk;
-    control::Hasher m_hash;
+    ParallelHasher m_hash;
     control::Reservation m_room;
     qint64 m_reservedBytes = 0; ///< in all steps
     QByteArray m_checkedParent;
@@ -217,7 +251,6 @@ private:
 
 Result<LooseLayer> extractLayer(LooseLayer layer, SharedBudget &budget, const CancelFlag &cancelled)
 {
-    QD_TRY(verifyBlob(layer.blobFile, layer.blob, cancelled));
     QD_TRY(makeSubdirectory(layer.directory));
     // A new thread, because it gets its own directory, umask and locale.
     const auto extract = [&]() -> Result<void> {

@@ -66,7 +66,8 @@ inline Result<void> onNewThread(const std::function<Result<void>()> &work)
     return result;
 }
 
-/// Checks the blob, extracts it into the new `directory`, and fills in the other fields. Blocks.
+/// Extracts a blob, whose digest skopeo has checked, into the new `directory`. Fills in the other
+/// fields; the caller compares `diffId` with the image's. Blocks.
 Result<LooseLayer>
 extractLayer(LooseLayer layer, SharedBudget &budget, const CancelFlag &cancelled);
 

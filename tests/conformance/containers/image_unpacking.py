@@ -258,6 +258,10 @@ class ImageUnpacking(Case):
                             (gzip.compress(layer(entry("other"))), "does not match its digest"),
                             (gzip.compress(entry("large", size=300 * MIB).tobuf()), "more than 100 times")):
             self.refuses(self.push(image, [blob]), cause)
+        declared, served = (gzip.compress(BASE, mtime=time) for time in (1, 2))  # the same size and content
+        name = self.push(image, [declared])
+        self.mock.objects[f"sha256:{sha256(declared)}"] = served
+        self.refuses(name, "(?i)digest did not match")
         self.refuses(self.push(from_layers(None, [layer(entry("a")) + bytes(10 * MIB)] * 30)), "more than 100 times")
 
     @proves()
