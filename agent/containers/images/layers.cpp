@@ -6,6 +6,7 @@
 #include "shared/base/layer_stack.h"
 #include "shared/base/log.h"
 #include "shared/base/user_namespace.h"
+#include "shared/os/remove_tree.h"
 
 #include <QFile>
 #include <QJsonArray>
@@ -127,9 +128,7 @@ Task<> adoptLayer(LayerJob job, LooseLayer layer)
 Task<> discardLooseLayer(const LooseLayer *layer, QString cause)
 {
     qCInfo(lcNode) << "images: leaving the layer" << layer->blob.digest << "to umoci:" << cause;
-    const ToolCall call{"rm", {"-rf", "--one-file-system", "--", layer->directory}};
-    QD_CO_TRY(co_await runTool(call));
-    co_return {};
+    co_return co_await eraseTree(layer->directory);
 }
 
 Result<void> copyOwnerAndMode(const QString &from, const QString &to)
