@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/containers/native/network_config.h"
+#include "agent/containers/native/probe_plan.h"
+#include "agent/containers/native/probe_runner/messages.h"
 #include "agent/containers/native/record.h"
 #include "agent/containers/native/users.h"
 #include "shared/base/nesting_limits.h"
@@ -38,6 +40,9 @@ Finding checkNativeContainer(const QByteArray &input)
     const auto launch = planLaunch({}, image, "host");
     if (launch && (!launch->process.workingDirectory.startsWith('/') || launch->stopSignal < 1))
         finding.complaint = "an image has produced an invalid launch";
+    const auto probe = decodeProbeResponse(input.leftJustified(sizeof(proberunner::Response), 'x'));
+    if (probe && (probe->exitCode < 0 || probe->tail.size() > proberunner::kTailBytes))
+        finding.complaint = "a probe's response is out of bounds";
     for (const bool accepted : {bool(user), bool(record), bool(status), bool(range), bool(launch)})
         finding.way += accepted ? '1' : '0';
     return finding;
@@ -51,6 +56,7 @@ QByteArrayList nativeContainerSeeds()
     record.launch.mounts = {{"data", "/data", true}};
     return {
         encodeRecord(record),
+        QByteArray(16, '\0'),
         "root:x:0:0::/root:/bin/sh\napp:x:1000:100::/:/bin/sh\ng:x:50:a,app\n",
         "1 4 2 0 137 1 1700000000000 1700000000100 0\nerror",
         "SUBNET=10.244.7.128/25\nGATEWAY=10.244.7.129\nMTU=1450\nIPMASQ=true\n",

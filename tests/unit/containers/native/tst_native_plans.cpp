@@ -5,6 +5,8 @@
 #include "agent/containers/native/monitor/log_framer.h"
 #include "agent/containers/native/network_config.h"
 #include "agent/containers/native/oci_config.h"
+#include "agent/containers/native/probe_plan.h"
+#include "agent/containers/native/probe_runner/messages.h"
 #include "agent/containers/native/record.h"
 #include "agent/containers/service/limit_support.h"
 #include "shared/base/log_line.h"
@@ -69,6 +71,53 @@ class TestNativePlans : public QObject {
     Q_OBJECT
 
 private Q_SLOTS:
+    void onlyOrdinaryContainersGetAProbeRunner()
+    {
+        Record plain{.launch = {.strict = true}, .pod = PodMember()};
+        plain.launch.process.capabilities = defaultCapabilities();
+        QVERIFY(allowsProbeRunner(plain, {1000}));
+        QList<Record> others(9, plain);
+        others[0].launch.strict = false;
+        others[1].launch.privileged = true;
+        others[2].launch.appArmorProfile = "custom";
+        others[3].launch.limits.maxProcesses = 99;
+        others[4].launch.process.ulimits = {{"RLIMIT_NPROC", 20, 200}};
+        others[5].launch.process.capabilities += "CAP_SYS_ADMIN";
+        others[6].launch.process.noNewPrivileges = true;
+        others[7].pod->access.usesHostPids = true;
+        others[8].pod->access.pidNamespacePath = "/pid";
+        for (const Record &other : std::as_const(others))
+            QVERIFY(!allowsProbeRunner(other, {1000}));
+    }
+
+    void encodesProbeRequests()
+    {
+        const auto encoded = [](const QStringList &command) {
+            return encodeProbeRequest({{}, {"PATH=/a:/b:.:/c"}, "/w"}, command).replace('\0', '|');
+        };
+        QCOMPARE(encoded({"x", "", "y z"}), "/w|/a/x|/b/x||x||y z|");
+        QCOMPARE(encoded({"./x"}), "/w|./x||./x|");
+        QCOMPARE(encoded({"x", QString(4096, u'y')}), "");
+        QCOMPARE(encoded({"x", QString(QChar::Null)}), "");
+        QCOMPARE(encoded({}), "");
+    }
+
+    void decodesTheTailOfAnyOutput()
+    {
+        QRandomGenerator random(1);
+        proberunner::Response response{3, 0, {}};
+        const auto bytes =
+            QByteArray::fromRawData(reinterpret_cast<char *>(&response), sizeof response);
+        for (QByteArray all; all.size() < 3000;) {
+            QCOMPARE(decodeProbeResponse(bytes).value().tail, all.right(proberunner::kTailBytes));
+            all += char(random.bounded(256));
+            response.tail[response.outputBytes++ % proberunner::kTailBytes] = all.back();
+        }
+        QVERIFY(!decodeProbeResponse(bytes.chopped(1)));
+        response.exitCode = proberunner::kNotStarted;
+        QVERIFY(!decodeProbeResponse(bytes));
+    }
+
     void commandFollowsDockersRules()
     {
         const QJsonObject image = parsedJson(R"({"Entrypoint": ["e"], "Cmd": ["c"]})");

@@ -138,6 +138,22 @@ private Q_SLOTS:
         QCOMPARE(node.run(1), "stop a 10");
     }
 
+    void extraStartupProbesOfAHandoverThinOutAndDoNotCount()
+    {
+        SimulatedNode node("{'containers':[{'name':'a','startupProbe':{'exec':{},'periodSeconds':2,"
+                           "'failureThreshold':11}}]}");
+        setEntry(node.pod, "metadata.annotations", "quarterdeck/handover", "{\"version\":1}");
+        node.machine.update(node.pod);
+        node.failures[Type::StartupProbe] = code::io;
+        QCOMPARE(node.run(1), "create, start a");
+        QCOMPARE(node.counts[Type::StartupProbe], 8);
+        QCOMPARE(node.run(8), "");
+        node.counts.clear();
+        QCOMPARE(node.run(10), "");
+        QCOMPARE(node.counts[Type::StartupProbe], 5);
+        QCOMPARE(node.run(1), "stop a 30");
+    }
+
     void backsOffAndRecovers()
     {
         SimulatedNode node("{'containers':[{'name':'a'}]}");

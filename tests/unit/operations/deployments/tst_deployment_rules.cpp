@@ -54,6 +54,7 @@ QJsonObject databaseSet(const QString &whenScaled = "Retain")
 /// Serves the objects of one namespace. It records writes, and applies none.
 class RecordingTarget final : public Target {
 public:
+    using Target::noteChange;
     using Target::Target;
 
     void put(const QJsonObject &object) { objects.insert(nameOf(object), object); }
@@ -147,6 +148,24 @@ class TestDeploymentRules : public QObject {
     Execution m_run;
 
 private Q_SLOTS:
+    void aChangeBeforeOrDuringAWaitEndsIt()
+    {
+        const SystemClock clock;
+        RecordingTarget target("shop", clock);
+        QObject owner;
+        const auto wait = [&] {
+            return target.awaitChange(std::chrono::hours(1)).spawn(&owner, ignore);
+        };
+        target.noteChange();
+        const TaskHandle first = wait();
+        QTRY_VERIFY(!first.isRunning());
+        const TaskHandle second = wait();
+        QCoreApplication::processEvents();
+        QVERIFY(second.isRunning());
+        target.noteChange();
+        QTRY_VERIFY(!second.isRunning());
+    }
+
     void init()
     {
         const QJsonObject set = databaseSet();
