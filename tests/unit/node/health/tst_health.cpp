@@ -29,7 +29,7 @@ QStringList linesOf(const Problems &problems)
 Problems podProblems(const kube::State &state, qint64 nowMs)
 {
     ClusterFacts facts;
-    PodGroup &group = facts.pods["n1"];
+    PodGroup &group = facts.pods.emplaceBack();
     for (const auto &entry : state.all(kube::Kind::Pod)) {
         group.pods += metrics::judgePod(*entry.second, nowMs).state;
         group.failing += group.pods.last().health == PodState::Health::Failing;
