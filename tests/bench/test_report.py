@@ -15,7 +15,7 @@ from report import KNOWN_MISSES, Figure, Report, Target
 KNOWN = "release file, MiB"
 SCRIPTS = {"store": "store/targets.py", "units": "units/bench.py", "cluster": "cluster/bench.py",
            "disk": "cluster/disk.py", "scale": "scale/bench.py", "containers": "containers/bench.py",
-           "pods": "pods/bench.py", "image": "image/bench.py"}
+           "pods": "pods/bench.py", "image": "image/bench.py", "applications": "applications/bench.py"}
 
 
 def status_of(*figures: Figure) -> int:

@@ -48,10 +48,14 @@ def start_registry(site: Site, address: str) -> str:
 
 def push(site: Site, image: object, name: str) -> None:
     """Adds one of sample_images' images to the registry."""
+    copy(site, f"docker-archive:{sample_images.save(site.directory / 'hub/image.tar', image)}", name)
+
+
+def copy(site: Site, source: str, name: str) -> None:
+    """Adds an image from one of skopeo's local transports."""
     directory = site.directory / "hub"
-    archive = sample_images.save(directory / "image.tar", image)
     path = name if "/" in name else f"library/{name}"
     # The variables keep skopeo's blob cache out of /var/lib/containers.
     subprocess.run(["env", "_CONTAINERS_ROOTLESS_UID=1", f"XDG_DATA_HOME={directory}", f"no_proxy={GATEWAY}", "skopeo",
-                    "--insecure-policy", "copy", "--quiet", "--dest-tls-verify=false", f"docker-archive:{archive}",
+                    "--insecure-policy", "copy", "--quiet", "--dest-tls-verify=false", source,
                     "--dest-compress-level=1", f"docker://{GATEWAY}/{path}"], check=True)

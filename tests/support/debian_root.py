@@ -43,13 +43,15 @@ def locked(name: str) -> Iterator[Path]:
         yield CACHE / name
 
 
-def bootstrap(name: str, release: str, packages: str, removed: Sequence[str] = ()) -> Path:
+def bootstrap(name: str, release: str, packages: str, removed: Sequence[str] = (), hooks: Sequence[str] = ()) -> Path:
+    """`hooks` are shell commands that run after the installation, with the root as $1."""
     with locked(name) as path:
         if not path.exists():
             settings = subprocess.check_output(["apt-config", "dump"], text=True).splitlines()
             # The machine's sources need its settings: a snapshot's Release files expire, for example.
             options = [f"--aptopt={line}" for line in settings if line.startswith("Acquire::Check-")
                        or line.startswith("Acquire::http") and "::Proxy" in line]
+            options += [f"--customize-hook={hook}" for hook in hooks]
             with tempfile.TemporaryDirectory(dir=CACHE) as scratch:
                 new = Path(scratch, "root")
                 subprocess.run(["unshare", "--mount", "mmdebstrap", "--quiet", "--variant=apt",

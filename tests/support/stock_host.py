@@ -259,6 +259,18 @@ class Host:
         """Runs one of the machine's programs in the host's network, so that the host needs no tools for tests."""
         return subprocess.check_output(["nsenter", f"--net=/run/netns/{self.name}", *command], text=True)
 
+    def _unified_cgroup(self) -> Path:
+        return next(group for group in map(Path, self._cgroups) if (group / "cgroup.controllers").exists())
+
+    def cpu_seconds(self) -> float:
+        """Of all its processes since the boot, including those that have ended."""
+        fields = (self._unified_cgroup() / "cpu.stat").read_text().split()
+        return int(fields[fields.index("usage_usec") + 1]) / 1e6
+
+    def processes(self) -> list[Path]:
+        """The directory of each in the host's /proc."""
+        return list(Path(f"/proc/{self._init}/root/proc").glob("[0-9]*"))
+
     def mounts(self) -> list[str]:
         """Each mount point with its propagation, such as "/dev/pts shared"."""
         return sorted(self.output("findmnt --raw --noheadings --output TARGET,PROPAGATION").splitlines())

@@ -1,0 +1,89 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Two stock hosts that run the same Compose file: one with Quarterdeck, and one with Docker, Compose and Traefik."""
+import json
+import shutil
+from collections.abc import Sequence
+from pathlib import Path
+
+import archives
+import internet
+from qdtest import SOURCE
+from stock_host import Host
+
+IMAGE = "stack:1"
+DOMAIN = "site.example.com"
+TOOLS = Path(SOURCE, "build/bench-tools/bin")
+SERVER = ("daemon off; user www-data; events {} http { access_log off; sendfile on; keepalive_requests 1000000; "
+          "server { listen 80; root /srv; } }")
+# The file "process" differs after each start.
+START = (f"cd /srv; echo '{SERVER}' >nginx.conf; truncate -s 1K small; truncate -s 1M large; "
+         "cat /proc/sys/kernel/random/uuid >process; exec nginx -c /srv/nginx.conf")
+LABELS = {"traefik.enable": "true", "traefik.http.routers.site.rule": f"Host(`{DOMAIN}`)",
+          "traefik.http.routers.site.tls": "true", "traefik.http.services.site.loadbalancer.server.port": "80"}
+HEALTH_CHECK = {"test": ["CMD", "curl", "-fsS", "http://127.0.0.1/process"], "interval": "10s"}
+WORKLOAD_PROGRAMS = ("nginx", "curl")
+
+
+class Platform:
+    PROGRAM = ""
+    HEALTHY = ""  # in the output of compose ps
+
+    def __init__(self, host: Host, ca: str) -> None:
+        self.host = host
+        host.boot()
+        self.blank_memory = sum(self.memory_by_program().values())
+        host.write("/etc/containers/certs.d/docker.io/ca.crt", ca)
+        host.write("/usr/local/share/ca-certificates/hub.crt", ca)
+
+    def run(self, arguments: str) -> str:
+        return self.host.output(f"cd /srv; {self.PROGRAM} {arguments}")
+
+    def write_project(self, services: int = 1, variable: int = 0, checks: bool = False) -> None:
+        """The first service has the domain."""
+        service: dict[str, object] = {"image": IMAGE, "command": ["sh", "-c", START], "restart": "unless-stopped"}
+        if checks:
+            service["healthcheck"] = HEALTH_CHECK
+        first = service | {"labels": LABELS, "environment": {"VARIABLE": str(variable)}}
+        others = {f"other{number}": service for number in range(1, services)}
+        self.host.write("/srv/compose.yaml", json.dumps({"name": "site", "services": {"web": first, **others}}))
+
+    def memory_by_program(self) -> dict[str, float]:
+        """The proportional set size in MiB of all the host's processes, except the services' own."""
+        sizes: dict[str, float] = {}
+        for process in self.host.processes():
+            try:
+                name, fields = (process / "comm").read_text().strip(), (process / "smaps_rollup").read_text().split()
+            except (FileNotFoundError, ProcessLookupError):
+                continue
+            if name not in WORKLOAD_PROGRAMS:
+                sizes[name] = sizes.get(name, 0) + int(fields[fields.index("Pss:") + 1]) / 1024
+        return sizes
+
+
+class Quarterdeck(Platform):
+    PROGRAM, HEALTHY = "qdctl", "1/1"
+
+    def install(self) -> None:
+        shutil.copy(archives.find("node"), self.host.root / "root/node.tar.gz")
+        self.host.run("tar -xf node.tar.gz; bash quarterdeck-node/install; rm -r node.tar.gz quarterdeck-node")
+        self.host.run("quarterdeckd init --start")
+        self.run("certificate issuer cluster")
+        self.run("ingress enable")
+
+
+class Docker(Platform):
+    PROGRAM, HEALTHY = "docker", "(healthy)"
+
+    def install(self, files: Sequence[Path]) -> None:
+        for file in files:
+            shutil.copy(file, self.host.root / "mnt")
+        self.host.install("/mnt/*.deb", "ca-certificates")
+        plugins = self.host.root / "usr/local/lib/docker/cli-plugins"
+        plugins.mkdir(parents=True)
+        shutil.copy(TOOLS / "docker-compose", plugins)
+        shutil.copy(TOOLS / "traefik", self.host.root / "usr/local/bin")
+        # On the host's network, as the ingress is. In a container, Traefik would also pay for a published port.
+        self.host.run("systemd-run --quiet --unit traefik traefik --global.checknewversion=false "
+                      "--global.sendanonymoususage=false --providers.docker.exposedbydefault=false "
+                      "--entrypoints.web.address=:80 --entrypoints.websecure.address=:443")
+        print(self.host.output("docker --version; docker compose version; traefik version | sed -n '1s/^/Traefik /p'"))
