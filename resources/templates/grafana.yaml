@@ -1,7 +1,7 @@
 name: grafana
 services:
   web:
-    image: grafana/grafana:latest
+    image: grafana/grafana:13.2
     restart: always
     environment:
       GF_SERVER_ROOT_URL: https://${QUARTERDECK_DOMAIN:?}/

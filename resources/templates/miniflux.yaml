@@ -1,7 +1,7 @@
 name: miniflux
 services:
   web:
-    image: miniflux/miniflux:latest
+    image: miniflux/miniflux:2.3.5
     restart: always
     environment:
       BASE_URL: https://${QUARTERDECK_DOMAIN:?}/

@@ -1,7 +1,7 @@
 name: n8n
 services:
   web:
-    image: n8nio/n8n:latest
+    image: n8nio/n8n:2.47.7
     restart: always
     environment:
       N8N_HOST: ${QUARTERDECK_DOMAIN:?}

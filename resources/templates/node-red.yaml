@@ -1,7 +1,7 @@
 name: node-red
 services:
   web:
-    image: nodered/node-red:latest
+    image: nodered/node-red:5.0
     restart: always
     environment:
       ADMIN_PASSWORD: ${ADMIN_PASSWORD:?}

@@ -1,7 +1,7 @@
 name: vaultwarden
 services:
   web:
-    image: vaultwarden/server:latest
+    image: vaultwarden/server:1.37.5
     restart: always
     environment:
       DOMAIN: https://${QUARTERDECK_DOMAIN:?}

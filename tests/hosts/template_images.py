@@ -5,7 +5,7 @@ import application_images
 import sample_images
 from program_images import APPS, layer_of, postgresql_layer
 
-NODE_RED = "nodered/node-red:latest"
+NODE_RED = "nodered/node-red:5.0"
 # By image: its root in application_images, its user, and its entry point.
 RECIPES = {
     NODE_RED: ("node-red", "1000", """
