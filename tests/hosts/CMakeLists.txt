@@ -20,6 +20,7 @@ qd_hosts_test(upgrade_baea79e2 600 upgrade ARGS Frombaea79e2)
 qd_hosts_test(lifecycle 1800)
 qd_hosts_test(setups 1800)
 if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64") # User-Mode Linux
+    qd_hosts_test(upgrade_lived_in 2400 upgrade ARGS LivedIn)
     qd_hosts_test(replicated 3000 ARGS LifeCycle)
     qd_hosts_test(replicated_workers 1200 ARGS Workers)
     qd_hosts_test(replicated_archive 1200 ARGS FromArchive)

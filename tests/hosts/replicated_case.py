@@ -104,6 +104,10 @@ class ReplicatedCase(HostCase):
     acknowledged: set[int]
 
     @classmethod
+    def further_requirements(cls) -> list[str]:
+        return []
+
+    @classmethod
     def install_programs(cls, template: Host) -> None:
         cls.cluster.run_step(template, Section(INSTALL_GUIDE, "Set up a cluster").steps[0])
         template.install(*PROGRAMS)
@@ -116,7 +120,8 @@ class ReplicatedCase(HostCase):
     @classmethod
     def create_cluster(cls) -> HostCluster:
         cls.kernel = user_mode_kernel.kernel()
-        return HostCluster([*packages.dependencies(packages.current()), *PROGRAMS, *kernel_host.PACKAGES])
+        return HostCluster([*packages.dependencies(packages.current()), *PROGRAMS, *kernel_host.PACKAGES,
+                            *cls.further_requirements()])
 
     @classmethod
     def install(cls) -> None:

@@ -2,13 +2,16 @@
 """Installs a release by its own guides, and upgrades it under load by today's."""
 import contextlib
 import threading
-from collections.abc import Iterator
+import time
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 
+import lived_in_cluster
 import packages
 from guide import Section
 from host_cluster import INSTALL_GUIDE, HostCase, HostCluster, eventually, fetch_page
 from qdtest import main
+from replicated_case import ReplicatedCase
 from stock_host import Host, log, on_each
 
 NETWORK_GUIDE = "docs/reference/network.md"
@@ -52,25 +55,30 @@ class Load:
     acknowledged_keys: list[str] = field(default_factory=list)
 
 
+def visit_sample(host: Host) -> None:
+    fetch_page(host, REQUEST_TIMEOUT_SECONDS)
+
+
 @contextlib.contextmanager
-def under_load(cluster: HostCluster) -> Iterator[Load]:
-    """Requests the page from every node, and writes keys."""
+def under_load(cluster: HostCluster, visit: Callable[[Host], None] = visit_sample,
+               pause_seconds: float = REQUEST_PAUSE_SECONDS) -> Iterator[Load]:
+    """Visits every node, and writes keys."""
     load = Load()
     done = threading.Event()
 
     def request() -> None:
-        while not done.wait(REQUEST_PAUSE_SECONDS):
+        while not done.wait(pause_seconds):
             for host in cluster.nodes:
                 load.requests += 1
                 try:
-                    fetch_page(host, REQUEST_TIMEOUT_SECONDS)
+                    visit(host)
                 except AssertionError as error:
                     log(f"Request failed: {error}")
                     load.failures.append(str(error))
 
     def write() -> None:
         while not done.wait(WRITE_PAUSE_SECONDS):
-            key = f"/load/{load.requests}"
+            key = f"/load/{time.monotonic_ns()}"
             if cluster.first.attempt(f"qdctl store set {key} written", 30).returncode == 0:
                 load.acknowledged_keys.append(key)
 
@@ -181,6 +189,95 @@ class Frombaea79e2(Fromd7ef3b7e):
         self.assertLessEqual(set(load.acknowledged_keys), set(stored))
         self.assertEqual([pod["status"]["containerStatuses"] for pod in self.cluster.pods()], before)
         self.check_reboot()
+
+
+class LivedIn(ReplicatedCase):
+    """The last release, with lived_in_cluster.py and a replicated database. Each test continues the one before."""
+    COMMIT = "baea79e2"
+    maxDiff = None
+
+    @classmethod
+    def further_requirements(cls) -> list[str]:
+        return [*packages.dependencies(packages.released(cls.COMMIT)), *lived_in_cluster.PACKAGES]
+
+    @classmethod
+    def install_programs(cls, template: Host) -> None:
+        cls.cluster.copy_packages(template, packages.released(cls.COMMIT))
+        super().install_programs(template)
+        template.install(*lived_in_cluster.PACKAGES)
+        # Only the template reaches the mirror.
+        needed = ", ".join(packages.dependencies(packages.current()))
+        template.output(f"apt-get satisfy --no-install-recommends '{needed}'")
+        cls.cluster.copy_packages(template, packages.current())
+
+    @classmethod
+    def install(cls) -> None:
+        super().install()
+        on_each(cls.cluster.nodes, lambda host: host.run("mount --mkdir -t hostfs -o / none /mnt/backup"))
+        cls.user = lived_in_cluster.Resident(cls.cluster, packages.released(cls.COMMIT).parent)
+        cls.user.move_in()
+        for host in cls.cluster.nodes:
+            cls.pages = eventually(lambda: cls.user.pages(host), 120, f"the applications respond on {host.name}")
+
+    def visit(self, host: Host) -> None:
+        self.assertEqual(self.user.pages(host), self.pages)
+
+    def await_pages(self) -> None:
+        eventually(lambda: on_each(self.cluster.nodes, self.visit), 60, "the applications have their pages")
+
+    @contextlib.contextmanager
+    def undisturbed(self) -> Iterator[None]:
+        """No container restarts, no request fails, and no acknowledged row or key is lost."""
+        self.await_copies()
+        with self.writes(), under_load(self.cluster, self.visit, pause_seconds=1) as load:
+            before = self.user.containers()
+            yield
+            self.await_copies()
+        self.assertEqual(self.user.containers(), before)
+        self.assertEqual(load.failures, [])
+        self.assertTrue(load.acknowledged_keys)
+        self.assertLessEqual(set(load.acknowledged_keys), set(self.user.run("qdctl store ls /load").split()))
+
+    def test_1_the_upgrade_restarts_and_loses_nothing(self) -> None:
+        for name, (_, beginning) in lived_in_cluster.SITES.items():
+            self.assertRegex(self.pages[name], f"^{beginning}")
+        before = self.user.settings()
+        with self.undisturbed():
+            self.cluster.follow(Section(INSTALL_GUIDE, "Upgrade").steps)
+            self.cluster.await_members()
+            self.user.upgrade_client()
+            after = self.user.settings()
+        self.assertEqual({key: (old, after.get(key)) for key, old in before.items() if after.get(key) != old}, {})
+        for host in self.cluster.nodes:
+            for service in ("quarterdeckd", "quarterdeck-unitd"):
+                self.assertTrue(runs_installed_program(host, service), f"{service} on {host.name}")
+        self.cluster.await_healthy(60)
+
+    def test_2_unchanged_sources_restart_nothing(self) -> None:
+        with self.undisturbed():
+            self.user.deploy_sources()
+            self.user.push("first")
+
+    def test_3_the_new_defaults_restart_nothing(self) -> None:
+        with self.undisturbed():
+            self.assertIn("network-isolation", self.user.run("qdctl cluster defaults adopt --all"))
+            self.cluster.await_healthy(60)
+
+    def test_4_the_applications_work_with_the_new_defaults(self) -> None:
+        self.user.deploy_sources()
+        self.user.push("second")
+        self.pages["followed"] = self.pages["followed"].replace("first", "second")
+        self.user.run("qdctl app env site MORE=1 && qdctl app restart --kubeconfig bob.yaml blog/blog")
+        self.assertIn("blog", self.user.run("kubectl get networkpolicies --all-namespaces"))
+        self.user.run("kubectl delete pods --all --all-namespaces")  # only new containers are confined
+        self.await_pages()
+        self.assertEqual(self.acknowledged - self.rows(), set())
+
+    def test_5_the_old_trash_and_backup_restore(self) -> None:
+        self.user.check_trash_restores()
+        self.user.run("qdctl app exec blog -- rm /data/birth && qdctl app restore blog --yes")
+        self.await_pages()
+        self.cluster.await_healthy(60)
 
 
 if __name__ == "__main__":
