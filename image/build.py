@@ -47,6 +47,7 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("--out", type=Path, metavar="DIR", default=SOURCE / "build/image",
                         help="the output directory (default: build/image)")
     parser.add_argument("--release-only", action="store_true", help="do not build the disk image")
+    parser.add_argument("--fast", action="store_true", help="compress lightly, also with the release preset")
     parser.add_argument("--base-only", action="store_true", help="only download and cache Debian's packages")
     options = parser.parse_args()
     if options.version is not None and not re.fullmatch(r"(0|[1-9][0-9]{0,8})(\.(0|[1-9][0-9]{0,8})){2}",
@@ -115,8 +116,8 @@ def build(options: argparse.Namespace, debian: system.Base, scratch: Path) -> li
     if options.broken == "mount":
         squashfs.write_bytes(bytes(1 << 20))  # no file system, and quick to publish
     else:
-        is_optimized = "CMAKE_BUILD_TYPE:STRING=Release" in settings
-        system.make_squashfs(debian, usr, omitted, 19 if is_optimized else 2, squashfs)
+        is_small = "CMAKE_BUILD_TYPE:STRING=Release" in settings and not options.fast
+        system.make_squashfs(debian, usr, omitted, 19 if is_small else 2, squashfs)
 
     details = [word for package, name in COMPONENTS.items() if package in packages
                for word in ("--component", f"{name} {packages[package]}")]

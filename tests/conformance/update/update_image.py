@@ -21,6 +21,7 @@ SSH_KEY = SCRATCH / "id"
 IMAGE = SCRATCH / "quarterdeck-amd64-1.0.0.img"
 GIB = 1 << 30
 USR_B_OFFSET = 2367488 * 512
+ROOT_OFFSET = 4857856 * 512
 SHORT_DEADLINE = """write_files:
   - path: /etc/coreos/update.conf
     content: |
@@ -83,6 +84,17 @@ def install(*arguments):
                           env={**os.environ, "PATH": f"{Path(program('qdctl')).parent}:{os.environ['PATH']}"})
 
 
+def write_to_root(disk, path, text):
+    def debugfs(command):  # its status shows no errors
+        return subprocess.run(["debugfs", "-w", "-R", command, f"{disk}?offset={ROOT_OFFSET}"], capture_output=True,
+                              text=True, check=True).stdout
+    for directory in reversed(Path(path).parents):
+        if not debugfs(f"stat {directory}"):
+            debugfs(f"mkdir {directory}")
+    debugfs(f"write {scratch_file('content', text)} {path}")
+    assert debugfs(f"cat {path}") == text
+
+
 def make_keys():
     unittest.addModuleCleanup(shutil.rmtree, SCRATCH)
     run(program("quarterdeck-update"), "release", "keygen", SIGNING_KEY, SCRATCH / "public.pem")
@@ -91,7 +103,8 @@ def make_keys():
 
 def setUpModule():
     make_keys()
-    assert build("1.0.0") == [str(IMAGE), str(IMAGE.with_suffix(".release"))]
+    # update_minimal.py covers the strong compression.
+    assert build("1.0.0", "--fast") == [str(IMAGE), str(IMAGE.with_suffix(".release"))]
 
 
 class Installer(Case):
@@ -219,7 +232,7 @@ class Node(MachineCase):
                 return os.pread(disk.fileno(), 4, USR_B_OFFSET) == b"hsqs"
         type(self).identity = self.machine.run(self.IDENTITY)
         self.configure("RATE_LIMIT=200K")  # the write would take a quarter of an hour
-        qdctl("release", "publish", *build("1.1.0", "--release-only"), "--channel", "beta")
+        qdctl("release", "publish", *build("1.1.0", "--release-only", "--fast"), "--channel", "beta")
         wait_for_guest(is_writing, "the first bytes in USR-B")
         self.machine.cut_power()
         self.assertEqual([self.machine.flags(3), self.machine.flags(4)], [(1, 0, 1), (0, 0, 0)])
@@ -265,13 +278,15 @@ class Standalone(MachineCase):
 
 
 class TrialBoot(MachineCase):
-    """Puts a broken release into USR-B of a disk that is not running, which saves the download."""
+    """Puts a release into USR-B of a disk that is not running, which saves the download. Where a file in /etc can
+    cause the fault, it is the release that is already built."""
 
-    def assert_falls_back(self, fault, message):
+    def assert_falls_back(self, message, files=(), release=IMAGE.with_suffix(".release")):
         self.install("-c", user_data(SHORT_DEADLINE))
         tool, disk = program("quarterdeck-update"), self.machine.disk
-        run(tool, "release", "install", "--disk", disk, "--partition", "4",
-            *build("2.0.0", "--release-only", "--broken", fault))
+        run(tool, "release", "install", "--disk", disk, "--partition", "4", release)
+        for path, text in files:
+            write_to_root(disk, path, text)
         run(tool, "cgpt", "add", "-i", "4", "-P", "2", "-T", "1", "-S", "0", disk)
         self.machine.start()
         self.addCleanup(self.machine.cut_power)
@@ -281,15 +296,18 @@ class TrialBoot(MachineCase):
 
     @proves("U73")
     def test_a_broken_init(self):
-        self.assert_falls_back("init", "Kernel panic")
+        release, = build("2.0.0", "--release-only", "--fast", "--broken", "init")
+        self.assert_falls_back("Kernel panic", release=release)
 
     @proves("U73")
     def test_emergency_mode(self):
-        self.assert_falls_back("emergency", "emergency mode: rebooting")
+        table = ("/etc/fstab", "none /mnt no-such-file-system defaults 0 0\n")
+        self.assert_falls_back("emergency mode: rebooting", [table])
 
     @proves("U73")
     def test_an_agent_that_never_marks_the_slot(self):
-        self.assert_falls_back("agent", "not marked successful in time: rebooting")
+        drop_in = ("/etc/systemd/system/quarterdeckd.service.d/broken.conf", "[Service]\nExecStartPre=false\n")
+        self.assert_falls_back("not marked successful in time: rebooting", [drop_in])
 
 
 if __name__ == "__main__":
