@@ -68,4 +68,8 @@ if(QD_SANITIZE)
     add_compile_options(-fsanitize=${QD_SANITIZE} -fno-omit-frame-pointer -g1)
     add_link_options(-fsanitize=${QD_SANITIZE})
     add_compile_options($<$<CXX_COMPILER_ID:GNU>:-Wno-stringop-overflow>) # false positives of GCC 12
+    # Instrumented code is almost three times as large, and each test program links much that it never calls.
+    add_compile_options(-ffunction-sections)
+    add_link_options(LINKER:--gc-sections,--compress-debug-sections=zlib)
+    set(CMAKE_CXX_ARCHIVE_CREATE "<CMAKE_AR> qcT <TARGET> <OBJECTS>") # thin: no second copy of the objects
 endif()

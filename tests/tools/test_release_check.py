@@ -15,7 +15,7 @@ from qdtest import SOURCE, Case, main, wait_for
 
 sys.path.append(f"{SOURCE}/tools")
 import released_builds  # noqa: E402
-from release_check import inputs, plan, stages, table  # noqa: E402
+from release_check import inputs, jobs, plan, stages, table  # noqa: E402
 from release_check.plan import Attempt, Job, State  # noqa: E402
 
 TEST = Job("test", ["true"], "a")
@@ -138,6 +138,32 @@ class Decisions(Case):
         names = [stage.name for stage in stages.STAGES]
         for index, stage in enumerate(stages.STAGES):
             self.assertLessEqual(set(stage.needs), set(names[:index]))
+
+    def test_a_test_for_windows_gets_the_linux_build(self):
+        def parse(change):
+            values = {"WORKING_DIRECTORY": ".", "TIMEOUT": 1, "ENVIRONMENT": ["A=windows", "B=2"],
+                      "ENVIRONMENT_MODIFICATION": [change]}
+            properties = [{"name": name, "value": value} for name, value in values.items()]
+            return jobs.parse_test({"name": "test", "command": ["true"], "properties": properties})[0]
+        self.assertEqual(parse("A=set:linux").environment, {"A": "linux", "B": "2"})
+        self.assertRaises(jobs.SetupError, parse, "A=unset:")
+
+    def test_the_windows_packages_take_the_version_of_the_archive(self):
+        root = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        archive = "quarterdeck-node_1.2+git3_amd64.tar.gz"
+        for name in ("packaging/windows/package.py", f"{stages.WINDOWS_PACKAGES}/outdated",
+                     f"{stages.PACKAGES}/{archive}", f"{stages.PACKAGES}/quarterdeck.gpg"):
+            (root / name).parent.mkdir(parents=True, exist_ok=True)
+            (root / name).write_text("import os, sys; print(sys.argv[3], *sorted(os.listdir(sys.argv[2])))")
+        printed = subprocess.check_output(["sh", "-ec", stages.PACKAGE_WINDOWS], cwd=root, text=True)
+        self.assertEqual(printed.split(), ["1.2+git3", archive, "quarterdeck.gpg"])
+
+    def test_a_build_that_nothing_runs_keeps_its_files_only_after_a_failure(self):
+        root = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        for status in (1, 0):
+            tools = f"cmake() {{ mkdir -p build/gcc/objects; }}; ninja() {{ return {status}; }}; "
+            self.assertEqual(subprocess.call(["sh", "-c", tools + stages.WITH_GCC], cwd=root), status)
+            self.assertEqual(os.listdir(root / "build/gcc"), ["objects"] * status)
 
 
 class Runs(Case):

@@ -14,8 +14,8 @@ from . import inputs
 from .plan import Job
 from .workspace import SetupError, Workspace, output_of
 
-CTEST_PROPERTIES = {"COST", "ENVIRONMENT", "FAIL_REGULAR_EXPRESSION", "LABELS", "PROCESSORS", "RESOURCE_LOCK",
-                    "RUN_SERIAL", "TIMEOUT", "WORKING_DIRECTORY"}
+CTEST_PROPERTIES = {"COST", "ENVIRONMENT", "ENVIRONMENT_MODIFICATION", "FAIL_REGULAR_EXPRESSION", "LABELS",
+                    "PROCESSORS", "RESOURCE_LOCK", "RUN_SERIAL", "TIMEOUT", "WORKING_DIRECTORY"}
 
 
 @dataclass(frozen=True)
@@ -30,8 +30,13 @@ def parse_test(entry: Mapping[str, Any]) -> tuple[Job, set[str]]:
     values = {item["name"]: item["value"] for item in entry["properties"]}
     if unknown := values.keys() - CTEST_PROPERTIES:
         raise SetupError(f"{entry['name']} has a CTest property that the release check does not support: {unknown}")
-    job = Job(entry["name"], entry["command"], directory=values["WORKING_DIRECTORY"],
-              environment=dict(item.split("=", 1) for item in values.get("ENVIRONMENT", ())),
+    environment = dict(item.split("=", 1) for item in values.get("ENVIRONMENT", ()))
+    for change in values.get("ENVIRONMENT_MODIFICATION", ()):
+        name, is_set, value = change.partition("=set:")
+        if not is_set:
+            raise SetupError(f"{entry['name']} changes a variable in a way that the release check lacks: {change}")
+        environment[name] = value
+    job = Job(entry["name"], entry["command"], directory=values["WORKING_DIRECTORY"], environment=environment,
               timeout=values["TIMEOUT"], cost=values.get("COST", 0), slots=values.get("PROCESSORS", 1),
               serial=values.get("RUN_SERIAL", False), locks=values.get("RESOURCE_LOCK", ()),
               failure_patterns=values.get("FAIL_REGULAR_EXPRESSION", ()))

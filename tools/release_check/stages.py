@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """What a release must pass."""
 import json
+import os
 import re
 from collections.abc import Sequence
 from dataclasses import replace
@@ -12,13 +13,28 @@ from .jobs import Stage, Tree
 from .plan import Job
 
 PACKAGES = "build/packages"
+WINDOWS_BUILD = "build/release-windows"
+WINDOWS_PACKAGES = "build/packages-windows"
 # For each Qt test, the cases that miss a documented target. They run with the same bound.
 KNOWN_MISSES: dict[str, str] = {}
-BUILD_PROGRAMS = '-DBUILD_TESTING=OFF && exec ninja -j "${QD_JOBS:-$(nproc)}" -k 0 -C'
+# For a build that keeps its objects and shares them with no other: a copy would only take disk space.
+UNCACHED = ("env", "CCACHE_DISABLE=1")
+# Nothing runs the programs of such a build, so its files are deleted once it has passed.
+COMPILE_ONLY = ('cmake --preset {preset} {options} -DBUILD_TESTING=OFF && '
+                'ninja -j "${{QD_JOBS:-$(nproc)}}" -k 0 -C build/{preset} && find build/{preset} -mindepth 1 -delete')
+WITH_GCC = COMPILE_ONLY.format(preset="gcc", options="")
 # At the path of the release build, which is in the precompiled headers, ccache serves the files that do not differ.
 WITHOUT_AGENT = ("mkdir -p build/no-agent && mount --bind build/no-agent build/release && "
-                 f"cmake --preset release -DQD_AGENT=OFF {BUILD_PROGRAMS} build/release")
+                 + COMPILE_ONLY.format(preset="release", options="-DQD_AGENT=OFF"))
 PACKAGE = f"packaging/build.sh build/release {PACKAGES} && exec packaging/portable/build.py build/release {PACKAGES}"
+BUILD_WINDOWS = ("./qd build --preset release --os windows quarterdeck qdctl qd-generate qd-relay qd_cross_tests && "
+                 "exec python3 -B tests/windows/wine.py")
+# The node's archive may be from an earlier commit with the same product, so its name gives the version.
+PACKAGE_WINDOWS = f"""rm -rf {WINDOWS_PACKAGES}
+mkdir {WINDOWS_PACKAGES}
+ln {PACKAGES}/quarterdeck.gpg {PACKAGES}/quarterdeck-node_* {WINDOWS_PACKAGES}
+version=$(basename {PACKAGES}/quarterdeck-node_*_amd64.tar.gz | cut -d_ -f2)
+exec python3 -B packaging/windows/package.py {WINDOWS_BUILD} {WINDOWS_PACKAGES} $version"""
 CHECK_FEATURES = """rm -rf build/proofs && mkdir build/proofs || exit
 for proofs; do [ ! -d "$proofs" ] || cp -r "$proofs/." build/proofs || exit; done
 exec python3 docs/make_features.py --proofs build/proofs --check"""
@@ -36,8 +52,10 @@ def stage_of(name: str, labels: set[str]) -> str:
     return "default"
 
 
-def sanitizer_stage_of(labels: set[str]) -> str | None:
+def sanitizer_stage_of(name: str, labels: set[str]) -> str | None:
     if labels & {"tidy", "hosts", "bench"}:
+        return None
+    if name.startswith("conformance_unstable_"):  # it repeats a suite, and changes only programs without a sanitizer
         return None
     if "operations" in labels:
         return "asan-operations"
@@ -55,10 +73,10 @@ def releases(tree: Tree) -> list[Job]:
                        script.__eq__) for commit in released_builds.RELEASES]
 
 
-def preset_build(preset: str) -> Stage:
+def preset_build(preset: str, *launcher: str) -> Stage:
     # Configuring again regroups the unity batches as in a new clone.
     script = f"cmake --preset {preset} && exec ./qd build --preset {preset}"
-    job = Job("build", ["sh", "-c", script], output=f"build/{preset}/bin")
+    job = Job("build", [*launcher, "sh", "-c", script], output=f"build/{preset}/bin")
     return Stage(f"build-{preset}", ["tools"], lambda tree: [tree.keyed(job, affects_builds, tree.machine)])
 
 
@@ -81,7 +99,29 @@ def release_tests(stage: str, needs: Sequence[str]) -> Stage:
 def sanitizer_tests(stage: str, needs: Sequence[str]) -> Stage:
     # These need more CPU time and memory, so fewer run at once.
     return Stage(stage, ["build-asan", *needs], lambda tree: tree.tests(
-        "build/asan", lambda _, labels: sanitizer_stage_of(labels) == stage, lambda job: replace(job, slots=2)))
+        "build/asan", lambda name, labels: sanitizer_stage_of(name, labels) == stage,
+        lambda job: replace(job, slots=2)))
+
+
+def qt_flags() -> dict[str, str]:
+    """Without the value of the earlier builds, Qt would be compiled again. As part of a job, it is in the key."""
+    return {"QD_QT_FLAGS": os.environ.get("QD_QT_FLAGS", "")}
+
+
+def windows_build(tree: Tree) -> list[Job]:
+    job = Job("build", ["sh", "-c", BUILD_WINDOWS], environment=qt_flags(), output=f"{WINDOWS_BUILD}/bin")
+    return [tree.keyed(job, affects_builds, tree.machine)]
+
+
+def windows_packages(tree: Tree) -> list[Job]:
+    job = Job("build", ["sh", "-ec", PACKAGE_WINDOWS], environment=qt_flags(), output=WINDOWS_PACKAGES)
+    return [tree.keyed(job, affects_all_tests, tree.machine)]
+
+
+def windows_tests(tree: Tree) -> list[Job]:
+    environment = {**qt_flags(), "QD_WINDOWS_PACKAGES": str(tree.root / WINDOWS_PACKAGES)}
+    return tree.tests(WINDOWS_BUILD, lambda *_: True,
+                      lambda job: replace(job, environment={**job.environment, **environment}))
 
 
 def analyzer(tree: Tree) -> list[Job]:
@@ -117,26 +157,32 @@ def targets(tree: Tree) -> list[Job]:
             *recorded_misses((tree.root / "tests/bench/known_misses.json").read_text())]
 
 
+# First come the stages that daily work does not run, because they are the likeliest to need a fix, and a fix of the
+# product repeats every test. build-no-agent and the clone test in `full` need the release build in the compiler cache.
 STAGES: list[Stage] = [
     Stage("tools", [], tools),
     Stage("targets", [], targets),
-    Stage("build-released", ["tools"], releases),
+    product_build("build-gcc", "tools", "build/gcc", "sh", "-c", WITH_GCC),
+    Stage("build-windows", ["tools"], windows_build),
+    product_build("build-arm64", "tools", "build/release-arm64", *UNCACHED,
+                  *"./qd build --preset release --arch arm64".split()),
     preset_build("release"),
+    product_build("build-no-agent", "build-release", "build/no-agent", "unshare", "--mount", "sh", "-c", WITHOUT_AGENT),
     product_build("packages", "build-release", PACKAGES, "sh", "-c", PACKAGE),
-    release_tests("default", []),
-    release_tests("operations", ["build-released"]),
+    release_tests("hosts", ["packages"]),
+    Stage("build-released", ["tools"], releases),
     release_tests("upgrades", ["build-released", "packages"]),
-    preset_build("asan"),
+    release_tests("full", ["build-released"]),
+    release_tests("operations", ["build-released"]),
+    Stage("packages-windows", ["build-windows", "packages"], windows_packages),
+    Stage("windows", ["packages-windows"], windows_tests),
+    release_tests("debian13", []),
+    release_tests("arm64", ["build-arm64"]),
+    release_tests("tour", ["packages"]),
+    Stage("analyzer", ["build-release"], analyzer),
+    preset_build("asan", *UNCACHED),
     sanitizer_tests("asan", []),
     sanitizer_tests("asan-operations", ["build-released"]),
-    release_tests("hosts", ["packages"]),
-    release_tests("full", []),
+    release_tests("default", []),
     features("default", "operations", "upgrades", "full"),
-    product_build("build-gcc", "tools", "build/gcc", "sh", "-c", f"cmake --preset gcc {BUILD_PROGRAMS} build/gcc"),
-    product_build("build-no-agent", "build-release", "build/no-agent", "unshare", "--mount", "sh", "-c", WITHOUT_AGENT),
-    Stage("analyzer", ["build-release"], analyzer),
-    release_tests("tour", ["packages"]),
-    release_tests("debian13", []),
-    product_build("build-arm64", "tools", "build/release-arm64", *"./qd build --preset release --arch arm64".split()),
-    release_tests("arm64", ["build-arm64"]),
 ]
