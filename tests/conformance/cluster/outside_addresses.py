@@ -53,6 +53,8 @@ class OutsideAddresses(Case):
             return [node["outside"] for node in nodes]
 
         wait_for(lambda: listed() == [[public], ["worker.example.org"]], 20, "both nodes publish their addresses")
+        record = self.output(*qdctl, "store", "get", f"/_qd/operations/nodes/{worker.machine()}/outside")
+        self.assertEqual(json.loads(record), {"version": 1, "hosts": ["worker.example.org"]})
         self.assertEqual(listed("node-2", "--clear"), [[]])
         self.assertEqual(listed("node-1", "One.Example.org"), [["one.example.org"]])
         self.assertIn(f"@{voter.address},one.example.org,", self.daemon(voter, "token", "--print-join-command"))

@@ -320,6 +320,16 @@ private Q_SLOTS:
         QVERIFY(!parseTable(R"({"version":2})"));
     }
 
+    void version1WithASiteOpensWhole()
+    {
+        const auto table = parseTable(
+            R"({"allocations":[],"pools":[{"device":"","manual":false,"name":"lan",)"
+            R"("ranges":"10.0.0.9","site":"home"}],"siteNodes":{"lan":"a,b"},"version":1})");
+        QVERIFY(table);
+        QVERIFY(table->pools.first().settings.site == QString("home"));
+        QCOMPARE(table->pools.first().siteNodes, (QStringList{"a", "b"}));
+    }
+
     void readsClaims()
     {
         const Allocation claim =

@@ -390,6 +390,8 @@ private Q_SLOTS:
         QCOMPARE(stringAt(claimFor(*item)->json, "spec.volumeName"), "pvc-u");
         QVERIFY(!decodeItem(R"({"version":1,"id":"../../../etc"})"));
         QCOMPARE(decodeItem(R"({"version":2})").error().code, code::unsupported);
+        const auto list = kRedundantFormat.decode<RedundantItems>(R"({"ids":["a"],"version":1})");
+        QVERIFY(list && list->ids == QStringList{"a"});
     }
 };
 
