@@ -164,7 +164,8 @@ Result<NodeProxy::Desired> NodeProxy::readDesired()
     m_remoteServers =
         remoteServersOf(*table, m_context.view.state(), m_context.kubernetes.nodeName);
     const NodeNetwork network{
-        servesIpv6(), m_lostServers, m_gateway ? m_gateway->detours() : Detours()};
+        servesIpv6(), m_lostServers, m_gateway ? m_gateway->detours() : Detours(),
+        m_context.kubernetes.nodeName};
     QD_TRY_ASSIGN(
         configuration,
         render(*table, pems, m_context.view.state(), m_haproxy.bindIp(), m_holds, network));

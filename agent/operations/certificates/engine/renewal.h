@@ -26,7 +26,9 @@ struct Demand {
     QStringList hosts;      ///< sorted; none is covered by another
     QString issuer;         ///< "cluster", "none", or empty for the cluster's setting
     kube::ObjectPtr secret; ///< null if it does not exist
-    Result<security::WebCertificate> certificate = fail(code::notFound, "It does not exist");
+    Result<security::WebCertificate> certificate = fail(
+        code::notFound,
+        "It does not exist. Create it, or see qdctl certificate issuer and qdctl certificate list");
     QString refusal = {}; ///< why the cluster must not issue it
 
     QString id() const { return key.ns + u'/' + key.name; }

@@ -12,9 +12,10 @@ struct Configuration {
     struct Pool {
         QStringList servers; ///< each is named after its address
         QString options;
-        bool holds = false;      ///< see holding.h
-        QStringList lost = {};   ///< left out of `servers`; see lost_servers.h
-        QStringList routes = {}; ///< each as its host and path
+        bool holds = false;       ///< see holding.h
+        QStringList lost = {};    ///< left out of `servers`; see lost_servers.h
+        QStringList routes = {};  ///< each as its host and path
+        QSet<QString> local = {}; ///< the servers on this node
     };
 
     /// The ports, and a digest of all but the servers. HAProxy reports it as its description.
@@ -37,6 +38,7 @@ struct NodeNetwork {
     bool servesIpv6 = false;
     QSet<QString> lostServers = {};
     Detours detours = {};
+    QString nodeName = {};
 };
 
 /// Hosts, paths and URLs go only into data files. A certificate that `pems` lacks is left out.

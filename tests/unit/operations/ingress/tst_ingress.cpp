@@ -78,6 +78,35 @@ private Q_SLOTS:
         }
     }
 
+    void onlyAPodsOwnNodeKeepsMoreIdleConnections()
+    {
+        QByteArray json = "{'metadata':{'namespace':'n','name':'web',"
+                          "'labels':{'kubernetes.io/service-name':'web'}},"
+                          "'spec':{'ports':[{'protocol':'TCP','port':80}]},'ports':[{'port':80}],"
+                          "'endpoints':[{'addresses':['10.1.1.1'],'nodeName':'a'},"
+                          "{'addresses':['10.1.2.1'],'nodeName':'b'}]}";
+        kube::State state;
+        for (const kube::Kind kind : {kube::Kind::Service, kube::Kind::EndpointSlice})
+            state.put(
+                kube::makeObject(kind, kube::parseJsonObject(json.replace("'", "\"")).value(), 1));
+        const Table table = compile({siteOf("n", "a.test")}, {}, state).table;
+        const Configuration own =
+            render(table, {}, state, "127.0.0.1", {}, {.nodeName = "a"}).value();
+        for (const QString &text :
+             {QString(own.text), serverChanges(own, {}).commands.join(u';')}) {
+            QVERIFY(text.contains("10.1.1.1:80 pool-max-conn 64 "));
+            QVERIFY(text.contains("10.1.2.1:80 pool-max-conn 32 "));
+        }
+    }
+
+    void aRouteWithoutACertificatePointsToTheIssuer()
+    {
+        Plan plan;
+        plan.rows.emplaceBack().tlsSecret = missingSecret().id();
+        attachCertificates(plan, {missingSecret()}, kNow);
+        QVERIFY(plan.rows[0].message.contains("qdctl certificate issuer"));
+    }
+
     void aDetourLeadsToOneSiteAndNeverToANodesOwnServices()
     {
         const auto plan = [](const QByteArray &ip, const QByteArray &via, const QString &self) {
