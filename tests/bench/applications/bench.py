@@ -17,11 +17,11 @@ import debian_root  # noqa: E402
 import internet  # noqa: E402
 import layered_image  # noqa: E402
 from docker28 import DOCKER_PACKAGES  # noqa: E402
-from platforms import IMAGE, Docker, Platform, Quarterdeck  # noqa: E402
+from platforms import DOCKER_EXTRAS, IMAGE, Docker, Platform, Quarterdeck  # noqa: E402
 from qdtest import wait_for  # noqa: E402
 from report import Figure, Report, Target  # noqa: E402
 from stock_host import Host, Site  # noqa: E402
-from visitors import Visitor, request_rate  # noqa: E402
+from visitors import WARM_UP_SECONDS, Visitor, request_rate  # noqa: E402
 
 PULL, CHANGE, RESTART = "pull and unpack, s", "changed variable: site answers, ms", "restart: site answers, ms"
 SMALL, SMALL_H2, LARGE = "1 KiB by HTTP/1.1, requests/s", "1 KiB by HTTP/2, requests/s", "1 MiB, requests/s"
@@ -95,7 +95,7 @@ class Benchmark:
             def measure(platform: Platform) -> tuple[float, float]:
                 cpu = platform.host.cpu_seconds()
                 rate = request_rate(platform.host.address, path, options, self.options.seconds)
-                return rate, 1e6 * (platform.host.cpu_seconds() - cpu) / rate / self.options.seconds
+                return rate, 1e6 * (platform.host.cpu_seconds() - cpu) / rate / (self.options.seconds + WARM_UP_SECONDS)
 
             self.compare([name, "  the host's CPU for each, µs"], measure)
 
@@ -107,10 +107,13 @@ class Benchmark:
                 platform.write_project(services, checks=True)
                 platform.run("compose up -d --wait")
             time.sleep(seconds / 2)
+            checks = [platform.health_checks() for platform in self.platforms]
             before = [platform.host.cpu_seconds() for platform in self.platforms]
             time.sleep(seconds)
             used = [100 * (each.host.cpu_seconds() - cpu) / seconds for each, cpu in zip(self.platforms, before)]
             self.report.tell(Figure(CPU.format(services), used[0], used[1]))
+            checks = [each.health_checks() - earlier for each, earlier in zip(self.platforms, checks)]
+            self.report.tell(Figure("  health checks of one service meanwhile", checks[0], checks[1], True))
             self.compare([MEMORY.format(services)], memory_of)
             for platform in self.platforms:
                 print(" ", ", ".join(f"{name} {size:.0f}" for name, size in platform.memory_by_program().items()))
@@ -135,7 +138,7 @@ def main() -> None:
     archives.current()
     layout = layered_image.layout()
     docker_files = debian_root.download(DOCKER_PACKAGES, "sid")
-    mirror = debian_root.mirror(["docker.io", "ca-certificates"])
+    mirror = debian_root.mirror(["docker.io", *DOCKER_EXTRAS])
     with Site(in_memory=False) as site:
         ca = internet.start(site)
         internet.copy(site, f"oci:{layout}", IMAGE)

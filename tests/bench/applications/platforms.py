@@ -14,13 +14,14 @@ IMAGE = "stack:1"
 DOMAIN = "site.example.com"
 TOOLS = Path(SOURCE, "build/bench-tools/bin")
 SERVER = ("daemon off; user www-data; events {} http { access_log off; sendfile on; keepalive_requests 1000000; "
-          "server { listen 80; root /srv; } }")
+          "server { listen 80; root /srv; location = /health { access_log /srv/checks; return 200; } } }")
 # The file "process" differs after each start.
 START = (f"cd /srv; echo '{SERVER}' >nginx.conf; truncate -s 1K small; truncate -s 1M large; "
          "cat /proc/sys/kernel/random/uuid >process; exec nginx -c /srv/nginx.conf")
 LABELS = {"traefik.enable": "true", "traefik.http.routers.site.rule": f"Host(`{DOMAIN}`)",
           "traefik.http.routers.site.tls": "true", "traefik.http.services.site.loadbalancer.server.port": "80"}
-HEALTH_CHECK = {"test": ["CMD", "curl", "-fsS", "http://127.0.0.1/process"], "interval": "10s"}
+HEALTH_CHECK = {"test": ["CMD", "curl", "-fsS", "http://127.0.0.1/health"], "interval": "10s"}
+DOCKER_EXTRAS = ("ca-certificates", "pigz")  # Docker pulls faster with pigz
 WORKLOAD_PROGRAMS = ("nginx", "curl")
 
 
@@ -46,6 +47,10 @@ class Platform:
         first = service | {"labels": LABELS, "environment": {"VARIABLE": str(variable)}}
         others = {f"other{number}": service for number in range(1, services)}
         self.host.write("/srv/compose.yaml", json.dumps({"name": "site", "services": {"web": first, **others}}))
+
+    def health_checks(self) -> int:
+        """How many the first service has received."""
+        return len(self.run("compose exec -T web cat /srv/checks 2>/dev/null").splitlines())
 
     def memory_by_program(self) -> dict[str, float]:
         """The proportional set size in MiB of all the host's processes, except the services' own."""
@@ -77,7 +82,7 @@ class Docker(Platform):
     def install(self, files: Sequence[Path]) -> None:
         for file in files:
             shutil.copy(file, self.host.root / "mnt")
-        self.host.install("/mnt/*.deb", "ca-certificates")
+        self.host.install("/mnt/*.deb", *DOCKER_EXTRAS)
         plugins = self.host.root / "usr/local/lib/docker/cli-plugins"
         plugins.mkdir(parents=True)
         shutil.copy(TOOLS / "docker-compose", plugins)
@@ -86,4 +91,5 @@ class Docker(Platform):
         self.host.run("systemd-run --quiet --unit traefik traefik --global.checknewversion=false "
                       "--global.sendanonymoususage=false --providers.docker.exposedbydefault=false "
                       "--entrypoints.web.address=:80 --entrypoints.websecure.address=:443")
-        print(self.host.output("docker --version; docker compose version; traefik version | sed -n '1s/^/Traefik /p'"))
+        print(self.host.output("docker info --format 'Docker {{.ServerVersion}}, {{.Driver}}'; docker compose version; "
+                               "traefik version | sed -n '1s/^/Traefik /p'"))

@@ -15,6 +15,7 @@ from qdtest import wait_for
 
 INTERVAL = 0.02
 TIMEOUT = 2
+WARM_UP_SECONDS = 1  # for the handshakes, since Traefik's own certificate has the slower key
 
 
 class Visitor:
@@ -73,7 +74,7 @@ class Visitor:
 def request_rate(address: str, path: str, options: Sequence[str], seconds: int) -> float:
     """Responses per second. Any failed request is an error."""
     text = subprocess.check_output(["h2load", f"--duration={seconds}", f"--connect-to={address}:443", *options,
-                                    f"https://{DOMAIN}/{path}"], text=True)
+                                    f"--warm-up-time={WARM_UP_SECONDS}", f"https://{DOMAIN}/{path}"], text=True)
     succeeded = re.search(r"([1-9]\d*) succeeded, 0 failed, 0 errored", text)
     protocol = "http/1.1" if "--h1" in options else "h2"
     assert succeeded and " 0 3xx" in text and f"Application protocol: {protocol}" in text, text

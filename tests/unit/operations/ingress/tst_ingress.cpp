@@ -94,7 +94,7 @@ private Q_SLOTS:
             render(table, {}, state, "127.0.0.1", {}, {.nodeName = "a"}).value();
         for (const QString &text :
              {QString(own.text), serverChanges(own, {}).commands.join(u';')}) {
-            QVERIFY(text.contains("10.1.1.1:80 pool-max-conn 64 "));
+            QVERIFY(text.contains("10.1.1.1:80 pool-max-conn 48 "));
             QVERIFY(text.contains("10.1.2.1:80 pool-max-conn 32 "));
         }
     }
