@@ -8,6 +8,7 @@
 #include "agent/containers/native/probe_runner/messages.h"
 #include "agent/containers/native/root_directory.h"
 #include "shared/async/async.h"
+#include "shared/base/log.h"
 
 #include <sys/ioctl.h>
 
@@ -118,6 +119,10 @@ ProbeRunners::run(QStringList command, std::chrono::milliseconds timeout)
             co_return output;
         }
     }
+    if (m_retryAtMs == 0)
+        qCInfo(lcNode).noquote() << "The probes of" << m_record.name << "fall back to runc:"
+                                 << (runner ? "The probe runner did not run the command"
+                                            : runner.error().text());
     m_idle.clear();
     m_retryAtMs = m_services.clock.monotonicMs() + kRunnerRetryMs;
     co_return std::nullopt;

@@ -15,6 +15,9 @@ namespace {
 using ActionType = Action::Type;
 
 constexpr qint64 kFirstRetryMs = 1'000;
+/// Compose's default start_interval. A startup probe that asks for a longer one gets no extra
+/// attempts.
+constexpr qint64 kMaxHurriedPeriodSeconds = 2;
 
 struct ProbeKind {
     const char *field;
@@ -487,7 +490,8 @@ void PodMachine::completeProbe(Slot &slot, const Action &action, const Result<vo
     const QString title = QLatin1String(kProbeKinds[size_t(action.type)].title);
     const char *failure =
         outcome || outcome.error().code == code::unknownOutcome ? "unknown" : "failed";
-    ++m_probeCounts[{stringAt(slot.spec, "name"), title, outcome ? "successful" : failure}];
+    if (outcome || !probe.isExtra)
+        ++m_probeCounts[{stringAt(slot.spec, "name"), title, outcome ? "successful" : failure}];
     probe.isInFlight = false;
     if (outcome) {
         probe.streak = std::max<qint64>(probe.streak, 0) + 1;
@@ -497,7 +501,8 @@ void PodMachine::completeProbe(Slot &slot, const Action &action, const Result<vo
         }
         return;
     }
-    if (action.type == ActionType::StartupProbe && slot.current && handoverOf(m_pod))
+    if (action.type == ActionType::StartupProbe && slot.current && handoverOf(m_pod) &&
+        integerAt(action.handler, "periodSeconds", 10) <= kMaxHurriedPeriodSeconds)
         probe.extraAtMs = m_seen.nowMs +
                           extraProbePauseMs(action.handler, m_seen.nowMs - slot.current->startedMs);
     if (probe.isExtra)
