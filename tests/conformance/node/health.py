@@ -170,6 +170,23 @@ class Health(KubeCase):
         wait_for(lambda: self.ready_endpoints() == ["node-1", "node-3"], 30, "the endpoint's return")
         self.assertEqual(self.api.get("Pod", "last")["status"]["containerStatuses"][0]["restartCount"], 0)
 
+    @proves()
+    def test_6_a_pod_that_keeps_crashing_recovers_without_a_change(self):
+        def ago(seconds):
+            return time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(time.time() - seconds))
+
+        def report_uptime(seconds):
+            crash = {"reason": "Error", "exitCode": 7, "startedAt": ago(seconds + 300), "finishedAt": ago(seconds)}
+            status = {"name": "main", "restartCount": 3, "lastState": {"terminated": crash},
+                      "state": {"running": {"startedAt": ago(seconds)}}}
+            self.api.patch("Pod", "shaky", {"status": {"containerStatuses": [status]}}, subresource="status")
+        self.api.create(pod("shaky", schedulerName="none"))  # so no kubelet writes its status
+        report_uptime(0)
+        wait_for(lambda: "It keeps exiting with code 7" in [each["cause"] for each in problems(self.cluster)],
+                 30, "the crashes")
+        report_uptime(597)
+        self.wait_healthy()
+
 
 class VoterLoss(Case):
     @proves()
