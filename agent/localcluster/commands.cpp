@@ -181,7 +181,10 @@ Result<void> forget(const QString &dir)
         for (const QString &path : spec.containerDirs())
             ignore(removeTree(path));
     }
-    return removeTree(dir);
+    // It may be a link to another disk, which removeTree() would not follow.
+    if (!QDir(dir).removeRecursively())
+        return fail(code::io, QStringLiteral("cannot remove %1").arg(dir));
+    return {};
 }
 
 /// A node with its own network reaches this machine's loopback only through relayed ports.

@@ -228,6 +228,7 @@ operations::FeaturePtr startApiControllers(
     add(
         {.name = "token Secrets",
          .isRelevant = kube::server::concernsTokenSecrets,
+         .reportsFailures = false, // one user's immutable Secret is no fault of the cluster
          .step = [kubernetes, &authenticator](operations::Step &step) {
              step.act({}, kube::server::fillTokenSecrets(kubernetes, &authenticator.tokens()));
          }});

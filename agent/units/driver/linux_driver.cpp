@@ -755,8 +755,8 @@ void LinuxDriver::makeFolder(const QString &path, uint mode)
 
 void LinuxDriver::removeFolder(const QString &path)
 {
-    if (!removeTree(path))
-        qCWarning(lcUnits).noquote() << "cannot remove" << path;
+    if (const auto removed = removeTree(path); !removed)
+        qCWarning(lcUnits).noquote() << removed.error().text();
 }
 
 std::optional<quint64> LinuxDriver::timerStamp(const QString &unit) const

@@ -30,8 +30,8 @@ QString makePrivate(const QString &parent, const QString &unit)
 
 void removeFolder(const QString &path)
 {
-    if (!removeTree(path))
-        qCWarning(lcUnits).noquote() << "cannot remove" << path;
+    if (const auto removed = removeTree(path); !removed)
+        qCWarning(lcUnits).noquote() << removed.error().text();
 }
 
 } // namespace
