@@ -39,7 +39,9 @@ class QuickJs(script_language.ScriptLanguage):
         command = self.wine.command(f"{BUILD}-windows/bin/qdctl.exe", "--config",
                                     windows_path(f"{self.cluster.dir}/console"), *words, directory=Path(self.dir))
         settings = [f"{name}={value}" for name, value in variables.items() if name != "PATH"]
-        return subprocess.run(["env", *settings, *command], input=stdin, capture_output=True, text=True, timeout=120)
+        done = subprocess.run(["env", *settings, *command], input=stdin, capture_output=True, text=True, timeout=120)
+        done.stdout = done.stdout.replace(windows_path(self.dir), self.dir)
+        return done
 
     def test_files_and_variables_need_permissions(self) -> None:
         self.write("in/文.txt", "é\r\n")
@@ -77,7 +79,7 @@ class QuickJs(script_language.ScriptLanguage):
                             "for (const all = [];;) try { all.push(new Uint8Array(1e6).fill(1)); } catch {}": "memory",
                             "Promise.reject(new Error('unseen'))": "unseen"}.items():
             done = self.qdctl("run", "--seconds", "60" if error == "memory" else "2", "-e", code)
-            self.assertEqual(done.returncode, 1, code)
+            self.assertEqual(done.returncode, 137 if error == "memory" else 1, code)
             self.assertIn(error, done.stderr)
 
 

@@ -6,6 +6,7 @@
 #include <QMetaMethod>
 #include <QSet>
 #include <QStringDecoder>
+#include <QTimeZone>
 #include <quickjs.h>
 
 #pragma clang diagnostic ignored "-Wc99-extensions" // JS_UNDEFINED is a compound literal
@@ -13,7 +14,9 @@
 /// Minutes west of UTC. packaging/windows/recipes/quickjs.sh makes the engine call it.
 extern "C" int qdTimezoneOffset(int64_t timeMs)
 {
-    return -QDateTime::fromMSecsSinceEpoch(timeMs).offsetFromUtc() / 60;
+    // Not the C library's local time, which misreads a name such as Europe/Berlin in TZ.
+    static const QTimeZone zone = QTimeZone::systemTimeZone();
+    return -QDateTime::fromMSecsSinceEpoch(timeMs, zone).offsetFromUtc() / 60;
 }
 
 namespace qd::scripting {

@@ -29,8 +29,6 @@
         "supportedValuesOf");
     refuse(Object.getPrototypeOf(Object.getPrototypeOf([].keys())), "Iterator",
         "drop every filter find flatMap forEach map reduce some take toArray");
-    refuse(Set.prototype, "Set", "difference intersection isDisjointFrom isSubsetOf isSupersetOf " +
-        "symmetricDifference union");
     refuse(ArrayBuffer.prototype, "ArrayBuffer", "resize transfer transferToFixedLength");
     refuse(Uint8Array.prototype, "Uint8Array", "setFromBase64 setFromHex");
     refuse(Uint8Array, "Uint8Array", "fromHex");
@@ -39,6 +37,26 @@
     refuse(Math, "Math", "f16round sumPrecise");
     refuse(Promise, "Promise", "try");
     refuse(RegExp, "RegExp", "escape");
+
+    function keysOf(set) {
+        if (!(set instanceof Set || set instanceof Map))
+            throw unsupported("A set operation with anything but a Set or a Map");
+        return new Set(set.keys());
+    }
+
+    const without = (a, b) => [...a].filter(key => !b.has(key));
+    const common = (a, b) => a.size > b.size ? common(b, a) : [...a].filter(key => b.has(key));
+    const setOperations = {
+        union: (a, b) => new Set([...a, ...b]),
+        intersection: (a, b) => new Set(common(a, b)),
+        difference: (a, b) => new Set(without(a, b)),
+        symmetricDifference: (a, b) => new Set([...without(a, b), ...without(b, a)]),
+        isSubsetOf: (a, b) => without(a, b).length === 0,
+        isSupersetOf: (a, b) => without(b, a).length === 0,
+        isDisjointFrom: (a, b) => common(a, b).length === 0
+    };
+    for (const [name, operation] of Object.entries(setOperations))
+        define(Set.prototype, { [name](other) { return operation(this, keysOf(other)); } });
 
     define(Uint8Array, {
         fromBase64(text, options) {
@@ -73,7 +91,12 @@
         }
     });
 
-    // The engine reads European time zones that the others do not.
+    // Other engines reject these. This one reads European time zones, and a day 32 as a year.
+    const EUROPEAN_ZONE = /\b[CEW]ES?T\b/i;
+    const INVALID_DAY =
+        /(?<![\d.])\d{4}[-./]((\d\d?[-./])?(00?|3[2-9]|[4-9]\d)\b|(1[3-9]|[23]\d)[-./])/;
     const parseDate = Date.parse;
-    define(Date, { parse(text) { return /\b[CEW]ES?T\b/i.test(text) ? NaN : parseDate(text); } });
+    define(Date, {
+        parse: text => EUROPEAN_ZONE.test(text) || INVALID_DAY.test(text) ? NaN : parseDate(text)
+    });
 })(this);
