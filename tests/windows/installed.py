@@ -57,8 +57,7 @@ class Installed(Case):
             "Xvfb -displayfd 1 -nolisten unix -screen 0 1400x900x24".split(), stdout=subprocess.PIPE, text=True))
         cls.addClassCleanup(display.terminate)
         cls.wine = cls.enterClassContext(Wine([cls.installer.parent, cls.pictures]))
-        cls.wine.environment |= {"DISPLAY": ":" + display.stdout.readline().strip(), "QD_KEYCHAIN": "",
-                                 "QT_QPA_PLATFORM": "windows"}
+        cls.wine.environment |= {"DISPLAY": ":" + display.stdout.readline().strip(), "QD_KEYCHAIN": ""}
         cls.wine.start()
         cls.home = cls.wine.home
 

@@ -33,8 +33,9 @@ class Wine(contextlib.ExitStack):
         self.prefix = Path(self.enter_context(tempfile.TemporaryDirectory(dir=CACHE)))
         self.drive = self.prefix / "drive_c"
         self.home = self.drive / "users/ann"
+        # Wine hides QT_NAME from its programs, and passes WINEQT_NAME under that name.
         self.environment = {"WINEPREFIX": str(self.prefix), "HOME": str(self.prefix), "USER": "ann", "DISPLAY": "",
-                            "XDG_RUNTIME_DIR": str(self.prefix), "QT_FORCE_STDERR_LOGGING": "1",
+                            "XDG_RUNTIME_DIR": str(self.prefix), "WINEQT_FORCE_STDERR_LOGGING": "1",
                             "WINEDLLOVERRIDES": OVERRIDES, "WINEDEBUG": os.environ.get("WINEDEBUG", "-all")}
         with debian_root.locked(f"{root('wine').name}-prefix") as template:
             if not template.exists():
@@ -72,6 +73,8 @@ def main() -> int:
         return 0
     with Wine([Path("/usr/share/fonts")]) as wine:
         wine.use_build()
+        wine.environment |= {"WINEQT_QPA_PLATFORM": "offscreen",
+                             "WINEQT_QPA_FONTDIR": windows_path("/usr/share/fonts/opentype/inter")}
         for name in {"QD_BUILD_DIR", "QD_SOURCE_DIR", "QD_PROOFS"} & set(os.environ):
             wine.environment[name] = windows_path(os.environ[name])
         return subprocess.call(wine.command(*sys.argv[1:], directory=Path.cwd()))
