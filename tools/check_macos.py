@@ -23,12 +23,13 @@ BATCH_SIZE = 250  # each batch parses Qt's headers again
 def library_options(scratch: Path) -> list[str]:
     """Makes the libraries' headers visible, but not those of Linux beside them."""
     qt = next(Path("/usr/include").glob("*/qt6"))
-    directories = [qt, *qt.iterdir()]
+    directories = [qt, *sorted(qt.iterdir())]
     for original in (Path("/usr/include"), qt.parent):
         links = scratch / original.name
-        links.mkdir()
+        links.mkdir(exist_ok=True)
         for name in LIBRARIES:
-            (links / name).symlink_to(original / name)
+            if not (links / name).is_symlink():
+                (links / name).symlink_to(original / name)
         directories.append(links)
     return [f"-isystem{directory}" for directory in directories]
 

@@ -74,11 +74,12 @@ std::optional<std::string> linkTargetOf(const Entry &entry)
 }
 
 Unpacker::Unpacker(Options options)
+    : m_options(std::move(options))
 {
-    const QString destination = QString::fromStdString(options.destination);
-    const bool isInside = QFileInfo(destination).isDir() && options.name != ".";
+    const QString destination = QString::fromStdString(m_options.destination);
+    const bool isInside = QFileInfo(destination).isDir() && m_options.name != ".";
     const auto writer = std::make_shared<PlainWriter>(destination);
-    m_decoder.onEntry = [this, writer, root = isInside ? "./" + options.name : "."](Entry entry) {
+    m_decoder.onEntry = [this, writer, root = isInside ? "./" + m_options.name : "."](Entry entry) {
         m_skipped += entry.type == Type::Special;
         entry.path.replace(0, 1, root);
         return failureOf(writer->begin(entry));

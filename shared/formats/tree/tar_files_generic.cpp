@@ -26,9 +26,7 @@ Result<void> pack(const QString &source, const QString &archive, const CancelFla
     });
     Packer packer(std::move(entries), true);
     Decoder encoder = tarEncoder([&](std::string_view bytes) {
-        return check(
-            writeAll(file.get(), {bytes.data(), std::ssize(bytes)}), "write",
-            archive.toStdString());
+        return check(writeAll(file.get(), QByteArrayView(bytes)), "write", archive.toStdString());
     });
     for (std::string piece; !failure && !encoder.hasEnded && !isCancelled;) {
         failure = packer.next(piece);
