@@ -14,6 +14,9 @@ EXCEPTIONS = {
     "shared/base/crc32c.cpp",  # CPU instructions
     "shared/base/effect.h",  # weak symbols
     "shared/formats/tree/tree.h",  # declares a function of struct stat, which all systems have
+    # These implement an interface of a layer above shared/os: once for Linux, and once with portable libraries.
+    *(f"{name}_{system}.cpp" for system in ("linux", "generic") for name in (
+        "console/scripting/host/js_context", "shared/formats/tree/disk", "shared/formats/tree/tar_files")),
 }
 
 
@@ -26,8 +29,10 @@ def client_files() -> list[str]:
 def main() -> int:
     problems = []
     for file in client_files():
-        if file.startswith("shared/os/") or file in EXCEPTIONS or re.search(r"_(linux|generic)\.cpp$", file):
+        if file.startswith("shared/os/") or file in EXCEPTIONS:
             continue
+        if re.search(r"_(linux|posix|generic|macos|windows)\.", file):
+            problems.append(f"{file}: move it to shared/os")
         text = (ROOT / file).read_text(encoding="utf-8")
         problems += [f"{file}: {found[0]}: use shared/os" for found in SPECIFIC.finditer(text)]
         problems += [f"{file}: {header} is only for nodes" for header in re.findall(r'#include "(.+)"', text)

@@ -31,12 +31,12 @@ public:
 private:
     using Line = scripting::LineReader::Line;
 
-    std::unique_ptr<LineEditor> makeEditor()
+    std::unique_ptr<os::LineEditor> makeEditor()
     {
         if (!libc::isTerminal(stdin) || !libc::isTerminal(stderr))
             return nullptr;
         const QString given = m_run.values().text(QStringLiteral("config"));
-        return std::make_unique<LineEditor>(
+        return std::make_unique<os::LineEditor>(
             (given.isEmpty() ? session::configFolder() : given) + QStringLiteral("/repl-history"),
             [this](const std::optional<QByteArray> &line) { take(line); });
     }
@@ -110,7 +110,7 @@ private:
     }
 
     Invocation &m_run;
-    std::unique_ptr<LineEditor> m_editor; ///< null unless the user is at a terminal
+    std::unique_ptr<os::LineEditor> m_editor; ///< null unless the user is at a terminal
     scripting::ScriptSupervisor &m_supervisor;
     scripting::LineReader m_reader;
     QByteArray m_input;

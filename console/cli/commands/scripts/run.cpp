@@ -109,8 +109,8 @@ QList<Option> scriptOptions()
     return own + permissionOptions();
 }
 
-scripting::ScriptSupervisor *
-makeScriptSupervisor(Invocation &run, const scripting::Permissions &permissions, LineEditor *editor)
+scripting::ScriptSupervisor *makeScriptSupervisor(
+    Invocation &run, const scripting::Permissions &permissions, os::LineEditor *editor)
 {
     const Values &values = run.values();
     scripting::ScriptLimits limits;

@@ -2,8 +2,8 @@
 #pragma once
 
 #include "console/cli/core/invocation.h"
-#include "console/cli/core/line_editor.h"
 #include "console/scripting/script_supervisor.h"
+#include "shared/os/line_editor/line_editor.h"
 
 /// What `qdctl run` and `qdctl repl` share.
 namespace qd::cli {
@@ -21,6 +21,6 @@ QList<Option> scriptOptions();
 
 /// A supervisor that applies those options and prints the script's output. `run` owns it.
 scripting::ScriptSupervisor *makeScriptSupervisor(
-    Invocation &run, const scripting::Permissions &permissions, LineEditor *editor = nullptr);
+    Invocation &run, const scripting::Permissions &permissions, os::LineEditor *editor = nullptr);
 
 } // namespace qd::cli

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/cli/core/line_editor.h"
+#include "shared/os/line_editor/line_editor.h"
 
 #include "shared/base/terminal_filter.h"
 
@@ -24,7 +24,7 @@ int append_history(int count, const char *file);
 int history_truncate_file(const char *file, int lines);
 }
 
-namespace qd::cli {
+namespace qd::os {
 namespace {
 
 constexpr int kMaxHistoryLines = 1000;
@@ -96,4 +96,4 @@ void LineEditor::takeLine(char *line)
         &editor.m_input, [&editor, text] { editor.m_onLine(text); }, Qt::QueuedConnection);
 }
 
-} // namespace qd::cli
+} // namespace qd::os

@@ -6,7 +6,7 @@
 #include <functional>
 #include <optional>
 
-namespace qd::cli {
+namespace qd::os {
 
 /// Reads lines from the terminal with GNU Readline, without blocking the event loop. Readline's
 /// state is global, so only one may exist. Windows uses the console's own editing.
@@ -30,7 +30,7 @@ private:
 
     QByteArray m_historyFile;
     Handler m_onLine;
-    os::InputReader m_input;
+    InputReader m_input;
 };
 
-} // namespace qd::cli
+} // namespace qd::os

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/cli/core/line_editor.h"
+#include "shared/os/line_editor/line_editor.h"
 
 #include "shared/os/libc/libc.h"
 
 // The console itself edits the line, and keeps a history until it is closed.
-namespace qd::cli {
+namespace qd::os {
 
 LineEditor::LineEditor(const QString &, Handler onLine)
     : m_onLine(std::move(onLine))
@@ -33,4 +33,4 @@ void LineEditor::printAbove(const std::function<void()> &print)
     print();
 }
 
-} // namespace qd::cli
+} // namespace qd::os
