@@ -10,7 +10,9 @@
 #include "shared/formats/kube/status.h"
 #include "shared/formats/kube/yaml.h"
 #include "shared/os/process_io.h"
+#include "shared/os/system.h"
 
+#include <QCoreApplication>
 #include <QProcessEnvironment>
 #include <QUrl>
 
@@ -78,6 +80,30 @@ Result<void> addLoginToValues(Application &release)
     return {};
 }
 
+/// The user of helm's kubeconfig. Outside Linux, that is a file on the disk, which outlives a
+/// killed client. So there, the key is in helm's environment, from which a credential plug-in
+/// prints it.
+QJsonObject helmUser(os::Command &command, const session::KubeAccess &access)
+{
+    if (os::kCanRunNodes)
+        return {
+            {"client-key-data", QString::fromLatin1(access.keyPem.toBase64())},
+            {"client-certificate-data", QString::fromLatin1(access.certificatePem.toBase64())}};
+    const QString version = "client.authentication.k8s.io/v1beta1";
+    const QJsonObject status{
+        {"clientKeyData", QString::fromLatin1(access.keyPem)},
+        {"clientCertificateData", QString::fromLatin1(access.certificatePem)}};
+    const QJsonObject credential{
+        {"apiVersion", version}, {"kind", "ExecCredential"}, {"status", status}};
+    *command.environment +=
+        "QD_HELM_CREDENTIAL=" + QString::fromUtf8(kube::toCompactJson(credential));
+    const QJsonObject plugin{
+        {"apiVersion", version},
+        {"command", QCoreApplication::applicationDirPath() + "/qdctl"},
+        {"args", QJsonArray{"profile", "credential", "--inherited"}}};
+    return {{"exec", plugin}};
+}
+
 } // namespace
 
 Task<QByteArray> runLocalHelm(QStringList arguments)
@@ -137,8 +163,8 @@ Task<QByteArray> runHelm(session::Client &session, Application release, QStringL
             "clusters: [{name: c, cluster: {server: 'https://" +
             formatHostPort(access->host, access->port).toUtf8().replace('\'', "''") +
             "', certificate-authority-data: " + access->authorityPem.toBase64() +
-            "}}]\nusers: [{name: c, user: {client-key-data: " + access->keyPem.toBase64() +
-            ", client-certificate-data: " + access->certificatePem.toBase64() + "}}]\n";
+            "}}]\nusers: [{name: c, user: " + kube::toCompactJson(helmUser(command, *access)) +
+            "}]\n";
         const auto file = os::passSecretFile(command, config);
         if (!file)
             co_return fail(file.error().during("Cannot pass the credentials to helm"));

@@ -113,6 +113,10 @@ Task<> printCredential(Invocation &run, users::Profiles profiles)
 
 void runCredential(Invocation &run)
 {
+    if (run.values().has("inherited")) {
+        run.out().bytes(qgetenv("QD_HELM_CREDENTIAL"));
+        return run.finish();
+    }
     const auto profiles = std::make_shared<session::UserProfiles>(run.values().text("config"));
     run.keep(std::make_unique<users::Profiles>(profiles)); // outlives the keychain's callback
     printCredential(run, profiles).spawn(&run, [&run](const Result<void> &printed) {
@@ -142,6 +146,7 @@ QList<Applet> kubeconfigApplets()
     Applet credential;
     credential.words = QStringList{"profile", "credential"};
     credential.summary = "Print the profile's certificate and private key for kubectl.";
+    credential.options = {{"inherited", {}, "print those that a client has passed to helm"}};
     credential.examples = QStringList{"qdctl profile credential"};
     credential.hidden = true;
     credential.needsCluster = false;
