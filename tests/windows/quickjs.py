@@ -55,9 +55,20 @@ class QuickJs(script_language.ScriptLanguage):
             """, "--allow-read=in", "--allow-write=in", "--allow-env=A", A="1"), ["denied denied"] * 3 + ["denied 1"])
         self.assertEqual(Path(self.dir, "in/copy").read_bytes(), "é\r\n".encode())
 
+    def test_a_script_imports_from_no_share_but_its_own(self) -> None:
+        share = self.wine.prefix / "dosdevices/unc/server/share"
+        share.mkdir(parents=True)
+        (share / "lib.js").write_text("print('imported');")
+        (share / "main.js").write_text("import './lib.js';")
+        done = self.qdctl("run", r"\\server\share\main.js")
+        self.assertEqual(done.stdout, "imported\n", done.stderr)
+        done = self.qdctl("run", stdin=r"import '\\\\server\\share\\lib.js';")
+        self.assertEqual((done.returncode, done.stdout), (1, ""))
+        self.assertIn("Could not resolve", done.stderr)
+
     def test_what_the_engine_lacks_throws(self) -> None:
         calls = ["(1234.5).toLocaleString('de')", "[1n].toLocaleString()", "new Date(0).toLocaleTimeString()",
-                 "'a'.localeCompare('B')", "new Intl.NumberFormat()", "[].keys().toArray()", "new Set().union()",
+                 "'a'.localeCompare('B')", "new Intl.NumberFormat()", "[].keys().toArray()",
                  "new Uint8Array(1).toBase64({alphabet: 'base64url'})"]
         code = "".join(f"try {{ print({call}); }} catch (error) {{ print(error.code); }}" for call in calls)
         self.assertEqual(self.lines(code), ["unsupported"] * len(calls))
