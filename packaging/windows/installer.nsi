@@ -63,8 +63,10 @@ FunctionEnd
 
 Section
     !insertmacro RequireNoRunningProgram
-    ${If} ${FileExists} "$INSTDIR\uninstall-quarterdeck.exe" ; or the earlier version's node archives would stay
-        ExecWait '"$INSTDIR\uninstall-quarterdeck.exe" /S _?=$INSTDIR'
+    ReadRegStr $3 HKCU "${KEY}" InstallLocation
+    ${If} $3 != ""
+    ${AndIf} ${FileExists} "$3\uninstall-quarterdeck.exe" ; or the earlier version's files and PATH entry would stay
+        ExecWait '"$3\uninstall-quarterdeck.exe" /S _?=$3'
     ${EndIf}
     SetOutPath $INSTDIR
     WriteUninstaller "$INSTDIR\uninstall-quarterdeck.exe"

@@ -9,7 +9,8 @@ from pathlib import Path
 from dependencies import PREFIX
 from roots import TARGET, root
 
-# Parts of every edition of Windows 10, version 1903.
+# Each is in delvewheel's listing of System32 on a new Windows 10, or in Microsoft's "APIs present on all Windows 10
+# devices".
 SYSTEM = {f"{name}.dll" for name in """
     advapi32 authz bcrypt comdlg32 crypt32 d3d9 d3d11 d3d12 dnsapi dwmapi dwrite dxgi gdi32 imm32 iphlpapi kernel32 mpr
     msvcrt netapi32 ntdll ole32 oleaut32 psapi secur32 setupapi shcore shell32 shlwapi uiautomationcore user32 userenv

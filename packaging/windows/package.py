@@ -38,10 +38,10 @@ def add_programs(tree: Path, build: Path, inside: list[str]) -> None:
     output(*inside, f"{TARGET}-strip", *tree.rglob("*.exe"), *tree.rglob("*.dll"))
     (tree / "tools").mkdir()
     shutil.copy(PREFIX / "bin/esbuild.exe", tree / "tools")
-    (tree / "share/fonts").mkdir()
+    (tree / "share/quarterdeck/fonts").mkdir()
     for pattern in FONTS:
         for font in Path("/usr/share/fonts").glob(pattern):
-            shutil.copy(font, tree / "share/fonts")
+            shutil.copy(font, tree / "share/quarterdeck/fonts")
 
 
 def add_licenses(tree: Path) -> None:

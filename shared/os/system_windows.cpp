@@ -9,12 +9,30 @@
 #include <QProcess>
 #include <windows.h>
 
+#include <aclapi.h>
+
 QString qd::homeDirectory()
 {
     return QDir::homePath();
 }
 
 namespace qd::os {
+namespace {
+
+bool belongsToAdministrators(const QString &path)
+{
+    PSID owner = nullptr;
+    PSECURITY_DESCRIPTOR descriptor = nullptr;
+    GetNamedSecurityInfoW(
+        path.toStdWString().c_str(), SE_FILE_OBJECT, OWNER_SECURITY_INFORMATION, &owner, nullptr,
+        nullptr, nullptr, &descriptor);
+    const bool result = owner && (IsWellKnownSid(owner, WinBuiltinAdministratorsSid) ||
+                                  IsWellKnownSid(owner, WinLocalSystemSid));
+    LocalFree(descriptor);
+    return result;
+}
+
+} // namespace
 
 QString loginName(const QString &fallback)
 {
@@ -58,8 +76,13 @@ QStringList expandWildcards(const QString &pattern)
 
 QString sshSystemDirectory()
 {
-    return QDir::fromNativeSeparators(qEnvironmentVariable("ProgramData", "C:/ProgramData")) +
-           "/ssh";
+    // Any user can create files in ProgramData, but not in Windows' own directory.
+    const QDir shared(qEnvironmentVariable("ProgramData", "C:/ProgramData") + "/ssh");
+    bool isTrusted = belongsToAdministrators(shared.path());
+    for (const char *name : {"ssh_config", "ssh_known_hosts"})
+        isTrusted &= !shared.exists(name) || belongsToAdministrators(shared.filePath(name));
+    return isTrusted ? shared.path()
+                     : QDir(qEnvironmentVariable("SystemRoot", "C:/Windows")).filePath("ssh");
 }
 
 QString sshAgentAddress()

@@ -15,6 +15,7 @@
 #include "shared/formats/kube/yaml.h"
 #include "shared/formats/routes/options.h"
 #include "shared/os/text_file.h"
+#include "shared/os/user_session.h"
 
 #include <QFileInfo>
 #include <QProcessEnvironment>
@@ -57,7 +58,7 @@ Result<ComposeInput> chosenFileInput(const QJsonObject &fields)
     }
     ComposeInput input = localInput(options);
     input.source.path = file.absoluteFilePath();
-    const auto system = QProcessEnvironment::systemEnvironment();
+    const auto system = os::shellEnvironment(options.directory);
     for (const QString &name : system.keys())
         input.ambient.insert(name, system.value(name));
     return input;

@@ -62,6 +62,9 @@ Result<QString> moveToFreeName(const QString &from, const QString &wanted)
     QString path = wanted;
     for (int number = 1; QFileInfo::exists(path) || QFileInfo(path).isSymLink(); ++number)
         path = wanted + u'.' + QString::number(number);
+    // This waits for a virus scanner that has a file in the directory open.
+    if (os::kHasWindowsFiles && QFileInfo(from).isDir())
+        return renamePath(from, path).map([&path] { return path; });
     if (QFile file(from); !file.rename(path)) // never replaces
         return fail(code::io, path + ": " + file.errorString());
     return path;

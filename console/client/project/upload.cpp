@@ -38,8 +38,9 @@ Result<void> scanSource(
 {
     const std::string root = "./" + source.path.toStdString();
     const auto add = [&](tree::Entry entry) -> tree::Failure {
-        // There is no owner to keep, and the service may run as any user.
-        if (os::kHasWindowsFiles && source.isWritable &&
+        // There is no owner to keep, and the service may run as any user. But MySQL ignores
+        // a configuration that all can write.
+        if (os::kHasWindowsFiles && source.isWritable && !entry.path.ends_with(".cnf") &&
             (entry.path != root || entry.type == tree::Type::Directory))
             entry.access.mode |= 0222;
         if (isCancelled || found.files.size() >= kMaxUploadEntries)
@@ -88,15 +89,23 @@ scanProject(const compose::Project &project, const QString &uploaded, const Canc
     for (const auto &each : found.files)
         digest.addData(QByteArray::fromStdString(tree::encode(each.second)));
     found.digest = QString::fromLatin1(digest.result().toHex());
+    QStringList crlfScripts;
     for (auto &[path, file] : found.files) {
         if (found.digest == uploaded || isCancelled || file.type != tree::Type::File ||
             file.stamp.size > kMaxHashedBytes)
             continue;
         const FileDescriptor input = tree::openSource(file);
-        if (input.isValid()) // otherwise, sending it reports the error
-            file.hash = QCryptographicHash::hash(
-                readUpTo(input.get(), kMaxHashedBytes), QCryptographicHash::Sha256);
+        if (!input.isValid()) // sending it reports the error
+            continue;
+        const QByteArray content = readUpTo(input.get(), kMaxHashedBytes);
+        file.hash = QCryptographicHash::hash(content, QCryptographicHash::Sha256);
+        if (os::kHasWindowsFiles && (file.access.mode & 0100) != 0 &&
+            content.left(content.indexOf('\n') + 1).endsWith("\r\n"))
+            crlfScripts += shownPath(path);
     }
+    if (!crlfScripts.isEmpty())
+        found.warnings += "Linux cannot run scripts with CRLF line ends, such as " +
+                          crlfScripts.mid(0, 3).join(u", ") + "; save them with LF";
     return found;
 }
 

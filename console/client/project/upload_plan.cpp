@@ -20,17 +20,24 @@ Map::mapped_type lookUp(const Map &map, const std::string &path)
     return found == map.end() ? typename Map::mapped_type() : found->second;
 }
 
+/// Outside Linux, a download keeps only the milliseconds of a file's time.
+bool isCopyOf(const tree::Stamp &local, const tree::Stamp &original)
+{
+    return local == original ||
+           local == tree::Stamp{original.size, original.modifiedNs / 1'000'000 * 1'000'000};
+}
+
 Verdict judge(const LocalFile &local, const tree::Header &remote, const Uploaded &last)
 {
     const bool isKnown = last.stamp != tree::Stamp();
     const bool isDirectory = local.type == Type::Directory;
     if (isDirectory && remote.type == Type::Directory)
         return Verdict::Adopt;
-    if (last.stamp == local.stamp || (!local.hash.isEmpty() && local.hash == last.hash))
+    if (isCopyOf(local.stamp, last.stamp) || (!local.hash.isEmpty() && local.hash == last.hash))
         return Verdict::Unchanged;
     if (remote.type == Type::End)
         return Verdict::Create;
-    if (remote.type == local.type && remote.stamp == local.stamp)
+    if (remote.type == local.type && isCopyOf(local.stamp, remote.stamp))
         return Verdict::Adopt;
     if (remote.stamp == last.stamp && remote.type != Type::Directory)
         return Verdict::Replace;
@@ -130,6 +137,8 @@ UploadPlan planUpload(const LocalFiles &local, const RemoteFiles &remote, Ledger
             plan.entries.push_back({{Type::NewAccess, file.access, {0, 0}}, path});
         if (verdict != Verdict::Unchanged || last.stamp == file.stamp)
             plan.after[path] = {file.stamp, {}, file.access, file.hash};
+        if (verdict == Verdict::Adopt && file.type == Type::File)
+            plan.after[path].stamp = there.stamp;
     }
     for (const auto &[root, paths] : conflicts)
         plan.warnings +=

@@ -6,6 +6,7 @@
 #include "shared/os/home_directory.h"
 #include "shared/os/process.h"
 #include "shared/os/system.h"
+#include "shared/os/text_file.h"
 
 #include <QCryptographicHash>
 #include <QDir>
@@ -91,7 +92,7 @@ Result<QList<ConfigFile>> readConfigFiles(const QString &pattern)
                 code::denied,
                 QStringLiteral("%1 is writable by all users; run chmod o-w on it").arg(name));
         QD_TRY_ASSIGN(text, readBoundedFile(name, kMaxConfigBytes));
-        files.append({name, *text});
+        files.append({name, decodeText(*text).value_or(*text)});
     }
     return files;
 }
@@ -302,6 +303,8 @@ Result<Target> ClientConfig::target() const
     if (const QString agent = value("identityagent", "SSH_AUTH_SOCK");
         agent.startsWith(u'$') && !agent.startsWith(u"${"))
         target.agentSocket = qEnvironmentVariable(qPrintable(agent.mid(1)));
+    else if (agent.startsWith(uR"(\.\pipe\)")) // the first of two backslashes was an escape
+        target.agentSocket = u'\\' + agent;
     else if (agent != u"SSH_AUTH_SOCK")
         target.agentSocket = paths("identityagent", {}, target).value(0);
 

@@ -14,6 +14,7 @@
 #include "shared/net/security/authority.h"
 #include "shared/net/security/trust.h"
 #include "shared/net/security/verify.h"
+#include "shared/os/user_session.h"
 #include "shared/protocol/api/methods/sso.h"
 
 #include <QProcess>
@@ -62,10 +63,8 @@ Task<QCborMap> callVoter(SignIn request, rpc::Tunnel tunnel, QString method, QCb
 /// The browser gets none of our streams: kubectl reads them to their end.
 bool openBrowser(const QString &url)
 {
-    const QMap<QString, QString> openers{
-        {"darwin", "open"}, {"winnt", "rundll32 url.dll,FileProtocolHandler"}};
-    const QString opener = openers.value(QSysInfo::kernelType(), "xdg-open");
-    const QStringList words = QProcess::splitCommand(qEnvironmentVariable("BROWSER", opener));
+    const QStringList words =
+        QProcess::splitCommand(qEnvironmentVariable("BROWSER", os::defaultBrowser()));
     QProcess browser;
     browser.setProgram(words.value(0));
     browser.setArguments(words.mid(1) << url);

@@ -228,6 +228,12 @@ bool Screen::press(int key, int modifiers, const QString &text)
         vterm_keyboard_key(m_terminal.get(), named, VTermModifier(with));
         return true;
     }
+    // Windows reports AltGr as Ctrl+Alt. No layout needs it for an ASCII letter or digit.
+    constexpr int altGraph = (Qt::ControlModifier | Qt::AltModifier).toInt();
+    if (const QChar typed = text.isEmpty() ? QChar() : text[0];
+        (modifiers & altGraph) == altGraph &&
+        (typed.isPunct() || typed.isSymbol() || typed.unicode() > 0x7f))
+        modifiers &= ~altGraph;
     const bool isControl = (modifiers & Qt::ControlModifier) != 0;
     const QByteArray bytes = isControl ? controlLetter(key) : text.toUtf8();
     if (bytes.isEmpty())

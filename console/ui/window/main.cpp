@@ -11,7 +11,7 @@
 #include "shared/base/locale_warning.h"
 #include "shared/base/terminal_filter.h"
 #include "shared/os/bundle.h"
-#include "shared/os/libc/libc.h"
+#include "shared/os/user_session.h"
 
 #include <QDir>
 #include <QFileInfo>
@@ -30,7 +30,7 @@ constexpr QSize kScriptedSize(1280, 800);
 
 int complain(const Error &error)
 {
-    libc::writeStream(stderr, QByteArray("quarterdeck: " + error.text().toUtf8() + '\n'));
+    os::reportFatalError("quarterdeck: " + error.text());
     return error.code == code::badInput ? 2 : 1;
 }
 
@@ -180,12 +180,14 @@ QByteArrayList useBundledFiles()
     return names;
 }
 
-/// For a system without fontconfig.
-void addBundledFonts()
+/// For a package that has no fontconfig. It is tested only with the software renderer.
+void usePackagedFonts()
 {
-    if (!os::isPortable() || QFileInfo::exists(os::bundlePath("share/fonts/fonts.conf")))
+    const QDir fonts(beside("../share/quarterdeck/fonts"));
+    if (!fonts.exists())
         return;
-    for (const QFileInfo &font : QDir(os::bundlePath("share/fonts")).entryInfoList(QDir::Files))
+    QQuickWindow::setGraphicsApi(QSGRendererInterface::Software);
+    for (const QFileInfo &font : fonts.entryInfoList(QDir::Files))
         QFontDatabase::addApplicationFont(font.filePath());
 }
 
@@ -208,7 +210,7 @@ int main(int argc, char **argv)
         QFontDatabase::families(); // reads the configuration
         qunsetenv(name.constData());
     }
-    addBundledFonts();
+    usePackagedFonts();
     QGuiApplication::setQuitOnLastWindowClosed(false);
     QGuiApplication::setFont(QFont(QStringLiteral("Inter"), 10));
     const auto options = window::readOptions(QCoreApplication::arguments());

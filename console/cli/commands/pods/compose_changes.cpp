@@ -18,6 +18,7 @@
 #include "shared/base/string_utils.h"
 #include "shared/formats/kube/compose_mounts.h"
 #include "shared/formats/kube/pod.h"
+#include "shared/os/user_session.h"
 
 #include <QDir>
 #include <QProcessEnvironment>
@@ -421,8 +422,9 @@ compose::Options composeOptions(const Invocation &run)
     options.envFiles = run.values().all("env-file");
     options.profiles = run.values().all("with-profile");
     options.transfers = true;
-    for (const QString &name : QProcessEnvironment::systemEnvironment().keys())
-        options.environment[name] = qEnvironmentVariable(qPrintable(name));
+    const auto variables = os::shellEnvironment(options.directory);
+    for (const QString &name : variables.keys())
+        options.environment[name] = variables.value(name);
     for (const QString &name : run.values().all(kComposeProfiles)) {
         if (name == u"*" ||
             project::declaredProfiles(options, compose::localFiles()).contains(name))

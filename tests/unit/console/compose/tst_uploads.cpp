@@ -124,6 +124,22 @@ private Q_SLOTS:
         }
     }
 
+    void aDownloadWithMillisecondsResolvesAConflict()
+    {
+        const std::string path = "./project/a";
+        const auto plan = [&path](int64_t here, int64_t there, const project::Ledger &ledger) {
+            const project::LocalFile file{{{Type::File, {}, {1, here}}, path}};
+            return project::planUpload(
+                {{path, file}}, {{path, {Type::File, {}, {1, there}}}}, ledger);
+        };
+        QVERIFY(plan(5'000'001, 5'000'123, {}).hasConflicts);
+        const auto copied = plan(5'000'000, 5'000'123, {});
+        QVERIFY(!copied.hasConflicts && copied.entries.empty());
+        const auto changedThere = plan(5'000'000, 7'000'123, copied.after);
+        QVERIFY(!changedThere.hasConflicts && changedThere.entries.empty());
+        QCOMPARE(plan(6'000'000, 5'000'123, copied.after).entries.size(), 1U);
+    }
+
     void theLedgerKeepsItsFormat()
     {
         QByteArray stored = QByteArray::fromHex("00000001 00000003 2e2f61 00000001 68");

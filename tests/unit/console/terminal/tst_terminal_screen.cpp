@@ -123,6 +123,15 @@ private Q_SLOTS:
         QVERIFY(!screen.press(Qt::Key_Shift, Qt::ShiftModifier, {}));
     }
 
+    void altGraphTypesItsCharacter()
+    {
+        Screen screen;
+        const int both = (Qt::ControlModifier | Qt::AltModifier).toInt();
+        for (const QChar each : QStringLiteral("|@\\~{]€ł"))
+            QCOMPARE(pressed(screen, each.unicode(), both, each), QString(each).toUtf8());
+        QCOMPARE(pressed(screen, Qt::Key_B, both, "B"), QByteArray("\x1b\x02"));
+    }
+
     void aPastedTextCannotPassForATypedOne()
     {
         Screen screen;
