@@ -83,6 +83,10 @@ function(_qd_merge_tests program)
         add_custom_command(OUTPUT ${unit} DEPENDS ${sources} ${CMAKE_SOURCE_DIR}/cmake/merge_tests.cmake VERBATIM
             COMMAND ${CMAKE_COMMAND} -DTESTS=${batch} -DOUTPUT=${unit} -P ${CMAKE_SOURCE_DIR}/cmake/merge_tests.cmake)
         target_sources(${program} PRIVATE ${unit})
+        if(Qt6_VERSION VERSION_GREATER_EQUAL 6.8) # moc's output would include these within a test's namespace
+            set_property(SOURCE ${unit} PROPERTY COMPILE_OPTIONS
+                --include=QtCore/qtmochelpers.h --include=QtCore/qxptype_traits.h)
+        endif()
         math(EXPR number "${number} + 1")
     endwhile()
 endfunction()

@@ -74,7 +74,7 @@ class SshAndConsole(Case):
     def via(self, *lines: str) -> list[str]:
         settings = [*lines, "HostName 127.0.0.1", f"Port {SSH_PORT}", f"User {getpass.getuser()}",
                     "StrictHostKeyChecking accept-new"]
-        (self.keys / "config").write_text("\r\n".join(settings))
+        (self.keys / "config").write_text("\r\n".join(settings), encoding="utf-16")
         return ["--profile", "gate", "node", "list"]
 
     def remotely(self, script: str) -> list[str]:
@@ -112,6 +112,7 @@ class SshAndConsole(Case):
         self.addCleanup(relay.communicate)
         self.assertEqual(relay.stdout and relay.stdout.readline(), b"listening\n")
         self.assertIn(b"node-1", self.qdctl(*self.via()))
+        self.assertIn(b"node-1", self.qdctl(*self.via(r"IdentityAgent \\.\pipe\openssh-ssh-agent")))
 
     def test_a_proxy_command_carries_the_session(self) -> None:
         proxy = f"ProxyCommand '{windows_path(PROGRAMS)}/qd-relay' {SSH_PORT}"

@@ -27,7 +27,7 @@ def windows_path(path: Path | str) -> str:
 class Wine(contextlib.ExitStack):
     """A Windows computer on which nothing is installed."""
 
-    def __init__(self, shared: Sequence[Path] = ()) -> None:
+    def __init__(self, shared: Sequence[Path] = (), has_desktop: bool = False) -> None:
         super().__init__()
         self._shared = shared
         self.prefix = Path(self.enter_context(tempfile.TemporaryDirectory(dir=CACHE)))
@@ -45,6 +45,11 @@ class Wine(contextlib.ExitStack):
         for registry in template.glob("*.reg"):  # Wine writes these in place
             (self.prefix / registry.name).unlink()
             shutil.copy(registry, self.prefix)
+        if has_desktop:
+            display = self.enter_context(subprocess.Popen(
+                "Xvfb -displayfd 1 -nolisten unix -screen 0 1400x900x24".split(), stdout=subprocess.PIPE, text=True))
+            self.callback(display.terminate)
+            self.environment |= {"DISPLAY": ":" + display.stdout.readline().strip(), "QD_KEYCHAIN": ""}
         self.callback(self._manage, "wineserver --kill; wineserver --wait")
 
     def start(self) -> None:
