@@ -6,7 +6,6 @@ from collections.abc import Sequence
 from pathlib import Path
 
 import archives
-import internet
 from qdtest import SOURCE
 from stock_host import Host
 
