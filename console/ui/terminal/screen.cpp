@@ -157,6 +157,14 @@ void Screen::resize(const Size &size)
     const Size wanted{std::max(2, size.columns), std::max(1, size.rows)};
     if (wanted == m_size)
         return;
+    // libvterm 0.3 aborts if the cursor is outside the screen. CAN ends an unfinished sequence.
+    VTermPos at{0, 0};
+    vterm_state_get_cursorpos(vterm_obtain_state(m_terminal.get()), &at);
+    if (at.row < 0 || at.row >= m_size.rows || at.col < 0 || at.col >= m_size.columns)
+        write(QString("\x18\x1b[%1;%2H")
+                  .arg(m_cursor.line - screenLine() + 1)
+                  .arg(m_cursor.column + 1)
+                  .toLatin1());
     vterm_set_size(m_terminal.get(), wanted.rows, wanted.columns);
     vterm_screen_flush_damage(m_screen);
     m_size = wanted;

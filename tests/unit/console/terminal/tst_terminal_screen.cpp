@@ -173,6 +173,16 @@ private Q_SLOTS:
         QCOMPARE(screen.takeOutput(), QByteArray("\x1b[5;3R"));
     }
 
+    void aCursorFromALargerScreenSurvivesAResize()
+    {
+        Screen screen({80, 24});
+        screen.write("\x1b[24;1H\x1b[?1049h");
+        screen.resize({80, 10});
+        screen.write("\x1b[?1049l");
+        screen.resize({70, 10});
+        QCOMPARE(screen.cursor().line, screen.endLine() - 1);
+    }
+
     void anyBytesAndAnySizeAreBorne()
     {
         QRandomGenerator random(7);
