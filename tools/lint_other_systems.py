@@ -44,7 +44,7 @@ def jobs(build: Path, headers: list[str]) -> Iterator[lint.Job]:
     options = [f"--config-file={config}", "--header-filter=.*"]
     if (build / lint.PLUGIN).exists():
         options += [f"--load={build / lint.PLUGIN}", "--checks=quarterdeck-skip-system-headers"]
-    files = [file for top in ("shared", "console") for file in sorted((ROOT / top).rglob("*"))
+    files = [file for top in ("shared", "console", "tests") for file in sorted((ROOT / top).rglob("*"))
              if file.stem.endswith(lint.OTHER_SYSTEMS)]
     sources = [file for file in files if file.suffix == ".cpp"]
     unit = build / "other_systems.cxx"

@@ -140,7 +140,10 @@ Result<Translated> linkModules(const Source &source, const QString &head, QStrin
     const bool isSaved = isScriptFile(file) && QFileInfo(file).isFile() &&
                          !source.text.startsWith(u"#!") &&
                          readTextFile(file, kMaxScriptBytes).value_or("") == source.text.toUtf8();
-    options << (isSaved ? file : isTypeScript(source.name) ? "--loader=ts" : "--loader=js");
+    options
+        << (isSaved                     ? QDir::toNativeSeparators(file)
+            : isTypeScript(source.name) ? "--loader=ts"
+                                        : "--loader=js");
     auto module = runEsbuild(
         source, options, isSaved ? std::nullopt : std::optional(withoutShebang(source.text)));
     QD_TRY(module);

@@ -1,4 +1,7 @@
 qd_library(qd_test_support ONLY_SOURCES SOURCES proof.cpp proof.h LINKS qd_base Qt6::Network Qt6::Test)
+if(WIN32)
+    target_sources(qd_test_support PRIVATE systems_windows.cpp)
+endif()
 
 # Loaded into agents by tests/support/bad_disk.py; never linked.
 add_library(qd_bad_disk MODULE bad_disk.cpp)

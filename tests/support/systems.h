@@ -14,15 +14,15 @@
 namespace qd::test {
 
 /// Whether other users have no access to the file.
+#ifdef Q_OS_WIN
+bool isPrivate(const QString &path);
+#else
 inline bool isPrivate(const QString &path)
 {
-    QFile::Permissions shared = QFile::ReadOther | QFile::WriteOther | QFile::ExeOther;
-#ifdef Q_OS_WIN
-    const QNtfsPermissionCheckGuard readsAccessLists;
-#else
-    shared |= QFile::ReadGroup | QFile::WriteGroup | QFile::ExeGroup;
-#endif
+    const auto shared = QFile::ReadOther | QFile::WriteOther | QFile::ExeOther | QFile::ReadGroup |
+                        QFile::WriteGroup | QFile::ExeGroup;
     return QFileInfo::exists(path) && !(QFile::permissions(path) & shared);
 }
+#endif
 
 } // namespace qd::test

@@ -200,8 +200,9 @@ class Installed(Case):
 
     def test_6_the_console_shows_each_destination(self) -> None:
         acts = ["await text: live"]
-        for name in ("overview", "applications", "pods", "network", "backup", "nodes", "script"):
-            acts += [f"go {name}", f"picture windows-{name}"]
+        for name, text in {"applications": "shop", "pods": "Available", "network": "node-2", "backup": "/mnt/backups",
+                           "nodes": "node-2", "script": "tour.js", "overview": "shop"}.items():
+            acts += [f"go {name}", f"await {text}", "gone Loading", f"picture windows-{name}"]
         (self.pictures / "acts.drive").write_text("\n".join(acts))
         self.windows("quarterdeck", "--profile", "lab", "--drive", windows_path(self.pictures / "acts.drive"))
 

@@ -83,6 +83,8 @@ class QuickJs(script_language.ScriptLanguage):
     def test_local_time_has_summer_time_and_years_before_1970(self) -> None:
         code = "print(['2024-01-15', '2024-07-15', '1960-01-15'].map(day => new Date(day).getTimezoneOffset()))"
         self.assertEqual(self.lines(code, TZ="Europe/Berlin"), ["[-60,-120,-60]"])
+        # This is no zone's name, but Wine derives the system's zone from it.
+        self.assertEqual(self.lines(code, TZ="EST5EDT,M3.2.0,M11.1.0"), ["[300,240,300]"])
 
     def test_the_limits_end_a_script(self) -> None:
         for code, error in {"(function f() { f(); })()": "RangeError",

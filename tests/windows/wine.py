@@ -80,6 +80,8 @@ def main() -> int:
         wine.use_build()
         wine.environment |= {"WINEQT_QPA_PLATFORM": "offscreen",
                              "WINEQT_QPA_FONTDIR": windows_path("/usr/share/fonts/opentype/inter")}
+        # Each case has its own QML engine. Qt 6.8 would reuse some types of the last one, to which casts then fail.
+        wine.environment["QML_DISABLE_DISK_CACHE"] = "1"
         for name in {"QD_BUILD_DIR", "QD_SOURCE_DIR", "QD_PROOFS"} & set(os.environ):
             wine.environment[name] = windows_path(os.environ[name])
         return subprocess.call(wine.command(*sys.argv[1:], directory=Path.cwd()))

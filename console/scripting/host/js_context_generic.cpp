@@ -15,7 +15,8 @@
 extern "C" int qdTimezoneOffset(int64_t timeMs)
 {
     // Not the C library's local time, which misreads a name such as Europe/Berlin in TZ.
-    static const QTimeZone zone = QTimeZone::systemTimeZone();
+    static const QTimeZone named(qgetenv("TZ"));
+    static const QTimeZone zone = named.isValid() ? named : QTimeZone::systemTimeZone();
     return -QDateTime::fromMSecsSinceEpoch(timeMs, zone).offsetFromUtc() / 60;
 }
 

@@ -9,6 +9,9 @@ import ("os"; "path/filepath"; "strings")
 
 func local(path string) string {
 	own, _ := os.Getwd()
+	if entry := os.Args[len(os.Args)-1]; filepath.IsAbs(entry) {
+		own = entry
+	}
 	if volume := filepath.VolumeName(path); len(volume) > 2 && !strings.EqualFold(volume, filepath.VolumeName(own)) {
 		return ""
 	}

@@ -25,7 +25,8 @@ QByteArray formatTime(time_t seconds, const char *format, bool isUtc)
     if ((isUtc ? gmtime_s(&parts, &seconds) : localtime_s(&parts, &seconds)) != 0)
         return {};
     QByteArray pattern(format);
-    if (pattern.contains("%z")) // Windows would print the zone's name
+    pattern.replace("%Z", "%z"); // zones have no abbreviations here
+    if (pattern.contains("%z"))  // Windows would print the zone's name
         pattern.replace(
             "%z", isUtc ? QByteArray("+0000")
                         : QDateTime::fromSecsSinceEpoch(seconds).toString("tt").toLatin1());

@@ -101,6 +101,10 @@ void walk(QAccessibleInterface *item, const QRect &view, int depth, QList<Item> 
     // Qt 6.4 does not say it by itself.
     if (const auto *quick = qobject_cast<QQuickItem *>(item->object()))
         found.state.disabled = !quick->isEnabled();
+    // Drive files must mean the same with later versions of Qt, which call these buttons tabs.
+    if (QT_VERSION >= QT_VERSION_CHECK(6, 5, 0) && item->role() == QAccessible::PageTab &&
+        item->object() && item->object()->inherits("QQuickAbstractButton"))
+        found.role = roleName(QAccessible::Button);
     // Qt 6.4 ignores a button's role, and `click button Logs` must not hit a sidebar group.
     if (item->object() && item->object()->objectName().startsWith("group."))
         found.role = roleName(QAccessible::Link);

@@ -4,6 +4,7 @@
 #include "console/client/logs/log_pages.h"
 #include "console/client/logs/log_times.h"
 #include "tests/support/proof.h"
+#include "tests/support/systems.h"
 
 #include <QDateTime>
 
@@ -181,7 +182,7 @@ private Q_SLOTS:
 
     void aPointInTimeIsReadAsSystemdReadsIt()
     {
-        qputenv("TZ", "Europe/Berlin");
+        qputenv("TZ", qd::os::kHasWindowsFiles ? "CET-1" : "Europe/Berlin");
         constexpr qint64 kSecond = 1'000'000;
         const qint64 now =
             QDateTime(QDate(2025, 12, 17), QTime(20, 30), Qt::LocalTime).toSecsSinceEpoch() *

@@ -2,6 +2,7 @@
 #include "console/client/session/user_profiles.h"
 #include "console/scripting/script_supervisor.h"
 #include "tests/support/proof.h"
+#include "tests/support/systems.h"
 #include "tests/unit/shared/rpc/small_cluster.h"
 
 #include <QTemporaryDir>
@@ -25,6 +26,11 @@ struct Ran {
     int status = -1;
     QString all() const { return (printed + errors).join(QLatin1Char('\n')); }
 };
+
+/// QuickJS joins strings without copying them, so it would reach its maximum length first.
+constexpr const char *kDoublingText = os::kHasWindowsFiles
+                                          ? "let t = 'x'; for (;;) t = t.repeat(2);"
+                                          : "let t = 'x'; for (;;) t += t;";
 
 } // namespace
 
@@ -101,7 +107,7 @@ private Q_SLOTS:
     void aMemoryHogIsStoppedWithASentence_data()
     {
         QTest::addColumn<QByteArray>("script");
-        QTest::newRow("doubling text") << QByteArray("let t = 'x'; for (;;) t += t;");
+        QTest::newRow("doubling text") << QByteArray(kDoublingText);
         QTest::newRow("a chain of objects") << QByteArray("let a = []; for (;;) a = [a];");
         QTest::newRow("one buffer")
             << QByteArray("for (const b = new Uint8Array(1e9);;) b.fill(1);");
@@ -175,7 +181,7 @@ private Q_SLOTS:
         limits.memoryMiB = 64;
         const auto script = supervisor(limits);
         follow(*script, ran);
-        script->startText(s("let t = 'x'; for (;;) t += t;"), s("test.js"), {});
+        script->startText(s(kDoublingText), s("test.js"), {});
         QTRY_COMPARE_WITH_TIMEOUT(ran.status, 137, 30'000);
         ran = {};
         script->startText(s("print('well');"), s("test.js"), {});

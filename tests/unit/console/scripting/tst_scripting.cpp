@@ -7,6 +7,7 @@
 #include "shared/os/files.h"
 #include "shared/protocol/model/raft_status.h"
 #include "tests/support/proof.h"
+#include "tests/support/systems.h"
 
 #include <QCborArray>
 #include <QPromise>
@@ -197,11 +198,14 @@ private Q_SLOTS:
             "print('a.b.'.replaceAll('.', '$&!'), Object.fromEntries(new Map([['k', 1]])));"
             "const rows = Array.from({length: 200}, (_, i) => i).sort((a, b) => a % 2 - b % 2);"
             "print(rows.every((x, i) => x === (i < 100 ? 2 * i : 2 * i - 199)));"
-            "print(cluster.nodes().sort((a, b) => b.name.localeCompare(a.name))[0].name);"
             "for (const key in []) print(key);");
         QCOMPARE(ran.errors, QStringList());
-        const QStringList expected{"[1,2,[3]] [1,1,2,2] 2 a", "a.!b.! {\"k\":1}", "true", "node-2"};
+        const QStringList expected{"[1,2,[3]] [1,1,2,2] 2 a", "a.!b.! {\"k\":1}", "true"};
         QCOMPARE(ran.printed, expected);
+        QD_NEEDS_UNIX("localeCompare()");
+        const Ran sorted =
+            run("print(cluster.nodes().sort((a, b) => b.name.localeCompare(a.name))[0].name);");
+        QCOMPARE(sorted.printed, QStringList{"node-2"});
     }
     void replInputContinuesUntilItIsComplete()
     {
@@ -267,7 +271,7 @@ private Q_SLOTS:
         QVERIFY(bundleScript(main).error().text().contains("install esbuild"));
         QVERIFY(overwriteFile(directory.filePath("old.js"), "print(1);"));
         QCOMPARE(bundleScript(directory.filePath("old.js")).value_or(""), "print(1);");
-        QVERIFY(directory.remove());
+        QTRY_VERIFY(directory.remove()); // on Windows, esbuild's console stays in it for a moment
         const Ran ran = run(*bundle);
         QCOMPARE(ran.status, 1);
         QCOMPARE(ran.printed, QStringList{"1"});
