@@ -2,16 +2,20 @@
 #include "agent/containers/images/arriving_layers.h"
 
 #include "agent/containers/images/engine/reference.h"
+#include "shared/os/remove_tree.h"
 
 #include <QDir>
 
 namespace qd::images {
 namespace {
 
+/// For one pull: as many as skopeo downloads at once.
+constexpr int kMaxExtractions = 6;
+
 /// Apart from fileWorkers(), which a few pulls would otherwise fill.
 QThreadPool &extractionWorkers()
 {
-    constexpr int maxThreads = 6; // as many as skopeo downloads at once
+    constexpr int maxThreads = 4 * kMaxExtractions;
     static QThreadPool pool;
     pool.setMaxThreadCount(maxThreads);
     return pool;
@@ -27,18 +31,22 @@ ArrivingLayers::ArrivingLayers(const QString &layout, const QString &staging)
 
 Task<> ArrivingLayers::watch()
 {
+    // Those of an earlier attempt wait for finish(), or each failing retry would extract them.
+    const QStringList kept = QDir(m_layout + "/blobs/sha256").entryList(QDir::Files);
     for (;;) {
         co_await sleepFor(std::chrono::milliseconds(50));
-        startNew();
+        startNew(kept);
     }
 }
 
-void ArrivingLayers::startNew()
+void ArrivingLayers::startNew(const QStringList &exceptFiles)
 {
     for (const QFileInfo &file : QDir(m_layout + "/blobs/sha256").entryInfoList(QDir::Files)) {
         const Blob blob{"sha256:" + file.fileName(), file.size()};
-        if (m_isAbandoned || m_seen.size() >= kMaxLayers)
+        if (m_isAbandoned || m_running == kMaxExtractions || m_seen.size() >= kMaxLayers)
             return;
+        if (exceptFiles.contains(file.fileName()))
+            continue;
         // Placeholders are empty. The manifest and the configuration are JSON.
         if (blob.size == 0 || m_seen.contains(blob.digest) || !isDigest(blob.digest) ||
             readOrEmpty(file.filePath(), 1) == "{")
@@ -76,8 +84,7 @@ Task<> ArrivingLayers::extract(Blob blob)
 
 Task<LooseLayers> ArrivingLayers::finish(ImageParts parts)
 {
-    startNew();
-    while (m_running > 0)
+    for (startNew(); m_running > 0; startNew())
         QD_CO_TRY(co_await m_ended.wait());
     LooseLayers matching;
     for (qsizetype i = 0; i < parts.layers.size(); ++i) {
@@ -89,6 +96,10 @@ Task<LooseLayers> ArrivingLayers::finish(ImageParts parts)
         // If the image repeats the layer, it is checked, but has to be unpacked again.
         layer->directory.clear();
         layer->directories.clear();
+    }
+    for (const LooseLayer &unused : std::as_const(m_layers)) {
+        if (!unused.directory.isEmpty())
+            QD_CO_TRY(co_await eraseTree(unused.directory));
     }
     co_return matching;
 }

@@ -21,7 +21,7 @@ public:
     Task<bool> abandon();
 
 private:
-    void startNew();
+    void startNew(const QStringList &exceptFiles = {});
     Task<> extract(Blob blob);
 
     QString m_layout;

@@ -7,6 +7,7 @@
 #include "agent/containers/images/tool.h"
 #include "shared/base/log.h"
 #include "shared/base/string_utils.h"
+#include "shared/os/remove_tree.h"
 #include "shared/os/replace_file.h"
 
 #include <QDir>
@@ -189,7 +190,11 @@ Task<> ImageStore::unpackOnce(VerifiedImage image, Pin source, LooseLayers loose
     }
     qint64 neededBytes = image.diskBytes - stored.diskBytes();
     for (auto it = loose.cbegin(); it != loose.cend(); ++it) {
-        if (!it->directory.isEmpty() && !m_layers.contains(ids[it.key()]))
+        if (it->directory.isEmpty())
+            continue;
+        if (m_layers.contains(ids[it.key()]))
+            QD_CO_TRY(co_await eraseTree(it->directory));
+        else
             neededBytes -= it->content.diskBytes();
     }
     const QString root = scratch + "/root";

@@ -160,10 +160,11 @@ private:
     {
         if (const qint64 needed = m_layer.content.diskBytes(); needed > m_reservedBytes) {
             m_room.reset();
+            // The image may turn out not to fit. A volume's floor is above the level at which the
+            // kubelet evicts pods.
             QD_TRY_ASSIGN(
-                room,
-                control::tryReserveRoom(
-                    m_layer.directory, fileBytes + kRoomStepBytes, control::RoomUse::Replaceable));
+                room, control::tryReserveRoom(
+                          m_layer.directory, fileBytes + kRoomStepBytes, control::RoomUse::Volume));
             m_room = *room;
             m_reservedBytes = needed + kRoomStepBytes;
         }

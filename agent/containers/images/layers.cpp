@@ -119,6 +119,10 @@ Task<> adoptLayer(LayerJob job, LooseLayer layer)
             co_return renamePath(layer.directory, job.scratch + u'/' + job.name);
         QD_CO_TRY(co_await discardLooseLayer(&layer, fitted.error().text()));
     }
+    // The store has reserved nothing for a layer that was already on the disk.
+    const qint64 freedBytes = layer.directory.isEmpty() ? 0 : layer.content.diskBytes();
+    const qint64 copyBytes = layer.isZstd ? layer.streamBytes : 0;
+    QD_CO_TRY_ASSIGN(room, co_await reserveForImage(job.scratch, freedBytes + copyBytes));
     job.blobFile = layer.blobFile;
     job.blob = layer.blob;
     job.isZstd = layer.isZstd;

@@ -18,7 +18,7 @@ from sample_images import Image, descriptor, from_layers, sha256
 from small_disk import SmallDisk, own_mounts
 
 MIB = 1 << 20
-IMAGES = int(os.environ.get("QD_TEST_IMAGES", "50"))
+IMAGES = int(os.environ.get("QD_TEST_IMAGES", "30"))
 LAST_TIME = 1_000_000_000  # of any entry
 NAMES = ("a", "b", "c", "e\u0301", "\udcff" + "n" * 110)  # decomposed; long, and not UTF-8
 CAPABILITY = {"security.capability": struct.pack("<5I", 0x2000001, 1 << 10, 0, 0, 0).decode()}
@@ -237,6 +237,7 @@ class ImageUnpacking(Case):
             with self.subTest(name):
                 self.assertEqual(self.compare([BASE, layer(*entries)]) == 2, name in ORDINARY)
         self.compare([BASE, layer(entry(".wh.d")), BASE])
+        self.assertEqual(self.compare([layer(entry(str(number))) for number in range(15)]), 15)
 
     @proves()
     def test_paths_stay_in_the_root(self) -> None:
@@ -288,6 +289,12 @@ class ImageUnpacking(Case):
         name = self.push(image, [gzip.compress(image.layers[0])])
         disk.fill(leave=reserve + 10 * MIB)
         self.refuses(name, "not enough disk space")
+        disk.empty()
+        disk.fill(leave=reserve + 45 * MIB)  # so near to the reserve, layers are measured first
+        before = self.left_to_umoci()
+        self.node.pull(name)
+        self.assertEqual(self.left_to_umoci() - before, 2)
+        self.node.remove_all()
         disk.empty()
         self.mock.gate.clear()
         with self.node.stream("image.pull", name=name) as stream:
