@@ -39,7 +39,7 @@ SITES = {
 LISTS = ("trash list", "automation list", "alert receiver list", "access users", "backup list", "certificate list",
          *(f"app history {name}" for name in SITES))
 MEASURED_FIELDS = ("lastSent", "bytes")
-KINDS = "deployments,statefulsets,services,ingresses,persistentvolumeclaims,secrets,configmaps"
+KINDS = "namespaces,deployments,statefulsets,services,ingresses,persistentvolumeclaims,secrets,configmaps"
 
 
 def project(word: str, **fields: object) -> dict[str, Any]:
@@ -159,7 +159,7 @@ class Resident(Workstation):
 
     def _objects(self, kinds: str) -> dict[str, Any]:
         items = json.loads(self.run(f"kubectl get {kinds} --all-namespaces --output json 2>/dev/null"))["items"]
-        return {"{0}/{namespace}/{name}".format(item["kind"], **item["metadata"]): item for item in items}
+        return {"{kind}/{metadata[name]}/{metadata[uid]}".format(**item): item for item in items}
 
     def containers(self) -> dict[str, object]:
         return {name: [(each["containerID"], each["restartCount"], each["state"])
@@ -168,7 +168,11 @@ class Resident(Workstation):
 
     def settings(self) -> dict[str, object]:
         """A later release may add keys."""
-        found = {name: item.get("spec", item.get("data")) for name, item in self._objects(KINDS).items()}
+        found = {}
+        for name, item in self._objects(KINDS).items():
+            found[name] = item.get("spec", item.get("data"))
+            found |= {f"{name}: {part}: {key}": value
+                      for part in ("labels", "annotations") for key, value in item["metadata"].get(part, {}).items()}
         for command in LISTS:
             rows = self.items(command)
             assert rows, f"qdctl {command} lists nothing"

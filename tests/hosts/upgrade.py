@@ -222,6 +222,10 @@ class LivedIn(ReplicatedCase):
     def visit(self, host: Host) -> None:
         self.assertEqual(self.user.pages(host), self.pages)
 
+    def assert_kept(self, settings: dict[str, object]) -> None:
+        now = self.user.settings()
+        self.assertEqual({key: (old, now.get(key)) for key, old in settings.items() if now.get(key) != old}, {})
+
     def await_pages(self) -> None:
         eventually(lambda: on_each(self.cluster.nodes, self.visit), 60, "the applications have their pages")
 
@@ -241,27 +245,30 @@ class LivedIn(ReplicatedCase):
     def test_1_the_upgrade_restarts_and_loses_nothing(self) -> None:
         for name, (_, beginning) in lived_in_cluster.SITES.items():
             self.assertRegex(self.pages[name], f"^{beginning}")
+        self.assertIn(" 0.3.0", self.user.run("qdctl node list"))
         before = self.user.settings()
         with self.undisturbed():
             self.cluster.follow(Section(INSTALL_GUIDE, "Upgrade").steps)
             self.cluster.await_members()
             self.user.upgrade_client()
-            after = self.user.settings()
-        self.assertEqual({key: (old, after.get(key)) for key, old in before.items() if after.get(key) != old}, {})
+        self.assertNotIn(" 0.3.0", self.user.run("qdctl node list"))
         for host in self.cluster.nodes:
             for service in ("quarterdeckd", "quarterdeck-unitd"):
                 self.assertTrue(runs_installed_program(host, service), f"{service} on {host.name}")
         self.cluster.await_healthy(60)
+        self.assert_kept(before)
 
     def test_2_unchanged_sources_restart_nothing(self) -> None:
         with self.undisturbed():
             self.user.deploy_sources()
             self.user.push("first")
 
-    def test_3_the_new_defaults_restart_nothing(self) -> None:
+    def test_3_the_new_defaults_restart_and_lose_nothing(self) -> None:
+        before = self.user.settings()
         with self.undisturbed():
             self.assertIn("network-isolation", self.user.run("qdctl cluster defaults adopt --all"))
             self.cluster.await_healthy(60)
+        self.assert_kept(before)
 
     def test_4_the_applications_work_with_the_new_defaults(self) -> None:
         self.user.deploy_sources()
