@@ -629,7 +629,7 @@ private Q_SLOTS:
         desk.click("publishRelease");
         QVERIFY(desk.says("Publish a release"));
         desk.type(directory.filePath("r") + '\n');
-        QVERIFY(desk.says("No such file"));
+        QVERIFY(desk.says(qt_error_string(ENOENT)));
         QFile file(directory.filePath("r"));
         QVERIFY(file.open(QIODevice::WriteOnly) && file.write("release") == 7 && file.flush());
         QVERIFY(desk.finish("submitButton"));
