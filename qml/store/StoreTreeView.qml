@@ -90,6 +90,7 @@ FocusScope {
             tree: view.tree
             treeFocused: view.activeFocus
             width: list.width
+            ListView.onReused: Accessible.ignored = false // Qt 6.8 can leave it set
             onChosen: {
                 view.tree.currentKey = key;
                 list.forceActiveFocus();
