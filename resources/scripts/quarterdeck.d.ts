@@ -2136,6 +2136,7 @@ interface PodState {
     readonly exitCode: number;
     readonly cpuRequestMillicores: number;
     readonly memoryRequestBytes: number;
+    readonly unstable: boolean;
 }
 
 interface PolicyEndpoint {
