@@ -7,6 +7,7 @@
 #include "shared/formats/kube/compose_options.h"
 #include "shared/formats/kube/compose_restarts.h"
 #include "shared/os/file_status.h"
+#include "shared/os/paths.h"
 #include "shared/os/system.h"
 #include "shared/os/text_file.h"
 
@@ -18,6 +19,22 @@ namespace {
 
 const QString kPastedDirectory = QStringLiteral("/pasted/compose/project");
 
+/// On Windows, ./Data and ./data are one directory, but they would be two in the project's claim.
+/// `spellings` has the paths so far, with their parents, by their folded case.
+void checkSpelling(Context &context, const Value &source, Variables &spellings)
+{
+    if (!os::isWindowsPath(context.directory))
+        return;
+    for (QString path = projectPath(context, source); path.contains(u'/');
+         path.truncate(path.lastIndexOf(u'/'))) {
+        const QString other = std::exchange(spellings[path.toCaseFolded()], path);
+        if (!other.isEmpty() && other != path)
+            context.reject(
+                source, "Another mount has " + other.section(u'/', 1) + " for " +
+                            path.section(u'/', 1) + "; use the same case in both");
+    }
+}
+
 Survey surveyOf(Context &context, const Value &model)
 {
     Survey survey;
@@ -26,6 +43,7 @@ Survey surveyOf(Context &context, const Value &model)
     survey.hasNodeData = !survey.inPlaceNode.isEmpty();
     QMap<QString, size_t> members; // by network
     size_t withNetwork = 0;
+    Variables spellings;
     for (const auto &[key, service] : model["services"].map()) {
         withNetwork += service["network_mode"] ? 0 : 1;
         members["default"] += service["networks"] || service["network_mode"] ? 0 : 1;
@@ -44,6 +62,7 @@ Survey surveyOf(Context &context, const Value &model)
             ++survey.volumeMounts[mount["source"].text()];
             if (mount["type"].text() != u"bind")
                 continue;
+            checkSpelling(context, mount["source"], spellings);
             const QString path = mount["source"].text();
             const bool isWritable = !context.flag(mount["read_only"]);
             if (projectPath(context, mount["source"]).isEmpty())

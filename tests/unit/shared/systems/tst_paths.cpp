@@ -128,6 +128,23 @@ private Q_SLOTS:
         options.directory = "C:/";
         QVERIFY(!compose::convert(options, files));
     }
+
+    void oneDirectoryHasOneSpellingOnWindows()
+    {
+        const auto errorOf = [](const QString &directory, const QByteArray &source) {
+            const QByteArray text =
+                "services: {a: {image: a, volumes: ['./data:/d']}, b: {image: b, volumes: ['" +
+                source + ":/d']}}";
+            const auto project = compose::convert(
+                {.directory = directory, .transfers = true},
+                filesOf({{directory + "/compose.yaml", text}}));
+            return project ? QString() : project.error().text();
+        };
+        QVERIFY(errorOf("C:/Shop", "./Data").contains("has data for Data"));
+        QVERIFY(errorOf("C:/Shop", "./DATA/logs").contains("has data for DATA"));
+        QCOMPARE(errorOf("C:/Shop", "./data/Logs"), "");
+        QCOMPARE(errorOf("/shop", "./Data"), "");
+    }
 };
 
 QD_TEST_MAIN(TestPaths)
