@@ -67,9 +67,9 @@ class Benchmark:
 
         self.compare([PULL, "  the host's CPU, s"], measure)
 
-    def deploy(self) -> None:
+    def deploy(self, volume: bool = False) -> None:
         for platform in self.platforms:
-            platform.write_project()
+            platform.write_project(volume=volume)
             platform.run("compose up -d")
         os.sync()
 
@@ -85,6 +85,8 @@ class Benchmark:
         self.deploy()
         self.compare([CHANGE, "  up returns, ms"], self.change)
         self.compare([RESTART, "  restart returns, ms"], lambda platform: self.replace(platform, "compose restart"))
+        self.deploy(volume=True)
+        self.compare(["restart with a volume: site answers, ms"], lambda each: self.replace(each, "compose restart"))
 
     def https(self) -> None:
         self.deploy()

@@ -38,14 +38,17 @@ class Platform:
     def run(self, arguments: str) -> str:
         return self.host.output(f"cd /srv; {self.PROGRAM} {arguments}")
 
-    def write_project(self, services: int = 1, variable: int = 0, checks: bool = False) -> None:
+    def write_project(self, services: int = 1, variable: int = 0, checks: bool = False, volume: bool = False) -> None:
         """The first service has the domain."""
         service: dict[str, object] = {"image": IMAGE, "command": ["sh", "-c", START], "restart": "unless-stopped"}
         if checks:
             service["healthcheck"] = HEALTH_CHECK
         first = service | {"labels": LABELS, "environment": {"VARIABLE": str(variable)}}
+        if volume:
+            first["volumes"] = ["data:/data"]
         others = {f"other{number}": service for number in range(1, services)}
-        self.host.write("/srv/compose.yaml", json.dumps({"name": "site", "services": {"web": first, **others}}))
+        self.host.write("/srv/compose.yaml", json.dumps(
+            {"name": "site", "services": {"web": first, **others}, "volumes": {"data": {}} if volume else {}}))
 
     def health_checks(self) -> int:
         """How many the first service has received."""
