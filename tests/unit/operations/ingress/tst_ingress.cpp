@@ -103,6 +103,7 @@ private Q_SLOTS:
     {
         Plan plan;
         plan.rows.emplaceBack().tlsSecret = missingSecret().id();
+        plan.rows[0].state = IngressRoute::State::Degraded;
         attachCertificates(plan, {missingSecret()}, kNow);
         QVERIFY(plan.rows[0].message.contains("qdctl certificate issuer"));
     }
