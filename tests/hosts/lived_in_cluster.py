@@ -65,6 +65,7 @@ class Resident(Workstation):
         self._cluster = cluster
         self._current_path = f"{TOOLS}:{self.environment['PATH']}"
         self.environment["PATH"] = f"{release}/bin:{self._current_path}"
+        self._redirections: list[str] = []
         self._web = WebServer(GATEWAY)
         self._web.routes["followed"] = self._serve_git
 
@@ -118,6 +119,10 @@ class Resident(Workstation):
         self.run("qdctl access invite bob --role operator --namespace blog >bob.yaml && qdctl certificate ca >ca.pem")
         self.run("qdctl app backup blog")
         self._fill_trash()
+        # With an address pool, a published port is not at the nodes' addresses. Its address must last.
+        for service in self._objects("services").values():
+            for address in service.get("status", {}).get("loadBalancer", {}).get("ingress", []):
+                self._redirections += ["--connect-to", f":{service['spec']['ports'][0]['port']}:{address['ip']}:"]
 
     def _deploy_applications(self) -> None:
         volumes = ["data:/data", "./config:/config:ro", "./upload:/upload"]
@@ -150,9 +155,9 @@ class Resident(Workstation):
         self.run("kubectl --namespace gone get secret key --output jsonpath={.data.key} | base64 --decode | grep kept")
 
     def pages(self, host: Host) -> dict[str, str]:
-        """Each application's page through that node."""
-        command = ["curl", "-fsS", "--fail-early", "--max-time", "30", "--cacert", "ca.pem", "--connect-to",
-                   f"::{host.address}:", *(url for url, _ in SITES.values())]
+        """Each application's page, through that node or at its floating address."""
+        command = ["curl", "-fsS", "--fail-early", "--max-time", "30", "--cacert", "ca.pem", *self._redirections,
+                   "--connect-to", f"::{host.address}:", *(url for url, _ in SITES.values())]
         result = subprocess.run(command, cwd=self.home, env=self.environment, capture_output=True, text=True)
         assert result.returncode == 0, f"{host.name}, after {result.stdout!r}: {result.stderr}"
         return dict(zip(SITES, result.stdout.splitlines(), strict=True))
