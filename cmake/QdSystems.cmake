@@ -9,7 +9,7 @@ set(QD_NODE_SOURCES
     "shared/net/http/(access|answer|blocking_exchange|change_reporter|client|connection|container_socket|local_listener)[.]"
     "shared/net/http/(parser|peer|poller|server|site_guard|socket_address|tcp_owner|tls_context|[a-z_]*stream)[.]"
     "shared/os/(cgroup|epoll_dispatcher|memory_budget|open_files|proc|program_pages|socket_owners)[.]"
-    "shared/os/(mounts|remove_tree|stop_signals|timer_queue)[.]")
+    "shared/os/(mounts|remove_tree|socket_table|stop_signals|timer_queue)[.]")
 
 # Removes other systems' sources from the list `variable`, whose paths are absolute or relative to the current directory.
 function(qd_select_sources variable)

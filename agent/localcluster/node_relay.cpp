@@ -6,13 +6,12 @@
 #include "shared/base/relay_address.h"
 
 #include "shared/os/files.h"
+#include "shared/os/socket_table.h"
 #include <QHostAddress>
 #include <algorithm>
 #include <cstring>
 #include <ifaddrs.h>
-#include <linux/inet_diag.h>
 #include <linux/rtnetlink.h>
-#include <linux/sock_diag.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <poll.h>
@@ -50,30 +49,6 @@ std::optional<TcpAddress> boundAddress(const inet_diag_msg &socket)
     if (words[0] == 0 && words[1] == 0 && isMapped)
         return TcpAddress{ntohl(words[3]), port};
     return std::nullopt;
-}
-
-/// Asks sock_diag(7), which visits only listening sockets; /proc/net/tcp visits all of them.
-void appendListeners(int queries, quint8 family, std::vector<TcpAddress> &listeners)
-{
-    struct {
-        nlmsghdr header;
-        inet_diag_req_v2 body;
-    } request{
-        {sizeof request, SOCK_DIAG_BY_FAMILY, NLM_F_REQUEST | NLM_F_DUMP, 0, 0},
-        {family, IPPROTO_TCP, 0, 0, 1U << TCP_LISTEN, {}}};
-    if (send(queries, &request, sizeof request, 0) < 0)
-        return;
-    // The kernel queues each part of the dump while the previous one is being received.
-    alignas(nlmsghdr) char buffer[32 << 10];
-    for (ssize_t size = 0; (size = recv(queries, buffer, sizeof buffer, 0)) > 0;) {
-        for (auto *header = reinterpret_cast<nlmsghdr *>(buffer); NLMSG_OK(header, size);
-             header = NLMSG_NEXT(header, size)) {
-            if (header->nlmsg_type != SOCK_DIAG_BY_FAMILY)
-                continue;
-            if (const auto bound = boundAddress(*static_cast<inet_diag_msg *>(NLMSG_DATA(header))))
-                listeners.push_back(*bound);
-        }
-    }
 }
 
 std::set<quint32> interfaceAddresses()
@@ -155,8 +130,12 @@ void NodeRelay::updateRules()
             rules.insert({&m_node, {address, port}, &m_node, {m_loopback, port}});
     }
     std::vector<TcpAddress> listeners;
-    appendListeners(m_socketQueries.get(), AF_INET, listeners);
-    appendListeners(m_socketQueries.get(), AF_INET6, listeners);
+    const auto add = [&listeners](const os::SocketEntry &entry) {
+        if (const auto bound = boundAddress(entry.socket))
+            listeners.push_back(*bound);
+    };
+    // After a failure, the fixed rules still apply, and the next scan tries again.
+    ignore(os::visitSockets(m_socketQueries, {IPPROTO_TCP, 1U << TCP_LISTEN}, add));
     for (TcpAddress &listener : listeners) {
         if (listener.port == kRelayPort && listener.ip >> 16 == kRelayNetwork >> 16)
             listener = {m_ip, quint16(listener.ip)};

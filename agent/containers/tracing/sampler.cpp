@@ -1,23 +1,19 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/containers/tracing/sampler.h"
 
-#include "shared/base/clock.h"
+#include "shared/base/system_clock.h"
 #include "shared/os/file_descriptor.h"
 #include "shared/os/proc.h"
+#include "shared/os/socket_table.h"
 
 #include <QHostAddress>
 #include <array>
 #include <cstring>
 #include <dirent.h>
 #include <fcntl.h>
-#include <linux/inet_diag.h>
-#include <linux/rtnetlink.h>
-#include <linux/sock_diag.h>
 #include <linux/tcp.h>
 #include <netinet/in.h>
-#include <sched.h>
 #include <sys/stat.h>
-#include <thread>
 #include <unistd.h>
 
 namespace qd::tracing {
@@ -64,71 +60,43 @@ QString endpointText(int family, const quint32 *address, quint16 port)
     return host.toString().remove(QLatin1String("::ffff:")) + u':' + QString::number(ntohs(port));
 }
 
-void addSocket(nlmsghdr *header, Snapshot &snapshot)
+void addSocket(Snapshot &snapshot, const os::SocketEntry &entry)
 {
-    auto *message = static_cast<inet_diag_msg *>(NLMSG_DATA(header));
-    int left = int(header->nlmsg_len - NLMSG_LENGTH(sizeof *message));
-    for (auto *part = reinterpret_cast<rtattr *>(message + 1); RTA_OK(part, left);
-         part = RTA_NEXT(part, left)) {
-        if (part->rta_type != INET_DIAG_INFO || message->idiag_inode == 0)
-            continue;
-        tcp_info info{};
-        memcpy(&info, RTA_DATA(part), std::min<size_t>(sizeof info, RTA_PAYLOAD(part)));
-        const inet_diag_sockid &id = message->id;
-        snapshot.sockets[message->idiag_inode] = {
-            0,
-            endpointText(message->idiag_family, id.idiag_src, id.idiag_sport) + "->" +
-                endpointText(message->idiag_family, id.idiag_dst, id.idiag_dport),
-            qint64(info.tcpi_bytes_acked + info.tcpi_bytes_received)};
-    }
+    const inet_diag_msg &socket = entry.socket;
+    const QByteArrayView bytes = entry.attribute(INET_DIAG_INFO);
+    if (bytes.isEmpty() || socket.idiag_inode == 0)
+        return;
+    tcp_info info{};
+    memcpy(&info, bytes.data(), std::min<size_t>(sizeof info, bytes.size()));
+    snapshot.sockets[socket.idiag_inode] = {
+        0,
+        endpointText(socket.idiag_family, socket.id.idiag_src, socket.id.idiag_sport) + "->" +
+            endpointText(socket.idiag_family, socket.id.idiag_dst, socket.id.idiag_dport),
+        qint64(info.tcpi_bytes_acked + info.tcpi_bytes_received)};
 }
 
-/// Lists the sockets of the calling thread's network namespace. Returns an errno.
-int dumpSockets(quint8 family, Snapshot &snapshot)
+Result<void> readSocketsIn(const QString &networkNamespace, Snapshot &snapshot)
 {
-    const FileDescriptor link(socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_SOCK_DIAG));
-    const struct {
-        nlmsghdr header;
-        inet_diag_req_v2 body;
-    } request{
-        {sizeof request, SOCK_DIAG_BY_FAMILY, NLM_F_REQUEST | NLM_F_DUMP, 0, 0},
-        {family, IPPROTO_TCP, 1 << (INET_DIAG_INFO - 1), 0, kConnectedStates, {}}};
-    if (!link.isValid() || send(link.get(), &request, sizeof request, 0) < 0)
-        return errno;
-    alignas(nlmsghdr) std::array<char, 32768> buffer{};
-    for (;;) {
-        ssize_t size = TEMP_FAILURE_RETRY(recv(link.get(), buffer.data(), buffer.size(), 0));
-        if (size <= 0)
-            return size < 0 ? errno : EIO;
-        for (auto *header = reinterpret_cast<nlmsghdr *>(buffer.data()); NLMSG_OK(header, size);
-             header = NLMSG_NEXT(header, size)) {
-            if (header->nlmsg_type == NLMSG_DONE || header->nlmsg_type == NLMSG_ERROR)
-                return -*static_cast<int *>(NLMSG_DATA(header));
-            addSocket(header, snapshot);
-        }
-    }
+    QD_TRY_ASSIGN(link, os::socketIn(networkNamespace, AF_NETLINK, SOCK_DGRAM, NETLINK_SOCK_DIAG));
+    return os::visitSockets(
+        *link, {IPPROTO_TCP, kConnectedStates, 1 << (INET_DIAG_INFO - 1)},
+        std::bind_front(addSocket, std::ref(snapshot)));
 }
 
-/// Moves the calling thread through the network namespaces. Returns an errno.
-int readSockets(Snapshot &snapshot)
+Result<void> readSockets(Snapshot &snapshot)
 {
     QSet<quint64> visited{0, namespaceOf(getpid(), "net")};
-    const auto dump = [&snapshot] {
-        const int error = dumpSockets(AF_INET, snapshot);
-        return error != 0 ? error : dumpSockets(AF_INET6, snapshot);
-    };
-    int error = dump();
+    QD_TRY(readSocketsIn({}, snapshot));
     for (const int pid : snapshot.processes.keys()) {
         const quint64 network = namespaceOf(pid, "net");
-        if (error != 0 || visited.contains(network))
+        if (visited.contains(network))
             continue;
-        const FileDescriptor space(::open(procPath(pid, "ns/net"), O_RDONLY | O_CLOEXEC));
-        if (!space.isValid()) // the process has exited
-            continue;
-        visited.insert(network);
-        error = setns(space.get(), CLONE_NEWNET) == 0 ? dump() : errno;
+        if (auto read = readSocketsIn(procPath(pid, "ns/net"), snapshot))
+            visited.insert(network);
+        else if (namespaceOf(pid, "net") != 0) // or else the process has exited
+            return read;
     }
-    return error;
+    return {};
 }
 
 /// A socket that several processes share goes to the highest PID, which is usually the child.
@@ -160,7 +128,7 @@ quint64 namespaceOf(qint64 pid, const char *kind)
 
 Result<Snapshot> takeSnapshot(const QStringList &sources)
 {
-    Snapshot snapshot{SystemClock().monotonicMs()};
+    Snapshot snapshot{kSystemClock.monotonicMs()};
     const bool withIo = sources.contains(u"io");
     for (const pid_t pid : allProcesses()) {
         if (const auto process = readProcess(pid, withIo))
@@ -173,13 +141,11 @@ Result<Snapshot> takeSnapshot(const QStringList &sources)
             "io", "The kernel does not count I/O by process (CONFIG_TASK_IO_ACCOUNTING).");
     if (!sources.contains(u"network"))
         return snapshot;
-    int error = 0;
-    std::thread([&] { error = readSockets(snapshot); }).join();
-    if (error != 0) {
+    if (const auto read = readSockets(snapshot); !read) {
         snapshot.sockets.clear();
         snapshot.unavailable.insert(
             "network",
-            "The kernel does not list TCP sockets (sock_diag): " + qt_error_string(error) + u'.');
+            "The kernel does not list TCP sockets (sock_diag): " + read.error().text() + u'.');
     } else if (!snapshot.sockets.isEmpty()) {
         findSocketOwners(snapshot);
     }

@@ -2,13 +2,9 @@
 #include "agent/kube/proxy/sockets.h"
 
 #include "agent/network/overlay/driver/socket_address.h"
-#include "shared/os/files.h"
+#include "shared/os/socket_table.h"
 
 #include <QTimer>
-#include <linux/inet_diag.h>
-#include <linux/netlink.h>
-#include <linux/rtnetlink.h>
-#include <linux/sock_diag.h>
 #include <netinet/tcp.h>
 
 namespace qd::kube::proxy {
@@ -18,51 +14,17 @@ constexpr int kSocketFlags = SOCK_NONBLOCK | SOCK_CLOEXEC;
 constexpr int kAcceptPauseMs = 1000;
 constexpr uid_t kNobody = 65534;
 
-bool isIpv6Only(nlmsghdr *header)
+ListeningSocket toListening(const os::SocketEntry &entry, Protocol protocol)
 {
-    int size = int(NLMSG_PAYLOAD(header, sizeof(inet_diag_msg)));
-    auto *each = reinterpret_cast<rtattr *>(static_cast<inet_diag_msg *>(NLMSG_DATA(header)) + 1);
-    for (; RTA_OK(each, size); each = RTA_NEXT(each, size)) {
-        if (each->rta_type == INET_DIAG_SKV6ONLY)
-            return *static_cast<quint8 *>(RTA_DATA(each)) != 0;
-    }
-    return false;
-}
-
-/// sock_diag(7) skips the connections, of which /proc/net/tcp may have very many.
-Result<void> appendListening(quint8 family, Protocol protocol, QList<ListeningSocket> &found)
-{
-    const FileDescriptor link(socket(AF_NETLINK, SOCK_DGRAM | kSocketFlags, NETLINK_SOCK_DIAG));
-    const quint32 states = 1U << (protocol == Protocol::Tcp ? TCP_LISTEN : TCP_CLOSE);
-    const struct {
-        nlmsghdr header;
-        inet_diag_req_v2 body;
-    } request{
-        {sizeof request, SOCK_DIAG_BY_FAMILY, NLM_F_REQUEST | NLM_F_DUMP, 0, 0},
-        {family, quint8(protocol), 0, 0, states, {}}};
-    if (send(link.get(), &request, sizeof request, 0) < 0)
-        return errnoFailure("Cannot list the listening sockets");
-    alignas(nlmsghdr) char buffer[32 << 10];
-    for (ssize_t size = 0; (size = recv(link.get(), buffer, sizeof buffer, 0)) > 0;) {
-        for (auto *header = reinterpret_cast<nlmsghdr *>(buffer); NLMSG_OK(header, size);
-             header = NLMSG_NEXT(header, size)) {
-            if (header->nlmsg_type != SOCK_DIAG_BY_FAMILY)
-                continue;
-            const auto &entry = *static_cast<inet_diag_msg *>(NLMSG_DATA(header));
-            const auto &words = entry.id.idiag_src;
-            const QHostAddress address =
-                family == AF_INET ? QHostAddress(ntohl(words[0]))
-                                  : QHostAddress(reinterpret_cast<const quint8 *>(words));
-            if (!address.isLoopback())
-                found.append(
-                    {address,
-                     {protocol, ntohs(entry.id.idiag_sport)},
-                     entry.idiag_uid,
-                     entry.idiag_inode,
-                     isIpv6Only(header)});
-        }
-    }
-    return {};
+    const inet_diag_msg &socket = entry.socket;
+    const auto &words = socket.id.idiag_src;
+    return {
+        socket.idiag_family == AF_INET ? QHostAddress(ntohl(words[0]))
+                                       : QHostAddress(reinterpret_cast<const quint8 *>(words)),
+        {protocol, ntohs(socket.id.idiag_sport)},
+        socket.idiag_uid,
+        socket.idiag_inode,
+        entry.attribute(INET_DIAG_SKV6ONLY).startsWith('\1')};
 }
 
 } // namespace
@@ -127,11 +89,18 @@ QHostAddress peerOf(int socket)
 
 Result<QList<ListeningSocket>> listeningSockets()
 {
+    const FileDescriptor link(socket(AF_NETLINK, SOCK_DGRAM | kSocketFlags, NETLINK_SOCK_DIAG));
     QList<ListeningSocket> found;
     for (const Protocol protocol : {Protocol::Tcp, Protocol::Udp}) {
-        QD_TRY(appendListening(AF_INET, protocol, found));
-        QD_TRY(appendListening(AF_INET6, protocol, found));
+        const quint32 states = 1U << (protocol == Protocol::Tcp ? TCP_LISTEN : TCP_CLOSE);
+        const auto listed =
+            os::visitSockets(link, {quint8(protocol), states}, [&](const os::SocketEntry &entry) {
+                found.append(toListening(entry, protocol));
+            });
+        if (!listed && listed.error().code != code::notFound) // some kernels lack udp_diag
+            return fail(listed.error().during("Cannot list the listening sockets"));
     }
+    found.removeIf([](const ListeningSocket &each) { return each.address.isLoopback(); });
     return found;
 }
 

@@ -1,16 +1,12 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/streams/attachments.h"
 #include "shared/net/http/tcp_owner.h"
-#include "shared/os/file_descriptor.h"
+#include "shared/os/socket_table.h"
 
-#include <QFile>
 #include <QSocketNotifier>
-#include <fcntl.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
-#include <sched.h>
 #include <sys/socket.h>
-#include <thread>
 
 namespace qd::kube::streams {
 namespace {
@@ -23,25 +19,6 @@ tl::unexpected<Error> connectError(quint16 port, int error)
         code::io, QStringLiteral("failed to connect to 127.0.0.1:%1 inside the pod: %2")
                       .arg(port)
                       .arg(qt_error_string(error).toLower()));
-}
-
-/// A socket stays in the namespace where it was created. A thread that exits at once enters the
-/// namespace, so no thread of the agent can be left in it.
-Result<FileDescriptor> socketIn(const QString &networkNamespace, quint16 port)
-{
-    const QByteArray path = QFile::encodeName(networkNamespace);
-    FileDescriptor created;
-    int error = 0;
-    std::thread([&] {
-        const FileDescriptor space(path.isEmpty() ? -1 : ::open(path, O_RDONLY | O_CLOEXEC));
-        if (path.isEmpty() || (space.isValid() && setns(space.get(), CLONE_NEWNET) == 0))
-            created =
-                FileDescriptor(::socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
-        error = errno;
-    }).join();
-    if (!created.isValid())
-        return connectError(port, error);
-    return created;
 }
 
 class PortAttachment final : public containers::Attachment {
@@ -134,8 +111,9 @@ private:
 
 Result<LocalPods::AttachmentPtr> connectToPort(const QString &networkNamespace, quint16 port)
 {
-    auto socket = socketIn(networkNamespace, port);
-    QD_TRY(socket);
+    auto socket = os::socketIn(networkNamespace, AF_INET, SOCK_STREAM);
+    if (!socket)
+        return fail(socket.error().during("failed to enter the pod's network"));
     // On the node's network, the client gets the pod's rights and not the agent's. A user namespace
     // may have no higher uid than nobody's.
     constexpr uid_t kNobody = 65534;

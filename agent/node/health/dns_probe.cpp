@@ -3,13 +3,9 @@
 
 #include "agent/kube/core/settings.h"
 #include "agent/network/overlay/driver/socket_address.h"
-#include "shared/os/file_descriptor.h"
+#include "shared/os/socket_table.h"
 
-#include <QFile>
 #include <array>
-#include <fcntl.h>
-#include <sched.h>
-#include <thread>
 
 namespace qd::health {
 namespace {
@@ -18,22 +14,13 @@ constexpr int kDnsAttempts = 4;
 /// The pauses before each look at the sockets, within one attempt.
 constexpr std::array kDnsWaitsMs{5, 45, 450};
 
-/// A thread that exits at once enters the namespace; the socket stays in it.
 Result<FileDescriptor> connectFrom(const QString &networkNamespace, network::Ipv4 server)
 {
-    const QByteArray path = QFile::encodeName(networkNamespace);
-    FileDescriptor created;
-    int error = 0;
-    std::thread([&] {
-        const FileDescriptor space(::open(path, O_RDONLY | O_CLOEXEC));
-        if (space.isValid() && setns(space.get(), CLONE_NEWNET) == 0)
-            created = FileDescriptor(socket(AF_INET, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
-        error = errno;
-    }).join();
-    if (!created.isValid())
-        return fail(code::io, "Cannot enter a pod's network: " + qt_error_string(error));
+    auto created = os::socketIn(networkNamespace, AF_INET, SOCK_DGRAM);
+    if (!created)
+        return fail(created.error().during("Cannot enter a pod's network"));
     const network::SocketAddress address(server, 53);
-    if (::connect(created.get(), address.get(), address.size()) != 0)
+    if (::connect(created->get(), address.get(), address.size()) != 0)
         return fail(code::unreachable, qt_error_string(errno));
     return created;
 }

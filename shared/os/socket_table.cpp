@@ -1,0 +1,96 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "shared/os/socket_table.h"
+
+#include "shared/os/files.h"
+
+#include <linux/rtnetlink.h>
+#include <linux/sock_diag.h>
+#include <sched.h>
+#include <sys/socket.h>
+#include <thread>
+
+namespace qd::os {
+namespace {
+
+/// Returns an errno. The kernel queues each part of the dump while the previous one is being
+/// received, so this never waits.
+int visitFamily(
+    int link, quint8 family, SocketQuery query,
+    const std::function<void(const SocketEntry &)> &visit)
+{
+    const struct {
+        nlmsghdr header;
+        inet_diag_req_v2 body;
+    } request{
+        {sizeof request, SOCK_DIAG_BY_FAMILY, NLM_F_REQUEST | NLM_F_DUMP, 0, 0},
+        {family, query.protocol, query.extensions, 0, query.states, {}}};
+    if (::send(link, &request, sizeof request, 0) < 0)
+        return errno;
+    alignas(nlmsghdr) char buffer[32 << 10];
+    for (;;) {
+        ssize_t size = ::recv(link, buffer, sizeof buffer, MSG_DONTWAIT);
+        if (size <= 0)
+            return size < 0 ? errno : EIO;
+        for (auto *header = reinterpret_cast<nlmsghdr *>(buffer); NLMSG_OK(header, size);
+             header = NLMSG_NEXT(header, size)) {
+            if (header->nlmsg_type == NLMSG_DONE || header->nlmsg_type == NLMSG_ERROR)
+                return -*static_cast<int *>(NLMSG_DATA(header));
+            const auto *entry = static_cast<inet_diag_msg *>(NLMSG_DATA(header));
+            const QByteArrayView attributes(
+                reinterpret_cast<const char *>(entry + 1),
+                qsizetype(NLMSG_PAYLOAD(header, sizeof *entry)));
+            visit({*entry, attributes});
+        }
+    }
+}
+
+} // namespace
+
+Result<FileDescriptor> socketIn(const QString &networkNamespace, int family, int type, int protocol)
+{
+    FileDescriptor created;
+    int error = 0;
+    const auto create = [&] {
+        created = FileDescriptor(::socket(family, type | SOCK_NONBLOCK | SOCK_CLOEXEC, protocol));
+        error = errno;
+    };
+    // A socket stays where it was created. The thread exits, so that none is left in the namespace.
+    const auto enterAndCreate = [&] {
+        const FileDescriptor space = openFile(networkNamespace);
+        if (space.isValid() && setns(space.get(), CLONE_NEWNET) == 0)
+            create();
+        else
+            error = errno;
+    };
+    if (networkNamespace.isEmpty())
+        create();
+    else
+        std::thread(enterAndCreate).join();
+    if (!created.isValid())
+        return fail(code::io, qt_error_string(error));
+    return created;
+}
+
+QByteArrayView SocketEntry::attribute(int type) const
+{
+    qsizetype left = attributes.size();
+    for (const auto *each = reinterpret_cast<const rtattr *>(attributes.data()); RTA_OK(each, left);
+         each = RTA_NEXT(each, left)) {
+        if (each->rta_type == type)
+            return {static_cast<const char *>(RTA_DATA(each)), qsizetype(RTA_PAYLOAD(each))};
+    }
+    return {};
+}
+
+Result<void> visitSockets(
+    const FileDescriptor &link, SocketQuery query,
+    const std::function<void(const SocketEntry &)> &visit)
+{
+    for (const quint8 family : {AF_INET, AF_INET6}) {
+        if (const int error = visitFamily(link.get(), family, query, visit); error != 0)
+            return fail(error == ENOENT ? code::notFound : code::io, qt_error_string(error));
+    }
+    return {};
+}
+
+} // namespace qd::os

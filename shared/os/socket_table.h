@@ -1,0 +1,39 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "shared/base/result.h"
+#include "shared/os/file_descriptor.h"
+
+#include <functional>
+#include <linux/inet_diag.h>
+#include <linux/netlink.h>
+
+/// The sockets of a network namespace. Linux only.
+namespace qd::os {
+
+/// A new non-blocking socket in the namespace at this path; empty: the calling thread's.
+/// An error's message is only the system's reason.
+Result<FileDescriptor>
+socketIn(const QString &networkNamespace, int family, int type, int protocol = 0);
+
+struct SocketQuery {
+    quint8 protocol = 0;
+    quint32 states = 0;    ///< bits by TCP state
+    quint8 extensions = 0; ///< bits by INET_DIAG_* less one
+};
+
+struct SocketEntry {
+    const inet_diag_msg &socket;
+    QByteArrayView attributes;
+
+    /// The value of an INET_DIAG_* attribute; empty if it is missing.
+    QByteArrayView attribute(int type) const;
+};
+
+/// Visits the IPv4 and IPv6 sockets in the namespace of `link`, a NETLINK_SOCK_DIAG socket.
+/// Error code::notFound: the kernel cannot list this protocol.
+Result<void> visitSockets(
+    const FileDescriptor &link, SocketQuery query,
+    const std::function<void(const SocketEntry &)> &visit);
+
+} // namespace qd::os
