@@ -171,18 +171,12 @@ Task<> Haproxy::startOrReload()
 {
     QD_CO_TRY_ASSIGN(program, findHaproxy(m_nodeName));
     const QStringList lines{
-        "Description=Quarterdeck ingress",
-        "Type=exec",
-        "ExecStart=\"" + *program + "\" -W -db -f haproxy.cfg",
-        "WorkingDirectory=" + m_directory,
-        "Restart=always",
-        "RestartSec=1",
-        "StartLimitIntervalSec=0",
-        "KillMode=mixed",
-        "KillSignal=SIGUSR1",
-        "TimeoutStopSec=5",
-        "NoNewPrivileges=yes",
-        "CollectMode=inactive-or-failed"};
+        "Description=Quarterdeck ingress", "Type=exec",
+        "ExecStart=\"" + *program + "\" -W -db -f haproxy.cfg", "WorkingDirectory=" + m_directory,
+        // jemalloc otherwise returns freed memory only while it allocates more.
+        "Environment=MALLOC_CONF=dirty_decay_ms:0", "Restart=always", "RestartSec=1",
+        "StartLimitIntervalSec=0", "KillMode=mixed", "KillSignal=SIGUSR1", "TimeoutStopSec=5",
+        "NoNewPrivileges=yes", "CollectMode=inactive-or-failed"};
     QD_CO_TRY_ASSIGN(settings, nodeunits::settingsOf(kUnit, lines));
     const QVariantList unit{
         kUnit, "fail", QVariant::fromValue(*settings),
