@@ -182,7 +182,14 @@ void PodWorker::advance()
     const auto observation = observe();
     if (!observation || m_removing.isRunning())
         return;
+    const bool wasEnding = m_machine.isEnding();
     const Step step = m_machine.step(*observation);
+    if (!wasEnding && m_machine.isDraining())
+        shortenDrain().spawn(&m_tasks, [this](const Result<void> &outcome) {
+            if (!outcome)
+                qCInfo(lcNode).noquote() << "Cannot list the connections of" << m_key.name + u':'
+                                         << outcome.error().text();
+        });
     qint64 sleepMs = std::min(
         step.wakeAtMs.value_or(observation->nowMs + kMaxSleepMs) - observation->nowMs, kMaxSleepMs);
     const qint64 reportDelayMs = stringAt(m_machine.status(), "phase") == u"Pending"

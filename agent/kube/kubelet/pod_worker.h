@@ -112,6 +112,7 @@ private:
     Task<> save();
     Task<> report();
     Task<> removeAll();
+    Task<> shortenDrain();
 
     // pod_compose.cpp
     Task<> addDockerResolver();

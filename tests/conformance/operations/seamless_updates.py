@@ -133,6 +133,26 @@ class Updates(IngressCase, BothSidesCase):
         self.assert_stored_once(self.update_and_restart())
 
     @proves()
+    def test_the_drain_is_short_only_for_a_last_pod_without_clients(self) -> None:
+        def seconds_to_stop(replicas: int, has_client: bool) -> float:
+            pod = self.wait_pods("app.kubernetes.io/component=web", replicas, namespace=self.name)[0]
+            with self.space.socket() as client:
+                if has_client:
+                    client.connect((self.ips[0], 8084))
+                start = time.monotonic()
+                self.kubectl("delete", "pod", "-n", self.name, pod["metadata"]["name"])
+                return time.monotonic() - start
+
+        # A successor that listened at once would make this pod one of two.
+        self.deploy("drained", ports=["8084:80"], environment={"DELAY": "5"})
+        self.assertGreater(seconds_to_stop(1, has_client=True), 3)
+        seconds = seconds_to_stop(1, has_client=False)
+        with time_bound():
+            self.assertLess(seconds, 2)
+        self.up(scale=2)
+        self.assertGreater(seconds_to_stop(2, has_client=False), 3)
+
+    @proves()
     def test_a_domain_with_a_mistyped_port_harms_no_other(self) -> None:
         self.deploy("typo", labels={}).up("--force-recreate")
         (pod,) = self.pods()

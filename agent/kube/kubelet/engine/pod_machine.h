@@ -102,6 +102,8 @@ public:
     void orphan() { m_isOrphan = true; }
     /// Fails the pod without a grace period, and then removes its runs to free their files.
     void evict(const QString &message);
+    /// The deleted pod has no request left, so it gets its stop signal now.
+    void endDrain() { m_drainedAtMs = 0; }
     /// A ConfigMap or Secret has changed, so what has failed may work now.
     void retryNow();
     /// The error code of CreateSandbox, Pull and Start is the Kubernetes reason. That of a probe
@@ -114,6 +116,7 @@ public:
     const QJsonObject &status() const { return m_status; }
     bool isOrphan() const { return m_isOrphan; }
     bool isEnding() const { return m_endAtMs.has_value(); }
+    bool isDraining() const { return m_drainedAtMs > m_seen.nowMs; }
     /// Its phase is not decided yet. That includes a deleted pod in its grace period.
     bool canEvict() const { return !m_isReleasing && outcome().isEmpty(); }
     /// No container runs or will run, and the sandbox has been released.

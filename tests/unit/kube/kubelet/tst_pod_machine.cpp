@@ -138,6 +138,21 @@ private Q_SLOTS:
         QCOMPARE(node.run(1), "stop a 10");
     }
 
+    void aShortenedDrainKeepsTheGracePeriod()
+    {
+        SimulatedNode node("{'containers':[{'name':'a'}]}");
+        setEntry(node.pod, "metadata.annotations", "quarterdeck/handover", "{\"version\":1}");
+        node.machine.update(node.pod);
+        node.run();
+        QVERIFY(!node.machine.isDraining());
+        QCOMPARE(node.remove(10), "");
+        QCOMPARE(node.run(1), "");
+        QVERIFY(node.machine.isDraining());
+        node.machine.endDrain();
+        QCOMPARE(node.run(), "stop a 10");
+        QVERIFY(!node.machine.isDraining());
+    }
+
     void extraStartupProbesOfAHandoverThinOutAndDoNotCount()
     {
         SimulatedNode node("{'containers':[{'name':'a','startupProbe':{'exec':{},'periodSeconds':2,"
