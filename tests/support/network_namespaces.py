@@ -103,6 +103,8 @@ class NewNamespace(Namespace):
         self.move_in(node, f"ip link add link eth0 name lan address {mac} netns PID type macvlan")
         self.address = address
         self.sh(f"ip link set lan name eth0; ip address add {address}/24 dev eth0; ip link set eth0 up")
+        # A node whose rules were just flushed redirects a Service's address to its gateway, for five minutes.
+        self.sh("echo 0 | tee /proc/sys/net/ipv4/conf/*/accept_redirects")
         return self
 
 
