@@ -5,13 +5,21 @@ set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_POSITION_INDEPENDENT_CODE ON)
 set(CMAKE_AUTOMOC ON)
 set(CMAKE_AUTOMOC_COMPILER_PREDEFINES OFF)
+set(CMAKE_AUTOGEN_ORIGIN_DEPENDS OFF) # moc reads no generated header, so it need not wait for other libraries
+# moc would otherwise parse the standard library for each header.
+list(FILTER CMAKE_CXX_IMPLICIT_INCLUDE_DIRECTORIES EXCLUDE REGEX "/c\\+\\+/")
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
 set(CMAKE_CXX_FLAGS_DEBUG "-O0 -g0")
 set(CMAKE_CXX_FLAGS_RELEASE "-O2 -g1")
 
 option(QD_WERROR "Treat warnings as errors" OFF)
 option(QD_UNITY "Compile several sources as one translation unit" ON)
-set(QD_UNITY_BATCH 16 CACHE STRING "Sources per translation unit")
+cmake_dependent_option(QD_UNITY_BUNDLES "Let libraries share large translation units" ON
+    "LINUX;CMAKE_CXX_COMPILER_ID STREQUAL Clang" OFF)
+if(NOT QD_UNITY_BUNDLES)
+    set(QD_UNITY_BATCH 16 CACHE STRING "Sources per translation unit")
+endif()
+set(QD_UNITY_BATCH 80 CACHE STRING "Sources per translation unit")
 set(QD_SANITIZE "" CACHE STRING "Sanitizers, as the value of -fsanitize=")
 
 find_program(QD_CCACHE ccache)
@@ -71,5 +79,8 @@ if(QD_SANITIZE)
     # Instrumented code is almost three times as large, and each test program links much that it never calls.
     add_compile_options(-ffunction-sections)
     add_link_options(LINKER:--gc-sections,--compress-debug-sections=zlib)
-    set(CMAKE_CXX_ARCHIVE_CREATE "<CMAKE_AR> qcT <TARGET> <OBJECTS>") # thin: no second copy of the objects
+endif()
+if(LINUX)
+    set(CMAKE_CXX_ARCHIVE_CREATE "<CMAKE_AR> rcsT <TARGET> <OBJECTS>") # thin: no second copy of the objects
+    set(CMAKE_CXX_ARCHIVE_FINISH "")
 endif()

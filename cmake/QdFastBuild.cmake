@@ -1,5 +1,5 @@
-# Precompiled headers and unity builds. A few shared headers serve all targets.
-find_program(QD_PYTHON python3 REQUIRED HINTS /usr/bin)
+# Precompiled headers. A few shared headers serve all targets.
+include(${CMAKE_CURRENT_LIST_DIR}/QdUnity.cmake)
 
 # The debug build optimizes only these. The tests and the simulator spend most of their time in them.
 set(QD_HOT_TARGETS qd_raft qd_wal qd_store qd_kv qd_replica qd_scheduler qd_simulation qd_yaml qd_kube)
@@ -38,49 +38,27 @@ function(_qd_all_links target out)
     get_target_property(pending ${target} LINK_LIBRARIES)
     set(seen "")
     while(pending)
-        list(POP_FRONT pending link)
-        if(link IN_LIST seen)
-            continue()
-        endif()
-        list(APPEND seen ${link})
-        if(link MATCHES "^qd_" AND TARGET ${link})
-            get_target_property(more ${link} LINK_LIBRARIES)
-            if(more)
+        list(APPEND seen ${pending})
+        list(FILTER pending INCLUDE REGEX "^qd_")
+        foreach(link ${pending})
+            if(TARGET ${link})
+                get_property(more TARGET ${link} PROPERTY LINK_LIBRARIES)
                 list(APPEND pending ${more})
             endif()
-        endif()
+        endforeach()
+        list(REMOVE_DUPLICATES pending)
+        list(REMOVE_ITEM pending ${seen})
     endwhile()
     set(${out} ${seen} PARENT_SCOPE)
 endfunction()
 
-# Gives the target a unity build and, once all targets are declared, the precompiled header that fits what it links.
+# Once all targets are declared, the target gets a unity build of the sources that it has now, and the precompiled
+# header that fits what it links.
 function(qd_fast_build target)
     set_property(GLOBAL APPEND PROPERTY QD_PCH_TARGETS ${target})
+    set_property(GLOBAL APPEND PROPERTY QD_UNITY_TARGETS ${target})
     get_target_property(sources ${target} SOURCES)
-    list(FILTER sources INCLUDE REGEX "\\.cpp$")
-    list(FILTER sources EXCLUDE REGEX "_windows\\.cpp$") # the macros of windows.h would spread
-    if(NOT QD_UNITY OR NOT sources)
-        return()
-    endif()
-    execute_process(COMMAND ${QD_PYTHON} ${CMAKE_SOURCE_DIR}/cmake/unity_groups.py ${QD_UNITY_BATCH} ${sources}
-        WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR} OUTPUT_VARIABLE batches COMMAND_ERROR_IS_FATAL ANY)
-    foreach(source batch IN ZIP_LISTS sources batches)
-        set_source_files_properties(${source} PROPERTIES UNITY_GROUP ${batch})
-    endforeach()
-    get_property(libraries GLOBAL PROPERTY QD_LIBRARIES)
-    if(target IN_LIST libraries)
-        # AUTOMOC's output joins the last batch, which is the smallest. Alone, it would parse the same headers again.
-        list(SORT batches COMPARE NATURAL)
-        list(GET batches -1 last)
-        set(generated ${CMAKE_CURRENT_BINARY_DIR}/${target}_autogen/mocs_compilation.cpp)
-        set(wrapper ${CMAKE_CURRENT_BINARY_DIR}/${target}_moc.cxx)
-        file(CONFIGURE OUTPUT ${wrapper} CONTENT "#include \"${generated}\"
-")
-        target_sources(${target} PRIVATE ${wrapper})
-        set_source_files_properties(${generated} PROPERTIES HEADER_FILE_ONLY ON)
-        set_source_files_properties(${wrapper} PROPERTIES UNITY_GROUP ${last} SKIP_AUTOGEN ON)
-    endif()
-    set_target_properties(${target} PROPERTIES UNITY_BUILD ON UNITY_BUILD_MODE GROUP)
+    set_property(TARGET ${target} PROPERTY QD_SOURCES ${sources})
 endfunction()
 
 # The same for the small targets that qt_add_qml_module() generates.

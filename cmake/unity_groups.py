@@ -3,8 +3,10 @@
 """usage: unity_groups.py BATCH_SIZE SOURCE...
 
 Prints the number of each source's unity batch, as a CMake list. A source that declares a name in an unnamed namespace
-never shares a batch with one that declares or calls that name too, so file-local names do not clash, hide or overload.
+never shares a batch with one that would see that name and declares or calls it too, so file-local names do not clash,
+hide or overload.
 """
+import os
 import re
 import sys
 from typing import NamedTuple
@@ -18,14 +20,23 @@ VALUE_NAME = re.compile(r"(?<![\w:])(\w+) ?[(={\[;]")
 TEMPLATE_ARGUMENTS = re.compile(r"<[^<>]*>")
 # An unqualified call, or a constant.
 REFERENCE = re.compile(r"(?<![\w.>:])(\w+(?=\()|k[A-Z]\w*)")
+NAMESPACE = re.compile(r"\nnamespace ([\w:]*) ?\{")
+USED_NAMESPACE = re.compile(r"using namespace ([\w:]+);")
 
 
 class Source(NamedTuple):
     declared: set[str]
     referenced: set[str]
+    # The innermost namespace that contains all of its code, such as "qd::kube::".
+    namespace: str
+    used_namespaces: tuple[str, ...]
+
+    def sees(self, other: "Source") -> bool:
+        return self.namespace.startswith(other.namespace) or other.namespace.endswith(self.used_namespaces)
 
     def conflicts_with(self, other: "Source") -> bool:
-        return bool(self.declared & (other.declared | other.referenced) or other.declared & self.referenced)
+        return (self.sees(other) or other.sees(self)) and bool(
+            self.declared & other.declared or self.declared & other.referenced or other.declared & self.referenced)
 
 
 def local_names(text: str) -> set[str]:
@@ -38,6 +49,14 @@ def local_names(text: str) -> set[str]:
             if found := TYPE_NAME.match(line) or VALUE_NAME.search(line):
                 names.add(found[1])
     return names
+
+
+def parse(text: str) -> Source:
+    first, *later = NAMESPACE.findall(text) or [""]
+    outer = [first, *(name for name in later if name.startswith("qd"))]
+    namespace = "".join(f"{part}::" for part in os.path.commonprefix([name.split("::") for name in outer]) if part)
+    used = tuple(f"{name}::" for name in USED_NAMESPACE.findall(text))
+    return Source(local_names(text), set(REFERENCE.findall(text)), namespace, used)
 
 
 def assign_batches(sources: list[Source], batch_size: int) -> list[int]:
@@ -59,8 +78,7 @@ def main() -> None:
     sources = []
     for path in sys.argv[2:]:
         with open(path, encoding="utf-8") as file:
-            text = file.read()
-        sources.append(Source(local_names(text), set(REFERENCE.findall(text))))
+            sources.append(parse(file.read()))
     print(";".join(map(str, assign_batches(sources, int(sys.argv[1])))), end="")
 
 

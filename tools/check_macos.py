@@ -35,12 +35,12 @@ def library_options(scratch: Path) -> list[str]:
 
 
 def names_in(file: str) -> unity_groups.Source:
-    """The names that could clash in a batch, qualified by their namespace."""
+    """The names that could clash in a batch, which here spans several programs."""
     text = (ROOT / file).read_text(encoding="utf-8")
-    namespace = "".join(re.findall(r"^namespace (qd\S*)", text, re.MULTILINE)[:1])
-    declared = {namespace + name for name in unity_groups.local_names(text)}
-    declared.update(re.findall(r"^int main\b", text, re.MULTILINE))
-    return unity_groups.Source(declared, {namespace + name for name in unity_groups.REFERENCE.findall(text)})
+    source = unity_groups.parse(text)
+    if re.search(r"^int main\b", text, re.MULTILINE):
+        return source._replace(declared=source.declared | {"main"}, namespace="")
+    return source
 
 
 def errors_in(files: list[str], compiler: list[str], scratch: Path) -> list[str]:

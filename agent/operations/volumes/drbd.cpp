@@ -83,7 +83,7 @@ Result<void> useBundledHelper()
     return makeDirectory(QFileInfo(kIncludeFile).path(), 0755);
 }
 
-struct Resource {
+struct DrbdResource {
     const Drbd drbd;
     const int slot;
     const Device device;
@@ -393,7 +393,7 @@ QD_EFFECT std::optional<os::FileSystemUsage> Drbd::figuresOf(const QString &name
 
 QD_EFFECT Task<> Drbd::perform(Operation operation, int slot, DeviceInput input) const
 {
-    const Resource resource{*this, slot, input.device, input.assignment.value_or(Assignment())};
+    const DrbdResource resource{*this, slot, input.device, input.assignment.value_or(Assignment())};
     co_return co_await resource.perform(operation);
 }
 
