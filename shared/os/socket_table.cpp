@@ -46,28 +46,26 @@ int visitFamily(
 
 } // namespace
 
+Result<void> inNetworkNamespace(const QString &path, const std::function<Result<void>()> &work)
+{
+    Result<void> outcome;
+    // The thread exits, so that none is left in the namespace.
+    std::thread([&] {
+        const FileDescriptor space = openFile(path);
+        const bool hasEntered = space.isValid() && setns(space.get(), CLONE_NEWNET) == 0;
+        outcome = hasEntered ? work() : fail(code::io, qt_error_string(errno));
+    }).join();
+    return outcome;
+}
+
 Result<FileDescriptor> socketIn(const QString &networkNamespace, int family, int type, int protocol)
 {
-    FileDescriptor created;
-    int error = 0;
+    FileDescriptor created; // it stays in the namespace where it was created
     const auto create = [&] {
         created = FileDescriptor(::socket(family, type | SOCK_NONBLOCK | SOCK_CLOEXEC, protocol));
-        error = errno;
+        return created.isValid() ? Result<void>() : fail(code::io, qt_error_string(errno));
     };
-    // A socket stays where it was created. The thread exits, so that none is left in the namespace.
-    const auto enterAndCreate = [&] {
-        const FileDescriptor space = openFile(networkNamespace);
-        if (space.isValid() && setns(space.get(), CLONE_NEWNET) == 0)
-            create();
-        else
-            error = errno;
-    };
-    if (networkNamespace.isEmpty())
-        create();
-    else
-        std::thread(enterAndCreate).join();
-    if (!created.isValid())
-        return fail(code::io, qt_error_string(error));
+    QD_TRY(networkNamespace.isEmpty() ? create() : inNetworkNamespace(networkNamespace, create));
     return created;
 }
 

@@ -11,6 +11,10 @@
 /// The sockets of a network namespace. Linux only.
 namespace qd::os {
 
+/// Runs `work` in the namespace at this path, and waits for it.
+/// If the namespace cannot be entered, the error's message is only the system's reason.
+Result<void> inNetworkNamespace(const QString &path, const std::function<Result<void>()> &work);
+
 /// A new non-blocking socket in the namespace at this path; empty: the calling thread's.
 /// An error's message is only the system's reason.
 Result<FileDescriptor>

@@ -7,19 +7,18 @@
 #include "shared/async/async.h"
 #include "shared/formats/kube/compose_options.h"
 #include "shared/os/files.h"
+#include "shared/os/socket_table.h"
 
 #include <QFile>
 #include <linux/capability.h>
-#include <sched.h>
 #include <sys/resource.h>
-#include <thread>
 
 namespace qd::kube::kubelet {
 namespace {
 
-/// Moves the calling thread to the namespace. The first chain keeps route_localnet from exposing
-/// the pod's loopback addresses to its neighbours.
-Result<void> redirectResolverIn(const QString &namespacePath, const QString &server)
+/// The first chain keeps route_localnet from exposing the pod's loopback addresses to its
+/// neighbours.
+Result<void> redirectResolver(const QString &namespacePath, const QString &server)
 {
     const QString script = QStringLiteral(R"(table ip quarterdeck-resolver {
     chain guard {
@@ -38,19 +37,12 @@ Result<void> redirectResolverIn(const QString &namespacePath, const QString &ser
 }
 )")
                                .arg(server);
-    if (setns(openFile(namespacePath).get(), CLONE_NEWNET) != 0)
-        return systemError(u"Cannot enter", namespacePath);
-    QD_TRY(nativeruntime::runProgram({{"nft", "-f", "-"}, script.toLatin1()}));
-    if (!writeKernelFile("/proc/sys/net/ipv4/conf/eth0/route_localnet", "1"))
-        return errnoFailure("Cannot set route_localnet");
-    return {};
-}
-
-Result<void> redirectResolver(const QString &namespacePath, const QString &server)
-{
-    Result<void> done;
-    std::thread([&] { done = redirectResolverIn(namespacePath, server); }).join();
-    return done;
+    return os::inNetworkNamespace(namespacePath, [&]() -> Result<void> {
+        QD_TRY(nativeruntime::runProgram({{"nft", "-f", "-"}, script.toLatin1()}));
+        if (!writeKernelFile("/proc/sys/net/ipv4/conf/eth0/route_localnet", "1"))
+            return errnoFailure("Cannot set route_localnet");
+        return {};
+    });
 }
 
 QMap<QString, qint64> ulimitCeilings(bool mayRaise)

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // Ends the drain of a deleted pod early, if requests wait for its successor and it has none itself.
+#include "agent/containers/native/blocking.h"
 #include "agent/kube/kubelet/engine/drain.h"
 #include "agent/kube/kubelet/pod_worker.h"
+#include "shared/async/async.h"
 #include "shared/os/socket_table.h"
 
 #include <netinet/in.h>
@@ -12,7 +14,7 @@ namespace {
 
 /// For the ingress of each node to follow the endpoints. One that takes longer has its connection
 /// refused, and then holds the request.
-constexpr std::chrono::milliseconds kDrainQuietTime{100};
+constexpr std::chrono::milliseconds kIngressFollowTime{100};
 constexpr std::chrono::milliseconds kDrainCheckInterval{20};
 /// In the other states, the client has received all that was sent.
 constexpr quint32 kUnfinishedStates = 1U << TCP_SYN_RECV | 1U << TCP_ESTABLISHED |
@@ -31,29 +33,61 @@ Result<bool> hasClients(const FileDescriptor &link)
     return listening.intersects(connected);
 }
 
+/// A proxy retries a refused connection. It cannot repeat a POST that a stopping server has
+/// accepted.
+Result<void> refuseNewClients(const QString &namespacePath)
+{
+    const QByteArray script = R"(table inet quarterdeck-drain {
+    chain input {
+        type filter hook input priority 0
+        iifname != "lo" tcp flags & (syn | ack) == syn reject with tcp reset
+    }
+}
+)";
+    return os::inNetworkNamespace(namespacePath, [&]() -> Result<void> {
+        QD_TRY(nativeruntime::runProgram({{"nft", "-f", "-"}, script}));
+        return {};
+    });
+}
+
 } // namespace
 
 /// After a failure, the drain takes its full time.
 Task<> PodWorker::shortenDrain()
 {
-    QD_CO_TRY_ASSIGN(access, networkAccess());
-    if (access->namespacePath.isEmpty())
+    if (!sandbox() || !mayRefuseClients(m_machine.pod()))
         co_return {};
-    QD_CO_TRY_ASSIGN(
-        link, os::socketIn(access->namespacePath, AF_NETLINK, SOCK_DGRAM, NETLINK_SOCK_DIAG));
-    QDeadlineTimer quiet(QDeadlineTimer::Forever);
+    const QString path = sandbox()->access().namespacePath;
+    std::vector<ObjectPtr> seen;
     while (m_machine.isDraining()) {
         co_await sleepFor(kDrainCheckInterval);
-        QD_CO_TRY_ASSIGN(
-            isBusy, hasLeftWithoutSuccessor(objects(), m_key) ? hasClients(*link) : true);
-        if (*isBusy)
-            quiet = QDeadlineTimer::Forever;
-        else if (quiet.isForever())
-            quiet.setRemainingTime(kDrainQuietTime);
-        else if (quiet.hasExpired())
-            m_machine.endDrain();
+        const auto slices = objects().inNamespace(Kind::EndpointSlice, m_key.ns);
+        if (std::exchange(seen, slices) != slices && hasLeftWithoutSuccessor(slices, m_key.name))
+            break;
     }
+    co_await sleepFor(kIngressFollowTime);
+    QD_CO_TRY(co_await awaitNoClients(path));
+    if (!m_machine.isDraining())
+        co_return {};
+    QD_CO_TRY(co_await inWorker(m_services.workers, refuseNewClients, path));
+    QD_CO_TRY(co_await awaitNoClients(path)); // one may have connected meanwhile
+    m_machine.endDrain();
     schedule();
+    co_return {};
+}
+
+/// Waits at most until the drain ends.
+Task<> PodWorker::awaitNoClients(QString namespacePath)
+{
+    if (!m_machine.isDraining())
+        co_return {};
+    QD_CO_TRY_ASSIGN(link, os::socketIn(namespacePath, AF_NETLINK, SOCK_DGRAM, NETLINK_SOCK_DIAG));
+    while (m_machine.isDraining()) {
+        QD_CO_TRY_ASSIGN(isBusy, hasClients(*link));
+        if (!*isBusy)
+            break;
+        co_await sleepFor(kDrainCheckInterval);
+    }
     co_return {};
 }
 

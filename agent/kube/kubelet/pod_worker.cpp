@@ -187,8 +187,8 @@ void PodWorker::advance()
     if (!wasEnding && m_machine.isDraining())
         shortenDrain().spawn(&m_tasks, [this](const Result<void> &outcome) {
             if (!outcome)
-                qCInfo(lcNode).noquote() << "Cannot list the connections of" << m_key.name + u':'
-                                         << outcome.error().text();
+                qCInfo(lcNode).noquote()
+                    << "Cannot shorten the drain of" << m_key.name + u':' << outcome.error().text();
         });
     qint64 sleepMs = std::min(
         step.wakeAtMs.value_or(observation->nowMs + kMaxSleepMs) - observation->nowMs, kMaxSleepMs);

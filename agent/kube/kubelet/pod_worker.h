@@ -113,6 +113,7 @@ private:
     Task<> report();
     Task<> removeAll();
     Task<> shortenDrain();
+    Task<> awaitNoClients(QString namespacePath);
 
     // pod_compose.cpp
     Task<> addDockerResolver();

@@ -5,13 +5,12 @@
 #include "agent/containers/native/network_config.h"
 #include "agent/network/firewall/iptables.h"
 #include "agent/network/overlay/driver/netlink.h"
-#include "shared/os/files.h"
+#include "shared/os/socket_table.h"
 
 #include <QFile>
 #include <QJsonArray>
 #include <QJsonDocument>
 #include <net/if.h>
-#include <thread>
 
 namespace qd::policy {
 namespace {
@@ -93,10 +92,11 @@ Result<bool> filterBridge()
 Result<std::pair<int, QString>> findPort(const QString &namespacePath)
 {
     Result<QByteArray> links;
-    std::thread([&] {
-        if (setns(openFile(namespacePath).get(), CLONE_NEWNET) == 0)
-            links = nativeruntime::runProgram({{"ip", "-json", "link", "show", "type", "veth"}});
-    }).join();
+    // A namespace that is gone has no port.
+    ignore(os::inNetworkNamespace(namespacePath, [&] {
+        links = nativeruntime::runProgram({{"ip", "-json", "link", "show", "type", "veth"}});
+        return Result<void>();
+    }));
     QD_TRY(links);
     // A pod with NET_ADMIN can add and rename links, but only this one leaves its namespace.
     for (const QJsonValue link : QJsonDocument::fromJson(*links).array()) {

@@ -89,12 +89,14 @@ QHostAddress peerOf(int socket)
 
 Result<QList<ListeningSocket>> listeningSockets()
 {
-    const FileDescriptor link(socket(AF_NETLINK, SOCK_DGRAM | kSocketFlags, NETLINK_SOCK_DIAG));
+    const auto link = os::socketIn({}, AF_NETLINK, SOCK_DGRAM, NETLINK_SOCK_DIAG);
+    if (!link)
+        return fail(link.error().during("Cannot list the listening sockets"));
     QList<ListeningSocket> found;
     for (const Protocol protocol : {Protocol::Tcp, Protocol::Udp}) {
         const quint32 states = 1U << (protocol == Protocol::Tcp ? TCP_LISTEN : TCP_CLOSE);
         const auto listed =
-            os::visitSockets(link, {quint8(protocol), states}, [&](const os::SocketEntry &entry) {
+            os::visitSockets(*link, {quint8(protocol), states}, [&](const os::SocketEntry &entry) {
                 found.append(toListening(entry, protocol));
             });
         if (!listed && listed.error().code != code::notFound) // some kernels lack udp_diag

@@ -7,12 +7,12 @@
 #include "agent/network/overlay/engine/network_config.h"
 #include "agent/node/diagnostics/probes.h"
 #include "shared/os/files.h"
+#include "shared/os/socket_table.h"
 
 #include <QDir>
 #include <QNetworkInterface>
 #include <fcntl.h>
 #include <sched.h>
-#include <thread>
 
 namespace qd::diagnostics {
 namespace {
@@ -119,20 +119,16 @@ Task<> ProbePod::detach()
 Result<FileDescriptor> ProbePod::openSocket(int type) const
 {
     const QString path = m_sandbox.access().namespacePath;
-    const FileDescriptor space(open(QFile::encodeName(path).constData(), O_RDONLY | O_CLOEXEC));
-    if (!space.isValid())
-        return systemError(u"Cannot open", path);
-    Result<FileDescriptor> opened;
-    // A socket stays in the namespace of the thread that created it.
-    std::thread([&] {
+    FileDescriptor opened;
+    const auto done = os::inNetworkNamespace(path, [&] {
         const bool isRaw = type == SOCK_RAW;
-        if (setns(space.get(), CLONE_NEWNET) == 0 &&
-            (!isRaw || writeKernelFile("/proc/sys/net/ipv4/conf/all/accept_local", "1")))
+        if (!isRaw || writeKernelFile("/proc/sys/net/ipv4/conf/all/accept_local", "1"))
             opened = FileDescriptor(
                 socket(AF_INET, type | SOCK_CLOEXEC | SOCK_NONBLOCK, isRaw ? IPPROTO_UDP : 0));
-        if (!opened->isValid())
-            opened = systemError(u"Cannot open a socket in", path);
-    }).join();
+        return opened.isValid() ? Result<void>() : errnoFailure();
+    });
+    if (!done)
+        return fail(done.error().during("Cannot open a socket in " + path));
     return opened;
 }
 

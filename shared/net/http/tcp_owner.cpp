@@ -2,8 +2,9 @@
 #include "shared/net/http/tcp_owner.h"
 
 #include "shared/net/http/container_socket.h"
-#include "shared/os/file_descriptor.h"
+#include "shared/os/socket_table.h"
 
+#include <QtEndian>
 #include <array>
 #include <cstring>
 #include <linux/inet_diag.h>
@@ -102,14 +103,9 @@ struct SocketReply {
 /// The cgroup v2 of the process that created the socket; 0 if the kernel does not report it.
 quint64 cgroupIdOf(const SocketReply &reply)
 {
-    quint64 id = 0;
-    auto left = ssize_t(reply.attributes.size());
-    for (const auto *each = reinterpret_cast<const rtattr *>(reply.attributes.data());
-         RTA_OK(each, left); each = RTA_NEXT(each, left)) {
-        if (each->rta_type == INET_DIAG_CGROUP_ID && RTA_PAYLOAD(each) == sizeof id)
-            memcpy(&id, RTA_DATA(each), sizeof id);
-    }
-    return id;
+    const os::SocketEntry entry{reply.socket, reply.attributes};
+    const QByteArrayView id = entry.attribute(INET_DIAG_CGROUP_ID);
+    return id.size() == sizeof(quint64) ? qFromUnaligned<quint64>(id.data()) : 0;
 }
 
 /// An RTM_GETROUTE request. The IPv4 lookup reads only the first word of the destination.

@@ -1,15 +1,17 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/kubelet/engine/drain.h"
 
+#include "shared/formats/kube/compose_options.h"
+
 namespace qd::kube::kubelet {
 
-bool hasLeftWithoutSuccessor(const State &state, const Key &pod)
+bool hasLeftWithoutSuccessor(const std::vector<ObjectPtr> &slices, const QString &pod)
 {
     QSet<QString> own, served;
-    for (const ObjectPtr &slice : state.inNamespace(Kind::EndpointSlice, pod.ns)) {
+    for (const ObjectPtr &slice : slices) {
         const QString service = slice->labels.value("kubernetes.io/service-name");
         for (const QJsonObject &endpoint : objectsAt(slice->json, "endpoints")) {
-            if (stringAt(endpoint, "targetRef.name") == pod.name)
+            if (stringAt(endpoint, "targetRef.name") == pod)
                 own += service;
             if (boolAt(endpoint, "conditions.serving", true) &&
                 !boolAt(endpoint, "conditions.terminating"))
@@ -17,6 +19,17 @@ bool hasLeftWithoutSuccessor(const State &state, const Key &pod)
         }
     }
     return !own.isEmpty() && !own.intersects(served);
+}
+
+bool mayRefuseClients(const QJsonObject &pod)
+{
+    for (const char *list : {"spec.initContainers", "spec.containers"}) {
+        for (const QJsonObject &container : objectsAt(pod, list)) {
+            if (!objectAt(container, "lifecycle.preStop").isEmpty())
+                return false;
+        }
+    }
+    return !boolAt(pod, "spec.hostNetwork") && !composepod::optionsOf(pod).contains(u"networkOf");
 }
 
 } // namespace qd::kube::kubelet

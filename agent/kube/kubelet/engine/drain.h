@@ -7,6 +7,10 @@ namespace qd::kube::kubelet {
 
 /// Whether all of a pod's Services show it as terminating, and none has another pod to serve it.
 /// Clients then wait for the pod to stop. Otherwise, a full drain delays nobody.
-bool hasLeftWithoutSuccessor(const State &state, const Key &pod);
+bool hasLeftWithoutSuccessor(const std::vector<ObjectPtr> &slices, const QString &pod);
+
+/// Whether a pod's network may refuse connections before the pod has stopped. It must be the pod's
+/// own, and no hook may need it.
+bool mayRefuseClients(const QJsonObject &pod);
 
 } // namespace qd::kube::kubelet
