@@ -66,7 +66,6 @@ function(_qd_assign_batches target)
         set_source_files_properties(${generated} TARGET_DIRECTORY ${target} PROPERTIES HEADER_FILE_ONLY ON)
         set_source_files_properties(${wrapper} TARGET_DIRECTORY ${target} PROPERTIES UNITY_GROUP 0 SKIP_AUTOGEN ON)
     endif()
-    set_target_properties(${target} PROPERTIES UNITY_BUILD ON UNITY_BUILD_MODE GROUP)
 endfunction()
 
 # Call it after all targets are declared.

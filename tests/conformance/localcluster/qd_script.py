@@ -161,7 +161,7 @@ class Script(Case):
         self.assertEqual(self.run_to_end("run", "--detach")[0], 0)
         fetch = "fetch_node_tools.sh build/node-tools"
         self.assertEqual(self.calls("fetch", "apt-get", "quarterdeckd"),
-                         [fetch, "apt-get -q update", fetch, UP + " --network own --tools none"])
+                         [fetch, fetch, "apt-get -q update", fetch, UP + " --network own --tools none"])
 
     @proves()
     def test_the_sample_image_is_imported_unless_the_cluster_has_it(self):
