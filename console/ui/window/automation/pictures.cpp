@@ -5,7 +5,9 @@
 #include "console/ui/window/automation/scenes.h"
 
 #include <QDir>
+#include <QLibraryInfo>
 #include <QQuickWindow>
+#include <QVersionNumber>
 #include <cstdio>
 
 namespace qd::window {
@@ -110,6 +112,9 @@ void takePictures(
     const QString &folder, const QString &filter, bool dark, const QSize &size,
     std::function<void(const Result<void> &)> done)
 {
+    // Each scene has its own engine. With Qt 6.8's cache, casts to QML types fail in later ones.
+    if (QLibraryInfo::version() >= QVersionNumber(6, 5))
+        qputenv("QML_DISABLE_DISK_CACHE", "1");
     const auto workspaces = registeredWorkspaces(dark, size);
     if (!workspaces) {
         done(fail(workspaces.error()));
