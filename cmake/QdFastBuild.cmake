@@ -58,8 +58,7 @@ function(qd_fast_build target)
     set_property(GLOBAL APPEND PROPERTY QD_PCH_TARGETS ${target})
     set_property(GLOBAL APPEND PROPERTY QD_UNITY_TARGETS ${target})
     get_target_property(sources ${target} SOURCES)
-    set_target_properties(${target} PROPERTIES QD_SOURCES "${sources}" QD_UNITY_BATCH ${QD_UNITY_BATCH}
-        UNITY_BUILD ${QD_UNITY} UNITY_BUILD_MODE GROUP)
+    set_target_properties(${target} PROPERTIES QD_SOURCES "${sources}" UNITY_BUILD ${QD_UNITY} UNITY_BUILD_MODE GROUP)
 endfunction()
 
 # The same for the small targets that qt_add_qml_module() generates.

@@ -51,8 +51,7 @@ function(_qd_assign_batches target)
     if(NOT QD_UNITY OR NOT sources)
         return()
     endif()
-    get_target_property(size ${target} QD_UNITY_BATCH)
-    execute_process(COMMAND ${QD_PYTHON} -IS ${CMAKE_SOURCE_DIR}/cmake/unity_groups.py ${size} ${sources}
+    execute_process(COMMAND ${QD_PYTHON} -IS ${CMAKE_SOURCE_DIR}/cmake/unity_groups.py ${QD_UNITY_BATCH} ${sources}
         OUTPUT_VARIABLE batches COMMAND_ERROR_IS_FATAL ANY)
     foreach(source batch IN ZIP_LISTS sources batches)
         set_source_files_properties(${source} TARGET_DIRECTORY ${target} PROPERTIES UNITY_GROUP ${batch})

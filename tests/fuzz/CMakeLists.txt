@@ -124,6 +124,5 @@ foreach(area store units cloudconfig base containers pods update)
     endforeach()
 endforeach()
 
-set(QD_UNITY_BATCH 16) # in a larger one, the using-directives of these sources make names ambiguous
 qd_fast_build(qd_fuzz)
 set_target_properties(qd_fuzz PROPERTIES UNITY_BUILD OFF) # the targets have conflicting using-directives
