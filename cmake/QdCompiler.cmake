@@ -16,10 +16,10 @@ option(QD_WERROR "Treat warnings as errors" OFF)
 option(QD_UNITY "Compile several sources as one translation unit" ON)
 cmake_dependent_option(QD_UNITY_BUNDLES "Let libraries share large translation units" ON
     "LINUX;CMAKE_CXX_COMPILER_ID STREQUAL Clang" OFF)
-if(NOT QD_UNITY_BUNDLES)
-    set(QD_UNITY_BATCH 16 CACHE STRING "Sources per translation unit")
+set(QD_UNITY_BATCH 16) # sources per translation unit
+if(QD_UNITY_BUNDLES)
+    set(QD_UNITY_BATCH 80)
 endif()
-set(QD_UNITY_BATCH 80 CACHE STRING "Sources per translation unit")
 set(QD_SANITIZE "" CACHE STRING "Sanitizers, as the value of -fsanitize=")
 
 find_program(QD_CCACHE ccache)

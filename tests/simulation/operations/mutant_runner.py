@@ -86,12 +86,12 @@ class Runner:
         sys.exit(f"{name} has not been built in {self.build}")
 
     def library_of(self, path: str) -> tuple[str, list[str]]:
-        """The directory of the library that has this source, and its compiler command."""
-        for directory in Path(path).parents:
-            for each in self.commands:
-                is_generated = "cmake_pch" in each["file"] or "_autogen" in each["file"]
-                if f" -o {directory}/CMakeFiles/" in each["command"] and not is_generated:
-                    return str(directory), shlex.split(each["command"])
+        """The directory of the library that compiles this source, and its compiler command."""
+        for each in self.commands:
+            file = Path(each["file"])
+            if file == SOURCE / path or (file.parent.name == "Unity" and f'"{SOURCE / path}"' in file.read_text()):
+                words = shlex.split(each["command"])
+                return words[words.index("-o") + 1].partition("/CMakeFiles/")[0], words
         sys.exit(f"The build does not compile {path}")
 
     def compile(self, path: str) -> str:
