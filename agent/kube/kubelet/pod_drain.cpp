@@ -12,8 +12,8 @@
 namespace qd::kube::kubelet {
 namespace {
 
-/// For the ingress of each node to follow the endpoints. One that takes longer has its connection
-/// refused, and then holds the request.
+/// For the ingress of each node to follow the endpoints. One that takes longer fails to connect,
+/// and then holds the request.
 constexpr std::chrono::milliseconds kIngressFollowTime{100};
 constexpr std::chrono::milliseconds kDrainCheckInterval{20};
 /// In the other states, the client has received all that was sent.
@@ -33,14 +33,14 @@ Result<bool> hasClients(const FileDescriptor &link)
     return listening.intersects(connected);
 }
 
-/// A proxy retries a refused connection. It cannot repeat a POST that a stopping server has
-/// accepted.
-Result<void> refuseNewClients(const QString &namespacePath)
+/// A proxy retries a failed connection, but not a POST that a stopping server has accepted. After
+/// resets from several replicas, HAProxy would use all of its retries at once.
+Result<void> blockNewClients(const QString &namespacePath)
 {
     const QByteArray script = R"(table inet quarterdeck-drain {
     chain input {
         type filter hook input priority 0
-        iifname != "lo" tcp flags & (syn | ack) == syn reject with tcp reset
+        iifname != "lo" tcp flags & (syn | ack) == syn drop
     }
 }
 )";
@@ -55,7 +55,10 @@ Result<void> refuseNewClients(const QString &namespacePath)
 /// After a failure, the drain takes its full time.
 Task<> PodWorker::shortenDrain()
 {
-    if (!sandbox() || !mayRefuseClients(m_machine.pod()))
+    QList<QJsonObject> nodePods;
+    for (const auto &[uid, worker] : *m_node.workers)
+        nodePods.append(worker->machine().pod());
+    if (!sandbox() || !mayBlockClients(m_machine.pod(), nodePods))
         co_return {};
     const QString path = sandbox()->access().namespacePath;
     std::vector<ObjectPtr> seen;
@@ -69,7 +72,7 @@ Task<> PodWorker::shortenDrain()
     QD_CO_TRY(co_await awaitNoClients(path));
     if (!m_machine.isDraining())
         co_return {};
-    QD_CO_TRY(co_await inWorker(m_services.workers, refuseNewClients, path));
+    QD_CO_TRY(co_await inWorker(m_services.workers, blockNewClients, path));
     QD_CO_TRY(co_await awaitNoClients(path)); // one may have connected meanwhile
     m_machine.endDrain();
     schedule();

@@ -153,7 +153,7 @@ class Updates(IngressCase, BothSidesCase):
         self.assertGreater(seconds_to_stop(2, has_client=False), 3)
 
     @proves()
-    def test_after_a_short_drain_a_late_proxy_is_refused(self) -> None:
+    def test_after_a_short_drain_a_late_proxy_cannot_connect(self) -> None:
         """It can retry that. A request that the stopping server accepted could be lost."""
         script = "trap 'echo stopping' TERM; httpd -p 80 -h /www; until [ -e /done ]; do sleep 0.1; done"
         self.deploy("late", command=["sh", "-c", script], volumes=["data:/data"], stop_grace_period="2m")
@@ -166,7 +166,8 @@ class Updates(IngressCase, BothSidesCase):
         self.kubectl("scale", "-n", self.name, "deployment/web", "--replicas=0")
         wait_for(lambda: "stopping" in self.api.logs(name, self.name), 30, "the stop signal")
         with self.space.socket() as client:
-            self.assertRaises(ConnectionRefusedError, client.connect, address)
+            client.settimeout(1)
+            self.assertRaises(TimeoutError, client.connect, address)
         self.assertEqual(self.kubectl(*inside, "wget", "-qO-", "127.0.0.1").stdout, "up")
 
     @proves()

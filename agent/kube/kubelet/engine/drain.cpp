@@ -21,7 +21,7 @@ bool hasLeftWithoutSuccessor(const std::vector<ObjectPtr> &slices, const QString
     return !own.isEmpty() && !own.intersects(served);
 }
 
-bool mayRefuseClients(const QJsonObject &pod)
+bool mayBlockClients(const QJsonObject &pod, const QList<QJsonObject> &nodePods)
 {
     for (const char *list : {"spec.initContainers", "spec.containers"}) {
         for (const QJsonObject &container : objectsAt(pod, list)) {
@@ -29,7 +29,13 @@ bool mayRefuseClients(const QJsonObject &pod)
                 return false;
         }
     }
-    return !boolAt(pod, "spec.hostNetwork") && !composepod::optionsOf(pod).contains(u"networkOf");
+    const QString service = composepod::serviceOf(pod);
+    const auto isGuest = [&](const QJsonObject &other) {
+        return stringAt(other, "metadata.namespace") == stringAt(pod, "metadata.namespace") &&
+               composepod::optionsOf(other).value(u"networkOf") == service;
+    };
+    return !boolAt(pod, "spec.hostNetwork") && !composepod::optionsOf(pod).contains(u"networkOf") &&
+           std::ranges::none_of(nodePods, isGuest);
 }
 
 } // namespace qd::kube::kubelet

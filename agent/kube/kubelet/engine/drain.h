@@ -9,8 +9,8 @@ namespace qd::kube::kubelet {
 /// Clients then wait for the pod to stop. Otherwise, a full drain delays nobody.
 bool hasLeftWithoutSuccessor(const std::vector<ObjectPtr> &slices, const QString &pod);
 
-/// Whether a pod's network may refuse connections before the pod has stopped. It must be the pod's
-/// own, and no hook may need it.
-bool mayRefuseClients(const QJsonObject &pod);
+/// Whether a pod's network may block new connections before the pod has stopped. No hook may need
+/// it, nor any of the node's pods.
+bool mayBlockClients(const QJsonObject &pod, const QList<QJsonObject> &nodePods);
 
 } // namespace qd::kube::kubelet

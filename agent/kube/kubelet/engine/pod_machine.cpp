@@ -127,6 +127,12 @@ void PodMachine::reject(const Error &error)
     m_forcedPhase = QStringLiteral("Failed");
 }
 
+void PodMachine::endDrain()
+{
+    m_drainedAtMs = 0;
+    m_acceptsClients = false;
+}
+
 void PodMachine::retryNow()
 {
     m_sandboxRetry.atMs = 0;
@@ -356,7 +362,7 @@ void PodMachine::supervise(Slot &slot)
     if (!supervision.killAtMs && !isEnding())
         advanceProbe(
             slot, supervision.hasStarted ? ActionType::LivenessProbe : ActionType::StartupProbe);
-    if (supervision.hasStarted)
+    if (supervision.hasStarted && m_acceptsClients)
         advanceProbe(slot, ActionType::ReadinessProbe);
 }
 

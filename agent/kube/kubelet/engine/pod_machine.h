@@ -102,8 +102,8 @@ public:
     void orphan() { m_isOrphan = true; }
     /// Fails the pod without a grace period, and then removes its runs to free their files.
     void evict(const QString &message);
-    /// The deleted pod has no request left, so it gets its stop signal now.
-    void endDrain() { m_drainedAtMs = 0; }
+    /// The deleted pod has no client and accepts none, so it is not ready, and is stopped now.
+    void endDrain();
     /// A ConfigMap or Secret has changed, so what has failed may work now.
     void retryNow();
     /// The error code of CreateSandbox, Pull and Start is the Kubernetes reason. That of a probe
@@ -236,6 +236,7 @@ private:
     QSet<QString> m_removedRuns;
     bool m_isSandboxBusy = false;
     bool m_isOrphan = false;
+    bool m_acceptsClients = true;
     bool m_isRejected = false;
     bool m_isReleasing = false;
     bool m_hasTriedRelease = false;

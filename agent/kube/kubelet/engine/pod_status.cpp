@@ -129,7 +129,7 @@ bool PodMachine::isReady(const Slot &slot) const
         return slot.current && slot.hasExited() && slot.current->exitCode == 0;
     const Supervision &supervision = slot.supervision;
     return slot.isRunning() && supervision.postStart == Progress::Done && supervision.hasStarted &&
-           supervision.isReady;
+           supervision.isReady && m_acceptsClients;
 }
 
 QJsonArray PodMachine::buildConditions(const QString &phase) const

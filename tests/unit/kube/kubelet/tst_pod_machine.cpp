@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/kube/kubelet/engine/drain.h"
 #include "agent/kube/kubelet/engine/pod_machine.h"
 #include "shared/formats/kube/pod.h"
 #include "tests/support/proof.h"
@@ -151,6 +152,27 @@ private Q_SLOTS:
         node.machine.endDrain();
         QCOMPARE(node.run(), "stop a 10");
         QVERIFY(!node.machine.isDraining());
+        QVERIFY(!isPodReady(node.pod));
+    }
+
+    void aDrainBlocksOnlyANetworkThatNothingElseNeeds()
+    {
+        const auto podOf = [](const QString &ns, const QString &service, const QString &options) {
+            QJsonObject pod{{"metadata", QJsonObject{{"namespace", ns}}}};
+            setEntry(pod, "metadata.labels", "app.kubernetes.io/component", service);
+            setEntry(pod, "metadata.annotations", "quarterdeck/compose", options);
+            setEntry(pod, "metadata.annotations", "quarterdeck/keep-image-volumes", "true");
+            return pod;
+        };
+        const QString joins = "{\"networkOf\":\"vpn\"}";
+        const QJsonObject owner = podOf("a", "vpn", "{}"), guest = podOf("a", "web", joins);
+        QVERIFY(mayBlockClients(owner, {owner, podOf("b", "web", joins)}));
+        QVERIFY(!mayBlockClients(owner, {owner, guest}));
+        QVERIFY(!mayBlockClients(guest, {owner, guest}));
+        for (const char *spec :
+             {"{'hostNetwork':true,'containers':[{'name':'a'}]}",
+              "{'containers':[{'name':'a','lifecycle':{'preStop':{'httpGet':{'port':80}}}}]}"})
+            QVERIFY(!mayBlockClients(SimulatedNode(spec).pod, {}));
     }
 
     void extraStartupProbesOfAHandoverThinOutAndDoNotCount()
