@@ -87,8 +87,7 @@ def write_checksums(directory: Path, pattern: str) -> None:
     output(SIGN, "--detach-sign", directory / "SHA256SUMS")
 
 
-def write_archive(kind: str, build: Path, out: Path, architecture: str, scratch: Path) -> Path:
-    version = output(HERE.parent / "version.sh", build)
+def write_archive(kind: str, build: Path, out: Path, architecture: str, version: str, scratch: Path) -> Path:
     prefix = bundle.INSTALLED / "current"
     for component in COMPONENTS[kind]:
         output("env", f"DESTDIR={scratch}", "cmake", "--install", build, "--prefix", prefix, "--component", component,
@@ -130,12 +129,13 @@ def main() -> None:
         parser.error("the archives are node and console")
     is_cross = re.search("^QD_ARM64_SYSROOT:", (options.build / "CMakeCache.txt").read_text(), re.MULTILINE)
     architecture = "arm64" if is_cross else output("dpkg", "--print-architecture")
+    version = output(HERE.parent / "version.sh", options.build)  # once, because a commit changes it
     os.umask(0o022)
     options.out.mkdir(parents=True, exist_ok=True)
     output(SIGN, "--export", options.out / "quarterdeck.gpg")
     for kind in options.kinds or (["node"] if is_cross else COMPONENTS):
         with tempfile.TemporaryDirectory(dir=options.out) as scratch:
-            print(write_archive(kind, options.build, options.out, architecture, Path(scratch)))
+            print(write_archive(kind, options.build, options.out, architecture, version, Path(scratch)))
 
 
 if __name__ == "__main__":
