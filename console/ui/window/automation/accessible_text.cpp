@@ -4,10 +4,12 @@
 #include "shared/os/replace_file.h"
 
 #include <QAccessible>
+#include <QLibraryInfo>
 #include <QMetaEnum>
 #include <QQuickItem>
 #include <QQuickWindow>
 #include <QRegularExpression>
+#include <QVersionNumber>
 
 namespace qd::window {
 namespace {
@@ -102,7 +104,7 @@ void walk(QAccessibleInterface *item, const QRect &view, int depth, QList<Item> 
     if (const auto *quick = qobject_cast<QQuickItem *>(item->object()))
         found.state.disabled = !quick->isEnabled();
     // Drive files must mean the same with later versions of Qt, which call these buttons tabs.
-    if (QT_VERSION >= QT_VERSION_CHECK(6, 5, 0) && item->role() == QAccessible::PageTab &&
+    if (QLibraryInfo::version() >= QVersionNumber(6, 5) && item->role() == QAccessible::PageTab &&
         item->object() && item->object()->inherits("QQuickAbstractButton"))
         found.role = roleName(QAccessible::Button);
     // Qt 6.4 ignores a button's role, and `click button Logs` must not hit a sidebar group.
