@@ -155,9 +155,9 @@ class RestoreGuards final : public Scenario {
     }
 
     /// The item is missing, and the leader learns that before its replica has the replacement.
-    static Task<> failAheadOfTheReplica()
+    static Task<> failAheadOfTheReplica(QString id)
     {
-        const trash::Item item{"0123456789ab", trash::reason::kMoved, "blog/db"};
+        const trash::Item item{id, trash::reason::kMoved, "blog/db"};
         trash::Restore restore{.name = item.name, .items = {{currentCopy().machineId, item}}};
         restore.step = trash::Restore::Volumes;
         restore.replacing += item.id;
@@ -240,7 +240,8 @@ class RestoreGuards final : public Scenario {
     {
         QD_CO_TRY(co_await updateWithoutRecord());
         QD_CO_TRY(co_await onNode(follower(), replaceWithMissingCopy));
-        QD_CO_TRY(co_await failAheadOfTheReplica());
+        for (int round = 0; round < 10; ++round) // a slow replica's delay is random
+            QD_CO_TRY(co_await failAheadOfTheReplica("0123456789a" + QString::number(round)));
         co_return co_await restoreWhileTheNodeReturns();
     }
 
