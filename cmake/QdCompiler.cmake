@@ -14,6 +14,7 @@ set(CMAKE_CXX_FLAGS_RELEASE "-O2 -g1")
 
 option(QD_WERROR "Treat warnings as errors" OFF)
 option(QD_UNITY "Compile several sources as one translation unit" ON)
+include(CMakeDependentOption)
 cmake_dependent_option(QD_UNITY_BUNDLES "Let libraries share large translation units" ON
     "LINUX;CMAKE_CXX_COMPILER_ID STREQUAL Clang" OFF)
 set(QD_UNITY_BATCH 16) # sources per translation unit
