@@ -110,7 +110,7 @@ void NodeProxy::decide(operations::Step &step)
         m_desired.reset();
     step.act({}, hasTable ? serve() : remove());
     if (m_controller.error().isEmpty())
-        step.repeatIn(kProbeIntervalMs);
+        step.repeatIn(std::min<qint64>(kProbeIntervalMs, m_holds.remainingMs(m_stepMs)));
 }
 
 Task<> NodeProxy::remove()

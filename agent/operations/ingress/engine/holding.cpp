@@ -115,6 +115,14 @@ bool Holds::expire(qint64 nowMs)
     }) > 0;
 }
 
+qint64 Holds::remainingMs(qint64 nowMs) const
+{
+    qint64 firstMs = nowMs;
+    for (const std::optional<qint64> &lostAtMs : m_lostAtMs)
+        firstMs = std::min(firstMs, lostAtMs.value_or(nowMs));
+    return firstMs + kHoldMs - nowMs;
+}
+
 bool Holds::includes(const Backend &backend) const
 {
     return m_lostAtMs.contains(holdKeyOf(backend));

@@ -29,6 +29,8 @@ public:
     void observe(const Table &table, const kube::State &state, qint64 nowMs);
     /// Returns whether a Service has dropped out.
     bool expire(qint64 nowMs);
+    /// How long until the next Service can drop out.
+    qint64 remainingMs(qint64 nowMs) const;
     bool includes(const Backend &backend) const;
 
 private:
