@@ -99,6 +99,20 @@ private Q_SLOTS:
         }
     }
 
+    void aHoldEndsWhenItsTimeIsUp()
+    {
+        Table table;
+        Backend &backend = table.routes.emplaceBack().backend;
+        backend = {"n", "web", "80"};
+        Holds holds;
+        holds.observe(table, {}, kNow);
+        holds.observe(table, {}, kNow + 700);
+        QCOMPARE(holds.remainingMs(kNow + 700), kHoldMs - 700);
+        QVERIFY(!holds.expire(kNow + kHoldMs - 1) && holds.includes(backend));
+        QVERIFY(holds.expire(kNow + kHoldMs) && !holds.includes(backend));
+        QCOMPARE(holds.remainingMs(kNow + kHoldMs), kHoldMs);
+    }
+
     void aRouteWithoutACertificatePointsToTheIssuer()
     {
         Plan plan;
