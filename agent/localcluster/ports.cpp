@@ -7,6 +7,7 @@
 #include "shared/os/files.h"
 #include "shared/os/proc.h"
 #include "shared/os/socket_owners.h"
+#include "shared/os/socket_table.h"
 #include <QDeadlineTimer>
 #include <QDir>
 #include <QFile>
@@ -14,6 +15,7 @@
 #include <arpa/inet.h>
 #include <cerrno>
 #include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <poll.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -42,27 +44,23 @@ bool isFree(const QString &address, quint16 port)
     return bound;
 }
 
-/// The inode of the socket that listens on the port, from /proc/net/tcp; empty when none does.
-QByteArray listeningInode(const QString &address, quint16 port)
+/// The inode of the socket that listens on the port, from /proc/net/tcp; 0 when none does.
+quint32 listeningInode(const QString &address, quint16 port)
 {
     const quint32 network = htonl(QHostAddress(address).toIPv4Address());
-    const QList<QByteArray> lines = readOrEmpty("/proc/net/tcp").split('\n');
-    for (const QByteArray &line : lines) {
-        const QList<QByteArray> fields = line.simplified().split(' ');
-        if (fields.size() < 10 || fields.at(3) != "0A")
-            continue;
-        const QList<QByteArray> local = fields.at(1).split(':');
-        const quint32 ip = local.value(0).toUInt(nullptr, 16);
-        if (local.value(1).toUInt(nullptr, 16) == port && (ip == network || ip == 0))
-            return fields.at(9);
+    for (const inet_diag_msg &socket : os::parseProcSockets(readOrEmpty("/proc/net/tcp"))) {
+        const quint32 ip = socket.id.idiag_src[0];
+        if (socket.idiag_state == TCP_LISTEN && ntohs(socket.id.idiag_sport) == port &&
+            (ip == network || ip == 0))
+            return socket.idiag_inode;
     }
-    return {};
+    return 0;
 }
 
 /// "name (pid 123)" of the process that holds the socket, as far as this user may see it.
-QString holderOf(const QByteArray &inode)
+QString holderOf(quint32 inode)
 {
-    const pid_t pid = os::socketOwners().value(inode.toULongLong());
+    const pid_t pid = os::socketOwners().value(inode);
     if (pid == 0)
         return QStringLiteral("another process");
     return QStringLiteral("%1 (pid %2)")

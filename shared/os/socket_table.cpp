@@ -5,12 +5,15 @@
 
 #include <linux/rtnetlink.h>
 #include <linux/sock_diag.h>
+#include <netinet/in.h>
 #include <sched.h>
 #include <sys/socket.h>
 #include <thread>
 
 namespace qd::os {
 namespace {
+
+constexpr qsizetype kMaxSocketTableBytes = 16 << 20;
 
 /// Returns an errno. The kernel queues each part of the dump while the previous one is being
 /// received, so this never waits.
@@ -89,6 +92,45 @@ Result<void> visitSockets(
             return fail(error == ENOENT ? code::notFound : code::io, qt_error_string(error));
     }
     return {};
+}
+
+QList<inet_diag_msg> parseProcSockets(const QByteArray &text)
+{
+    QList<inet_diag_msg> sockets;
+    for (const QByteArray &line : text.split('\n')) {
+        const QByteArrayList fields = line.simplified().split(' ');
+        const QByteArray local = fields.value(1);
+        const qsizetype digits = local.indexOf(':');
+        if (fields.size() < 10 || (digits != 8 && digits != 32))
+            continue;
+        inet_diag_msg &socket = sockets.emplaceBack();
+        socket.idiag_family = digits == 8 ? AF_INET : AF_INET6;
+        // The kernel converts the byte order of the port, but not that of the address's words.
+        for (qsizetype word = 0; word < digits / 8; ++word)
+            socket.id.idiag_src[word] = local.mid(8 * word, 8).toUInt(nullptr, 16);
+        socket.id.idiag_sport = htons(local.mid(digits + 1).toUShort(nullptr, 16));
+        socket.idiag_state = quint8(fields[3].toUInt(nullptr, 16));
+        socket.idiag_uid = fields[7].toUInt();
+        socket.idiag_inode = fields[9].toUInt();
+    }
+    return sockets;
+}
+
+Result<QList<inet_diag_msg>> readProcSockets(SocketQuery query)
+{
+    const QString path =
+        query.protocol == IPPROTO_TCP ? "/proc/thread-self/net/tcp" : "/proc/thread-self/net/udp";
+    const QByteArray ipv4 = readOrEmpty(path, kMaxSocketTableBytes);
+    const QByteArray ipv6 = readOrEmpty(path + u'6', kMaxSocketTableBytes); // a kernel may lack it
+    if (ipv4.isEmpty())
+        return fail(code::io, "Cannot read " + path);
+    if (std::max(ipv4.size(), ipv6.size()) == kMaxSocketTableBytes)
+        return fail(code::io, "Too many sockets in " + path);
+    QList<inet_diag_msg> sockets = parseProcSockets(ipv4) + parseProcSockets(ipv6);
+    sockets.removeIf([query](const inet_diag_msg &socket) {
+        return (query.states & 1U << socket.idiag_state) == 0;
+    });
+    return sockets;
 }
 
 } // namespace qd::os

@@ -40,4 +40,10 @@ Result<void> visitSockets(
     const FileDescriptor &link, SocketQuery query,
     const std::function<void(const SocketEntry &)> &visit);
 
+/// The rows of a file such as /proc/net/udp6: family, state, local address, user and inode.
+QList<inet_diag_msg> parseProcSockets(const QByteArray &text);
+/// The TCP or UDP sockets of the calling thread's namespace. Slower than visitSockets(), but needs
+/// no kernel module. Fails if a table has 16 MiB or more.
+Result<QList<inet_diag_msg>> readProcSockets(SocketQuery query);
+
 } // namespace qd::os

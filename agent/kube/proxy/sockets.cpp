@@ -27,6 +27,23 @@ ListeningSocket toListening(const os::SocketEntry &entry, Protocol protocol)
         entry.attribute(INET_DIAG_SKV6ONLY).startsWith('\1')};
 }
 
+Result<QList<ListeningSocket>> listeningWith(Protocol protocol)
+{
+    const os::SocketQuery query{
+        quint8(protocol), 1U << (protocol == Protocol::Tcp ? TCP_LISTEN : TCP_CLOSE)};
+    QList<ListeningSocket> found;
+    const auto add = [&](const os::SocketEntry &entry) { found += toListening(entry, protocol); };
+    const auto link = os::socketIn({}, AF_NETLINK, SOCK_DGRAM, NETLINK_SOCK_DIAG);
+    if (link && os::visitSockets(*link, query, add))
+        return found;
+    // Some kernels lack tcp_diag or udp_diag.
+    found.clear();
+    QD_TRY_ASSIGN(sockets, os::readProcSockets(query));
+    for (const inet_diag_msg &socket : *sockets)
+        add({socket});
+    return found;
+}
+
 } // namespace
 
 WatchedSocket::WatchedSocket(FileDescriptor socket, const std::function<void()> &readable)
@@ -89,18 +106,12 @@ QHostAddress peerOf(int socket)
 
 Result<QList<ListeningSocket>> listeningSockets()
 {
-    const auto link = os::socketIn({}, AF_NETLINK, SOCK_DGRAM, NETLINK_SOCK_DIAG);
-    if (!link)
-        return fail(link.error().during("Cannot list the listening sockets"));
     QList<ListeningSocket> found;
     for (const Protocol protocol : {Protocol::Tcp, Protocol::Udp}) {
-        const quint32 states = 1U << (protocol == Protocol::Tcp ? TCP_LISTEN : TCP_CLOSE);
-        const auto listed =
-            os::visitSockets(*link, {quint8(protocol), states}, [&](const os::SocketEntry &entry) {
-                found.append(toListening(entry, protocol));
-            });
-        if (!listed && listed.error().code != code::notFound) // some kernels lack udp_diag
+        const auto listed = listeningWith(protocol);
+        if (!listed)
             return fail(listed.error().during("Cannot list the listening sockets"));
+        found += *listed;
     }
     found.removeIf([](const ListeningSocket &each) { return each.address.isLoopback(); });
     return found;

@@ -1,13 +1,15 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/containers/tracing/activity.h"
 #include "agent/kube/kubelet/engine/static_manifest.h"
+#include "shared/os/socket_table.h"
 #include "shared/protocol/api/json_lines.h"
 #include "shared/protocol/tracing/report.h"
 #include "tests/fuzz/target.h"
 
 namespace qd::fuzz {
 
-/// The input is read as a filter, a trace file, a line of bpftrace and a static pod's manifest.
+/// The input is read as a filter, a trace file, a line of bpftrace, a static pod's manifest and a
+/// socket table.
 Target nodeToolsTarget()
 {
     const auto seeds = [] {
@@ -15,7 +17,7 @@ Target nodeToolsTarget()
         frame.records = {{.type = "process", .name = "sh", .cpuMs = 5, .bytes = 9}};
         return QByteArrayList{
             "not (proc.name in (a, 'b c') or fd.port>=80) and fd.name exists",
-            api::toJsonLine(frame),
+            api::toJsonLine(frame), "0: 0100007F:0035 00000000:0000 07 0:0 00:0 0 101 0 153",
             R"({"type": "printf", "data": "open 0 5 19 1 6 0 7 8 -2|cat            /etc/hosts"})",
             "{apiVersion: v1, kind: Pod, metadata: {name: a}, spec: {containers: [{name: a, "
             "image: b}]}}"};
@@ -33,7 +35,7 @@ Target nodeToolsTarget()
                 ranking.add(frame);
             lines += ranking.lines();
         }
-        QByteArray way;
+        QByteArray way = os::parseProcSockets(input).isEmpty() ? "0" : "1";
         for (const bool taken :
              {bool(filter), filter && (*filter)(record), bool(frames), bool(event), bool(manifest)})
             way += taken ? '1' : '0';
