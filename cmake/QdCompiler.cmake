@@ -31,7 +31,11 @@ if(QD_CCACHE)
 endif()
 
 find_program(QD_MOLD mold)
-if(QD_MOLD)
+find_program(QD_LLD ld.lld-19)
+if(QD_LLD AND CMAKE_BUILD_TYPE STREQUAL "Debug" AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang" AND NOT CMAKE_CROSSCOMPILING)
+    # Unoptimized objects have many duplicate sections. For those, it needs about half the CPU time of mold 1.10.
+    add_link_options(-fuse-ld=lld --ld-path=${QD_LLD})
+elseif(QD_MOLD)
     add_link_options(-fuse-ld=mold "$<$<CONFIG:Release>:LINKER:--gc-sections,--icf=safe>")
 endif()
 
