@@ -15,12 +15,14 @@ Target nodeToolsTarget()
     const auto seeds = [] {
         api::TraceFrame frame{.version = api::kTraceVersion, .intervalMs = 1000};
         frame.records = {{.type = "process", .name = "sh", .cpuMs = 5, .bytes = 9}};
+        const QByteArray pod =
+            "{apiVersion: v1, kind: Pod, metadata: {name: a}, spec: {containers: [{name: a, "
+            "image: b}]}}";
         return QByteArrayList{
             "not (proc.name in (a, 'b c') or fd.port>=80) and fd.name exists",
             api::toJsonLine(frame), "0: 0100007F:0035 00000000:0000 07 0:0 00:0 0 101 0 153",
             R"({"type": "printf", "data": "open 0 5 19 1 6 0 7 8 -2|cat            /etc/hosts"})",
-            "{apiVersion: v1, kind: Pod, metadata: {name: a}, spec: {containers: [{name: a, "
-            "image: b}]}}"};
+            pod};
     };
     const auto run = [](const QByteArray &input) {
         const auto filter = tracing::parseFilter(QString::fromUtf8(input));
