@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Hosts that already run Docker 28 or later, which filters more traffic than Debian 12's Docker."""
 import json
+import re
 import shutil
 
 import debian_root
@@ -43,9 +44,10 @@ class Docker28(HostCase):
         self.cluster.await_working()
 
     def test_2_docker_units_reach_each_other(self) -> None:
-        restart = Section("docs/reference/network.md", "A Docker that is already running").steps[0]
-        self.assertIn(restart.code, self.cluster.first.run("qdctl cluster health"))
-        on_each(self.cluster.nodes, lambda host: self.cluster.run_step(host, restart))
+        """One host follows the advice of health, and the other the manual."""
+        first, second = self.cluster.nodes
+        first.run(re.findall(r"To move Docker .*, run: (.*?)\. ", first.run("qdctl cluster health"))[0])
+        self.cluster.run_step(second, Section("docs/reference/network.md", "A Docker that is already running").steps[0])
         self.check_docker_units(self.cluster.nodes)
 
     def test_3_imported_images_reach_both_image_stores(self) -> None:
