@@ -212,9 +212,13 @@ class Live(KubeCase, PageCase):
     def test_9_another_application_is_connected(self) -> None:
         self.api.create(manifest("Namespace", "admin"))
         self.api.create(workload("Deployment", "reports", replicas=0, namespace="admin"))
-        self.play("await store, front", "click #application.connect.store", "await Application: admin/reports",
-                  "picture connect", "click #submitButton", "await store, admin/reports, front", "picture reach",
-                  "key 5", "await #application.reset.store.client.admin/reports")
+        # In a window of the usual size, the earlier cases' warnings push the row out of view.
+        self.finish(self.console([
+            "await text: live", *page("blog/blog"), "await store, front", "click #application.connect.store",
+            "await Application: admin/reports", "picture connect", "click #submitButton",
+            "await store, admin/reports, front", "picture reach",
+            "key 5", "await #application.reset.store.client.admin/reports",
+        ], "--config", self.config_directory(), "--profile", "local", "--size", "1280x1200"))
 
 
 if __name__ == "__main__":
