@@ -28,6 +28,7 @@ MAPS = {"labels", "annotations", "matchLabels", "nodeSelector", "data", "binaryD
 DIFFERENCES = {
     r"refused POST Pod \S+(hostIP|dnsConfig.options.name|limits.memory) replace": "the node could not apply it",
     r"refused POST \w+ \S+(hostPath|local|nfs).path replace": "a volume's path must be absolute, without '..'",
+    r'refused POST Pod \S+claimName replace "/.*is not shared with': "a slash names another namespace's claim",
     r"refused POST PersistentVolume spec.mountOptions add": "only NFS and CSI volumes are mounted",
     r"refused POST (EndpointSlice ports.port|\w+ webhooks.clientConfig.service.name\w*) replace": "it is unreachable",
     r'refused POST (LimitRange \S+|StatefulSet spec.revisionHistoryLimit) replace "?-1': "no limit is negative",
