@@ -67,11 +67,12 @@ class Live(KubeCase, PageCase):
             "store": {**server, "command": [*command, "store"], "volumes": ["data:/data"]}}}))
         cls.cluster.ctl("compose", "-f", str(path), "up", timeout=120)
 
-    def start(self, *acts: str, role: str = "admin") -> Console:
-        return self.console(["await text: live", *acts], "--config", self.config_directory(role), "--profile", "local")
+    def start(self, *acts: str, role: str = "admin", size: str = "") -> Console:
+        return self.console(["await text: live", *acts], "--config", self.config_directory(role), "--profile", "local",
+                            *(["--size", size] if size else []))
 
-    def play(self, *acts: str, role: str = "admin") -> Console:
-        return self.finish(self.start(*page("blog/blog"), *acts, role=role))
+    def play(self, *acts: str, **options: str) -> Console:
+        return self.finish(self.start(*page("blog/blog"), *acts, **options))
 
     def in_store(self, script: str) -> str:
         return self.kubectl("-n", "blog", "exec", "deployment/store", "--", "sh", "-c", script).stdout
@@ -213,12 +214,11 @@ class Live(KubeCase, PageCase):
         self.api.create(manifest("Namespace", "admin"))
         self.api.create(workload("Deployment", "reports", replicas=0, namespace="admin"))
         # In a window of the usual size, the earlier cases' warnings push the row out of view.
-        self.finish(self.console([
-            "await text: live", *page("blog/blog"), "await store, front", "click #application.connect.store",
+        self.play(
+            "await store, front", "click #application.connect.store",
             "await Application: admin/reports", "picture connect", "click #submitButton",
             "await store, admin/reports, front", "picture reach",
-            "key 5", "await #application.reset.store.client.admin/reports",
-        ], "--config", self.config_directory(), "--profile", "local", "--size", "1280x1200"))
+            "key 5", "await #application.reset.store.client.admin/reports", size="1280x1200")
 
 
 if __name__ == "__main__":
