@@ -13,7 +13,6 @@
 #include <ifaddrs.h>
 #include <linux/rtnetlink.h>
 #include <netinet/in.h>
-#include <netinet/tcp.h>
 #include <poll.h>
 #include <sys/socket.h>
 
@@ -75,7 +74,6 @@ NodeRelay::NodeRelay(
     , m_node(node)
     , m_loopback(toIpv4(m_network.self.loopback))
     , m_ip(toIpv4(m_network.self.ip))
-    , m_socketQueries(netlinkSocketIn(node, NETLINK_SOCK_DIAG))
     , m_addressChanges(netlinkSocketIn(node, NETLINK_ROUTE))
 {
 }
@@ -130,12 +128,12 @@ void NodeRelay::updateRules()
             rules.insert({&m_node, {address, port}, &m_node, {m_loopback, port}});
     }
     std::vector<TcpAddress> listeners;
-    const auto add = [&listeners](const os::SocketEntry &entry) {
-        if (const auto bound = boundAddress(entry.socket))
-            listeners.push_back(*bound);
-    };
+    const auto listed = m_node.call([] { return os::listListeners(IPPROTO_TCP); });
     // After a failure, the fixed rules still apply, and the next scan tries again.
-    ignore(os::visitSockets(m_socketQueries, {IPPROTO_TCP, 1U << TCP_LISTEN}, add));
+    for (const os::Listener &listener : listed.value_or(QList<os::Listener>())) {
+        if (const auto bound = boundAddress(listener.socket))
+            listeners.push_back(*bound);
+    }
     for (TcpAddress &listener : listeners) {
         if (listener.port == kRelayPort && listener.ip >> 16 == kRelayNetwork >> 16)
             listener = {m_ip, quint16(listener.ip)};

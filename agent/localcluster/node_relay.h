@@ -27,7 +27,6 @@ private:
     const NetworkNamespace &m_node;
     quint32 m_loopback;
     quint32 m_ip;
-    FileDescriptor m_socketQueries;
     FileDescriptor m_addressChanges;
     std::set<Relay::Rule> m_fixedRules;
     std::set<quint32> m_addresses; ///< of the node's interfaces

@@ -6,6 +6,7 @@
 #include <linux/rtnetlink.h>
 #include <linux/sock_diag.h>
 #include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <sched.h>
 #include <sys/socket.h>
 #include <thread>
@@ -45,6 +46,24 @@ int visitFamily(
             visit({*entry, attributes});
         }
     }
+}
+
+Result<QList<Listener>> readProcListeners(SocketQuery query)
+{
+    const QString path =
+        query.protocol == IPPROTO_TCP ? "/proc/thread-self/net/tcp" : "/proc/thread-self/net/udp";
+    const QByteArray ipv4 = readOrEmpty(path, kMaxSocketTableBytes);
+    const QByteArray ipv6 = readOrEmpty(path + u'6', kMaxSocketTableBytes); // a kernel may lack it
+    if (ipv4.isEmpty())
+        return fail(code::io, "Cannot read " + path);
+    if (std::max(ipv4.size(), ipv6.size()) == kMaxSocketTableBytes)
+        return fail(code::io, "Too many sockets in " + path);
+    QList<Listener> found;
+    for (const inet_diag_msg &socket : parseProcSockets(ipv4) + parseProcSockets(ipv6)) {
+        if ((query.states & 1U << socket.idiag_state) != 0)
+            found.append({socket});
+    }
+    return found;
 }
 
 } // namespace
@@ -89,7 +108,7 @@ Result<void> visitSockets(
 {
     for (const quint8 family : {AF_INET, AF_INET6}) {
         if (const int error = visitFamily(link.get(), family, query, visit); error != 0)
-            return fail(error == ENOENT ? code::notFound : code::io, qt_error_string(error));
+            return fail(code::io, qt_error_string(error));
     }
     return {};
 }
@@ -116,21 +135,17 @@ QList<inet_diag_msg> parseProcSockets(const QByteArray &text)
     return sockets;
 }
 
-Result<QList<inet_diag_msg>> readProcSockets(SocketQuery query)
+Result<QList<Listener>> listListeners(quint8 protocol)
 {
-    const QString path =
-        query.protocol == IPPROTO_TCP ? "/proc/thread-self/net/tcp" : "/proc/thread-self/net/udp";
-    const QByteArray ipv4 = readOrEmpty(path, kMaxSocketTableBytes);
-    const QByteArray ipv6 = readOrEmpty(path + u'6', kMaxSocketTableBytes); // a kernel may lack it
-    if (ipv4.isEmpty())
-        return fail(code::io, "Cannot read " + path);
-    if (std::max(ipv4.size(), ipv6.size()) == kMaxSocketTableBytes)
-        return fail(code::io, "Too many sockets in " + path);
-    QList<inet_diag_msg> sockets = parseProcSockets(ipv4) + parseProcSockets(ipv6);
-    sockets.removeIf([query](const inet_diag_msg &socket) {
-        return (query.states & 1U << socket.idiag_state) == 0;
-    });
-    return sockets;
+    const SocketQuery query{protocol, 1U << (protocol == IPPROTO_TCP ? TCP_LISTEN : TCP_CLOSE)};
+    QList<Listener> found;
+    const auto add = [&found](const SocketEntry &entry) {
+        found.append({entry.socket, entry.attribute(INET_DIAG_SKV6ONLY).startsWith('\1')});
+    };
+    const auto link = socketIn({}, AF_NETLINK, SOCK_DGRAM, NETLINK_SOCK_DIAG);
+    if (link && visitSockets(*link, query, add))
+        return found;
+    return readProcListeners(query);
 }
 
 } // namespace qd::os

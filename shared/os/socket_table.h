@@ -35,15 +35,21 @@ struct SocketEntry {
 };
 
 /// Visits the IPv4 and IPv6 sockets in the namespace of `link`, a NETLINK_SOCK_DIAG socket.
-/// Error code::notFound: the kernel cannot list this protocol.
 Result<void> visitSockets(
     const FileDescriptor &link, SocketQuery query,
     const std::function<void(const SocketEntry &)> &visit);
 
 /// The rows of a file such as /proc/net/udp6: family, state, local address, user and inode.
 QList<inet_diag_msg> parseProcSockets(const QByteArray &text);
-/// The TCP or UDP sockets of the calling thread's namespace. Slower than visitSockets(), but needs
-/// no kernel module. Fails if a table has 16 MiB or more.
-Result<QList<inet_diag_msg>> readProcSockets(SocketQuery query);
+
+struct Listener {
+    inet_diag_msg socket;
+    bool isIpv6Only = false;
+};
+
+/// The listening TCP sockets, or the unconnected UDP sockets, of the calling thread's namespace.
+/// Without tcp_diag or udp_diag they come from /proc/net: `isIpv6Only` is then false, and a table
+/// of 16 MiB or more is an error.
+Result<QList<Listener>> listListeners(quint8 protocol);
 
 } // namespace qd::os

@@ -5,7 +5,6 @@
 #include "shared/os/socket_table.h"
 
 #include <QTimer>
-#include <netinet/tcp.h>
 
 namespace qd::kube::proxy {
 namespace {
@@ -14,9 +13,9 @@ constexpr int kSocketFlags = SOCK_NONBLOCK | SOCK_CLOEXEC;
 constexpr int kAcceptPauseMs = 1000;
 constexpr uid_t kNobody = 65534;
 
-ListeningSocket toListening(const os::SocketEntry &entry, Protocol protocol)
+ListeningSocket toListening(const os::Listener &listener, Protocol protocol)
 {
-    const inet_diag_msg &socket = entry.socket;
+    const inet_diag_msg &socket = listener.socket;
     const auto &words = socket.id.idiag_src;
     return {
         socket.idiag_family == AF_INET ? QHostAddress(ntohl(words[0]))
@@ -24,24 +23,7 @@ ListeningSocket toListening(const os::SocketEntry &entry, Protocol protocol)
         {protocol, ntohs(socket.id.idiag_sport)},
         socket.idiag_uid,
         socket.idiag_inode,
-        entry.attribute(INET_DIAG_SKV6ONLY).startsWith('\1')};
-}
-
-Result<QList<ListeningSocket>> listeningWith(Protocol protocol)
-{
-    const os::SocketQuery query{
-        quint8(protocol), 1U << (protocol == Protocol::Tcp ? TCP_LISTEN : TCP_CLOSE)};
-    QList<ListeningSocket> found;
-    const auto add = [&](const os::SocketEntry &entry) { found += toListening(entry, protocol); };
-    const auto link = os::socketIn({}, AF_NETLINK, SOCK_DGRAM, NETLINK_SOCK_DIAG);
-    if (link && os::visitSockets(*link, query, add))
-        return found;
-    // Some kernels lack tcp_diag or udp_diag.
-    found.clear();
-    QD_TRY_ASSIGN(sockets, os::readProcSockets(query));
-    for (const inet_diag_msg &socket : *sockets)
-        add({socket});
-    return found;
+        listener.isIpv6Only};
 }
 
 } // namespace
@@ -108,10 +90,11 @@ Result<QList<ListeningSocket>> listeningSockets()
 {
     QList<ListeningSocket> found;
     for (const Protocol protocol : {Protocol::Tcp, Protocol::Udp}) {
-        const auto listed = listeningWith(protocol);
+        const auto listed = os::listListeners(quint8(protocol));
         if (!listed)
             return fail(listed.error().during("Cannot list the listening sockets"));
-        found += *listed;
+        for (const os::Listener &listener : *listed)
+            found += toListening(listener, protocol);
     }
     found.removeIf([](const ListeningSocket &each) { return each.address.isLoopback(); });
     return found;
