@@ -9,6 +9,7 @@
 #include "shared/os/socket_table.h"
 #include <QHostAddress>
 #include <algorithm>
+#include <cstdio>
 #include <cstring>
 #include <ifaddrs.h>
 #include <linux/rtnetlink.h>
@@ -37,25 +38,12 @@ FileDescriptor netlinkSocketIn(const NetworkNamespace &space, int protocol)
     });
 }
 
-/// The wildcard and IPv4-mapped addresses of IPv6 count as IPv4. Empty for other IPv6 addresses.
-std::optional<TcpAddress> boundAddress(const inet_diag_msg &socket)
-{
-    const auto &words = socket.id.idiag_src;
-    const quint16 port = ntohs(socket.id.idiag_sport);
-    if (socket.idiag_family == AF_INET)
-        return TcpAddress{ntohl(words[0]), port};
-    const bool isMapped = words[2] == htonl(0xffff) || (words[2] == 0 && words[3] == 0);
-    if (words[0] == 0 && words[1] == 0 && isMapped)
-        return TcpAddress{ntohl(words[3]), port};
-    return std::nullopt;
-}
-
-std::set<quint32> interfaceAddresses()
+std::optional<std::set<quint32>> interfaceAddresses()
 {
     std::set<quint32> addresses;
     ifaddrs *first = nullptr;
     if (getifaddrs(&first) != 0)
-        return addresses;
+        return std::nullopt;
     for (const ifaddrs *entry = first; entry != nullptr; entry = entry->ifa_next) {
         if (entry->ifa_addr != nullptr && entry->ifa_addr->sa_family == AF_INET)
             addresses.insert(
@@ -101,8 +89,7 @@ Result<void> NodeRelay::start()
     }
     for (const quint16 port : std::as_const(m_network.settings.hostPorts))
         addOutbound({INADDR_LOOPBACK, port});
-    readAddresses();
-    updateRules();
+    QD_TRY(updateRules());
     for (const quint16 port : {kEtcdPort, kPeerPort, kControlPort}) {
         if (!m_relay.isListening(inbound(port, m_loopback)))
             return fail(
@@ -112,27 +99,35 @@ Result<void> NodeRelay::start()
     return {};
 }
 
-void NodeRelay::readAddresses()
+void NodeRelay::forgetAddresses()
 {
     char ignored = 0;
     while (recv(m_addressChanges.get(), &ignored, 1, 0) > 0) {
     }
-    m_addresses = m_node.call(interfaceAddresses);
+    m_addresses.reset();
 }
 
-void NodeRelay::updateRules()
+Result<void> NodeRelay::updateRules()
 {
+    if (!m_addresses)
+        m_addresses = m_node.call(interfaceAddresses);
+    if (!m_addresses)
+        return errnoFailure(QStringLiteral("cannot list the node's addresses"));
+    const auto listed = m_node.call([] { return std::optional(os::listListeners(IPPROTO_TCP)); });
+    if (!listed)
+        return errnoFailure(QStringLiteral("cannot enter the node's network"));
+    if (!*listed)
+        return fail(listed->error().during("cannot list the node's ports"));
+
     std::set<Relay::Rule> rules = m_fixedRules;
-    for (const quint32 address : m_addresses) {
+    for (const quint32 address : *m_addresses) {
         for (const quint16 port : {kEtcdPort, kOldEtcdPort})
             rules.insert({&m_node, {address, port}, &m_node, {m_loopback, port}});
     }
     std::vector<TcpAddress> listeners;
-    const auto listed = m_node.call([] { return os::listListeners(IPPROTO_TCP); });
-    // After a failure, the fixed rules still apply, and the next scan tries again.
-    for (const os::Listener &listener : listed.value_or(QList<os::Listener>())) {
-        if (const auto bound = boundAddress(listener.socket))
-            listeners.push_back(*bound);
+    for (const os::Listener &listener : **listed) {
+        if (const auto ip = listener.ipv4Address())
+            listeners.push_back({*ip, listener.port()});
     }
     for (TcpAddress &listener : listeners) {
         if (listener.port == kRelayPort && listener.ip >> 16 == kRelayNetwork >> 16)
@@ -148,6 +143,7 @@ void NodeRelay::updateRules()
             rules.insert(inbound(listener.port, target));
     }
     m_relay.setRules(rules);
+    return {};
 }
 
 int NodeRelay::runUntilReadable(int first, int second)
@@ -160,7 +156,10 @@ int NodeRelay::runUntilReadable(int first, int second)
          {second, POLLIN, 0}}};
     for (qint64 nextScanMs = 0;;) {
         if (clock.monotonicMs() >= nextScanMs) {
-            updateRules();
+            const auto updated = updateRules();
+            if (!updated && !m_isScanFailing)
+                fprintf(stderr, "relay: %s\n", qPrintable(updated.error().text()));
+            m_isScanFailing = !updated;
             nextScanMs = clock.monotonicMs() + kPortScanIntervalMs;
         }
         const qint64 timeoutMs = std::max<qint64>(nextScanMs - clock.monotonicMs(), 0);
@@ -169,7 +168,7 @@ int NodeRelay::runUntilReadable(int first, int second)
         if (watched[0].revents != 0)
             m_relay.process();
         if (watched[1].revents != 0) {
-            readAddresses();
+            forgetAddresses();
             nextScanMs = 0;
         }
         if (watched[2].revents != 0 || watched[3].revents != 0)

@@ -18,8 +18,9 @@ public:
     int runUntilReadable(int first, int second);
 
 private:
-    void readAddresses();
-    void updateRules();
+    void forgetAddresses();
+    /// After a failure, the previous rules still apply.
+    Result<void> updateRules();
     Relay::Rule inbound(quint16 port, quint32 target) const;
 
     NodeNetwork m_network;
@@ -29,7 +30,8 @@ private:
     quint32 m_ip;
     FileDescriptor m_addressChanges;
     std::set<Relay::Rule> m_fixedRules;
-    std::set<quint32> m_addresses; ///< of the node's interfaces
+    std::optional<std::set<quint32>> m_addresses; ///< of the node's interfaces
+    bool m_isScanFailing = false;
     Relay m_relay;
 };
 

@@ -15,7 +15,6 @@
 #include <arpa/inet.h>
 #include <cerrno>
 #include <netinet/in.h>
-#include <netinet/tcp.h>
 #include <poll.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -44,15 +43,14 @@ bool isFree(const QString &address, quint16 port)
     return bound;
 }
 
-/// The inode of the socket that listens on the port, from /proc/net/tcp; 0 when none does.
+/// The inode of the socket that listens on the port; 0 if it is unknown.
 quint32 listeningInode(const QString &address, quint16 port)
 {
-    const quint32 network = htonl(QHostAddress(address).toIPv4Address());
-    for (const inet_diag_msg &socket : os::parseProcSockets(readOrEmpty("/proc/net/tcp"))) {
-        const quint32 ip = socket.id.idiag_src[0];
-        if (socket.idiag_state == TCP_LISTEN && ntohs(socket.id.idiag_sport) == port &&
-            (ip == network || ip == 0))
-            return socket.idiag_inode;
+    const quint32 wanted = QHostAddress(address).toIPv4Address();
+    for (const auto &listener : os::listListeners(IPPROTO_TCP).value_or(QList<os::Listener>())) {
+        const auto ip = listener.ipv4Address();
+        if (listener.port() == port && (ip == wanted || ip == INADDR_ANY))
+            return listener.socket.idiag_inode;
     }
     return 0;
 }

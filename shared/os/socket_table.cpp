@@ -135,6 +135,22 @@ QList<inet_diag_msg> parseProcSockets(const QByteArray &text)
     return sockets;
 }
 
+quint16 Listener::port() const
+{
+    return ntohs(socket.id.idiag_sport);
+}
+
+std::optional<quint32> Listener::ipv4Address() const
+{
+    const auto &words = socket.id.idiag_src;
+    if (socket.idiag_family == AF_INET)
+        return ntohl(words[0]);
+    const bool isMapped = words[2] == htonl(0xffff) || (words[2] == 0 && words[3] == 0);
+    if (!isIpv6Only && words[0] == 0 && words[1] == 0 && isMapped)
+        return ntohl(words[3]);
+    return std::nullopt;
+}
+
 Result<QList<Listener>> listListeners(quint8 protocol)
 {
     const SocketQuery query{protocol, 1U << (protocol == IPPROTO_TCP ? TCP_LISTEN : TCP_CLOSE)};

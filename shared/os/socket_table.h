@@ -45,6 +45,10 @@ QList<inet_diag_msg> parseProcSockets(const QByteArray &text);
 struct Listener {
     inet_diag_msg socket;
     bool isIpv6Only = false;
+
+    quint16 port() const;
+    /// The IPv4 address on which it accepts, or 0 for all. Empty if it accepts only IPv6.
+    std::optional<quint32> ipv4Address() const;
 };
 
 /// The listening TCP sockets, or the unconnected UDP sockets, of the calling thread's namespace.

@@ -20,7 +20,7 @@ ListeningSocket toListening(const os::Listener &listener, Protocol protocol)
     return {
         socket.idiag_family == AF_INET ? QHostAddress(ntohl(words[0]))
                                        : QHostAddress(reinterpret_cast<const quint8 *>(words)),
-        {protocol, ntohs(socket.id.idiag_sport)},
+        {protocol, listener.port()},
         socket.idiag_uid,
         socket.idiag_inode,
         listener.isIpv6Only};

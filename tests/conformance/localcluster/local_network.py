@@ -151,6 +151,9 @@ class NodesWithOwnNetwork(Case):
     def write_from(self, number, endpoint, *options, path=PROTECTED, uid=ROOT):
         return self.curl(number, "-X", "PUT", "-d", "value=1", *options, endpoint + path, uid=uid)
 
+    def relay_pid(self):
+        return int(Path(self.cluster.dir, "node-2/supervisor.pid").read_text().split()[0])
+
     def start_echo_server(self):
         self.cluster.in_node(2, "systemd-run", "--unit", "echo", sys.executable, "-c", ECHO_SERVER)
         address = (self.cluster.addresses[1], 7000)
@@ -295,7 +298,7 @@ class NodesWithOwnNetwork(Case):
         limit = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
         resource.setrlimit(resource.RLIMIT_NOFILE, (limit, limit))
         address = self.start_echo_server()
-        descriptors = f"/proc/{Path(self.cluster.dir, 'node-2/supervisor.pid').read_text().split()[0]}/fd"
+        descriptors = f"/proc/{self.relay_pid()}/fd"
         with contextlib.ExitStack() as stack:
             links = [stack.enter_context(socket.create_connection(address, timeout=60))
                      for _ in range(min(2000, limit // 4))]
@@ -305,6 +308,21 @@ class NodesWithOwnNetwork(Case):
         wait_for(lambda: len(os.listdir(descriptors)) < 100, 20, "the relay to close its sockets")
 
     @proves()
+    def test_1_the_relay_keeps_its_ports_while_it_has_no_descriptors(self):
+        address = self.start_echo_server()
+        limits = resource.prlimit(self.relay_pid(), resource.RLIMIT_NOFILE)
+        resource.prlimit(self.relay_pid(), resource.RLIMIT_NOFILE, (4, limits[1]))  # poll() needs four
+        try:
+            log = Path(self.cluster.dir, "node-2/host.log")
+            wait_for(lambda: "relay: cannot list the node's" in log.read_text(), 20, "the report")
+            link = socket.create_connection(address, timeout=60)
+        finally:
+            resource.prlimit(self.relay_pid(), resource.RLIMIT_NOFILE, limits)
+        with link:
+            link.sendall(b"kept")
+            self.assertEqual(link.recv(4), b"kept")
+
+    @proves()
     def test_2_a_crash_ends_a_paused_container_and_the_node_starts_again(self):
         self.docker("pause", "web")
         self.assertIn("httpd", other_processes())
@@ -312,8 +330,9 @@ class NodesWithOwnNetwork(Case):
         self.assertNotIn("httpd", other_processes())
         for port in (2379, 7443, 8080):
             self.assertFalse(accepts(self.cluster.addresses[0], port), port)
-        with socket.create_server((self.cluster.addresses[0], 7443)):
-            with self.assertRaisesRegex(AssertionError, "exited 3: .*:7443 is in use by"):
+        for prefix, options in (("", {}), ("::ffff:", {"family": socket.AF_INET6, "dualstack_ipv6": True})):
+            with (socket.create_server((prefix + self.cluster.addresses[0], 7443), **options),
+                  self.assertRaisesRegex(AssertionError, "exited 3: .*:7443 is in use by python")):
                 self.cluster.start_node(1)
         self.cluster.start_node(1)
         self.assertEqual(self.sh(1, "cat /etc/written-in-a-node"), "1")
