@@ -178,6 +178,7 @@ class Runs(Case):
 
     def commit(self, files):
         for name, text in files.items():
+            (self.source / name).parent.mkdir(exist_ok=True)
             (self.source / name).write_text(text)
         subprocess.run("git init && git add . && git -c user.name=a -c user.email=a@example.invalid commit -m a",
                        shell=True, cwd=self.source, check=True, capture_output=True)
@@ -211,7 +212,7 @@ class Runs(Case):
         for name, text, runs in (
                 ("README.md", "", ""), ("guide.md", "", "c"), ("tests/a.py", "import helper\n", "build a"),
                 ("tests/helper.py", HELPER + "\n", "build a b c"), ("main.cpp", "", "build a b c"),
-                ("tests/helper.cpp", "new", "build a b c"),
+                ("tests/helper.cpp", "new", "build a b c"), ("tests/bench/known_misses.json", "[]", "build"),
                 ("tests/CMakeLists.txt", REGISTRATION.replace("b.py", "b.py -v"), "build b")):
             self.commit({name: text})
             self.check(0, runs, "--commit", "HEAD")

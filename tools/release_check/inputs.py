@@ -15,6 +15,7 @@ from pathlib import PurePosixPath
 PAGES = re.compile(r"docs/.*|(?!resources/).*\.md")
 # These affect only the tests that import or name them, directly or through each other.
 NAMED = re.compile(rf"{PAGES.pattern}|tests/.*\.py|tests/tidy/[a-z-]+\.txt|\.ci/.*|\.clang-\w+"
+                   r"|tests/bench/known_misses\.json"
                    r"|tools/(release_check/.*|(lint|run_tests|released_builds)\.py)"
                    r"|build/.*/(tst_\w+|tests_\w+|qd-fuzz|qd-simulate[\w-]*)")
 # These affect a test only through the built programs and its registration, which are both in its key.
