@@ -36,7 +36,7 @@ def deploy(source: str, **fields: object) -> list[str]:
 
 class ReleasedApplications(ComposeCase, ConsoleCase):
     def setUp(self) -> None:
-        self.kubectl("annotate", "namespace", "kube-system", f"{SWITCH}-",
+        self.kubectl("annotate", "namespace", "kube-system", f"{SWITCH}-", "quarterdeck/published-ports-",
                      "quarterdeck/network-isolation-")  # as after an upgrade
 
     def play(self, *acts: str, exact: bool = False) -> None:

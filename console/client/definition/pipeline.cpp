@@ -242,17 +242,17 @@ Task<Proposal> propose(Client client, Draft draft)
     const deploy::Application app{
         definition.ns, definition.name, definition.source.kind, rendered->objects, {},
         draft.note,    draft.images};
-    auto plan = co_await deploy::plan(client, app);
-    QD_CO_TRY(plan);
-    if (plan->baseRevision != draft.last.number)
-        co_return fail(code::conflict, app.name + " was deployed meanwhile; try again");
     const auto isUnselected = [&draft](const QString &service) {
         return !draft.services.isEmpty() && !service.isEmpty() && !draft.services.contains(service);
     };
-    plan->changes.removeIf([&](const Change &change) {
+    auto planning = deploy::plan(client, app, [&](const Change &change) {
         return held->contains(deploy::nameOf(change.object)) ||
                isUnselected(project::serviceOf(change.object));
     });
+    auto plan = co_await planning;
+    QD_CO_TRY(plan);
+    if (plan->baseRevision != draft.last.number)
+        co_return fail(code::conflict, app.name + " was deployed meanwhile; try again");
     planStoppedJobs(*plan, bool(draft.adjust));
     if (!draft.kept.isEmpty() &&
         draft.services.isEmpty()) // the revision, which comes first, takes over

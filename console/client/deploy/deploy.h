@@ -32,7 +32,10 @@ ownedObjects(kubeclient::Client client, Application application, kube::Resource 
 Task<bool> hasIsolation(kubeclient::Client client, QString ns, QString name);
 
 /// Compares with the cluster by a server-side dry run. Writes nothing.
-Task<Plan> plan(kubeclient::Client client, Application application);
+/// A skipped change is left out before the plan is checked for what cannot start.
+Task<Plan> plan(
+    kubeclient::Client client, Application application,
+    std::function<bool(const Change &)> isSkipped = {});
 /// Plans the deletion of the application's objects and revisions; no changes if it has none.
 /// `application.objects` names further stored objects to delete.
 Task<Plan> planRemoval(kubeclient::Client client, Application application, Removal removal);

@@ -496,7 +496,8 @@ Task<bool> hasIsolation(Client client, QString ns, QString name)
         std::move(client), {std::move(ns), std::move(name)}, "network-isolation", "isolation");
 }
 
-Task<Plan> plan(Client client, Application application)
+Task<Plan>
+plan(Client client, Application application, std::function<bool(const Change &)> isSkipped)
 {
     QD_CO_TRY(prepare(application));
     QD_CO_TRY_ASSIGN(history, co_await revisions(client, application));
@@ -553,8 +554,11 @@ Task<Plan> plan(Client client, Application application)
     QD_CO_TRY(co_await checkImageVolumes(client, result));
     QD_CO_TRY(co_await planPruning(client, result, *history, false));
     keepClaims(result, {.externalClaims = externalClaimsOf(application.objects)});
+    if (isSkipped)
+        result.changes.removeIf(isSkipped);
     QD_CO_TRY(co_await checkPodsAreAdmitted(&cluster, result));
-    QD_CO_TRY(co_await checkPortsAreFree(&cluster, result));
+    QD_CO_TRY_ASSIGN(conflicts, co_await checkPortsAreFree(&cluster, result));
+    result.warnings += *conflicts;
     co_return result;
 }
 

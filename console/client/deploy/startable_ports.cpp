@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/client/deploy/startable.h"
+#include "shared/formats/kube/cluster_defaults.h"
 #include "shared/formats/kube/labels.h"
 #include "shared/formats/kube/pod.h"
 #include "shared/formats/kube/status.h"
@@ -156,10 +157,27 @@ Task<> checkHostPorts(Target *cluster, Plan plan, Change change, QList<NodePort>
     co_return {};
 }
 
+bool mayInterrupt(const Change &change)
+{
+    return isWrite(change) && change.action != Change::Create &&
+           stringAt(change.object, "kind") != u"Namespace";
+}
+
+/// A script for 0.3 may deploy first and free the port afterwards.
+Task<bool> mayWaitForPorts(Target *cluster, Plan plan)
+{
+    if (std::ranges::any_of(plan.changes, mayInterrupt))
+        co_return false;
+    const QJsonObject reference = referenceTo("Namespace", {}, "kube-system");
+    const auto system = co_await cluster->find(reference); // may be forbidden
+    co_return system && !kube::isAdopted(*system, "published-ports");
+}
+
 } // namespace
 
-Task<> checkPortsAreFree(Target *cluster, Plan plan)
+Task<QStringList> checkPortsAreFree(Target *cluster, Plan plan)
 {
+    QStringList warnings;
     for (const Change &change : std::as_const(plan.changes)) {
         const bool isService = stringAt(change.object, "kind") == u"Service";
         QList<NodePort> wanted = nodePortsOf(change.after);
@@ -169,10 +187,16 @@ Task<> checkPortsAreFree(Target *cluster, Plan plan)
             continue;
         auto checking = isService ? checkBalancer(cluster, plan, change.after, wanted)
                                   : checkHostPorts(cluster, plan, change, wanted);
-        if (const auto free = co_await checking; !free)
-            co_return fail(free.error().during(nameOf(change.object)));
+        const auto free = co_await checking;
+        if (free)
+            continue;
+        const Error error = free.error().during(nameOf(change.object));
+        QD_CO_TRY_ASSIGN(mayWait, co_await mayWaitForPorts(cluster, plan));
+        if (error.code != code::conflict || !*mayWait)
+            co_return fail(error);
+        warnings += error.text();
     }
-    co_return {};
+    co_return warnings;
 }
 
 } // namespace qd::deploy

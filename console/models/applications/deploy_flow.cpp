@@ -113,7 +113,8 @@ Task<bool> matchesCluster(kubeclient::Client client, deploy::Revision revision)
         co_return true;
     if (revision.application.source == u"helm")
         co_return kube::stringAt(revision.record, "metadata.labels.status") == u"deployed";
-    QD_CO_TRY_ASSIGN(plan, co_await deploy::plan(client, revision.application));
+    auto planning = deploy::plan(client, revision.application);
+    QD_CO_TRY_ASSIGN(plan, co_await planning);
     co_return std::ranges::all_of(plan->changes, [](const Change &change) {
         const bool hasExpired =
             change.action == Change::Create &&

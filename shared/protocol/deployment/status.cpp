@@ -86,8 +86,12 @@ Status statusOf(const QJsonObject &object)
     if (!version.contains(u'.') && kube::valueAt(object, "spec.template").isObject())
         return workloadStatus(object, kind);
     if (kind == u"Service" && stringAt(object, "spec.type") == u"LoadBalancer" &&
-        kube::arrayAt(object, "status.loadBalancer.ingress").isEmpty())
-        return {Status::Waiting, "No external address yet; another Service may have its port"};
+        kube::arrayAt(object, "status.loadBalancer.ingress").isEmpty()) {
+        const QString cause = conditionText(object, "NodeAddressesAssigned");
+        return {
+            Status::Waiting, "No external address yet; " +
+                                 (cause.isEmpty() ? "another Service may have its port" : cause)};
+    }
     if (kind == u"PersistentVolumeClaim") { // it may stay pending until a pod uses it
         const QString phase = stringAt(object, "status.phase");
         return {phase == u"Lost" ? Status::Failing : Status::Done, phase};

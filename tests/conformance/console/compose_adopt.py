@@ -117,6 +117,16 @@ class Adopt(BothSidesCase):
         self.assertEqual(self.sh(fetch), "old")
 
     @proves()
+    def test_a_taken_port_of_an_upgraded_cluster_stops_nothing(self) -> None:
+        self.kubectl("annotate", "namespace", "kube-system", "quarterdeck/published-ports-")
+        self.addCleanup(self.kubectl, "annotate", "namespace", "kube-system", "quarterdeck/published-ports=on")
+        self.start("clash", {**SIMPLE, "services": {"web": SIMPLE["services"]["web"] | {"ports": ["8096:80"]}}})
+        self.sh("qdctl compose -p holder up")
+        self.addCleanup(self.sh, "qdctl compose -p holder down")
+        self.assertIn("Port 8096/TCP is in use by Service", self.sh("qdctl compose adopt --dry-run", 1))
+        self.assertEqual(self.state(), "running always")
+
+    @proves()
     def test_an_internal_network_stays_internal(self) -> None:
         self.start("inner", {**SIMPLE, "networks": {"default": {"internal": True}}})
         self.assert_adopts()

@@ -255,6 +255,33 @@ class Updates(IngressCase, BothSidesCase):
         self.assert_refused("8082/TCP is in use by Service/renamed-published in the namespace first", ports=["8082:80"])
         self.assert_refused("8083/TCP is in use by Pod/renamed-", ports=["127.0.0.1:8083:80"])
         self.up(ports=["8082:80/udp", "127.0.0.2:8083:80"])
+        self.project.write({"compose.yaml": {"services": {"web": self.service,
+                                                          "unnamed": self.service | {"ports": ["8082:80"]}}}})
+        self.project.run("up", "web")
+
+    @proves()
+    def test_a_new_service_of_an_upgraded_cluster_waits_for_its_port(self) -> None:
+        holder = self.deploy("holder", labels={}, ports=["8084:80", "127.0.0.1:8085:80"])
+        successor = self.side("successor", False)
+        successor.write({"compose.yaml": {"services": {"web": self.service}}})
+        self.addCleanup(successor.run, "down")
+        self.assertEqual(successor.run("up", "--dry-run", check=False).returncode, 1)
+
+        self.kubectl("annotate", "namespace", "kube-system", "quarterdeck/published-ports-")
+        self.addCleanup(self.kubectl, "annotate", "namespace", "kube-system", "quarterdeck/published-ports=on")
+        self.deploy("running", labels={})
+        self.assert_refused("8084/TCP is in use", ports=["8084:80"])
+        late = self.side("late", False)
+        late.write({"compose.yaml": {"services": {"web": self.service | {"ports": ["8084:80"]}}}})
+        self.assertIn("holder/web-published has the same port",
+                      late.run("up", "--wait-timeout", "10", check=False).stderr)
+        late.run("down")
+        with ThreadPoolExecutor() as pool:
+            deployment = pool.submit(successor.run, "up", "--wait-timeout", "120")
+            wait_for(lambda: deployment.done() or self.api.list("Pod", "successor"), 30, "the waiting pod")
+            holder.run("down")
+        for port in (8084, 8085):
+            self.assertRegex(deployment.result().stderr, f"Warning: .*{port}/TCP is in use")
 
 
 if __name__ == "__main__":
