@@ -271,11 +271,11 @@ class Updates(IngressCase, BothSidesCase):
         self.addCleanup(self.kubectl, "annotate", "namespace", "kube-system", "quarterdeck/published-ports=on")
         self.deploy("running", labels={})
         self.assert_refused("8084/TCP is in use", ports=["8084:80"])
-        late = self.side("late", False)
-        late.write({"compose.yaml": {"services": {"web": self.service | {"ports": ["8084:80"]}}}})
+        rival = self.side("rival", False)
+        rival.write({"compose.yaml": {"services": {"web": self.service | {"ports": ["8084:80"]}}}})
         self.assertIn("holder/web-published has the same port",
-                      late.run("up", "--wait-timeout", "10", check=False).stderr)
-        late.run("down")
+                      rival.run("up", "--wait-timeout", "10", check=False).stderr)
+        rival.run("down")
         with ThreadPoolExecutor() as pool:
             deployment = pool.submit(successor.run, "up", "--wait-timeout", "120")
             wait_for(lambda: deployment.done() or self.api.list("Pod", "successor"), 30, "the waiting pod")
