@@ -51,7 +51,8 @@ def eventually(check: Callable[[], Result], seconds: float, what: str) -> Result
         result = wait_for(attempt, seconds, what)[0]
     except AssertionError as error:
         raise AssertionError(f"{error}: {last_error}") from None
-    log(f"{what}: after {time.monotonic() - began:.1f} s")
+    elapsed = time.monotonic() - began
+    log(f"{what}: after {elapsed:.1f} s" + (f", delayed by: {last_error}" if last_error and elapsed > seconds else ""))
     return result
 
 
