@@ -178,8 +178,11 @@ void OutputStream::readSome()
 void OutputStream::drain()
 {
     // Another process that goes on and on is not waited for.
-    for (int i = 0; i < kReadsToDrain && m_fd >= 0 && readOnce() == Read::Some; ++i) {
-    }
+    Read read = Read::Some;
+    for (int i = 0; i < kReadsToDrain && m_fd >= 0 && read == Read::Some; ++i)
+        read = readOnce();
+    if (read == Read::End)
+        logUnterminatedLine();
 }
 
 OutputStream::Read OutputStream::readOnce()
@@ -280,11 +283,16 @@ void OutputStream::lookAtWriter(const ucred &who)
         m_speaker = speaker;
 }
 
-void OutputStream::finish()
+void OutputStream::logUnterminatedLine()
 {
     if (!m_pending.isEmpty())
         say(m_pending, "eof");
     m_pending.clear();
+}
+
+void OutputStream::finish()
+{
+    logUnterminatedLine();
     m_notifier->setEnabled(false);
     m_rest.stop();
     Q_EMIT ended();

@@ -49,6 +49,7 @@ private:
     void takeLines();
     void say(QByteArrayView line, const char *lineBreak);
     void lookAtWriter(const ucred &who);
+    void logUnterminatedLine();
     void finish();
     void watch();
 

@@ -15,6 +15,7 @@
 #include <QDir>
 #include <QFile>
 #include <QProcess>
+#include <QSignalSpy>
 #include <QTemporaryDir>
 #include <QTest>
 #include <algorithm>
@@ -150,6 +151,7 @@ private Q_SLOTS:
     void whatGoesWrongBeforeTheProgramRunsIsAnExitStatus();
     void theFailedStepIsSaidInTheJournal();
     void outputBecomesLinesWithTrustedFields();
+    void drainLogsAnUnterminatedLineOnlyAtTheEndOfTheStream();
     void linesEndWithTheirLastWord();
     void linesAreThoseOfTheirWriters();
     void outputMayGoToAFile();
@@ -279,7 +281,7 @@ void TestUnitsDriver::outputBecomesLinesWithTrustedFields()
     QCOMPARE(entry.value("_SYSTEMD_INVOCATION_ID"), kInvocation.toUtf8());
     QCOMPARE(entry.value("_TRANSPORT"), "stdout");
     QCOMPARE(machine.lines.entries.at(3).value("_LINE_BREAK"), "nul");
-    QTRY_COMPARE(machine.lines.entries.last().value("_LINE_BREAK"), "eof");
+    QCOMPARE(machine.lines.entries.last().value("_LINE_BREAK"), "eof");
 
     what.exec.syslogLevelPrefix = false;
     what.exec.syslogLevel = 4;
@@ -287,6 +289,24 @@ void TestUnitsDriver::outputBecomesLinesWithTrustedFields()
     QVERIFY(machine.output(what).contains("<3>bad"));
     QCOMPARE(machine.lines.entries.first().value("PRIORITY"), "4");
     QCOMPARE(machine.lines.entries.first().value("SYSLOG_IDENTIFIER"), "mine");
+}
+
+void TestUnitsDriver::drainLogsAnUnterminatedLineOnlyAtTheEndOfTheStream()
+{
+    Lines lines;
+    OutputStream stream(Machine::shell({}), &lines);
+    QSignalSpy ended(&stream, &OutputStream::ended);
+    const auto writer = stream.open();
+    QVERIFY(writer.has_value());
+    QCOMPARE(write(*writer, "one\nlast", 8), 8);
+    stream.drain();
+    QCOMPARE(lines.messages(), QByteArrayList{"one"});
+
+    close(*writer);
+    stream.drain();
+    QCOMPARE(lines.messages(), (QByteArrayList{"one", "last"}));
+    QVERIFY(ended.wait());
+    QCOMPARE(lines.entries.size(), 2);
 }
 
 void TestUnitsDriver::linesEndWithTheirLastWord()
