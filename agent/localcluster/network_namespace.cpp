@@ -80,15 +80,12 @@ Result<void> NetworkNamespace::configure(const QStringList &commands) const
     if (!writeAll(batch.get(), text))
         return errnoFailure(QStringLiteral("cannot pass commands to ip"));
     const QStringList ip{"ip", "-batch", QStringLiteral("/proc/self/fd/%1").arg(batch.get())};
-    const auto finished = call([&] { return std::optional(os::runBlocking({ip, kIpTimeoutMs})); });
-    if (!finished)
-        return errnoFailure(QStringLiteral("cannot enter a network namespace"));
-    if (!*finished)
-        return fail(finished->error());
-    if ((*finished)->exitCode == 0)
+    const auto finished = call([&] { return os::runBlocking({ip, kIpTimeoutMs}); });
+    QD_TRY(finished);
+    if (finished->exitCode == 0)
         return {};
     // The last line is "Command failed FILE:LINE".
-    const QString errors = QString::fromUtf8((*finished)->errors).trimmed();
+    const QString errors = QString::fromUtf8(finished->errors).trimmed();
     const QString command = commands.value(errors.section(u':', -1).toInt() - 1);
     return fail(
         code::io, QStringLiteral("\"ip %1\" failed: %2").arg(command, errors.section(u'\n', 0, 0)));

@@ -3,6 +3,7 @@
 
 #include "shared/base/result.h"
 #include "shared/os/file_descriptor.h"
+#include "shared/os/files.h"
 
 #include <QStringList>
 
@@ -20,12 +21,16 @@ public:
     /// A path by which other processes can open the namespace while this handle exists.
     QString path() const;
 
-    /// Calls `function` inside the namespace. Returns an empty value if it cannot be entered.
+    /// Calls `function` inside the namespace. If it cannot be entered, returns an error where
+    /// `function` returns a Result, and otherwise an empty value.
     template <class Function>
     auto call(Function function) const -> decltype(function())
     {
-        if (!enter())
+        if (!enter()) {
+            if constexpr (requires { function().error(); })
+                return errnoFailure(QStringLiteral("cannot enter a network namespace"));
             return {};
+        }
         auto result = function();
         leave();
         return result;

@@ -113,11 +113,9 @@ Result<void> NodeRelay::updateRules()
         m_addresses = m_node.call(interfaceAddresses);
     if (!m_addresses)
         return errnoFailure(QStringLiteral("cannot list the node's addresses"));
-    const auto listed = m_node.call([] { return std::optional(os::listListeners(IPPROTO_TCP)); });
+    const auto listed = m_node.call([] { return os::listListeners(IPPROTO_TCP); });
     if (!listed)
-        return errnoFailure(QStringLiteral("cannot enter the node's network"));
-    if (!*listed)
-        return fail(listed->error().during("cannot list the node's ports"));
+        return fail(listed.error().during("cannot list the node's ports"));
 
     std::set<Relay::Rule> rules = m_fixedRules;
     for (const quint32 address : *m_addresses) {
@@ -125,7 +123,7 @@ Result<void> NodeRelay::updateRules()
             rules.insert({&m_node, {address, port}, &m_node, {m_loopback, port}});
     }
     std::vector<TcpAddress> listeners;
-    for (const os::Listener &listener : **listed) {
+    for (const os::Listener &listener : *listed) {
         if (const auto ip = listener.ipv4Address())
             listeners.push_back({*ip, listener.port()});
     }

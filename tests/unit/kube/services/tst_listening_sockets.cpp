@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/proxy/sockets.h"
 #include "shared/base/random.h"
+#include "shared/os/socket_table.h"
 #include "tests/support/proof.h"
 
 #include <linux/filter.h>
 #include <linux/seccomp.h>
+#include <netinet/in.h>
 #include <sched.h>
 #include <sys/prctl.h>
 #include <sys/syscall.h>
@@ -42,6 +44,19 @@ bool removeDiagModules()
 class TestListeningSockets : public QObject {
     Q_OBJECT
 private Q_SLOTS:
+    void anIpv6WildcardHasAnIpv4AddressUnlessItIsIpv6Only()
+    {
+        QCOMPARE(unshare(CLONE_NEWNET), 0);
+        for (const int only : {0, 1}) {
+            const FileDescriptor server(socket(AF_INET6, SOCK_STREAM, 0));
+            QCOMPARE(setsockopt(server.get(), IPPROTO_IPV6, IPV6_V6ONLY, &only, sizeof only), 0);
+            QCOMPARE(listen(server.get(), 1), 0);
+            const QList<os::Listener> listeners = os::listListeners(IPPROTO_TCP).value();
+            QCOMPARE(listeners.size(), 1);
+            QCOMPARE(listeners.first().ipv4Address() == INADDR_ANY, only == 0);
+        }
+    }
+
     void theListIsTheSameWithoutTheDiagModules()
     {
         QCOMPARE(unshare(CLONE_NEWNET), 0);
