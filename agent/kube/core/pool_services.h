@@ -7,14 +7,6 @@
 /// Which LoadBalancer Services get a floating address instead of the nodes' addresses.
 namespace qd::kube {
 
-/// On a Service: a pool's name, or "none" for the nodes' addresses.
-inline constexpr QLatin1String kPoolAnnotation("quarterdeck/address-pool");
-/// On the namespace kube-system, while there are pools: "manual" if all are, else "auto". The
-/// controllers see only API objects, and must not give a new Service the nodes' ports first.
-inline constexpr QLatin1String kPoolModeAnnotation("quarterdeck/address-pools");
-/// While a Service has this condition, the address pools own its status.
-inline constexpr QLatin1String kPoolCondition("FloatingAddressAssigned");
-
 inline Key poolModeKey()
 {
     return {Kind::Namespace, {}, QStringLiteral("kube-system")};

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "agent/network/overlay/engine/subnet.h"
+#include "shared/formats/kube/load_balancer.h"
 
 #include <QHostAddress>
 #include <algorithm>
@@ -27,11 +28,6 @@ inline QString dnsAddress(const network::Subnet &services)
 inline const QString kClusterDomain = QStringLiteral("cluster.local");
 /// Has the CA's certificate in every namespace.
 inline const QString kRootCaConfigMap = QStringLiteral("kube-root-ca.crt");
-/// With the value "nodes", a LoadBalancer Service gets the nodes' addresses. A Service of version
-/// 0.1 lacks it, so that an upgrade takes no port from a node's own programs.
-inline const QString kBalancerAnnotation = QStringLiteral("quarterdeck/load-balancer");
-/// Says whether such a Service has got them.
-inline const QString kBalancerCondition = QStringLiteral("NodeAddressesAssigned");
 inline constexpr int kMinNodePort = 30000;
 inline constexpr int kMaxNodePort = 32767;
 

@@ -5,9 +5,7 @@
 #include "console/client/compose/loader.h"
 #include "console/client/definition/settings.h"
 #include "console/client/definition/workloads.h"
-#include "console/client/deploy/client_target.h"
 #include "console/client/deploy/compose_host.h"
-#include "console/client/deploy/startable.h"
 #include "console/client/session/calls.h"
 #include "shared/formats/kube/status.h"
 #include "shared/os/files.h"
@@ -85,10 +83,8 @@ Task<QString> Adoption::run()
     };
     QD_CO_TRY_ASSIGN(proposal, co_await definition::propose(m_client, trial));
     // The plan may only warn of these, because it does not know that Docker's containers will stop.
-    deploy::ClientTarget cluster(m_client, m_application.ns);
-    QD_CO_TRY_ASSIGN(conflicts, co_await deploy::checkPortsAreFree(&cluster, proposal->plan));
-    if (!conflicts->isEmpty())
-        co_return fail(code::conflict, conflicts->first());
+    if (!proposal->plan.portConflicts.isEmpty())
+        co_return fail(code::conflict, proposal->plan.portConflicts.first());
     QD_CO_TRY(co_await review(*draft, proposal->plan));
     QD_CO_TRY_ASSIGN(kept, co_await m_claims.kept());
     const bool isCopied = m_record.stage == stage::kCopied && m_isUntouched && !kept->isEmpty();

@@ -558,6 +558,7 @@ plan(Client client, Application application, std::function<bool(const Change &)>
         result.changes.removeIf(isSkipped);
     QD_CO_TRY(co_await checkPodsAreAdmitted(&cluster, result));
     QD_CO_TRY_ASSIGN(conflicts, co_await checkPortsAreFree(&cluster, result));
+    result.portConflicts = *conflicts;
     result.warnings += *conflicts;
     co_return result;
 }

@@ -2,6 +2,7 @@
 #include "console/client/deploy/startable.h"
 #include "shared/formats/kube/cluster_defaults.h"
 #include "shared/formats/kube/labels.h"
+#include "shared/formats/kube/load_balancer.h"
 #include "shared/formats/kube/pod.h"
 #include "shared/formats/kube/status.h"
 
@@ -50,7 +51,7 @@ Result<void> checkHolder(const QList<NodePort> &wanted, const QJsonObject &holde
     return fail(
         code::conflict, "Port " + taken->name + " is in use by " + nameOf(holder) +
                             " in the namespace " + stringAt(holder, "metadata.namespace") +
-                            "; choose another port");
+                            "; free it, or choose another port");
 }
 
 /// Of all namespaces. Empty for a user who may not read them.
@@ -65,6 +66,16 @@ Task<ObjectList> listEverywhere(Target *cluster, QString kind)
     for (QJsonObject &item : items)
         item["kind"] = kind;
     co_return items;
+}
+
+/// Its annotations have the cluster's settings. Empty for a user who may not read it.
+Task<QJsonObject> readSystemNamespace(Target *cluster)
+{
+    const QJsonObject reference = referenceTo("Namespace", {}, "kube-system");
+    const auto found = co_await cluster->find(reference);
+    if (!found && kube::hasReason(found.error(), "Forbidden"))
+        co_return QJsonObject();
+    co_return found;
 }
 
 /// Whether a Service or a pod is, or belongs to, the stored object.
@@ -91,15 +102,15 @@ bool keepsItsPorts(const Plan &plan, const QJsonObject &holder)
 /// Otherwise it gets an address of its own, from a pool or from another controller.
 bool usesNodeAddresses(const QJsonObject &service, const QJsonObject &system)
 {
-    const QString balancer = kube::annotationOf(service, "quarterdeck/load-balancer");
+    const QString balancer = kube::annotationOf(service, kube::kBalancerAnnotation);
     if (balancer != u"nodes" && !(balancer + stringAt(service, "spec.loadBalancerClass")).isEmpty())
         return false;
-    const QString pools = kube::annotationOf(system, "quarterdeck/address-pools");
-    const QString pool = kube::annotationOf(service, "quarterdeck/address-pool");
+    const QString pools = kube::annotationOf(system, kube::kPoolModeAnnotation);
+    const QString pool = kube::annotationOf(service, kube::kPoolAnnotation);
     return pools.isEmpty() || pool == u"none" ||
            (pools != u"auto" && pool.isEmpty() &&
             stringAt(service, "spec.loadBalancerIP").isEmpty() &&
-            !kube::isConditionTrue(service, "FloatingAddressAssigned"));
+            !kube::isConditionTrue(service, kube::kPoolCondition));
 }
 
 Task<> checkBalancer(Target *cluster, Plan plan, QJsonObject service, QList<NodePort> wanted)
@@ -107,12 +118,11 @@ Task<> checkBalancer(Target *cluster, Plan plan, QJsonObject service, QList<Node
     QD_CO_TRY_ASSIGN(services, co_await listEverywhere(cluster, "Service"));
     for (const QJsonObject &other : *services) {
         const auto free = checkHolder(wanted, other);
-        if (free || !kube::isConditionTrue(other, "NodeAddressesAssigned") ||
+        if (free || !kube::isConditionTrue(other, kube::kBalancerCondition) ||
             !keepsItsPorts(plan, other))
             continue;
-        const QJsonObject reference = referenceTo("Namespace", {}, "kube-system");
-        const auto system = co_await cluster->find(reference); // may be forbidden
-        if (system && usesNodeAddresses(service, *system))
+        QD_CO_TRY_ASSIGN(system, co_await readSystemNamespace(cluster));
+        if (!system->isEmpty() && usesNodeAddresses(service, *system))
             co_return free;
     }
     co_return {};
@@ -157,10 +167,14 @@ Task<> checkHostPorts(Target *cluster, Plan plan, Change change, QList<NodePort>
     co_return {};
 }
 
+/// A Service that gets a taken port loses its other ports, and a route may move to a waiting pod.
 bool mayInterrupt(const Change &change)
 {
-    return isWrite(change) && change.action != Change::Create &&
-           stringAt(change.object, "kind") != u"Namespace";
+    if (change.action != Change::Update)
+        return change.action == Change::Replace || change.action == Change::Delete;
+    if (!podOf(change.object).isEmpty())
+        return restartsPods(change);
+    return change.before["spec"] != change.after["spec"];
 }
 
 /// A script for 0.3 may deploy first and free the port afterwards.
@@ -168,16 +182,15 @@ Task<bool> mayWaitForPorts(Target *cluster, Plan plan)
 {
     if (std::ranges::any_of(plan.changes, mayInterrupt))
         co_return false;
-    const QJsonObject reference = referenceTo("Namespace", {}, "kube-system");
-    const auto system = co_await cluster->find(reference); // may be forbidden
-    co_return system && !kube::isAdopted(*system, "published-ports");
+    QD_CO_TRY_ASSIGN(system, co_await readSystemNamespace(cluster));
+    co_return !system->isEmpty() && !kube::isAdopted(*system, "published-ports");
 }
 
 } // namespace
 
 Task<QStringList> checkPortsAreFree(Target *cluster, Plan plan)
 {
-    QStringList warnings;
+    QStringList conflicts;
     for (const Change &change : std::as_const(plan.changes)) {
         const bool isService = stringAt(change.object, "kind") == u"Service";
         QList<NodePort> wanted = nodePortsOf(change.after);
@@ -191,12 +204,16 @@ Task<QStringList> checkPortsAreFree(Target *cluster, Plan plan)
         if (free)
             continue;
         const Error error = free.error().during(nameOf(change.object));
-        QD_CO_TRY_ASSIGN(mayWait, co_await mayWaitForPorts(cluster, plan));
-        if (error.code != code::conflict || !*mayWait)
+        if (error.code != code::conflict)
             co_return fail(error);
-        warnings += error.text();
+        if (conflicts.isEmpty()) {
+            QD_CO_TRY_ASSIGN(mayWait, co_await mayWaitForPorts(cluster, plan));
+            if (!*mayWait)
+                co_return fail(error);
+        }
+        conflicts += error.text();
     }
-    co_return warnings;
+    co_return conflicts;
 }
 
 } // namespace qd::deploy

@@ -36,8 +36,9 @@ struct Plan {
     Application application;
     QList<Change> changes; ///< in the order of execution
     QStringList warnings = {};
-    int baseRevision = 0;  ///< the newest one at the time of planning
-    QString replaces = {}; ///< a sentence, if the application exists already
+    int baseRevision = 0;           ///< the newest one at the time of planning
+    QString replaces = {};          ///< a sentence, if the application exists already
+    QStringList portConflicts = {}; ///< those of the warnings that name a taken port
 };
 
 struct Status {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/formats/kube/compose_pod.h"
 #include "shared/formats/kube/handover.h"
+#include "shared/formats/kube/load_balancer.h"
 #include "shared/formats/kube/pod.h"
 #include "shared/protocol/deployment/plan.h"
 
@@ -87,7 +88,7 @@ Status statusOf(const QJsonObject &object)
         return workloadStatus(object, kind);
     if (kind == u"Service" && stringAt(object, "spec.type") == u"LoadBalancer" &&
         kube::arrayAt(object, "status.loadBalancer.ingress").isEmpty()) {
-        const QString cause = conditionText(object, "NodeAddressesAssigned");
+        const QString cause = conditionText(object, kube::kBalancerCondition);
         return {
             Status::Waiting, "No external address yet; " +
                                  (cause.isEmpty() ? "another Service may have its port" : cause)};

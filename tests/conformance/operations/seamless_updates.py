@@ -271,6 +271,9 @@ class Updates(IngressCase, BothSidesCase):
         self.addCleanup(self.kubectl, "annotate", "namespace", "kube-system", "quarterdeck/published-ports=on")
         self.deploy("running", labels={})
         self.assert_refused("8084/TCP is in use", ports=["8084:80"])
+        self.project.write({"compose.yaml": {"services": {"web": self.service | {"deploy": {"replicas": 2}},
+                                                          "added": self.service | {"ports": ["8084:80"]}}}})
+        self.assertRegex(self.project.run("up", "--dry-run").stderr, "Warning: .*8084/TCP is in use")
         rival = self.side("rival", False)
         rival.write({"compose.yaml": {"services": {"web": self.service | {"ports": ["8084:80"]}}}})
         self.assertIn("holder/web-published has the same port",
