@@ -4,6 +4,22 @@ include(${CMAKE_CURRENT_LIST_DIR}/QdUnity.cmake)
 # The debug build optimizes only these. The tests and the simulator spend most of their time in them.
 set(QD_HOT_TARGETS qd_raft qd_wal qd_store qd_kv qd_replica qd_scheduler qd_simulation qd_yaml qd_kube)
 
+# The code that runs destructors while an exception passes takes a ninth of the compile time, and errors are values. So
+# the plain debug build omits it, and every catch block, in the targets that use one of these precompiled headers. The
+# others keep it: tests throw through the store and the unit engine to simulate a crash.
+set(QD_SETS_WITHOUT_UNWINDING "")
+if(CMAKE_BUILD_TYPE STREQUAL "Debug" AND LINUX AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang" AND NOT QD_SANITIZE)
+    set(QD_SETS_WITHOUT_UNWINDING net qml quick)
+endif()
+# These would use such a header, but catch a library's exceptions. tests/tidy/unwinding.py finds one that is missing.
+set(QD_CATCHING_TARGETS qd_kube_kubelet)
+
+function(_qd_omit_unwinding target set)
+    if(set IN_LIST QD_SETS_WITHOUT_UNWINDING)
+        target_compile_options(${target} PRIVATE -fignore-exceptions)
+    endif()
+endfunction()
+
 function(_qd_precompiled_header set)
     cmake_parse_arguments(A "" "" "HEADERS;LINKS" ${ARGN})
     file(CONFIGURE OUTPUT ${CMAKE_BINARY_DIR}/pch/${set}.cpp CONTENT "// Compiled for its precompiled header only.\n")
@@ -11,6 +27,7 @@ function(_qd_precompiled_header set)
     set_target_properties(qd_pch_${set} PROPERTIES AUTOMOC OFF)
     target_link_libraries(qd_pch_${set} PUBLIC tl::expected ${A_LINKS})
     target_precompile_headers(qd_pch_${set} PRIVATE ${A_HEADERS})
+    _qd_omit_unwinding(qd_pch_${set} ${set})
 endfunction()
 
 function(qd_precompiled_headers)
@@ -78,6 +95,8 @@ function(qd_assign_precompiled_headers)
         if(target IN_LIST QD_HOT_TARGETS)
             set(set optimized)
             target_compile_options(${target} PRIVATE $<$<CONFIG:Debug>:-O1>)
+        elseif(target IN_LIST QD_CATCHING_TARGETS)
+            set(set core)
         elseif("Qt6::Quick" IN_LIST links AND "Qt6::Test" IN_LIST links)
             set(set quick_test)
         elseif("Qt6::Test" IN_LIST links)
@@ -97,5 +116,6 @@ function(qd_assign_precompiled_headers)
             target_compile_options(${target} PRIVATE -fPIC)
         endif()
         target_precompile_headers(${target} REUSE_FROM qd_pch_${set})
+        _qd_omit_unwinding(${target} ${set})
     endforeach()
 endfunction()
