@@ -190,13 +190,11 @@ Task<ObjectPtr> findCurrent(Cache &cache, Key key)
     co_return fail(notFoundError(key));
 }
 
-Error expiredError(quint64 revision, const Cache &cache)
+Error expiredError(quint64 revision, quint64 oldest)
 {
     return statusError(
         410, "Expired",
-        QStringLiteral("too old resource version: %1 (%2)")
-            .arg(revision)
-            .arg(cache.historyStart()));
+        QStringLiteral("too old resource version: %1 (%2)").arg(revision).arg(oldest));
 }
 
 Task<Seat> admit(CallPtr call)

@@ -56,7 +56,7 @@ Task<> syncCache(Cache &cache);
 Task<> syncCacheTo(Cache &cache, quint64 revision);
 /// The current version of an object, or 404.
 Task<ObjectPtr> findCurrent(Cache &cache, Key key);
-Error expiredError(quint64 revision, const Cache &cache);
+Error expiredError(quint64 revision, quint64 oldest);
 
 /// Waits for the turn of a routed request, and parses a large body. Fails with 429.
 Task<Seat> admit(CallPtr call);

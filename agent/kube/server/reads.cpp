@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/kube/core/cluster_switches.h"
 #include "agent/kube/registry/conversion.h"
 #include "agent/kube/server/engine/options.h"
 #include "agent/kube/server/engine/view.h"
@@ -6,7 +7,20 @@
 #include "agent/kube/server/versioned_filter.h"
 #include "shared/formats/kube/status.h"
 
+#include <QDeadlineTimer>
+
 namespace qd::kube::server {
+namespace {
+
+quint64 oldestListable(const Cache &cache)
+{
+    if (!isSwitchedOn(cache.state(), "list-expiry"))
+        return cache.historyStart();
+    const qint64 nowMs = QDeadlineTimer::current().deadline();
+    return std::max(cache.historyStart(), oldestUnexpiredRevision(cache.history(), nowMs));
+}
+
+} // namespace
 
 Task<http::Response> serveRead(const Context &context, CallPtr call)
 {
@@ -33,8 +47,8 @@ Task<http::Response> serveRead(const Context &context, CallPtr call)
     }
     Continuation from{options->isExact ? *minimum : cache.revision()};
     from = options->continuation.value_or(from);
-    if (from.revision < cache.historyStart()) {
-        QJsonObject status = toStatus(expiredError(from.revision, cache));
+    if (const quint64 oldest = oldestListable(cache); from.revision < oldest) {
+        QJsonObject status = toStatus(expiredError(from.revision, oldest));
         from.revision = cache.revision();
         if (options->continuation) // lets the client read the rest from the current state
             setAt(status, "metadata.continue", from.encode());

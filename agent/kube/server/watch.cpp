@@ -53,7 +53,7 @@ public:
         m_reportedRevision = m_revision;
         connect(&m_cache, &Cache::changed, this, &ApiWatch::onChange);
         connect(&m_cache, &Cache::historyLost, this, [this] {
-            end(expiredError(m_revision, m_cache));
+            end(expiredError(m_revision, m_cache.historyStart()));
         });
         const qint64 seconds = m_options.timeoutSeconds > 0
                                    ? std::min(m_options.timeoutSeconds, kMaxWatchSeconds)
@@ -76,7 +76,7 @@ private:
         if (std::exchange(m_owesInitialBookmark, false))
             send("BOOKMARK", m_view.bookmark(m_revision, true));
         if (m_revision < m_cache.historyStart())
-            return end(expiredError(m_revision, m_cache));
+            return end(expiredError(m_revision, m_cache.historyStart()));
         replayHistory(false);
     }
 

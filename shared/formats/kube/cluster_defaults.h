@@ -93,6 +93,9 @@ inline constexpr ClusterDefault kClusterDefaults[] = {
     {"incident-alerts", "0.4",
      QT_TRANSLATE_NOOP("Defaults", "Receivers other than Alertmanager get one alert for each "
                                    "incident, not one for each of its problems.")},
+    {"list-expiry", "0.4",
+     QT_TRANSLATE_NOOP("Defaults", "As in Kubernetes, a paged list expires five minutes after "
+                                   "the cluster has changed.")},
     {"network-isolation", "0.4",
      QT_TRANSLATE_NOOP("Defaults", "From its next deployment, a service from Compose or the form "
                                    "admits only its networks and connected applications."),

@@ -165,6 +165,13 @@ std::deque<Change>::const_iterator changesAfter(const std::deque<Change> &histor
     return std::ranges::upper_bound(history, revision, {}, &Change::revision);
 }
 
+quint64 oldestUnexpiredRevision(const std::deque<Change> &history, qint64 nowMs)
+{
+    const auto recent =
+        std::ranges::upper_bound(history, nowMs - kListLifetimeMs, {}, &Change::recordedMs);
+    return recent == history.begin() ? 0 : std::prev(recent)->revision;
+}
+
 Page selectPage(
     const State &state, const std::deque<Change> &history, const Filter &filter,
     const Continuation &from, qint64 limit)

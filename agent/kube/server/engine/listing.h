@@ -55,6 +55,13 @@ Page selectPage(
 std::deque<Change>::const_iterator
 changesAfter(const std::deque<Change> &history, quint64 revision);
 
+/// The interval at which Kubernetes compacts etcd.
+inline constexpr qint64 kListLifetimeMs = 300'000;
+
+/// The revision of the state at kListLifetimeMs before `nowMs`, which is on the clock of
+/// Change::recordedMs. It is 0 if the history has no change of that age.
+quint64 oldestUnexpiredRevision(const std::deque<Change> &history, qint64 nowMs);
+
 struct WatchEvent {
     const char *type;
     ObjectPtr object;

@@ -197,6 +197,20 @@ private Q_SLOTS:
         }
     }
 
+    void aListExpiresFiveMinutesAfterTheNextChange()
+    {
+        QCOMPARE(oldestUnexpiredRevision({}, 900'000), 0U);
+        const std::deque<Change> history{
+            {.revision = 7, .recordedMs = 1'000},
+            {.revision = 9, .recordedMs = 1'000},
+            {.revision = 12, .recordedMs = 60'000}};
+        QCOMPARE(oldestUnexpiredRevision(history, 300'999), 0U);
+        QCOMPARE(oldestUnexpiredRevision(history, 301'000), 9U);
+        QCOMPARE(oldestUnexpiredRevision(history, 359'999), 9U);
+        // The current state never expires.
+        QCOMPARE(oldestUnexpiredRevision(history, 86'400'000), 12U);
+    }
+
     void tables()
     {
         for (const Resource &resource : resources())
