@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 import QtQuick
 import Quarterdeck
+import Quarterdeck.Items
 
 // A labelled field for the path of a local file, with a button that opens a file dialog.
 Column {
@@ -23,7 +24,7 @@ Column {
         input.selectAll();
     }
     function setUrl(url: var): void {
-        input.text = decodeURIComponent(String(url).replace(/^file:\/\//, ""));
+        input.text = LocalFiles.path(url);
         field.edited();
     }
 

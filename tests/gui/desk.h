@@ -10,6 +10,7 @@
 #include <QAccessible>
 #include <QFont>
 #include <QGuiApplication>
+#include <QMimeData>
 #include <QQuickItem>
 #include <QQuickWindow>
 
@@ -69,6 +70,15 @@ public:
     void press(Qt::Key key, Qt::KeyboardModifiers modifiers = {})
     {
         QTest::keyClick(window(), key, modifiers);
+    }
+    void drop(const QUrl &file) const
+    {
+        QMimeData data;
+        data.setUrls({file});
+        QDragEnterEvent enter({600, 400}, Qt::CopyAction, &data, Qt::LeftButton, {});
+        QDropEvent release({600, 400}, Qt::CopyAction, &data, Qt::LeftButton, {});
+        QCoreApplication::sendEvent(window(), &enter);
+        QCoreApplication::sendEvent(window(), &release);
     }
     void type(const QString &text)
     {

@@ -9,7 +9,6 @@
 #include "shared/async/while_alive.h"
 #include "tests/gui/desk.h"
 
-#include <QMimeData>
 #include <QPromise>
 #include <QQmlComponent>
 #include <QQmlEngine>
@@ -139,24 +138,29 @@ private Q_SLOTS:
             {{"parent", QVariant::fromValue(desk.window()->contentItem())}}));
         QVERIFY2(picker, qPrintable(component.errorString()));
         QSignalSpy chosen(picker.get(), SIGNAL(chosen(QUrl)));
-        const auto select = [&picker](const QString &typed) {
-            return QMetaObject::invokeMethod(picker.get(), "select", Q_ARG(QUrl, QUrl(typed)));
+        const auto select = [&picker](const QUrl &selection) {
+            return QMetaObject::invokeMethod(picker.get(), "select", Q_ARG(QUrl, selection));
         };
         QFile file(directory.filePath("a b#1.js"));
         const QUrl url = QUrl::fromLocalFile(file.fileName());
-        QVERIFY(select(directory.filePath("a b#1")));
-        QVERIFY(select("/elsewhere/" + file.fileName()));
-        QCOMPARE(chosen.size(), 2);
-        QCOMPARE(chosen[0][0].toUrl(), url);
-        QCOMPARE(chosen[1][0].toUrl(), url);
+        const QString typed = directory.filePath("a b#1");
+        QList<QUrl> selections{QUrl::fromLocalFile(typed)};
+#ifndef Q_OS_WIN // Only Qt 6.4's own dialog omits the scheme, and Windows has Qt 6.8.
+        selections += {QUrl("/elsewhere/" + file.fileName()), QUrl(typed)};
+#endif
+        for (const QUrl &selection : selections) {
+            QVERIFY(select(selection));
+            QCOMPARE(chosen.size(), 1);
+            QCOMPARE(chosen.takeFirst()[0].toUrl(), url);
+        }
 
         QVERIFY(file.open(QIODevice::WriteOnly));
-        QVERIFY(select(directory.filePath("a b#1")));
+        QVERIFY(select(selections.last()));
         QVERIFY(desk.says("Replace the file?"));
-        QCOMPARE(chosen.size(), 2);
+        QCOMPARE(chosen.size(), 0);
         desk.click("askButton");
-        QTRY_COMPARE(chosen.size(), 3);
-        QCOMPARE(chosen[2][0].toUrl(), url);
+        QTRY_COMPARE(chosen.size(), 1);
+        QCOMPARE(chosen[0][0].toUrl(), url);
     }
 
     void oneListCoversAllClusters()
@@ -216,12 +220,7 @@ private Q_SLOTS:
         desk.stage.clusters().saveCapture(file);
         QTRY_COMPARE(saved.size(), 2);
 
-        QMimeData data;
-        data.setUrls({file});
-        QDragEnterEvent enter({600, 400}, Qt::CopyAction, &data, Qt::LeftButton, {});
-        QDropEvent drop({600, 400}, Qt::CopyAction, &data, Qt::LeftButton, {});
-        QCoreApplication::sendEvent(desk.window(), &enter);
-        QCoreApplication::sendEvent(desk.window(), &drop);
+        desk.drop(file);
         QTRY_VERIFY(desk.session().isRecorded());
         ConsoleSession &recording = desk.session();
         QVERIFY(desk.says("incident (recording)") && desk.says("Recording, not live"));

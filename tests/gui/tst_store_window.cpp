@@ -372,6 +372,22 @@ private Q_SLOTS:
         desk.press(Qt::Key_Return);
         QTRY_VERIFY(desk.textOf("transferTrouble").contains(QStringLiteral("/no/such.json")));
     }
+
+    void aDroppedFileKeepsItsPath_data()
+    {
+        QTest::addColumn<QString>("path");
+        QTest::newRow("with a drive letter on Windows") << QDir::temp().filePath("a b#1%20.json");
+        QTest::newRow("on a network share") << "//localhost/share/x.json";
+    }
+
+    void aDroppedFileKeepsItsPath()
+    {
+        QFETCH(const QString, path);
+        StoreDesk desk;
+        QVERIFY(desk.at(QStringLiteral("/services")));
+        desk.drop(QUrl::fromLocalFile(path));
+        QTRY_COMPARE(desk.textOf("transferPath"), path);
+    }
 };
 
 QD_GUI_TEST_MAIN(TestStoreWindow)
