@@ -375,8 +375,10 @@ private Q_SLOTS:
         QVERIFY(archive.open() && archive.write("archive") == 7 && archive.flush());
         desk.click("importImage");
         QVERIFY(desk.says("docker save"));
-        desk.type(archive.fileName() + "x\n");
-        QVERIFY(desk.says("No such file"));
+        QFile missing(archive.fileName() + "x");
+        QVERIFY(!missing.open(QIODevice::ReadOnly));
+        desk.type(missing.fileName() + "\n");
+        QVERIFY(desk.says(missing.errorString().trimmed()));
         desk.press(Qt::Key_Backspace);
         desk.press(Qt::Key_Return);
         QVERIFY(desk.says("to all nodes, The demo cluster cannot import images"));

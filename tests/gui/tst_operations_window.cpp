@@ -2,6 +2,7 @@
 #include "desk.h"
 #include "shared/os/replace_file.h"
 #include "shared/protocol/api/catalog.h"
+#include "tests/support/systems.h"
 
 #include <QJSValue>
 #include <QQmlListReference>
@@ -269,7 +270,7 @@ private Q_SLOTS:
         submit(desk, {directory.filePath("new")});
         QVERIFY(desk.says("Metrics are on"));
         const QFileInfo file(directory.filePath("new/demo.txt"));
-        QVERIFY(file.size() > 0 && !file.permission(QFile::ReadOther));
+        QVERIFY(file.size() > 0 && qd::test::isPrivate(file.filePath()));
     }
 
     void silencesAnAlert()
