@@ -186,10 +186,7 @@ Item {
             current: index >= view.firstSelected && index <= view.lastSelected
             Accessible.role: Accessible.ListItem
             Accessible.name: spoken
-            ListView.onReused: {
-                Accessible.ignored = false; // Qt 6.8 can leave it set
-                read(); // the same row may now be another line
-            }
+            ListView.onReused: read() // the same row may now be another line
         }
 
         MouseArea {

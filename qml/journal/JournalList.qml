@@ -120,7 +120,6 @@ FocusScope {
 
         delegate: JournalRow {
             width: lines.width
-            ListView.onReused: Accessible.ignored = false // Qt 6.8 can leave it set
             sheet: common
             current: index === view.log.currentRow
             onChosen: {

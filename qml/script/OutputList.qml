@@ -84,7 +84,6 @@ ListView {
 
         width: lines.width
         selected: row.index >= lines.firstSelected && row.index <= lines.lastSelected
-        ListView.onReused: Accessible.ignored = false // Qt 6.8 can leave it set
         onClicked: (button, modifiers) => {
             const extend = modifiers & Qt.ShiftModifier && lines.anchorRow >= 0;
             if (button === Qt.LeftButton || !row.selected)

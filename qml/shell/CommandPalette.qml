@@ -144,7 +144,6 @@ UiDialog {
                 required property int index
 
                 width: list.width
-                ListView.onReused: Accessible.ignored = false // Qt 6.8 can leave it set
                 height: dialog.rowHeight
                 // The software renderer does not clip an icon that is wholly outside the list.
                 opacity: y < list.contentY + list.height && y + height > list.contentY ? 1 : 0

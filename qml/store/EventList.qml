@@ -59,7 +59,6 @@ FocusScope {
         }
         delegate: EventRow {
             width: list.width
-            ListView.onReused: Accessible.ignored = false // Qt 6.8 can leave it set
             current: list.currentIndex === index
             listFocused: list.activeFocus
             showKey: view.showKey

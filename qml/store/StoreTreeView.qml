@@ -90,7 +90,6 @@ FocusScope {
             tree: view.tree
             treeFocused: view.activeFocus
             width: list.width
-            ListView.onReused: Accessible.ignored = false // Qt 6.8 can leave it set
             onChosen: {
                 view.tree.currentKey = key;
                 list.forceActiveFocus();

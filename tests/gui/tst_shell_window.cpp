@@ -4,6 +4,7 @@
 #include "console/ui/window/automation/driver.h"
 #include "desk.h"
 
+#include <QQmlComponent>
 #include <QQmlEngine>
 #include <QQmlExpression>
 #include <QRandomGenerator>
@@ -263,6 +264,46 @@ private Q_SLOTS:
         driver.play([&played](const Result<void> &result) { played = bool(result); });
         QTRY_VERIFY(played);
         QTRY_VERIFY(desk.isShown("raft"));
+    }
+
+    void aButtonHasTheSameRoleWithEveryQt_data()
+    {
+        QTest::addColumn<QByteArray>("control");
+        QTest::addColumn<QString>("role");
+        QTest::addColumn<QString>("declared");
+        const auto add = [](const QByteArray &type, const char *name, const char *role,
+                            const char *declared) {
+            QTest::newRow(declared) << type + " { Accessible.role: Accessible." + name
+                                    << QString(role) << QString(declared);
+        };
+        add("AbstractButton", "PageTab", "button", "tab");
+        add("AbstractButton", "Link", "button", "link");
+        add("AbstractButton", "ColumnHeader", "button", "column header");
+        add("UiButton", "CheckBox", "button", "check box");
+        add("UiButton", "ButtonMenu", "button", "button menu");
+        add("ItemDelegate", "MenuItem", "list item", "menu item");
+    }
+
+    void aButtonHasTheSameRoleWithEveryQt()
+    {
+        QFETCH(const QByteArray, control);
+        QFETCH(const QString, role);
+        QFETCH(const QString, declared);
+        Desk desk;
+        QQmlComponent component(qmlEngine(desk.window()));
+        component.setData(
+            "import QtQuick\nimport QtQuick.Controls.Basic\nimport Quarterdeck\n" + control +
+                "; text: 'Probe'; Accessible.name: text; width: 80; height: 30 }",
+            {});
+        const std::unique_ptr<QObject> probe(component.createWithInitialProperties(
+            {{"parent", QVariant::fromValue(desk.window()->contentItem())}}));
+        QVERIFY2(probe, qPrintable(component.errorString()));
+        QVERIFY2(desk.accessible().contains(" " + role + ": Probe"), qPrintable(desk.accessible()));
+        QVERIFY(window::placeOf(desk.window(), role, "Probe"));
+#if QT_VERSION >= QT_VERSION_CHECK(6, 5, 0) // earlier releases had this role there
+        QVERIFY(window::searchableText(desk.window()).contains(" " + declared + ": Probe"));
+        QVERIFY(window::placeOf(desk.window(), declared, "Probe"));
+#endif
     }
 
     void undoWorksFromTheKeyboardAndTheToast()

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/ui/window/stage.h"
 
+#include "console/ui/window/list_rows.h"
+
 #include <QAccessible>
 #include <QQuickItem>
 #include <QQuickWindow>
@@ -70,6 +72,10 @@ Result<void> Stage::open(bool dark, const QSize &size)
         return fail(
             code::internal,
             QStringLiteral("Cannot create the window: %1").arg(trouble.join(QLatin1Char('\n'))));
+    QObject::connect(m_window, &QQuickWindow::afterAnimating, m_window, [window = m_window] {
+        if (QAccessible::isActive())
+            exposeListRows(*window->contentItem());
+    });
     return {};
 }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/ui/window/automation/accessible_text.h"
 
+#include "console/ui/window/list_rows.h"
 #include "shared/os/replace_file.h"
 
 #include <QAccessible>
@@ -70,8 +71,24 @@ bool isInteractive(QAccessible::Role role)
     }
 }
 
+/// Qt 6.4 replaces the role that a button declares with that of its class. Later versions do not.
+QAccessible::Role roleInQt64(const QAccessibleInterface &item)
+{
+    const QObject *object = item.object();
+    if (!object || QLibraryInfo::version() < QVersionNumber(6, 5))
+        return item.role();
+    const QMetaObject *type = object->metaObject();
+    while (QByteArrayView(type->className()).contains("_QML"))
+        type = type->superClass();
+    const QLatin1String name(type->className());
+    if (name == u"QQuickAbstractButton" || name == u"QQuickButton")
+        return object->property("checkable").toBool() ? QAccessible::CheckBox : QAccessible::Button;
+    return name == u"QQuickItemDelegate" ? QAccessible::ListItem : item.role();
+}
+
 struct Item {
-    QString role;
+    QString role;         ///< the same with every version of Qt
+    QString declaredRole; ///< earlier releases showed this one with Qt 6.5 and later
     QString name;
     QString value;
     QAccessible::State state;
@@ -94,6 +111,7 @@ void walk(QAccessibleInterface *item, const QRect &view, int depth, QList<Item> 
     if (!item || !item->isValid() || depth > kDeepest || item->state().invisible)
         return;
     Item found{
+        roleName(roleInQt64(*item)),
         roleName(item->role()),
         oneLine(item->text(QAccessible::Name)),
         {},
@@ -103,13 +121,9 @@ void walk(QAccessibleInterface *item, const QRect &view, int depth, QList<Item> 
     // Qt 6.4 does not say it by itself.
     if (const auto *quick = qobject_cast<QQuickItem *>(item->object()))
         found.state.disabled = !quick->isEnabled();
-    // Drive files must mean the same with later versions of Qt, which call these buttons tabs.
-    if (QLibraryInfo::version() >= QVersionNumber(6, 5) && item->role() == QAccessible::PageTab &&
-        item->object() && item->object()->inherits("QQuickAbstractButton"))
-        found.role = roleName(QAccessible::Button);
     // Qt 6.4 ignores a button's role, and `click button Logs` must not hit a sidebar group.
     if (item->object() && item->object()->objectName().startsWith("group."))
-        found.role = roleName(QAccessible::Link);
+        found.role = found.declaredRole = roleName(QAccessible::Link);
     if (item->role() == QAccessible::EditableText)
         found.value = oneLine(item->text(QAccessible::Value));
     if (found.value.isEmpty() && item->textInterface())
@@ -131,6 +145,8 @@ void walk(QAccessibleInterface *item, const QRect &view, int depth, QList<Item> 
 
 QList<Item> itemsOf(QWindow *window)
 {
+    if (const auto *view = qobject_cast<QQuickWindow *>(window))
+        exposeListRows(*view->contentItem());
     QList<Item> out;
     QAccessibleInterface *root = QAccessible::queryAccessibleInterface(window);
     if (root)
@@ -138,18 +154,31 @@ QList<Item> itemsOf(QWindow *window)
     return out;
 }
 
+QString lineOf(const Item &item, const QString &role)
+{
+    QString line = QString(item.depth * 2, u' ') + role + ": " + item.name;
+    if (!item.value.isEmpty() && item.value != item.name)
+        line += " = " + item.value;
+    return line + marks(item.state) + u'\n';
+}
+
 } // namespace
 
 QString accessibleText(QWindow *window)
 {
     QString out;
-    const QList<Item> items = itemsOf(window);
-    for (const Item &item : items) {
-        out += QString(item.depth * 2, QLatin1Char(' ')) + item.role + QStringLiteral(": ") +
-               item.name;
-        if (!item.value.isEmpty() && item.value != item.name)
-            out += QStringLiteral(" = ") + item.value;
-        out += marks(item.state) + QLatin1Char('\n');
+    for (const Item &item : itemsOf(window))
+        out += lineOf(item, item.role);
+    return out;
+}
+
+QString searchableText(QWindow *window)
+{
+    QString out;
+    for (const Item &item : itemsOf(window)) {
+        out += lineOf(item, item.role);
+        if (item.declaredRole != item.role)
+            out += lineOf(item, item.declaredRole);
     }
     return out;
 }
@@ -159,7 +188,8 @@ std::optional<QPointF> placeOf(QWindow *window, const QString &role, const QStri
     const QList<Item> items = itemsOf(window);
     const Item *best = nullptr;
     for (const Item &item : items) {
-        if (item.role != role || item.state.disabled || !item.name.startsWith(name))
+        const bool hasRole = item.role == role || item.declaredRole == role;
+        if (!hasRole || item.state.disabled || !item.name.startsWith(name))
             continue;
         const bool whole = item.name == name;
         if (!best || whole || best->name != name)

@@ -15,6 +15,9 @@ namespace qd::window {
 /// focus). Items that cannot be seen are left out.
 QString accessibleText(QWindow *window);
 
+/// The same, with a second line for each button that Qt 6.5 and later give another role.
+QString searchableText(QWindow *window);
+
 /// The middle of the item of this role ("button", "field" ...) and name, in the window's
 /// coordinates; of several the topmost. The whole name counts first, then its beginning. Nothing
 /// when there is none that can be used.

@@ -159,7 +159,7 @@ void Driver::step()
 
 bool Driver::shows(const QString &text, bool orFormerly) const
 {
-    const QString shown = accessibleText(m_window);
+    const QString shown = searchableText(m_window);
     const auto isShown = [&](const QString &label) {
         return shown.contains(label) || (orFormerly && callWorkspaces(m_window, "hasTab", label));
     };
