@@ -139,6 +139,14 @@ class Decisions(Case):
         for index, stage in enumerate(stages.STAGES):
             self.assertLessEqual(set(stage.needs), set(names[:index]))
 
+    def test_suites_on_stock_hosts_overlap_until_one_misses_a_time_bound(self):
+        cluster, tour, kernels, benchmark = (stages.overlapping(replace(TEST, name=name, serial=True)) for name in (
+            "hosts_cluster", "hosts_tour", "hosts_replicated_pair", "bench_store"))
+        self.assertTrue(plan.can_start(cluster, [tour], 5))
+        self.assertFalse(plan.can_start(kernels, [tour], 5))
+        self.assertFalse(plan.can_start(benchmark, [tour], 5))
+        self.assertTrue(plan.runs_alone(cluster, [Attempt(cluster.key, State.LATE)]))
+
     def test_a_test_for_windows_gets_the_linux_build(self):
         def parse(change):
             values = {"WORKING_DIRECTORY": ".", "TIMEOUT": 1, "ENVIRONMENT": ["A=windows", "B=2"],

@@ -17,6 +17,8 @@ WINDOWS_BUILD = "build/release-windows"
 WINDOWS_PACKAGES = "build/packages-windows"
 # For each Qt test, the cases that miss a documented target. They run with the same bound.
 KNOWN_MISSES: dict[str, str] = {}
+# These suites on stock hosts compile, or run their own kernels. Beside other work, their commands time out.
+CPU_BOUND_HOSTS = re.compile(r"hosts_(apparmor|arm64|debian13|replicated.*|sites|tour_emulated|upgrade_lived_in)")
 # For a build that keeps its objects and shares them with no other: a copy would only take disk space.
 UNCACHED = ("env", "CCACHE_DISABLE=1")
 # Nothing runs the programs of such a build, so its files are deleted once it has passed.
@@ -85,14 +87,21 @@ def product_build(name: str, need: str, output: str, *command: str) -> Stage:
     return Stage(name, [need], lambda tree: [tree.keyed(job, affects_all_tests, tree.machine)])
 
 
+def overlapping(job: Job) -> Job:
+    """CTest runs one suite on stock hosts at a time, because each would write the packages. Here, they exist."""
+    if job.name.startswith("hosts_") and not CPU_BOUND_HOSTS.fullmatch(job.name):
+        return replace(job, serial=False, slots=2)
+    return job
+
+
 def release_tests(stage: str, needs: Sequence[str]) -> Stage:
     def jobs(tree: Tree) -> list[Job]:
         # With this preset, ccache serves the clone test's build.
         environment = {"QD_TEST_TIER": "full", "QD_PRESET": "release", "QD_HOSTS_PACKAGES": str(tree.root / PACKAGES),
                        "QD_HOSTS_ARCHIVES": str(tree.root / PACKAGES)}
         return tree.tests("build/release", lambda name, labels: stage_of(name, labels) == stage,
-                          lambda job: replace(job, environment={**job.environment, **environment}, has_time_bounds=True,
-                                              known_misses=KNOWN_MISSES.get(job.name, "")))
+                          lambda job: replace(overlapping(job), environment={**job.environment, **environment},
+                                              has_time_bounds=True, known_misses=KNOWN_MISSES.get(job.name, "")))
     return Stage(stage, ["build-release", *needs], jobs)
 
 
@@ -168,6 +177,7 @@ STAGES: list[Stage] = [
                   *"./qd build --preset release --arch arm64".split()),
     preset_build("release"),
     product_build("build-no-agent", "build-release", "build/no-agent", "unshare", "--mount", "sh", "-c", WITHOUT_AGENT),
+    Stage("analyzer", ["build-release"], analyzer),
     product_build("packages", "build-release", PACKAGES, "sh", "-c", PACKAGE),
     release_tests("hosts", ["packages"]),
     Stage("build-released", ["tools"], releases),
@@ -179,7 +189,6 @@ STAGES: list[Stage] = [
     release_tests("debian13", []),
     release_tests("arm64", ["build-arm64"]),
     release_tests("tour", ["packages"]),
-    Stage("analyzer", ["build-release"], analyzer),
     preset_build("asan", *UNCACHED),
     sanitizer_tests("asan", []),
     sanitizer_tests("asan-operations", ["build-released"]),
