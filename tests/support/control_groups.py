@@ -3,6 +3,7 @@
 import contextlib
 import os
 import uuid
+from pathlib import Path
 
 from qdtest import wait_for
 
@@ -98,7 +99,18 @@ def enter(groups, realtime_us=REALTIME_BUDGET_US, leaf=UNIFIED):
 def remove(groups):
     """Once their last process has ended."""
     for group in groups:
-        wait_for(lambda g=group: try_remove(g), 10, f"the end of the last process in {group}")
+        try:
+            wait_for(lambda g=group: try_remove(g), 10, f"the end of the last process in {group}")
+        except AssertionError as error:
+            error.add_note("\n".join(_describe_processes(group)))
+            raise
+
+
+def _describe_processes(group):
+    for file in Path(group).rglob("cgroup.procs"):
+        with contextlib.suppress(OSError):  # it may have ended just now
+            for pid in file.read_text().split():
+                yield f"{file.parent.name}: " + Path(f"/proc/{pid}/cmdline").read_text().replace("\0", " ")
 
 
 def try_remove(group):

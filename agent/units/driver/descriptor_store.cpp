@@ -226,6 +226,9 @@ void DescriptorStore::revive()
 void DescriptorStore::end()
 {
     (void)send(QByteArray(1, keeper::kEnd) + '\0');
+    // Otherwise a later keep() or drop() would start a new keeper, which nothing would end.
+    if (m_connection >= 0)
+        ::close(std::exchange(m_connection, -1));
     ::unlink(m_path.constData());
 }
 
