@@ -37,6 +37,8 @@ Result<Entry> findEntry(const QString &path)
     QByteArrayList names = QFile::encodeName(path).split('/').mid(1);
     const QByteArray last = names.takeLast();
     FileDescriptor directory = openFile(QStringLiteral("/"), O_PATH);
+    if (!directory.isValid())
+        return systemError(u"Cannot open", path);
     for (const QByteArray &name : std::as_const(names)) {
         const int child = ::openat(directory.get(), name, O_PATH | O_DIRECTORY | kNoLinks);
         if (child < 0)

@@ -164,6 +164,7 @@ private:
         m_events = FileDescriptor(epoll_create1(EPOLL_CLOEXEC));
         if (!input.isValid() || !m_events.isValid() || !m_failure.reader.isValid() ||
             !m_pipes[0].reader.isValid() || !m_pipes[1].reader.isValid())
+            // NOLINTNEXTLINE(clang-analyzer-unix.Errno): m_events had no descriptor to close
             return errno != 0 ? errno : EIO;
         char *const *argv = arguments.pointers.data();
         char *const *envp = m_command.environment ? environment.pointers.data() : environ;

@@ -54,6 +54,7 @@ private:
     Directory openDirectory(const char *name, struct stat &info)
     {
         FileDescriptor file(
+            // NOLINTNEXTLINE(clang-analyzer-unix.StdCLibraryFunctions): dirfd() cannot fail here
             openat(current(), name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
         const bool isOpen = file.isValid() && fstat(file.get(), &info) == 0;
         Directory directory(isOpen ? fdopendir(file.get()) : nullptr, closedir);
@@ -101,6 +102,7 @@ private:
                 return note(ESTALE);
             }
         }
+        // NOLINTNEXTLINE(clang-analyzer-unix.StdCLibraryFunctions): dirfd() cannot fail here
         if (unlinkat(current(), name.constData(), AT_REMOVEDIR) != 0)
             note(errno);
     }

@@ -86,7 +86,7 @@ Result<void> enterNewNamespace(const QString &path, const QString &given)
     ifreq loopback{};
     qstrcpy(loopback.ifr_name, "lo");
     loopback.ifr_flags = IFF_UP;
-    if (ioctl(control.get(), SIOCSIFFLAGS, &loopback) != 0)
+    if (!control.isValid() || ioctl(control.get(), SIOCSIFFLAGS, &loopback) != 0)
         return systemError(u"Cannot enable the loopback interface in", path);
     return {};
 }
@@ -269,14 +269,16 @@ Result<void> releaseSandbox(const SandboxSetup &setup)
 Result<FileDescriptor> reservePort(const containers::PortMapping &port)
 {
     const bool isTcp = port.protocol == u"tcp";
+    const QString name = QStringLiteral("%1/%2").arg(port.hostPort).arg(port.protocol);
     FileDescriptor holder(socket(AF_INET, (isTcp ? SOCK_STREAM : SOCK_DGRAM) | SOCK_CLOEXEC, 0));
+    if (!holder.isValid())
+        return systemError(u"Cannot publish port", name);
     const int ignoresTimeWait = isTcp ? 1 : 0;
     setsockopt(holder.get(), SOL_SOCKET, SO_REUSEADDR, &ignoresTimeWait, sizeof ignoresTimeWait);
     sockaddr_in address{};
     address.sin_family = AF_INET;
     address.sin_port = htons(port.hostPort);
     address.sin_addr.s_addr = htonl(QHostAddress(port.hostAddress).toIPv4Address());
-    const QString name = QStringLiteral("%1/%2").arg(port.hostPort).arg(port.protocol);
     if (bind(holder.get(), reinterpret_cast<sockaddr *>(&address), sizeof address) == 0 &&
         (!isTcp || listen(holder.get(), 0) == 0))
         return holder;

@@ -46,6 +46,8 @@ Result<FileDescriptor> openActivatedSocket(const Port &port)
             return FileDescriptor(fcntl(SD_LISTEN_FDS_START + i, F_DUPFD_CLOEXEC, 0));
     }
     FileDescriptor listener(socket(AF_INET, type | SOCK_CLOEXEC, 0));
+    if (!listener.isValid())
+        return systemError(u"cannot listen on port", QString::number(port.port));
     const int ignoresTimeWait = type == SOCK_STREAM ? 1 : 0;
     setsockopt(listener.get(), SOL_SOCKET, SO_REUSEADDR, &ignoresTimeWait, sizeof ignoresTimeWait);
     const sockaddr_in address{AF_INET, htons(quint16(port.port))};

@@ -36,10 +36,12 @@ private:
     QByteArray m_request;
 };
 
-bool hasListener(const QString &path)
+Result<bool> hasListener(const QString &path)
 {
     const sockaddr_un address = *unixAddress(QFile::encodeName(path));
     const FileDescriptor probe(socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
+    if (!probe.isValid())
+        return errnoFailure("cannot check " + path);
     return connect(probe.get(), reinterpret_cast<const sockaddr *>(&address), sizeof address) ==
                0 ||
            errno == EAGAIN;
@@ -50,7 +52,8 @@ bool hasListener(const QString &path)
 Result<std::unique_ptr<QObject>> serveDeviceRegistration(const RegisterDevices &accept)
 {
     const QString path = kDevicePluginDirectory + "/kubelet.sock";
-    if (hasListener(path))
+    QD_TRY_ASSIGN(isTaken, hasListener(path));
+    if (*isTaken)
         return fail(code::conflict, "another kubelet listens on " + path);
     QD_TRY(makeDirectory(kDevicePluginDirectory, 0750));
     for (const QFileInfo &file : QDir(kDevicePluginDirectory).entryInfoList(QDir::System)) {

@@ -69,6 +69,8 @@ std::optional<Target> Ipv6Relay::backendFor(const Front &front, const QHostAddre
 void Ipv6Relay::accept(const Front &front)
 {
     FileDescriptor client = m_listeners.at(front).accept();
+    if (!client.isValid())
+        return;
     const auto backend = backendFor(front, peerOf(client.get()));
     if (!backend || m_connections.children().size() >= kMaxConnections)
         return;

@@ -51,6 +51,8 @@ Result<FileDescriptor> listenOn(const QHostAddress &address, NodePort port)
     const bool isIpv6 = address.protocol() == QAbstractSocket::IPv6Protocol;
     FileDescriptor bound(
         socket(isIpv6 ? AF_INET6 : AF_INET, (isTcp ? SOCK_STREAM : SOCK_DGRAM) | kSocketFlags, 0));
+    if (!bound.isValid())
+        return fail(code::io, qt_error_string(errno));
     const int on = 1;
     setsockopt(bound.get(), IPPROTO_IP, IP_FREEBIND, &on, sizeof on);
     if (isTcp)
@@ -71,7 +73,7 @@ FileDescriptor connectForClient(Target target, int type, int dscp)
     const int typeOfService = dscp << 2;
     FileDescriptor server(socket(AF_INET, type | kSocketFlags, 0));
     // The agent's servers grant rights by the owner of the caller's socket.
-    if (fchown(server.get(), kNobody, kNobody) != 0 ||
+    if (!server.isValid() || fchown(server.get(), kNobody, kNobody) != 0 ||
         setsockopt(server.get(), IPPROTO_IP, IP_TOS, &typeOfService, sizeof typeOfService) != 0 ||
         (connect(server.get(), address.get(), address.size()) != 0 && errno != EINPROGRESS))
         server.reset();

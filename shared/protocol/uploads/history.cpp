@@ -110,7 +110,8 @@ void History::add(
             next.files[index] = *there; // another service may share the file
     }
     // The version that runs becomes the newest but one, so that failed uploads cannot displace it.
-    const Version running = find(from) ? *find(from) : next;
+    const Version *recorded = find(from);
+    const Version running = recorded ? *recorded : next;
     versions.removeIf(
         [&](const Version &each) { return each.checksum == from || each.checksum == to; });
     if (from != to)

@@ -9,6 +9,7 @@
 #include <netinet/in.h>
 #include <sched.h>
 #include <sys/prctl.h>
+#include <sys/resource.h>
 #include <sys/syscall.h>
 
 using namespace qd;
@@ -55,6 +56,18 @@ private Q_SLOTS:
             QCOMPARE(listeners.size(), 1);
             QCOMPARE(listeners.first().ipv4Address() == INADDR_ANY, only == 0);
         }
+    }
+
+    void aFailureToCreateTheSocketNamesItsCause()
+    {
+        rlimit original{};
+        QCOMPARE(getrlimit(RLIMIT_NOFILE, &original), 0);
+        const rlimit none{0, original.rlim_max};
+        QCOMPARE(setrlimit(RLIMIT_NOFILE, &none), 0);
+        const auto bound = listenOn(QHostAddress::LocalHost, {Protocol::Tcp, 8080});
+        QCOMPARE(setrlimit(RLIMIT_NOFILE, &original), 0);
+        QVERIFY(!bound);
+        QCOMPARE(bound.error().message, qt_error_string(EMFILE));
     }
 
     void theListIsTheSameWithoutTheDiagModules()
