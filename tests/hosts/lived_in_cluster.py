@@ -6,6 +6,7 @@ import subprocess
 from email.parser import BytesParser
 from pathlib import Path
 from typing import Any
+from urllib.parse import urlsplit
 
 import internet
 import sample_images
@@ -40,6 +41,17 @@ LISTS = ("trash list", "automation list", "alert receiver list", "access users",
          *(f"app history {name}" for name in SITES))
 MEASURED_FIELDS = ("lastSent", "bytes")
 KINDS = "namespaces,deployments,statefulsets,services,ingresses,persistentvolumeclaims,secrets,configmaps"
+CURL_RESET_STATUSES = (55, 56)  # while sending; while receiving
+
+
+class AddressMoved(AssertionError):
+    """A connection was reset, and its floating address has moved to another node since the visit began."""
+
+
+def neighbours() -> dict[str, str]:
+    """The MAC addresses in the ARP cache, by IP address."""
+    rows = (line.split() for line in Path("/proc/net/arp").read_text().splitlines()[1:])
+    return {row[0]: row[3] for row in rows if row[3] != "00:00:00:00:00:00"}
 
 
 def project(word: str, **fields: object) -> dict[str, Any]:
@@ -65,7 +77,7 @@ class Resident(Workstation):
         self._cluster = cluster
         self._current_path = f"{TOOLS}:{self.environment['PATH']}"
         self.environment["PATH"] = f"{release}/bin:{self._current_path}"
-        self._redirections: list[str] = []
+        self._floating_addresses: dict[int | None, str] = {}  # by published port
         self._web = WebServer(GATEWAY)
         self._web.routes["followed"] = self._serve_git
 
@@ -122,7 +134,7 @@ class Resident(Workstation):
         # With an address pool, a published port is not at the nodes' addresses. Its address must last.
         for service in self._objects("services").values():
             for address in service.get("status", {}).get("loadBalancer", {}).get("ingress", []):
-                self._redirections += ["--connect-to", f":{service['spec']['ports'][0]['port']}:{address['ip']}:"]
+                self._floating_addresses[service["spec"]["ports"][0]["port"]] = address["ip"]
 
     def _deploy_applications(self) -> None:
         volumes = ["data:/data", "./config:/config:ro", "./upload:/upload"]
@@ -156,11 +168,21 @@ class Resident(Workstation):
 
     def pages(self, host: Host) -> dict[str, str]:
         """Each application's page, through that node or at its floating address."""
-        command = ["curl", "-fsS", "--fail-early", "--max-time", "30", "--cacert", "ca.pem", *self._redirections,
-                   "--connect-to", f"::{host.address}:", *(url for url, _ in SITES.values())]
+        urls = [url for url, _ in SITES.values()]
+        command = ["curl", "-fsS", "--fail-early", "--max-time", "30", "--cacert", "ca.pem"]
+        for port, address in self._floating_addresses.items():
+            command += ["--connect-to", f":{port}:{address}:"]
+        command += ["--connect-to", f"::{host.address}:", *urls]
+        before = neighbours()
         result = subprocess.run(command, cwd=self.home, env=self.environment, capture_output=True, text=True)
-        assert result.returncode == 0, f"{host.name}, after {result.stdout!r}: {result.stderr}"
-        return dict(zip(SITES, result.stdout.splitlines(), strict=True))
+        pages = result.stdout.splitlines()
+        failure = f"{host.name}, after {result.stdout!r}: {result.stderr}"
+        if result.returncode in CURL_RESET_STATUSES and len(pages) < len(urls):
+            floating = self._floating_addresses.get(urlsplit(urls[len(pages)]).port)
+            if floating in before and neighbours().get(floating) not in (None, before[floating]):
+                raise AddressMoved(f"{floating} has moved: {failure}")
+        assert result.returncode == 0, failure
+        return dict(zip(SITES, pages, strict=True))
 
     def _objects(self, kinds: str) -> dict[str, Any]:
         items = json.loads(self.run(f"kubectl get {kinds} --all-namespaces --output json 2>/dev/null"))["items"]

@@ -222,6 +222,15 @@ class LivedIn(ReplicatedCase):
     def visit(self, host: Host) -> None:
         self.assertEqual(self.user.pages(host), self.pages)
 
+    def visit_during_restarts(self, host: Host) -> None:
+        """A stopping agent hands its floating addresses over, which resets the connections through it."""
+        for _ in self.cluster.voters:  # each restarts once
+            try:
+                return self.visit(host)
+            except lived_in_cluster.AddressMoved as error:
+                log(f"Repeating a visit: {error}")
+        self.visit(host)
+
     def assert_kept(self, settings: dict[str, object]) -> None:
         now = self.user.settings()
         self.assertEqual({key: (old, now.get(key)) for key, old in settings.items() if now.get(key) != old}, {})
@@ -230,10 +239,10 @@ class LivedIn(ReplicatedCase):
         eventually(lambda: on_each(self.cluster.nodes, self.visit), 60, "the applications have their pages")
 
     @contextlib.contextmanager
-    def undisturbed(self) -> Iterator[None]:
-        """No container restarts, no request fails, and no acknowledged row or key is lost."""
+    def undisturbed(self, visit: Callable[[Host], None]) -> Iterator[None]:
+        """No container restarts, no visit fails, and no acknowledged row or key is lost."""
         self.await_copies()
-        with self.writes(), under_load(self.cluster, self.visit, pause_seconds=1) as load:
+        with self.writes(), under_load(self.cluster, visit, pause_seconds=1) as load:
             before = self.user.containers()
             yield
             self.await_copies()
@@ -247,7 +256,7 @@ class LivedIn(ReplicatedCase):
             self.assertRegex(self.pages[name], f"^{beginning}")
         self.assertIn(" 0.3.0", self.user.run("qdctl node list"))
         before = self.user.settings()
-        with self.undisturbed():
+        with self.undisturbed(self.visit_during_restarts):
             self.cluster.follow(Section(INSTALL_GUIDE, "Upgrade").steps)
             self.cluster.await_members()
             self.user.upgrade_client()
@@ -259,13 +268,13 @@ class LivedIn(ReplicatedCase):
         self.assert_kept(before)
 
     def test_2_unchanged_sources_restart_nothing(self) -> None:
-        with self.undisturbed():
+        with self.undisturbed(self.visit):
             self.user.deploy_sources()
             self.user.push("first")
 
     def test_3_the_new_defaults_restart_and_lose_nothing(self) -> None:
         before = self.user.settings()
-        with self.undisturbed():
+        with self.undisturbed(self.visit):
             self.assertIn("network-isolation", self.user.run("qdctl cluster defaults adopt --all"))
             self.cluster.await_healthy(60)
         self.assert_kept(before)
