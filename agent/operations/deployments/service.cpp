@@ -247,9 +247,7 @@ private:
             // A request that arrives late must not displace the record of a newer deployment.
             if (!order->options.onlyPrepares && m_context.kubernetes.state().find(nextRevision))
                 return fail(code::conflict, key + " was deployed after this plan; plan again");
-            if (last.isRunning() &&
-                (last.options.rollsBack || order->options.onlyPrepares ||
-                 last.phase == deploy::phase::kRollingBack || !last.options.restoreFrom.isEmpty()))
+            if (last.isExclusive() || (last.isRunning() && order->options.onlyPrepares))
                 return fail(
                     code::conflict,
                     last.author + " is deploying " + key + "; wait for that, or abort it");

@@ -17,16 +17,19 @@ using applications::kTriedImagesKey;
 using applications::TriedImages;
 
 /// Waits for the application's last deployment, and stores what it means for the open attempts.
-Task<deploy::Deployment> settleAttempts(const TaskRun *run, TriedImages *tried)
+Task<TriedImages::Past> settleAttempts(const TaskRun *run, TriedImages *tried)
 {
     QD_CO_TRY_ASSIGN(all, co_await deploy::deployments(run->server, run->task.ns, run->task.name));
     Result<deploy::Deployment> last = all->value(0);
     if (last->isRunning())
         last = co_await deploy::followDeployment(run->server, *last, deploy::Observer());
     QD_CO_TRY(last);
-    tried->settle(*last);
+    const deploy::Application application{run->task.ns, run->task.name};
+    QD_CO_TRY_ASSIGN(history, co_await deploy::revisions(run->server, application));
+    const TriedImages::Past past{*last, *history};
+    tried->settle(past);
     QD_CO_TRY(co_await run->saveState(kTriedImagesKey, kTriedImagesFormat.encode(*tried)));
-    co_return last;
+    co_return past;
 }
 
 /// The digests of the newer images, by service. A failed check adds to `problems`.
@@ -77,7 +80,7 @@ Task<> updateImages(const TaskRun *run)
     auto tried = stored->isEmpty() ? TriedImages()
                                    : kTriedImagesFormat.decode<TriedImages>(stored->toUtf8());
     QD_CO_TRY(tried);
-    QD_CO_TRY_ASSIGN(last, co_await settleAttempts(run, &*tried));
+    QD_CO_TRY_ASSIGN(past, co_await settleAttempts(run, &*tried));
     if (run->job.run.trigger != u"manual" &&
         !isInUpdateWindow(run->task, QDateTime::currentMSecsSinceEpoch()))
         co_return fail(kTaskSkipped, "Skipped: the window has closed");
@@ -87,7 +90,7 @@ Task<> updateImages(const TaskRun *run)
     for (const auto &[service, digests] : newer->asKeyValueRange()) {
         const applications::TriedImage *const before = tried->find(service, digests);
         if (!before) {
-            tried->begin(service, digests, *last);
+            tried->begin(service, digests, *past);
             services += service;
         } else if (before->error.isEmpty()) {
             run->log(service + " was rolled back from its newest image, and stays as it is");

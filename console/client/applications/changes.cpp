@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // The operations that deploy a new revision.
 #include "console/client/applications/target.h"
+#include "console/client/applications/tried_images.h"
 #include "console/client/definition/domains.h"
 #include "console/client/definition/pipeline.h"
 #include "console/client/definition/settings.h"
@@ -307,7 +308,7 @@ Response update(Target *target)
     deploy::Options options{.pullsNewest = true, .backsUp = boolAt(target->request, "backup")};
     options.restoresData = boolAt(target->request, "restore");
     std::ranges::transform(*services, std::back_inserter(options.pullsOnly), deploy::nameOf);
-    draft->note = "Update";
+    draft->note = kUpdateNote;
     if (const QString image = target->text("image"); !image.isEmpty()) {
         QD_CO_TRY_ASSIGN(service, target->onlyService());
         const definition::Override change{

@@ -20,6 +20,12 @@ namespace {
 constexpr int kMaxAttempts = 12;
 constexpr qsizetype kMinMaskedLength = 6;
 
+/// In messages, and as the note of its revision.
+QString titleOf(const QString &commit)
+{
+    return "Commit " + commit.left(12);
+}
+
 compose::Files filesWithin(const QString &root)
 {
     const compose::Files disk = compose::localFiles();
@@ -78,7 +84,7 @@ withCheckout(kubeclient::Client client, definition::Draft draft, Checkout checko
     Objects manifests;
     auto input = readCheckout(checkout, manifests);
     QD_CO_TRY(input);
-    draft.note = "Commit " + checkout.commit.left(12);
+    draft.note = titleOf(checkout.commit);
     if (!manifests.isEmpty()) {
         draft.definition.source = {"manifests", definition::origin::kGit};
         draft.definition.objects = manifests;
@@ -140,20 +146,70 @@ Task<deploy::Deployment> deployFiles(
     co_return ended;
 }
 
-} // namespace
-
-Task<QStringList> deployCommit(kubeclient::Client client, Checkout checkout, Task<QString> cloning)
+Task<> saveState(kubeclient::Client client, Checkout checkout, StringMap state)
 {
-    QString commit = "Commit " + checkout.commit.left(12);
+    auto patching = client.patch(
+        resourceOf(Kind::ConfigMap), checkout.ns, gitStateName(checkout.name), PatchType::Merge,
+        toCompactJson({{"data", toJsonObject(state)}}));
+    QD_CO_TRY(co_await patching);
+    co_return {};
+}
+
+Task<> awaitExclusiveDeployment(kubeclient::Client client, Checkout checkout)
+{
+    QD_CO_TRY_ASSIGN(known, co_await deploy::deployments(client, checkout.ns, checkout.name));
+    if (const deploy::Deployment last = known->value(0); last.isExclusive())
+        QD_CO_TRY(co_await deploy::followDeployment(client, last, deploy::Observer()));
+    co_return {};
+}
+
+/// The cluster continues a deployment after the run that began it has died or lost contact. Until
+/// its outcome is stored, "base" has the number of the revision that preceded the attempt.
+Task<StringMap> readSettledState(kubeclient::Client client, Checkout checkout)
+{
     QD_CO_TRY_ASSIGN(
         stored,
         co_await client.get(resourceOf(Kind::ConfigMap), checkout.ns, gitStateName(checkout.name)));
     StringMap state = stringMapAt(*stored, "data");
+    if (state.value("base").isEmpty() || state.value("attempts").toInt() == 0)
+        co_return state;
+    QD_CO_TRY(co_await awaitExclusiveDeployment(client, checkout));
+    const deploy::Application application{checkout.ns, checkout.name};
+    QD_CO_TRY_ASSIGN(history, co_await deploy::revisions(client, application));
+    const QString tried = state.value("tried");
+    StringMap outcome{{"base", QString()}};
+    switch (deploy::fateOf(*history, state.value("base").toInt(), titleOf(tried))) {
+    case deploy::RevisionFate::Unrecorded:
+        break;
+    case deploy::RevisionFate::Newest: // another attempt completes it, and replaces no pod
+        outcome.insert({{"commit", tried}, {"attempts", "0"}});
+        break;
+    case deploy::RevisionFate::Superseded:
+        outcome.insert({{"commit", tried}, {"error", QString()}});
+        break;
+    case deploy::RevisionFate::RolledBack:
+        outcome.insert(
+            {{"attempts", QString::number(kMaxAttempts)},
+             {"error", "Rolled back after its run was interrupted"}});
+    }
+    QD_CO_TRY(co_await saveState(client, checkout, outcome));
+    state.insert(outcome);
+    co_return state;
+}
+
+} // namespace
+
+Task<QStringList> deployCommit(kubeclient::Client client, Checkout checkout, Task<QString> cloning)
+{
+    QString commit = titleOf(checkout.commit);
+    QD_CO_TRY_ASSIGN(settled, co_await readSettledState(client, checkout));
+    StringMap state = *settled;
     int attempts = state["tried"] == checkout.commit ? state["attempts"].toInt() : 0;
     if (attempts > 0 && state["error"].isEmpty())
         co_return QStringList(commit + " is deployed");
     if (attempts >= kMaxAttempts)
         co_return invalid(commit + " is not tried again: " + state["error"]);
+    QD_CO_TRY(co_await awaitExclusiveDeployment(client, checkout));
     QD_CO_TRY_ASSIGN(draft, co_await definition::open(client, checkout.ns, checkout.name));
     QD_CO_TRY_ASSIGN(isHeld, co_await hasStoppedService(client, draft->last.application));
     QD_CO_TRY(require(!*isHeld, commit + " waits until all services are started"));
@@ -163,22 +219,23 @@ Task<QStringList> deployCommit(kubeclient::Client client, Checkout checkout, Tas
     const auto cloned = co_await cloning;
     if (cloned && *cloned != checkout.commit) { // another push has followed the poll
         checkout.commit = *cloned;
-        commit = "Commit " + checkout.commit.left(12);
+        commit = titleOf(checkout.commit);
         attempts = 0;
     }
     const auto save = [&](int count, const QString &error) {
         state.insert(
             {{"tried", checkout.commit}, {"attempts", QString::number(count)}, {"error", error}});
-        return client.patch(
-            resourceOf(Kind::ConfigMap), checkout.ns, gitStateName(checkout.name), PatchType::Merge,
-            toCompactJson({{"data", toJsonObject(state)}}));
+        return saveState(client, checkout, state);
     };
     if (!cloned && cloned.error().code == code::limit) // or each poll would download it again
         QD_CO_TRY(co_await save(kMaxAttempts, cloned.error().text()));
     QD_CO_TRY(cloned);
+    state["base"] = QString::number(draft->last.number);
     QD_CO_TRY(co_await save(attempts + 1, "Interrupted"));
     QStringList log;
     const auto deployment = co_await deployFiles(client, checkout, *draft, &log);
+    if (deployment)
+        state["base"].clear();
     if (deployment && deployment->hasSucceeded()) {
         state["commit"] = checkout.commit;
         QD_CO_TRY(co_await save(attempts + 1, QString()));

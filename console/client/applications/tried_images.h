@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "console/client/deploy/revisions.h"
 #include "shared/protocol/api/stored_record.h"
 #include "shared/protocol/deployment/record.h"
 
@@ -19,18 +20,27 @@ struct TriedImage {
     /// The ID of the deployment before the attempt; absent once the outcome is known.
     std::optional<QString> after = {};
     QString error = {};
-    QD_FIELDS(service, digests, after, error)
+    int base = 0; ///< the revision before the attempt
+    QD_FIELDS(service, digests, after, error, base)
 };
 
+/// The note of the revision that `app update` records.
+inline constexpr QLatin1String kUpdateNote("Update");
+
 struct TriedImages {
+    struct Past {
+        deploy::Deployment last; ///< it has ended, and may be someone else's
+        QList<deploy::Revision> history;
+    };
+
     QList<TriedImage> items;
     QD_FIELDS(items)
 
     const TriedImage *find(const QString &service, const QString &digests) const;
-    void begin(const QString &service, const QString &digests, const deploy::Deployment &last);
-    /// Gives the open attempts the outcome of the application's last deployment, which has ended.
-    /// One that has changed nothing is forgotten, because repeating it does no harm.
-    void settle(const deploy::Deployment &last);
+    void begin(const QString &service, const QString &digests, const Past &past);
+    /// Gives the open attempts their outcome. One that has changed nothing is forgotten, because
+    /// repeating it does no harm.
+    void settle(const Past &past);
 };
 
 } // namespace qd::applications

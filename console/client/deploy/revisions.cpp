@@ -5,6 +5,7 @@
 #include "shared/formats/kube/labels.h"
 #include "shared/formats/kube/yaml.h"
 #include "shared/os/text_file.h"
+#include "shared/protocol/deployment/record.h"
 
 #include <QScopeGuard>
 #include <array>
@@ -131,6 +132,21 @@ Task<QList<Revision>> revisions(kubeclient::Client client, Application applicati
     }
     std::ranges::sort(found, std::greater(), &Revision::number);
     co_return found;
+}
+
+RevisionFate fateOf(const QList<Revision> &history, int base, const QString &note)
+{
+    const auto own = std::find_if(history.rbegin(), history.rend(), [&](const Revision &each) {
+        return each.number > base && each.application.note == note;
+    });
+    if (own == history.rend())
+        return RevisionFate::Unrecorded;
+    const auto next = std::next(own);
+    if (next == history.rend())
+        return RevisionFate::Newest;
+    const bool undoesIt =
+        next->number == own->number + 1 && next->application.note.startsWith(kRollbackNote);
+    return undoesIt ? RevisionFate::RolledBack : RevisionFate::Superseded;
 }
 
 QList<Change> compare(const QList<QJsonObject> &before, const QList<QJsonObject> &after)

@@ -28,6 +28,17 @@ Result<Application> decodeRelease(const QJsonObject &release);
 /// Newest first. They are Helm's if that is the source, and for the source "deployment" the pod
 /// templates of the Deployment with the application's name.
 Task<QList<Revision>> revisions(kubeclient::Client client, Application application);
+
+enum class RevisionFate {
+    Unrecorded, ///< its deployment has changed nothing
+    Newest,
+    Superseded, ///< by a change of a user or a task
+    RolledBack, ///< automatically, because it has failed
+};
+/// Of the first revision after `base` that has this note. The history outlasts a deployment's
+/// record, which the next deployment replaces. It is newest first.
+RevisionFate fateOf(const QList<Revision> &history, int base, const QString &note);
+
 /// The changes between two lists of manifests.
 QList<Change> compare(const QList<QJsonObject> &before, const QList<QJsonObject> &after);
 QString imagesOf(const QList<QJsonObject> &objects);

@@ -8,6 +8,8 @@ namespace qd::deploy {
 
 /// On the port of the Kubernetes API. NAMESPACE and NAME follow.
 inline constexpr QLatin1String kDeploymentsPath("/quarterdeck-deployments/v1");
+/// The note of a revision that undoes a failed one begins with this. A revision's number follows.
+inline constexpr QLatin1String kRollbackNote("Automatic rollback to ");
 
 struct Options {
     bool rollsBack = true;      ///< if the new revision does not become healthy
@@ -73,6 +75,12 @@ struct Deployment {
         finishedMs, cause, code, log, notes, backup, objects)
 
     bool isRunning() const { return !id.isEmpty() && finishedMs == 0; }
+    /// Another deployment must wait for it, instead of replacing it.
+    bool isExclusive() const
+    {
+        return isRunning() && (options.rollsBack || phase == deploy::phase::kRollingBack ||
+                               !options.restoreFrom.isEmpty());
+    }
     bool hasSucceeded() const { return phase == deploy::phase::kSucceeded; }
     /// Such as "Pulling images" or "Rolled back: CAUSE".
     QString summary() const;

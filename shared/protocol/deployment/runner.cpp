@@ -157,7 +157,7 @@ struct Attempt {
             app.images.insert(run.isRollingBack() ? run.oldImages : run.images);
         }
         if (run.isRollingBack()) {
-            app.note = "Automatic rollback to " + QString::number(base);
+            app.note = kRollbackNote + QString::number(base);
         } else if (base > 0 && order.previous.images.isEmpty() && !run.oldImages.isEmpty()) {
             Application previous = order.previous; // it predates pins
             previous.images = run.oldImages;

@@ -2,12 +2,14 @@
 """What the cluster does for an application by itself: Git, webhooks, automatic updates and scheduled commands."""
 import contextlib
 import hmac
+import json
 import os
 import signal
 import ssl
 import subprocess
 import time
 import urllib.request
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from unittest import mock
 
@@ -44,6 +46,19 @@ class Tasks(SourcesCase, IngressCase):
 
     def failures(self) -> str:
         return self.cluster.ctl("cluster", "health", check=False).stdout
+
+    def revisions(self, name: str) -> int:
+        return len(self.app("history", name)["items"])
+
+    def is_deploying(self, name: str) -> bool:
+        last, = self.api.call("GET", f"/quarterdeck-deployments/v1/{name}/{name}")["items"]
+        return not last["finishedMs"]
+
+    def kill_while_deploying(self, name: str, task: str) -> None:
+        before = self.revisions(name)
+        self.app("trigger", name, task, "--no-wait")
+        wait_for(lambda: self.revisions(name) > before, 120, "the deployment has begun")
+        os.kill(wait_for(lambda: self.cluster.pid_of(1, "qdctl", "automation-host"), 10, "it runs"), signal.SIGKILL)
 
     def assert_tasks_end(self, name: str) -> None:
         self.app("remove", name)
@@ -105,6 +120,46 @@ class Tasks(SourcesCase, IngressCase):
         self.refused("the project is down", "trigger", "down/down", "git")
         self.app(*follow)
         self.assertEqual(list(self.pods("down")), ["other"])
+
+    @proves()
+    def test_an_interrupted_follower_takes_the_outcome_of_its_deployment(self) -> None:
+        def push(script: str) -> str:
+            web = {**SERVER, "command": ["sh", "-c", script], "healthcheck": {"test": "ls /tmp/up", "interval": "1s"}}
+            return self.commit("killed", "compose.yaml", {"services": {"web": web}})
+        self.app(*self.follow("killed", push(f"touch /tmp/up; {IDLE}")))
+        with self.subTest("it succeeds"):
+            push(f"sleep 10; touch /tmp/up; {IDLE}")
+            self.kill_while_deploying("killed", "git")
+            self.assertIn("is deployed", self.app("trigger", "killed", "git")["output"])
+            self.assertEqual(self.revisions("killed"), 2)
+        with self.subTest("it was rolled back"):
+            push("sleep 3; exit 3")
+            self.kill_while_deploying("killed", "git")
+            wait_for(lambda: not self.is_deploying("killed"), 120, "the deployment ends")
+            self.api.call("DELETE", "/quarterdeck-deployments/v1/killed/killed")  # the console's Dismiss
+            self.refused("not tried again: Rolled back", "trigger", "killed", "git")
+            self.assertEqual(self.revisions("killed"), 4)
+        self.app("unfollow", "killed")
+
+    @proves()
+    def test_a_follower_waits_for_another_deployment_and_ignores_its_failure(self) -> None:
+        self.app(*self.follow("shared", self.commit("shared", "compose.yaml", {"services": {"web": SERVER}})))
+        self.commit("shared", "compose.yaml", {"services": {"web": {**SERVER, "environment": {"A": "pushed"}}}})
+        head = subprocess.check_output(["git", "rev-parse", "HEAD"], cwd=f"{self.cluster.dir}/git/shared", text=True)
+        # As after a run that was killed before its deployment began.
+        self.api.patch("ConfigMap", "quarterdeck.shared.git",
+                       {"data": {"tried": head.strip(), "attempts": "1", "error": "Interrupted", "base": "1"}},
+                       "shared")
+        failing = {**SERVER, "command": ["sh", "-c", "sleep 10; exit 3"], "healthcheck": {"test": "false"}}
+        project = self.file("shared/compose.yaml", json.dumps({"services": {"web": failing}}))
+        with ThreadPoolExecutor() as pool:
+            up = ("compose", "-f", project, "up", "--rollback")
+            other = pool.submit(self.cluster.ctl, *up, check=False, timeout=300)
+            wait_for(lambda: self.revisions("shared") > 1, 120, "the other deployment has begun")
+            self.app("trigger", "shared", "git")
+            self.assertIn("Rolled back", other.result().stderr)
+        self.assertEqual(self.sh("shared", "echo $A"), "pushed")
+        self.app("unfollow", "shared")
 
     @contextlib.contextmanager
     def ssh_server(self, name: str):
@@ -229,9 +284,7 @@ class Tasks(SourcesCase, IngressCase):
         self.app("autoupdate", "auto", "--restore", f"--schedule={NEVER}")
         self.assertIn("Nothing to update", self.app("trigger", "auto", "update")["output"])
         self.push("auto:1", "bad")
-        self.app("trigger", "auto", "update", "--no-wait")
-        wait_for(lambda: len(self.app("history", "auto")["items"]) > 1, 120, "the update has begun")
-        os.kill(wait_for(lambda: self.cluster.pid_of(1, "qdctl", "automation-host"), 10, "it runs"), signal.SIGKILL)
+        self.kill_while_deploying("auto", "update")
         self.refused("not tried again: Rolled back", "trigger", "auto", "update")
         self.assertEqual(self.sh("auto", "cat /one/rows /version"), "row\nfirst")
         self.assertEqual([len(self.app(verb, "auto")["items"]) for verb in ("history", "backups")], [3, 1])

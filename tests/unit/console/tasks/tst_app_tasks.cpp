@@ -11,6 +11,19 @@
 using namespace qd;
 using namespace qd::applications;
 
+namespace {
+
+/// The first note is that of revision 1.
+QList<deploy::Revision> historyOf(const QStringList &notes)
+{
+    QList<deploy::Revision> history;
+    for (const QString &note : notes)
+        history.prepend({.number = int(history.size()) + 1, .application = {.note = note}});
+    return history;
+}
+
+} // namespace
+
 class TestAppTasks : public QObject {
     Q_OBJECT
 private Q_SLOTS:
@@ -59,14 +72,48 @@ private Q_SLOTS:
                     .decode<TriedImages>(
                         R"({"version":1,"items":[{"service":"web","digests":"d","after":"old"}]})")
                     .value();
-            tried.settle({.id = id, .phase = phase, .finishedMs = 1, .cause = "boom"});
-            tried.settle({.id = "later", .phase = "Refused", .finishedMs = 2});
+            const deploy::Options update{.pullsNewest = true};
+            tried.settle(
+                {{.id = id, .phase = phase, .options = update, .finishedMs = 1, .cause = "boom"}});
+            tried.settle({{.id = "later", .phase = "Refused", .finishedMs = 2}});
             return tried.items;
         };
         QVERIFY(settled("old", "RolledBack").isEmpty());
         QVERIFY(settled("new", "Refused").isEmpty());
         QVERIFY(settled("new", "RolledBack").at(0).error.contains("boom"));
         QVERIFY(settled("new", "Succeeded").at(0).error.isEmpty());
+    }
+
+    void theHistoryOutlastsTheRecordOfADeployment()
+    {
+        using enum deploy::RevisionFate;
+        const auto fate = [](const QStringList &notes) {
+            return deploy::fateOf(historyOf(notes), 1, "Update");
+        };
+        QCOMPARE(fate({"Update"}), Unrecorded);
+        QCOMPARE(fate({"Update", "Commit a", "Automatic rollback to 1"}), Unrecorded);
+        QCOMPARE(fate({"", "Update"}), Newest);
+        QCOMPARE(fate({"", "Update", "Rollback to 1"}), Superseded);
+        QCOMPARE(fate({"", "Update", "Commit a", "Automatic rollback to 2"}), Superseded);
+        QCOMPARE(fate({"", "Update", "Automatic rollback to 1", "Commit a"}), RolledBack);
+    }
+
+    void anotherDeploymentIsNotTheOutcomeOfAnAttempt()
+    {
+        const auto settled = [](const deploy::Deployment &last, const QStringList &notes) {
+            TriedImages tried;
+            tried.begin("web", "d", {{.id = "old", .finishedMs = 1}, historyOf({"Update"})});
+            tried.settle({last, historyOf(QStringList("Update") + notes)});
+            return tried.items;
+        };
+        const deploy::Deployment succeeded{.id = "other", .phase = "Succeeded", .finishedMs = 2};
+        const deploy::Deployment refused{.id = "other", .phase = "Refused", .finishedMs = 2};
+        for (const deploy::Deployment &last : {succeeded, refused, deploy::Deployment()}) {
+            QVERIFY(settled(last, {"Commit a"}).isEmpty());
+            QCOMPARE(settled(last, {"Update", "Commit a"}).at(0).error, "");
+            QCOMPARE(
+                settled(last, {"Update", "Automatic rollback to 1"}).at(0).error, "Rolled back");
+        }
     }
 
     void sshUrls()
