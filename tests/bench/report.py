@@ -7,28 +7,29 @@ import sys
 from dataclasses import dataclass
 from pathlib import Path
 
-# The figures of docs/performance.md that miss their target. The release check lists each of them.
+from guards import Guards
+
+# The figures of docs/performance.md that miss their target.
 KNOWN_MISSES = json.loads(Path(__file__).with_name("known_misses.json").read_text(encoding="utf-8"))
 NEW_MISS_STATUS, KNOWN_MISS_STATUS = 1, 4  # as in the release check
 
 
 @dataclass(frozen=True)
 class Target:
-    """`times`: so many times as good as the peer in the same run; `most`, `least`: whatever the peer does."""
+    """`times`: so many times as good as the peer in the same run; `most`: whatever the peer does."""
 
     times: float = None
     most: float = None
-    least: float = None
 
     def text(self):
         if self.times is not None:
             return f"{self.times:g}x"
-        return f"<= {self.most:g}" if self.most is not None else f">= {self.least:g}"
+        return f"<= {self.most:g}"
 
     def met(self, figure):
         if self.times is not None:
             return figure.ratio() >= self.times
-        return figure.ours <= self.most if self.most is not None else figure.ours >= self.least
+        return figure.ours <= self.most
 
 
 @dataclass(frozen=True)
@@ -54,11 +55,13 @@ def ticks():
 
 
 class Report:
-    """Prints each figure as it comes, and in the end how many targets were met. A name without a target is told only."""
+    """Prints each figure as it comes, and in the end the verdicts on the targets and guards."""
 
-    def __init__(self, peer, targets):
+    def __init__(self, peer, targets=None, guards=Guards("")):
         # The short runs of the full tier only show that a benchmark works.
-        self.targets = {} if os.environ.get("QD_BENCH_SHORT_RUN") else targets
+        self.targets = {} if os.environ.get("QD_BENCH_SHORT_RUN") else targets or {}
+        self.guards = guards
+        guards.check_files()
         self.figures = []
         self.began = ticks()
         print(f"{'':<44} {'ours':>10} {peer:>10} {'ratio':>9} {'target':>9}", flush=True)
@@ -72,11 +75,13 @@ class Report:
         print(f"{figure.name:<44} {number(figure.ours):>10} {beside} {said}".rstrip(), flush=True)
 
     def end(self, path=None):
-        """With a path the figures are written there, too. Exits unless every target was met."""
+        """With a path the figures are written there, too. Exits if a target is missed or a guard is broken."""
         judged = [figure for figure in self.figures if figure.name in self.targets]
         met = sum(self.targets[figure.name].met(figure) for figure in judged)
         stolen, passed = (now - then for now, then in zip(ticks(), self.began))
-        print(f"{met} of {len(judged)} targets met; {stolen / max(passed, 1):.0%} of the processors' time went to other machines")
+        if judged:
+            print(f"{met} of {len(judged)} targets met")
+        print(f"{stolen / max(passed, 1):.0%} of the processors' time went to other machines")
         if path:
             with open(path, "w", encoding="utf-8") as file:
                 json.dump([dataclasses.asdict(figure) for figure in self.figures], file, indent=1)
@@ -84,8 +89,9 @@ class Report:
         missed = {figure.name for figure in judged if not self.targets[figure.name].met(figure)}
         for name in sorted(missed):
             print(f"{'known miss' if name in known else 'NEW MISS'}: {name}")
-        if missed:
-            sys.exit(NEW_MISS_STATUS if missed - known else KNOWN_MISS_STATUS)
+        broken = self.guards.judge_run(self.figures)
+        if broken or missed:
+            sys.exit(NEW_MISS_STATUS if broken or missed - known else KNOWN_MISS_STATUS)
 
 
 def number(value):

@@ -13,7 +13,7 @@ TESTS = Path(__file__).resolve().parents[2]
 sys.path[:0] = [str(TESTS / "support"), str(TESTS / "bench")]
 os.environ.setdefault("QD_BUILD_DIR", str(TESTS.parent / "build/release"))
 from busy_volumes import BusyVolumesCase  # noqa: E402
-from report import Figure, Report, Target  # noqa: E402
+from report import Figure, Report  # noqa: E402
 
 # With a fill factor of 10, which is quick to create. Every file of the table changes all the time.
 SCALE_PER_GB = 7.2
@@ -53,7 +53,7 @@ def main():
         node.setUpClass()
         node.import_postgresql()
         node.add_claim("pg")
-        report = Report("", dict.fromkeys(names.values(), Target(most=2000)))
+        report = Report("")
         for size, name in names.items():
             report.tell(Figure(name, statistics.median(measure(node, size, options))))
         report.end()

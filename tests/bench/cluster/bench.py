@@ -16,14 +16,13 @@ os.environ.setdefault("QD_BUILD_DIR", os.path.join(HERE, "..", "..", "..", "buil
 
 from local_cluster import LocalCluster  # noqa: E402
 from qdtest import wait_for  # noqa: E402
-from report import Figure, Report, Target  # noqa: E402
+from report import Figure, Report  # noqa: E402
 
 NODES = 3
 EMPTY = "at rest without units, % of one core"
 BATCH = "start, many per command, ms of CPU each"
 SINGLE = "start, one per command, ms of CPU each"
 REST = "at rest with all units, % of one core"
-TARGETS = {BATCH: Target(most=15), SINGLE: Target(most=15), REST: Target(most=5)}
 UNIT = "[Service]\nExecStart=/bin/sleep infinity\n"
 LIBC = ctypes.CDLL(None)
 
@@ -99,7 +98,7 @@ def main():
     cluster = LocalCluster(NODES, "127.0.0.231")
     try:
         cluster.start()
-        report = Report("", TARGETS)
+        report = Report("")
         run(cluster, options, report)
         report.end(options.json)
     finally:

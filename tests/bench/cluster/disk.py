@@ -16,11 +16,11 @@ os.environ.setdefault("QD_BUILD_DIR", os.path.join(HERE, "..", "..", "..", "buil
 from etcd_oracle import EtcdOracle  # noqa: E402
 from kube_case import KubeCase  # noqa: E402
 from local_cluster import LocalCluster  # noqa: E402
-from report import Figure, Report, Target  # noqa: E402
+from report import Figure, Guards, Report  # noqa: E402
 
 VOTER = "idle voter, MB written per day"
 WORKER = "idle worker, MB written per day"
-TARGETS = {VOTER: Target(most=50), WORKER: Target(most=5)}
+GUARDS = Guards("disk", values=[VOTER, WORKER])
 UNIT = "[Service]\nExecStart=/bin/sleep infinity\n[X-Fleet]\nGlobal=true\n"
 
 
@@ -50,6 +50,7 @@ def main() -> None:
     parser.add_argument("--seconds", type=float, default=3600, help="length of the measurement (default: 3600)")
     parser.add_argument("--json", metavar="FILE", help="also write the figures to this file")
     options = parser.parse_args()
+    report = Report("etcd", guards=GUARDS)
     cluster, etcd = LocalCluster(3, "127.0.0.241", workers=1), EtcdOracle("127.0.0.246", 3)
     try:
         cluster.start("--presence-ttl", "30")
@@ -61,7 +62,6 @@ def main() -> None:
         time.sleep(options.seconds)
         *voters, worker, peer = [(written(pids) - then) * 86_400 / options.seconds / 1e6
                                  for pids, then in zip(groups, before)]
-        report = Report("etcd", TARGETS)
         report.tell(Figure(VOTER, max(voters), peer))
         report.tell(Figure(WORKER, worker))
         report.end(options.json)

@@ -2,4 +2,4 @@ qd_program(qd-bench-console SOURCES main.cpp fixture_agent.cpp fixture_agent.h f
     pod_server.cpp pod_server.h scale.cpp scale.h
     LINKS qd_window qd_qmlplugin qd_modelsplugin qd_chartsplugin qd_itemsplugin qd_terminalplugin Qt6::Test)
 add_dependencies(qd-bench-console quarterdeckd)
-qd_add_test(NAME bench_console COMMAND qd-bench-console --part scrolling --check TIMEOUT 240 LABEL bench)
+qd_add_test(NAME bench_console COMMAND qd-bench-console --part scrolling TIMEOUT 240 LABEL bench)

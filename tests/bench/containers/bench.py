@@ -22,7 +22,7 @@ import sample_images  # noqa: E402
 from local_cluster import LocalCluster  # noqa: E402
 from native_node import NativeNode, result_of  # noqa: E402
 from qdtest import program  # noqa: E402
-from report import Figure, Report, Target  # noqa: E402
+from report import Figure, Guards, Report, Target  # noqa: E402
 
 COMMAND = ["sleep", "9999"]
 NETWORKS = ("bridge", "none")
@@ -50,9 +50,9 @@ def start_figure(network, client):
     return f"start, {network}, {client} vs docker run, ms"
 
 
-TARGETS = {DOCKERDS: Target(most=0), RUNC_FACTOR: Target(most=1.5), THROUGHPUT: Target(times=0.9),
-           **{start_figure(network, client): Target(times=5 if client == "qdctl" else 4)
-              for network in NETWORKS for client in CLIENTS}}
+TARGETS = {start_figure(network, client): Target(times=5 if client == "qdctl" else 4)
+           for network in NETWORKS for client in CLIENTS}
+GUARDS = Guards("containers", ratios=[THROUGHPUT], values=[DOCKERDS, RUNC_FACTOR])
 
 
 class Stopwatch:
@@ -160,7 +160,7 @@ def main():
     options = parser.parse_args()
     if options.starts < 1:
         parser.error("--starts must be at least 1")
-    report = Report("other", TARGETS)
+    report = Report("other", TARGETS, GUARDS)
     cluster = LocalCluster(1, "127.0.0.241", network="own")
     try:
         cluster.start()

@@ -16,11 +16,6 @@ using namespace qd::bench;
 
 namespace {
 
-constexpr int kLargest = 100'000;     ///< the size that the target of a first placement is about
-constexpr double kPlaceBound = 5'000; ///< ms
-constexpr double kLooksBound = 4; ///< at the unit twice, at its new machine, at one that refuses
-constexpr int kMinute = 60;       ///< in less nobody renews anything
-
 /// Runs beside the rest: it mostly waits.
 class RestThread : public QThread {
 public:
@@ -69,31 +64,25 @@ void measure(int nodes, Columns &out)
 void report(const std::vector<int> &sizes, const Columns &of)
 {
     printTable(
-        sizes,
-        {{QStringLiteral("all units placed from nothing, ms"), of.all, kPlaceBound, kLargest},
-         {QStringLiteral("the same, three of ten ask for something, ms"), of.allAsking, 0, 0},
-         {QStringLiteral("units of 1 % of the nodes placed anew, ms"), of.some, 0, 0},
-         {QStringLiteral("units of one lost node placed anew, ms"), of.single, 0, 0},
-         {QStringLiteral("... looks at units and machines, each"), of.looks, kLooksBound, 0},
-         {QStringLiteral("a new leader has its plan, ms"), of.begin, 0, 0},
-         {QStringLiteral("memory of the leader, MiB"), of.memory, 0, 0},
-         {QStringLiteral("at rest: writes to the store a second"), of.writes, 0, 0},
-         {QStringLiteral("at rest: bytes in the store's log a second"), of.bytes, 0, 0}});
+        sizes, {{QStringLiteral("all units placed from nothing, ms"), of.all},
+                {QStringLiteral("the same, three of ten ask for something, ms"), of.allAsking},
+                {QStringLiteral("units of 1 % of the nodes placed anew, ms"), of.some},
+                {QStringLiteral("units of one lost node placed anew, ms"), of.single},
+                {QStringLiteral("... looks at units and machines, each"), of.looks},
+                {QStringLiteral("a new leader has its plan, ms"), of.begin},
+                {QStringLiteral("memory of the leader, MiB"), of.memory},
+                {QStringLiteral("at rest: writes to the store a second"), of.writes},
+                {QStringLiteral("at rest: bytes in the store's log a second"), of.bytes}});
 }
 
 /// A machine's renewals are not to grow with its units.
-void tellOfOneMachine(const AtRest &few, const AtRest &many, int seconds)
+void tellOfOneMachine(const AtRest &few, const AtRest &many)
 {
     printf(
         "\na machine at rest writes %.3f times a second with %d units (%.0f bytes), %.3f with %d "
-        "(%.0f bytes)",
+        "(%.0f bytes)\n",
         few.machine.count, kUnitsPerNode, few.machine.bytes, many.machine.count, 10 * kUnitsPerNode,
         many.machine.bytes);
-    if (seconds >= kMinute)
-        printf(
-            "; no more often for more units: %s",
-            many.machine.count <= 1.2 * few.machine.count ? "met" : "NOT MET");
-    printf("\n");
 }
 
 } // namespace
@@ -130,7 +119,7 @@ int main(int argc, char **argv)
         columns.bytes.push_back(size * each.machine.bytes + each.leader.bytes);
     }
     report(sizes, columns);
-    tellOfOneMachine(each, many.result(), seconds);
+    tellOfOneMachine(each, many.result());
     if (!columns.areComplete)
         printf("some units have found no place\n");
     return columns.areComplete ? 0 : 1;

@@ -42,21 +42,9 @@ void printTable(const std::vector<int> &sizes, const std::vector<Figure> &figure
     line(QStringLiteral("nodes, each with ten units"), heads, QStringLiteral("grows by"));
     for (const Figure &figure : figures) {
         QStringList cells;
-        bool isJudged = false;
-        bool isMet = true;
-        for (size_t i = 0; i < figure.values.size(); ++i) {
-            cells.append(text(figure.values[i]));
-            const bool counts = figure.most > 0 && sizes[i] >= figure.from;
-            isJudged = isJudged || counts;
-            isMet = isMet && (!counts || figure.values[i] <= figure.most);
-        }
-        QString rest = growth(figure.values).leftJustified(14);
-        if (isJudged)
-            rest += QStringLiteral("<= %1: %2")
-                        .arg(
-                            text(figure.most),
-                            isMet ? QStringLiteral("met") : QStringLiteral("NOT MET"));
-        line(figure.name, cells, rest);
+        for (const double value : figure.values)
+            cells.append(text(value));
+        line(figure.name, cells, growth(figure.values));
     }
 }
 

@@ -14,13 +14,13 @@ os.environ.setdefault("QD_BUILD_DIR", os.path.join(HERE, "..", "..", "..", "buil
 
 from image_machine import CREATE_CLUSTER, ImageMachine  # noqa: E402
 from qdtest import SOURCE, program  # noqa: E402
-from report import Figure, Report, Target  # noqa: E402
+from report import Figure, Guards, Report  # noqa: E402
 
 MIB = 1 << 20
 RELEASE = "release file, MiB"
 DELTA = "delta, % of the release file"
 MEMORY = "memory after boot, used in free, MiB"
-TARGETS = {RELEASE: Target(most=120), DELTA: Target(most=5), MEMORY: Target(most=96)}
+GUARDS = Guards("image", values=[RELEASE, MEMORY], neutral_options=["--version", "--delta-from", "--out"])
 SETTLE_SECONDS = 60
 
 
@@ -63,7 +63,7 @@ def main():
             sys.executable, "-B", f"{SOURCE}/image/build.py", "--build-dir", os.environ["QD_BUILD_DIR"], "--variant",
             options.variant, "--version", options.version, "--out", options.out or scratch,
             *(["--delta-from", options.delta_from] if options.delta_from else [])).splitlines()
-        report = Report("", TARGETS)
+        report = Report("", guards=GUARDS)
         report.tell(Figure(RELEASE, os.path.getsize(release) / MIB))
         for delta in deltas:
             report.tell(Figure(DELTA, 100 * os.path.getsize(delta) / os.path.getsize(release)))

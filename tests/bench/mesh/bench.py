@@ -13,11 +13,11 @@ sys.path[:0] = [str(TESTS / name) for name in ("support", "bench", "hosts")]
 os.environ.setdefault("QD_BUILD_DIR", str(TESTS.parent / "build/release"))
 from host_cluster import eventually  # noqa: E402
 from kernel_host import KernelHost  # noqa: E402
-from report import Figure, Report, Target  # noqa: E402
+from report import Figure, Guards, Report  # noqa: E402
 from sites_case import SitesCase  # noqa: E402
 
 LAN, LINE, MEMORY = "on the LAN, Mbit/s", "through NAT to the server, Mbit/s", "the server's agent, resident MiB"
-TARGETS = {LAN: Target(times=0.95), LINE: Target(times=0.95), MEMORY: Target(most=50)}
+GUARDS = Guards("mesh", ratios=[LAN, LINE], values=[MEMORY])
 DEVICES = ("qd-mesh", "by-hand")
 BY_HAND = """
 umask 077; wg genkey >hand.key
@@ -61,7 +61,7 @@ def measure(hosts: SitesCase, options: argparse.Namespace) -> Report:
     # The sender's kernel runs on another CPU than those of both receivers.
     sender, neighbour = hosts.boxes
     connect_by_hand(sender, [neighbour, hosts.server])
-    report = Report("by hand", TARGETS)
+    report = Report("by hand", guards=GUARDS)
     for name, receiver in ((LAN, neighbour), (LINE, hosts.server)):
         runs = transfers(sender, receiver, options)
         both = [[each["end"]["sum_received"]["bits_per_second"] / 1e6 for each in device] for device in runs]

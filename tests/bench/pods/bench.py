@@ -25,7 +25,7 @@ from control_plane import ControlPlane  # noqa: E402
 from kube_case import IMAGE, Api, KubeCase  # noqa: E402
 from local_cluster import LocalCluster  # noqa: E402
 from real_kubernetes import HOST, RealKubernetes  # noqa: E402
-from report import Figure, Report, Target  # noqa: E402
+from report import Figure, Guards, Report, Target  # noqa: E402
 
 READY = "start to serving, ms"
 IDLE = "idle memory, MiB"
@@ -44,11 +44,10 @@ SERVICES = "CPU per Service, 10 times as many"
 CUSTOM = "CPU per custom object, 10 times as many"
 RESIDENT = "a voter with running pods, PSS MiB"
 COMPOSE = "unchanged compose up, client CPU ms"
-TARGETS = {READY: Target(times=10), IDLE: Target(times=10), BIND: Target(times=15), LIST_CPU: Target(times=2),
-           LIST_WALL: Target(times=2), GROWTH: Target(most=1.5), START: Target(most=500), ENDPOINT: Target(most=200),
-           FAILOVER: Target(most=15), CHARTS_CPU: Target(times=5), CHARTS_MEMORY: Target(times=10),
-           SERVICES: Target(most=1.5), CUSTOM: Target(most=1.5), RESIDENT: Target(most=60),
-           IDLE_LIMIT: Target(most=25), COMPOSE: Target(times=0.5), LOADED: Target(times=15)}
+TARGETS = {BIND: Target(times=15)}
+GUARDS = Guards("pods", ratios=[READY, IDLE, LIST_CPU, LIST_WALL, LOADED, CHARTS_CPU, CHARTS_MEMORY, COMPOSE],
+                values=[GROWTH, SERVICES, CUSTOM, RESIDENT, IDLE_LIMIT],
+                neutral_options=["--only-memory", "--only-compose"])
 SETTLE_SECONDS = 5
 
 
@@ -159,8 +158,7 @@ def main():
     options = parser.parse_args()
     if min(options.pods, options.growth, options.starts, options.running) < 1:
         parser.error("--pods, --growth, --starts and --running must be at least 1")
-    targets = {name: target for name, target in TARGETS.items() if not (options.alone and target.times)}
-    report = Report("Kubernetes", targets)
+    report = Report("Kubernetes", {} if options.alone else TARGETS, GUARDS)
     if not options.only_memory:
         with local_cluster(1) as (fixture, _):
             fixture.import_images(sample_images.image(IMAGE))

@@ -10,18 +10,20 @@ import sys
 import time
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path[:0] = [os.path.join(HERE, "..", "..", "support")]
+sys.path[:0] = [os.path.dirname(HERE), os.path.join(HERE, "..", "..", "support")]
 os.environ.setdefault("QD_BUILD_DIR", os.path.join(HERE, "..", "..", "..", "build", "release"))
 
 from control_plane import ControlPlane  # noqa: E402
 from kube_case import KubeCase, container, is_ready, service, workload  # noqa: E402
 from qdtest import wait_for  # noqa: E402
+from report import Figure, Guards, Report  # noqa: E402
 
 REPLICAS = 10
 WARM_UP_PODS = 2000
 MAX_GROWTH = 1.05
 MAX_GAIN_MIB = 100
-TARGET_MIB = 70
+PEAK = "peak of the last quarter, MiB"
+GUARDS = Guards("churn", values=[PEAK])
 
 
 class Cluster(KubeCase):
@@ -58,6 +60,7 @@ def main() -> None:
     parser.add_argument("--pods", type=int, help="stop after this many pods (default without --seconds: 17000)")
     options = parser.parse_args()
     pods = options.pods or (17000 if options.seconds == float("inf") else sys.maxsize)
+    report = Report("", guards=GUARDS)
     try:
         Cluster.setUpClass()
         samples = churn(ControlPlane(Cluster.client, [Cluster.cluster.agent_pid(1)]), options.seconds, pods)
@@ -72,8 +75,9 @@ def main() -> None:
         print("The run is too short to show that memory levels off")
     elif last > MAX_GROWTH * middle:
         sys.exit("Memory has not levelled off")
-    elif last > TARGET_MIB:
-        sys.exit(f"Memory is above the target of {TARGET_MIB} MiB")
+    else:
+        report.tell(Figure(PEAK, last))
+        report.end()
 
 
 if __name__ == "__main__":

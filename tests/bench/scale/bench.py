@@ -21,7 +21,7 @@ from cluster.bench import cpu_seconds  # noqa: E402
 from kube_case import KubeCase, manifest, workload  # noqa: E402
 from local_cluster import LocalCluster  # noqa: E402
 from qdtest import program, wait_for  # noqa: E402
-from report import Figure, Report, Target  # noqa: E402
+from report import Figure, Guards, Report, Target  # noqa: E402
 
 VOTERS = 3
 WORKERS_PER_PROCESS = 250
@@ -35,10 +35,8 @@ POD_RATE = "pods: started per second"
 POD_CPU = "pods: voters, ms of CPU per pod"
 FAILOVER_GROWTH = "loss of a voter: largest growth, MB"
 PODS_PER_SERVICE = 100
-TARGETS = {**{f"{size} {name}": Target(most=50) for size in (1000, 5000) for name in (IDLE, LOADED)},
-           GROWTH: Target(most=1.2), f"1000 {POD_RATE}": Target(least=1000),
-           f"1000 {POD_CPU}": Target(most=2.2), f"1000 {FAILOVER_GROWTH}": Target(most=50),
-           "5000 with units: largest voter, MB": Target(most=500)}
+TARGETS = {GROWTH: Target(most=1.2), "5000 with units: largest voter, MB": Target(most=500)}
+GUARDS = Guards("scale", values=[f"1000 {FAILOVER_GROWTH}"], neutral_options=["--pods", "--workers"])
 
 
 class WorkerProcess:
@@ -200,7 +198,7 @@ def main():
     if min(sizes, default=0) < 2 or options.units < 1:
         parser.error("each cluster needs at least 2 workers, and each worker a unit")
     print(__doc__.split("\n\n")[1], "Each line starts with the number of workers.", sep="")
-    report = Report("", TARGETS)
+    report = Report("", TARGETS, GUARDS)
     costs = []
     for workers in sizes:
         cluster = LocalCluster(VOTERS, "127.0.0.221")

@@ -18,9 +18,10 @@ os.environ.setdefault("QD_BUILD_DIR", str(SOURCE / "build/release"))
 import released_builds  # noqa: E402
 from local_cluster import LocalCluster  # noqa: E402
 from qdtest import program  # noqa: E402
-from report import Figure, Report, Target  # noqa: E402
+from report import Figure, Guards, Report  # noqa: E402
 
 RELEASE = "d7ef3b7e"
+GUARDS = Guards("scripts", ratios=[f"empty script vs {RELEASE}, ms", "10,000 pods vs node, ms"])
 PODS = """
 const text = JSON.stringify({items: Array.from({length: 10000}, (_, i) => ({
     metadata: {name: "web-" + i, namespace: "team-" + i % 50, uid: "7c9e6679-7425-40de-" + i, labels: {app: "web"}},
@@ -72,8 +73,7 @@ def main() -> None:
         cluster.start()
         run = ["--config", f"{cluster.dir}/console", "run"]
         peers = {"node": ["node"], RELEASE: [str(released_builds.location(RELEASE) / "bin/qdctl"), *run]}
-        report = Report("peer", {f"empty script vs {RELEASE}, ms": Target(times=1),
-                                 "10,000 pods vs node, ms": Target(times=0.5)})
+        report = Report("peer", guards=GUARDS)
         for name, code, peer in [("empty script", ";", RELEASE), ("empty script", ";", "node"),
                                  ("10,000 pods", PODS, RELEASE), ("10,000 pods", PODS, "node"),
                                  ("Map of 200,000", MAP % 200_000, "node"), ("Map of 400,000", MAP % 400_000, "node")]:

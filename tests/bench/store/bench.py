@@ -35,7 +35,7 @@ import tls  # noqa: E402
 import v3  # noqa: E402
 import watchers  # noqa: E402
 from report import Report  # noqa: E402
-from targets import TARGETS  # noqa: E402
+from targets import GUARDS, TARGETS  # noqa: E402
 
 PARTS = {"throughput": throughput, "v3": v3, "tls": tls, "contents": contents, "watchers": watchers,
          "elections": elections, "failover": failover}
@@ -90,7 +90,7 @@ def main():
     signal.signal(signal.SIGTERM, lambda number, frame: sys.exit(128 + number))
     print(f"one fdatasync of 4 KiB: {disk():.0f} us (median of 1,000); {options.seconds} s a run of wrk, "
           f"median of {options.rounds}; load {os.getloadavg()[0]:.1f}")
-    report = Report("etcd", TARGETS)
+    report = Report("etcd", TARGETS, GUARDS)
     for part in options.parts:
         for figure in PARTS[part].measure(options):
             report.tell(figure)

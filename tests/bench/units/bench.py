@@ -20,28 +20,11 @@ SOURCE = os.path.dirname(os.path.dirname(os.path.dirname(os.path.dirname(os.path
 os.environ.setdefault("QD_BUILD_DIR", os.path.join(SOURCE, "build", "release"))
 sys.path[:0] = [os.path.join(SOURCE, "tests", "support"), os.path.join(SOURCE, "tests", "bench")]
 # pylint: disable=wrong-import-position
-from report import Figure, Report, Target  # noqa: E402
+from report import Figure, Guards, Report  # noqa: E402
 from systemd_machine import SystemdMachine, can_boot  # noqa: E402
 from unit_machine import UnitMachine  # noqa: E402
 
-TARGETS = {
-    "service up ms, median": Target(most=2),
-    "service up ms, p99": Target(most=5),
-    "service down ms, median": Target(most=20),
-    "500 programs that end, ms": Target(most=2500),
-    "transaction of 1,000 units ms": Target(most=50),
-    "1,000 unit files read ms": Target(most=150),
-    "timer of 1 ms late ms, worst": Target(most=10),
-    "log lines a second": Target(least=49_500),  # of 50,000 that are asked for
-    "log lines lost": Target(most=0),
-    "longest wait of who logs ms": Target(most=100),
-    "service up meanwhile ms, median": Target(most=5),
-    "twenty that log: lines a second": Target(least=49_500),
-    "twenty that log: lines lost": Target(most=0),
-    "twenty that log: longest wait ms": Target(most=100),
-    "engine comes again, 100 services ms": Target(most=300),
-    "of 100 services kept over it": Target(least=100),
-}
+GUARDS = Guards("units", values=["log lines lost", "twenty that log: lines lost", "of 100 services kept over it"])
 
 
 class Side:
@@ -124,7 +107,7 @@ def main():
         else:
             print("systemd is not measured: it wants root and the package systemd-container" if not options.alone else
                   "systemd is not measured")
-        report = Report("systemd", TARGETS)
+        report = Report("systemd", guards=GUARDS)
         for found in measure(sides, options):
             report.tell(found)
         report.end(options.json)

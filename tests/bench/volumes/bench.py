@@ -17,11 +17,11 @@ from host_cluster import eventually  # noqa: E402
 from kernel_host import DATA_DIRECTORY  # noqa: E402
 from program_images import APPS  # noqa: E402
 from replicated_case import HOST_PORT, ReplicatedCase, database_url, power_cut  # noqa: E402
-from report import Figure, Report, Target  # noqa: E402
+from report import Figure, Guards, Report  # noqa: E402
 
 FAILOVER, DRAIN = "power cut until a write, s", "pause in a drain, s"
 PGBENCH, MEMORY = "pgbench, transactions/s", "memory for each volume, MiB"
-TARGETS = {FAILOVER: Target(most=30), DRAIN: Target(most=5), PGBENCH: Target(times=0.95), MEMORY: Target(most=1)}
+GUARDS = Guards("volumes", ratios=[PGBENCH], values=[MEMORY])
 MORE_VOLUMES = 10
 # Prints the uptime at each step of a takeover, without forking.
 WATCH = """
@@ -128,7 +128,7 @@ def main():
     case = ReplicatedCase()
     try:
         case.setUpClass()
-        report = Report("by hand", TARGETS)
+        report = Report("by hand", guards=GUARDS)
         for measure in (failover, drain, restart):
             rounds = [measure(case) for _ in range(options.rounds)]
             for name in rounds[0]:
