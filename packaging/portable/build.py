@@ -24,6 +24,9 @@ COMPONENTS = {"node": ("agent", "cli"), "console": ("console", "cli")}
 COMPILED_IN = ("libboost-dev", "libexpected-dev", "libprotozero-dev", "libtomlplusplus-dev")
 RECIPE = ("bundle.py", "../../image/runtime.py", "/etc/debian_version")
 SIGN = HERE.parent / "sign.sh"
+TRIAL_NOTICE = """This archive is for trials. Its programs are a debug build, which is slower and less hardened, and its
+bundled programs may lack Debian's latest security updates. For production, upgrade to the archives of ./qd package.
+"""
 
 
 def add_third_party(root: Path, kind: str, architecture: str, programs: list[Path]) -> None:
@@ -103,6 +106,8 @@ def write_archive(kind: str, build: Path, out: Path, architecture: str, version:
     (root / "bin/qt.conf").write_text("[Paths]\nPrefix=../lib/qt6\nPlugins=plugins\nQmlImports=qml\n")
     shutil.copy(HERE.parents[1] / "LICENSE", root)
     shutil.copy(out / "quarterdeck.gpg", root / "share/quarterdeck")
+    if os.environ.get("QD_TRIAL"):
+        (root / "TRIAL.txt").write_text(TRIAL_NOTICE)
     if kind == "node":
         finish_node(root)
     else:

@@ -104,6 +104,29 @@ class Script(Case):
         self.assertEqual(self.run_to_end("run", "--detach", "--headless", DISPLAY=":7")[0], 0)
         self.assertEqual(self.started()[2:], ["quarterdeckd local up"] * 2)
 
+    @proves()
+    def test_detached_it_ends_with_the_addresses_and_two_commands(self):
+        directory = Path(self.folder, ".qd/local")
+        for number in (1, 2):
+            (directory / f"node-{number}").mkdir(parents=True)
+            (directory / f"node-{number}/node.json").write_text(f'{{\n    "address": "127.0.5.{number}",\n}}')
+        (directory / "cluster.json").write_text('{"nodes": ["node-1", "node-2"]}')
+        for example in ("run resources/scripts/examples/tour.js", "compose up -f resources/compose/visits.yaml"):
+            printed = self.start("run", "--detach").communicate(timeout=30)[0]
+            self.assertRegex(printed, r"node-1 +127.0.5.1\n +node-2 +127.0.5.2\nTry:\n +./qd ctl node list\n"
+                                      rf" +./qd ctl {example}\n$")
+            self.assertTrue(Path(SOURCE, example.split()[-1]).exists())
+            self.record_running_cluster()
+
+    @proves()
+    def test_quick_packages_come_from_the_debug_build_and_a_bad_key_stops_any_build(self):
+        self.stand_in("packaging/sign.sh")
+        self.stand_in("tools/python3", 'echo "trial=$QD_TRIAL" >&2')
+        self.assertRegex(self.run_to_end("package", "--quick")[1], "trial=1\n.*for trials")
+        self.assertEqual(self.calls("python3"), ["python3 -B packaging/portable/build.py build/dev dist"])
+        self.stand_in("packaging/sign.sh", "exit 1")
+        self.assertEqual((self.run_to_end("package")[0], self.calls("cmake")), (1, []))
+
     def calls(self, *prefixes):
         """The calls so far that begin with a prefix, with the test's directory removed. Starts a new record."""
         with open(self.notes, "r+", encoding="ascii") as file:
@@ -184,7 +207,8 @@ class Script(Case):
     def test_what_is_wrong_with_the_words_is_status_2_and_starts_nothing(self):
         for words in (("run", "--nodes"), ("run", "--dir", ""), ("run", "--base"), ("run", "--bogus"), ("stop", "--dir"),
                       ("build", "--preset"), ("node", "crash"), ("node", "eat", "1"), ("node", "crash", "1", "--dir"),
-                      ("run", "--network", "bogus"), ("bench", "bogus"), ("screenshot",), ("bogus",), ()):
+                      ("run", "--network", "bogus"), ("bench", "bogus"), ("screenshot",), ("bogus",), (),
+                      ("package", "--quick", "--arch", "arm64"), ("publish",)):
             status, said = self.run_to_end(*words)
             self.assertEqual(status, 2, words)
             self.assertNotIn("line ", said)  # a sentence, not the shell's own complaint
