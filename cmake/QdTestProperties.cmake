@@ -26,6 +26,7 @@ set(QD_AREA_DIRECTORIES_pods kube console/kube console/rolling_update)
 #   AREA area...      default: derived from the directory
 #   COST seconds      approximate duration; longer tests start first
 #   LOCK resource...  swap, loop or realtime; tests that name the same resource do not run together
+#   RELEASE commit... the releases whose programs it runs (tools/released_builds.py); adds the labels release-COMMIT
 #   CPU_BOUND         keeps a CPU busy throughout, so it takes two of CTest's job slots
 #   HOST_NETWORK      gets no network namespace, for a test that downloads packages
 #   HOST_CGROUPS      gets no cgroups of its own, for a test that must start in the root cgroup
@@ -33,7 +34,7 @@ set(QD_AREA_DIRECTORIES_pods kube console/kube console/rolling_update)
 #   SERIAL            runs alone (implied by LABEL bench)
 function(qd_add_test)
     cmake_parse_arguments(PARSE_ARGV 0 A
-        "FULL;SERIAL;CPU_BOUND;HOST_NETWORK;HOST_CGROUPS" "NAME;TIMEOUT;LABEL;COST" "COMMAND;AREA;LOCK")
+        "FULL;SERIAL;CPU_BOUND;HOST_NETWORK;HOST_CGROUPS" "NAME;TIMEOUT;LABEL;COST" "COMMAND;AREA;LOCK;RELEASE")
     if(A_UNPARSED_ARGUMENTS)
         message(FATAL_ERROR "${A_NAME}: unknown arguments: ${A_UNPARSED_ARGUMENTS}")
     endif()
@@ -56,6 +57,9 @@ function(qd_add_test)
     if(A_FULL)
         set_property(TEST ${A_NAME} APPEND PROPERTY LABELS full)
     endif()
+    foreach(commit ${A_RELEASE})
+        set_property(TEST ${A_NAME} APPEND PROPERTY LABELS release-${commit})
+    endforeach()
     if(A_CPU_BOUND)
         set_property(TEST ${A_NAME} PROPERTY PROCESSORS 2)
     endif()

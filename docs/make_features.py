@@ -5,7 +5,8 @@
 A proof counts only if its test ran, made an assertion and passed (tests/support/proof.h, qdtest.py).
 docs/feature-ids.tsv describes each ID, and docs/feature-exceptions.tsv gives the reason for each that no test proves.
 With --check, the file is not written and the script fails if it is out of date.
-A test that this kernel cannot run keeps the proofs that the file already lists.
+A test that this kernel cannot run keeps the proofs that the file already lists. With --partial, so does any test that
+proved nothing in this run, if it still exists.
 """
 import argparse
 import collections
@@ -14,6 +15,7 @@ import json
 import os
 import re
 import sys
+from pathlib import Path
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 AREAS = collections.OrderedDict([
@@ -50,8 +52,12 @@ def read_exceptions() -> dict[str, tuple[str, str]]:
     return {feature: (REASONS[kind], explanation) for feature, kind, explanation in rows}
 
 
+def listed_proofs(current: str) -> dict[str, str]:
+    return dict(re.findall(r"^\| ([A-Z]+-?\d+\w?) \|.*\| (.*) \|$", current, re.M))
+
+
 def read_proofs(folder: str, current: str) -> dict[str, set[str]]:
-    before = dict(re.findall(r"^\| ([A-Z]+-?\d+\w?) \|.*\| (.*) \|$", current, re.M))
+    before = listed_proofs(current)
     proofs: dict[str, set[str]] = collections.defaultdict(set)
     for path in sorted(glob.glob(os.path.join(folder, "*.json"))):
         with open(path, encoding="utf-8") as file:
@@ -59,6 +65,16 @@ def read_proofs(folder: str, current: str) -> dict[str, set[str]]:
                 if "lacks" not in proof or f"`{proof['test']}`" in before.get(proof["id"], ""):
                     proofs[proof["id"]].add(proof["test"])
     return proofs
+
+
+def keep_other_proofs(proofs: dict[str, set[str]], current: str) -> None:
+    ran = set().union(*proofs.values())
+    sources = [path for path in Path(HERE, "../tests").rglob("*") if path.suffix in (".py", ".cpp")]
+    functions = {name for path in sources for name in re.findall(r"(?:def |void |::)(\w+)\(", path.read_text("utf-8"))}
+    for feature, tests in listed_proofs(current).items():
+        for test in re.findall("`(.*?)`", tests):
+            if test not in ran and test.rpartition("::")[2] in functions:
+                proofs[feature].add(test)
 
 
 def render(sentences: dict[str, str], proofs: dict[str, set[str]], exceptions: dict[str, tuple[str, str]]) -> str:
@@ -92,11 +108,14 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--proofs", required=True)
     parser.add_argument("--check", action="store_true")
+    parser.add_argument("--partial", action="store_true")
     arguments = parser.parse_args()
     target = os.path.join(HERE, "features.md")
     current = open(target, encoding="utf-8").read() if os.path.exists(target) else ""
     proved = current.partition(EXCEPTIONS_HEADING)[0]
     sentences, proofs, exceptions = read_sentences(), read_proofs(arguments.proofs, proved), read_exceptions()
+    if arguments.partial:
+        keep_other_proofs(proofs, proved)
     unknown = sorted({*proofs, *exceptions} - set(sentences))
     if unknown:
         sys.exit(f"tests claim features that are not in docs/feature-ids.tsv: {', '.join(unknown)}")
@@ -107,7 +126,7 @@ def main() -> None:
     if arguments.check and text != current:
         have = set(re.findall(r"^\| ([A-Z]+-?\d+\w?) \|", proved, re.M))
         print("docs/features.md differs from what the tests proved; run "
-              f"python3 docs/make_features.py --proofs {arguments.proofs}")
+              f"python3 docs/make_features.py --proofs {arguments.proofs}{' --partial' * arguments.partial}")
         print("proved but not listed:", ", ".join(sorted(set(proofs) - have, key=sort_key)) or "-")
         print("listed but not proved:", ", ".join(sorted(have - set(proofs), key=sort_key)) or "-")
         sys.exit(1)

@@ -24,7 +24,7 @@ class Release:
 
 
 RELEASES = {"bd92175": Release("g++", has_packages=False), "3c7ed355": Release("g++"),
-            "d7ef3b7e": Release("clang++-19"), "baea79e2": Release("clang++-19")}
+            "d7ef3b7e": Release("clang++-19"), "baea79e2": Release("clang++-19"), "18136fac": Release("clang++-19")}
 
 
 def location(commit: str) -> Path:

@@ -22,7 +22,7 @@ KINDS = ("unit", "gui", "conformance", "fuzz", "simulation", "bench", "tidy")
 FULL_LABEL = "full"
 HOSTS_LABEL = "hosts"
 # Most tests spend more time waiting for timers and other processes than computing.
-JOBS_PER_CPU = 2.5
+JOBS_PER_CPU = 4
 # CTest options that select tests, apart from -L. Each takes one value.
 FILTER_OPTIONS = (
     ("-R", "--tests-regex"), ("-E", "--exclude-regex"), ("-LE", "--label-exclude"), ("-I", "--tests-information"))
@@ -248,6 +248,15 @@ def run_phases(options: Options, tests: Sequence[Test]) -> dict[str, str]:
     return failed
 
 
+def cpu_ticks() -> tuple[int, int]:
+    """The busy and the total time of the CPUs that this process may use."""
+    names = {f"cpu{number}" for number in os.sched_getaffinity(0)}
+    rows = [[int(word) for word in words[1:9]]
+            for words in map(str.split, Path("/proc/stat").read_text().splitlines()) if words[0] in names]
+    total = sum(sum(row) for row in rows)
+    return total - sum(row[3] + row[4] for row in rows), total  # idle and iowait
+
+
 def features_are_current(proofs: Path) -> bool:
     script = SOURCE_DIR / "docs/make_features.py"
     return subprocess.call([sys.executable, str(script), "--proofs", str(proofs), "--check"]) == 0
@@ -263,7 +272,7 @@ def run(options: Options) -> int:
         return rerun_with_sudo(options.build_dir)
     check_isolation()
 
-    began = time.monotonic()
+    began, ticks = time.monotonic(), cpu_ticks()
     proofs = options.build_dir / "proofs"
     shutil.rmtree(proofs, ignore_errors=True)
     log = options.build_dir / "test.log"
@@ -276,7 +285,8 @@ def run(options: Options) -> int:
         report_failures(failed)
         report(f"Failed or skipped after {minutes} min {seconds} s: {', '.join(failed)} (log: {log})")
         return 1
-    report(f"{len(tests)} test(s) passed in {minutes} min {seconds} s")
+    busy, total = (now - before for now, before in zip(cpu_ticks(), ticks))
+    report(f"{len(tests)} test(s) passed in {minutes} min {seconds} s; the CPUs were {busy / max(total, 1):.0%} busy")
     return 0
 
 

@@ -191,8 +191,12 @@ class Frombaea79e2(Fromd7ef3b7e):
         self.check_reboot()
 
 
+class From18136fac(Frombaea79e2):
+    COMMIT = "18136fac"
+
+
 class LivedIn(ReplicatedCase):
-    """The last release, with lived_in_cluster.py and a replicated database. Each test continues the one before."""
+    """Release 0.3, with lived_in_cluster.py and a replicated database. Each test continues the one before."""
     COMMIT = "baea79e2"
     maxDiff = None
 

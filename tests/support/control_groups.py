@@ -2,6 +2,7 @@
 """Control groups of its own for a machine that a test boots: two machines in one group would end each other's processes."""
 import contextlib
 import os
+import re
 import uuid
 from pathlib import Path
 
@@ -94,6 +95,16 @@ def enter(groups, realtime_us=REALTIME_BUDGET_US, leaf=UNIFIED):
                 file.write("0")
         except OSError:
             pass  # not ours to use: the machine then does without
+
+
+def cpu_seconds(groups):
+    """The CPU time of all processes that have run in these cgroups, or 0 if no hierarchy counts it."""
+    counts = [0.0]
+    for group in groups:
+        for name, pattern, scale in (("cpu.stat", r"usage_usec (\d+)", 1e-6), ("cpuacct.usage", r"(\d+)", 1e-9)):
+            with contextlib.suppress(FileNotFoundError):
+                counts += [int(count) * scale for count in re.findall(pattern, Path(group, name).read_text())]
+    return max(counts)
 
 
 def remove(groups):

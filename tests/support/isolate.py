@@ -65,6 +65,7 @@ def main():
     parser.add_argument("--realtime", action="store_true", help="reserve a realtime CPU budget for the cgroup")
     parser.add_argument("command", nargs=argparse.REMAINDER)
     options = parser.parse_args()
+    cpu_log = os.environ.pop("QD_CPU_LOG", None)  # a nested call is already counted here
     os.environ["QD_KEYCHAIN"] = "off"  # a developer's session bus is reachable through the shared file system
     if os.geteuid() != 0:
         print("Not root: running without namespaces. Use ./qd test to run tests in parallel.", flush=True)
@@ -77,6 +78,9 @@ def main():
     signal.signal(signal.SIGINT, lambda *_: None)  # Ctrl+C reaches the test too; wait for it, then clean up
     status = subprocess.call(isolated(options.command, options.host_network, groups),
                              preexec_fn=lambda: control_groups.enter(groups, budget))
+    if cpu_log:  # a parent's resource usage omits the processes that ended with their PID namespace
+        with open(cpu_log, "a", encoding="ascii") as file:
+            print(control_groups.cpu_seconds(groups), file=file)
     control_groups.remove(groups)
     return status if status >= 0 else 128 - status
 

@@ -26,6 +26,7 @@ DEADLINE_FACTOR = 1 if TIME_BOUNDS else 4
 # A long wait polls a costly condition less often, unless its duration may be measured. A cheap one may be brief.
 MIN_POLL_SECONDS = 0.02
 MAX_POLL_SECONDS = 0.25 if "QD_TEST_TIER" in os.environ and not TIME_BOUNDS else MIN_POLL_SECONDS
+OLDER_RELEASES = "--older-releases"
 _proved = []
 # Keeps a suite that is started by hand out of the developer's keychain.
 os.environ["QD_KEYCHAIN"] = "off"
@@ -47,6 +48,13 @@ def proves(*ids):
         function.proves = ids
         return function
     return mark
+
+
+def needs_older_release(case):
+    """Marks a test method or class that runs the programs of an older release. A script runs these cases only with
+    --older-releases, and then no others, so that the rest of its suite needs no such build."""
+    case.needs_older_release = True
+    return case
 
 
 def _record_missed_bound(error):
@@ -145,10 +153,18 @@ class _Result(unittest.TextTestResult):
             _proved.append({"id": feature, "test": f"{type(test).__name__}::{test._testMethodName}", **more})
 
 
+class _Loader(unittest.TestLoader):
+    def getTestCaseNames(self, case):
+        def is_marked(name):
+            return any(hasattr(each, "needs_older_release") for each in (case, getattr(case, name)))
+        return [name for name in super().getTestCaseNames(case) if is_marked(name) == (OLDER_RELEASES in sys.argv)]
+
+
 def main():
     """Runs the calling module's tests, writes the proofs; a skipped test is a failure."""
     result = unittest.main(
-        module="__main__", exit=False, verbosity=2,
+        module="__main__", exit=False, verbosity=2, testLoader=_Loader(),
+        argv=[word for word in sys.argv if word != OLDER_RELEASES],
         testRunner=unittest.TextTestRunner(resultclass=_Result, verbosity=2)).result
     folder = os.environ.get("QD_PROOFS")
     if folder:
@@ -157,4 +173,6 @@ def main():
         name = os.environ.get("QD_TEST_NAME") or os.path.splitext(os.path.basename(sys.argv[0]))[0]
         with open(os.path.join(folder, f"py_{name}.json"), "w", encoding="utf-8") as out:
             json.dump(_proved, out, indent=1)
+    if OLDER_RELEASES in sys.argv and not result.testsRun:
+        sys.exit("No case that needs an older release has run")
     sys.exit(0 if result.wasSuccessful() and not result.skipped and not result.shouldStop else 1)

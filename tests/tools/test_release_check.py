@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Tests tools/release_check: its decisions, and whole runs on a small repository with stand-in stages."""
-import json
+"""Tests tools/release_check: its decisions, its parts, and whole runs on a small repository with stand-in suites."""
 import os
-import shutil
+import random
+import re
 import signal
 import subprocess
 import sys
@@ -11,29 +11,28 @@ from dataclasses import replace
 from pathlib import Path
 from unittest import mock
 
-from qdtest import SOURCE, Case, main, wait_for
+from qdtest import BUILD, SOURCE, Case, main, wait_for
 
 sys.path.append(f"{SOURCE}/tools")
 import released_builds  # noqa: E402
-from release_check import inputs, jobs, plan, stages, table  # noqa: E402
-from release_check.plan import Attempt, Job, State  # noqa: E402
+from release_check import inputs, ledger, parts, plan, suites  # noqa: E402
+from release_check.ledger import Result, Row  # noqa: E402
+from release_check.plan import Job, Outcome  # noqa: E402
 
-TEST = Job("test", ["true"], "a")
+TEST = Job("test", ["true"], "gate")
+# The gate has a and b. The part "extra" has c, whose build is expected to take an hour.
 DRIVER = """
 import dataclasses, pathlib, sys
-from release_check import check, inputs, jobs, plan
-def tests(label):
-    return jobs.Stage(label, ["build"], lambda tree: tree.tests(
-        "build/x", lambda _, labels: label in labels, lambda job: dataclasses.replace(job, has_time_bounds=True)))
-build = plan.Job("build", ["sh", "-e", "build.sh"], output="build/x")
-stages = [jobs.Stage("build", [], lambda tree: [tree.keyed(build, inputs.affects_builds)]), tests("one"), tests("two")]
-sys.exit(check.main(stages, pathlib.Path.cwd()))
-"""
-BUILD = """
-echo build >>"$CONTROL/runs"
-mkdir -p build/x/bin
-install tests/helper.cpp build/x/bin/helper
-sed "s|@|$PWD|" tests/CMakeLists.txt >build/x/CTestTestfile.cmake
+from release_check import check, plan, suites
+def configure(root):
+    (root / "build/CTestTestfile.cmake").write_text(f"include({root}/tests/conformance/all.cmake)")
+def listed(root):
+    return [dataclasses.replace(job, part="extra", needs=["slow"]) if job.name == "c" else
+            dataclasses.replace(job, part="gate", needs=["build"]) for job in suites.ctest_suites(root, "build")]
+def builds(root):
+    return [plan.Job(name, ["sh", "-e", "build.sh", name], cpu_seconds=seconds * check.CPUS)
+            for name, seconds in (("build", 0), ("slow", 3600))]
+sys.exit(check.main(suites.Catalog(["gate", "extra"], configure, listed, builds), pathlib.Path.cwd()))
 """
 # Files in the directory CONTROL make a test wait, miss a time bound or fail.
 HELPER = """
@@ -43,84 +42,65 @@ os.chdir(os.environ["CONTROL"])
 assert "QD_TEST_STORE" not in os.environ
 enforced = os.environ["QD_TIME_BOUNDS"] == "1"
 print(name + "!" * enforced, file=open("runs", "a"), flush=True)
+print(os.environ["QD_TEST_SEED"], file=open(f"seeds-{name}", "a"), flush=True)
 while os.path.exists(f"hold-{name}"):
     time.sleep(0.02)
 if os.path.exists(f"late-{name}") and not enforced:
     print("name\\ttoo slow", file=open(os.environ["QD_MISSED_BOUNDS"], "a"), flush=True)
 sys.exit(os.path.exists(f"fail-{name}"))
 """
-REGISTRATION = "".join(f"add_test({name} {sys.executable} -BS @/tests/{name}.py)\n"
-                       f"set_tests_properties({name} PROPERTIES LABELS {label} TIMEOUT 100)\n"
-                       for name, label in (("a", "one"), ("b", "one"), ("c", "two")))
-MISS = """QINFO  : tst::Test::noRequestHoldsTheEventLoop(YAML: keys) 335 ms
-FAIL!  : tst::Test::noRequestHoldsTheEventLoop(YAML: keys) 'accept()' returned FALSE. (time bound missed)
-Totals: 9 passed, 1 failed
-"""
+REGISTRATION = "".join(f"add_test({name} {sys.executable} -BS ${{CMAKE_CURRENT_LIST_DIR}}/{name}.py)\n"
+                       f"set_tests_properties({name} PROPERTIES LABELS area_{name} TIMEOUT 100)\n" for name in "abc")
+TESTS = "tests/conformance"
 
 
 class Decisions(Case):
-    def test_a_failed_seed_outlasts_other_changes_until_it_passes(self):
-        history = [Attempt("b", State.FAILED), Attempt("c", State.FAILED)]
-        self.assertEqual(plan.seed(TEST, history), plan.seed(replace(TEST, key="b"), []))
-        self.assertEqual(plan.seed(TEST, history + [Attempt("d", State.PASSED)]), plan.seed(TEST, []))
-
-    def test_a_result_follows_from_the_attempts_under_its_key(self):
-        for states, expected in (("", "NOT_RUN"), ("NOT_RUN PASSED", "PASSED"), ("LATE PASSED", "PASSED"),
-                                 ("FAILED NOT_RUN", "FAILED"), ("FAILED LATE", "FAILED"), ("LATE NOT_RUN", "LATE"),
-                                 ("FAILED PASSED PASSED", "FLAKY"), ("FAILED KNOWN_MISS", "FLAKY")):
-            history = [Attempt("b", State.FAILED), *(Attempt("a", State[name]) for name in states.split()),
-                       Attempt("c", State.PASSED)]
-            self.assertEqual(plan.verdict(TEST, history).state, State[expected], states)
-
-    def test_a_build_does_not_survive_the_start_of_another(self):
-        history = [Attempt("a", State.PASSED), Attempt("b", State.NOT_RUN)]
-        self.assertEqual(plan.verdict(replace(TEST, output="build"), history).state, State.NOT_RUN)
-
-    def test_only_a_test_waits_for_a_budget_that_it_fits(self):
-        history = [Attempt("b", State.PASSED, 300), Attempt("a", State.FAILED, 1)]
-        self.assertEqual(plan.expected_seconds(TEST, history), 300)
-        self.assertEqual(plan.expected_seconds(replace(TEST, output="build"), history), 0)
-
     def test_an_interruption_hides_no_failed_case(self):
-        for output in ("test_1 ... FAIL\ntest_2 ... ", "test_1 ... booting\nERROR\n", MISS):
-            self.assertEqual(plan.judge_interrupted(TEST, output)[0], State.FAILED)
-        self.assertEqual(plan.judge_interrupted(TEST, "test_1 ... ok\nERROR: a server's log\n")[0], State.NOT_RUN)
-
-    def test_slots_and_serial_jobs(self):
-        wide, serial = replace(TEST, slots=3), replace(TEST, serial=True)
-        for job, running, expected in ((TEST, [TEST], True), (TEST, [TEST, TEST], False), (wide, [], True),
-                                       (serial, [TEST], False), (TEST, [serial], False)):
-            self.assertEqual(plan.can_start(job, running, 2), expected)
-
-    def test_a_known_miss_has_its_figure_and_hides_no_failure(self):
-        job = replace(TEST, known_misses=r"noRequestHoldsTheEventLoop\(YAML: .*\)")
-        self.assertEqual(plan.judge(job, 1, MISS, ""),
-                         (State.KNOWN_MISS, "noRequestHoldsTheEventLoop(YAML: keys): 335 ms"))
-        for status, output in ((1, MISS.replace("YAML", "XML")), (2, MISS.replace("1 failed", "2 failed")), (139, MISS),
-                               (1, MISS.replace("time bound missed", "wrong")), (1, MISS.partition("Totals")[0])):
-            self.assertEqual(plan.judge(job, status, output, "")[0], State.FAILED)
-
-    def test_each_missed_target_of_a_benchmark_is_in_the_table(self):
-        tree = mock.Mock(root=Path(SOURCE), keyed=lambda job, _: replace(job, key="a"))
-        [stage] = (stage for stage in stages.STAGES if stage.name == "targets")
-        history = [Attempt("a", State.PASSED)]
-        rows = [table.Row(stage.name, {job.name: plan.verdict(job, history) for job in stage.jobs(tree)})]
-        misses = json.loads(Path(SOURCE, "tests/bench/known_misses.json").read_text())
-        for miss in misses:
-            figure = miss["figure"]
-            self.assertIn(f"known miss: {miss['benchmark']}: {figure['name']}: {figure['ours']:g}", table.render(rows))
-        self.assertEqual(table.exit_status(rows), 4 if misses else 0)
+        for output in ("test_1 ... FAIL\ntest_2 ... ", "test_1 ... booting\nERROR\n", "FAIL!  : tst::Test::a()"):
+            self.assertEqual(plan.judge_interrupted(TEST, output)[0], Outcome.FAILED)
+        self.assertEqual(plan.judge_interrupted(TEST, "test_1 ... ok\nERROR: in a log\n")[0], Outcome.INTERRUPTED)
 
     def test_a_failure_pattern_overrides_the_exit_status(self):
-        self.assertEqual(plan.judge(replace(TEST, failure_patterns=["SKIP"]), 0, "SKIP", "")[0], State.FAILED)
+        self.assertEqual(plan.judge(replace(TEST, failure_patterns=["SKIP"]), 0, "SKIP", "")[0], Outcome.FAILED)
 
-    def test_only_passes_give_status_0(self):
-        passed = table.Row("one", {"a": Attempt("a", State.PASSED)})
-        for state in State:
-            rows = [passed, table.Row("two", {**passed.results, "b": Attempt("b", state)})]
-            self.assertEqual(table.exit_status(rows) == 0, state == State.PASSED)
-            self.assertRegex(table.render(rows), f"All +{state.value}")
-        self.assertEqual(table.exit_status([passed, table.Row("empty", {})]), 3)
+    def test_slots_locks_and_serial_jobs(self):
+        wide, serial, locked = replace(TEST, slots=3), replace(TEST, serial=True), replace(TEST, locks=["loop"])
+        for ready, running, expected in (([TEST], [TEST], TEST), ([TEST], [TEST, TEST], None), ([wide], [], wide),
+                                         ([wide, TEST], [TEST], None), ([serial], [TEST], None),
+                                         ([TEST], [serial], None), ([locked, TEST], [locked], TEST)):
+            self.assertEqual(plan.next_to_start(ready, running, 2), expected)
+
+    def test_the_stalest_suites_fit_with_their_builds_and_no_other_would(self):
+        for seed in range(200):
+            chance = random.Random(seed)
+            builds = [Job(str(n), [], needs=[str(n // 2)] * (n > 0), cpu_seconds=chance.randrange(900))
+                      for n in range(5)]
+            jobs = [Job(f"s{n}", [], "gate", [str(chance.randrange(5))], chance.randrange(300), chance.randrange(300),
+                        serial=chance.random() < 0.2) for n in range(15)]
+            seconds = chance.randrange(2000)
+            chosen = plan.fit(jobs, builds, seconds, 2, 6)
+            building = sum(build.cpu_seconds for build in plan.builds_for(chosen, builds)) / 2
+            self.assertLessEqual(building + max((job.wall_seconds for job in chosen), default=0), seconds, seed)
+            self.assertLessEqual(building + sum(job.cpu_seconds for job in chosen) / 2, seconds, seed)
+            for job in (job for job in jobs if job not in chosen):
+                staler = [other for other in chosen if jobs.index(other) < jobs.index(job)]
+                self.assertGreater(plan.expected_seconds([*staler, job], builds, 2, 6), seconds, seed)
+
+    def test_a_damaged_ledger_is_refused_or_read_exactly(self):
+        rows = [Row("a", "0123abcd", Result.FAILED, 1.5, 20.0, "7"), Row("b"), Row("c", "abcdef12", Result.PASSED)]
+        text = ledger.render(rows)
+        self.assertEqual(list(ledger.parse(text.replace("\n", "\r\n")).values()), rows)
+        self.assertRaisesRegex(ValueError, "line 5: a second row for b", ledger.parse, text + text.splitlines()[2])
+        for seed in range(2000):
+            chance = random.Random(seed)
+            at = chance.randrange(len(text))
+            damaged = text[:at] + chance.choice(["", "\t", "\n", "-", "x", "<<<<<<<"]) + text[at + 1:]
+            try:
+                lines = ledger.render(ledger.parse(damaged).values()).splitlines()
+            except ValueError as error:
+                self.assertRegex(str(error), r"^line \d")
+            else:
+                self.assertEqual(sorted(lines), sorted(damaged.splitlines()))
 
     def test_references(self):
         files = {"tests/a.py": '"""See other.md"""\nfrom b import x', "tests/support/b.py": 'run(f"{x}/c.py run")',
@@ -130,72 +110,71 @@ class Decisions(Case):
         self.assertEqual(references.reachable(["tests/d.cpp"]), {"tests/d.cpp", "docs/other.md"})
         self.assertEqual(references.reachable(["tests/a.py"]), files.keys() - {"tests/d.cpp", "docs/other.md"})
 
-    def test_the_machine_is_the_listed_packages_and_their_dependencies(self):
-        listing = "qt 6.4 libc6 (>= 2), python3:any | pypy\nlibc6 2.36\npython3 1:3.11 libc6\nvim 9 libc6"
-        self.assertEqual(inputs.package_versions(listing, ["qt"]), {"qt": "6.4", "libc6": "2.36", "python3": "1:3.11"})
 
-    def test_each_stage_comes_after_its_needs(self):
-        names = [stage.name for stage in stages.STAGES]
-        for index, stage in enumerate(stages.STAGES):
-            self.assertLessEqual(set(stage.needs), set(names[:index]))
+class Parts(Case):
+    """The parts, on the tests of this build."""
+    root = Path(SOURCE)
+    suites = {test.name: parts.as_suite(test, Path(SOURCE), "dev") for test in suites.ctest_suites(root, BUILD)}
 
-    def test_suites_on_stock_hosts_overlap_until_one_misses_a_time_bound(self):
-        cluster, tour, kernels, benchmark = (stages.overlapping(replace(TEST, name=name, serial=True)) for name in (
-            "hosts_cluster", "hosts_tour", "hosts_replicated_pair", "bench_store"))
-        self.assertTrue(plan.can_start(cluster, [tour], 5))
-        self.assertFalse(plan.can_start(kernels, [tour], 5))
-        self.assertFalse(plan.can_start(benchmark, [tour], 5))
-        self.assertTrue(plan.runs_alone(cluster, [Attempt(cluster.key, State.LATE)]))
+    def test_the_gate_has_the_default_tier_and_needs_only_the_last_release(self):
+        gate = [suite for suite in self.suites.values() if suite.part == "gate"]
+        self.assertEqual({suite.part for suite in self.suites.values() if "default" in suite.labels}, {"gate"})
+        self.assertEqual({need for suite in gate for need in suite.needs},
+                         {"dev", "programs", "packages-dev", "kernel", f"release-{parts.LAST_RELEASE}"})
 
-    def test_a_test_for_windows_gets_the_linux_build(self):
-        def parse(change):
-            values = {"WORKING_DIRECTORY": ".", "TIMEOUT": 1, "ENVIRONMENT": ["A=windows", "B=2"],
-                      "ENVIRONMENT_MODIFICATION": [change]}
-            properties = [{"name": name, "value": value} for name, value in values.items()]
-            return jobs.parse_test({"name": "test", "command": ["true"], "properties": properties})[0]
-        self.assertEqual(parse("A=set:linux").environment, {"A": "linux", "B": "2"})
-        self.assertRaises(jobs.SetupError, parse, "A=unset:")
+    def test_each_build_exists_and_each_pattern_matches(self):
+        builds = parts.builds(self.root)
+        unused = {build.name for build in builds} - {
+            build.name for build in plan.builds_for([*self.suites.values(), *parts.COMMAND_SUITES], builds)}
+        self.assertEqual(unused, {"release", "packages-release"})
+        self.assertEqual({suite.part for suite in (*self.suites.values(), *parts.COMMAND_SUITES)}, set(parts.PARTS))
+        for pattern in (parts.MEMBERS[0][1], parts.SANITIZED):
+            self.assertEqual(sum(bool(re.fullmatch(pattern, name)) for name in self.suites), pattern.count("|") + 1)
 
-    def test_the_windows_packages_take_the_version_of_the_archive(self):
-        root = Path(self.enterContext(tempfile.TemporaryDirectory()))
-        archive = "quarterdeck-node_1.2+git3_amd64.tar.gz"
-        for name in ("packaging/windows/package.py", f"{stages.WINDOWS_PACKAGES}/outdated",
-                     f"{stages.PACKAGES}/{archive}", f"{stages.PACKAGES}/quarterdeck.gpg"):
-            (root / name).parent.mkdir(parents=True, exist_ok=True)
-            (root / name).write_text("import os, sys; print(sys.argv[3], *sorted(os.listdir(sys.argv[2])))")
-        printed = subprocess.check_output(["sh", "-ec", stages.PACKAGE_WINDOWS], cwd=root, text=True)
-        self.assertEqual(printed.split(), ["1.2+git3", archive, "quarterdeck.gpg"])
+    def test_suites_on_stock_hosts_overlap_unless_they_are_cpu_bound(self):
+        for name, expected in (("hosts_cluster", False), ("hosts_debian13", True), ("bench_store", True)):
+            self.assertEqual(self.suites[name].serial, expected, name)
+
+    def test_a_suite_depends_on_its_registration_and_on_its_own_kind_of_programs(self):
+        self.assertIn("tests/conformance/fleet/drain.cmake", self.suites["conformance_drain"].sources)
+        self.assertEqual([inputs.affects(self.suites[name].scope, "tests/simulation/run.cpp")
+                          for name in ("conformance_drain", "simulation_random", "tidy")], [False, True, True])
+
+    def test_the_committed_ledger_is_valid(self):
+        self.assertTrue(ledger.parse((self.root / ledger.PATH).read_text()))
 
     def test_a_build_that_nothing_runs_keeps_its_files_only_after_a_failure(self):
         root = Path(self.enterContext(tempfile.TemporaryDirectory()))
         for status in (1, 0):
-            tools = f"cmake() {{ mkdir -p build/gcc/objects; }}; ninja() {{ return {status}; }}; "
-            self.assertEqual(subprocess.call(["sh", "-c", tools + stages.WITH_GCC], cwd=root), status)
-            self.assertEqual(os.listdir(root / "build/gcc"), ["objects"] * status)
+            tools = f"cmake() {{ mkdir -p build/only-x; }}; ninja() {{ return {status}; }}; "
+            script = tools + parts.compile_only("x", 1, "").command[-1]
+            self.assertEqual(subprocess.call(["sh", "-ec", script], cwd=root), status)
+            self.assertEqual(os.listdir(root / "build"), ["only-x"] * status)
 
 
 class Runs(Case):
     def setUp(self):
         super().setUp()
         self.control = Path(self.enterContext(tempfile.TemporaryDirectory()))
-        self.source, self.directory = self.control / "source", self.control / "check"
-        (self.source / "tests").mkdir(parents=True)
-        self.commit({"qd": "", ".gitignore": "/build", "build.sh": BUILD, "tests/CMakeLists.txt": REGISTRATION,
-                     "tests/helper.py": HELPER, "tests/helper.cpp": "", "tests/a.py": "import helper",
-                     "tests/b.py": "import helper", "tests/c.py": "page = 'guide.md'\nimport helper"})
+        self.source = self.control / "source"
+        self.commit({".gitignore": "/build", "build.sh": 'echo $1 >>"$CONTROL/runs"', f"{TESTS}/helper.py": HELPER,
+                     f"{TESTS}/all.cmake": REGISTRATION, f"{TESTS}/a.py": "import helper", "guide.md": "",
+                     f"{TESTS}/b.py": "page = 'guide.md'\nimport helper", f"{TESTS}/c.py": "import helper"})
 
     def commit(self, files):
         for name, text in files.items():
-            (self.source / name).parent.mkdir(exist_ok=True)
+            (self.source / name).parent.mkdir(parents=True, exist_ok=True)
             (self.source / name).write_text(text)
+        self.commits = getattr(self, "commits", 0) + 1
         subprocess.run("git init && git add . && git -c user.name=a -c user.email=a@example.invalid commit -m a",
-                       shell=True, cwd=self.source, check=True, capture_output=True)
+                       shell=True, cwd=self.source, check=True, capture_output=True,
+                       env=os.environ | {"GIT_COMMITTER_DATE": f"@{10**9 + self.commits} +0000"})
 
     def start(self, *arguments):
         (self.control / "runs").write_text("")
         environment = {"CONTROL": str(self.control), "PYTHONPATH": f"{SOURCE}/tools", "QD_TEST_STORE": "etcd"}
         process = self.enterContext(subprocess.Popen(
-            [sys.executable, "-c", DRIVER, "--dir", self.directory, "-j1", *arguments], cwd=self.source, text=True,
+            [sys.executable, "-c", DRIVER, "-j1", *arguments], cwd=self.source, text=True,
             env=os.environ | environment, stdout=subprocess.PIPE, stderr=subprocess.STDOUT))
         self.addCleanup(process.terminate)
         return process
@@ -203,77 +182,125 @@ class Runs(Case):
     def runs(self):
         return " ".join((self.control / "runs").read_text().split())
 
+    def rows(self):
+        return ledger.parse((self.source / ledger.PATH).read_text())
+
+    def results(self):
+        return " ".join(row.result.value for row in self.rows().values())
+
     def check(self, status, runs, *arguments):
         process = self.start(*arguments)
         output = process.communicate()[0]
-        self.assertEqual((process.returncode, self.runs()), (status, runs), output)
+        # The suite that took longer last time starts first.
+        self.assertEqual((process.returncode, sorted(self.runs().split())), (status, sorted(runs.split())), output)
         return output
 
-    def start_held(self):
+    def start_held(self, *arguments):
         (self.control / "hold-b").touch()
-        process = self.start()
+        process = self.start(*arguments)
         wait_for(lambda: "b" in self.runs().split(), 20, "the held test")
         return process
 
     def test_a_commit_repeats_what_it_can_affect(self):
-        self.check(0, "build a b c")
-        for name, text, runs in (
-                ("README.md", "", ""), ("guide.md", "", "c"), ("tests/a.py", "import helper\n", "build a"),
-                ("tests/helper.py", HELPER + "\n", "build a b c"), ("main.cpp", "", "build a b c"),
-                ("tests/helper.cpp", "new", "build a b c"), ("tests/bench/known_misses.json", "[]", "build"),
-                ("tests/CMakeLists.txt", REGISTRATION.replace("b.py", "b.py -v"), "build b")):
-            self.commit({name: text})
-            self.check(0, runs, "--commit", "HEAD")
-        shutil.rmtree(self.directory / "tree/build")
-        self.check(0, "build")
+        self.check(3, "", "--status")
+        self.assertFalse((self.source / ledger.PATH).exists())
+        self.check(0, "build a b")
+        self.assertEqual(self.results(), "passed passed never")
+        for name, runs in (("README.md", ""), ("guide.md", "build b"), (f"{TESTS}/a.py", "build a"),
+                           (f"{TESTS}/helper.py", "build a b"), ("main.cpp", "build a b"), ("tests/unit/x.cpp", ""),
+                           ("tests/support/x.cpp", "build a b"), ("tests/bench/known_misses.json", "")):
+            path = self.source / name
+            self.commit({name: (path.read_text() if path.exists() else "") + "\n"})  # with the ledger
+            self.check(0, runs)
+        (self.source / "guide.md").unlink()
+        self.assertRegex(self.check(3, "", "--status"), "gate +1 +1 +0 ")
+        self.commit({})
+        self.check(0, "build b")
 
-    def test_the_commit_stays_frozen_and_what_did_not_run_has_not_passed(self):
-        self.assertRegex(self.check(3, "", "--status"), "two +not run .* needs build")
-        self.assertRegex(self.check(3, "build a", "--only", "one", "-R", "a"), "one +not run +1/2")
+    def test_the_gate_continues_in_another_clone(self):
+        self.check(0, "build a", "-R", "a")
+        self.commit({})
+        subprocess.run(["git", "clone", "-q", self.source, self.control / "other"], check=True)
+        self.source = self.control / "other"
+        self.check(0, "build b")
+        self.commit({ledger.PATH: ledger.render([replace(self.rows()["a"], commit="1234abcd"), self.rows()["b"],
+                                                 Row("removed")])})
+        self.check(0, "build a")  # its commit is not in the repository
+        self.assertEqual(list(self.rows()), ["a", "b", "c"])
+
+    def test_filters_stay_within_the_gate_if_they_match_there(self):
+        self.check(0, "build b", "-L", "area_b|area_c")
+        self.check(0, "slow c", "-R", "c")
+        for arguments in (("-L", "area_a|typo"), ("-R", "z"), ("--only", "z"), ("--stalest", "0")):
+            self.check(2, "", *arguments)
+
+    def test_the_stalest_run_first_and_only_with_builds_that_fit(self):
+        self.check(0, "build b", "-R", "b")
+        self.commit({"main.cpp": ""})
+        self.check(0, "build a", "-R", "a")
+        self.commit({"main.cpp": "\n"})
+        rows = [replace(row, wall_seconds=40) if row.suite != "c" else row for row in self.rows().values()]
+        self.commit({ledger.PATH: ledger.render(rows)})
+        self.assertIn("gate: b, a\n  extra: c\n", self.check(3, "", "--stalest", "0.5"))
+        self.assertIn("Left out, or not finished:\n  extra: c\n", self.check(0, "build b a", "--stalest", "1.3"))
+        self.assertEqual(self.runs(), "build b a")
+        self.check(0, "slow c", "--stalest", "90")
+
+    def test_only_a_clean_tree_gets_results(self):
+        (self.source / "new.cpp").touch()
+        self.assertIn("new.cpp", self.check(2, ""))
+        self.assertFalse((self.source / ledger.PATH).exists())
+        self.commit({})
+        process = self.start_held()
+        self.commit({"new.cpp": "changed"})
+        (self.control / "hold-b").unlink()
+        self.assertEqual((process.wait(), self.results()), (2, "passed never never"))
+
+    def test_a_separate_checkout_keeps_its_commit_while_the_source_changes(self):
+        separate = ("--dir", self.control / "check")
+        first = self.start_held(*separate)
         self.commit({"build.sh": "false"})
-        self.assertIn("not HEAD", self.check(0, "b c"))
-        self.assertRegex(self.check(1, "", "--commit", "HEAD"), "(?s)build +FAILED.*one +not run")
-        (self.directory / "tree/tests/a.py").write_text("")
-        self.assertIn("differs from its commit", self.check(2, ""))
+        self.assertIn("Another run is using", self.check(2, "", *separate))
+        self.assertRegex(self.check(3, "", "--status", *separate), "gate +1 +0 +1 ")
+        (self.control / "hold-b").unlink()
+        self.assertEqual(first.wait(), 0)
+        self.check(0, "slow c", "--only", "extra", *separate)
+        self.assertIn("FAILED builds: build", self.check(1, "", "--commit", "HEAD", *separate))
+        self.assertEqual(self.results(), "passed passed passed")
+        self.assertRegex(self.check(3, "", "--status"), "gate +0 +2 +0 ")
 
-    def test_a_pass_after_a_failure_is_flaky_until_the_test_changes(self):
+    def test_a_failure_keeps_its_seed_and_a_pass_after_it_is_flaky_until_the_suite_changes(self):
         (self.control / "fail-a").touch()
-        self.assertIn("FAILED: a", self.check(1, "build a b c"))
+        self.assertIn("failed: a", self.check(1, "build a b"))
+        self.commit({"main.cpp": ""})
+        self.check(1, "build a", "--failed")
         (self.control / "fail-a").unlink()
-        self.assertIn("FLAKY: a", self.check(1, "a"))
-        self.assertIn("FLAKY: a", self.check(1, ""))
-        self.commit({"tests/a.py": "import helper\n"})
-        self.check(0, "build a", "--commit", "HEAD")
+        self.assertIn("flaky: a", self.check(1, "build a b"))
+        self.assertEqual(len(set((self.control / "seeds-a").read_text().split())), 1)
+        self.assertIn("flaky: a", self.check(1, ""))
+        self.commit({f"{TESTS}/a.py": "import helper\n"})
+        self.check(0, "build a")
 
     def test_a_missed_time_bound_is_enforced_alone(self):
-        for name in "ac":
-            (self.control / f"late-{name}").touch()
-        self.assertIn("to run alone: a: too slow", self.check(3, "build a b", "--busy", "--only", "one"))
-        self.check(0, "a! c c!")
+        (self.control / "late-a").touch()
+        self.assertRegex(self.check(3, "build a b", "--busy"), "a: to run alone .* too slow")
+        self.check(0, "build a a!")
 
     def test_a_timeout_is_a_failure(self):
-        self.commit({"tests/CMakeLists.txt": REGISTRATION.replace("100", "0.3"), "tests/a.py": "while True: pass"})
-        self.assertIn("FAILED: a: timed out", self.check(1, "build", "-R", "a"))
+        self.commit({f"{TESTS}/all.cmake": REGISTRATION.replace("100", "0.3"), f"{TESTS}/a.py": "while True: pass"})
+        self.assertRegex(self.check(1, "build", "-R", "a"), "a: FAILED .* timed out")
+        self.assertGreaterEqual(self.rows()["a"].wall_seconds, 0.3)
 
     def test_a_stopped_run_resumes_and_is_no_failure(self):
         for number, status in ((signal.SIGINT, 3), (signal.SIGKILL, -signal.SIGKILL)):
             process = self.start_held()
             process.send_signal(number)
             self.assertEqual(process.wait(), status)
-            wait_for(lambda: subprocess.call(["pgrep", "-f", f"{self.directory}/tree"]) == 1, 10, "the test's end")
+            wait_for(lambda: subprocess.call(["pgrep", "-f", f"{self.source}/tests"]) == 1, 10, "the test's end")
         self.assertEqual(self.start("--budget", "0.02").wait(), 3)
-        with (self.directory / "records/one.jsonl").open("a") as records:
-            records.write('\n{"commit": "cut sh')
+        self.assertEqual(self.results(), "passed never never")
         (self.control / "hold-b").unlink()
-        self.check(0, "b c")
-
-    def test_two_runs_share_the_stages_and_keep_the_commit(self):
-        first = self.start_held()
-        self.commit({"main.cpp": ""})
-        self.assertIn("Another run is checking", self.check(2, "", "--commit", "HEAD"))
-        self.assertIn("one: left to another run", self.check(3, "c"))
-        (self.control / "hold-b").unlink()
-        self.assertEqual((first.wait(), self.runs()), (0, "c"))
+        self.check(0, "build b")
 
     def test_a_released_build_exists_only_when_it_is_complete(self):
         script = self.source / "packaging/build.sh"

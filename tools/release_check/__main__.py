@@ -4,6 +4,6 @@ import sys
 from run_tests import SOURCE_DIR
 
 from .check import main
-from .stages import STAGES
+from .parts import CATALOG
 
-sys.exit(main(STAGES, SOURCE_DIR))
+sys.exit(main(CATALOG, SOURCE_DIR))

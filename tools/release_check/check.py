@@ -1,44 +1,58 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The command line, and the loop over the stages."""
+"""The command line: selects the suites, runs those that are due, and records their results."""
 import argparse
+import math
 import os
 import re
+import secrets
 import signal
 import sys
 import time
 from collections.abc import Sequence
 from contextlib import ExitStack
+from dataclasses import replace
 from pathlib import Path
 
-from run_tests import JOBS_PER_CPU
-
 from . import plan, table
-from .jobs import Stage, Tree
-from .runner import Limits, StageRun
-from .workspace import SetupError, Workspace, output_of
+from .ledger import NONE, Result, Row
+from .plan import Job, Outcome
+from .runner import Attempt, Limits, Run
+from .suites import Catalog, History, with_measured_times
+from .workspace import SetupError, Workspace
+
+CHECKOUT = Path("/var/cache/quarterdeck-release-check")
+CPUS = int(os.environ.get("QD_JOBS") or len(os.sched_getaffinity(0)))
+# Fewer than the default tier has, because a suite that misses a time bound runs again, alone.
+SLOTS_PER_CPU = 3
 
 
-def parse_options(names: Sequence[str]) -> argparse.Namespace:
+def parse_options(parts: Sequence[str]) -> argparse.Namespace:
     parser = argparse.ArgumentParser(
         prog="./qd release-check", allow_abbrev=False,
-        description="Builds and tests one frozen commit, and resumes with what is missing or failed.",
-        epilog=f"Stages: {', '.join(names)}. Exit status: 0 all stages passed, 1 failed or flaky, 2 cannot run, "
-               "3 incomplete, 4 only known misses.")
-    cpus = int(os.environ.get("QD_JOBS") or len(os.sched_getaffinity(0)))
-    parser.add_argument("--budget", type=float, default=float("inf"), metavar="MINUTES", help="stop after this time")
-    parser.add_argument("--commit", help="freeze this commit (default: the one of the last run, or else HEAD)")
-    parser.add_argument("--dir", type=Path, default="/var/cache/quarterdeck-release-check", help="default: %(default)s")
-    parser.add_argument("--only", type=lambda text: text.split(","), action="extend", metavar="STAGE,...",
-                        help="run these stages and those that they need")
-    parser.add_argument("-R", dest="pattern", default="", help="run only the tests whose names match")
-    parser.add_argument("-j", dest="slots", type=int, default=int(JOBS_PER_CPU * cpus), help="default: %(default)s")
-    parser.add_argument("--busy", action="store_true", help="leave missed time bounds to a run on an idle machine")
-    parser.add_argument("--status", action="store_true", help="only print the table")
+        description="Runs the suites of the gate that have no current result, and records them in tests/ledger.tsv.",
+        epilog=f"Parts: {', '.join(parts)}. Exit status, for the selected suites: 0 all passed, 1 failed or flaky, "
+               "2 cannot run, 3 incomplete.")
+    add = parser.add_argument
+    add("--only", type=lambda text: text.split(","), action="extend", metavar="PART,...", help="select these parts")
+    add("-R", dest="pattern", default="", help="select the suites whose names match")
+    add("-L", dest="labels", type=lambda text: text.split("|"), metavar="AREA|...",
+        help='select these areas, or "default" for the default tier')
+    add("--failed", action="store_true", help="select the suites that failed or were flaky, in any part")
+    minutes = parser.add_mutually_exclusive_group().add_argument
+    minutes("--stalest", type=float, metavar="MINUTES",
+            help="run what has waited longest in any part, and fits into this time with its builds")
+    minutes("--budget", type=float, default=math.inf, metavar="MINUTES", help="stop after this time")
+    add("--commit", help="test this commit in a separate checkout, so that you can keep editing")
+    add("--dir", type=Path, help=f"of that checkout, which stays on its commit (default: {CHECKOUT})")
+    add("-j", dest="slots", type=int, default=SLOTS_PER_CPU * CPUS, help="default: %(default)s")
+    add("--busy", action="store_true", help="leave missed time bounds to a run on an idle machine")
+    add("--status", action="store_true", help="only print the table")
     options = parser.parse_args()
-    if unknown := set(options.only or ()) - set(names):
-        parser.error(f'Unknown stage "{min(unknown)}". Available: {", ".join(names)}')
-    if not (options.budget > 0 and options.slots > 0):
-        parser.error("--budget and -j must be positive")
+    options.minutes = options.budget if options.stalest is None else options.stalest
+    if unknown := set(options.only or ()) - set(parts):
+        parser.error(f'Unknown part "{min(unknown)}". Available: {", ".join(parts)}')
+    if not (options.minutes > 0 and options.slots > 0):
+        parser.error("--budget, --stalest and -j must be positive")
     try:
         re.compile(options.pattern)
     except re.error as error:
@@ -46,84 +60,123 @@ def parse_options(names: Sequence[str]) -> argparse.Namespace:
     return options
 
 
-def with_needs(stages: Sequence[Stage], names: Sequence[str]) -> list[Stage]:
-    """Each stage comes after its needs."""
-    wanted = set(names)
-    for stage in reversed(stages):
-        if stage.name in wanted:
-            wanted.update(stage.needs)
-    return [stage for stage in stages if stage.name in wanted]
-
-
 class Check:
-    def __init__(self, workspace: Workspace, stages: Sequence[Stage]) -> None:
-        self._workspace, self._tree = workspace, Tree(workspace)
-        self._stages = {stage.name: stage for stage in stages}
-        self._jobs: dict[str, list[plan.Job]] = {}
+    def __init__(self, workspace: Workspace, catalog: Catalog, limits: Limits) -> None:
+        self._workspace, self._catalog, self._limits = workspace, catalog, limits
+        self._history = History(workspace)
+        self._rows = workspace.read_ledger()
+        self._run = Run(workspace, limits, self._record)
+        self._tried: set[str] = set()
+        self.suites = [self._prepared(suite) for suite in catalog.suites(workspace.tree)]
 
-    def row(self, stage: Stage) -> table.Row:
-        seconds = self._workspace.time_spent(stage.name)
-        if unmet := [name for name in stage.needs if not self._is_met(name)]:
-            return table.Row(stage.name, {}, seconds, unmet)
-        if stage.name not in self._jobs:
-            self._jobs[stage.name] = stage.jobs(self._tree)
-        history = self._workspace.history(stage.name)
-        results = {}
-        for job in self._jobs[stage.name]:
-            result = plan.verdict(job, history[job.name])
-            is_deleted = result.state == plan.State.PASSED and not (self._tree.root / job.output).exists()
-            results[job.name] = plan.verdict(job, []) if is_deleted else result
-        return table.Row(stage.name, results, seconds)
+    def _prepared(self, suite: Job) -> Job:
+        row = self._rows.setdefault(suite.name, Row(suite.name))
+        seed = str(secrets.randbelow(10**9) + 1) if row.seed == NONE else row.seed
+        return replace(with_measured_times(suite, row), environment={**suite.environment, "QD_TEST_SEED": seed})
 
-    def _is_met(self, name: str) -> bool:
-        results = self.row(self._stages[name]).results.values()
-        return bool(results) and all(result.state in plan.COMPLETE for result in results)
+    def entry(self, suite: Job) -> table.Entry:
+        row = self._rows[suite.name]
+        return table.Entry(suite, row, self._history.is_current(suite, row), self._history.commit_time(row.commit))
 
-    def _missing(self, stage: Stage, pattern: str) -> list[plan.Job]:
-        names = {name for name, result in self.row(stage).results.items() if result.state not in plan.COMPLETE}
-        return [job for job in self._jobs.get(stage.name, ())
-                if job.name in names and (job.output or re.search(pattern, job.name))]
+    def select(self, options: argparse.Namespace) -> list[Job]:
+        """Without --only, a filter stays within the gate if it matches any suite there."""
+        known = {label for suite in self.suites for label in suite.labels}
+        if unknown := set(options.labels or ()) - known:
+            raise SetupError(f'Unknown area "{min(unknown)}". Available: {", ".join(sorted(known))}')
+        suites = [suite for suite in self.suites
+                  if re.search(options.pattern, suite.name) and suite.part in (options.only or [suite.part])
+                  and not (options.labels and suite.labels.isdisjoint(options.labels))]
+        if not suites:
+            raise SetupError("No suite matches the filter.")
+        if options.failed:
+            return [suite for suite in suites if self.entry(suite).is_broken]
+        if options.only or options.stalest:
+            return suites
+        return [suite for suite in suites if suite.part == self._catalog.parts[0]] or suites
 
-    def run(self, stage: Stage, pattern: str, limits: Limits) -> None:
-        if limits.seconds_left <= 0 or not self._missing(stage, pattern):
-            return
-        with ExitStack() as owner:
-            lock = self._workspace.lock(owner, f"stage-{stage.name}")
-            if lock is None:
-                print(f"== {stage.name}: left to another run, which is working on it", flush=True)
-                return
-            began = time.monotonic()
-            jobs = self._missing(stage, pattern)  # another run may have finished some before the lock was taken
-            print(f"== {stage.name}: {len(jobs)} to run; logs in {self._workspace.directory}/logs/{stage.name}",
-                  flush=True)
-            StageRun(self._workspace, stage.name, lock, limits).run(jobs)
-            self._workspace.add_time(stage.name, time.monotonic() - began)
+    def due(self, suites: Sequence[Job]) -> list[Job]:
+        """The stalest first. Among equals, a part stays together, because its suites share builds."""
+        entries = [entry for entry in map(self.entry, suites) if plan.is_due(entry.row, entry.is_current)]
+        entries.sort(key=lambda entry: (entry.commit_time, self._catalog.parts.index(entry.suite.part)))
+        return [entry.suite for entry in entries]
+
+    def update_list(self) -> None:
+        """Adds the new suites to the ledger. A separate checkout may be older, so it removes none."""
+        names = {suite.name for suite in self.suites}
+        is_own = self._workspace.tree == self._workspace.source
+        self._workspace.update_ledger(
+            lambda rows: [rows.get(name, Row(name)) for name in (names if is_own else names | rows.keys())])
+
+    def _record(self, attempt: Attempt) -> None:
+        before = self.entry(attempt.job)
+        result = plan.result_of(attempt.outcome == Outcome.PASSED, before.row, before.is_current)
+        seed = attempt.job.environment["QD_TEST_SEED"] if result == Result.FAILED else NONE
+        row = Row(attempt.job.name, self._workspace.commit, result, attempt.cpu_seconds, attempt.wall_seconds, seed)
+        self._workspace.update_ledger(lambda rows: (rows | {row.suite: row}).values())
+        self._rows[row.suite] = row
+
+    def run(self, suites: Sequence[Job]) -> None:
+        print(f"== {len(suites)} suite(s) to run; logs in {self._workspace.state}/logs", flush=True)
+        self._tried.update(suite.name for suite in suites)
+        self._run.run(suites, self._catalog.builds(self._workspace.tree))
+
+    def run_stalest(self, suites: Sequence[Job]) -> list[Job]:
+        """Plans again while time is left, because the estimates err on the long side. Returns what it has chosen."""
+        while chosen := plan.fit([suite for suite in self.due(suites) if suite.name not in self._tried],
+                                 self._catalog.builds(self._workspace.tree), self._limits.seconds_left, CPUS,
+                                 self._limits.slots):
+            self.run(chosen)
+        return [suite for suite in suites if suite.name in self._tried]
+
+    def run_selection(self, selection: list[Job], is_stalest: bool) -> int:
+        """Returns the exit status."""
+        self.update_list()
+        began = dict(self._rows)
+        if is_stalest:
+            judged = self.run_stalest(selection) or selection
+        else:
+            judged = selection
+            self.run(self.due(selection))
+        if left_out := [suite for suite in self.due(selection) if self._rows[suite.name] is began[suite.name]]:
+            print(f"\nLeft out, or not finished:\n{table.render_names(self._catalog.parts, left_out)}")
+        if self._run.failed_builds:
+            print(f"\nFAILED builds: {', '.join(self._run.failed_builds)}")
+        return 1 if self._run.failed_builds else table.exit_status([self.entry(suite) for suite in judged])
 
 
-def main(stages: Sequence[Stage], source: Path) -> int:
-    options = parse_options([stage.name for stage in stages])
-    limits = Limits(time.monotonic() + 60 * options.budget, options.slots, options.busy)
+def main(catalog: Catalog, source: Path) -> int:
+    options = parse_options(catalog.parts)
+    began = time.monotonic()
+    limits = Limits(began + 60 * options.minutes, options.slots, options.busy)
 
     def interrupt(*_: object) -> None:
         limits.deadline = 0
 
-    for number in (signal.SIGINT, signal.SIGTERM):
+    for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
         signal.signal(number, interrupt)
     try:
         with ExitStack() as owner:
-            workspace = Workspace(options.dir.resolve())
-            workspace.freeze(owner, source, options.commit)
-            title = f"Release check of {workspace.commit[:8]}"
-            if workspace.commit != output_of(source, "git", "rev-parse", "HEAD"):
-                title += ", which is not HEAD (--commit HEAD moves it)"
-            check = Check(workspace, stages)
+            is_separate = options.commit or options.dir
+            workspace = Workspace(source, (options.dir or CHECKOUT).resolve() / "tree" if is_separate else source)
+            is_free = workspace.try_lock(owner)
+            if not is_free and (options.commit or not options.status):
+                raise SetupError(f"Another run is using {workspace.tree}. Wait for it, or use another --dir.")
+            workspace.select_commit(options.commit)
             if not options.status:
-                print(title, flush=True)
-                for stage in with_needs(stages, options.only) if options.only else stages:
-                    check.run(stage, options.pattern, limits)
-            rows = [check.row(stage) for stage in stages]
+                workspace.require_clean()
+            print(f"Release check of {workspace.commit} in {workspace.tree}", flush=True)
+            if is_free:
+                catalog.configure(workspace.tree)
+
+            check = Check(workspace, catalog, limits)
+            selection = check.select(options)
+            if options.status:
+                status = table.exit_status([check.entry(suite) for suite in selection])
+            else:
+                status = check.run_selection(selection, bool(options.stalest))
+                print(f"\nThis run took {(time.monotonic() - began) / 60:.1f} minutes.")
+            print(table.render(catalog.parts, [check.entry(suite) for suite in check.suites]))
     except (SetupError, OSError) as error:
         print(f"qd: release-check: {error}", file=sys.stderr)
         return 2
-    print(f"\n{title}\n{table.render(rows)}")
-    return table.exit_status(rows)
+    return status

@@ -1,38 +1,41 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Decides which files a result depends on. Pure.
 
-A test depends on every file, except those that match a pattern below. So a file of an unforeseen kind repeats too many
-tests, never too few.
+A suite depends on every file, except those that match a pattern below. So a file of an unforeseen kind repeats too many
+suites, never too few.
 """
 import ast
-import hashlib
-import json
 import re
 from collections import defaultdict
 from collections.abc import Callable, Iterable
+from enum import Enum
 from pathlib import PurePosixPath
 
 PAGES = re.compile(r"docs/.*|(?!resources/).*\.md")
-# These affect only the tests that import or name them, directly or through each other.
-NAMED = re.compile(rf"{PAGES.pattern}|tests/.*\.py|tests/tidy/[a-z-]+\.txt|\.ci/.*|\.clang-\w+"
-                   r"|tests/bench/known_misses\.json"
-                   r"|tools/(release_check/.*|(lint|run_tests|released_builds)\.py)"
-                   r"|build/.*/(tst_\w+|tests_\w+|qd-fuzz|qd-simulate[\w-]*)")
-# These affect a test only through the built programs and its registration, which are both in its key.
-COMPILED = re.compile(r"tests/(.*\.(cpp|h|cmake)|(.*/)?CMakeLists\.txt)")
+# These affect only the suites that they register, and those that import or name them, directly or through each other.
+NAMED = re.compile(rf"{PAGES.pattern}|tests/.*\.py|tests/tidy/[a-z-]+\.txt|\.(ci|github)/.*|\.clang-\w+"
+                   r"|tests/bench/\w+\.json|tests/conformance/.*\.cmake"
+                   r"|tests/(hosts|compatibility|packaging|tidy|tools)/CMakeLists\.txt"
+                   r"|tools/(release_check/.*|(lint|run_tests|released_builds)\.py)")
+# Only the suites of these directories run the programs that are compiled in them.
+COMPILED_TREES = re.compile(r"tests/(unit|gui|fuzz|simulation|bench)(/.*)?")
+COMPILED = re.compile(rf"{COMPILED_TREES.pattern}(\.cpp|\.h|/CMakeLists\.txt)")
 
 
-def digest(*values: object) -> str:
-    return hashlib.sha256(json.dumps(values, sort_keys=True).encode()).hexdigest()[:24]
+class Scope(Enum):
+    """The files that a suite depends on, beside those that it names. Each scope includes the ones before."""
+    PRODUCT = 1
+    COMPILED_TESTS = 2
+    ALL_BUT_PAGES = 3
+    ALL = 4
 
 
-def affects_builds(path: str) -> bool:
-    """Even a test's script may generate a source."""
-    return not PAGES.fullmatch(path)
-
-
-def affects_all_tests(path: str) -> bool:
-    return not NAMED.fullmatch(path) and not COMPILED.fullmatch(path)
+def affects(scope: Scope, path: str) -> bool:
+    if PAGES.fullmatch(path):
+        return scope == Scope.ALL
+    if NAMED.fullmatch(path):
+        return scope in (Scope.ALL, Scope.ALL_BUT_PAGES)
+    return scope != Scope.PRODUCT or not COMPILED.fullmatch(path)
 
 
 def python_strings(text: str) -> list[str]:
@@ -81,16 +84,3 @@ class References:
                 self._direct[path] = self._named_in(path)
             pending |= self._direct[path] - found
         return found
-
-
-def package_versions(listing: str, wanted: Iterable[str]) -> dict[str, str]:
-    """The wanted packages and their dependencies. A line of `listing` has a name, a version and the dependencies."""
-    installed = {words[0]: words[1:] for line in listing.splitlines() if (words := re.findall(r"[^\s,]+", line))}
-    versions: dict[str, str] = {}
-    pending = list(wanted)
-    while pending:
-        name = pending.pop().partition(":")[0]
-        if installed.get(name) and name not in versions:
-            versions[name], *dependencies = installed[name]
-            pending += dependencies
-    return versions

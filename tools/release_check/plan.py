@@ -1,113 +1,111 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Decides what a job's attempts mean and which job starts next. Pure."""
+"""Decides what runs, in which order, and what an outcome means. Pure."""
+import math
 import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from enum import Enum
 
-
-class State(str, Enum):
-    """From worst to best."""
-    FAILED = "FAILED"
-    FLAKY = "FLAKY"
-    NOT_RUN = "not run"
-    LATE = "to run alone"  # missed a time bound that was not enforced
-    KNOWN_MISS = "known miss"
-    PASSED = "passed"
-
-
-COMPLETE = (State.PASSED, State.KNOWN_MISS, State.FLAKY)
+from .inputs import Scope
+from .ledger import Result, Row
 
 
 @dataclass(frozen=True)
 class Job:
+    """A suite or a build. A build is incremental, so it runs whenever a suite needs it, and has no result."""
     name: str
     command: Sequence[str]
-    key: str = ""  # the hash of what the result depends on
+    part: str = ""  # empty for a build
+    needs: Sequence[str] = ()  # builds
+    cpu_seconds: float = 0  # expected
+    wall_seconds: float = 0
+    labels: frozenset[str] = frozenset()
+    scope: Scope = Scope.PRODUCT
+    sources: frozenset[str] = frozenset()  # its scripts and its registration
     directory: str = "."
     environment: Mapping[str, str] = field(default_factory=dict)
-    output: str = ""  # what a build creates; empty for a test
-    timeout: float = float("inf")
-    cost: float = 0
+    timeout: float = math.inf
     slots: int = 1
     serial: bool = False
     locks: Sequence[str] = ()
     failure_patterns: Sequence[str] = ()
     has_time_bounds: bool = False
-    known_misses: str = ""  # a pattern for the Qt test cases that are known to miss their time bound
-    recorded_miss: str = ""  # a benchmark's figure and the target that it misses; such a job does not run
 
 
-@dataclass(frozen=True)
-class Attempt:
-    """NOT_RUN marks a start or an interruption."""
-    key: str
-    state: State
-    seconds: float = 0
-    log: str = ""
-    detail: str = ""
+class Outcome(str, Enum):
+    PASSED = "passed"
+    FAILED = "FAILED"
+    LATE = "to run alone"  # missed a time bound that was not enforced
+    INTERRUPTED = "interrupted"
 
 
-def verdict(job: Job, history: Sequence[Attempt]) -> Attempt:
-    """The result of a job, given its attempts under all keys, oldest first."""
-    assert job.key
-    if job.recorded_miss:
-        return Attempt(job.key, State.KNOWN_MISS, log="docs/performance.md", detail=job.recorded_miss)
-    # Each attempt of a build overwrites the files of the one before.
-    attempts = [attempt for attempt in (history[-1:] if job.output else history)
-                if attempt.key == job.key and attempt.state != State.NOT_RUN]
-    if not attempts:
-        return Attempt(job.key, State.NOT_RUN)
-    last = attempts[-1]
-    failures = [attempt for attempt in attempts if attempt.state == State.FAILED]
-    if failures and last.state in COMPLETE:
-        return Attempt(job.key, State.FLAKY, last.seconds, failures[-1].log, failures[-1].detail)
-    return failures[-1] if failures else last
+def is_due(row: Row, is_current: bool) -> bool:
+    """Running a flaky suite again would only hide it, so it waits for a change of its inputs."""
+    return row.result in (Result.NEVER, Result.FAILED) or not is_current
 
 
-def seed(job: Job, history: Sequence[Attempt]) -> str:
-    """A seed that has failed is repeated until it passes, whatever else changes."""
-    failed = ""
-    for attempt in history:
-        if attempt.state in COMPLETE:
-            failed = ""
-        elif attempt.state == State.FAILED:
-            failed = failed or attempt.key
-    return str(int(failed or job.key, 16) % 10**9 + 1)
+def result_of(has_passed: bool, before: Row, is_current: bool) -> Result:
+    if not has_passed:
+        return Result.FAILED
+    return Result.FLAKY if before.result == Result.FAILED and is_current else Result.PASSED
 
 
-def runs_alone(job: Job, history: Sequence[Attempt]) -> bool:
-    return job.serial or any(attempt.key == job.key and attempt.state == State.LATE for attempt in history)
-
-
-def expected_seconds(job: Job, history: Sequence[Attempt]) -> float:
-    """The budget that a job needs to be worth starting. An interrupted build loses no work."""
-    finished = [attempt.seconds for attempt in history if attempt.state in (*COMPLETE, State.LATE)]
-    return 0.0 if job.output else min(finished[-3:], default=0.0)
-
-
-def judge(job: Job, status: int, output: str, missed_bounds: str) -> tuple[State, str]:
-    """The state and detail of an attempt that ended by itself."""
+def judge(job: Job, status: int, output: str, missed_bounds: str) -> tuple[Outcome, str]:
+    """The outcome of a job that ended by itself, and its reason."""
     for pattern in job.failure_patterns:
         if found := re.search(pattern, output):
-            return State.FAILED, found[0]
-    if status == 0:
-        return (State.LATE, missed_bounds) if missed_bounds and job.has_time_bounds else (State.PASSED, "")
-    if job.known_misses:
-        misses = list(re.finditer(rf"(?m)^QINFO +: \S+::(?P<case>{job.known_misses}) (?P<figure>.*)\n"
-                                  r"FAIL! +: \S+::(?P=case) .*time bound missed", output))
-        if len(misses) == status and f" passed, {status} failed" in output:
-            return State.KNOWN_MISS, "; ".join(f"{miss['case']}: {miss['figure']}" for miss in misses)
-    return State.FAILED, f"exit status {status}"
+            return Outcome.FAILED, found[0]
+    if status != 0:
+        return Outcome.FAILED, f"exit status {status}"
+    return (Outcome.LATE, missed_bounds) if missed_bounds and job.has_time_bounds else (Outcome.PASSED, "")
 
 
-def judge_interrupted(job: Job, output: str) -> tuple[State, str]:
+def judge_interrupted(job: Job, output: str) -> tuple[Outcome, str]:
     """`output` is from before the interruption, which can itself make a case fail."""
-    if not job.output and not job.known_misses and re.search(r"(?m)(^|\.\.\. )(FAIL|ERROR)$|^FAIL! ", output):
-        return State.FAILED, "a case had failed before the interruption"
-    return State.NOT_RUN, "interrupted"
+    if job.part and re.search(r"(?m)(^|\.\.\. )(FAIL|ERROR)$|^FAIL! ", output):
+        return Outcome.FAILED, "a case had failed before the interruption"
+    return Outcome.INTERRUPTED, ""
 
 
-def can_start(job: Job, running: Sequence[Job], slots: int) -> bool:
+def builds_for(suites: Iterable[Job], builds: Sequence[Job]) -> list[Job]:
+    """In `builds` and in the result, each comes after its needs."""
+    wanted = {name for suite in suites for name in suite.needs}
+    for build in reversed(builds):
+        if build.name in wanted:
+            wanted.update(build.needs)
+    found = [build for build in builds if build.name in wanted]
+    assert len(found) == len(wanted), f"unknown or misplaced builds among {wanted}"
+    return found
+
+
+def in_starting_order(suites: Iterable[Job]) -> list[Job]:
+    return sorted(suites, key=lambda job: (job.serial, -job.wall_seconds))
+
+
+def next_to_start(ready: Sequence[Job], running: Sequence[Job], slots: int) -> Job | None:
+    """A job that waits for a lock is passed over. One that waits for slots is not, or a wide job would never start."""
+    held = {lock for job in running for lock in job.locks}
+    job = next((job for job in ready if held.isdisjoint(job.locks)), None)
+    if job is None or not running:
+        return job
     together = [job, *running]
-    return not running or not any(each.serial for each in together) and sum(each.slots for each in together) <= slots
+    return job if not any(each.serial for each in together) and sum(each.slots for each in together) <= slots else None
+
+
+def expected_seconds(suites: Sequence[Job], builds: Sequence[Job], cpus: int, slots: int) -> float:
+    """The builds, then the suites that overlap, then the serial ones. Overlap with the builds is the margin."""
+    shared = [suite for suite in suites if not suite.serial]
+    together = max(sum(suite.cpu_seconds for suite in shared) / cpus,
+                   sum(suite.wall_seconds * suite.slots for suite in shared) / slots,
+                   *(suite.wall_seconds for suite in shared), 0)
+    alone = sum(max(suite.wall_seconds, suite.cpu_seconds / cpus) for suite in suites if suite.serial)
+    return sum(build.cpu_seconds for build in builds_for(suites, builds)) / cpus + together + alone
+
+
+def fit(stalest_first: Sequence[Job], builds: Sequence[Job], seconds: float, cpus: int, slots: int) -> list[Job]:
+    """Takes each suite that can still finish in time, with its builds."""
+    chosen: list[Job] = []
+    for suite in stalest_first:
+        if expected_seconds([*chosen, suite], builds, cpus, slots) <= seconds:
+            chosen.append(suite)
+    return chosen

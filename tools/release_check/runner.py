@@ -1,22 +1,22 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Runs the jobs of one stage, and records each attempt as it ends."""
+"""Runs suites and their builds. A suite starts as soon as its own builds are done, beside the remaining ones."""
 import os
 import re
 import signal
 import subprocess
 import time
-from collections.abc import Sequence
-from contextlib import ExitStack
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 
 from . import plan
-from .plan import Attempt, Job, State
+from .plan import Job, Outcome
 from .workspace import Workspace
 
-POLL_SECONDS = 0.1
+POLL_SECONDS = 0.05
 STOP_SECONDS = 20
-# These variables, such as QD_TEST_STORE, could change a result without changing its key.
-NOT_INHERITED = re.compile(r"(QD_(?!JOBS$)|QT|QML|CMAKE_).*|.*(FLAGS|SAN_OPTIONS)|PYTHON(PATH|OPTIMIZE)")
+# These variables, such as QD_TEST_STORE, could change a result.
+NOT_INHERITED = re.compile(r"(QD_|QT|QML|CMAKE_).*|.*(FLAGS|SAN_OPTIONS)|PYTHON(PATH|OPTIMIZE)")
+INHERITED = ("QD_JOBS", "QD_QT_FLAGS")
 
 
 @dataclass
@@ -30,108 +30,118 @@ class Limits:
         return self.deadline - time.monotonic()
 
 
+@dataclass(frozen=True)
+class Attempt:
+    job: Job
+    outcome: Outcome
+    cpu_seconds: float
+    wall_seconds: float
+
+
 class Process:
-    def __init__(self, workspace: Workspace, job: Job, log: str, held: Sequence[int], enforce_bounds: bool,
-                 seed: str) -> None:
+    def __init__(self, workspace: Workspace, job: Job, enforce_bounds: bool) -> None:
         self.job = job
-        self._log = workspace.directory / log
-        self._missed = self._log.with_suffix(".bounds")
+        self._log, self._missed, self._cpu = (workspace.state / f"logs/{job.name}.{kind}"
+                                              for kind in ("log", "bounds", "cpu"))
         self._began = time.monotonic()
         self._kill_at = float("inf")
-        self._stopped: tuple[State, str] | None = None
-        self._log.parent.mkdir(parents=True, exist_ok=True)
+        self._stopped: tuple[Outcome, str] | None = None
         self._missed.write_text("")
-        inherited = {name: value for name, value in os.environ.items() if not NOT_INHERITED.fullmatch(name)}
-        environment = {**inherited, **job.environment, "QD_TEST_SEED": seed,
-                       "QD_MISSED_BOUNDS": str(self._missed), "QD_TIME_BOUNDS": str(int(enforce_bounds)),
-                       "QD_PROOFS": str(workspace.proofs(job.key))}
+        self._cpu.write_text("")
+        inherited = {name: value for name, value in os.environ.items()
+                     if name in INHERITED or not NOT_INHERITED.fullmatch(name)}
+        environment = {**inherited, **job.environment, "QD_MISSED_BOUNDS": str(self._missed),
+                       "QD_TIME_BOUNDS": str(int(enforce_bounds)), "QD_CPU_LOG": str(self._cpu),
+                       "QD_PROOFS": str(workspace.state / "proofs" / workspace.commit)}
         with self._log.open("w") as file:
-            print(f"Commit {workspace.commit}, QD_TEST_SEED={seed}", file=file, flush=True)
-            # If this program is killed, a test ends with it. A build's compilers may not, so they hold the locks.
+            print(f"Commit {workspace.commit}, QD_TEST_SEED={environment.get('QD_TEST_SEED')}", file=file, flush=True)
+            # If this program is killed, a test ends with it. A build's compilers may not, so they hold the lock.
             self._child = subprocess.Popen(
                 ["setpriv", "--pdeathsig", "TERM", *job.command], cwd=workspace.tree / job.directory, env=environment,
                 stdin=subprocess.DEVNULL, stdout=file, stderr=file, process_group=0,
-                pass_fds=held if job.output else ())
+                pass_fds=() if job.part else [workspace.lock])
 
-    def stop(self, state: State, detail: str) -> None:
-        if not self._stopped and self._child.poll() is None:
-            self._stopped, self._kill_at = (state, detail), time.monotonic() + STOP_SECONDS
-            os.killpg(self._child.pid, signal.SIGINT)
+    def _stop(self, outcome: Outcome, detail: str) -> None:
+        self._stopped, self._kill_at = (outcome, detail), time.monotonic() + STOP_SECONDS
+        os.killpg(self._child.pid, signal.SIGINT)
 
-    def interrupt(self) -> None:
-        if not self._stopped:
-            self.stop(*plan.judge_interrupted(self.job, self._log.read_text(errors="replace")))
-
-    def poll(self) -> Attempt | None:
+    def poll(self, must_stop: bool) -> Attempt | None:
+        """Returns the attempt once it has ended, and prints its outcome."""
         seconds = time.monotonic() - self._began
-        if seconds > self.job.timeout:
-            self.stop(State.FAILED, f"timed out after {self.job.timeout:.0f} s")
-        status = self._child.poll()
-        if status is None:
+        ended, status, usage = os.wait4(self._child.pid, os.WNOHANG)
+        if not ended:
             if time.monotonic() > self._kill_at:
                 os.killpg(self._child.pid, signal.SIGKILL)
+            elif not self._stopped and must_stop:
+                self._stop(*plan.judge_interrupted(self.job, self._log.read_text(errors="replace")))
+            elif not self._stopped and seconds > self.job.timeout:
+                self._stop(Outcome.FAILED, f"timed out after {self.job.timeout:.0f} s")
             return None
+
+        self._child.returncode = os.waitstatus_to_exitcode(status)
         missed = self._missed.read_text(errors="replace").rpartition("\t")[2].strip()
+        cpu_seconds = max(usage.ru_utime + usage.ru_stime, sum(map(float, self._cpu.read_text().split())))
         self._missed.unlink()
-        state, detail = self._stopped or plan.judge(self.job, status, self._log.read_text(errors="replace"), missed)
-        return Attempt(self.job.key, state, round(seconds, 1), str(self._log), detail)
+        self._cpu.unlink()
+        outcome, detail = self._stopped or plan.judge(
+            self.job, self._child.returncode, self._log.read_text(errors="replace"), missed)
+        if outcome == Outcome.FAILED:  # kept when the suite passes later
+            detail += f"; see {self._log.rename(self._log.with_suffix('.failed.log'))}"
+        print(f"{'' if self.job.part else 'build '}{self.job.name}: {outcome.value} "
+              f"({seconds:.0f} s, {cpu_seconds:.0f} s of CPU) {detail}".rstrip(), flush=True)
+        return Attempt(self.job, outcome, cpu_seconds, seconds)
 
 
-class StageRun:
-    def __init__(self, workspace: Workspace, stage: str, stage_lock: int, limits: Limits) -> None:
-        self._workspace, self._stage, self._limits = workspace, stage, limits
-        self._held = (workspace.tree_lock, stage_lock)
-        self._history = workspace.history(stage)
+class Run:
+    def __init__(self, workspace: Workspace, limits: Limits, record: Callable[[Attempt], None]) -> None:
+        """`record` gets each suite that has passed or failed, if the tree has stayed clean."""
+        self._workspace, self._limits, self._record = workspace, limits, record
         self._pending: list[Job] = []
-        self._running: dict[Process, ExitStack] = {}
+        self._running: list[Process] = []
+        self._built: set[str] = set()
+        self._is_edited = False
+        self.failed_builds: list[str] = []
 
-    def run(self, jobs: Sequence[Job]) -> None:
-        for job in sorted(jobs, key=lambda job: -job.cost):
-            self._enqueue(job)
-        while self._pending or self._running:
-            for job in list(self._pending):
-                if plan.can_start(job, [process.job for process in self._running], self._limits.slots):
-                    self._try_start(job)
+    def run(self, suites: Sequence[Job], builds: Sequence[Job]) -> None:
+        """What needs a failed build does not run."""
+        done = {*self._built, *self.failed_builds}
+        self._pending = [*(build for build in plan.builds_for(suites, builds) if build.name not in done),
+                         *plan.in_starting_order(suites)]
+        while self._start_next() or self._running:
             time.sleep(POLL_SECONDS)
-            self._collect()
+            for process in list(self._running):
+                if attempt := process.poll(self._must_stop):
+                    self._running.remove(process)
+                    self._finish(attempt)
+        self._workspace.require_clean()
 
-    def _enqueue(self, job: Job) -> None:
-        history = self._history[job.name]
-        if not self._limits.busy:
-            self._pending.append(replace(job, serial=plan.runs_alone(job, history)))
-        elif plan.verdict(job, history).state != State.LATE:
-            self._pending.append(job)
-        self._pending.sort(key=lambda job: job.serial)
+    @property
+    def _must_stop(self) -> bool:
+        return self._is_edited or self._limits.seconds_left <= 0
 
-    def _record(self, job: Job, attempt: Attempt) -> None:
-        self._workspace.record(self._stage, job.name, attempt)
-        self._history[job.name].append(attempt)
+    def _start_next(self) -> bool:
+        # An interrupted suite loses its work, so it starts only if it can finish. An interrupted build loses none.
+        ready = [job for job in self._pending
+                 if self._built.issuperset(job.needs) and job.wall_seconds < self._limits.seconds_left]
+        job = plan.next_to_start(ready, [process.job for process in self._running], self._limits.slots)
+        if job is None or self._must_stop:
+            return False
+        self._pending.remove(job)
+        enforce_bounds = job.serial and job.has_time_bounds and not self._limits.busy
+        self._running.append(Process(self._workspace, job, enforce_bounds))
+        return True
 
-    def _try_start(self, job: Job) -> None:
-        history = self._history[job.name]
-        if (expected := plan.expected_seconds(job, history)) >= self._limits.seconds_left:
-            self._pending.remove(job)
-            if self._limits.seconds_left > 0:
-                print(f"{self._stage}: {job.name}: not started, because it takes {expected:.0f} s", flush=True)
+    def _finish(self, attempt: Attempt) -> None:
+        job = attempt.job
+        self._is_edited = self._is_edited or bool(self._workspace.edits())
+        if self._is_edited or attempt.outcome == Outcome.INTERRUPTED:
             return
-        with ExitStack() as locks:
-            if any(self._workspace.lock(locks, f"resource-{name}") is None for name in job.locks):
-                return
-            self._pending.remove(job)
-            self._record(job, Attempt(job.key, State.NOT_RUN))
-            enforce_bounds = job.serial and job.has_time_bounds and not self._limits.busy
-            log = f"logs/{self._stage}/{job.name}.{len(history)}.log"
-            process = Process(self._workspace, job, log, self._held, enforce_bounds, plan.seed(job, history))
-            self._running[process] = locks.pop_all()
-
-    def _collect(self) -> None:
-        for process in list(self._running):
-            if self._limits.seconds_left <= 0:
-                process.interrupt()
-            if attempt := process.poll():
-                self._running.pop(process).close()
-                self._record(process.job, attempt)
-                result = attempt.detail if attempt.state == State.NOT_RUN else attempt.state.value
-                print(f"{self._stage}: {process.job.name}: {result} ({attempt.seconds:.0f} s)", flush=True)
-                if attempt.state == State.LATE and not self._limits.busy and not process.job.serial:
-                    self._enqueue(process.job)
+        if attempt.outcome == Outcome.LATE:
+            if not self._limits.busy and not job.serial:
+                self._pending.append(replace(job, serial=True))
+        elif job.part:
+            self._record(attempt)
+        elif attempt.outcome == Outcome.PASSED:
+            self._built.add(job.name)
+        else:
+            self.failed_builds.append(job.name)

@@ -1,15 +1,16 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The directory of a release check: the frozen tree, the records and the locks."""
+"""The tree under test, its history, and the ledger's file."""
 import fcntl
-import json
+import os
 import subprocess
-from collections import defaultdict
+from collections.abc import Callable, Iterable
 from contextlib import ExitStack
-from dataclasses import asdict
 from pathlib import Path
-from typing import Any
 
-from .plan import Attempt, State
+from . import ledger
+from .ledger import Row
+
+NEW_LEDGER = f"{ledger.PATH}.new"
 
 
 class SetupError(Exception):
@@ -17,88 +18,79 @@ class SetupError(Exception):
 
 
 def output_of(directory: Path, *command: str) -> str:
-    result = subprocess.run(command, cwd=directory, capture_output=True, text=True)
+    # In its own process group, Ctrl+C does not make it fail.
+    result = subprocess.run(command, cwd=directory, capture_output=True, text=True, process_group=0)
     if result.returncode != 0:
-        raise SetupError(f"`{' '.join(command)}` failed in {directory}: {result.stderr.strip()}")
+        raise SetupError(f"`{' '.join(command)}` failed in {directory}: {result.stderr.strip()[-2000:]}")
     return result.stdout.rstrip("\n")
 
 
+def git(directory: Path, *arguments: str) -> list[str]:
+    """The lines of its output. It leaves the index alone, so it never blocks a commit."""
+    return output_of(directory, "git", "--no-optional-locks", "-c", "core.quotePath=off", *arguments).splitlines()
+
+
 class Workspace:
-    def __init__(self, directory: Path) -> None:
-        self.directory = directory
-        self.tree = directory / "tree"
+    """`source` has the ledger. `tree` is tested: the source itself, or a checkout of one of its commits."""
+
+    def __init__(self, source: Path, tree: Path) -> None:
+        self.source, self.tree = source, tree
+        self.state = tree / "build/release-check"
         self.commit = ""
-        self.tree_lock = -1
-        for name in ("locks", "records"):
-            (directory / name).mkdir(parents=True, exist_ok=True)
+        self.lock = -1
+        (self.state / "logs").mkdir(parents=True, exist_ok=True)
 
-    def lock(self, owner: ExitStack, name: str, mode: int = fcntl.LOCK_EX | fcntl.LOCK_NB) -> int | None:
-        """The descriptor of a lock that lasts as long as `owner`, or None if the lock is taken."""
-        file = owner.enter_context((self.directory / "locks" / name).open("w"))
+    def try_lock(self, owner: ExitStack) -> bool:
+        self.lock = owner.enter_context((self.state / "lock").open("w")).fileno()
         try:
-            fcntl.flock(file, mode)
+            fcntl.flock(self.lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
         except BlockingIOError:
-            return None
-        return file.fileno()
+            return False
+        return True
 
-    def freeze(self, owner: ExitStack, source: Path, revision: str | None) -> None:
-        """Checks out the revision, or else keeps the last one. No other run can change it while `owner` lasts."""
-        with ExitStack() as entry:
-            self.lock(entry, "entry", fcntl.LOCK_EX)
-            output_of(self.directory, "git", "init", "--quiet", "tree")
-            self.commit = output_of(self.tree, "git", "rev-list", "--ignore-missing", "--max-count=1", "HEAD")
-            if changes := output_of(self.tree, "git", "status", "--porcelain"):
-                raise SetupError(f"{self.tree} differs from its commit. Undo these changes:\n{changes}")
-            if revision or not self.commit:
-                self._check_out(source, revision or "HEAD")
-            descriptor = self.lock(owner, "tree", fcntl.LOCK_SH)
-            assert descriptor is not None
-            self.tree_lock = descriptor
+    def select_commit(self, revision: str | None) -> None:
+        """A separate checkout keeps its commit unless a revision is given."""
+        if self.tree != self.source:
+            git(self.tree, "init", "--quiet")
+            if revision or not git(self.tree, "rev-list", "--ignore-missing", "--max-count=1", "HEAD"):
+                [commit] = git(self.source, "rev-parse", "--verify", f"{revision or 'HEAD'}^{{commit}}")
+                git(self.tree, "fetch", "--quiet", str(self.source), commit)
+                git(self.tree, "checkout", "--quiet", "--detach", commit)
+        [self.commit] = git(self.tree, "rev-parse", "--short=12", "HEAD")
 
-    def _check_out(self, source: Path, revision: str) -> None:
-        commit = output_of(source, "git", "rev-parse", "--verify", f"{revision}^{{commit}}")
-        if commit == self.commit:
-            return
-        with ExitStack() as change:
-            if self.lock(change, "tree") is None:
-                raise SetupError(f"Another run is checking {self.commit[:8]} in {self.directory}. "
-                                 "Wait for it, or use another --dir.")
-            output_of(self.tree, "git", "fetch", "--quiet", str(source), commit)
-            output_of(self.tree, "git", "checkout", "--quiet", "--detach", commit)
-        self.commit = commit
+    def edits(self) -> set[str]:
+        """The files that differ from the commit under test. The ledger is not one of them, even when committed."""
+        uncommitted = git(self.tree, "status", "--porcelain", "--no-renames", "--untracked-files=all")
+        committed = git(self.tree, "diff-tree", "-r", "--name-only", self.commit, "HEAD")
+        return {*(line[3:] for line in uncommitted), *committed} - {ledger.PATH, NEW_LEDGER}
 
-    def _append(self, stage: str, **record: object) -> None:
-        with (self.directory / "records" / f"{stage}.jsonl").open("a") as file:
-            # The newline comes first, so that a line that a crash cut short cannot damage the next.
-            file.write("\n" + json.dumps({"commit": self.commit, **record}))
+    def require_clean(self) -> None:
+        if edits := sorted(self.edits()):
+            raise SetupError(f"{self.tree} differs from commit {self.commit} in {', '.join(edits[:5])}. A result needs "
+                             "a clean tree. Commit or undo the changes, or pass --commit HEAD to keep editing.")
 
-    def _read(self, stage: str) -> list[dict[str, Any]]:
-        path = self.directory / "records" / f"{stage}.jsonl"
-        records = []
-        for line in path.read_text().splitlines() if path.exists() else ():
-            try:
-                records.append(json.loads(line))
-            except json.JSONDecodeError:
-                continue  # cut short, so the attempt is repeated
-        return records
+    def commit_time(self, commit: str) -> int:
+        """0 if the repository lacks the commit, for example after a rebase."""
+        return int("".join(git(self.source, "log", "--ignore-missing", "--no-walk", "--format=%ct", commit, "--")) or 0)
 
-    def record(self, stage: str, job: str, attempt: Attempt) -> None:
-        self._append(stage, job=job, attempt=asdict(attempt))
+    def changes_since(self, commit: str) -> set[str]:
+        return set(git(self.source, "diff-tree", "-r", "--name-only", commit, self.commit)) - {ledger.PATH}
 
-    def history(self, stage: str) -> defaultdict[str, list[Attempt]]:
-        history = defaultdict(list)
-        for record in self._read(stage):
-            if fields := record.get("attempt"):
-                fields["state"] = State(fields["state"])
-                history[record["job"]].append(Attempt(**fields))
-        return history
+    def read_ledger(self) -> dict[str, Row]:
+        path = self.source / ledger.PATH
+        try:
+            return ledger.parse(path.read_text(encoding="utf-8-sig") if path.exists() else "")
+        except ValueError as error:
+            raise SetupError(f"Cannot read {path}: {error}. Restore it from Git.") from error
 
-    def add_time(self, stage: str, seconds: float) -> None:
-        self._append(stage, spent=round(seconds, 1))
-
-    def time_spent(self, stage: str) -> float:
-        """On the frozen commit, in all runs."""
-        return sum(float(record.get("spent", 0)) for record in self._read(stage) if record["commit"] == self.commit)
-
-    def proofs(self, key: str) -> Path:
-        return self.directory / "proofs" / key
+    def update_ledger(self, change: Callable[[dict[str, Row]], Iterable[Row]]) -> None:
+        """Runs in other checkouts may update it at the same time."""
+        with ExitStack() as owner:
+            directory = os.open((self.source / ledger.PATH).parent, os.O_RDONLY)
+            owner.callback(os.close, directory)
+            fcntl.flock(directory, fcntl.LOCK_EX)
+            with (self.source / NEW_LEDGER).open("w") as file:
+                file.write(ledger.render(change(self.read_ledger())))
+                file.flush()
+                os.fsync(file)
+            (self.source / NEW_LEDGER).rename(self.source / ledger.PATH)

@@ -11,7 +11,7 @@ from pathlib import Path
 
 import sample_images
 from compose import ComposeCase
-from qdtest import SOURCE, main, program, proves, wait_for
+from qdtest import SOURCE, main, needs_older_release, program, proves, wait_for
 
 sys.path.append(f"{SOURCE}/tools")
 import released_builds  # noqa: E402
@@ -78,6 +78,7 @@ class Files(ComposeCase):
         self.assertEqual(sorted(os.listdir(first.parents[2])), ["project", "uploads"])
         wait_for(lambda: len(self.api.list("Pod", "cut")) == 1, 60, "the pods for transfers are gone")
 
+    @needs_older_release
     @proves()
     def test_a_project_of_the_last_release_keeps_its_data(self) -> None:
         self.project("released", "./data:/data", "./one.conf:/one.conf", "./state:/state")

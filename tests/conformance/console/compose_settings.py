@@ -7,7 +7,7 @@ import sys
 
 import sample_images
 from compose_sides import IDLE, BothSidesCase, Side
-from qdtest import SOURCE, main, proves, wait_for
+from qdtest import SOURCE, main, needs_older_release, proves, wait_for
 
 sys.path.insert(0, os.path.join(SOURCE, "tools"))
 import released_builds  # noqa: E402
@@ -168,6 +168,7 @@ while not select.select([server], [], [], 0.1)[0]:
         self.assertIn("lacks its middleware login@file", side.run("up").stderr)
         self.assertEqual(self.kubectl("-n", "routed", "get", "ingress", "-o", "name").stdout, "")
 
+    @needs_older_release
     @proves()
     def test_a_project_of_the_last_release_keeps_its_data_on_two_nodes(self) -> None:
         services = {name: {**SERVER, "ports": [f"127.0.0.1:811{number}:7777", f"812{number}:7777"],

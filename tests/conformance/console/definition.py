@@ -10,7 +10,7 @@ import app
 from console import ConsoleCase
 from console_applications import APPLY, PLAN, deploy, fill, select
 from kube_case import HTTPD, IDLE, IMAGE, manifest
-from qdtest import SOURCE, main, program, proves, wait_for
+from qdtest import SOURCE, main, needs_older_release, program, proves, wait_for
 
 sys.path.append(f"{SOURCE}/tools")
 import released_builds  # noqa: E402
@@ -130,6 +130,7 @@ class Settings(DefinitionCase):
         self.app("restore", "large")
         self.assertEqual(self.sh("large", "cat /data/page"), "old")
 
+    @needs_older_release
     @proves()
     def test_an_application_of_the_last_release_migrates_without_a_restart(self) -> None:
         old = released_builds.require("baea79e2") / "bin/qdctl"

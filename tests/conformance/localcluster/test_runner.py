@@ -40,6 +40,15 @@ class Interrupted(qdtest.Case):
         print("continued")
 qdtest.main()
 """
+OLDER_CASES = """import qdtest
+class Mixed(qdtest.Case):
+    testNew = lambda self: print("new")
+    testOld = qdtest.needs_older_release(lambda self: print("old_method"))
+@qdtest.needs_older_release
+class Old(qdtest.Case):
+    testOld = lambda self: print("old_class")
+qdtest.main()
+"""
 QT_CRASH = """FAIL!  : TestIt::compares() Compared values are not the same
    Loc: [tst_it.cpp(7)]
 Received signal 11 (SIGSEGV)
@@ -115,6 +124,20 @@ class Runner(Case):
             subprocess.run([sys.executable, "-c", "import qdtest; qdtest.main()"], capture_output=True, check=False,
                            env={**os.environ, "QD_PROOFS": self.build, "QD_TEST_NAME": name}, timeout=60)
         self.assertEqual(sorted(os.listdir(self.build)), ["py_first.json", "py_second.json"])
+
+    @proves()
+    def test_the_cases_that_need_an_older_release_run_apart(self):
+        for arguments, expected in (((), ["new"]), (("--older-releases",), ["old_class", "old_method"])):
+            result = subprocess.run([sys.executable, "-c", OLDER_CASES, *arguments], capture_output=True, text=True,
+                                    check=True, env={"PYTHONPATH": SUPPORT}, timeout=60)
+            self.assertEqual(sorted(result.stdout.split()), expected)
+
+    @proves()
+    def test_the_cpu_time_includes_processes_that_nothing_waits_for(self):
+        script = "import signal, time\nwhile time.process_time() < 0.3: pass\nprint(flush=True)\nsignal.pause()"
+        subprocess.run([sys.executable, f"{SUPPORT}/isolate.py", "sh", "-c", '("$0" -c "$1" &) | head -n 1',
+                        sys.executable, script], check=True, env={**os.environ, "QD_CPU_LOG": f"{self.build}/runs"})
+        self.assertGreater(float(*self.runs()), 0.3)
 
     @proves()
     def test_a_skipped_test_is_a_failure(self):

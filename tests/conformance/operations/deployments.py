@@ -11,7 +11,7 @@ from typing import Any
 
 import sample_images
 from kube_case import IDLE, KubeCase, condition, container, is_ready, manifest, wait_for_api, workload
-from qdtest import SOURCE, main, program, proves, wait_for
+from qdtest import SOURCE, main, needs_older_release, program, proves, wait_for
 from real_kubernetes import RealKubernetes
 
 sys.path.insert(0, os.path.join(SOURCE, "tools"))
@@ -388,6 +388,7 @@ class Deployments(DeploymentCase):
         self.deploy([manifest("ConfigMap", "map", data={"b": "1"})])
         self.assertEqual(real.request("GET", path)[1]["data"], {"b": "1"})
 
+    @needs_older_release
     @proves()
     def test_a_released_project_keeps_its_pods(self) -> None:
         file = Path(self.cluster.dir, "compose.yaml")
@@ -544,6 +545,7 @@ class Failover(DeploymentCase):
                                       node=leader % 3 + 1).stdout, "old\n")
 
 
+@needs_older_release
 class OlderAgent(DeploymentCase):
     @classmethod
     def setUpClass(cls) -> None:

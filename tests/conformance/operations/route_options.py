@@ -403,6 +403,7 @@ class Options(RouteCase):
                       self.cluster.ctl("app", "rollback", "docs", "2").stderr)
 
 
+@qdtest.needs_older_release
 class OlderNode(RouteCase):
     WORKERS = 1
 
