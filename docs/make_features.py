@@ -59,7 +59,7 @@ def listed_proofs(current: str) -> dict[str, str]:
 def read_proofs(folder: str, current: str) -> dict[str, set[str]]:
     before = listed_proofs(current)
     proofs: dict[str, set[str]] = collections.defaultdict(set)
-    for path in sorted(glob.glob(os.path.join(folder, "*.json"))):
+    for path in sorted(glob.glob(os.path.join(folder, "**", "*.json"), recursive=True)):
         with open(path, encoding="utf-8") as file:
             for proof in json.load(file):
                 if "lacks" not in proof or f"`{proof['test']}`" in before.get(proof["id"], ""):

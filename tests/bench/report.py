@@ -11,7 +11,7 @@ from guards import Guards
 
 # The figures of docs/performance.md that miss their target.
 KNOWN_MISSES = json.loads(Path(__file__).with_name("known_misses.json").read_text(encoding="utf-8"))
-NEW_MISS_STATUS, KNOWN_MISS_STATUS = 1, 4  # as in the release check
+NEW_MISS_STATUS, KNOWN_MISS_STATUS = 1, 4
 
 
 @dataclass(frozen=True)

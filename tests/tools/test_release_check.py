@@ -20,15 +20,16 @@ from release_check.ledger import Result, Row  # noqa: E402
 from release_check.plan import Job, Outcome  # noqa: E402
 
 TEST = Job("test", ["true"], "gate")
-# The gate has a and b. The part "extra" has c, whose build is expected to take an hour.
+# The gate has a and b. The part "extra" has c, whose second build is expected to take an hour.
 DRIVER = """
 import dataclasses, pathlib, sys
 from release_check import check, plan, suites
 def configure(root):
     (root / "build/CTestTestfile.cmake").write_text(f"include({root}/tests/conformance/all.cmake)")
 def listed(root):
-    return [dataclasses.replace(job, part="extra", needs=["slow"]) if job.name == "c" else
-            dataclasses.replace(job, part="gate", needs=["build"]) for job in suites.ctest_suites(root, "build")]
+    special = {"c": {"part": "extra", "needs": ["build", "slow"]}, "d": {"part": "gate", "reads_proofs": True}}
+    return [dataclasses.replace(job, **special.get(job.name, {"part": "gate", "needs": ["build"]}))
+            for job in suites.ctest_suites(root, "build")]
 def builds(root):
     return [plan.Job(name, ["sh", "-e", "build.sh", name], cpu_seconds=seconds * check.CPUS)
             for name, seconds in (("build", 0), ("slow", 3600))]
@@ -230,7 +231,7 @@ class Runs(Case):
 
     def test_filters_stay_within_the_gate_if_they_match_there(self):
         self.check(0, "build b", "-L", "area_b|area_c")
-        self.check(0, "slow c", "-R", "c")
+        self.check(0, "build slow c", "-R", "c")
         for arguments in (("-L", "area_a|typo"), ("-R", "z"), ("--only", "z"), ("--stalest", "0")):
             self.check(2, "", *arguments)
 
@@ -244,7 +245,7 @@ class Runs(Case):
         self.assertIn("gate: b, a\n  extra: c\n", self.check(3, "", "--stalest", "0.5"))
         self.assertIn("Left out, or not finished:\n  extra: c\n", self.check(0, "build b a", "--stalest", "1.3"))
         self.assertEqual(self.runs(), "build b a")
-        self.check(0, "slow c", "--stalest", "90")
+        self.check(0, "build slow c", "--stalest", "90")
 
     def test_only_a_clean_tree_gets_results(self):
         (self.source / "new.cpp").touch()
@@ -264,7 +265,7 @@ class Runs(Case):
         self.assertRegex(self.check(3, "", "--status", *separate), "gate +1 +0 +1 ")
         (self.control / "hold-b").unlink()
         self.assertEqual(first.wait(), 0)
-        self.check(0, "slow c", "--only", "extra", *separate)
+        self.check(0, "build slow c", "--only", "extra", *separate)
         self.assertIn("FAILED builds: build", self.check(1, "", "--commit", "HEAD", *separate))
         self.assertEqual(self.results(), "passed passed passed")
         self.assertRegex(self.check(3, "", "--status"), "gate +0 +2 +0 ")
@@ -280,6 +281,29 @@ class Runs(Case):
         self.assertIn("flaky: a", self.check(1, ""))
         self.commit({f"{TESTS}/a.py": "import helper\n"})
         self.check(0, "build a")
+
+    def test_an_older_commit_replaces_no_newer_result(self):
+        self.commit({"main.cpp": ""})
+        (self.control / "fail-a").touch()
+        self.check(1, "build a b")
+        newer = self.rows()
+        (self.control / "fail-a").unlink()
+        self.check(0, "build a b", "--commit", "HEAD^", "--dir", self.control / "check")
+        self.assertEqual(self.rows(), newer)
+
+    def test_no_build_starts_for_a_suite_that_needs_a_failed_one(self):
+        self.commit({"build.sh": 'echo $1 >>"$CONTROL/runs"; [ $1 != build ]'})
+        self.check(1, "build", "--stalest", "90")
+
+    def test_the_proofs_are_read_after_the_other_suites_whenever_one_has_run(self):
+        registration = REGISTRATION + REGISTRATION.replace("(a ", "(d ").replace("a.py", "d.py").split("add_test(b")[0]
+        self.commit({f"{TESTS}/all.cmake": registration, f"{TESTS}/d.py": "import helper"})
+        self.check(3, "", "--budget", "0.05")  # too short for a and b
+        self.check(0, "build a b d")
+        self.check(0, "")
+        self.commit({f"{TESTS}/a.py": "import helper\n"})
+        self.check(0, "build a d")
+        self.assertEqual(self.runs(), "build a d")
 
     def test_a_missed_time_bound_is_enforced_alone(self):
         (self.control / "late-a").touch()
@@ -297,7 +321,7 @@ class Runs(Case):
             process.send_signal(number)
             self.assertEqual(process.wait(), status)
             wait_for(lambda: subprocess.call(["pgrep", "-f", f"{self.source}/tests"]) == 1, 10, "the test's end")
-        self.assertEqual(self.start("--budget", "0.02").wait(), 3)
+        self.assertEqual(self.start("--budget", "0.15").wait(), 3)  # b is expected to take 6 s
         self.assertEqual(self.results(), "passed never never")
         (self.control / "hold-b").unlink()
         self.check(0, "build b")

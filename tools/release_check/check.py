@@ -5,10 +5,11 @@ import math
 import os
 import re
 import secrets
+import shutil
 import signal
 import sys
 import time
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from contextlib import ExitStack
 from dataclasses import replace
 from pathlib import Path
@@ -66,7 +67,7 @@ class Check:
         self._history = History(workspace)
         self._rows = workspace.read_ledger()
         self._run = Run(workspace, limits, self._record)
-        self._tried: set[str] = set()
+        self._recorded: set[str] = set()
         self.suites = [self._prepared(suite) for suite in catalog.suites(workspace.tree)]
 
     def _prepared(self, suite: Job) -> Job:
@@ -94,50 +95,70 @@ class Check:
             return suites
         return [suite for suite in suites if suite.part == self._catalog.parts[0]] or suites
 
-    def due(self, suites: Sequence[Job]) -> list[Job]:
+    def _due(self, suites: Sequence[Job]) -> list[Job]:
         """The stalest first. Among equals, a part stays together, because its suites share builds."""
         entries = [entry for entry in map(self.entry, suites) if plan.is_due(entry.row, entry.is_current)]
         entries.sort(key=lambda entry: (entry.commit_time, self._catalog.parts.index(entry.suite.part)))
         return [entry.suite for entry in entries]
 
-    def update_list(self) -> None:
+    def _update_list(self) -> None:
         """Adds the new suites to the ledger. A separate checkout may be older, so it removes none."""
         names = {suite.name for suite in self.suites}
         is_own = self._workspace.tree == self._workspace.source
         self._workspace.update_ledger(
             lambda rows: [rows.get(name, Row(name)) for name in (names if is_own else names | rows.keys())])
+        for proofs in (self._workspace.state / "proofs").glob("*"):
+            if proofs.name not in names:
+                shutil.rmtree(proofs)
 
     def _record(self, attempt: Attempt) -> None:
         before = self.entry(attempt.job)
         result = plan.result_of(attempt.outcome == Outcome.PASSED, before.row, before.is_current)
         seed = attempt.job.environment["QD_TEST_SEED"] if result == Result.FAILED else NONE
         row = Row(attempt.job.name, self._workspace.commit, result, attempt.cpu_seconds, attempt.wall_seconds, seed)
-        self._workspace.update_ledger(lambda rows: (rows | {row.suite: row}).values())
         self._rows[row.suite] = row
+        self._recorded.add(row.suite)
 
-    def run(self, suites: Sequence[Job]) -> None:
-        print(f"== {len(suites)} suite(s) to run; logs in {self._workspace.state}/logs", flush=True)
-        self._tried.update(suite.name for suite in suites)
-        self._run.run(suites, self._catalog.builds(self._workspace.tree))
+        def insert(rows: dict[str, Row]) -> Iterable[Row]:
+            stored = rows.get(row.suite, row)
+            if stored.commit not in (NONE, row.commit) and self._workspace.is_newer(stored.commit):
+                print(f"{row.suite}: the ledger keeps the newer result of {stored.commit}", flush=True)
+                return rows.values()
+            return (rows | {row.suite: row}).values()
 
-    def run_stalest(self, suites: Sequence[Job]) -> list[Job]:
+        self._workspace.update_ledger(insert)
+
+    def _run_suites(self, suites: Sequence[Job]) -> None:
+        if suites:
+            print(f"== {len(suites)} suite(s) to run; logs in {self._workspace.state}/logs", flush=True)
+            self._run.run(suites, self._catalog.builds(self._workspace.tree))
+
+    def _run_stalest(self, suites: Sequence[Job]) -> list[Job]:
         """Plans again while time is left, because the estimates err on the long side. Returns what it has chosen."""
-        while chosen := plan.fit([suite for suite in self.due(suites) if suite.name not in self._tried],
-                                 self._catalog.builds(self._workspace.tree), self._limits.seconds_left, CPUS,
-                                 self._limits.slots):
-            self.run(chosen)
-        return [suite for suite in suites if suite.name in self._tried]
+        tried: list[Job] = []
+        while True:
+            builds = self._catalog.builds(self._workspace.tree)
+            waiting = plan.buildable((suite for suite in suites if suite not in tried), builds, self._run.failed_builds)
+            chosen = plan.fit(waiting, builds, self._limits.seconds_left, CPUS, self._limits.slots)
+            if not chosen:
+                return tried
+            tried += chosen
+            self._run_suites(chosen)
 
-    def run_selection(self, selection: list[Job], is_stalest: bool) -> int:
+    def run(self, selection: list[Job], is_stalest: bool) -> int:
         """Returns the exit status."""
-        self.update_list()
-        began = dict(self._rows)
+        self._update_list()
+        due = self._due(selection)
+        first = [suite for suite in due if not suite.reads_proofs]
+        judged = selection
         if is_stalest:
-            judged = self.run_stalest(selection) or selection
+            judged = self._run_stalest(first) or selection
         else:
-            judged = selection
-            self.run(self.due(selection))
-        if left_out := [suite for suite in self.due(selection) if self._rows[suite.name] is began[suite.name]]:
+            self._run_suites(first)
+        if self._recorded == {suite.name for suite in first}:
+            self._run_suites([suite for suite in (selection if first else due) if suite.reads_proofs])
+
+        if left_out := [suite for suite in due if suite.name not in self._recorded]:
             print(f"\nLeft out, or not finished:\n{table.render_names(self._catalog.parts, left_out)}")
         if self._run.failed_builds:
             print(f"\nFAILED builds: {', '.join(self._run.failed_builds)}")
@@ -173,7 +194,7 @@ def main(catalog: Catalog, source: Path) -> int:
             if options.status:
                 status = table.exit_status([check.entry(suite) for suite in selection])
             else:
-                status = check.run_selection(selection, bool(options.stalest))
+                status = check.run(selection, bool(options.stalest))
                 print(f"\nThis run took {(time.monotonic() - began) / 60:.1f} minutes.")
             print(table.render(catalog.parts, [check.entry(suite) for suite in check.suites]))
     except (SetupError, OSError) as error:

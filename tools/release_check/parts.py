@@ -32,7 +32,7 @@ MEMBERS = [
     ("arm64", r"hosts_arm64"),
     ("debian13", r"hosts_(debian13|tour)|conformance_clone"),
     ("hosts", r"hosts_.*"),
-    ("variants", r"conformance_(.*_on_etcd|unstable_.*|backup_versions|update_reboots_.*|fleet_systemd)|bench_.*"),
+    ("variants", r"conformance_(.*_on_etcd|unstable_.*|backup_versions|fleet_systemd)|bench_.*"),
 ]
 # The other parts use the dev build. Only the release build's simulator runs thousands of seeds.
 ON_RELEASE_BUILD = (GATE, "packages")
@@ -71,9 +71,8 @@ COMMAND_SUITES = [
     command_suite("asan_conformance", "asan", 15, f"QD_PRESET=asan exec ./qd test -j4 -R '{SANITIZED}'", "asan"),
     command_suite("asan_operations", "asan", 20, f"QD_PRESET=asan exec ./qd test -j4 -R '{SANITIZED}' -L full", "asan",
                   "programs"),
-    # As the shortest serial suite, it runs after those whose proofs it reads.
-    replace(command_suite("features", GATE, 0, 'exec python3 docs/make_features.py --proofs "$QD_PROOFS" --check '
-                          "--partial"), scope=Scope.ALL),
+    Job("features", "python3 docs/make_features.py --proofs build/release-check/proofs --check --partial".split(), GATE,
+        scope=Scope.ALL, reads_proofs=True),
 ]
 
 

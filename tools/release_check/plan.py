@@ -30,6 +30,7 @@ class Job:
     locks: Sequence[str] = ()
     failure_patterns: Sequence[str] = ()
     has_time_bounds: bool = False
+    reads_proofs: bool = False  # of the other suites, so it runs after them, and again when any of them has
 
 
 class Outcome(str, Enum):
@@ -76,6 +77,15 @@ def builds_for(suites: Iterable[Job], builds: Sequence[Job]) -> list[Job]:
     found = [build for build in builds if build.name in wanted]
     assert len(found) == len(wanted), f"unknown or misplaced builds among {wanted}"
     return found
+
+
+def buildable(suites: Iterable[Job], builds: Sequence[Job], failed: Iterable[str]) -> list[Job]:
+    """The suites that need none of the failed builds, not even through another build."""
+    lost = set(failed)
+    for build in builds:
+        if lost.intersection(build.needs):
+            lost.add(build.name)
+    return [suite for suite in suites if lost.isdisjoint(suite.needs)]
 
 
 def in_starting_order(suites: Iterable[Job]) -> list[Job]:

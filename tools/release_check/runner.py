@@ -2,6 +2,7 @@
 """Runs suites and their builds. A suite starts as soon as its own builds are done, beside the remaining ones."""
 import os
 import re
+import shutil
 import signal
 import subprocess
 import time
@@ -12,7 +13,7 @@ from . import plan
 from .plan import Job, Outcome
 from .workspace import Workspace
 
-POLL_SECONDS = 0.05
+POLL_SECONDS = 0.1
 STOP_SECONDS = 20
 # These variables, such as QD_TEST_STORE, could change a result.
 NOT_INHERITED = re.compile(r"(QD_|QT|QML|CMAKE_).*|.*(FLAGS|SAN_OPTIONS)|PYTHON(PATH|OPTIMIZE)")
@@ -48,11 +49,13 @@ class Process:
         self._stopped: tuple[Outcome, str] | None = None
         self._missed.write_text("")
         self._cpu.write_text("")
+        proofs = workspace.state / "proofs" / job.name
+        if proofs.exists():
+            shutil.rmtree(proofs)
         inherited = {name: value for name, value in os.environ.items()
                      if name in INHERITED or not NOT_INHERITED.fullmatch(name)}
-        environment = {**inherited, **job.environment, "QD_MISSED_BOUNDS": str(self._missed),
-                       "QD_TIME_BOUNDS": str(int(enforce_bounds)), "QD_CPU_LOG": str(self._cpu),
-                       "QD_PROOFS": str(workspace.state / "proofs" / workspace.commit)}
+        environment = {**inherited, **job.environment, "QD_MISSED_BOUNDS": str(self._missed), "QD_PROOFS": str(proofs),
+                       "QD_TIME_BOUNDS": str(int(enforce_bounds)), "QD_CPU_LOG": str(self._cpu)}
         with self._log.open("w") as file:
             print(f"Commit {workspace.commit}, QD_TEST_SEED={environment.get('QD_TEST_SEED')}", file=file, flush=True)
             # If this program is killed, a test ends with it. A build's compilers may not, so they hold the lock.
@@ -97,16 +100,14 @@ class Run:
         """`record` gets each suite that has passed or failed, if the tree has stayed clean."""
         self._workspace, self._limits, self._record = workspace, limits, record
         self._pending: list[Job] = []
+        self._builds: Sequence[Job] = ()
         self._running: list[Process] = []
         self._built: set[str] = set()
         self._is_edited = False
         self.failed_builds: list[str] = []
 
     def run(self, suites: Sequence[Job], builds: Sequence[Job]) -> None:
-        """What needs a failed build does not run."""
-        done = {*self._built, *self.failed_builds}
-        self._pending = [*(build for build in plan.builds_for(suites, builds) if build.name not in done),
-                         *plan.in_starting_order(suites)]
+        self._builds, self._pending = builds, plan.in_starting_order(suites)
         while self._start_next() or self._running:
             time.sleep(POLL_SECONDS)
             for process in list(self._running):
@@ -121,12 +122,17 @@ class Run:
 
     def _start_next(self) -> bool:
         # An interrupted suite loses its work, so it starts only if it can finish. An interrupted build loses none.
-        ready = [job for job in self._pending
-                 if self._built.issuperset(job.needs) and job.wall_seconds < self._limits.seconds_left]
-        job = plan.next_to_start(ready, [process.job for process in self._running], self._limits.slots)
+        suites = [suite for suite in plan.buildable(self._pending, self._builds, self.failed_builds)
+                  if suite.wall_seconds < self._limits.seconds_left]
+        running = [process.job for process in self._running]
+        builds = [build for build in plan.builds_for(suites, self._builds)
+                  if build.name not in self._built and build not in running]
+        ready = [job for job in (*builds, *suites) if self._built.issuperset(job.needs)]
+        job = plan.next_to_start(ready, running, self._limits.slots)
         if job is None or self._must_stop:
             return False
-        self._pending.remove(job)
+
+        self._pending = [suite for suite in self._pending if suite is not job]
         enforce_bounds = job.serial and job.has_time_bounds and not self._limits.busy
         self._running.append(Process(self._workspace, job, enforce_bounds))
         return True

@@ -73,6 +73,11 @@ class Workspace:
         """0 if the repository lacks the commit, for example after a rebase."""
         return int("".join(git(self.source, "log", "--ignore-missing", "--no-walk", "--format=%ct", commit, "--")) or 0)
 
+    def is_newer(self, commit: str) -> bool:
+        """Whether it descends from the commit under test."""
+        between = (commit, f"^{self.commit}")
+        return bool(git(self.source, "rev-list", "--ignore-missing", "--ancestry-path", "--max-count=1", *between))
+
     def changes_since(self, commit: str) -> set[str]:
         return set(git(self.source, "diff-tree", "-r", "--name-only", commit, self.commit)) - {ledger.PATH}
 

@@ -125,7 +125,8 @@ class Script(Case):
         self.assertRegex(self.run_to_end("package", "--quick")[1], "trial=1\n.*for trials")
         self.assertEqual(self.calls("python3"), ["python3 -B packaging/portable/build.py build/dev dist"])
         self.stand_in("packaging/sign.sh", "exit 1")
-        self.assertEqual((self.run_to_end("package")[0], self.calls("cmake")), (1, []))
+        self.assertEqual((self.run_to_end("package")[0], self.calls("cmake", "sign")),
+                         (1, ["sign.sh --output - --detach-sign LICENSE"]))
 
     def calls(self, *prefixes):
         """The calls so far that begin with a prefix, with the test's directory removed. Starts a new record."""
