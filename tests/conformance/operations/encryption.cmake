@@ -1,2 +1,3 @@
-# The first run compiles the agent of the first release.
-qd_python_test(conformance_encryption SCRIPT encryption.py TIMEOUT 1800 COST 90 LABEL conformance AREA operations FULL)
+qd_python_test(conformance_encryption SCRIPT encryption.py TIMEOUT 400 COST 60 LABEL conformance AREA operations FULL)
+qd_python_test(conformance_encryption_older SCRIPT encryption.py ARGS --older-releases TIMEOUT 400
+    LABEL conformance AREA operations RELEASE bd92175 FULL)

@@ -18,7 +18,7 @@ from external_etcd import ExternalEtcd
 from feed_client import FeedClient
 from kube_case import container, manifest, path_of, pod
 from local_cluster import call, catch_up, get, put
-from qdtest import SOURCE, Case, main, program, proves, wait_for
+from qdtest import SOURCE, Case, main, needs_older_release, program, proves, wait_for
 
 PASSWORD = base64.b64encode(b"correct horse battery").decode()
 LOGIN = base64.b64encode(b"deploy:registry-password").decode()
@@ -185,6 +185,7 @@ class NewCluster(EncryptionCase):
         self.assertIn("qdctl backup create", run.stderr)
 
 
+@needs_older_release
 class UpgradedCluster(EncryptionCase):
     @proves()
     def test_enabling_waits_for_every_voter_and_removes_the_plaintext(self):
@@ -258,6 +259,7 @@ class OnExternalEtcd(EncryptionCase):
         self.assertIsNone(get(one.endpoint(), "/later"))
         self.assert_readable_and_hidden(one)
 
+    @needs_older_release
     @proves()
     def test_2_enabling_removes_the_plaintext_from_etcds_keys(self):
         agent = self.agent(23)
