@@ -119,8 +119,9 @@ class Site(KubeCase):
         pids = self.wait_running(node, names)
         seconds = max(map(start_seconds, pids.values())) - start_seconds(self.cluster.agent_pid(node))
         print(f"node {node} started {len(pids)} workloads in {seconds:.1f} s", file=sys.stderr)
-        inputs = wait_for(lambda: self.fetch(node, web, "http://web.default/inputs"), 20, "the Service responds")
-        self.assertRegex(inputs, f"^{PASSWORD} {PASSWORD}-second-ey")
+        # Until the local pod is ready, the Service uses its last known remote endpoints.
+        wait_for(lambda: self.fetch(node, web, "http://web.default") == web, 20, "the local pod responds")
+        self.assertRegex(self.fetch(node, web, "http://web.default/inputs"), f"^{PASSWORD} {PASSWORD}-second-ey")
         self.assertEqual({self.fetch(node, web, "http://web.default") for _ in range(12)}, {web})
         return seconds
 
