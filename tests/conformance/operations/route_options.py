@@ -385,6 +385,7 @@ class Options(RouteCase):
         self.cluster.ctl(*up)
         self.assertEqual(self.restrictions("blog"), [{"allow-list"}])
 
+    @qdtest.needs_older_release
     @proves()
     def test_neither_an_older_client_nor_a_rollback_opens_a_site_unnoticed(self) -> None:
         def older(*words: str) -> None:
