@@ -144,7 +144,7 @@ def builds(root: Path) -> list[Job]:
 
     def packages(preset: str, settings: str) -> Job:
         out = packages_of(preset)
-        return build(f"packages-{preset}", 6, f"{out}.{product}", f"""
+        return build(f"packages-{preset}", 4, f"{out}.{product}", f"""
             [ ! -e {out}.{product} ] || exit 0
             rm -rf {out} {out}.*
             {settings} packaging/build.sh build/{preset} {out}
@@ -153,14 +153,14 @@ def builds(root: Path) -> list[Job]:
 
     cache = released_builds.location(LAST_RELEASE).parents[1]
     return [
-        build("programs", 3, "build/backup-tools/complete", "exec ./qd deps --programs"),
-        build("release", 85, "build/release", "exec ./qd build --preset release"),
+        build("programs", 2, "build/backup-tools/complete", "exec ./qd deps --programs"),
+        build("release", 55, "build/release", "exec ./qd build --preset release"),
         build("dev", 25, "build/dev", "exec ./qd build --preset dev"),
         packages("release", ""),
         packages("dev", "QD_DEB_COMPRESSION=zstd QD_ARCHIVE_FAST=1"),
         *(build(f"release-{commit}", 15, os.fspath(released_builds.location(commit)),
                 f"exec tools/released_builds.py {commit}", "programs") for commit in released_builds.RELEASES),
-        build("kernel", 8, f"{cache}/linux-um-*", "exec ./qd deps --kernel"),
+        build("kernel", 13, f"{cache}/linux-um-*", "exec ./qd deps --kernel"),
         build("image", 10, "build/image/cache", "exec ./qd deps --image"),
         build("arm64", 20, "build/dev-arm64", "exec ./qd build --arch arm64", "dev"),
         build("windows", 120, "build/dev-windows",
