@@ -2,9 +2,9 @@
 #pragma once
 
 #include "console/client/definition/fields.h"
-#include "console/client/definition/form.h"
-#include "console/client/definition/record.h"
-#include "console/client/definition/settings.h"
+#include "shared/protocol/application/form.h"
+#include "shared/protocol/application/record.h"
+#include "shared/protocol/application/settings.h"
 
 namespace qd::test {
 

@@ -8,6 +8,7 @@
 #include "shared/formats/kube/compose_options.h"
 #include "shared/os/files.h"
 #include "shared/os/socket_table.h"
+#include "shared/protocol/deployment/plan.h"
 
 #include <QFile>
 #include <linux/capability.h>
@@ -166,6 +167,25 @@ Result<nativeruntime::SandboxAccess> PodWorker::networkAccess() const
     }
     return fail(
         code::notFound, "it uses the network of " + service + ", which does not run on this node");
+}
+
+/// A deleted or evicted pod is replaced at once, but may write to the service's volumes until the
+/// end of its grace period.
+bool PodWorker::hasStoppingPredecessor() const
+{
+    const QString service = composepod::serviceOf(m_machine.pod());
+    if (service.isEmpty())
+        return false;
+    const auto isRunning = [](const nativeruntime::Instance *run) {
+        return run->status().pid != 0;
+    };
+    return std::ranges::any_of(
+        objects().inNamespace(Kind::Pod, m_key.ns), [&](const ObjectPtr &pod) {
+            return pod->deleting && pod->uid != m_uid &&
+                   composepod::serviceOf(pod->json) == service &&
+                   deploy::sharesWrittenData(pod->json, m_machine.pod()) &&
+                   std::ranges::any_of(m_node.runtime.podContainers(pod->uid), isRunning);
+        });
 }
 
 /// Restarts a container whose network has ended with the pod that owned it.

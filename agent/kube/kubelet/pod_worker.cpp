@@ -343,6 +343,8 @@ Task<> PodWorker::createSandbox()
 {
     if (waitsForDiskSpace())
         co_return fail("DiskPressure", "The node is low on disk space");
+    while (hasStoppingPredecessor() && !m_machine.isEnding())
+        co_await sleepFor(std::chrono::milliseconds(200));
     const auto claims = co_await awaitClaims();
     if (!claims)
         co_return failWithReason("FailedMount", claims.error());

@@ -396,6 +396,7 @@ Task<> Server::serveDeployments(CallPtr call, QStringList path, QByteArray certi
     call->route.name = path.value(3);
     if (!http::onlyReads(call->method)) {
         const QString verb = call->method == http::Method::Post    ? "start"
+                             : call->method == http::Method::Put   ? "command"
                              : call->method == http::Method::Patch ? "abort"
                                                                    : "forget";
         auditResponse(call, {verb, {}, "deployment"});

@@ -2,8 +2,10 @@
 #include "agent/operations/automations/app_tasks.h"
 
 #include "agent/cluster/access/service.h"
+#include "agent/kube/core/application_records.h"
 #include "agent/kube/server/engine/token.h"
 #include "agent/operations/core/confined_caller.h"
+#include "agent/operations/saved_objects/engine/manifests.h"
 #include "shared/base/invalid.h"
 #include "shared/formats/kube/confined_users.h"
 #include "shared/formats/kube/labels.h"
@@ -56,12 +58,40 @@ withRightsOf(const operations::Context &context, const rpc::Caller &author, Defi
     return definition;
 }
 
-bool isOrphaned(const kube::State &state, const Definition &definition)
+kube::ObjectPtr taskStateOf(const kube::State &state, const Definition &definition)
 {
     const auto task = applications::taskOf(definition);
-    return task && !state.find(
-                       {kube::Kind::ConfigMap, task->ns,
-                        applications::taskStateName({task->ns, task->name, task->task})});
+    if (!task)
+        return nullptr;
+    return state.find(
+        {kube::Kind::ConfigMap, task->ns,
+         applications::taskStateName({task->ns, task->name, task->task})});
+}
+
+bool continues(const kube::ObjectPtr &taskState, const QString &uid)
+{
+    return taskState &&
+           (uid.isEmpty() || taskState->uid == uid ||
+            kube::annotationOf(taskState->json, saved_objects::kOriginAnnotation) == uid);
+}
+
+bool isOrphaned(const kube::State &state, const Record &record)
+{
+    return applications::taskOf(record.definition) &&
+           !continues(taskStateOf(state, record.definition), record.stateUid);
+}
+
+api::AppTask withRenames(const kube::State &state, api::AppTask task)
+{
+    const kube::ObjectPtr last = kube::revisionSecretsOf(state, task.ns, task.name).value(0);
+    if (!last || task.services.isEmpty())
+        return task;
+    const auto revision = deploy::decodeRevision(last->json).value_or(deploy::Revision());
+    const kube::StringMap renames =
+        kube::stringMapAt(revision.application.input, "definition.renames");
+    for (QString &service : task.services)
+        service = renames.value(service, service);
+    return task;
 }
 
 } // namespace qd::automations

@@ -2,6 +2,7 @@
 #include "agent/operations/automations/service.h"
 
 #include "agent/cluster/access/service.h"
+#include "agent/host/trash/engine/items.h"
 #include "agent/operations/automations/app_tasks.h"
 #include "agent/operations/automations/dispatcher.h"
 #include "agent/operations/core/confined_caller.h"
@@ -66,7 +67,9 @@ private:
     Task<api::Items<api::AppTaskStatus>> tasks(api::AppTaskName wanted);
     Task<> follow(rpc::Caller caller, api::AppRepository wish);
     Task<api::AppRepository> followed(api::AppName application);
-    Task<> removeOrphan(Definition task);
+    void followApplications(operations::Step &step);
+    Task<> removeOrphan(QString name);
+    Task<> bringBack(QString key, RemovedTask task);
     Task<api::AutomationVerdict> renew(api::AutomationLease lease);
     qint64 nowMs() const { return m_context.kubernetes.nowMs(); }
 
@@ -77,7 +80,9 @@ private:
     QHash<QString, QString> m_messages; ///< of m_rows, by name
     Catalog m_catalog{m_context.agent.store};
     Dispatcher m_dispatcher{m_context, m_catalog};
+    operations::Records<RemovedTask> m_removed{m_context.agent.store, kRemovedTasks, kFormat};
     operations::Controller m_publisher;
+    operations::Controller m_follower;
     QObject m_tasks;
 };
 
@@ -88,6 +93,16 @@ Service::Service(const operations::Context &context)
                             .scope = operations::Scope::EveryNode,
                             .records = {&m_catalog.records, &m_catalog.history},
                             .step = std::bind_front(&Service::refresh, this)})
+    , m_follower(
+          context.runtime, {.name = "tasks of applications",
+                            .scope = operations::Scope::Leader,
+                            .records = {&m_catalog.records, &m_removed},
+                            .isRelevant =
+                                [](const kube::Change &change) {
+                                    return change.kind() == kube::Kind::ConfigMap &&
+                                           change.object().key.name.startsWith(u"quarterdeck.");
+                                },
+                            .step = std::bind_front(&Service::followApplications, this)})
 {
     serveMethods();
     const auto note = [this](const QSet<QString> &names) {
@@ -174,9 +189,6 @@ void Service::refresh(operations::Step &step)
 {
     for (const auto &[name, record] : m_catalog.records.all().asKeyValueRange()) {
         step.repeatIn(kRefreshMs);
-        if (m_context.runtime.isLeader() &&
-            isOrphaned(m_context.kubernetes.state(), record.definition))
-            step.act(name, removeOrphan(record.definition));
         if (problemsOf(record, step.wallMs).value(0).cause != m_messages.value(name))
             m_changed.insert(name);
     }
@@ -240,6 +252,8 @@ Task<Automation> Service::create(rpc::Caller caller, Definition request)
         define(stored, *definition, nowMs());
         stored.revision = revision;
         stored.creator = caller.text();
+        const kube::ObjectPtr taskState = taskStateOf(m_context.kubernetes.state(), *definition);
+        stored.stateUid = taskState ? taskState->uid : QString();
         record = stored;
         return {};
     };
@@ -331,9 +345,10 @@ Task<api::Items<api::AppTaskStatus>> Service::tasks(api::AppTaskName wanted)
     QD_CO_TRY(co_await m_catalog.records.sync());
     api::Items<api::AppTaskStatus> found;
     for (const auto &[name, record] : m_catalog.records.all().asKeyValueRange()) {
-        const auto task = applications::taskOf(record.definition);
+        auto task = applications::taskOf(record.definition);
         if (!task || task->ns != wanted.ns || task->name != wanted.name)
             continue;
+        task = withRenames(m_context.kubernetes.state(), *task);
         if (wanted.task.isEmpty())
             found.items.append({*task, rowNamed(name), {}});
         else if (wanted.task == task->task)
@@ -371,13 +386,56 @@ Task<api::AppRepository> Service::followed(api::AppName application)
     co_return found;
 }
 
-Task<> Service::removeOrphan(Definition task)
+/// Tasks go to the trash with their application, and return with it.
+void Service::followApplications(operations::Step &step)
+{
+    const kube::State &state = m_context.kubernetes.state();
+    for (const auto &[name, record] : m_catalog.records.all().asKeyValueRange()) {
+        const kube::ObjectPtr taskState = taskStateOf(state, record.definition);
+        if (isOrphaned(state, record))
+            step.act(name, removeOrphan(name));
+        else if (taskState && taskState->uid != record.stateUid)
+            step.act(name, m_catalog.edit(name, [uid = taskState->uid](Record &stored) {
+                stored.stateUid = uid;
+                return Result<void>();
+            }));
+    }
+    for (const auto &[key, task] : m_removed.all().asKeyValueRange()) {
+        if (continues(taskStateOf(state, task.definition), task.stateUid))
+            step.act(task.definition.name, bringBack(key, task));
+    }
+}
+
+Task<> Service::removeOrphan(QString name)
 {
     QD_CO_TRY(co_await m_context.kubernetes.cache.sync());
+    QD_CO_TRY_ASSIGN(record, m_catalog.records.get(name));
+    if (!isOrphaned(m_context.kubernetes.state(), *record))
+        co_return {};
+    const QString key = name + u'.' + record->stateUid;
+    if (!record->stateUid.isEmpty() && m_removed.indexOf(key) == 0) {
+        QD_CO_TRY_ASSIGN(payload, co_await m_catalog.payload(name, record->revision));
+        RemovedTask removed{record->definition, record->creator, record->paused, record->stateUid};
+        removed.definition.script = payload->script;
+        QD_CO_TRY(co_await m_removed.put(key, removed, {}, trash::kRetentionSeconds));
+    }
     const rpc::Caller cluster{{}, security::Role::Admin};
-    if (isOrphaned(m_context.kubernetes.state(), task))
-        QD_CO_TRY(co_await remove(cluster, task.name));
-    co_return {};
+    co_return co_await remove(cluster, name);
+}
+
+Task<> Service::bringBack(QString key, RemovedTask task)
+{
+    const rpc::Caller author{.role = security::Role::Admin, .origin = task.creator};
+    QD_CO_TRY(co_await m_catalog.records.sync());
+    const QString name = task.definition.name;
+    const auto present = m_catalog.find(name);
+    if (!present || isOrphaned(m_context.kubernetes.state(), *present)) {
+        task.definition.replace = true;
+        QD_CO_TRY(co_await create(author, task.definition));
+        if (task.paused)
+            QD_CO_TRY(co_await pause(author, name, true));
+    }
+    co_return co_await m_removed.remove(key);
 }
 
 Task<api::AutomationVerdict> Service::renew(api::AutomationLease lease)

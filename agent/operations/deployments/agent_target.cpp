@@ -63,7 +63,7 @@ Error finalUnlessLost(Error error)
 
 deploy::DataCopy describeCopy(const api::AppVolumes &request, const Backup &backup)
 {
-    deploy::DataCopy copy{backup.id, {}};
+    deploy::DataCopy copy{backup.id, {}, request.id.isEmpty() ? QString() : backup.message};
     for (const QString &claim : request.claims) {
         if (!backup.volumes.contains(request.ns + u'/' + claim))
             copy.warnings += "Backups exclude the volume " + claim;
@@ -117,15 +117,22 @@ Task<QJsonObject> AgentTarget::send(Request request)
         {"PUT", Method::Put},
         {"PATCH", Method::Patch},
         {"DELETE", Method::Delete}};
+    if (request.path.startsWith(deploy::kDeploymentsPath)) {
+        QD_CO_TRY_ASSIGN(reader, co_await m_setup.authors.verify(m_setup.author));
+        co_return m_setup.status(*reader, !request.query.isEmpty());
+    }
     const Context &context = m_setup.context.kubernetes;
     const auto call = std::make_shared<server::Call>(http::Request(), http::Answer());
     call->method = methods.value(request.method);
     call->body = toCompactJson(request.body);
     call->headers.emplace_back("Content-Type", request.contentType);
     const bool reads = call->method == Method::Get;
-    if (reads) // what is decided from it is confirmed
+    const auto has = [&request](const QString &name) {
+        return std::ranges::count(request.query, name, &std::pair<QString, QString>::first) > 0;
+    };
+    if (reads && !has("continue")) // what is decided from it is confirmed
         request.query.emplaceBack("resourceVersion", "0");
-    else
+    else if (!reads && !has("dryRun"))
         QD_CO_TRY(co_await m_setup.confirm());
     for (const auto &[name, value] : std::as_const(request.query))
         QD_CO_TRY(call->query.add(name.toUtf8() + '=' + value.toUtf8().toPercentEncoding()));
@@ -249,12 +256,41 @@ Task<deploy::ImagePins> AgentTarget::pull(deploy::ImageNeed need)
     co_return deploy::ImagePins{first->pin, first->previous};
 }
 
+Task<server::User> AgentTarget::authorizeData()
+{
+    QD_CO_TRY(co_await authorize("create", "pods", m_setup.plan.application.ns));
+    co_return co_await authorize("create", "secrets", m_setup.plan.application.ns);
+}
+
+Task<deploy::DataCopy> AgentTarget::backUp(QStringList claims)
+{
+    return copyData(std::move(claims), {});
+}
+
+Task<> AgentTarget::checkData(deploy::DataPoint data)
+{
+    const deploy::Application &app = m_setup.plan.application;
+    QD_CO_TRY_ASSIGN(user, co_await authorizeData());
+    co_return co_await m_setup.saved.check(scopeOf(*user, app.ns, app.name), data);
+}
+
+Task<deploy::DataCopy> AgentTarget::restore(deploy::DataPoint data, QString id)
+{
+    if (data.kind == deploy::data::kBackup)
+        co_return co_await copyData(data.claims, data.id);
+    const deploy::Application &app = m_setup.plan.application;
+    QD_CO_TRY(co_await m_setup.confirm());
+    QD_CO_TRY_ASSIGN(user, co_await authorizeData());
+    auto restored = co_await m_setup.saved.restore(scopeOf(*user, app.ns, app.name), data, id);
+    audit(*user, "trash.restore", {app.ns, data.id}, restored ? 200 : httpCodeOf(restored.error()));
+    co_return restored;
+}
+
 Task<deploy::DataCopy> AgentTarget::copyData(QStringList claims, QString backup)
 {
     api::AppVolumes request{m_setup.plan.application.ns, claims, backup};
     QD_CO_TRY(co_await m_setup.confirm());
-    QD_CO_TRY(co_await authorize("create", "pods", request.ns));
-    QD_CO_TRY_ASSIGN(user, co_await authorize("create", "secrets", request.ns));
+    QD_CO_TRY_ASSIGN(user, co_await authorizeData());
     if (user->name.startsWith(rbac::kAccountPrefix))
         request.confined = true;
     const control::NodeLookup nodes(m_setup.context.agent);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/operations/deployments/author.h"
 
+#include "agent/kube/kinds/rbac.h"
 #include "shared/base/effect.h"
 
 namespace qd::deployments {
@@ -34,8 +35,35 @@ QD_EFFECT Result<Author> Authors::of(const Call &call, const QByteArray &certifi
     return author;
 }
 
+Result<Author> Authors::ofCaller(const QString &caller, const QString &role) const
+{
+    constexpr qint64 validSeconds = 86'400;
+    if (!caller.startsWith(kube::rbac::kAccountPrefix))
+        return Author{.caller = caller, .role = role};
+    Author author{.ns = caller.section(u':', 2, 2), .account = caller.section(u':', 3)};
+    const auto account =
+        context.state().find({kube::Kind::ServiceAccount, author.ns, author.account});
+    if (!account)
+        return fail(invalidTokenError("the account has been deleted"));
+    author.uid = account->uid;
+    author.expirySeconds = context.nowMs() / 1000 + validSeconds;
+    if (authenticator) {
+        QD_TRY_ASSIGN(authority, authenticator->authority());
+        author.issuer = issuerIdOf(*authority);
+    }
+    return author;
+}
+
 Task<User> Authors::verify(Author author) const
 {
+    if (const auto role = security::roleFromName(author.role); role && !author.caller.isEmpty()) {
+        const security::Peer peer{
+            {security::Identity::Kind::Person, {}, *role, author.caller.section(u' ', -1)}};
+        User user = Authenticator::userOf(peer);
+        user.auditName = author.caller;
+        user.certificate.clear();
+        co_return user;
+    }
     if (!author.certificate.isEmpty()) {
         const QByteArray certificate = QByteArray::fromBase64(author.certificate.toLatin1());
         QD_CO_TRY_ASSIGN(peer, co_await authenticator->identify(certificate));

@@ -16,7 +16,10 @@ struct Author {
     qint64 expirySeconds = 0;
     QStringList bindings; ///< the names and UIDs of the token's pod, Secret and node
     QString issuer;
-    QD_FIELDS(certificate, ns, account, uid, expirySeconds, bindings, issuer)
+    /// Instead of those, for a call that the control port has authorized.
+    QString caller = {};
+    QString role = {};
+    QD_FIELDS(certificate, ns, account, uid, expirySeconds, bindings, issuer, caller, role)
 };
 
 using Audit = std::function<void(const http::Change &)>;
@@ -29,6 +32,9 @@ struct Authors {
 
     /// Fails with code::unsupported for a caller that cannot be verified later.
     Result<Author> of(const kube::server::Call &call, const QByteArray &certificate) const;
+    /// Of a control call, by its rpc::Caller::text() and role. A confined user has only their
+    /// account.
+    Result<Author> ofCaller(const QString &caller, const QString &role) const;
     /// As a request with that credential would be authenticated now.
     Task<kube::server::User> verify(Author author) const;
 };

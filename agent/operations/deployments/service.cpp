@@ -3,24 +3,28 @@
 
 #include "agent/cluster/control/event_sink.h"
 #include "agent/cluster/control/peers.h"
-#include "agent/containers/images/image_service.h"
 #include "agent/fleet/service.h"
+#include "agent/kube/core/application_records.h"
 #include "agent/kube/core/cluster_switches.h"
-#include "agent/kube/core/local_pods.h"
 #include "agent/kube/server/engine/forwarding.h"
 #include "agent/operations/deployments/agent_target.h"
+#include "agent/operations/deployments/node_service.h"
 #include "shared/async/async.h"
+#include "shared/base/invalid.h"
 #include "shared/base/string_utils.h"
 #include "shared/formats/kube/labels.h"
 #include "shared/formats/kube/status.h"
 #include "shared/net/rpc/serve.h"
 #include "shared/protocol/health/problems.h"
+#include "shared/protocol/planning/command.h"
+#include "shared/protocol/planning/planner.h"
 
 namespace qd::deployments {
 namespace {
 
 using deploy::Deployment;
 using kube::server::CallPtr;
+using kube::server::User;
 
 const QString kOrderRoot = QStringLiteral("/_qd/_secrets/deployments/orders/");
 constexpr qsizetype kMaxValueBytes = 1 << 20;
@@ -30,8 +34,16 @@ constexpr qint64 kReportedMs = 86'400'000;
 constexpr qsizetype kMaxRecordsPerNamespace = 200;
 constexpr qsizetype kMaxRunningPerNamespace = 20;
 constexpr qint64 kResumeGraceMs = 120'000;
+constexpr qsizetype kMaxNotes = 100;
 constexpr int kProbeMs = 2'000;
 constexpr int kMaxWaitMs = 1'000;
+/// For a client that has lost its connection to read the outcome of a command.
+constexpr qint64 kCommandKeptSeconds = 300;
+/// How long a request waits for an earlier command, and how long that may then still wait for
+/// health.
+constexpr std::chrono::seconds kMaxTurnWait{5};
+constexpr qint64 kYieldMs = 10'000;
+constexpr std::chrono::minutes kMaxUndeleteWait{5};
 
 struct Record {
     deploy::Execution run;
@@ -40,52 +52,38 @@ struct Record {
     QD_FIELDS(run, author, namespaceUid)
 };
 
-class NodeService : public operations::Feature {
-public:
-    explicit NodeService(const operations::Context &context)
-        : m_context(context)
-    {
-        rpc::serveTask(
-            context.agent.methods, api::kNodeDeploymentPull, this, &NodeService::pull, this);
-        rpc::serveTask(
-            context.agent.methods, api::kNodeDeploymentLog, this, &NodeService::readLog, this);
-    }
+/// Who asks, and about which application.
+struct Applicant {
+    QString ns;
+    QString name;
+    User user;
+    Author author = {};
 
-protected:
-    operations::Context m_context;
-
-private:
-    Task<api::PinReply> pull(api::PinRequest request)
-    {
-        if (request.image.isEmpty() || !m_context.images)
-            co_return api::PinReply();
-        const auto pins = co_await m_context.images->resolve(request);
-        if (!pins && pins.error().code == code::unsupported) // that would mean an older agent
-            co_return fail(code::badInput, pins.error().text());
-        co_return pins;
-    }
-
-    Task<api::LogTail> readLog(api::LogTailRequest request)
-    {
-        if (!m_context.pods)
-            co_return fail(code::unsupported, "This node runs no containers");
-        const kube::LogOptions options{
-            .previous = request.previous, .tailLines = deploy::kLogLines};
-        api::LogTail tail;
-        QD_CO_TRY_ASSIGN(
-            log, co_await m_context.pods->logs(request.uid, request.container, options));
-        auto reading = fromCallback<std::optional<int>>([&](const auto &done) {
-            connect(log->get(), &containers::Attachment::output, [&tail](const QByteArray &bytes) {
-                tail.text = (tail.text + bytes).right(deploy::kMaxLogBytes);
-            });
-            connect(
-                log->get(), &containers::Attachment::finished,
-                [done](const Result<std::optional<int>> &end) { done(end); });
-        });
-        QD_CO_TRY(co_await reading);
-        co_return tail;
-    }
+    QString key() const { return ns + u'/' + name; }
 };
+
+/// An application has one record for its deployments, and one for each other command.
+QString recordNameOf(const QString &key, const QString &commandId)
+{
+    return commandId.isEmpty() ? key : key + u':' + commandId;
+}
+
+/// Commands take turns, so that none sees a half of another. But it must always be possible to stop
+/// or remove what does not start, so they do not wait for a deployment unless it switches data.
+bool holdsUp(const Deployment &earlier, bool isCommand)
+{
+    return earlier.action.isEmpty() ? isCommand && earlier.isSwitchingData() : earlier.isRunning();
+}
+
+/// A Status has only a few reasons, but a client's exit status follows from the error's own code.
+Error withOwnCode(const Error &error)
+{
+    if (error.code.startsWith(u"kube.") || error.code == code::unsupported ||
+        error.code == code::limit)
+        return error;
+    return kube::statusError(
+        kube::httpCodeOf(error), "Refused", error.text(), {{"code", error.code}});
+}
 
 /// What a voter adds: the requests of users, and on the leader, the steps.
 class VoterService final : public NodeService {
@@ -94,6 +92,9 @@ public:
         : NodeService(context)
         , m_authors(std::move(authors))
     {
+        rpc::serveTask(
+            context.agent.methods, api::kNodeDeploymentUndelete, this, &VoterService::undelete,
+            this);
     }
 
     QList<HealthProblem> problems() const override
@@ -116,55 +117,125 @@ public:
         return found;
     }
 
-    /// GET reads, POST starts, PATCH aborts and DELETE forgets. Each responds with the records.
+    /// GET reads, POST starts a deployment and PUT a command, PATCH aborts and DELETE forgets. Each
+    /// responds with the records.
     Task<http::Response> serve(CallPtr call, QByteArray certificate)
     {
-        const QString ns = call->route.ns;
-        const QString key = ns + u'/' + call->route.name;
+        const Applicant from{call->route.ns, call->route.name, call->user};
         QD_CO_TRY(co_await m_records.sync());
         const bool reads = call->method == http::Method::Get;
-        QD_CO_TRY(permit(*call, reads ? "list" : "create", reads ? "pods" : "secrets"));
-        if (!reads) {
-            if (!kube::isDnsLabel(ns) || !kube::isDnsSubdomain(call->route.name))
-                co_return fail(kube::badRequestError("Invalid name of an application"));
-            QD_CO_TRY(co_await change(call, key, certificate));
-            QD_CO_TRY(co_await m_records.sync());
+        QD_CO_TRY(permit(from, reads ? "list" : "create", reads ? "pods" : "secrets"));
+        if (!reads && (!kube::isDnsLabel(from.ns) || !kube::isDnsSubdomain(from.name)))
+            co_return fail(kube::badRequestError("Invalid name of an application"));
+
+        const QByteArray *const id = call->query.find("id");
+        Accepted accepted{recordNameOf(from.key(), id ? QString::fromUtf8(*id) : QString())};
+        if (call->method == http::Method::Put) {
+            QD_CO_TRY_ASSIGN(json, kube::parseJsonObject(call->body));
+            QD_CO_TRY_ASSIGN(
+                command, api::fromCbor<deploy::Command>(QCborMap::fromJsonObject(*json)));
+            QD_CO_TRY_ASSIGN(author, m_authors.of(*call, certificate));
+            const Applicant known{from.ns, from.name, from.user, *author};
+            const auto begun = co_await beginCommand(known, *command);
+            if (!begun)
+                co_return fail(withOwnCode(begun.error()));
+            accepted = *begun;
+        } else if (!reads) {
+            QD_CO_TRY(co_await change(call, from, certificate));
         } else if (const QByteArray *waitMs = call->query.find("waitMs")) {
-            const std::function<bool()> hasEnded = [this, &key] {
-                return !m_records.all().value(key).run.deployment.isRunning();
-            };
-            auto ending = waitUntil<operations::RecordMirror>(
-                &m_records, &operations::RecordMirror::changed, hasEnded,
-                QDeadlineTimer(std::clamp(waitMs->toInt(), 0, kMaxWaitMs)));
+            const QDeadlineTimer deadline(std::clamp(waitMs->toInt(), 0, kMaxWaitMs));
+            auto ending = awaitRecord(accepted.record, &Deployment::isRunning, deadline);
             ignore(co_await ending); // the response shows that it is still running
         }
-        QJsonArray items;
-        for (const auto &[name, record] : m_records.all().asKeyValueRange()) {
-            Deployment each = record.run.deployment;
-            const bool isAsked =
-                call->route.name.isEmpty() ? ns.isEmpty() || each.ns == ns : name == key;
-            if (!isAsked || isOrphan(record))
-                continue;
-            if (!permit(*call, "get", "pods/log"))
-                each.log.clear();
-            items.append(api::toMap(each).toJsonObject());
-        }
-        const bool isSeamless =
-            kube::isSwitchedOn(m_context.kubernetes.state(), "seamless-updates");
-        const bool isolates = kube::isSwitchedOn(m_context.kubernetes.state(), "network-isolation");
-        co_return kube::server::jsonResponse(
-            200, QJsonObject{
-                     {"items", items}, {"seamlessUpdates", isSeamless}, {"isolation", isolates}});
+        if (!reads)
+            QD_CO_TRY(co_await m_records.sync());
+
+        auto response = statusOf(from, accepted.record, call->query.find("past") != nullptr);
+        QD_CO_TRY(response);
+        response->insert(u"warnings", QJsonArray::fromStringList(accepted.warnings));
+        co_return kube::server::jsonResponse(200, *response);
     }
 
 private:
-    Result<void>
-    permit(const kube::server::Call &call, const char *verb, const char *resource) const
+    struct Accepted {
+        QString record; ///< its name; empty if there was nothing to do
+        QStringList warnings = {};
+        QStringList objects = {}; ///< that it will write
+    };
+
+    Result<void> permit(const Applicant &from, const char *verb, const char *resource) const
     {
-        const kube::rbac::Action action{verb, {}, resource, {}, call.route.ns};
-        if (!kube::server::isAllowed(m_context.kubernetes.state(), call.user, action))
-            return fail(kube::rbac::refusalOf(call.user.name, action));
+        const kube::rbac::Action action{verb, {}, resource, {}, from.ns};
+        if (!kube::server::isAllowed(m_context.kubernetes.state(), from.user, action))
+            return fail(kube::rbac::refusalOf(from.user.name, action));
         return {};
+    }
+
+    /// Without a name, it lists the deployments of the namespace, or of all.
+    Result<QJsonObject>
+    statusOf(const Applicant &from, const QString &recordName, bool withPast) const
+    {
+        const kube::State &state = m_context.kubernetes.state();
+        QJsonObject status{
+            {"seamlessUpdates", kube::isSwitchedOn(state, "seamless-updates")},
+            {"isolation", kube::isSwitchedOn(state, "network-isolation")}};
+        QJsonArray items;
+        for (const auto &[name, record] : m_records.all().asKeyValueRange()) {
+            Deployment each = record.run.deployment;
+            const bool isListed =
+                each.action.isEmpty() && (from.ns.isEmpty() || each.ns == from.ns);
+            if (!(from.name.isEmpty() ? isListed : name == recordName) || isOrphan(record))
+                continue;
+            if (!permit(from, "get", "pods/log"))
+                each.log.clear();
+            items.append(api::toMap(each).toJsonObject());
+            if (!from.name.isEmpty())
+                status.insert(u"pulled", kube::toJsonObject(record.run.pulled));
+        }
+        status.insert(u"items", items);
+        if (!withPast)
+            return status;
+
+        QD_TRY(permit(from, "list", "secrets"));
+        const SavedData::Scope scope = scopeOf(from.user, from.ns, from.name);
+        QJsonArray revisions;
+        for (const QJsonObject &secret : m_saved.revisions(scope))
+            revisions += secret;
+        status.insert(u"revisions", revisions);
+        status.insert(
+            u"removals",
+            api::Wire<QList<deploy::RemovedData>>::encode(m_saved.removals(scope)).toJsonValue());
+        return status;
+    }
+
+    /// While the record's deployment meets the condition.
+    Task<> awaitRecord(
+        QString name, std::function<bool(const Deployment &)> lasts, QDeadlineTimer deadline)
+    {
+        const std::function<bool()> isOver = [&] {
+            return !lasts(m_records.all().value(name).run.deployment);
+        };
+        auto ending = waitUntil<operations::RecordMirror>(
+            &m_records, &operations::RecordMirror::changed, isOver, deadline);
+        co_return co_await ending;
+    }
+
+    AgentTarget::Setup
+    setupFor(const Applicant &from, deploy::Plan plan, std::function<Task<>()> confirm)
+    {
+        const auto status = [this, from](const User &user, bool withPast) {
+            return statusOf({from.ns, from.name, user}, from.key(), withPast);
+        };
+        return {m_context,          m_authors, from.author, std::move(plan),
+                std::move(confirm), m_saved,   status};
+    }
+
+    /// A planner writes nothing.
+    AgentTarget::Setup setupForPlanning(const Applicant &from)
+    {
+        return setupFor(from, {{from.ns, from.name}}, []() -> Task<> {
+            co_return fail(code::denied, "A plan must not write");
+        });
     }
 
     QString uidOf(const QString &ns) const
@@ -179,102 +250,246 @@ private:
         return record.namespaceUid && *record.namespaceUid != uidOf(record.run.deployment.ns);
     }
 
-    Task<> change(CallPtr call, QString key, QByteArray certificate)
+    Task<> change(CallPtr call, Applicant from, QByteArray certificate)
+    {
+        if (call->method == http::Method::Delete)
+            co_return co_await forget(from.key());
+        if (call->method == http::Method::Patch) {
+            auto marking = editRunning(
+                from.key(), [&from](deploy::Execution &run) { run.abortedBy = from.user.name; });
+            co_return co_await marking;
+        }
+        if (call->method != http::Method::Post)
+            co_return fail(kube::server::methodNotAllowedError());
+        QD_CO_TRY_ASSIGN(json, kube::parseJsonObject(call->body));
+        QD_CO_TRY_ASSIGN(order, deploy::Order::decode(*json, from.ns, from.name));
+        QD_CO_TRY(require(order->version == 1, "Send a command instead of its steps"));
+        QD_CO_TRY(checkReplaceable(from, *order, m_records.all().value(from.key())));
+        QD_CO_TRY_ASSIGN(author, m_authors.of(*call, certificate));
+        from.author = *author;
+        co_return co_await beginDeployment(from, *order);
+    }
+
+    Task<> forget(QString key)
     {
         const QString id = m_records.all().value(key).run.deployment.id;
-        if (call->method == http::Method::Post) {
-            QD_CO_TRY(co_await begin(call, key, certificate));
-        } else if (call->method == http::Method::Delete) {
-            QD_CO_TRY(co_await m_records.remove(key));
-        } else if (call->method == http::Method::Patch) {
-            auto marking = m_records.edit(
-                [&call](Record &record) -> Result<void> {
-                    record.run.abortedBy = call->user.name;
-                    return record.run.deployment.isRunning() ? Result<void>()
-                                                             : fail(code::notFound, {});
-                },
-                key);
-            const auto marked = co_await marking;
-            co_return !marked && marked.error().code == code::notFound ? Result<void>() : marked;
-        } else {
-            co_return fail(kube::server::methodNotAllowedError());
-        }
+        QD_CO_TRY(co_await m_records.remove(key));
         if (!id.isEmpty())
             ignore(co_await dropOrder(id)); // otherwise it expires
         co_return {};
     }
 
-    /// Fails with code::unsupported if the client has to run it.
-    Task<> checkSupport(CallPtr call, deploy::Plan plan)
+    /// Does nothing if the record has ended.
+    Task<> editRunning(QString name, std::function<void(deploy::Execution &)> edit)
+    {
+        auto marking = m_records.edit(
+            [&edit](Record &record) -> Result<void> {
+                edit(record.run);
+                return record.run.deployment.isRunning() ? Result<void>()
+                                                         : fail(code::notFound, {});
+            },
+            name);
+        const auto marked = co_await marking;
+        co_return !marked && marked.error().code == code::notFound ? Result<void>() : marked;
+    }
+
+    /// The newest version of orders that all voters can run. Fails with code::unsupported if the
+    /// client has to run it.
+    Task<int> checkSupport(Applicant from, bool isCommand)
     {
         qsizetype stored = 0;
         qsizetype running = 0;
-        for (const Record &record : m_records.all()) {
+        for (const auto &[name, record] : m_records.all().asKeyValueRange()) {
             const Deployment &each = record.run.deployment;
-            stored += int(each.ns == call->route.ns && each.name != call->route.name);
-            running += int(each.ns == call->route.ns && each.isRunning());
+            stored +=
+                int(each.ns == from.ns && name != from.key() && each.action.isEmpty() != isCommand);
+            running += int(each.ns == from.ns && each.isRunning());
         }
-        const auto isAggregated = [this](const deploy::Change &each) {
-            const QString path = "apis/" + kube::stringAt(each.object, "apiVersion");
-            return bool(
-                kube::server::apiServiceFor(m_context.kubernetes.state(), path.split(u'/')));
-        };
         if (stored >= kMaxRecordsPerNamespace || running >= kMaxRunningPerNamespace ||
-            !m_context.fleet.podHold().isEmpty() ||
-            std::ranges::any_of(plan.changes, isAggregated) || !permit(*call, "create", "pods") ||
-            !permit(*call, "get", "serviceaccounts"))
+            !m_context.fleet.podHold().isEmpty() || !permit(from, "create", "pods") ||
+            !permit(from, "get", "serviceaccounts"))
             co_return fail(code::unsupported, "The cluster cannot run this deployment");
+
+        int version = deploy::kOrderVersion;
         const control::NodeLookup nodes(m_context.agent);
         const QStringList voters = control::votingPeersOf(nodes);
         for (const QString &voter : voters) { // any may become the leader
             auto probe = control::callPeer(nodes, voter, api::kNodeDeploymentPull, {}, kProbeMs);
-            if (const auto reply = co_await probe;
-                !reply && reply.error().code == code::unsupported)
-                co_return fail(code::unsupported, "A voter is too old to run deployments");
+            const auto reply = co_await probe;
+            if (reply)
+                version = std::min(version, reply->orderVersion);
+            else if (reply.error().code == code::unsupported)
+                version = 0;
         }
+        if (version < (isCommand ? deploy::kOrderVersion : 1))
+            co_return fail(code::unsupported, "A voter is too old to run deployments");
+        co_return version;
+    }
+
+    bool isAggregated(const QString &apiVersion) const
+    {
+        const QString path = "apis/" + apiVersion;
+        return bool(kube::server::apiServiceFor(m_context.kubernetes.state(), path.split(u'/')));
+    }
+
+    Result<void>
+    checkReplaceable(const Applicant &from, const deploy::Order &order, const Record &record) const
+    {
+        const kube::Key nextRevision = kube::keyOf(
+            kube::Kind::Secret,
+            deploy::encodeRevision({from.ns, from.name}, order.plan.baseRevision + 1));
+        const Deployment &last = record.run.deployment;
+        // A request that arrives late must not displace the record of a newer deployment.
+        if (!order.options.onlyPrepares && m_context.kubernetes.state().find(nextRevision))
+            return fail(code::conflict, from.key() + " was deployed after this plan; plan again");
+        if (last.isExclusive() || (last.isRunning() && order.options.onlyPrepares))
+            return fail(
+                code::conflict,
+                last.author + " is deploying " + from.key() + "; wait for that, or abort it");
+        return {};
+    }
+
+    /// Fails with deploy::kBusyReason if an earlier command takes longer.
+    Task<> awaitTurn(Applicant from, bool isCommand)
+    {
+        const std::function<bool(const Deployment &)> lasts = [&](const Deployment &each) {
+            return each.ns == from.ns && each.name == from.name && holdsUp(each, isCommand);
+        };
+        const QDeadlineTimer deadline(kMaxTurnWait);
+        const QMap<QString, Record> records = m_records.all();
+        for (auto each = records.begin(); each != records.end(); ++each) {
+            const Deployment &earlier = each->run.deployment;
+            if (!lasts(earlier))
+                continue;
+            if (earlier.phase == deploy::phase::kVerifying && each->run.yieldsAtMs == 0) {
+                auto marking = editRunning(each.key(), [this](deploy::Execution &run) {
+                    run.yieldsAtMs = m_context.kubernetes.nowMs() + kYieldMs;
+                });
+                QD_CO_TRY(co_await marking);
+            }
+            if (const auto ended = co_await awaitRecord(each.key(), lasts, deadline); !ended)
+                co_return fail(kube::statusError(
+                    409, deploy::kBusyReason,
+                    "A command of " + earlier.author + " for " + from.key() +
+                        " has not ended yet"));
+        }
+        co_return co_await m_context.kubernetes.cache.sync();
+    }
+
+    Task<> beginDeployment(Applicant from, deploy::Order given)
+    {
+        QD_CO_TRY_ASSIGN(version, co_await checkSupport(from, false));
+        QD_CO_TRY(co_await awaitTurn(from, false));
+        AgentTarget target(setupForPlanning(from));
+        auto order = co_await deploy::completeOrder(&target, given);
+        QD_CO_TRY(order);
+        order->version = *version;
+        QD_CO_TRY(co_await accept(from, *order, order->plan.warnings));
         co_return {};
     }
 
-    Task<> begin(CallPtr call, QString key, QByteArray certificate)
+    Task<Accepted> beginCommand(Applicant from, deploy::Command command)
     {
-        QD_CO_TRY_ASSIGN(json, kube::parseJsonObject(call->body));
-        QD_CO_TRY_ASSIGN(order, deploy::Order::decode(*json, call->route.ns, call->route.name));
-        const kube::Key nextRevision = kube::keyOf(
-            kube::Kind::Secret,
-            deploy::encodeRevision(
-                {call->route.ns, call->route.name}, order->plan.baseRevision + 1));
-        const auto isReplaceable = [&](const Deployment &last) -> Result<void> {
-            // A request that arrives late must not displace the record of a newer deployment.
-            if (!order->options.onlyPrepares && m_context.kubernetes.state().find(nextRevision))
-                return fail(code::conflict, key + " was deployed after this plan; plan again");
-            if (last.isExclusive() || (last.isRunning() && order->options.onlyPrepares))
-                return fail(
-                    code::conflict,
-                    last.author + " is deploying " + key + "; wait for that, or abort it");
-            return {};
-        };
-        QD_CO_TRY(isReplaceable(m_records.all().value(key).run.deployment));
-        QD_CO_TRY_ASSIGN(author, m_authors.of(*call, certificate));
-        QD_CO_TRY(co_await checkSupport(call, order->plan));
-        const QByteArray packed = qCompress(call->body).toBase64();
+        QD_CO_TRY(co_await checkSupport(from, true));
+        for (const deploy::ObjectName &each : std::as_const(command.objects)) {
+            if (isAggregated(each.apiVersion))
+                co_return fail(code::unsupported, "The cluster cannot run this command");
+        }
+        QD_CO_TRY(co_await awaitTurn(from, true));
+        AgentTarget target(setupForPlanning(from));
+        const deploy::Application application{from.ns, from.name};
+        QD_CO_TRY_ASSIGN(order, co_await deploy::planCommand(&target, application, command));
+        // A deployment that rolls back might restore its own backup over this data.
+        if (!order->options.restoreFrom.isEmpty())
+            QD_CO_TRY(checkReplaceable(from, *order, m_records.all().value(from.key())));
+        if (command.action == deploy::action::kRemove) // a running deployment stops where it is
+            QD_CO_TRY(co_await forget(from.key()));
+
+        Accepted accepted{{}, order->plan.warnings};
+        for (const deploy::Change &change : order->plan.changes) {
+            if (deploy::isWrite(change) && change.action != deploy::Change::Delete)
+                accepted.objects += deploy::nameOf(change.object);
+        }
+        if (order->mode == deploy::Order::Script && order->script.isEmpty())
+            co_return accepted;
+        QD_CO_TRY_ASSIGN(name, co_await accept(from, *order, QStringList()));
+        accepted.record = *name;
+        co_return accepted;
+    }
+
+    /// Stores the order, and then the record that makes the leader run it. Returns that one's name.
+    Task<QString> accept(Applicant from, deploy::Order order, QStringList notes)
+    {
+        for (const deploy::Change &each : std::as_const(order.plan.changes)) {
+            if (isAggregated(kube::stringAt(each.object, "apiVersion")))
+                co_return fail(code::unsupported, "The cluster cannot run this deployment");
+        }
+        const QByteArray packed =
+            qCompress(kube::toCompactJson(order.encode(order.version))).toBase64();
         if (packed.size() > kMaxValueBytes)
             co_return fail(code::limit, "The plan is too large to store");
         const QString id = randomHex(8);
+        const QString name = recordNameOf(from.key(), order.action.isEmpty() ? QString() : id);
+        const QString replacedId = m_records.all().value(name).run.deployment.id;
         const auto request = store::putRequest(kOrderRoot + id, packed, kKeptSeconds);
         QD_CO_TRY(co_await operations::commit(m_context.agent.store, request));
+
         auto recording = m_records.edit(
             [&](Record &record) -> Result<void> {
-                QD_TRY(isReplaceable(record.run.deployment));
+                if (order.action.isEmpty())
+                    QD_TRY(checkReplaceable(from, order, record));
                 const auto pulled = isOrphan(record) ? kube::StringMap() : record.run.pulled;
                 record = {
-                    deploy::Execution::begin(*order, id, m_context.kubernetes.nowMs()), *author};
+                    deploy::Execution::begin(order, id, m_context.kubernetes.nowMs()), from.author};
                 record.run.pulled = pulled;
-                record.run.deployment.author = call->user.name;
+                record.run.deployment.author = from.user.name;
                 record.run.deployment.isInCluster = true;
+                record.run.deployment.notes = notes.mid(0, kMaxNotes);
                 return {};
             },
-            key);
-        co_return co_await recording;
+            name);
+        const auto recorded = co_await recording;
+        if (!recorded && recorded.error().code == code::conflict)
+            ignore(co_await dropOrder(id)); // otherwise it expires
+        QD_CO_TRY(recorded);
+        if (!replacedId.isEmpty())
+            ignore(co_await dropOrder(replacedId));
+        co_return name;
+    }
+
+    /// Fails with code::unsupported if the trash can do it alone, or has to.
+    Task<api::TrashRestored> undelete(api::UndeleteOrder request)
+    {
+        const kube::State &state = m_context.kubernetes.state();
+        QD_CO_TRY(co_await m_records.sync());
+        if (kube::revisionSecretsOf(state, request.ns, request.name).isEmpty() &&
+            !state.find({kube::Kind::Secret, request.ns, deploy::keptRecordName(request.name)}))
+            co_return fail(code::unsupported, "It has not been deployed again");
+        QD_CO_TRY_ASSIGN(author, m_authors.ofCaller(request.caller, request.role));
+        QD_CO_TRY_ASSIGN(user, co_await m_authors.verify(*author));
+        const Applicant from{request.ns, request.name, *user, *author};
+        const auto removals = m_saved.removals(scopeOf(*user, from.ns, from.name));
+        const auto removal =
+            std::ranges::find(removals, request.revision, &deploy::RemovedData::revision);
+        if (removal == removals.end())
+            co_return fail(code::notFound, from.key() + " is no longer in the trash");
+
+        const deploy::Command command{
+            .action = deploy::action::kGoTo,
+            .point = {
+                removal->revision, true, {deploy::data::kRemoval, removal->id, removal->claims}}};
+        QD_CO_TRY_ASSIGN(accepted, co_await beginCommand(from, command));
+        QD_CO_TRY(co_await m_records.sync());
+        const QDeadlineTimer deadline(kMaxUndeleteWait);
+        const auto ended =
+            co_await awaitRecord(accepted->record, &Deployment::isSwitchingData, deadline);
+        const Deployment outcome = m_records.all().value(accepted->record).run.deployment;
+        if (!ended)
+            co_return fail(code::deadline, "The restore continues: " + outcome.summary());
+        if (!outcome.isRunning() && !outcome.hasSucceeded())
+            co_return fail(code::conflict, outcome.summary());
+        co_return api::TrashRestored{
+            from.key(), accepted->objects, accepted->warnings + outcome.notes};
     }
 
     Task<> dropOrder(const QString &id)
@@ -291,11 +506,13 @@ private:
         co_return deploy::Order::decode(*json, each.ns, each.name);
     }
 
-    /// An abort or a replacement changes the action's key, which cancels it.
+    /// An abort, a replacement or a waiting command changes the action's key, which cancels it.
     void decide(operations::Step &step)
     {
         for (const auto &[key, record] : m_records.all().asKeyValueRange()) {
-            const QString suffix = record.run.abortedBy.isEmpty() ? "" : ", aborted";
+            const QString suffix = !record.run.abortedBy.isEmpty() ? ", aborted"
+                                   : record.run.yieldsAtMs > 0     ? ", yielding"
+                                                                   : "";
             if (record.run.deployment.isRunning())
                 step.sustain(key + u' ' + record.run.deployment.id + suffix, work(key, record));
         }
@@ -327,9 +544,9 @@ private:
         const qint64 graceMs = std::min(order->options.timeoutSeconds * 1000LL, kResumeGraceMs);
         record.run.deadlineMs =
             std::max(record.run.deadlineMs, m_context.kubernetes.nowMs() + graceMs);
-        AgentTarget target(
-            {m_context, m_authors, record.author, order->plan,
-             std::bind_front(&VoterService::confirm, this, key, &index)});
+        AgentTarget target(setupFor(
+            {now.ns, now.name, {}, record.author}, order->plan,
+            std::bind_front(&VoterService::confirm, this, key, &index)));
         for (;;) {
             QD_CO_TRY_ASSIGN(next, co_await deploy::advance(&target, *order, record.run, true));
             record.run = *next;
@@ -348,18 +565,23 @@ private:
         record.run.deployment.finishedMs = m_context.kubernetes.nowMs();
         record.author = {};
         record.namespaceUid = uidOf(end.ns);
-        QD_CO_TRY(co_await m_records.put(key, record, index, kKeptSeconds));
-        if (!end.options.onlyPrepares || !end.hasSucceeded())
+        const bool isCommand = !end.action.isEmpty();
+        QD_CO_TRY(co_await m_records.put(
+            key, record, index, isCommand ? kCommandKeptSeconds : kKeptSeconds));
+        const QString subject = end.ns + u'/' + end.name;
+        if ((!end.options.onlyPrepares && !isCommand) || !end.hasSucceeded())
             m_context.agent.events.record(
                 {.severity = end.hasSucceeded() ? ClusterEvent::Severity::Info
                                                 : ClusterEvent::Severity::Warning,
                  .kind = "deployment." + end.phase.left(1).toLower() + end.phase.mid(1),
-                 .subject = key,
-                 .message = "Deployment of " + key + " by " + end.author + ": " + end.summary()});
+                 .subject = subject,
+                 .message = (isCommand ? "The command " + end.action + " for " : "Deployment of ") +
+                            subject + " by " + end.author + ": " + end.summary()});
         co_return co_await dropOrder(end.id);
     }
 
     Authors m_authors;
+    SavedData m_saved{m_context};
     operations::Records<Record> m_records{m_context.agent.store, kRecordRoot, kFormat};
     QObject m_tasks;
     operations::Controller m_controller{

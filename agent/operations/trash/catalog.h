@@ -37,6 +37,15 @@ struct Catalog {
         return current;
     }
 
+    Result<kube::ObjectPtr> load(const QString &uid) const
+    {
+        const auto stored = store.getLocal({kObjectRoot + u'/' + uid});
+        if (isKeyNotFound(stored))
+            return fail(code::notFound, "An object has left the trash in the meantime");
+        QD_TRY(stored);
+        return decodeObject(stored->node.value);
+    }
+
     NodeNames nodeNames() const
     {
         NodeNames names;

@@ -5,6 +5,7 @@
 #include "agent/cluster/control/peers.h"
 #include "agent/operations/core/confined_caller.h"
 #include "agent/operations/saved_objects/recreate.h"
+#include "agent/operations/trash/engine/applications.h"
 #include "agent/operations/trash/engine/restore_plan.h"
 #include "agent/operations/volumes/assignment.h"
 #include "agent/operations/volumes/old_copies.h"
@@ -97,7 +98,9 @@ struct RestoreRun {
             if (record.key.kind == kinds::kClaim)
                 QD_CO_TRY(co_await keepClaim(record));
         }
-        QD_CO_TRY_ASSIGN(planned, planRestore(state(), catalog.contents(), restore));
+        const ObjectLoader loader = std::bind_front(&Catalog::load, &catalog);
+        QD_CO_TRY_ASSIGN(selected, followRecords(state(), catalog.contents(), restore, loader));
+        QD_CO_TRY_ASSIGN(planned, planRestore(state(), catalog.contents(), *selected));
         restore = *planned;
         co_return {};
     }
@@ -106,11 +109,7 @@ struct RestoreRun {
     {
         saved_objects::Objects objects;
         for (const QString &uid : restore.objects) {
-            const auto stored = context.agent.store.getLocal({kObjectRoot + u'/' + uid});
-            if (isKeyNotFound(stored))
-                return fail(code::notFound, "An object has left the trash in the meantime");
-            QD_TRY(stored);
-            QD_TRY_ASSIGN(object, decodeObject(stored->node.value));
+            QD_TRY_ASSIGN(object, catalog.load(uid));
             QJsonObject json = (*object)->json;
             if (restore.emptyClaims.contains(uid))
                 removeAt(json, "spec.volumeName");
@@ -355,7 +354,9 @@ Task<> advanceRestore(operations::Context context, const Catalog *catalog, QStri
         if (!ended && ended.error().code != code::keyNotFound)
             co_return ended;
     }
-    const qint64 ttl = after.step == Restore::Done ? kOutcomeSeconds : kRetentionSeconds;
+    // The next leader must find that a deployment's step is done, however late it takes over.
+    const bool isBrief = after.step == Restore::Done && !id.startsWith(kOrderedPrefix);
+    const qint64 ttl = isBrief ? kOutcomeSeconds : kRetentionSeconds;
     QD_CO_TRY(co_await catalog->restores.put(id, after, index, ttl));
     if (after.step == Restore::Done)
         context.agent.events.record(

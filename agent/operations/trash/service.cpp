@@ -16,6 +16,7 @@
 #include "shared/base/invalid.h"
 #include "shared/net/rpc/serve.h"
 #include "shared/protocol/api/methods/displaced_data.h"
+#include "shared/protocol/api/methods/node_deployments.h"
 #include "shared/protocol/health/problems.h"
 
 namespace qd::trash {
@@ -116,7 +117,9 @@ public:
         rpc::Methods &methods = context.agent.methods;
         rpc::serve(methods, api::kTrash, m_rows);
         rpc::serveTask(methods, api::kTrashList, this, &VoterService::list, this);
-        rpc::serveTask(methods, api::kTrashRestore, this, &VoterService::restore, this);
+        rpc::serve(methods, api::kTrashRestore, [this](const auto &call) {
+            restore(call.caller(), call.request()).spawn(this, call);
+        });
         rpc::serveTask(methods, api::kTrashEmpty, this, &VoterService::empty, this);
         rpc::serveTask(methods, api::kAppDisplaced, this, &VoterService::listDisplaced, this);
         rpc::serve(methods, api::kAppDeleted, [this](const auto &call) {
@@ -338,8 +341,7 @@ private:
     /// As `qdctl app list` names it.
     QString listedNameOf(const Deleted &workload) const
     {
-        const auto stored = m_catalog.store.getLocal({kObjectRoot + u'/' + workload.uid});
-        const auto object = decodeObject(stored ? stored->node.value : QByteArray());
+        const auto object = m_catalog.load(workload.uid);
         const QString &name = workload.key.name;
         return workload.key.ns + u'/' + (object ? (*object)->labels.value("app", name) : name);
     }
@@ -400,7 +402,7 @@ private:
                 code::conflict, "The namespace " + request.ns +
                                     " is still being deleted; qdctl trash restore waits for that");
         const api::TrashRestore options{entry->id, request.replace};
-        co_return co_await restoreEntry(*entry, options);
+        co_return co_await restoreEntry(caller, *entry, options);
     }
 
     /// A claim that is deleted but in use may have no record: it can outlast one, or predate them.
@@ -419,13 +421,47 @@ private:
             .id = entryIdOf(claim->uid), .name = name, .objects = {Deleted{{.uid = claim->uid}}}};
     }
 
-    Task<api::TrashRestored> restore(api::TrashRestore request)
+    Task<api::TrashRestored> restore(rpc::Caller caller, api::TrashRestore request)
     {
         QD_CO_TRY_ASSIGN(entry, co_await entryToRestore(request.name));
-        co_return co_await restoreEntry(*entry, request);
+        co_return co_await restoreEntry(caller, *entry, request);
     }
 
-    Task<api::TrashRestored> restoreEntry(Entry entry, api::TrashRestore request)
+    /// An application that is deployed again does not take objects from the trash. It goes to the
+    /// point of its removal, so that its record, objects and data stay in step.
+    Task<api::TrashRestored>
+    restoreEntry(rpc::Caller caller, Entry entry, api::TrashRestore request)
+    {
+        api::TrashRestored outcome{entry.name};
+        const control::NodeLookup nodes(m_context.agent);
+        const WorkloadNamer namer = std::bind_front(&VoterService::listedNameOf, this);
+        const QList<Entry> parts = request.replace ? applicationsOf(entry, namer) : QList<Entry>();
+        for (const Entry &part : parts) {
+            const auto revision = lastRevisionOf(part.objects, part.name);
+            if (!revision)
+                continue;
+            const api::UndeleteOrder order{
+                revision->key.ns, part.name.section(u'/', 1), revision->uid, caller.text(),
+                security::roleName(caller.role)};
+            auto returning = control::callPeer(
+                nodes, nodes.self(), api::kNodeDeploymentUndelete, order, control::kNoDeadline);
+            const auto returned = co_await returning;
+            if (!returned && returned.error().code == code::unsupported)
+                continue;
+            QD_CO_TRY(returned);
+            outcome.restored += returned->restored;
+            outcome.notes += returned->notes;
+            if (entry.kind == u"application")
+                co_return outcome;
+            entry.objects.removeIf(
+                [&](const Deleted &each) { return each.application == part.name; });
+        }
+        QD_CO_TRY_ASSIGN(rest, co_await restoreObjects(entry, request));
+        co_return api::TrashRestored{
+            rest->name, outcome.restored + rest->restored, outcome.notes + rest->notes};
+    }
+
+    Task<api::TrashRestored> restoreObjects(Entry entry, api::TrashRestore request)
     {
         const QString id = entry.id;
         const Restore earlier = m_catalog.restores.all().value(id);

@@ -17,6 +17,7 @@
 #include "shared/base/string_utils.h"
 #include "shared/formats/kube/quantity.h"
 #include "shared/net/rpc/serve.h"
+#include "shared/protocol/api/methods/node_deployments.h"
 #include "shared/protocol/api/methods/volumes.h"
 #include "shared/protocol/health/problems.h"
 
@@ -159,9 +160,10 @@ public:
         rpc::serve(methods, api::kVolumeCancel, [this](const auto &call) {
             cancel(call->name).spawn(this, call);
         });
-        rpc::serve(methods, api::kVolumePrune, [this](const auto &call) {
-            m_oldCopies.prune(call->name).spawn(this, call);
-        });
+        for (const auto &method : {api::kVolumePrune, api::kNodeDeploymentPrune})
+            rpc::serve(methods, method, [this](const auto &call) {
+                m_oldCopies.prune(call->name).spawn(this, call);
+            });
         connect(&m_kube.cache, &Cache::changed, this, [this](const Change &change) {
             if (change.kind() == kinds::kVolume || change.kind() == kinds::kClaim ||
                 change.kind() == Kind::Node)

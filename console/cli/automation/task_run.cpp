@@ -4,6 +4,7 @@
 #include "console/client/applications/applications.h"
 #include "console/client/kube/http_transport.h"
 #include "console/client/kube/open_context.h"
+#include "console/client/session/calls.h"
 #include "console/client/session/kube_access.h"
 #include "shared/formats/kube/json.h"
 
@@ -37,6 +38,12 @@ Task<> runAppTask(session::Client *client, automations::Job job, api::AppTask ta
         author =
             kubeclient::contextClient({.ns = task.ns}, transport, {.isInvited = true}).release();
         author->setParent(client);
+    }
+    if (!task.services.isEmpty()) { // the cluster knows whether they have been renamed
+        const api::AppTaskName name{task.ns, task.name, task.task};
+        auto reading = fromFuture(session::call(*author, api::kAppTasks, name));
+        QD_CO_TRY_ASSIGN(listed, co_await reading);
+        task.services = listed->items.value(0, {task}).settings.services;
     }
     const TaskRun run{*author, kubeclient::Client(transport), job, task, log};
     if (task.task == applications::kGitTask)

@@ -6,6 +6,7 @@
 #include "shared/base/invalid.h"
 #include "shared/formats/kube/json.h"
 #include "shared/formats/unitfile/calendar.h"
+#include "shared/protocol/application/workloads.h"
 
 #include <QTimeZone>
 
@@ -33,13 +34,16 @@ Task<TriedImages::Past> settleAttempts(const TaskRun *run, TriedImages *tried)
 }
 
 /// The digests of the newer images, by service. A failed check adds to `problems`.
-Task<kube::StringMap> findNewerImages(const TaskRun *run, QStringList *problems)
+Task<kube::StringMap>
+findNewerImages(const TaskRun *run, QList<QJsonObject> defined, QStringList *problems)
 {
     QD_CO_TRY_ASSIGN(services, co_await run->services());
     QStringList chosen;
     for (const QString &name :
          run->task.services.isEmpty() ? services->keys() : run->task.services) {
-        if (!services->contains(name))
+        if (!services->contains(name) && applications::indexOfWorkload(defined, name) >= 0)
+            run->log(name + " is missing, and returns with the next update");
+        else if (!services->contains(name))
             *problems += "The application no longer has " + name;
         else if (kube::boolAt(services->value(name), "stopped")) // its image could not be verified
             run->log("Skipped: " + name + " is stopped");
@@ -85,7 +89,9 @@ Task<> updateImages(const TaskRun *run)
         !isInUpdateWindow(run->task, QDateTime::currentMSecsSinceEpoch()))
         co_return fail(kTaskSkipped, "Skipped: the window has closed");
     QStringList problems;
-    QD_CO_TRY_ASSIGN(newer, co_await findNewerImages(run, &problems));
+    QD_CO_TRY_ASSIGN(
+        newer,
+        co_await findNewerImages(run, past->history.value(0).application.objects, &problems));
     QStringList services;
     for (const auto &[service, digests] : newer->asKeyValueRange()) {
         const applications::TriedImage *const before = tried->find(service, digests);

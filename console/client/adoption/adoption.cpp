@@ -3,8 +3,6 @@
 
 #include "console/client/adoption/images.h"
 #include "console/client/compose/loader.h"
-#include "console/client/definition/settings.h"
-#include "console/client/definition/workloads.h"
 #include "console/client/deploy/compose_host.h"
 #include "console/client/session/calls.h"
 #include "shared/formats/kube/status.h"
@@ -12,6 +10,8 @@
 #include "shared/os/node_calls.h"
 #include "shared/protocol/api/methods/containers.h"
 #include "shared/protocol/api/methods/ports.h"
+#include "shared/protocol/application/settings.h"
+#include "shared/protocol/application/workloads.h"
 
 #include <QDir>
 
@@ -317,10 +317,9 @@ Task<> Adoption::removeApplication()
     QD_CO_TRY(co_await deploy::forgetDeployment(m_client, m_claims.ns, m_application.name));
     const deploy::Removal removal{m_ownsClaims};
     QD_CO_TRY_ASSIGN(plan, co_await deploy::planRemoval(m_client, m_application, removal));
-    const QDeadlineTimer deadline(std::chrono::minutes(10));
-    const deploy::Progress &progress = m_request.observer.progress;
-    QD_CO_TRY(co_await deploy::apply(m_client, *plan, progress, deadline));
-    QD_CO_TRY(co_await deploy::waitUntilReady(m_client, *plan, progress, deadline));
+    constexpr int timeoutSeconds = 600;
+    QD_CO_TRY(
+        co_await deploy::runRemoval(m_client, *plan, m_request.observer.progress, timeoutSeconds));
     const QString place = m_ownsClaims ? "the trash" : "its claims";
     m_request.warn(
         QStringList("Anything that the project wrote in the cluster is only in " + place));

@@ -2,12 +2,12 @@
 #include "console/client/adoption/data_plan.h"
 
 #include "console/client/compose/loader.h"
-#include "console/client/definition/workloads.h"
 #include "shared/base/invalid.h"
 #include "shared/formats/kube/compose_mounts.h"
 #include "shared/formats/kube/compose_pod.h"
 #include "shared/formats/kube/compose_sharing.h"
 #include "shared/formats/kube/image_volume.h"
+#include "shared/protocol/application/workloads.h"
 
 // Every mount of an adopted container is copied, uploaded or used in place, or else it is named in
 // a difference. No two volumes are copied to one place.

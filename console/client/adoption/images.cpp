@@ -2,11 +2,11 @@
 #include "console/client/adoption/images.h"
 
 #include "console/client/compose/loader.h"
-#include "console/client/definition/workloads.h"
 #include "console/client/project/image_import.h"
 #include "console/client/session/calls.h"
 #include "shared/os/system.h"
 #include "shared/protocol/api/methods/images.h"
+#include "shared/protocol/application/workloads.h"
 
 #include <QTemporaryDir>
 

@@ -2,11 +2,10 @@
 // The operations that deploy a new revision.
 #include "console/client/applications/target.h"
 #include "console/client/applications/tried_images.h"
-#include "console/client/definition/domains.h"
 #include "console/client/definition/pipeline.h"
-#include "console/client/definition/settings.h"
-#include "console/client/kube/discovery.h"
 #include "shared/formats/kube/labels.h"
+#include "shared/protocol/application/domains.h"
+#include "shared/protocol/application/settings.h"
 
 namespace qd::applications {
 
@@ -14,23 +13,6 @@ using namespace kube;
 using definition::Draft;
 
 namespace {
-
-/// Stopping, and scaling by other tools, record nothing, and must outlast a change.
-void keepReplicas(QJsonObject &object, const QJsonObject &running, const Objects &claims)
-{
-    if (running.isEmpty() || (replicasOf(running) > 1 && !singleWriterOf(object, claims).isEmpty()))
-        return;
-    for (const char *path : {"spec.replicas", "spec.suspend"}) {
-        if (!valueAt(object, path).isUndefined())
-            setAt(object, path, valueAt(running, path));
-    }
-}
-
-QJsonObject twinIn(const Objects &objects, const QJsonObject &object)
-{
-    return objects.value(
-        std::ranges::find(objects, deploy::nameOf(object), deploy::nameOf) - objects.begin());
-}
 
 /// Keeps the replicas and images that run now, except for the settings with these IDs.
 void keepRunningValues(Draft &draft, const Group &group, const QStringList &changed = {})
@@ -109,40 +91,6 @@ Task<definition::Connection> findClient(const Target *target)
     co_return connection;
 }
 
-Result<QJsonObject> replyOf(Target *target, const deploy::Deployment &deployment)
-{
-    if (!deployment.isRunning())
-        QD_TRY(deploy::outcomeOf(deployment));
-    const QStringList lines =
-        QStringList(target->key() + ": " + deployment.summary()) + deployment.notes;
-    return QJsonObject{
-        {"message", lines.join(". ")},
-        {"revision", deployment.revision},
-        {"backup", deployment.backup}};
-}
-
-Response carryOut(Target *target, definition::Proposal proposal, deploy::Options options)
-{
-    // Any operator of a namespace can rewrite its revisions, and nobody reviews this plan.
-    const QStringList rights{"Role", "RoleBinding", "ResourceQuota", "LimitRange"};
-    QD_CO_TRY(co_await requireOwnNamespace(target->client, proposal.plan, rights));
-    target->warnings += proposal.plan.warnings;
-    options.timeoutSeconds = target->timeoutSeconds();
-    QObject following;
-    auto running = fromCallback<deploy::Deployment>([&](const auto &done) {
-        const auto detach = [done, target](const deploy::Deployment &state) {
-            if (state.isInCluster && !target->waits())
-                done(state);
-        };
-        definition::Executor executor{target->client, {target->progress, detach}};
-        executor.helm = target->direct ? target->direct : &target->session;
-        definition::execute(executor, proposal, options).spawn(&following, done);
-    });
-    QD_CO_TRY_ASSIGN(deployment, co_await running);
-    co_await yield(); // leaves the deployment's task before `following` cancels it
-    co_return replyOf(target, *deployment);
-}
-
 Response deployRevision(Target *target, Draft draft, deploy::Options options)
 {
     QD_CO_TRY(require(
@@ -152,63 +100,11 @@ Response deployRevision(Target *target, Draft draft, deploy::Options options)
     if (draft.definition.settings.domains != draft.stored.settings.domains)
         target->warnings +=
             target->orWarn(co_await definition::domainWarnings(target->session, *proposal));
-    co_return co_await carryOut(target, *proposal, options);
-}
-
-Response
-rollBackRelease(Target *target, const deploy::Revision &revision, const deploy::Revision &newest)
-{
-    definition::Proposal proposal = definition::proposeChartRollback(revision, newest);
-    proposal.helm.insert(1, "--no-hooks");
-    if (!stringAt(revision.application.input, "hooks").isEmpty())
-        target->warnings += QStringLiteral("The chart's hooks were not run");
-    return carryOut(target, proposal, {});
-}
-
-Response rollBackTemplate(Target *target, QJsonObject old)
-{
-    QJsonObject live = target->objectsOf(u"Deployment").value(0);
-    setAt(live, "spec.template", podTemplateOf(old));
-    auto replacing = target->client.replace(live);
-    QD_CO_TRY(co_await replacing);
-    QD_CO_TRY(co_await awaitHealthy(target, Objects(1, live)));
-    co_return messageOf(QObject::tr("Rolled back %1").arg(deploy::nameOf(live)));
-}
-
-/// The revision to which an automatic rollback has returned without its data, if that rollback has
-/// failed or there is nothing earlier to go back to. Otherwise -1.
-Task<int> revisionAwaitingData(const Target *target, QList<deploy::Revision> all, int current)
-{
-    const int returned = undoneTo(all.value(0));
-    if (returned == 0 || all.value(1).backup.isEmpty())
-        co_return -1;
-    QD_CO_TRY_ASSIGN(runs, co_await deploy::deployments(target->client, target->ns, target->name));
-    const bool hasFailed = runs->value(0).phase == deploy::phase::kFailed;
-    co_return hasFailed || all.last().number >= current ? returned : -1;
+    QD_CO_TRY_ASSIGN(deployment, co_await carryOut(target, *proposal, options));
+    co_return replyOf(*target, *deployment);
 }
 
 } // namespace
-
-Task<> requireOwnNamespace(kubeclient::Client client, deploy::Plan plan, QStringList refusedKinds)
-{
-    const deploy::Application &app = plan.application;
-    auto discovery = kubeclient::discover(client);
-    QD_CO_TRY_ASSIGN(served, co_await discovery);
-    for (const deploy::Change &change : std::as_const(plan.changes)) {
-        if (app.source != u"helm" &&
-            (change.action == deploy::Change::Unchanged || change.action == deploy::Change::Keep))
-            continue;
-        const QString group = stringAt(change.object, "apiVersion").section(u'/', -2, -2);
-        const auto *const kind = served->find(stringAt(change.object, "kind") + u'.' + group);
-        if (!kind || !kind->type.has(Resource::Namespaced) ||
-            refusedKinds.contains(kind->type.kindName) ||
-            valueAt(change.object, "metadata.namespace").toString(app.ns) != app.ns)
-            co_return fail(
-                code::denied, "This would change " + deploy::nameOf(change.object) +
-                                  "; review the plan in the console");
-    }
-    co_return {};
-}
 
 Response setVariables(Target *target)
 {
@@ -308,6 +204,12 @@ Response update(Target *target)
     deploy::Options options{.pullsNewest = true, .backsUp = boolAt(target->request, "backup")};
     options.restoresData = boolAt(target->request, "restore");
     std::ranges::transform(*services, std::back_inserter(options.pullsOnly), deploy::nameOf);
+    // A rollback leaves a finished Job missing. It returns with this update, and so with its
+    // images.
+    for (const QJsonObject &each : std::as_const(draft->definition.objects)) {
+        if (!podTemplateOf(each).isEmpty() && twinIn(target->group.objects, each).isEmpty())
+            options.pullsOnly += deploy::nameOf(each);
+    }
     draft->note = kUpdateNote;
     if (const QString image = target->text("image"); !image.isEmpty()) {
         QD_CO_TRY_ASSIGN(service, target->onlyService());
@@ -320,54 +222,6 @@ Response update(Target *target)
     if (target->group.hasNewerImage) // the tag may have moved only for another architecture
         target->orWarn(co_await checkImages(target));
     co_return reply;
-}
-
-Response rollBack(Target *target)
-{
-    return rollBackWith(target, {});
-}
-
-Response rollBackWith(Target *target, QString backup)
-{
-    QD_CO_TRY_ASSIGN(all, co_await readRevisions(target));
-    int current = all->value(0).number;
-    for (const deploy::Revision &each : *all) { // skips the revisions that have failed
-        if (each.number == current && undoneTo(each) > 0)
-            current = undoneTo(each);
-    }
-    int named = target->request.value("revision").toInt(-1);
-    if (named < 0 && boolAt(target->request, "restore")) {
-        QD_CO_TRY_ASSIGN(returned, co_await revisionAwaitingData(target, *all, current));
-        named = *returned;
-    }
-    const auto chosen = std::ranges::find_if(*all, [&](const deploy::Revision &each) {
-        return named >= 0 ? each.number == named
-                          : each.number < current &&
-                                stringAt(each.record, "metadata.labels.status") != u"failed";
-    });
-    QD_CO_TRY(require(
-        chosen != all->end(),
-        target->key() + (named < 0 ? " has no earlier revision" : " has no such revision")));
-    deploy::Options options{.restoreFrom = backup};
-    if (boolAt(target->request, "restore")) {
-        options.restoreFrom = all->value(chosen - all->begin() - 1).backup;
-        QD_CO_TRY(require(
-            !options.restoreFrom.isEmpty(), "No backup was taken when that revision was replaced"));
-    }
-    const deploy::Application &app = chosen->application;
-    if (app.source == u"helm")
-        co_return co_await rollBackRelease(target, *chosen, all->first());
-    if (app.source == u"deployment")
-        co_return co_await rollBackTemplate(target, app.objects.first());
-    auto draft = definition::rollbackTo(*all, chosen - all->begin());
-    QD_CO_TRY(draft);
-    const Objects live = target->group.objects + target->group.shared;
-    draft->adjust = [restore = draft->adjust, live](Objects &objects) {
-        restore(objects);
-        for (QJsonObject &object : objects)
-            keepReplicas(object, twinIn(live, object), live);
-    };
-    co_return co_await deployRevision(target, *draft, options);
 }
 
 } // namespace qd::applications

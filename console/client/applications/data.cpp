@@ -152,35 +152,6 @@ Response backUp(Target *target)
         {"id", backup->id}, {"message", QObject::tr("Created the backup %1").arg(backup->id)}};
 }
 
-Response restore(Target *target)
-{
-    QD_CO_TRY_ASSIGN(found, co_await readBackups(target));
-    const QString id = target->text("id");
-    const auto backup = std::ranges::find_if(*found, [&id](const Backup &each) {
-        return id.isEmpty() ? each.state != u"damaged" : each.id == id;
-    });
-    if (backup == found->end())
-        co_return fail(code::notFound, (target->key() + " has no backup " + id).trimmed());
-    for (const QString &claim : boundClaimsOf(*target)) {
-        if (backup->volumes.contains(claim))
-            continue;
-        target->warnings += "The backup " + backup->id + " lacks the volume " + claim;
-        QD_CO_TRY(require(
-            !id.isEmpty(), target->warnings.last() + ". To restore the others, name the backup"));
-    }
-    target->warnings += unsavedDataWarnings(*target);
-    const api::AppVolumes request{target->ns, backup->volumes, backup->id};
-    QD_CO_TRY_ASSIGN(done, co_await target->call(api::kAppRestore, request, Target::kTransferMs));
-    const QString undo = done->message; // empty from a 0.3 agent
-    auto healthy = co_await awaitHealthy(target, target->services().value_or(Objects()));
-    if (!healthy && !undo.isEmpty())
-        healthy.error().message += ". " + undo;
-    QD_CO_TRY(healthy);
-    co_return QJsonObject{
-        {"message", QObject::tr("Restored %1 from the backup %2").arg(target->key(), request.id)},
-        {"undo", undo}};
-}
-
 Response removeApplication(Target *target)
 {
     const QString data = target->request.value("data").toString("keep");
@@ -200,13 +171,12 @@ Response removeApplication(Target *target)
         if (change.action == deploy::Change::Keep)
             kept += deploy::nameOf(change.object);
     }
-    const QDeadlineTimer deadline(target->timeoutSeconds() * 1000LL);
     if (app.source == u"compose")
         QD_CO_TRY(co_await project::removeOneOffs(target->client, target->ns, target->name));
-    QD_CO_TRY(co_await deploy::apply(target->client, *plan, target->progress, deadline));
-    if (target->waits())
-        QD_CO_TRY(
-            co_await deploy::waitUntilReady(target->client, *plan, target->progress, deadline));
+    auto removing = deploy::runRemoval(
+        target->client, *plan, target->progress, target->timeoutSeconds(), target->waits());
+    QD_CO_TRY_ASSIGN(notes, co_await removing);
+    target->warnings += *notes;
     co_return messageOf(
         kept.isEmpty()
             ? QObject::tr("Removed %1").arg(target->key())

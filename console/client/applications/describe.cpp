@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/client/applications/git.h"
 #include "console/client/applications/target.h"
-#include "console/client/definition/record.h"
-#include "console/client/definition/settings.h"
 #include "console/client/deploy/deployment.h"
 #include "shared/formats/codec/codec.h"
 #include "shared/formats/kube/labels.h"
@@ -12,6 +11,8 @@
 #include "shared/protocol/api/methods/ingress.h"
 #include "shared/protocol/api/methods/kube.h"
 #include "shared/protocol/api/methods/volumes.h"
+#include "shared/protocol/application/record.h"
+#include "shared/protocol/application/settings.h"
 
 namespace qd::applications {
 
@@ -343,7 +344,9 @@ Response show(Target *target)
         const auto state = co_await target->client.get(
             resourceOf(Kind::ConfigMap), name.ns, gitStateName(name.name));
         shown.insert("git", api::toMap(followed).toJsonObject());
-        setAt(shown, "git.commit", stringAt(target->orWarn(state), "data.commit"));
+        setAt(
+            shown, "git.commit",
+            runningCommitOf(revisions, stringAt(target->orWarn(state), "data.commit")));
     }
     co_return shown;
 }

@@ -4,9 +4,11 @@
 #include "console/client/applications/target.h"
 #include "console/client/definition/pipeline.h"
 #include "console/client/definition/relocation.h"
+#include "console/client/deploy/client_target.h"
 #include "shared/formats/kube/labels.h"
 #include "shared/formats/kube/status.h"
 #include "shared/formats/kube/yaml.h"
+#include "shared/protocol/application/record.h"
 
 #include <QDir>
 
@@ -87,10 +89,12 @@ withCheckout(kubeclient::Client client, definition::Draft draft, Checkout checko
     draft.note = titleOf(checkout.commit);
     if (!manifests.isEmpty()) {
         draft.definition.source = {"manifests", definition::origin::kGit};
+        draft.definition.source.commit = checkout.commit;
         draft.definition.objects = manifests;
         co_return draft;
     }
     QD_CO_TRY(definition::continueInCheckout(draft, *input));
+    input->source.commit = checkout.commit;
     QD_CO_TRY_ASSIGN(converted, co_await definition::withCompose(client, draft, *input));
     QD_CO_TRY(require(
         converted->project->builds.isEmpty(),
@@ -133,7 +137,9 @@ Task<deploy::Deployment> deployFiles(
                                  securityOf(change.before) == securityOf(change.after));
         return isHarmless && deploy::nameOf(change.object) == "Namespace/" + checkout.ns;
     });
-    if (const auto own = co_await requireOwnNamespace(client, others, QStringList()); !own)
+    deploy::ClientTarget cluster(client, checkout.ns);
+    if (const auto own = co_await deploy::requireOwnNamespace(&cluster, others, QStringList());
+        !own)
         co_return fail(own.error().during("Git deploys only into the namespace " + checkout.ns));
     std::ranges::transform(
         proposal->project.warnings, std::back_inserter(*log), &compose::Warning::text);
@@ -197,7 +203,37 @@ Task<StringMap> readSettledState(kubeclient::Client client, Checkout checkout)
     co_return state;
 }
 
+/// A commit is deployed once, so a rollback or a local deployment lasts until the next one.
+Task<QStringList> describeDeployed(kubeclient::Client client, Checkout checkout)
+{
+    const deploy::Application application{checkout.ns, checkout.name};
+    QD_CO_TRY_ASSIGN(history, co_await deploy::revisions(client, application));
+    const QString title = titleOf(checkout.commit);
+    if (runningCommitOf(*history, checkout.commit) == checkout.commit)
+        co_return QStringList(title + " is deployed");
+    const QString instead =
+        history->isEmpty()
+            ? QStringLiteral("the project is down")
+            : QStringLiteral("revision %1 runs instead").arg(history->first().number);
+    co_return QStringList(title + " does not run: " + instead + ". To deploy it, follow again");
+}
+
 } // namespace
+
+QString runningCommitOf(const QList<deploy::Revision> &history, const QString &lastDeployed)
+{
+    if (history.isEmpty())
+        return {};
+    const auto source = definition::definitionIn(history).value_or(definition::Definition()).source;
+    if (!source.commit.isEmpty())
+        return source.commit;
+    // Earlier releases name the commit only in the note of the revision that was made from it.
+    const QString note = definition::originalOf(history).note;
+    return note == titleOf(lastDeployed) ||
+                   (source.origin == definition::origin::kGit && !note.startsWith(u"Commit "))
+               ? lastDeployed
+               : note.section("Commit ", 1);
+}
 
 Task<QStringList> deployCommit(kubeclient::Client client, Checkout checkout, Task<QString> cloning)
 {
@@ -206,7 +242,7 @@ Task<QStringList> deployCommit(kubeclient::Client client, Checkout checkout, Tas
     StringMap state = *settled;
     int attempts = state["tried"] == checkout.commit ? state["attempts"].toInt() : 0;
     if (attempts > 0 && state["error"].isEmpty())
-        co_return QStringList(commit + " is deployed");
+        co_return co_await describeDeployed(client, checkout);
     if (attempts >= kMaxAttempts)
         co_return invalid(commit + " is not tried again: " + state["error"]);
     QD_CO_TRY(co_await awaitExclusiveDeployment(client, checkout));

@@ -3,6 +3,7 @@
 
 #include "console/client/compose/compose.h"
 #include "console/client/kube/client.h"
+#include "shared/protocol/application/revisions.h"
 
 namespace qd::applications {
 
@@ -14,6 +15,9 @@ struct Checkout {
     QString commit;
     compose::Variables variables;
 };
+
+/// Empty if the newest revision is not from Git. `lastDeployed` is the follower's last commit.
+QString runningCommitOf(const QList<deploy::Revision> &history, const QString &lastDeployed);
 
 /// One run of a follower. Deploys the commit, unless that has been done or has failed for good.
 /// Only to deploy does it start `cloning`, which fills the directory and gives its commit. Returns

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/client/applications/grouping.h"
 
-#include "console/client/definition/workloads.h"
 #include "shared/base/host_port.h"
 #include "shared/formats/kube/labels.h"
+#include "shared/protocol/application/workloads.h"
 
 namespace qd::applications {
 namespace {

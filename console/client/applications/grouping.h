@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "console/client/deploy/revisions.h"
+#include "console/client/deploy/deploy.h"
 #include "console/client/session/node_addresses.h"
 #include "shared/formats/kube/json.h"
 #include "shared/protocol/model/ingress.h"

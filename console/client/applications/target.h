@@ -3,11 +3,13 @@
 
 #include "console/client/applications/applications.h"
 #include "console/client/applications/grouping.h"
-#include "console/client/definition/workloads.h"
+#include "console/client/definition/pipeline.h"
 #include "console/client/session/calls.h"
 #include "shared/base/invalid.h"
 #include "shared/net/rpc/unknown_method.h"
 #include "shared/protocol/api/methods/applications.h"
+#include "shared/protocol/application/workloads.h"
+#include "shared/protocol/planning/history.h"
 
 /// What the operations share. Only this library includes it.
 namespace qd::applications {
@@ -82,6 +84,18 @@ QStringList boundClaimsOf(const Target &target);
 QStringList unsavedDataWarnings(const Target &target);
 /// Those that have a volume of the application, newest first, with only its claims' names.
 Task<QList<Backup>> readBackups(const Target *target);
+Task<deploy::Past> readPast(const Target *target);
+
+// commands.cpp
+/// With the request's options, for these workloads.
+deploy::Command commandFor(const Target &target, const QString &action, const Objects &workloads);
+/// Has the cluster carry it out, and follows it. A failure is an error. If the request does not
+/// wait, the result may be a deployment that is still running.
+Task<deploy::Deployment> carryOut(Target *target, deploy::Command command);
+/// The same for a plan that this client has made.
+Task<deploy::Deployment>
+carryOut(Target *target, definition::Proposal proposal, deploy::Options options);
+QJsonObject replyOf(const Target &target, const deploy::Deployment &deployment);
 /// Returns at once if the request does not wait.
 Task<> awaitHealthy(const Target *target, Objects workloads);
 
@@ -104,16 +118,13 @@ Response watchImages(Target *target);
 Response setVariables(Target *target);
 Response setDomain(Target *target);
 Response connectClient(Target *target);
-/// Fails if the plan changes anything outside its application's namespace, or one of these kinds.
-Task<> requireOwnNamespace(kubeclient::Client client, deploy::Plan plan, QStringList refusedKinds);
 Response resetSettings(Target *target);
 /// So that later deployments keep them.
 Task<> recordReplicas(Target *target, QString service, qint64 replicas);
 Response update(Target *target);
-Response rollBack(Target *target);
-/// The revision starts with the data of `backup`, unless that is empty.
-Response rollBackWith(Target *target, QString backup);
 // going_back.cpp
+Response rollBack(Target *target);
+Response restore(Target *target);
 Response timeline(Target *target);
 Response revert(Target *target);
 // log_tail.cpp
@@ -121,7 +132,6 @@ Response lastLines(Target *target);
 // data.cpp
 Response backUp(Target *target);
 Response backups(Target *target);
-Response restore(Target *target);
 Response removeApplication(Target *target);
 Response deleted(Target *target);
 Response undelete(Target *target);

@@ -3,7 +3,7 @@
 
 #include "console/client/applications/log_tail.h"
 #include "console/client/applications/target.h"
-#include "console/client/definition/summary.h"
+#include "shared/protocol/application/summary.h"
 #include "shared/protocol/deployment/claims.h"
 
 namespace qd::applications {
@@ -24,8 +24,14 @@ QString momentText(qint64 ms)
 QStringList differences(deploy::Application from, deploy::Application to)
 {
     for (Objects *objects : {&from.objects, &to.objects}) {
-        for (QJsonObject &object : *objects)
+        for (QJsonObject &object : *objects) {
             kube::removeAt(object, "spec.replicas");
+            // A plan adds these to what was rendered again.
+            kube::setEntry(object, "metadata.labels", deploy::kInstanceLabel, "");
+            for (const QString &key : {deploy::kOwnerAnnotation, deploy::kSourceAnnotation})
+                kube::setEntry(object, "metadata.annotations", key, "");
+        }
+        std::ranges::stable_sort(*objects, {}, deploy::nameOf);
     }
     QStringList lines;
     for (const auto &line : definition::summarize(deploy::compare(from.objects, to.objects)))
@@ -37,25 +43,41 @@ QStringList differences(deploy::Application from, deploy::Application to)
 
 Revision revisionAt(const TimelineFacts &facts, qint64 ms)
 {
-    const auto found = std::ranges::find_if(facts.revisions, [ms](const Revision &each) {
-        return each.time.toMSecsSinceEpoch() <= ms;
-    });
-    return found == facts.revisions.end() ? Revision() : *found;
+    return deploy::revisionAt(facts.revisions + facts.past.revisions, ms);
+}
+
+/// Followed by its predecessors; empty if it is not stored.
+QList<Revision> historyOf(const TimelineFacts &facts, const QString &id)
+{
+    const QList<Revision> own = deploy::historyFrom(facts.revisions, id);
+    return own.isEmpty() ? deploy::historyFrom(facts.past.revisions, id) : own;
+}
+
+TimelinePoint writtenBy(const Revision &revision, TimelinePoint point)
+{
+    point.revision = revision.number;
+    point.revisionId = revision.number > 0 ? revision.id() : QString();
+    return point;
 }
 
 /// A rollback is recorded before it replaces the data, so what is displaced before its end was
 /// written by its predecessor. The end of a revision that is older than all events is not in them.
-int writerOf(const TimelineFacts &facts, const ClusterEvent &replacement)
+Revision writerOf(const TimelineFacts &facts, const ClusterEvent &replacement)
 {
-    const Revision last = revisionAt(facts, replacement.time.toMSecsSinceEpoch());
+    // Helm's and a Deployment's times are in whole seconds, and their rollbacks follow the restore.
+    const qint64 ms = replacement.time.toMSecsSinceEpoch();
+    const Revision last = revisionAt(facts, ms);
+    if (matchesWhole(last.application.source, "helm|deployment"))
+        return revisionAt(facts, ms / 1000 * 1000 - 1);
     const auto isItsEnd = [&](const ClusterEvent &each) {
         return each.kind.startsWith(u"deployment.") && each.subject == facts.key &&
                each.time >= last.time && each.time < replacement.time;
     };
-    if (last.application.source == u"helm" || !last.application.note.startsWith(u"Rollback to ") ||
+    const QString &note = last.application.note;
+    if (!(note.startsWith(deploy::kGoBackNote) || note.startsWith(deploy::kRestoreNote)) ||
         last.time < facts.events.last().time || std::ranges::any_of(facts.events, isItsEnd))
-        return last.number;
-    return revisionAt(facts, last.time.toMSecsSinceEpoch() - 1).number;
+        return last;
+    return revisionAt(facts, last.time.toMSecsSinceEpoch() - 1);
 }
 
 Points revisionPoints(const QList<Revision> &all)
@@ -71,9 +93,9 @@ Points revisionPoints(const QList<Revision> &all)
         const QString title =
             isUndone ? QObject::tr("Revision %1, rolled back") : QObject::tr("Revision %1");
         const QString id = QString::number(all[i].number);
-        points.append(
-            {id, "deployment", all[i].time.toMSecsSinceEpoch(), title.arg(id), lines.join(". "),
-             isUndone, all[i].number});
+        points += writtenBy(
+            all[i], {id, "deployment", all[i].time.toMSecsSinceEpoch(), title.arg(id),
+                     lines.join(". "), isUndone});
     }
     return points;
 }
@@ -84,15 +106,20 @@ TimelinePoint backupPoint(const TimelineFacts &facts, const Backup &backup)
     // "partial" only means that it is not of the whole cluster.
     const bool isDamaged = backup.state == u"damaged";
     const bool isDoubtful = !matchesWhole(backup.state, "complete|partial");
-    return {
-        backup.id,
-        "backup",
-        ms,
-        isDamaged ? QObject::tr("Damaged backup") : QObject::tr("Backup"),
-        isDoubtful ? backup.message : QObject::tr("Volumes: %1").arg(backup.volumes.join(", ")),
-        isDoubtful,
-        revisionAt(facts, ms).number,
-        isDamaged ? QStringList() : backup.volumes};
+    return writtenBy(
+        revisionAt(facts, ms),
+        {backup.id, "backup", ms, isDamaged ? QObject::tr("Damaged backup") : QObject::tr("Backup"),
+         isDoubtful ? backup.message : QObject::tr("Volumes: %1").arg(backup.volumes.join(", ")),
+         isDoubtful, 0, isDamaged ? QStringList() : backup.volumes});
+}
+
+TimelinePoint removalPoint(const TimelineFacts &facts, const deploy::RemovedData &removal)
+{
+    const QString detail = QObject::tr("%1: in the trash").arg(removal.claims.join(", "));
+    return writtenBy(
+        historyOf(facts, removal.revision).value(0),
+        {removal.id, "removal", removal.timeMs, QObject::tr("Data before a removal"), detail, false,
+         0, removal.claims});
 }
 
 /// `copies` were displaced together, and come back only together.
@@ -117,12 +144,21 @@ TimelinePoint displacedPoint(const TimelineFacts &facts, const QList<api::Displa
     if (point.id.isEmpty() ||
         std::ranges::count(copies, QString("waiting"), &api::DisplacedCopy::state) > 0)
         point.volumes.clear();
-    // A fenced copy can enter the trash much later, so only this event shows who wrote it.
+    // A fenced copy can enter the trash much later, so only these show who wrote it.
+    const QString title = QObject::tr("Data before a restore");
+    for (const Revision &each : facts.revisions + facts.past.revisions) {
+        const QString mark = kube::annotationOf(each.record, deploy::kReplacedPrefix + point.id);
+        if (!mark.isEmpty()) {
+            point.timeMs = mark.toLongLong();
+            point.title = title;
+            return writtenBy(each, point);
+        }
+    }
     for (const ClusterEvent &event : facts.events) {
         if (event.kind == u"volume.replaced" && event.message.contains(u' ' + point.id + u' ')) {
             point.timeMs = event.time.toMSecsSinceEpoch();
-            point.title = QObject::tr("Data before a restore");
-            point.revision = writerOf(facts, event);
+            point.title = title;
+            point = writtenBy(writerOf(facts, event), point);
         }
     }
     return point;
@@ -136,8 +172,7 @@ TimelinePoint eventPoint(const TimelineFacts &facts, const ClusterEvent &event)
     const qint64 ms = event.time.toMSecsSinceEpoch();
     const bool isFailure = event.severity != ClusterEvent::Severity::Info;
     const auto point = [&](const char *kind, const QString &title, const QString &detail) {
-        return TimelinePoint{
-            event.id, kind, ms, title, detail, isFailure, revisionAt(facts, ms).number};
+        return writtenBy(revisionAt(facts, ms), {event.id, kind, ms, title, detail, isFailure});
     };
     if (event.kind.startsWith(u"backup.drill") &&
         (event.subject == facts.key || event.subject == ns))
@@ -203,43 +238,80 @@ bool hasAllVolumes(const TimelineFacts &facts, const TimelinePoint &data, const 
     });
 }
 
-/// `changes` lead from the newest revision to that of the point.
+/// What going to a revision means, whichever point it belongs to.
+struct Comparison {
+    Objects objects;
+    QStringList changes; ///< from the newest revision to this one
+    QStringList opened;  ///< the routes that would lose a restriction
+    QStringList withVersion, withoutData, withDataAlone;
+};
+
+Comparison compareWith(const TimelineFacts &facts, const QString &id)
+{
+    const QList<Revision> history = historyOf(facts, id);
+    if (history.isEmpty() || facts.revisions.isEmpty())
+        return {};
+    const deploy::Application &present = facts.revisions.first().application;
+    deploy::Application next = history.first().application;
+    Comparison found;
+    const auto today = definition::versionIn(facts.revisions);
+    const auto point = definition::versionIn(history);
+    // The same decisions as in the command, which reports any error.
+    if (today && point && matchesWhole(present.source, "form|compose|manifests")) {
+        if (const auto version = definition::toVersion(*point, *today)) {
+            next.objects = version->objects;
+            found.withVersion = version->notes;
+            found.withoutData = definition::secretWarnings(*today, *version);
+        }
+        if (const auto data = definition::toData(*point, *today))
+            found.withDataAlone = data->notes;
+    }
+    found.objects = next.objects;
+    found.changes = differences(present, next);
+    found.opened = definition::lostRestrictions(deploy::compare(present.objects, next.objects));
+    return found;
+}
+
 QList<WayBack> waysTo(
     const TimelineFacts &facts, const Points &all, const TimelinePoint &point,
-    const QStringList &changes)
+    const Comparison &revision)
 {
     QList<WayBack> ways;
-    const auto own = std::ranges::find(facts.revisions, point.revision, &Revision::number);
-    const Objects objects = own == facts.revisions.end() ? Objects() : own->application.objects;
+    const bool differs = !revision.changes.isEmpty();
+    const QString opened = revision.opened.join(". ");
     const QStringList version =
-        QStringList(QObject::tr("Revision %1 runs again").arg(point.revision)) + changes;
-    if (!changes.isEmpty()) {
-        const QStringList opened = definition::lostRestrictions(
-            deploy::compare(facts.revisions[0].application.objects, objects));
-        ways.append({"version", QString::number(point.revision), version, opened.join(". ")});
+        QStringList(QObject::tr("Revision %1 runs again").arg(point.revision)) + revision.changes +
+        revision.withVersion;
+    if (differs) {
+        const bool isListed = !deploy::historyFrom(facts.revisions, point.revisionId).isEmpty();
+        ways.append(
+            {"version", isListed ? QString::number(point.revision) : point.id, version, opened});
         if (!facts.claims.isEmpty())
-            ways[0].effects +=
-                QObject::tr("No data is lost, but that version must be able to read it");
+            ways[0].effects << QObject::tr(
+                                   "No data is lost, but that version must be able to read it")
+                            << revision.withoutData;
     }
+
     // Saved data stands only for itself. A revision gets the last data that it had, and an event
     // the last before it.
     const auto data = std::ranges::find_if(all, [&](const TimelinePoint &each) {
-        if (point.kind == u"backup" || point.kind == u"displaced")
+        if (matchesWhole(point.kind, "backup|displaced|removal"))
             return each.id == point.id && !each.volumes.isEmpty();
-        return point.revision > 0 && each.revision == point.revision &&
-               hasAllVolumes(facts, each, objects) &&
+        return point.revision > 0 && each.revisionId == point.revisionId &&
+               hasAllVolumes(facts, each, revision.objects) &&
                (point.kind == u"deployment" || each.timeMs <= point.timeMs);
     });
     if (data == all.end())
         return ways;
     WayBack way = wayToData(facts, *data);
     // Both change only while the pods are stopped, which a node that is down cannot confirm.
-    if (!changes.isEmpty() && facts.downNodes.isEmpty() && hasAllVolumes(facts, *data, objects))
-        ways.append({"both", way.point, version + way.effects, ways[0].warning});
-    if (!changes.isEmpty())
+    if (differs && facts.downNodes.isEmpty() && hasAllVolumes(facts, *data, revision.objects))
+        ways.append({"both", way.point, version + way.effects, opened});
+    if (differs)
         way.effects +=
             QObject::tr("The present version stays, although revision %1 wrote this data")
                 .arg(point.revision);
+    way.effects += revision.withDataAlone;
     return ways << way;
 }
 
@@ -248,10 +320,8 @@ QList<WayBack> waysTo(
 QList<TimelinePoint> buildTimeline(TimelineFacts facts)
 {
     std::ranges::stable_sort(facts.events, std::greater(), &ClusterEvent::time);
-    QMap<int, QStringList> changes;
     for (Revision &each : facts.revisions) {
-        changes[each.number] = differences(facts.revisions[0].application, each.application);
-        // Its time is in whole seconds, but it follows the backup that it has taken.
+        // Its time may be in whole seconds, but it follows the backup that it has taken.
         if (const auto own = std::ranges::find(facts.backups, each.backup, &Backup::id);
             own != facts.backups.end())
             each.time = std::max(each.time, own->created.addMSecs(1));
@@ -269,10 +339,18 @@ QList<TimelinePoint> buildTimeline(TimelineFacts facts)
         displaced[copy.id] += copy;
     for (const auto &copies : std::as_const(displaced))
         points += displacedPoint(facts, copies);
+    for (const deploy::RemovedData &removal : std::as_const(facts.past.removals)) {
+        if (!removal.claims.isEmpty())
+            points += removalPoint(facts, removal);
+    }
     points += revisionPoints(facts.revisions);
     std::ranges::stable_sort(points, std::greater(), &TimelinePoint::timeMs);
-    for (TimelinePoint &point : points)
-        point.ways = waysTo(facts, points, point, changes.value(point.revision));
+    QHash<QString, Comparison> comparisons;
+    for (TimelinePoint &point : points) {
+        if (!comparisons.contains(point.revisionId))
+            comparisons.insert(point.revisionId, compareWith(facts, point.revisionId));
+        point.ways = waysTo(facts, points, point, comparisons[point.revisionId]);
+    }
     return points;
 }
 

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "console/client/deploy/revisions.h"
+#include "console/client/deploy/deploy.h"
 #include "shared/protocol/api/methods/displaced_data.h"
 #include "shared/protocol/model/cluster_event.h"
+#include "shared/protocol/planning/history.h"
 
 /// What has happened to an application, and how to go back. Pure.
 /// docs/reference/timeline.md has the rules.
@@ -19,7 +20,7 @@ struct WayBack {
 
 struct TimelinePoint {
     QString id;
-    QString kind;      ///< "deployment", "crash", "backup", "drill" or "displaced"
+    QString kind;      ///< "deployment", "crash", "backup", "drill", "displaced" or "removal"
     qint64 timeMs = 0; ///< 0: unknown
     QString title = {};
     QString detail = {};
@@ -27,7 +28,8 @@ struct TimelinePoint {
     int revision = 0;         ///< the one that ran, or that wrote the data; 0: unknown
     QStringList volumes = {}; ///< the claims that can be restored from it
     QList<WayBack> ways = {}; ///< the one that keeps the data comes first
-    QD_FIELDS(id, kind, timeMs, title, detail, isFailure, revision, volumes, ways)
+    QString revisionId = {};  ///< unlike the number, it differs between installations
+    QD_FIELDS(id, kind, timeMs, title, detail, isFailure, revision, volumes, ways, revisionId)
 };
 
 struct TimelineFacts {
@@ -36,7 +38,8 @@ struct TimelineFacts {
     QStringList claims;
     QStringList downNodes;             ///< those that have the present data
     QList<deploy::Revision> revisions; ///< newest first
-    QList<Backup> backups;             ///< as from readBackups()
+    deploy::Past past;
+    QList<Backup> backups; ///< as from readBackups()
     QList<api::DisplacedCopy> copies;
     QList<ClusterEvent> events; ///< of the whole cluster
     QStringList unsaved;        ///< a sentence for each place that it writes outside its volumes

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "console/client/deploy/revisions.h"
+#include "console/client/deploy/deploy.h"
 #include "shared/protocol/api/stored_record.h"
 #include "shared/protocol/deployment/record.h"
 

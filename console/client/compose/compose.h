@@ -2,6 +2,7 @@
 #pragma once
 
 #include "shared/base/result.h"
+#include "shared/formats/kube/compose_names.h"
 
 #include <QJsonObject>
 #include <QStringList>
@@ -12,11 +13,6 @@
 namespace qd::compose {
 
 inline const QString kProjectLabel = QStringLiteral("app.kubernetes.io/instance");
-inline const QString kServiceLabel = QStringLiteral("app.kubernetes.io/component");
-/// On a workload: what must hold before it is applied, as in
-/// "Deployment/db=ready,Deployment/cache=started,Job/migrate=ready". Dependencies come first in
-/// Project::objects.
-inline const QString kDependsOn = QStringLiteral("quarterdeck/depends-on");
 /// "true" on a Job that may run indefinitely: it is also ready while its pod is.
 inline const QString kMayKeepRunning = QStringLiteral("quarterdeck/may-keep-running");
 /// Holds the project's directories. Pods that must share a node list it, even without mounting it.

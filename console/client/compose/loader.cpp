@@ -276,16 +276,6 @@ void addNetworkDependency(Value &service)
 
 } // namespace
 
-QString objectName(const QString &name)
-{
-    static const QRegularExpression invalid("[^a-z0-9]");
-    QString out = name.toLower().replace(invalid, "-");
-    if (out.isEmpty() || !out[0].isLetter())
-        out.prepend(u'x');
-    const bool fits = out.size() <= 48 && !out.endsWith(u'-');
-    return fits ? out : out.left(40) + sha256Hex(name.toUtf8()).left(8);
-}
-
 QStringList locateProject(Context &context)
 {
     const Options &options = context.options;

@@ -23,7 +23,5 @@ Value loadProject(Context &context, const QStringList &paths);
 Value mergeFiles(Context &context, const QStringList &paths, QString directory = {}, int depth = 0);
 /// Fails on a key that Docker would reject too.
 void rejectUnknownKeys(Context &context, const Value &model);
-/// A valid name for a Service, with room for a suffix.
-QString objectName(const QString &name);
 
 } // namespace qd::compose

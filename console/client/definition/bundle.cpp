@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/client/definition/bundle.h"
 
-#include "console/client/definition/form.h"
 #include "console/client/definition/pipeline.h"
-#include "console/client/definition/record.h"
 #include "console/client/definition/stored_files.h"
 #include "shared/base/invalid.h"
 #include "shared/base/string_utils.h"
@@ -12,6 +10,8 @@
 #include "shared/os/replace_file.h"
 #include "shared/os/system.h"
 #include "shared/os/text_file.h"
+#include "shared/protocol/application/form.h"
+#include "shared/protocol/application/record.h"
 
 #include <QDir>
 #include <QJsonDocument>

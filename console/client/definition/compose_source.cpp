@@ -164,14 +164,6 @@ Result<ComposeInput> storedInput(const Source &source)
         optionsOf(source.compose), replayFiles(source.compose.files), {}, source, true};
 }
 
-StringMap valuesOf(const QList<Variable> &variables)
-{
-    StringMap values;
-    for (const Variable &each : variables)
-        values.insert(each.name, each.value);
-    return values;
-}
-
 Result<void> convertCompose(Draft &draft, const ComposeInput &input)
 {
     const Source &before = draft.stored.source;

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "console/client/definition/draft.h"
+#include "shared/protocol/application/input_fields.h"
 
 /// Compose files as the source of a draft.
 namespace qd::definition {
@@ -24,7 +25,6 @@ struct ComposeInput {
 ComposeInput localInput(const compose::Options &options);
 /// Fails if the source has neither text nor files.
 Result<ComposeInput> storedInput(const Source &source);
-StringMap valuesOf(const QList<Variable> &variables);
 /// Sets the draft's project, source and variables. It reads only `input.files`.
 Result<void> convertCompose(Draft &draft, const ComposeInput &input);
 

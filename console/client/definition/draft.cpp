@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/client/definition/draft.h"
 
-#include "console/client/definition/domains.h"
-#include "console/client/definition/record.h"
-#include "console/client/definition/settings.h"
-#include "console/client/definition/workloads.h"
 #include "console/client/project/selection.h"
+#include "shared/protocol/application/domains.h"
+#include "shared/protocol/application/point.h"
+#include "shared/protocol/application/restrictions.h"
+#include "shared/protocol/application/settings.h"
+#include "shared/protocol/application/workloads.h"
 
 namespace qd::definition {
 
@@ -107,38 +108,26 @@ void keepUnrecordedValues(Draft &draft)
 Result<QStringList> settle(Draft &draft)
 {
     QD_TRY_ASSIGN(held, draft.project ? takeProject(draft) : Result<QStringList>());
-    draft.warnings += reconcile(draft.definition, draft.stored);
-    if (draft.project) {
+    if (draft.isImport)
+        draft.warnings +=
+            mergeRestrictions(draft.definition, Definition(draft.definition), draft.stored);
+    draft.warnings += settleSettings(draft.definition, draft.stored, draft.project.has_value());
+    if (draft.project)
         keepUnrecordedValues(draft);
-        inheritDeclaredOptions(draft.definition, draft.stored);
-    }
-    settleDomains(draft.definition);
     return held;
 }
 
 Result<Draft> rollbackTo(const QList<deploy::Revision> &history, qsizetype index)
 {
-    QD_TRY_ASSIGN(current, definitionIn(history));
-    auto old = definitionIn(history.mid(index));
-    QD_TRY(old);
-    const auto scales = [](const Override &each) { return each.field == field::kReplicas; };
-    QList<Override> &overrides = old->settings.overrides;
-    overrides.removeIf(scales);
-    if (old->source.kind == current->source.kind)
-        std::ranges::copy_if(current->settings.overrides, std::back_inserter(overrides), scales);
+    QD_TRY_ASSIGN(today, versionIn(history));
+    QD_TRY_ASSIGN(point, versionIn(history.mid(index)));
+    QD_TRY_ASSIGN(next, toVersion(*point, *today));
     const deploy::Revision &revision = history.at(index);
-    Draft draft{*old, *old, history.first()};
-    draft.note = "Rollback to " + QString::number(revision.number);
+    Draft draft{next->definition, next->definition, history.first()};
+    draft.note = deploy::kGoBackNote + QString::number(revision.number);
     draft.images = revision.application.images;
-    // The objects that ran, even if this release would render them differently.
-    draft.adjust = [recorded = revision.application.objects](Objects &objects) {
-        const Objects rendered = std::exchange(objects, recorded);
-        for (QJsonObject &object : objects) {
-            const auto now = std::ranges::find(rendered, deploy::nameOf(object), deploy::nameOf);
-            if (now != rendered.end() && valueAt(*now, "spec.replicas").isDouble())
-                setAt(object, "spec.replicas", valueAt(*now, "spec.replicas"));
-        }
-    };
+    draft.adjust = [recorded = next->objects](Objects &objects) { objects = recorded; };
+    draft.warnings = next->notes;
     return draft;
 }
 

@@ -2,8 +2,8 @@
 #pragma once
 
 #include "console/client/compose/compose.h"
-#include "console/client/definition/definition.h"
-#include "console/client/deploy/revisions.h"
+#include "console/client/deploy/deploy.h"
+#include "shared/protocol/application/definition.h"
 
 namespace qd::definition {
 
@@ -19,6 +19,8 @@ struct Draft {
     QStringList services;      ///< only these are taken from `project`; empty: all
     bool keepsInactive = true; ///< the deployed services of inactive profiles
 
+    bool isImport = false; ///< it replaces all settings, but names no restriction
+
     QString note;     ///< of the revision
     StringMap images; ///< as deploy::Application::images
     /// Edits the rendered objects for this deployment alone. It may be empty.
@@ -30,7 +32,7 @@ struct Draft {
 /// Completes `definition`: takes over the project, and reconciles the settings with the source.
 /// Returns the nameOf() of each object that must stay as it is in the cluster. Pure.
 Result<QStringList> settle(Draft &draft);
-/// Returns to `history[index]`, but with the replicas that are set now. Newest first. Pure.
+/// Returns to `history[index]` as toVersion() does, for a plan that the user reviews. Pure.
 Result<Draft> rollbackTo(const QList<deploy::Revision> &history, qsizetype index);
 
 } // namespace qd::definition

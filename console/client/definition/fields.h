@@ -3,15 +3,10 @@
 
 #include "console/client/definition/compose_source.h"
 
-/// The Deploy dialog's fields, which are also a script's request. This is the only code that knows
-/// their names. A field that is absent changes nothing.
+/// The Deploy dialog's fields, which are also a script's request. A field that is absent changes
+/// nothing.
 namespace qd::definition {
 
-QJsonObject fieldsOf(const Definition &definition);
-/// From domain and service, and the same fields in the list `domains`.
-QList<Domain> domainsIn(const QJsonObject &fields);
-QList<Login> loginsIn(const QJsonObject &fields);
-QStringList profilesIn(const QJsonObject &fields);
 /// With `file`, the text `compose` replaces that of the file. Without, nothing of this computer is
 /// visible: there are the files in `stored`, or only the text.
 Result<ComposeInput> composeInputOf(const QJsonObject &fields);

@@ -2,11 +2,14 @@
 #include "console/client/definition/kept_record.h"
 
 #include "console/client/definition/pipeline.h"
-#include "console/client/definition/record.h"
-#include "console/client/definition/settings.h"
+#include "console/client/deploy/client_target.h"
 #include "console/client/project/unfinished_adoption.h"
 #include "shared/formats/kube/status.h"
 #include "shared/protocol/api/app_task.h"
+#include "shared/protocol/application/record.h"
+#include "shared/protocol/application/restrictions.h"
+#include "shared/protocol/application/settings.h"
+#include "shared/protocol/planning/history.h"
 
 namespace qd::definition {
 
@@ -15,12 +18,6 @@ using deploy::Change;
 using kubeclient::Client;
 
 namespace {
-
-/// Of the Secret that has the last revision of a project that is down.
-QString keptName(const QString &application)
-{
-    return "quarterdeck." + application + ".settings";
-}
 
 /// Empty if the project was not adopted.
 Task<QJsonObject> adoptionRecord(Client client, deploy::Application app)
@@ -74,13 +71,9 @@ Task<> notePull(Client client, deploy::Plan pulled)
 
 Task<deploy::Revision> keptRevision(Client client, QString ns, QString name)
 {
-    const auto secret = co_await client.get(resourceOf(Kind::Secret), ns, keptName(name));
-    if (!secret && hasReason(secret.error(), "NotFound"))
-        co_return deploy::Revision();
-    auto revision = secret.and_then(deploy::decodeRevision);
-    if (revision)
-        revision->application.name = name;
-    co_return revision;
+    deploy::ClientTarget cluster(client, ns);
+    const deploy::Application application{ns, name};
+    co_return co_await deploy::readKeptRecord(&cluster, application);
 }
 
 Task<Draft> withReturningServices(Client client, Draft draft)
@@ -110,7 +103,8 @@ Task<deploy::Plan>
 planRemoval(Client client, deploy::Application app, deploy::Removal removal, bool isTemporary)
 {
     auto plan = co_await deploy::planRemoval(client, app, removal);
-    if (!plan || app.source != u"compose")
+    const bool isCompose = app.source == u"compose";
+    if (!plan || !matchesWhole(app.source, "compose|form|manifests"))
         co_return plan;
     const bool returns = isTemporary && !removal.deletesVolumes;
     if (returns) // its tasks wait for the next deployment
@@ -130,7 +124,7 @@ planRemoval(Client client, deploy::Application app, deploy::Removal removal, boo
     }
     QD_CO_TRY(draft);
     const bool exists = plan->changes.removeIf([&app](const Change &change) {
-        return deploy::nameOf(change.object) == "Secret/" + keptName(app.name);
+        return deploy::nameOf(change.object) == "Secret/" + deploy::keptRecordName(app.name);
     }) > 0;
     Settings lasting = draft->definition.settings;
     lasting.variables.removeIf([](const Variable &each) { return each.setBy == setter::kShell; });
@@ -142,11 +136,14 @@ planRemoval(Client client, deploy::Application app, deploy::Removal removal, boo
     });
     QD_CO_TRY_ASSIGN(adopted, co_await adoptedImages(client, app, draft->last.application.images));
     last.images.insert(*adopted);
-    if (draft->last.number == 0 || (!exists && rowsOf(lasting).isEmpty() && last.images.isEmpty()))
+    const bool isNeeded = !restrictionsOf(draft->definition).isEmpty() ||
+                          (isCompose && (!rowsOf(lasting).isEmpty() || !last.images.isEmpty()));
+    if (draft->last.number == 0 || (!exists && !isNeeded))
         co_return plan;
     plan->warnings += storeIn(last, draft->definition);
     QJsonObject secret = deploy::encodeRevision(last, 0);
-    secret["metadata"] = QJsonObject{{"namespace", app.ns}, {"name", keptName(app.name)}};
+    secret["metadata"] =
+        QJsonObject{{"namespace", app.ns}, {"name", deploy::keptRecordName(app.name)}};
     setEntry(secret, "metadata.annotations", deploy::kOwnerAnnotation, draft->definition.key());
     plan->changes.prepend({Change::Create, secret, {}, secret});
     co_return plan;

@@ -4,7 +4,8 @@
 #include "console/client/definition/draft.h"
 
 /// The last revision of a Compose project that is down. It stays until all services are deployed
-/// again. kept_record.cpp also has planRemoval(), which writes it.
+/// again. Of other sources, only the restrictions count. kept_record.cpp also has planRemoval(),
+/// which writes it.
 namespace qd::definition {
 
 /// Its `record` is empty if there is none.

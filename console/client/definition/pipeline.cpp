@@ -3,9 +3,6 @@
 
 #include "console/client/compose/host.h"
 #include "console/client/definition/kept_record.h"
-#include "console/client/definition/record.h"
-#include "console/client/definition/settings.h"
-#include "console/client/definition/workloads.h"
 #include "console/client/deploy/compose_host.h"
 #include "console/client/deploy/project_origin.h"
 #include "console/client/deploy/sources.h"
@@ -16,6 +13,10 @@
 #include "shared/formats/kube/labels.h"
 #include "shared/protocol/api/methods/certificates.h"
 #include "shared/protocol/api/methods/ingress.h"
+#include "shared/protocol/application/record.h"
+#include "shared/protocol/application/restrictions.h"
+#include "shared/protocol/application/settings.h"
+#include "shared/protocol/application/workloads.h"
 
 namespace qd::definition {
 
@@ -31,7 +32,11 @@ Task<Draft> withKeptSettings(Client client, Draft draft)
     if (revision->record.isEmpty())
         co_return draft;
     QD_CO_TRY_ASSIGN(kept, definitionIn({*revision}));
-    co_return Draft{*kept, *kept, {}, revision->record};
+    if (kept->source.kind == u"compose")
+        co_return Draft{*kept, *kept, {}, revision->record};
+    draft.definition.restrictions = draft.stored.restrictions = restrictionsOf(*kept).values();
+    draft.kept = revision->record;
+    co_return draft;
 }
 
 /// Earlier releases scaled only the live workloads.
@@ -128,8 +133,9 @@ QList<SummaryLine> keptSettings(const Draft &draft)
         return each.setBy == setter::kShell ||
                (each.setBy != setter::kEnvFile && !draft.stored.settings.variables.contains(each));
     });
-    kept.overrides.removeIf(
-        [&draft](const Override &each) { return !draft.stored.settings.overrides.contains(each); });
+    kept.overrides.removeIf([stored = overridesById(draft.stored.settings)](const Override &each) {
+        return stored.value(each.id()) != each;
+    });
     QStringList ids;
     for (const SettingRow &row : rowsOf({kept.variables, kept.overrides}))
         ids += row.id;

@@ -2,9 +2,9 @@
 #pragma once
 
 #include "console/client/definition/compose_source.h"
-#include "console/client/definition/summary.h"
 #include "console/client/deploy/deployment.h"
 #include "console/client/project/project.h"
+#include "shared/protocol/application/summary.h"
 
 /// How every client changes an application: open() a draft, edit it, propose(), and execute().
 namespace qd::definition {
@@ -52,7 +52,7 @@ bool isUploadError(const Error &error);
 /// Makes the replicas a setting. Scaling needs no deployment, so this records no new revision.
 Task<> recordReplicas(kubeclient::Client client, Draft draft, QString service, qint64 replicas);
 /// As deploy::planRemoval(). A Compose project's settings stay with its volumes; with
-/// `isTemporary`, also if it has none.
+/// `isTemporary`, also if it has none. The restrictions of any application do.
 Task<deploy::Plan> planRemoval(
     kubeclient::Client client, deploy::Application app, deploy::Removal removal, bool isTemporary);
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/client/definition/plain_variables.h"
 
-#include "console/client/definition/record.h"
 #include "shared/base/string_utils.h"
+#include "shared/protocol/application/record.h"
 
 #include <QRegularExpression>
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "console/client/deploy/revisions.h"
+#include "console/client/deploy/deploy.h"
 
 namespace qd::definition {
 

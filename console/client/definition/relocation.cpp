@@ -2,10 +2,10 @@
 #include "console/client/definition/relocation.h"
 
 #include "console/client/compose/host.h"
-#include "console/client/definition/workloads.h"
 #include "shared/base/invalid.h"
 #include "shared/formats/kube/compose_mounts.h"
 #include "shared/os/paths.h"
+#include "shared/protocol/application/workloads.h"
 #include "shared/protocol/uploads/history.h"
 
 #include <QDir>

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "console/client/compose/compose.h"
-#include "console/client/definition/definition.h"
+#include "shared/protocol/application/definition.h"
 
 /// Records the files of a Compose project, and gives them to the converter again.
 namespace qd::definition {

@@ -2,10 +2,10 @@
 #include "console/client/definition/templates.h"
 
 #include "console/client/definition/compose_source.h"
-#include "console/client/definition/record.h"
 #include "shared/base/invalid.h"
 #include "shared/base/string_utils.h"
 #include "shared/formats/kube/yaml.h"
+#include "shared/protocol/application/record.h"
 
 #include <QDir>
 #include <QFile>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "console/client/definition/definition.h"
+#include "shared/protocol/application/definition.h"
 
 /// A template is Compose text with the key x-quarterdeck-template. The key stays in the stored
 /// text, so its rules also hold for later edits. See docs/reference/templates.md.

@@ -19,10 +19,9 @@ public:
     Task<QJsonObject> send(Request request) override;
     Task<QByteArray> readLog(QJsonObject pod, QString container, bool previous) override;
     Task<ImagePins> pull(ImageNeed need) override;
+    const kubeclient::Client &client() const { return m_client; }
     /// Runs all steps.
     Task<Deployment> execute(Order order, Execution run, Observer observer);
-
-    QStringList warnings; ///< of the responses so far
 
 protected:
     kubeclient::Client m_client;
@@ -34,8 +33,6 @@ private:
     std::unique_ptr<kubeclient::Stream> m_watch;
 };
 
-/// Fails if the application was deployed after the plan.
-Task<Order> orderOf(kubeclient::Client client, Plan plan, Options options);
 /// Reports the differences.
 void notify(const Observer &observer, const Deployment &before, const Deployment &now);
 

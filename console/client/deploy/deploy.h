@@ -2,20 +2,12 @@
 #pragma once
 
 #include "console/client/kube/client.h"
-#include "shared/protocol/deployment/plan.h"
+#include "shared/protocol/planning/planner.h"
 
 #include <QDeadlineTimer>
 
 /// Deploys a list of objects as one application. docs/reference/applications.md has the rules.
 namespace qd::deploy {
-
-/// The data that a removal deletes. It never deletes an external claim: one that the newest
-/// revision uses but does not define.
-struct Removal {
-    bool deletesVolumes = false;
-    QStringList keptClaims = {};
-    QStringList externalClaims = {}; ///< in addition to those of the revision
-};
 
 /// Called when the status of an object changes. `object` is its nameOf().
 using Progress = std::function<void(const QString &object, const Status &status)>;
@@ -31,18 +23,11 @@ ownedObjects(kubeclient::Client client, Application application, kube::Resource 
 /// Whether the cluster has the default "network-isolation".
 Task<bool> hasIsolation(kubeclient::Client client, QString ns, QString name);
 
-/// Compares with the cluster by a server-side dry run. Writes nothing.
-/// A skipped change is left out before the plan is checked for what cannot start.
-Task<Plan> plan(
-    kubeclient::Client client, Application application,
-    std::function<bool(const Change &)> isSkipped = {});
-/// Plans the deletion of the application's objects and revisions; no changes if it has none.
-/// `application.objects` names further stored objects to delete.
+/// These run readRevisions(), planChanges() and planDeletion() in this client.
+Task<QList<Revision>> revisions(kubeclient::Client client, Application application);
+Task<Plan> plan(kubeclient::Client client, Application application, ChangeFilter isSkipped = {});
 Task<Plan> planRemoval(kubeclient::Client client, Application application, Removal removal);
 
-/// Executes either plan, unless it is stale. It records a revision, and holds an object back until
-/// what its annotation quarterdeck/depends-on names is ready. See also deployment.h.
-Task<> apply(kubeclient::Client client, Plan plan, Progress progress, QDeadlineTimer deadline);
 /// Until the applied objects are ready, and the deleted ones and their pods are gone. The error
 /// names the object and the cause; its code is code::deadline after a timeout.
 Task<>

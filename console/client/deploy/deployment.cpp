@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/client/deploy/client_target.h"
-#include "console/client/deploy/revisions.h"
+#include "console/client/deploy/deploy.h"
 #include "console/client/deploy/sources.h"
 #include "shared/async/backoff.h"
 #include "shared/base/invalid.h"
@@ -15,18 +15,36 @@ using kubeclient::Client;
 
 constexpr std::chrono::minutes kMaxSilence{2};
 
-/// Fails with code::unsupported if the server runs no deployments, or not this one.
-Task<QList<Deployment>> askCluster(
-    Client client, QByteArray method, QString ns, QString name, QByteArray body, qint64 waitMs = 0)
+const QString kStaysOpen =
+    QStringLiteral("The cluster cannot run this deployment, so this client must stay open");
+
+kubeclient::Request requestOf(
+    const QByteArray &method, const QString &ns, const QString &name, const QJsonObject &body = {})
 {
     QStringList path{kDeploymentsPath, ns, ns.isEmpty() ? QString() : name};
     path.removeAll(QString());
-    kubeclient::Request request{
-        method, path.join(u'/'), {}, body.isEmpty() ? "" : "application/json", body};
-    if (waitMs > 0)
-        request.add("waitMs", QString::number(waitMs));
+    if (body.isEmpty())
+        return {method, path.join(u'/')};
+    return {method, path.join(u'/'), {}, "application/json", kube::toCompactJson(body)};
+}
+
+struct Records {
+    QList<Deployment> items;
+    QStringList warnings;
+    QD_FIELDS(items, warnings)
+};
+
+/// Fails with code::unsupported if the server runs no deployments, or not this one.
+Task<Records> askCluster(Client client, kubeclient::Request request)
+{
+    if (request.body.size() > kMaxOrderBytes)
+        co_return fail(code::unsupported, "The order is too large");
     const auto response = co_await client.send(request);
     if (!response) {
+        const auto details =
+            kube::parseJsonObject(response.error().detail.value("details").toUtf8());
+        if (details && kube::hasReason(response.error(), "Refused"))
+            co_return fail(kube::stringAt(*details, "code"), response.error().text());
         // Other servers refuse the unknown path, and name it.
         const int status = kube::httpCodeOf(response.error());
         const QString text = response.error().text();
@@ -34,25 +52,37 @@ Task<QList<Deployment>> askCluster(
                               (status == 403 && text.contains(kDeploymentsPath));
         co_return isAbsent ? fail(code::unsupported, text) : fail(response.error());
     }
-    co_return api::fromCbor<QList<Deployment>>(
-        QCborValue::fromJsonValue(kube::arrayAt(response->object, "items")));
+    co_return api::fromCbor<Records>(QCborMap::fromJsonObject(response->object));
 }
 
-Task<Deployment> runOrder(Client client, Order order, Observer observer)
+/// Waits for the application's earlier commands.
+Task<Records> submit(Client client, kubeclient::Request request, int timeoutSeconds)
+{
+    for (const QDeadlineTimer deadline(timeoutSeconds * 1000LL);;) {
+        auto accepted = co_await askCluster(client, request); // the server holds it for a while
+        if (accepted || !kube::hasReason(accepted.error(), kBusyReason) || deadline.hasExpired())
+            co_return accepted;
+    }
+}
+
+Task<Deployment> runHere(ClientTarget *target, Order order, Observer observer)
+{
+    Execution run = Execution::begin(order, randomHex(8), target->nowMs());
+    run.deployment.notes += kStaysOpen;
+    return target->execute(order, run, std::move(observer));
+}
+
+/// `here` runs it if the cluster cannot.
+Task<Deployment> runOrder(Client client, ClientTarget *here, Order order, Observer observer)
 {
     const Application &app = order.plan.application;
-    const QByteArray body = kube::toCompactJson(order.encode());
-    if (body.size() <= kMaxOrderBytes) {
-        const auto started = co_await askCluster(client, "POST", app.ns, app.name, body);
-        if (started && !started->isEmpty())
-            co_return co_await followDeployment(client, started->first(), observer);
-        if (!started && started.error().code != code::unsupported)
-            co_return fail(started.error());
-    }
-    ClientTarget target(client, app.ns);
-    Execution run = Execution::begin(order, randomHex(8), target.nowMs());
-    run.deployment.notes += "The cluster cannot run this deployment, so this client must stay open";
-    co_return co_await target.execute(order, run, observer);
+    const auto request = requestOf("POST", app.ns, app.name, order.encode());
+    const auto started = co_await submit(client, request, order.options.timeoutSeconds);
+    if (started && !started->items.isEmpty())
+        co_return co_await followDeployment(client, started->items.first(), observer);
+    if (!started && started.error().code != code::unsupported)
+        co_return fail(started.error());
+    co_return co_await runHere(here, order, observer);
 }
 
 class HelmTarget final : public ClientTarget {
@@ -97,8 +127,52 @@ Task<Deployment> runDeployment(Client client, Plan plan, Options options, Observ
 {
     QD_CO_TRY(require(!plan.application.objects.isEmpty(), "The plan deploys nothing"));
     options.backsUp = options.backsUp || options.restoresData;
-    QD_CO_TRY_ASSIGN(order, co_await orderOf(client, plan, options));
-    co_return co_await runOrder(client, *order, observer);
+    ClientTarget here(client, plan.application.ns);
+    QD_CO_TRY_ASSIGN(order, co_await orderFor(&here, plan, options));
+    co_return co_await runOrder(client, &here, *order, observer);
+}
+
+Task<Deployment>
+runCommand(ClientTarget *here, Application application, Command command, Observer observer)
+{
+    const Client client = here->client();
+    const auto request =
+        requestOf("PUT", application.ns, application.name, api::toMap(command).toJsonObject());
+    const auto started = co_await submit(client, request, command.timeoutSeconds);
+    if (!started && started.error().code != code::unsupported)
+        co_return fail(started.error());
+    if (started) {
+        if (observer.planned)
+            observer.planned(started->warnings);
+        const Deployment accepted = started->items.value(0, {.phase = phase::kSucceeded});
+        co_return co_await followDeployment(client, accepted, observer);
+    }
+
+    QD_CO_TRY_ASSIGN(order, co_await planCommand(here, application, command));
+    if (observer.planned)
+        observer.planned(order->plan.warnings);
+    if (command.action == action::kRemove)
+        QD_CO_TRY(co_await forgetDeployment(client, application.ns, application.name));
+    if (order->mode == Order::Script && order->script.isEmpty())
+        co_return Deployment{.phase = phase::kSucceeded};
+    // An earlier release can still run what it knows as a deployment.
+    auto running = order->mode == Order::Whole && order->data.kind.isEmpty()
+                       ? runOrder(client, here, *order, observer)
+                       : runHere(here, *order, observer);
+    co_return co_await running;
+}
+
+Task<QStringList>
+runRemoval(Client client, Plan plan, Progress progress, int timeoutSeconds, bool waits)
+{
+    Command command = removalOf(plan);
+    command.timeoutSeconds = timeoutSeconds;
+    command.waits = waits;
+    ClientTarget here(client, plan.application.ns);
+    const Observer observer{progress};
+    QD_CO_TRY_ASSIGN(end, co_await runCommand(&here, plan.application, command, observer));
+    QD_CO_TRY(outcomeOf(*end));
+    co_return end->notes;
 }
 
 Task<Deployment> runHelmDeployment(
@@ -117,7 +191,8 @@ Task<Deployment> runHelmDeployment(
         if (observer.changed && !state.hasSucceeded())
             observer.changed(state);
     };
-    QD_CO_TRY_ASSIGN(prepared, co_await runOrder(client, order, early));
+    ClientTarget here(client, app.ns);
+    QD_CO_TRY_ASSIGN(prepared, co_await runOrder(client, &here, order, early));
     if (!prepared->hasSucceeded() || options.onlyPrepares)
         co_return prepared;
     QD_CO_TRY(co_await forgetDeployment(client, app.ns, app.name)); // it would read as a success
@@ -151,10 +226,13 @@ Task<Deployment> followDeployment(Client client, Deployment deployment, Observer
         // The server holds each request until `next` or the end, unless it is older or has failed.
         co_await sleepFor(std::chrono::milliseconds(next.remainingTime()));
         next.setRemainingTime(pause.next());
-        const bool aborts = !hasAborted && observer.wantsAbort && observer.wantsAbort();
-        const QByteArray method = aborts ? "PATCH" : "GET";
-        const auto found = co_await askCluster(
-            client, method, deployment.ns, deployment.name, QByteArray(), next.remainingTime());
+        const bool isCommand = !deployment.action.isEmpty();
+        const bool aborts =
+            !hasAborted && !isCommand && observer.wantsAbort && observer.wantsAbort();
+        auto request = requestOf(aborts ? "PATCH" : "GET", deployment.ns, deployment.name);
+        request.add("waitMs", QString::number(next.remainingTime()));
+        request.add("id", isCommand ? deployment.id : QString());
+        const auto found = (co_await askCluster(client, request)).map(&Records::items);
         if (!found && (silence.hasExpired() || kube::httpCodeOf(found.error()) < 429))
             co_return fail(
                 found.error().during("Cannot follow the deployment, which may continue"));
@@ -173,12 +251,14 @@ Result<void> outcomeOf(const Deployment &deployment)
 {
     if (deployment.hasSucceeded())
         return {};
+    if (!deployment.action.isEmpty())
+        return fail(deployment.code, deployment.cause);
     return fail(deployment.code, (QStringList(deployment.summary()) + deployment.log).join("\n  "));
 }
 
 Task<QList<Deployment>> deployments(Client client, QString ns, QString name)
 {
-    auto found = co_await askCluster(client, "GET", ns, name, QByteArray());
+    auto found = (co_await askCluster(client, requestOf("GET", ns, name))).map(&Records::items);
     if (!found && found.error().code == code::unsupported)
         co_return QList<Deployment>();
     if (found && !name.isEmpty())
@@ -188,15 +268,15 @@ Task<QList<Deployment>> deployments(Client client, QString ns, QString name)
 
 Task<> abortDeployment(Client client, QString ns, QString name)
 {
-    QD_CO_TRY_ASSIGN(found, co_await askCluster(client, "PATCH", ns, name, QByteArray()));
-    co_return require(found->value(0).isRunning(), name + " is not being deployed");
+    QD_CO_TRY_ASSIGN(found, co_await askCluster(client, requestOf("PATCH", ns, name)));
+    co_return require(found->items.value(0).isRunning(), name + " is not being deployed");
 }
 
 Task<> forgetDeployment(Client client, QString ns, QString name)
 {
     QD_CO_TRY_ASSIGN(found, co_await deployments(client, ns, name));
     if (!found->isEmpty())
-        QD_CO_TRY(co_await askCluster(client, "DELETE", ns, name, QByteArray()));
+        QD_CO_TRY(co_await askCluster(client, requestOf("DELETE", ns, name)));
     co_return {};
 }
 

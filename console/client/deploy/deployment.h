@@ -2,7 +2,7 @@
 #pragma once
 
 #include "console/client/deploy/deploy.h"
-#include "shared/protocol/deployment/record.h"
+#include "shared/protocol/planning/command.h"
 
 /// Deployments that pull first and undo themselves. They need only the Kubernetes API's port.
 namespace qd::deploy {
@@ -13,13 +13,24 @@ struct Observer {
     std::function<void(const Deployment &)> changed = {};
     /// Polled. True has the effect of abortDeployment(), also if the client runs the deployment.
     std::function<bool()> wantsAbort = {};
+    std::function<void(const QStringList &warnings)> planned = {}; ///< of a command
 };
+
+class ClientTarget;
 
 /// Starts a plan of plan(), and follows it to its end, which may be a failure: see outcomeOf().
 /// If it isInCluster, cancelling the task only ends the following.
 Task<Deployment>
 runDeployment(kubeclient::Client client, Plan plan, Options options, Observer observer);
-/// The same for a Helm release. `arguments` upgrade it or roll it back. The client runs it.
+/// The same for a command, which the cluster also plans. If it cannot, `here` does both, and a note
+/// says so. The result has no ID if there was nothing to do.
+Task<Deployment>
+runCommand(ClientTarget *here, Application application, Command command, Observer observer);
+/// Carries out a plan of planRemoval() as a command. Returns warnings.
+Task<QStringList> runRemoval(
+    kubeclient::Client client, Plan plan, Progress progress, int timeoutSeconds, bool waits = true);
+/// As runDeployment(), for a Helm release. `arguments` upgrade it or roll it back. The client runs
+/// it.
 Task<Deployment> runHelmDeployment(
     session::Client &session, Plan plan, QStringList arguments, Options options, Observer observer);
 /// Follows one that the cluster runs. It outlasts a restart of the agent.

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/client/deploy/logins.h"
-#include "console/client/deploy/revisions.h"
+#include "console/client/deploy/deploy.h"
 #include "console/client/deploy/sources.h"
 #include "console/client/kube/open_context.h"
 #include "console/client/session/kube_access.h"
@@ -11,6 +10,7 @@
 #include "shared/formats/kube/yaml.h"
 #include "shared/os/process_io.h"
 #include "shared/os/system.h"
+#include "shared/protocol/application/logins.h"
 
 #include <QCoreApplication>
 #include <QProcessEnvironment>

@@ -12,8 +12,6 @@ inline const QString kChartNote = QStringLiteral("Deployed from ");
 
 /// The Secrets that a removal has kept with the application's volumes; none while it is deployed.
 Task<QList<QJsonObject>> keptSecrets(kubeclient::Client client, Application application);
-QStringList
-replacedSecretWarnings(const QList<QJsonObject> &kept, const QList<QJsonObject> &objects);
 /// Why no node can run pods. Empty if one can, or if that is unknown, as it is to a confined user.
 Task<QString> whyNoNodeRunsPods(kubeclient::Client client);
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/client/api/workload_streams.h"
-#include "console/client/deploy/revisions.h"
+#include "console/client/deploy/deploy.h"
 #include "console/client/project/image_import.h"
 #include "console/client/session/calls.h"
 #include "shared/base/string_utils.h"

@@ -9,8 +9,6 @@
 #include "shared/formats/kube/pod_output.h"
 #include "shared/formats/kube/status.h"
 
-#include <QDateTime>
-
 namespace qd::project {
 namespace {
 
@@ -235,22 +233,6 @@ Task<> removeOneOffs(kubeclient::Client client, QString ns, QString name)
         ns, compose::kProjectLabel + u'=' + name + u',' + kube::kOneOffLabel};
     QD_CO_TRY_ASSIGN(pods, co_await client.list(kube::resourceOf(kube::Kind::Pod), query));
     co_return co_await removeAndWait(client, pods->items);
-}
-
-bool hasEnded(const QJsonObject &workload)
-{
-    return kube::isConditionTrue(workload, "Complete") ||
-           kube::isConditionTrue(workload, "Failed") ||
-           kube::annotationOf(workload, kube::composepod::kSucceeded).toInt() >=
-               std::max<qint64>(kube::integerAt(workload, "spec.replicas"), 1);
-}
-
-QJsonObject withRestartStamp(QJsonObject workload)
-{
-    kube::setEntry(
-        workload, "spec.template.metadata.annotations", "kubectl.kubernetes.io/restartedAt",
-        QDateTime::currentDateTimeUtc().toString(Qt::ISODateWithMs));
-    return workload;
 }
 
 Task<> removeAndWait(kubeclient::Client client, QList<QJsonObject> objects)

@@ -34,10 +34,6 @@ Task<> awaitOneOff(kubeclient::Client client, QJsonObject pod, QDeadlineTimer de
 /// Those of a project, running or not.
 Task<> removeOneOffs(kubeclient::Client client, QString ns, QString name);
 
-/// Whether a stored workload has run to its end, and so does not start again by itself.
-bool hasEnded(const QJsonObject &workload);
-/// Changes the template of a workload, or of a patch, so that its pods are replaced.
-QJsonObject withRestartStamp(QJsonObject workload);
 /// Deletes stored pods and Jobs, and waits until they are gone.
 Task<> removeAndWait(kubeclient::Client client, QList<QJsonObject> objects);
 

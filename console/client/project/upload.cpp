@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/client/deploy/deploy.h"
 #include "console/client/deploy/deployment.h"
-#include "console/client/deploy/revisions.h"
 #include "console/client/project/file_tool.h"
 #include "console/client/project/upload_history.h"
 #include "shared/async/file_worker.h"

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/models/applications/applications_model.h"
 
-#include "console/client/definition/workloads.h"
 #include "console/client/kube/open_context.h"
 #include "console/models/applications/links.h"
 #include "shared/base/string_utils.h"
@@ -12,6 +11,7 @@
 #include "shared/protocol/api/methods/ingress.h"
 #include "shared/protocol/api/methods/kube.h"
 #include "shared/protocol/api/methods/metrics.h"
+#include "shared/protocol/application/workloads.h"
 
 namespace qd::models {
 namespace {

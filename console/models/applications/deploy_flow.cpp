@@ -441,8 +441,8 @@ Task<> DeployFlow::execute(deploy::Options options)
         if (!m_proposal.helm.isEmpty())
             QD_CO_TRY(
                 co_await deploy::runHelm(*m_direct, m_proposal.plan.application, m_proposal.helm));
-        QD_CO_TRY(co_await deploy::apply(m_kube, m_proposal.plan, progress, deadline));
-        QD_CO_TRY(co_await deploy::waitUntilReady(m_kube, m_proposal.plan, progress, deadline));
+        const int seconds = int(deadline.remainingTime() / 1000);
+        QD_CO_TRY(co_await deploy::runRemoval(m_kube, m_proposal.plan, progress, seconds));
     }
     m_activity.clear();
     while (!m_domains.isEmpty()) {
@@ -506,7 +506,7 @@ Task<> DeployFlow::readHistory(deploy::Application application)
     const QString newest = !isLive   ? tr("%1 (latest)")
                            : *isLive ? tr("%1 (current)")
                                      : tr("%1 (not fully applied, or changed since)");
-    for (const auto &[number, time, app, record, backup] : *history) {
+    for (const auto &[number, time, app, record, backup, restoredMs] : *history) {
         const QString what = app.note.isEmpty() ? deploy::imagesOf(app.objects) : app.note;
         const QString date = QLocale::c().toString(time.toLocalTime(), tr("d MMM yyyy, HH:mm:ss"));
         const QString note = m_steps.isEmpty() ? newest.arg(date) : date;

@@ -4,8 +4,8 @@
 #include "console/client/applications/applications.h"
 #include "console/client/compose/compose.h"
 #include "console/client/definition/fields.h"
-#include "console/client/definition/form.h"
-#include "console/client/definition/record.h"
+#include "shared/protocol/application/form.h"
+#include "shared/protocol/application/record.h"
 
 namespace qd::models {
 namespace {

@@ -3,7 +3,6 @@
 
 #include "console/client/applications/applications.h"
 #include "console/client/definition/fields.h"
-#include "console/client/definition/form.h"
 #include "console/client/definition/pipeline.h"
 #include "console/client/doctor/bundle.h"
 #include "console/client/doctor/examine.h"
@@ -16,6 +15,7 @@
 #include "shared/os/home_directory.h"
 #include "shared/os/paths.h"
 #include "shared/os/system.h"
+#include "shared/protocol/application/form.h"
 
 #include <QDirIterator>
 #include <QUrl>

@@ -85,7 +85,7 @@ Result<void> checkStoppable(const QJsonObject &workload)
 Task<> findClaims(Target *target, Order order, Execution *run)
 {
     const bool goesBack = !order.options.restoreFrom.isEmpty();
-    if (!goesBack && !order.options.backsUp)
+    if ((!goesBack && !order.options.backsUp) || !order.data.kind.isEmpty())
         co_return {};
     Deployment &record = run->deployment;
     auto listing = target->list(referenceTo("PersistentVolumeClaim", record.ns), {});

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "shared/protocol/deployment/plan.h"
 
+#include "shared/base/string_utils.h"
+#include "shared/formats/kube/compose_pod.h"
 #include "shared/formats/kube/image_pins.h"
 
 namespace qd::deploy {
@@ -46,6 +48,41 @@ QList<QJsonObject> containerStatusesOf(const QJsonObject &pod)
 {
     return kube::objectsAt(pod, "status.initContainerStatuses") +
            kube::objectsAt(pod, "status.containerStatuses");
+}
+
+QStringList writtenDataOf(const QJsonObject &object)
+{
+    const QJsonObject pod = podOf(object);
+    kube::StringMap sources;
+    for (const QJsonObject &volume : kube::objectsAt(pod, "spec.volumes")) {
+        const QString path = stringAt(volume, "hostPath.path");
+        if (!kube::boolAt(volume, "persistentVolumeClaim.readOnly") &&
+            !kube::composepod::isSystemPath(path))
+            sources[stringAt(volume, "name")] =
+                stringAt(volume, "persistentVolumeClaim.claimName") + path;
+    }
+
+    QStringList data;
+    for (const QJsonObject &container : containersOf(pod)) {
+        for (const QJsonObject &mount : kube::objectsAt(container, "volumeMounts")) {
+            const QString source = sources.value(stringAt(mount, "name"));
+            const QString below = stringAt(mount, "subPath");
+            if (!source.isEmpty() && !kube::boolAt(mount, "readOnly"))
+                data += below.isEmpty() ? source : QString(source + u'/' + below);
+        }
+    }
+    data.sort();
+    data.removeDuplicates();
+    return data;
+}
+
+bool sharesWrittenData(const QJsonObject &one, const QJsonObject &other)
+{
+    const QStringList own = writtenDataOf(one);
+    const auto overlaps = [](const QString &a, const QString &b) {
+        return isPathWithin(a, b) || isPathWithin(b, a);
+    };
+    return std::ranges::find_first_of(own, writtenDataOf(other), overlaps) != own.end();
 }
 
 QString imageKey(const QJsonObject &workload, const QString &image)

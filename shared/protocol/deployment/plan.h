@@ -64,6 +64,10 @@ QJsonObject podOf(const QJsonObject &object);
 /// With the init containers.
 QList<QJsonObject> containersOf(const QJsonObject &pod);
 QList<QJsonObject> containerStatusesOf(const QJsonObject &pod);
+/// The data that a workload or a pod mounts for writing: "CLAIM/SUBPATH", or a node's path. Sorted.
+QStringList writtenDataOf(const QJsonObject &object);
+/// Whether both write some of the same data.
+bool sharesWrittenData(const QJsonObject &one, const QJsonObject &other);
 /// Why a container has ended. `end` is one of its terminated states.
 QString exitText(const QJsonObject &pod, const QString &container, const QJsonObject &end);
 /// Like statusOf(), with the cause from the workload's pods.
@@ -79,5 +83,10 @@ Application applicationFrom(const QJsonObject &json);
 QJsonObject encodeRevision(const Application &application, int number);
 /// On a revision's Secret.
 inline constexpr const char *kBackupAnnotation = "app.quarterdeck/backup";
+/// Likewise: when it was recorded, in milliseconds since 1970. Unlike the Secret's own time, it
+/// outlasts a restore.
+inline constexpr const char *kRecordedAnnotation = "app.quarterdeck/recorded";
+/// Likewise, followed by the ID of a restore: when that replaced the data that this revision had.
+inline constexpr const char *kReplacedPrefix = "app.quarterdeck/replaced.";
 
 } // namespace qd::deploy

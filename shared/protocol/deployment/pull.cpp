@@ -68,7 +68,9 @@ needOf(const Order &order, const Execution &run, const Change &change, const QJs
     need.previous = run.oldImages.value(key);
     need.isExact =
         order.plan.application.images.contains(key) && !order.options.renews(nameOf(change.object));
-    need.pin = order.plan.application.images.value(key, run.pulled.value(key, need.previous));
+    // A rollback leaves a finished Job missing. It must not return with the image that has failed.
+    const QString last = change.before.isEmpty() ? order.previous.images.value(key) : need.previous;
+    need.pin = order.plan.application.images.value(key, run.pulled.value(key, last));
     if (need.policy == u"Never")
         return need;
     const bool asks = order.options.renews(nameOf(change.object)) || need.policy == u"Always" ||

@@ -10,6 +10,26 @@ namespace qd::deploy {
 inline constexpr QLatin1String kDeploymentsPath("/quarterdeck-deployments/v1");
 /// The note of a revision that undoes a failed one begins with this. A revision's number follows.
 inline constexpr QLatin1String kRollbackNote("Automatic rollback to ");
+/// Likewise, of a revision that a user has gone back to.
+inline constexpr QLatin1String kGoBackNote("Rollback to ");
+/// Of a revision that only brings back what belongs to restored data. The data's ID follows.
+inline constexpr QLatin1String kRestoreNote("Restore of ");
+/// The reason of a refusal that lasts only until another command for the application has ended.
+inline constexpr const char *kBusyReason = "ApplicationBusy";
+
+namespace data {
+inline constexpr QLatin1String kBackup("backup");
+inline constexpr QLatin1String kDisplaced("displaced"); ///< by a restore; in the trash, or fenced
+inline constexpr QLatin1String kRemoval("removal");     ///< in the trash, with its application
+} // namespace data
+
+/// A kept state of an application's volumes.
+struct DataPoint {
+    QString kind; ///< empty: none
+    QString id;
+    QStringList claims;
+    QD_FIELDS(kind, id, claims)
+};
 
 struct Options {
     bool rollsBack = true;      ///< if the new revision does not become healthy
@@ -70,16 +90,25 @@ struct Deployment {
     QStringList notes;
     QString backup; ///< the ID of the one that it has taken
     QList<ObjectProgress> objects;
+    /// Of a command that records no revision, such as "stop". It has a record of its own, and
+    /// leaves that of the last deployment alone.
+    QString action;
+    QString undo; ///< how to get back the data that it has replaced
     QD_FIELDS(
         id, ns, name, author, phase, options, isInCluster, isPartial, revision, startedMs,
-        finishedMs, cause, code, log, notes, backup, objects)
+        finishedMs, cause, code, log, notes, backup, objects, action, undo)
 
     bool isRunning() const { return !id.isEmpty() && finishedMs == 0; }
+    /// Its data and its objects may not match until this is over.
+    bool isSwitchingData() const
+    {
+        return isRunning() && !options.restoreFrom.isEmpty() && phase != deploy::phase::kVerifying;
+    }
     /// Another deployment must wait for it, instead of replacing it.
     bool isExclusive() const
     {
-        return isRunning() && (options.rollsBack || phase == deploy::phase::kRollingBack ||
-                               !options.restoreFrom.isEmpty());
+        return isSwitchingData() ||
+               (isRunning() && (options.rollsBack || phase == deploy::phase::kRollingBack));
     }
     bool hasSucceeded() const { return phase == deploy::phase::kSucceeded; }
     /// Such as "Pulling images" or "Rolled back: CAUSE".

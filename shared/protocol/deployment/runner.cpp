@@ -18,6 +18,8 @@ constexpr qint64 kBriefSettleMs = 1'200;
 constexpr qint64 kSettleMs = 10'000;
 constexpr qsizetype kMaxTextLength = 400;
 constexpr qsizetype kMinSecretLength = 6;
+constexpr qsizetype kRestoreIdLength = 12; ///< as the IDs in the trash
+const QString kNoVolumes = QStringLiteral("It has no volumes to back up or restore");
 constexpr const char *kDeploymentAnnotation = "app.quarterdeck/deployment";
 
 QString uidOf(const QJsonObject &object)
@@ -106,8 +108,19 @@ struct Attempt {
         co_return {};
     }
 
-    Task<bool> checkObjects() const
+    DataPoint dataToRestore() const
     {
+        if (!order.data.kind.isEmpty())
+            return order.data;
+        return {
+            data::kBackup, run.isRollingBack() ? record.backup : order.options.restoreFrom,
+            run.claims};
+    }
+
+    Task<bool> check() const
+    {
+        if (!order.options.restoreFrom.isEmpty())
+            QD_CO_TRY(co_await target.checkData(dataToRestore()));
         for (const Change &change : order.plan.changes) {
             QD_CO_TRY_ASSIGN(stored, co_await target.find(change.object));
             if (isStale(change, *stored))
@@ -120,31 +133,52 @@ struct Attempt {
 
     Task<bool> pull()
     {
-        if (!order.options.restoreFrom.isEmpty() && !record.isInCluster)
-            co_return fail(code::unsupported, "This cluster cannot restore in a deployment");
         QD_CO_TRY(co_await findClaims(&target, order, &run));
         QD_CO_TRY(co_await pullImages(&target, order, &run));
         co_return true;
     }
 
-    Task<bool> copyData(QString backup)
+    Task<bool> backUp()
     {
-        if (backup.isEmpty() && !order.options.takenBackup.isEmpty()) {
-            record.backup = order.options.takenBackup;
-            record.notes += "Took the backup " + record.backup;
-            co_return true;
-        }
-        if (run.claims.isEmpty()) {
-            record.notes += "It has no volumes to back up or restore";
-            co_return true;
-        }
-        QD_CO_TRY_ASSIGN(copy, co_await target.copyData(run.claims, backup));
-        if (backup.isEmpty())
+        record.backup = order.options.takenBackup;
+        if (record.backup.isEmpty() && !run.claims.isEmpty()) {
+            QD_CO_TRY_ASSIGN(copy, co_await target.backUp(run.claims));
             record.backup = copy->backup;
+            record.notes += copy->warnings;
+        }
+        record.notes += record.backup.isEmpty() ? kNoVolumes : "Took the backup " + record.backup;
+        co_return true;
+    }
+
+    /// Replaced data may stay fenced for longer than any event, so its revision has to name it.
+    Task<> markWriter(QString restoreId) const
+    {
+        QD_CO_TRY_ASSIGN(writer, co_await findRevision(order.plan.baseRevision));
+        const QString key = kReplacedPrefix + restoreId;
+        if (writer->isEmpty() || !kube::annotationOf(*writer, key).isEmpty())
+            co_return {};
+        QJsonObject patch = referenceTo(*writer);
+        kube::setEntry(patch, "metadata.annotations", key, QString::number(target.nowMs()));
+        QD_CO_TRY(co_await target.write(Target::Merge, patch));
+        co_return {};
+    }
+
+    Task<bool> restore()
+    {
+        const DataPoint source = dataToRestore();
+        if (source.claims.isEmpty() && source.kind != data::kRemoval) {
+            record.notes += kNoVolumes;
+            co_return true;
+        }
+        const QString id = record.id.left(kRestoreIdLength);
+        if (source.kind != data::kBackup)
+            QD_CO_TRY(co_await markWriter(id));
+        QD_CO_TRY_ASSIGN(copy, co_await target.restore(source, id));
         record.notes += copy->warnings;
-        record.notes += backup.isEmpty() ? "Took the backup " + copy->backup
-                                         : "Restored the backup " + backup +
-                                               "; the displaced data goes to the trash";
+        record.undo = copy->undo;
+        if (order.data.kind.isEmpty())
+            record.notes +=
+                "Restored the backup " + source.id + "; the displaced data goes to the trash";
         co_return true;
     }
 
@@ -166,6 +200,8 @@ struct Attempt {
         const int number = record.revision + 1;
         QJsonObject secret = encodeRevision(app, number);
         kube::setEntry(secret, "metadata.annotations", kDeploymentAnnotation, record.id);
+        kube::setEntry(
+            secret, "metadata.annotations", kRecordedAnnotation, QString::number(target.nowMs()));
         if (!run.isRollingBack() && !record.backup.isEmpty())
             kube::setEntry(secret, "metadata.annotations", kBackupAnnotation, record.backup);
         const auto created = co_await target.write(Target::Create, secret);
@@ -207,6 +243,26 @@ struct Attempt {
         co_return true;
     }
 
+    /// A workload's status does not count the pods that are terminating.
+    Task<bool> drain(QList<Change> workloads)
+    {
+        for (const Change &change : std::as_const(workloads)) {
+            QD_CO_TRY_ASSIGN(stored, co_await target.find(change.object));
+            QD_CO_TRY_ASSIGN(
+                pods, co_await target.podsOf(stored->isEmpty() ? change.object : *stored));
+            const auto left = std::ranges::find_if_not(*pods, kube::isPodTerminal);
+            if (left != pods->end())
+                co_return waitFor(nameOf(*left) + " is still stopping");
+        }
+        co_return true;
+    }
+
+    Task<bool> patch(QJsonObject object) const
+    {
+        QD_CO_TRY(co_await target.write(Target::Merge, object));
+        co_return true;
+    }
+
     Task<bool> erase(QList<QJsonObject> objects) const
     {
         for (const QJsonObject &object : std::as_const(objects))
@@ -218,8 +274,7 @@ struct Attempt {
     {
         for (const QString &key : {kOwnerAnnotation, kSourceAnnotation})
             kube::setEntry(claim, "metadata.annotations", key, QJsonValue::Null);
-        QD_CO_TRY(co_await target.write(Target::Merge, claim));
-        co_return true;
+        return patch(claim);
     }
 
     Task<bool> apply(Change change)
@@ -327,7 +382,7 @@ struct Attempt {
         if (run.wait.readySinceMs != 0)
             settlesAtMs = run.wait.readySinceMs + settleMs;
         if (verdict || run.isRollingBack() || seen[0].pod.isEmpty() ||
-            order.mode == Order::WaitOnly)
+            order.mode == Order::WaitOnly || order.mode == Order::Script)
             co_return verdict;
         const QJsonObject container = seen[0].container;
         const bool isPrevious =
@@ -381,22 +436,31 @@ struct Attempt {
         return await(awaited, settleMs);
     }
 
+    Task<bool> settle(QList<Change> awaited)
+    {
+        const bool starts = std::ranges::any_of(awaited, restartsPods);
+        QD_CO_TRY_ASSIGN(isDone, co_await await(awaited, starts ? kBriefSettleMs : 0));
+        if (!*isDone && starts && run.yieldsAtMs > 0 && target.nowMs() >= run.yieldsAtMs)
+            co_return fail(kInterrupted, "It was not healthy yet when another command arrived");
+        co_return isDone;
+    }
+
     Task<bool> start(const Step &step)
     {
         switch (step.kind) {
         case Step::Check:
-            return checkObjects();
+            return check();
         case Step::Pull:
             return pull();
         case Step::BackUp:
-            return copyData({});
+            return backUp();
         case Step::Record:
         case Step::RecordRollback:
             return recordRevision();
         case Step::Stop:
             return stop();
         case Step::Restore:
-            return copyData(run.isRollingBack() ? record.backup : order.options.restoreFrom);
+            return restore();
         case Step::Await: {
             const QList<Change> needed = prerequisitesOf(step.change.object, changes);
             for (const Change &other : needed)
@@ -418,6 +482,12 @@ struct Attempt {
             return discard(step.change);
         case Step::Revert:
             return revert(step.change);
+        case Step::Patch:
+            return patch(step.change.object);
+        case Step::Drain:
+            return drain(step.awaited);
+        case Step::Settle:
+            return settle(step.awaited);
         case Step::Verify:
             break;
         }

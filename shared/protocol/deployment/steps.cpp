@@ -70,45 +70,67 @@ void addWrites(QList<Step> &steps, const Change &change)
         steps.append({Step::Apply, change});
 }
 
+/// The workloads with the action `leaving` whose data one with another action writes, as after a
+/// service was renamed. They must be gone before that one starts, or the data has two writers.
+QList<Change>
+predecessorsIn(const Order &order, const QList<Change> &changes, Change::Action leaving)
+{
+    const bool isRollback = leaving == Change::Create;
+    QList<Change> found;
+    for (const Change &change : changes) {
+        const auto succeeds = [&](const Change &other) {
+            return other.action != leaving && isWrite(other) &&
+                   sharesWrittenData(change.object, isRollback ? other.before : other.object);
+        };
+        if (order.version > 1 && change.action == leaving && !podOf(change.object).isEmpty() &&
+            std::ranges::any_of(changes, succeeds))
+            found += change;
+    }
+    return found;
+}
+
 QList<Step> forwardSteps(const Order &order, const Execution &run)
 {
+    if (order.mode == Order::Script)
+        return order.script;
     if (order.mode == Order::WaitOnly)
         return {Step{Step::Verify}};
     if (order.mode == Order::Helm)
         return {Step{Step::Pull}, Step{Step::Helm}, Step{Step::Verify}};
     const QList<Change> changes = changesOf(order, run);
     const bool writes = std::ranges::any_of(changes, isWrite);
-    const bool isRemoval = order.plan.application.objects.isEmpty();
-    QList<Step> steps;
-    if (order.mode == Order::Whole)
-        steps.append(Step{Step::Pull});
+    QList<Step> steps{Step{Step::Pull}};
     if (order.options.backsUp && (writes || order.options.onlyPrepares))
         steps.append(Step{Step::BackUp});
     if (order.options.onlyPrepares)
         return steps;
-    if (!isRemoval && (writes || run.deployment.isInCluster))
+    if (writes || run.deployment.isInCluster || !order.data.kind.isEmpty())
         steps.append(Step{Step::Check});
     auto change = changes.begin();
     for (; change != changes.end() && stringAt(change->object, "kind") == u"Namespace"; ++change)
         addWrites(steps, *change);
     // The revision precedes its objects, so that the next plan knows those of an interrupted run.
-    const bool records =
-        !isRemoval && (order.previous.objects != order.plan.application.objects ||
-                       run.images != run.oldImages || (order.options.backsUp && writes));
+    const bool records = order.previous.objects != order.plan.application.objects ||
+                         run.images != run.oldImages || (order.options.backsUp && writes);
     if (records)
         steps.append(Step{Step::Record});
     if (!order.options.restoreFrom.isEmpty())
         steps << Step{Step::Stop} << Step{Step::Restore};
-    for (; change != changes.end(); ++change)
-        addWrites(steps, *change);
+
+    const QList<Change> predecessors = predecessorsIn(order, changes, Change::Delete);
+    for (const Change &each : predecessors)
+        addWrites(steps, each);
+    if (!predecessors.isEmpty())
+        steps.append({Step::Drain, {}, predecessors});
+    for (; change != changes.end(); ++change) {
+        if (std::ranges::count(predecessors, change->object, &Change::object) == 0)
+            addWrites(steps, *change);
+    }
+
     // Failures that are rolled back must not displace the revisions that worked.
-    const bool prunes = records && !order.expired.isEmpty();
-    if (order.mode == Order::Whole)
-        steps.append(Step{Step::Verify});
-    if (prunes)
-        steps.insert(
-            steps.size() - int(order.mode == Order::Whole && !order.options.rollsBack),
-            {Step::Prune});
+    steps.append(Step{Step::Verify});
+    if (records && !order.expired.isEmpty())
+        steps.insert(steps.size() - int(!order.options.rollsBack), {Step::Prune});
     return steps;
 }
 
@@ -121,10 +143,14 @@ QList<Step> rollbackSteps(const Order &order, const Execution &run)
     QStringList reverted;
     bool hasStopped = false;
     bool hasStarted = false;
-    for (const auto &[kind, change] : forwardSteps(order, run).mid(0, run.failedAt + 1)) {
+    QList<Change> begun;
+    for (const Step &step : forwardSteps(order, run).mid(0, run.failedAt + 1)) {
+        const Step::Kind kind = step.kind;
+        const Change &change = step.change;
         hasStopped = hasStopped || kind == Step::Stop;
         if ((kind != Step::Apply && kind != Step::Erase) || holdsData(change.object))
             continue;
+        begun += change;
         hasStarted = hasStarted || (kind == Step::Apply && restartsPods(change));
         if (kind == Step::Apply && change.action != Change::Update) {
             steps.prepend({Step::Discard, change});
@@ -134,6 +160,8 @@ QList<Step> rollbackSteps(const Order &order, const Execution &run)
             reverted += identityOf(change.before);
         }
     }
+    if (const auto successors = predecessorsIn(order, begun, Change::Create); !successors.isEmpty())
+        steps.append({Step::Drain, {}, successors});
     // The new revision must not start on the restored data, nor the old one on the changed data.
     const bool restores = order.options.restoresData && !run.deployment.backup.isEmpty() &&
                           (hasStarted || hasStopped);
@@ -184,11 +212,20 @@ QString handleFailure(const Order &order, Execution &run, const Error &error)
     const Step::Kind kind = steps.at(run.next).kind;
     Deployment &record = run.deployment;
     const QString text = error.text().left(kMaxCauseLength);
-    if (run.isRollingBack()) { // it undoes as much as it can
+    if (run.isRollingBack()) { // it undoes as much as it can, but starts no second writer
         if (!std::exchange(run.isIncomplete, true))
             record.cause += ". The rollback failed too: " + text;
         run.next += kind == Step::Stop ? 2 : 1;
-        return error.code == kInterrupted ? QString(phase::kFailed) : QString();
+        return error.code == kInterrupted || kind == Step::Drain ? QString(phase::kFailed)
+                                                                 : QString();
+    }
+    if (order.mode == Order::Script) {
+        record.cause = text;
+        record.code = error.code;
+        run.isIncomplete = true;
+        if (!steps.at(run.next++).isOptional)
+            return kind == Step::Check ? phase::kRefused : phase::kFailed;
+        return {};
     }
     if (kind == Step::Prune) {
         record.notes += "Cannot delete old revisions: " + text;
@@ -239,7 +276,8 @@ QString phaseOf(Step::Kind kind)
     static const QMap<Step::Kind, QString> phases{
         {Step::Pull, phase::kPulling},     {Step::BackUp, phase::kBackingUp},
         {Step::Stop, phase::kRestoring},   {Step::Restore, phase::kRestoring},
-        {Step::Verify, phase::kVerifying}, {Step::Prune, phase::kVerifying}};
+        {Step::Verify, phase::kVerifying}, {Step::Prune, phase::kVerifying},
+        {Step::Settle, phase::kVerifying}};
     return phases.value(kind, phase::kApplying);
 }
 
@@ -256,7 +294,10 @@ Execution Execution::begin(const Order &order, const QString &id, qint64 nowMs)
         .phase = phase::kPulling,
         .options = order.options,
         .revision = order.plan.baseRevision,
-        .startedMs = nowMs};
+        .startedMs = nowMs,
+        .action = order.action};
+    if (order.mode == Order::Script)
+        run.deployment.phase = phase::kApplying;
     QSet<QString> planned;
     for (const Change &change : order.plan.changes)
         planned += identityOf(change.object, app.ns);
@@ -362,7 +403,7 @@ void conclude(const Order &order, Execution &run, const Result<bool> &outcome, q
         run.wait.erringSinceMs = 0;
         return;
     }
-    if (!outcome && isTransient(outcome.error()) && order.mode != Order::ApplyOnly) {
+    if (!outcome && isTransient(outcome.error())) {
         if (run.wait.erringSinceMs == 0)
             run.wait.erringSinceMs = nowMs;
         if (nowMs - run.wait.erringSinceMs < (isSlow ? kDataRetryMs : kRetryMs))
@@ -371,12 +412,16 @@ void conclude(const Order &order, Execution &run, const Result<bool> &outcome, q
     run.wait = {};
     run.next += int(outcome.has_value());
     QString end = outcome ? QString() : handleFailure(order, run, outcome.error());
-    if (isSlow || kind == Step::Pull || kind == Step::Stop || run.isRollingBack() != wasRollingBack)
+    if (isSlow || kind == Step::Pull || kind == Step::Stop || kind >= Step::Drain ||
+        run.isRollingBack() != wasRollingBack)
         run.deadlineMs = nowMs + std::max(
                                      order.options.timeoutSeconds * 1000LL,
                                      run.isRollingBack() ? kMinRollbackMs : 0);
     const QList<Step> steps = stepsOf(order, run);
     Q_ASSERT(!wasRollingBack || run.isRollingBack());
+    // After one wait of a script has failed, the others would only delay its changes.
+    while (run.isIncomplete && run.next < steps.size() && steps[run.next].isOptional)
+        ++run.next;
     if (end.isEmpty() && run.next < steps.size()) {
         run.deployment.phase =
             run.isRollingBack() ? QString(phase::kRollingBack) : phaseOf(steps[run.next].kind);
@@ -386,7 +431,7 @@ void conclude(const Order &order, Execution &run, const Result<bool> &outcome, q
         end = run.isIncomplete      ? phase::kFailed
               : run.isRollingBack() ? phase::kRolledBack
                                     : phase::kSucceeded;
-    if (end == phase::kFailed && run.deployment.code != kInterrupted)
+    if (end == phase::kFailed && run.deployment.code != kInterrupted && order.action.isEmpty())
         run.deployment.cause += wayBack(order, run);
     run.deployment.phase = end;
     run.deployment.finishedMs = nowMs;

@@ -8,10 +8,43 @@
 namespace qd::deploy {
 
 inline constexpr qsizetype kMaxOrderBytes = 3'000'000;
+/// 1 is that of the releases 0.3 and 0.4, in which clients still send deployments.
+inline constexpr int kOrderVersion = 2;
+
+/// Each can be repeated.
+struct Step {
+    /// Stored by number.
+    enum Kind {
+        Check,
+        Pull,
+        BackUp,
+        Record,
+        Stop,
+        Restore,
+        Await,
+        Erase,
+        Disown,
+        Apply,
+        Helm,
+        Verify,
+        Prune,
+        Discard,
+        Revert,
+        RecordRollback,
+        Patch,  ///< its object is a merge patch
+        Drain,  ///< until the workloads have no pods
+        Settle, ///< until the objects are ready, or gone
+    };
+    Kind kind;
+    Change change = {};
+    QList<Change> awaited = {}; ///< by Drain and Settle
+    bool isOptional = false;    ///< if this wait fails, the later changes are still made
+};
 
 /// What the author has approved. It never changes, and it contains Secrets.
 struct Order {
-    enum Mode { Whole, ApplyOnly, WaitOnly, Helm }; ///< a cluster accepts only the first
+    /// A cluster accepts Whole, whose steps follow from the plan, and Script, which lists them.
+    enum Mode { Whole, WaitOnly, Helm, Script };
 
     Plan plan;
     Options options;
@@ -19,7 +52,14 @@ struct Order {
     Application previous = {};       ///< a rollback copies this revision, but never applies it
     QList<QJsonObject> expired = {}; ///< the revisions to delete after a success
 
-    QJsonObject encode() const;
+    int version = kOrderVersion;
+    QString action = {}; ///< of a Script
+    QList<Step> script = {};
+    /// Set if it restores exactly these claims. Otherwise, it finds those of `options.restoreFrom`.
+    DataPoint data = {};
+
+    /// An agent that knows only version 1 cannot read a later one, and so never runs other steps.
+    QJsonObject encode(int asVersion = 1) const;
     static Result<Order> decode(const QJsonObject &json, const QString &ns, const QString &name);
 };
 
@@ -47,36 +87,13 @@ struct Execution {
     QStringList pinned; ///< the workloads whose templates get `images`
     QStringList oldPods;
     QStringList claims;
+    qint64 yieldsAtMs = 0; ///< another command waits, so from then on it does not wait for health
     QD_FIELDS(
         deployment, next, failedAt, abortedBy, isIncomplete, deadlineMs, wait, pulled, oldImages,
-        images, pinned, oldPods, claims)
+        images, pinned, oldPods, claims, yieldsAtMs)
 
     static Execution begin(const Order &order, const QString &id, qint64 nowMs);
     bool isRollingBack() const { return failedAt >= 0; }
-};
-
-/// Each can be repeated.
-struct Step {
-    enum Kind {
-        Check,
-        Pull,
-        BackUp,
-        Record,
-        Stop,
-        Restore,
-        Await,
-        Erase,
-        Disown,
-        Apply,
-        Helm,
-        Verify,
-        Prune,
-        Discard,
-        Revert,
-        RecordRollback
-    };
-    Kind kind;
-    Change change = {};
 };
 
 /// Those of the plan, with the pinned images.

@@ -6,6 +6,8 @@
 #include "shared/formats/kube/patch_type.h"
 #include "shared/formats/kube/status.h"
 
+#include <QSet>
+
 namespace qd::deploy {
 
 using kube::hasReason;
@@ -22,13 +24,28 @@ QJsonObject referenceTo(const QJsonObject &object)
 
 QJsonObject referenceTo(const QString &kind, const QString &ns, const QString &name)
 {
+    static const kube::StringMap groups{
+        {"Deployment", "apps/v1"},
+        {"ReplicaSet", "apps/v1"},
+        {"Job", "batch/v1"},
+        {"NetworkPolicy", "networking.k8s.io/v1"}};
     const QJsonObject metadata{{"namespace", ns}, {"name", name}};
-    return {{"apiVersion", "v1"}, {"kind", kind}, {"metadata", metadata}};
+    return {{"apiVersion", groups.value(kind, "v1")}, {"kind", kind}, {"metadata", metadata}};
 }
 
-Task<DataCopy> Target::copyData(QStringList, QString)
+Task<DataCopy> Target::backUp(QStringList)
 {
     co_return fail(code::unsupported, "This cluster cannot back up or restore in a deployment");
+}
+
+Task<> Target::checkData(DataPoint)
+{
+    co_return fail(code::unsupported, "This cluster cannot restore in a deployment");
+}
+
+Task<DataCopy> Target::restore(DataPoint, QString)
+{
+    return Target::backUp({});
 }
 
 Task<> Target::runHelm(bool)
@@ -68,6 +85,14 @@ Task<QString> Target::collectionOf(QJsonObject manifest)
 {
     const QString version = stringAt(manifest, "apiVersion");
     const QString kind = stringAt(manifest, "kind");
+    // Every server has these, so reading a history takes no request for discovery.
+    static const QSet<QString> known{
+        "v1 ConfigMap",       "v1 PersistentVolumeClaim", "v1 Pod", "v1 Secret", "v1 Service",
+        "apps/v1 Deployment", "apps/v1 ReplicaSet"};
+    if (known.contains(version + u' ' + kind))
+        m_resources.insert(
+            version + u' ' + kind,
+            {{"name", QString(kind.toLower() + u's')}, {"namespaced", true}});
     const QString base = (version.contains(u'/') ? "/apis/" : "/api/") + version;
     if (!m_resources.contains(version + u' ' + kind) && version.count(u'/') < 2) {
         const Request request{.path = base};
@@ -110,11 +135,32 @@ Task<QJsonObject> Target::find(QJsonObject manifest)
 
 Task<QList<QJsonObject>> Target::list(QJsonObject manifest, QString labelSelector)
 {
+    return listPages(std::move(manifest), std::move(labelSelector), 1);
+}
+
+Task<QList<QJsonObject>> Target::listAll(QJsonObject manifest, QString labelSelector)
+{
+    return listPages(std::move(manifest), std::move(labelSelector), INT_MAX);
+}
+
+Task<QList<QJsonObject>>
+Target::listPages(QJsonObject manifest, QString labelSelector, int maxPages)
+{
     QD_CO_TRY_ASSIGN(path, co_await collectionOf(manifest));
-    const Request request{
-        "GET", *path, {{"labelSelector", labelSelector}, {"limit", QString::number(kMaxListed)}}};
-    QD_CO_TRY_ASSIGN(page, co_await send(request));
-    QList<QJsonObject> items = kube::objectsAt(*page, "items");
+    QList<QJsonObject> items;
+    QString next;
+    do {
+        Request request{
+            "GET",
+            *path,
+            {{"labelSelector", labelSelector}, {"limit", QString::number(kMaxListed)}}};
+        if (!next.isEmpty())
+            request.query.emplaceBack("continue", next);
+        QD_CO_TRY_ASSIGN(page, co_await send(request));
+        items += kube::objectsAt(*page, "items");
+        next = stringAt(*page, "metadata.continue");
+    } while (!next.isEmpty() && --maxPages > 0);
+
     for (QJsonObject &item : items) {
         for (const char *key : {"apiVersion", "kind"})
             kube::setAt(item, key, stringAt(manifest, key));

@@ -4,6 +4,7 @@
 #include "shared/async/task.h"
 #include "shared/base/clock.h"
 #include "shared/protocol/deployment/plan.h"
+#include "shared/protocol/deployment/record.h"
 
 #include <QHash>
 #include <QTimer>
@@ -34,6 +35,7 @@ struct ImagePins {
 struct DataCopy {
     QString backup;
     QStringList warnings;
+    QString undo = {}; ///< how to get back the data that a restore has replaced
 };
 
 /// The cluster, with the rights of a deployment's author. It must outlive its tasks.
@@ -61,10 +63,13 @@ public:
     qint64 nowMs() const { return m_epochMs + m_clock.monotonicMs(); }
     virtual Task<QJsonObject> send(Request request) = 0;
     virtual Task<QByteArray> readLog(QJsonObject pod, QString container, bool previous) = 0;
-    /// These three fail with code::unsupported if this target cannot do it.
+    /// These fail with code::unsupported if this target cannot do it.
     virtual Task<ImagePins> pull(ImageNeed need) = 0;
-    /// Takes a backup, or with `backup`, restores that one.
-    virtual Task<DataCopy> copyData(QStringList claims, QString backup);
+    virtual Task<DataCopy> backUp(QStringList claims);
+    /// Fails if the data is gone, or the author may not restore it. Changes nothing.
+    virtual Task<> checkData(DataPoint data);
+    /// A repetition with the same `id` continues the first attempt, unless the data is a backup.
+    virtual Task<DataCopy> restore(DataPoint data, QString id);
     virtual Task<> runHelm(bool rollsBack);
 
     QString namespaceOf(const QJsonObject &manifest) const;
@@ -74,12 +79,16 @@ public:
     Task<QJsonObject> find(QJsonObject manifest);
     /// At most kMaxListed objects with the manifest's kind and namespace.
     Task<QList<QJsonObject>> list(QJsonObject manifest, QString labelSelector);
+    /// Without that limit.
+    Task<QList<QJsonObject>> listAll(QJsonObject manifest, QString labelSelector = {});
     Task<QList<QJsonObject>> podsOf(QJsonObject workload);
     Task<QJsonObject> write(Verb verb, QJsonObject object, bool isDryRun = false);
     /// Deletes only this incarnation, if it exists. A workload remains until its pods are gone.
     Task<> erase(QJsonObject stored);
     /// Ends once a watched object has changed since the previous call, or after the limit.
     Task<> awaitChange(std::chrono::milliseconds limit);
+
+    QStringList warnings; ///< of the server's responses, until a planner takes them
 
 protected:
     /// Called before the first wait. A change that it does not report is seen after the limit.
@@ -88,6 +97,7 @@ protected:
 
 private:
     Task<QString> pathOf(QJsonObject manifest);
+    Task<QList<QJsonObject>> listPages(QJsonObject manifest, QString labelSelector, int maxPages);
 
     QString m_ns;
     const Clock &m_clock;
@@ -100,7 +110,7 @@ private:
 
 /// Only what identifies it.
 QJsonObject referenceTo(const QJsonObject &object);
-/// An object of the core group.
+/// An object of the core group, or a Deployment, ReplicaSet, Job or NetworkPolicy.
 QJsonObject referenceTo(const QString &kind, const QString &ns, const QString &name = {});
 
 } // namespace qd::deploy

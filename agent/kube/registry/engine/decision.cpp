@@ -14,6 +14,7 @@
 #include "agent/kube/registry/engine/controller_fields.h"
 #include "agent/kube/registry/engine/generated_fields.h"
 #include "agent/kube/registry/engine/pod_admission.h"
+#include "agent/kube/registry/engine/writers.h"
 #include "agent/kube/schema/schema.h"
 #include "agent/kube/schema/structural.h"
 #include "agent/kube/schema/validation_rules.h"
@@ -266,6 +267,7 @@ check(const Inputs &in, const Versioned &as, const QJsonObject &object, const Wr
                 return fail(forbiddenError(in.key, "to use hostUsers: false, upgrade " + key.name));
         }
     }
+    QD_TRY(checkWriters(in.state, in.key, object, as.previous, options));
     dropWarningsAboutObeyedFields(in, object, findings.warnings);
     QD_TRY(kinds::checkLimitRanges(write));
     QD_TRY_ASSIGN(warnings, admitByPodSecurity(in, object));

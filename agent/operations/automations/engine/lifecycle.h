@@ -39,9 +39,10 @@ struct Record {
     QString failure;  ///< the cause of the last one
     QString missed;   ///< why a run was missed, until a later one succeeds
     qint64 missedMs = 0;
+    QString stateUid; ///< of a task: the ConfigMap that ties it to its application
     QD_FIELDS(
         definition, revision, creator, paused, runs, slotMs, eventsSinceMs, seenEvents, queue,
-        current, token, isCancelling, last, failures, failure, missed, missedMs)
+        current, token, isCancelling, last, failures, failure, missed, missedMs, stateUid)
 };
 
 /// What to add to the cluster's events once the transition is stored.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/operations/saved_objects/engine/manifests.h"
 
+#include "agent/kube/core/application_records.h"
 #include "agent/kube/core/settings.h"
 #include "agent/kube/core/static_pod.h"
 #include "agent/kube/kinds/api_service.h"
@@ -189,6 +190,12 @@ QJsonObject manifestOf(const Object &saved, const QString &ns)
           "metadata.managedFields"})
         setAt(json, path, valueAt(saved.json, path));
     setEntry(json, "metadata.annotations", kOriginAnnotation, saved.uid);
+    // A revision keeps its place in the history.
+    const auto createdMs = parseTime(stringAt(saved.json, "metadata.creationTimestamp"));
+    if (isApplicationRevision(saved) && createdMs &&
+        annotationOf(json, deploy::kRecordedAnnotation).isEmpty())
+        setEntry(
+            json, "metadata.annotations", deploy::kRecordedAnnotation, QString::number(*createdMs));
     dropGeneratedFields(saved.key.kind, json);
     if (!ns.isEmpty())
         moveToNamespace(saved.key, json, ns);

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/operations/trash/engine/applications.h"
 
+#include "agent/kube/core/application_records.h"
 #include "agent/operations/saved_objects/engine/manifests.h"
+#include "agent/operations/trash/engine/restore_plan.h"
 
 namespace qd::trash {
 namespace {
@@ -26,7 +28,131 @@ QStringList applicationsUsing(const Deleted &record, const QMultiHash<QString, Q
     return found.isEmpty() && !record.key.ns.isEmpty() ? users.values(record.key.name) : found;
 }
 
+/// The record of one application, and what it says about its deleted objects.
+struct Selection {
+    const kube::State &state;
+    const ObjectLoader &load;
+    QString application;
+    deploy::Revision last = {};
+    bool isDeployed = false;
+    bool isReinstalled = false; ///< the trash has the history of an earlier installation
+
+    bool defines(const kube::Key &key) const
+    {
+        const auto &objects = last.application.objects;
+        return std::ranges::count(objects, saved_objects::describe(key), deploy::nameOf) > 0;
+    }
+
+    Result<bool> skips(const Deleted &record) const
+    {
+        if (revisionNumberOf(record) > 0)
+            return isReinstalled;
+        const auto phase = saved_objects::phaseOf(record.key.kind);
+        if (phase == saved_objects::Phase::Storage || phase == saved_objects::Phase::Scope ||
+            defines(record.key))
+            return false;
+        QD_TRY_ASSIGN(object, load(record.uid));
+        const QJsonObject &json = (*object)->json;
+        if (kube::annotationOf(json, deploy::kSourceAnnotation).isEmpty()) // no revision had it
+            return false;
+        return !isDeployed || isReinstalled || kube::stringAt(json, "kind") == u"Ingress" ||
+               std::ranges::any_of(
+                   last.application.objects, std::bind_front(deploy::sharesWrittenData, json));
+    }
+};
+
+/// None if the application has no readable record, as a Helm release.
+Result<std::optional<Selection>> selectionFor(Selection selection, const QList<Deleted> &records)
+{
+    const QString &key = selection.application;
+    const auto live =
+        kube::revisionSecretsOf(selection.state, key.section(u'/', 0, 0), key.section(u'/', 1));
+    const auto deleted = lastRevisionOf(records, key);
+    kube::ObjectPtr governing = live.value(0);
+    selection.isDeployed = bool(governing);
+    if (deleted) {
+        QD_TRY_ASSIGN(saved, selection.load(deleted->uid));
+        const auto timeOf = [](const kube::ObjectPtr &secret) {
+            return deploy::revisionIn(secret->json, {}, {}).time;
+        };
+        // A pruned revision has a lower number than all that are left.
+        selection.isReinstalled =
+            governing && timeOf(live.last()) > timeOf(*saved) &&
+            revisionNumberOf(*deleted) >= live.last()->labels.value("version").toInt();
+        if (!governing || timeOf(*saved) > timeOf(governing)) { // or an earlier attempt has begun
+            governing = *saved;
+            selection.isDeployed = false;
+        }
+    }
+    const auto last =
+        governing ? deploy::decodeRevision(governing->json) : fail(code::notFound, {});
+    if (!last)
+        return std::nullopt;
+    selection.last = *last;
+    return selection;
+}
+
 } // namespace
+
+int revisionNumberOf(const Deleted &record)
+{
+    const QString start = "quarterdeck." + record.application.section(u'/', 1) + ".v";
+    return record.key.kind == kube::Kind::Secret && record.key.name.startsWith(start)
+               ? record.key.name.mid(start.size()).toInt()
+               : 0;
+}
+
+std::optional<Deleted> lastRevisionOf(const QList<Deleted> &records, const QString &application)
+{
+    std::optional<Deleted> last;
+    for (const Deleted &record : records) {
+        if (record.application == application &&
+            revisionNumberOf(record) > (last ? revisionNumberOf(*last) : 0))
+            last = record;
+    }
+    return last;
+}
+
+Result<Restore> followRecords(
+    const kube::State &state, const Contents &contents, Restore restore, const ObjectLoader &load)
+{
+    QMap<QString, QList<Deleted>> byApplication;
+    for (const Deleted &record : objectsToRestore(state, contents, restore))
+        byApplication[record.application] += record;
+    byApplication.remove(QString());
+
+    for (const auto &[application, records] : byApplication.asKeyValueRange()) {
+        QD_TRY_ASSIGN(found, selectionFor({state, load, application}, records));
+        if (!*found)
+            continue;
+        const Selection &selection = **found;
+        QSet<QString> paths;
+        for (const Deleted &record : std::as_const(records)) {
+            paths += record.path;
+            QD_TRY_ASSIGN(isSkipped, selection.skips(record));
+            if (*isSkipped)
+                restore.skipped += record.uid;
+            if (*isSkipped && revisionNumberOf(record) == 0 &&
+                record.key.kind != kube::Kind::Secret)
+                restore.notes += saved_objects::describe(record.key) +
+                                 " is skipped: the last revision of " + application + " lacks it";
+        }
+
+        QMap<QString, Deleted> stoppedEarly; // the last of each name
+        for (const Deleted &each : contents.objects) {
+            if (!selection.isDeployed && each.application == application &&
+                isWorkloadRecord(each) && selection.defines(each.key) &&
+                !paths.contains(each.path) &&
+                each.deletedMs >= selection.last.time.toMSecsSinceEpoch() &&
+                each.deletedMs <= records.first().deletedMs &&
+                each.deletedMs >= stoppedEarly.value(each.path).deletedMs)
+                stoppedEarly.insert(each.path, each);
+        }
+        for (const Deleted &each : std::as_const(stoppedEarly))
+            restore.objects += each.uid;
+    }
+    return restore;
+}
 
 QList<Entry> applicationsOf(const Entry &entry, const WorkloadNamer &nameOf)
 {

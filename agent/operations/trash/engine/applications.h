@@ -13,4 +13,21 @@ using WorkloadNamer = std::function<QString(const Deleted &workload)>;
 /// back with the first. Pure.
 QList<Entry> applicationsOf(const Entry &entry, const WorkloadNamer &nameOf);
 
+/// 0 unless it is the Secret of a revision.
+int revisionNumberOf(const Deleted &record);
+/// The one with the highest number among those of this application; none if it has none.
+std::optional<Deleted> lastRevisionOf(const QList<Deleted> &records, const QString &application);
+
+using ObjectLoader = std::function<Result<kube::ObjectPtr>(const QString &uid)>;
+/// The times of deletions only suggest what belongs together. For an application, its record
+/// decides:
+///
+/// - If it is not deployed, exactly the objects of its last revision return. So what an update had
+///   just deleted stays deleted, and a service that the removal has stopped early is included.
+/// - If it is deployed, it gets no earlier history, no further route, and no second writer.
+///
+/// Changes `objects` and `skipped`. Pure.
+Result<Restore> followRecords(
+    const kube::State &state, const Contents &contents, Restore restore, const ObjectLoader &load);
+
 } // namespace qd::trash

@@ -3,6 +3,7 @@
 
 #include "agent/kube/kinds/storage.h"
 #include "agent/operations/saved_objects/engine/manifests.h"
+#include "agent/operations/trash/engine/applications.h"
 #include "agent/operations/trash/engine/restore_plan.h"
 
 #include <QSet>
@@ -55,10 +56,13 @@ struct Group {
     QList<Deleted> records;
     QSet<QString> paths;
     qint64 earliestMs = 0;
+    qint64 revisedMs = 0; ///< when its newest revision was recorded
 
     bool accepts(const Deleted &record) const
     {
-        return earliestMs - record.deletedMs <= kMaxGapMs && !paths.contains(record.path);
+        // What was deleted before that revision existed belongs to an earlier removal.
+        return earliestMs - record.deletedMs <= kMaxGapMs && !paths.contains(record.path) &&
+               (record.application.isEmpty() || record.deletedMs >= revisedMs);
     }
 };
 
@@ -85,6 +89,8 @@ std::deque<Group> groupsOf(QList<Deleted> records)
         group->records.prepend(record);
         group->paths.insert(record.path);
         group->earliestMs = record.deletedMs;
+        if (revisionNumberOf(record) > 0 && record.namespaceUid.isEmpty())
+            group->revisedMs = std::max(group->revisedMs, record.createdMs);
         if (record.key.kind == Kind::Namespace)
             namespaces.insert(record.key.name, group);
     }

@@ -89,7 +89,8 @@ recordDeletion(const State &state, const Object &current, const QJsonObject &nex
         .deletedMs = nowMs,
         .application = saved_objects::applicationOf(current),
         .owners = current.ownerUids.mid(0, kMaxNeeds),
-        .needs = needsOf(current)};
+        .needs = needsOf(current),
+        .createdMs = parseTime(stringAt(current.json, "metadata.creationTimestamp")).value_or(0)};
     const ObjectPtr ns = state.find({Kind::Namespace, {}, current.key.ns});
     if (kind == Kind::Namespace)
         record.namespaceUid = current.uid;

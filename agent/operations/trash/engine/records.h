@@ -13,6 +13,8 @@ namespace qd::trash {
 inline const QString kObjectRoot = operations::kSecretRoot + QStringLiteral("/trash");
 /// Below it, by the entry's ID: a Restore.
 inline const QString kRestoreRoot = operations::kVoterRoot + QStringLiteral("/trash");
+/// Begins the ID of a restore that is a step of a deployment.
+inline constexpr QLatin1String kOrderedPrefix("order-");
 inline constexpr api::RecordFormat kFormat{"the trash", 1, 4 << 20};
 
 /// What is stored about a deleted object.
@@ -27,8 +29,10 @@ struct Deletion {
     QString volume = {};       ///< of a bound claim
     bool isReclaimed = false;  ///< that volume's directory goes to its node's trash
     bool isUsed = false;       ///< a pod has run with it; otherwise it may have no directory
+    qint64 createdMs = 0;      ///< 0: an earlier release has deleted it
     QD_FIELDS(
-        path, uid, deletedMs, application, namespaceUid, owners, needs, volume, isReclaimed, isUsed)
+        path, uid, deletedMs, application, namespaceUid, owners, needs, volume, isReclaimed, isUsed,
+        createdMs)
 };
 
 struct Deleted : Deletion {
@@ -71,9 +75,10 @@ struct Restore {
     QString replacement = {}; ///< the ID of the volumes::Replacement for `replacing`
     /// The restore whose displaced volumes it brings back together, in place of named items.
     QString undoes = {};
+    QStringList skipped = {}; ///< the UIDs of objects that their application's record lacks
     QD_FIELDS(
         name, replace, partial, namespaceUid, objects, items, emptyClaims, replacing, step,
-        hasBegun, message, restored, notes, replacement, undoes)
+        hasBegun, message, restored, notes, replacement, undoes, skipped)
 
     bool isRunning() const { return step < Done; }
 };

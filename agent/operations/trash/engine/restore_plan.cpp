@@ -189,7 +189,10 @@ objectsToRestore(const State &state, const Contents &contents, const Restore &re
 {
     std::deque<Deleted> chosen; // it grows while its elements are in use
     QSet<QString> paths;
+    const QSet<QString> skipped(restore.skipped.begin(), restore.skipped.end());
     const auto add = [&](const Deleted &record) {
+        if (skipped.contains(record.uid))
+            return;
         if (!paths.contains(record.path))
             chosen.push_back(record);
         paths.insert(record.path);

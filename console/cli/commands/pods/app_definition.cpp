@@ -71,6 +71,7 @@ Task<QJsonObject> importApp(Invocation *run)
     if (draft && draft->project)
         draft = co_await definition::withBuiltImages(run->client(), *draft);
     QD_CO_TRY(draft);
+    draft->isImport = true;
     const QString key = draft->definition.key();
     if (!draft->stored.source.kind.isEmpty() && !values.has("replace"))
         co_return fail(

@@ -6,12 +6,12 @@
 #include "console/cli/core/workload_output.h"
 #include "console/client/compose/loader.h"
 #include "console/client/compose/merged_file.h"
-#include "console/client/definition/domains.h"
 #include "console/client/project/selection.h"
 #include "shared/formats/kube/pod_output.h"
 #include "shared/formats/kube/yaml.h"
 #include "shared/formats/tree/tool.h"
 #include "shared/os/libc/libc.h"
+#include "shared/protocol/application/domains.h"
 
 #include <QDir>
 

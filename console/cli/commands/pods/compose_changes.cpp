@@ -7,8 +7,6 @@
 #include "console/cli/core/workload_output.h"
 #include "console/client/compose/loader.h"
 #include "console/client/definition/pipeline.h"
-#include "console/client/definition/settings.h"
-#include "console/client/definition/workloads.h"
 #include "console/client/deploy/compose_host.h"
 #include "console/client/deploy/project_origin.h"
 #include "console/client/project/file_tool.h"
@@ -19,6 +17,8 @@
 #include "shared/formats/kube/compose_mounts.h"
 #include "shared/formats/kube/pod.h"
 #include "shared/os/user_session.h"
+#include "shared/protocol/application/settings.h"
+#include "shared/protocol/application/workloads.h"
 
 #include <QDir>
 #include <QProcessEnvironment>
@@ -80,12 +80,13 @@ void addRestarts(deploy::Plan &plan, const QStringList &named, bool isForced)
         const bool isJob = kube::stringAt(change.object, "kind") == u"Job";
         const bool isNamed = named.contains(project::serviceOf(change.object));
         const bool restarts = (isForced && (isNamed || named.isEmpty())) ||
-                              (isNamed && project::hasEnded(change.before));
+                              (isNamed && applications::hasEnded(change.before));
         if (isJob && restarts) {
             change.action = deploy::Change::Replace;
         } else if (restarts) {
             change.action = deploy::Change::Update;
-            change.after = change.object = project::withRestartStamp(change.object);
+            change.after = change.object =
+                applications::withRestartStamp(change.object, QDateTime::currentMSecsSinceEpoch());
         }
     }
 }
@@ -358,9 +359,10 @@ struct ProjectChange {
     {
         QD_CO_TRY(co_await project::removeToolPods(client, project.ns));
         QD_CO_TRY(co_await project::removeOneOffs(client, project.ns, project.name));
-        const QDeadlineTimer deadline(timeoutSeconds() * 1000LL);
-        QD_CO_TRY(co_await deploy::apply(client, planned, progress(), deadline));
-        co_return co_await deploy::waitUntilReady(client, planned, progress(), deadline);
+        QD_CO_TRY_ASSIGN(
+            warnings, co_await deploy::runRemoval(client, planned, progress(), timeoutSeconds()));
+        printWarnings(run->out(), *warnings);
+        co_return {};
     }
 
     bool isSelected(const QString &service) const

@@ -4,7 +4,6 @@
 #include "console/cli/core/workload_output.h"
 #include "console/client/applications/applications.h"
 #include "console/client/compose/loader.h"
-#include "console/client/definition/workloads.h"
 #include "console/client/project/one_off.h"
 #include "shared/base/invalid.h"
 #include "shared/formats/kube/compose_restarts.h"
@@ -12,6 +11,7 @@
 #include "shared/formats/kube/pod_output.h"
 #include "shared/formats/kube/status.h"
 #include "shared/formats/kube/stop_timeout.h"
+#include "shared/protocol/application/workloads.h"
 
 namespace qd::cli {
 namespace {
@@ -94,7 +94,7 @@ Task<> composeRestart(Invocation *run, compose::Project project)
     if (const auto files = loadComposeFiles(*run); files && names.isEmpty()) {
         QD_CO_TRY_ASSIGN(deployed, co_await readDeployedServices(run, project));
         for (const auto &[name, workload] : deployed->workloads.asKeyValueRange()) {
-            if (!project::hasEnded(workload) ||
+            if (!applications::hasEnded(workload) ||
                 std::ranges::count(files->objects, deploy::nameOf(workload), deploy::nameOf) > 0)
                 names += name;
         }
@@ -179,7 +179,7 @@ Task<> composeRemove(Invocation *run, compose::Project project)
         return !kube::isOneOff(pod) || !(stops || kube::isPodTerminal(pod));
     });
     for (const auto &[name, workload] : deployed->workloads.asKeyValueRange()) {
-        if (!stops && !project::hasEnded(workload) && !applications::isStopped(workload))
+        if (!stops && !applications::hasEnded(workload) && !applications::isStopped(workload))
             continue;
         if (!applications::runningPatch(workload, false).isEmpty())
             stopped += name;

@@ -5,13 +5,13 @@
 #include "console/cli/commands/pods/service_logs.h"
 #include "console/cli/core/workload_output.h"
 #include "console/client/applications/applications.h"
-#include "console/client/definition/workloads.h"
 #include "console/client/project/selection.h"
 #include "console/client/session/node_addresses.h"
 #include "shared/base/host_port.h"
 #include "shared/formats/kube/image_pins.h"
 #include "shared/formats/kube/pod.h"
 #include "shared/formats/kube/pod_output.h"
+#include "shared/protocol/application/workloads.h"
 
 namespace qd::cli {
 namespace {

@@ -5,13 +5,13 @@
 #include "console/cli/core/pod_streams.h"
 #include "console/cli/core/workload_output.h"
 #include "console/client/compose/loader.h"
-#include "console/client/definition/workloads.h"
 #include "console/client/deploy/compose_host.h"
 #include "console/client/project/one_off.h"
 #include "console/client/project/run_mounts.h"
 #include "shared/base/invalid.h"
 #include "shared/formats/kube/pod_output.h"
 #include "shared/os/libc/libc.h"
+#include "shared/protocol/application/workloads.h"
 
 #include <QDir>
 

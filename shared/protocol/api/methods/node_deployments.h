@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "shared/protocol/api/method.h"
+#include "shared/protocol/api/methods/trash.h"
 
 /// What a deployment needs of a node. shared/formats/kube/image_pins.h describes pins.
 namespace qd::api {
@@ -25,8 +25,9 @@ struct PinRequest {
 
 struct PinReply {
     QString pin;
-    QString previous; ///< with its manifest, if that is known
-    QD_FIELDS(pin, previous)
+    QString previous;     ///< with its manifest, if that is known
+    int orderVersion = 1; ///< the newest format of orders that the node can run
+    QD_FIELDS(pin, previous, orderVersion)
 };
 
 struct LogTailRequest {
@@ -41,6 +42,21 @@ struct LogTail {
     QD_FIELDS(text)
 };
 
+/// The trash has authorized the caller.
+struct UndeleteOrder {
+    QString ns;
+    QString name;
+    QString revision; ///< the UID of the removed application's last one
+    QString caller;
+    QString role;
+    QD_FIELDS(ns, name, revision, caller, role)
+};
+
+inline constexpr Method<UndeleteOrder, TrashRestored> kNodeDeploymentUndelete{
+    "nodedeployment.undelete", Access::Node,
+    "Take an application that is deployed again back to its removal."};
+inline constexpr Method<Name, Items<QString>> kNodeDeploymentPrune{
+    "nodedeployment.prune", Access::Node, "As volume.prune, for a deployment."};
 inline constexpr Method<PinRequest, PinReply> kNodeDeploymentPull{
     "nodedeployment.pull", Access::Node, "Get an image before a deployment needs it."};
 inline constexpr Method<LogTailRequest, LogTail> kNodeDeploymentLog{

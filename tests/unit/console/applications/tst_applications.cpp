@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/client/definition/workloads.h"
 #include "console/client/deploy/sources.h"
 #include "console/models/applications/links.h"
 #include "shared/os/text_file.h"
+#include "shared/protocol/application/workloads.h"
 #include "tests/support/form_definition.h"
 
 #include <QRandomGenerator>

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/client/compose/merged_file.h"
 #include "console/client/definition/bundle.h"
-#include "console/client/definition/domains.h"
-#include "console/client/definition/form.h"
 #include "console/client/definition/plain_variables.h"
 #include "console/client/definition/relocation.h"
-#include "console/client/definition/summary.h"
-#include "console/client/definition/workloads.h"
 #include "shared/os/replace_file.h"
 #include "shared/os/text_file.h"
+#include "shared/protocol/application/domains.h"
+#include "shared/protocol/application/form.h"
+#include "shared/protocol/application/summary.h"
+#include "shared/protocol/application/workloads.h"
 #include "tests/support/form_definition.h"
 
 #include <QRandomGenerator>

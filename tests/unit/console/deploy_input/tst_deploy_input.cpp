@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/client/definition/templates.h"
 #include "console/client/deploy/catalogue.h"
-#include "console/client/deploy/logins.h"
-#include "console/client/deploy/revisions.h"
+#include "console/client/deploy/deploy.h"
+#include "shared/protocol/application/logins.h"
 #include "tests/support/form_definition.h"
 
 #include <QFile>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/client/deploy/client_target.h"
-#include "console/client/deploy/revisions.h"
+#include "console/client/deploy/deploy.h"
 #include "shared/protocol/deployment/steps.h"
 
 #include <QRandomGenerator>
@@ -153,7 +153,7 @@ private Q_SLOTS:
             const auto failing = random.bounded(stepsOf(order, run).size());
             QSet<QString> changed;
             while (run.deployment.isRunning()) {
-                const auto [kind, change] = stepsOf(order, run).at(run.next);
+                const auto [kind, change, awaited, isOptional] = stepsOf(order, run).at(run.next);
                 const QString name = nameOf(change.object);
                 QVERIFY(!run.isRollingBack() || !name.startsWith("Persistent"));
                 if ((kind == Step::Apply || kind == Step::Erase) && name.startsWith("Deployment"))

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/client/deploy/update_order.h"
 #include "shared/formats/kube/compose_options.h"
 #include "shared/formats/kube/handover.h"
+#include "shared/protocol/planning/update_order.h"
 
 #include <QRandomGenerator>
 #include <QTest>

@@ -65,16 +65,19 @@ public:
 private:
     Task<QJsonObject> send(Request request) override
     {
-        const QString name = request.path.section("/shop/", 1);
+        QString name = request.path.section("/shop/", 1);
+        for (const QString kind : {"PersistentVolumeClaim", "Pod", "Secret"})
+            name.replace(kind.toLower() + u's', kind);
         if (request.method != "GET")
             writes += QString::fromLatin1(request.method) + u' ' + name;
         if (name.contains(u'/'))
             co_return objects.value(name);
         co_return name.isEmpty() ? discovery() : listOf(name);
     }
-    Task<DataCopy> copyData(QStringList claims, QString backup) override
+    Task<> checkData(DataPoint) override { co_return {}; }
+    Task<DataCopy> restore(DataPoint data, QString) override
     {
-        writes += "restore " + claims.join(u',') + " from " + backup;
+        writes += "restore " + data.claims.join(u',') + " from " + data.id;
         co_return DataCopy();
     }
     Task<QByteArray> readLog(QJsonObject, QString, bool) override { co_return QByteArray(); }

@@ -1,0 +1,113 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "shared/protocol/planning/command.h"
+
+#include "shared/base/invalid.h"
+#include "shared/protocol/planning/history.h"
+
+namespace qd::deploy {
+namespace {
+
+using kube::stringAt;
+
+constexpr qsizetype kMaxNamedObjects = 2 * kMaxObjects;
+
+Result<void> checkLimits(const Command &command)
+{
+    const DataPoint &data = command.point.data;
+    if (command.objects.size() + command.disowned.size() > kMaxNamedObjects ||
+        data.claims.size() > kMaxListed || data.id.size() > 64)
+        return fail(code::limit, "The command names too many objects");
+    return require(command.timeoutSeconds >= 0, "Invalid timeout");
+}
+
+/// Without those that are gone, or that others of the same name have replaced.
+Task<QList<QJsonObject>> findAll(Target *cluster, QList<ObjectName> names)
+{
+    QList<QJsonObject> found;
+    for (const ObjectName &each : std::as_const(names)) {
+        QD_CO_TRY_ASSIGN(stored, co_await cluster->find(each.reference()));
+        if (!stored->isEmpty() && (each.uid.isEmpty() || ObjectName::of(*stored).uid == each.uid))
+            found += *stored;
+    }
+    co_return found;
+}
+
+Result<QList<Step>> stepsBeforeDeleting(const Application &application, const Command &command)
+{
+    QList<Step> steps;
+    if (!command.keptRecord.isEmpty()) {
+        QD_TRY_ASSIGN(secret, kube::parseJsonObject(command.keptRecord.toUtf8()));
+        QD_TRY(require(
+            nameOf(*secret) == "Secret/" + keptRecordName(application.name), "Invalid record"));
+        steps.append({Step::Apply, {Change::Create, *secret}});
+    }
+    for (const ObjectName &claim : command.disowned)
+        steps.append({Step::Disown, {Change::Keep, claim.reference(), claim.reference()}});
+    return steps;
+}
+
+} // namespace
+
+ObjectName ObjectName::of(const QJsonObject &object)
+{
+    return {
+        stringAt(object, "apiVersion"), stringAt(object, "kind"),
+        stringAt(object, "metadata.namespace"), stringAt(object, "metadata.name"),
+        stringAt(object, "metadata.uid")};
+}
+
+QJsonObject ObjectName::reference() const
+{
+    QJsonObject object = referenceTo(kind, ns, name);
+    object.insert(u"apiVersion", apiVersion);
+    if (!uid.isEmpty())
+        kube::setAt(object, "metadata.uid", uid);
+    return object;
+}
+
+Command removalOf(const Plan &plan)
+{
+    Command command{action::kRemove};
+    for (const Change &change : plan.changes) {
+        if (change.action == Change::Delete)
+            command.objects += ObjectName::of(change.before);
+        else if (change.action == Change::Create)
+            command.keptRecord = QString::fromUtf8(kube::toCompactJson(change.object));
+        else if (change.disowns)
+            command.disowned += ObjectName::of(change.before);
+    }
+    return command;
+}
+
+Task<Order> planCommand(Target *cluster, Application application, Command command)
+{
+    QD_CO_TRY(checkLimits(command));
+    QD_CO_TRY_ASSIGN(objects, co_await findAll(cluster, command.objects));
+    Order order{
+        .plan = {{application.ns, application.name}},
+        .options = {.rollsBack = false, .timeoutSeconds = command.timeoutSeconds},
+        .mode = Order::Script,
+        .action = command.action};
+    if (command.action == action::kGoTo)
+        co_return co_await planPoint(cluster, order, command, *objects);
+
+    Result<QList<Step>> steps = invalid("Unknown command \"" + command.action.left(40) + u'"');
+    if (command.action == action::kStop) {
+        steps = stepsToStop(*objects, command);
+    } else if (command.action == action::kStart) {
+        steps = stepsToStart(*objects, command, cluster->nowMs());
+    } else if (command.action == action::kRestart) {
+        QD_CO_TRY_ASSIGN(
+            claims, co_await cluster->listAll(referenceTo(kClaimKind, application.ns)));
+        steps = stepsToRestart(*objects, *claims, command, cluster->nowMs(), order.plan.warnings);
+    } else if (command.action == action::kRemove) {
+        steps = stepsBeforeDeleting(application, command);
+        if (steps)
+            *steps += stepsToDelete(*objects, command);
+    }
+    QD_CO_TRY(steps);
+    order.script = *steps;
+    co_return order;
+}
+
+} // namespace qd::deploy

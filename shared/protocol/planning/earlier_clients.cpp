@@ -1,0 +1,148 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+// What each earlier client drops, and an order of its own therefore gets back:
+//
+//     0.3   all settings, and the domains that the Compose files declare
+//     0.4   the restrictions of a domain that returns, or that a rollback predates
+#include "shared/formats/routes/options.h"
+#include "shared/protocol/application/input_fields.h"
+#include "shared/protocol/application/record.h"
+#include "shared/protocol/application/restrictions.h"
+#include "shared/protocol/application/settings.h"
+#include "shared/protocol/application/workloads.h"
+#include "shared/protocol/planning/command.h"
+#include "shared/protocol/planning/history.h"
+#include "shared/protocol/planning/planner.h"
+
+namespace qd::deploy {
+
+using namespace definition;
+using kube::stringAt;
+
+namespace {
+
+/// The client has converted the files without the stored variables, and only it can convert them.
+/// So the values that the services got from those variables become settings.
+void keepInterpolatedValues(Definition &given, const Definition &present)
+{
+    const QStringList values = valuesOf(present.settings.variables).values();
+    const QHash<QString, Override> settings = overridesById(given.settings);
+    for (const QJsonObject &workload : given.objects) {
+        const auto now = applications::variablesOf(workload, given.objects);
+        const QJsonObject twin = applications::twinIn(present.objects, workload);
+        for (const QJsonObject &row : applications::variablesOf(twin, present.objects)) {
+            const Override old{
+                stringAt(row, "service"), field::kEnv, stringAt(row, "value"),
+                stringAt(row, "name")};
+            const auto isPart = [&old](const QString &each) {
+                return !each.isEmpty() && old.value->contains(each);
+            };
+            if (now.contains(old.name) && now[old.name]["value"] != *old.value &&
+                !settings.contains(old.id()) && std::ranges::any_of(values, isPart))
+                given.settings.overrides += old;
+        }
+    }
+}
+
+/// Only the dialog of 0.3 could name a setting: a login, a variable, or a domain without options.
+void addUnnamedSettings(Definition &given, Definition present, const QJsonObject &input)
+{
+    Settings &settings = given.settings;
+    const QList<Domain> named = domainsIn(input);
+    for (const Domain &old : std::as_const(present.settings.domains)) {
+        const auto same = std::ranges::find(settings.domains, old.host, &Domain::host);
+        const bool isRemoved = input.contains(u"domain") && !routes::isRestricted(old.options) &&
+                               std::ranges::count(named, old.host, &Domain::host) == 0;
+        if (same != settings.domains.end())
+            same->options = old.options;
+        else if (!isRemoved)
+            settings.domains += old;
+    }
+    if (!input.contains(u"logins"))
+        settings.logins = present.settings.logins;
+    settings.overrides = present.settings.overrides;
+    settings.connections = present.settings.connections;
+    given.source.domains =
+        given.source.kind == u"compose" ? present.source.domains : QList<Domain>();
+    given.routes.insert(present.routes);
+
+    present.settings.variables.removeIf(
+        [typed = valuesOf(settings.variables)](const Variable &each) {
+            return each.setBy == setter::kShell || typed.contains(each.name);
+        });
+    keepInterpolatedValues(given, present);
+    settings.variables = present.settings.variables + settings.variables;
+}
+
+/// Where the client's plan still fits, it stays: it may restart or leave out some services.
+Task<Plan> planAgain(Target *cluster, Plan given, Objects objects)
+{
+    const auto changeOf = [&given](const QJsonObject &object) {
+        return std::ranges::find(
+            given.changes, nameOf(object), [](const Change &each) { return nameOf(each.object); });
+    };
+    const ChangeFilter isLeftOut = [&](const Change &change) {
+        const bool isKnown =
+            change.action >= Change::Delete ||
+            !applications::twinIn(given.application.objects, change.object).isEmpty();
+        return isKnown && changeOf(change.object) == given.changes.end();
+    };
+    Application app = given.application;
+    app.objects = objects;
+    auto plan = co_await planChanges(cluster, app, isLeftOut);
+    QD_CO_TRY(plan);
+
+    for (Change &change : plan->changes) {
+        const auto own = changeOf(change.object);
+        if (own == given.changes.end())
+            continue;
+        if (applications::twinIn(given.application.objects, change.object) ==
+            applications::twinIn(plan->application.objects, change.object))
+            change = *own;
+        given.changes.erase(own);
+    }
+    plan->changes += given.changes;
+    plan->baseRevision = given.baseRevision;
+    co_return plan;
+}
+
+} // namespace
+
+Task<Order> completeOrder(Target *cluster, Order order)
+{
+    const Application app = order.plan.application;
+    const bool goesBack = app.note.startsWith(kGoBackNote);
+    // `app env` and `app update` of 0.3 edit the objects that ran, which have the settings.
+    const bool isEdit = !hasDefinition(app) && matchesWhole(app.note, "Variables of .*|Update");
+    if (order.options.onlyPrepares || isEdit || (isCompleteRecord(app) && !goesBack))
+        co_return order;
+    const auto present = co_await readPresent(cluster, app);
+    if (!present && present.error().code == code::badInput) // a deployment replaces a damaged one
+        co_return order;
+    QD_CO_TRY(present);
+    const Definition &today = present->version.definition;
+    const bool dropsSettings =
+        !goesBack && !hasDefinition(app) &&
+        (!rowsOf(today.settings).isEmpty() || !today.source.domains.isEmpty());
+    if (!dropsSettings && restrictionsOf(today).isEmpty())
+        co_return order;
+
+    const Revision recorded{.application = app};
+    QD_CO_TRY_ASSIGN(given, versionIn(QList<Revision>(1, recorded)));
+    Definition definition = given->definition;
+    definition.restrictions = goesBack ? definition.restrictions : today.restrictions;
+    if (dropsSettings)
+        addUnnamedSettings(definition, today, app.input);
+    QStringList notes = goesBack        ? mergeRestrictions(definition, given->definition, today)
+                        : dropsSettings ? settleSettings(definition, today, false)
+                                        : keepRestrictions(definition, today);
+    QD_CO_TRY_ASSIGN(objects, rerender(*given, definition));
+    if (*objects != app.objects) {
+        QD_CO_TRY_ASSIGN(plan, co_await planAgain(cluster, order.plan, *objects));
+        order.plan = *plan;
+        notes += "The cluster has kept settings that this client does not know; see qdctl app show";
+    }
+    order.plan.warnings = notes + storeIn(order.plan.application, definition);
+    co_return order;
+}
+
+} // namespace qd::deploy

@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#include "shared/formats/kube/json.h"
+#include "shared/protocol/planning/history.h"
+#include "shared/protocol/planning/planner.h"
+
+namespace qd::deploy {
+
+Task<QList<QJsonObject>> keptSecrets(Target *cluster, Application application)
+{
+    QD_CO_TRY_ASSIGN(history, co_await readRevisions(cluster, application));
+    if (!history->isEmpty())
+        co_return QList<QJsonObject>();
+    co_return co_await ownedObjects(cluster, application, "Secret");
+}
+
+QStringList
+replacedSecretWarnings(const QList<QJsonObject> &kept, const QList<QJsonObject> &objects)
+{
+    QStringList warnings;
+    for (const QJsonObject &secret : kept) {
+        const auto next = std::ranges::find(objects, nameOf(secret), nameOf);
+        if (next == objects.end())
+            continue;
+        const kube::StringMap data = kube::stringMapAt(*next, "data");
+        const kube::StringMap texts = kube::stringMapAt(*next, "stringData");
+        const kube::StringMap old = kube::stringMapAt(secret, "data");
+        QStringList keys = old.keys();
+        keys.removeIf([&](const QString &key) {
+            return old[key] == data.value(key, QString::fromLatin1(texts[key].toUtf8().toBase64()));
+        });
+        if (!keys.isEmpty())
+            warnings += nameOf(secret) + " was kept with the volumes, and this replaces its " +
+                        keys.join(", ") + "; their data may need the old values";
+    }
+    return warnings;
+}
+
+} // namespace qd::deploy
