@@ -53,15 +53,9 @@ Task<> runAppTask(session::Client *client, automations::Job job, api::AppTask ta
     co_return co_await runInService(&run);
 }
 
-Task<QJsonObject> TaskRun::call(const QString &operation, QJsonObject request) const
-{
-    request.insert("name", QString(task.ns + u'/' + task.name));
-    return applications::call({session}, operation, request);
-}
-
 Task<QMap<QString, QJsonObject>> TaskRun::services() const
 {
-    const auto shown = co_await call("show");
+    const auto shown = co_await call(applications::kShow);
     if (!shown && shown.error().code != code::notFound)
         co_return fail(shown.error());
     QMap<QString, QJsonObject> rows;

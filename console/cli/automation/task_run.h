@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "console/client/applications/applications.h"
 #include "console/client/kube/client.h"
 #include "console/client/session/client.h"
 #include "shared/protocol/api/app_task.h"
@@ -25,8 +26,13 @@ struct TaskRun {
     api::AppTask task;
     TaskLog log;
 
-    /// An operation of applications::call() on the task's application.
-    Task<QJsonObject> call(const QString &operation, QJsonObject request = {}) const;
+    /// A method for the task's application.
+    template <class Request>
+    Task<QJsonObject> call(const applications::Method<Request> &method, Request request = {}) const
+    {
+        request.name = task.ns + u'/' + task.name;
+        return method({session}, request);
+    }
     /// The rows of the operation `show`, by name. After `compose down`, it skips the run.
     Task<QMap<QString, QJsonObject>> services() const;
     /// A key of the task's ConfigMap. Both fail once the application has been removed.

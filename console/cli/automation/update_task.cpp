@@ -50,7 +50,7 @@ findNewerImages(const TaskRun *run, QList<QJsonObject> defined, QStringList *pro
         else
             chosen += name;
     }
-    QD_CO_TRY_ASSIGN(checked, co_await run->call("check"));
+    QD_CO_TRY_ASSIGN(checked, co_await run->call(applications::kCheck));
     kube::StringMap newer;
     for (const QJsonObject &image : kube::objectsAt(*checked, "items")) {
         const QString service = kube::stringAt(image, "service");
@@ -110,11 +110,9 @@ Task<> updateImages(const TaskRun *run)
     }
     QD_CO_TRY(co_await run->saveState(kTriedImagesKey, kTriedImagesFormat.encode(*tried)));
     run->log("Updating " + services.join(", "));
-    const QJsonObject request{
-        {"services", QJsonArray::fromStringList(services)},
-        {"backup", run->task.backup},
-        {"restore", run->task.restore}};
-    const auto updated = co_await run->call("update", request);
+    const applications::UpdateRequest request{
+        .services = services, .backup = run->task.backup, .restore = run->task.restore};
+    const auto updated = co_await run->call(applications::kUpdate, request);
     if (updated)
         run->log((kube::stringsAt(*updated, "warnings") << kube::stringAt(*updated, "message"))
                      .join(u'\n'));

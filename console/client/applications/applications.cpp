@@ -10,64 +10,91 @@ namespace {
 
 constexpr qsizetype kMaxRequestBytes = 256 << 10;
 
-constexpr Operation kOperations[] = {
-    {"list", false, "namespace", list, false},
-    {"show", false, "name service reveal", show},
-    {"history", false, "name", history},
-    {"timeline", false, "name", timeline},
-    {"logs", false, "name service tail", lastLines},
-    {"revert", true, "name point what plan timeout", revert},
-    {"restart", true, "name services wait timeout", restart},
-    {"stop", true, "name services wait timeout", stop},
-    {"start", true, "name services wait timeout", start},
-    {"scale", true, "name service replicas wait timeout", scale},
-    {"check", true, "name", checkImages},
-    {"watch", true, "name enabled", watchImages},
-    {"env", true, "name service set secrets unset wait timeout", setVariables},
-    {"domain", true, "name host service options remove wait timeout", setDomain},
-    {"connect", true, "name client service wait timeout", connectClient},
-    {"reset", true, "name settings wait timeout", resetSettings},
-    {"update", true, "name services image backup restore wait timeout", update},
-    {"rollback", true, "name revision restore wait timeout", rollBack},
-    {"backup", true, "name", backUp},
-    {"backups", false, "name", backups},
-    {"restore", true, "name id wait timeout", restore},
-    {"remove", true, "name data wait timeout", removeApplication},
-    {"deleted", false, "namespace", deleted, false},
-    {"undelete", true, "name replace", undelete, false},
-    {"follow", true, "name repository ref path schedule secret secrets fingerprint wait timeout",
-     follow, false},
-    {"deploykey", true, "name replace", deployKey, false},
-    {"webhook", true, "name enabled replace", webhook, false},
-    {"autoupdate", true, "name enabled services schedule window backup restore", autoUpdate, false},
-    {"schedule", true, "name task schedule service command timeout", scheduleCommand},
-    {"unschedule", true, "name task", unscheduleTask, false},
-    {"tasks", false, "name", listTasks, false},
-    {"runs", false, "name task", listRuns, false},
-    {"trigger", true, "name task wait timeout", triggerTask, false},
-    {"unfollow", true, "name", unfollow, false}};
-
-Result<void> checkField(const QString &name, const QJsonValue &value)
+Result<void> checkField(const QString &name, const api::Schema &declared, const QJsonValue &value)
 {
+    using Kind = api::Schema::Kind;
     const auto isText = [](const QVariant &each) { return each.typeId() == QMetaType::QString; };
     const QString start = "Invalid " + name + "; expected ";
-    if (matchesWhole(name, "reveal|wait|enabled|backup|restore|replace|remove|plan"))
+    switch (declared.kind) {
+    case Kind::Bool:
         return require(value.isBool(), start + "true or false");
-    if (matchesWhole(name, "window|timeout|replicas|revision|tail"))
+    case Kind::Integer:
         return require(value.toInt(-1) >= 0, start + "a whole number");
-    if (matchesWhole(name, "command|services|unset|settings"))
+    case Kind::List:
         return require(
             value.isArray() && std::ranges::all_of(value.toArray().toVariantList(), isText),
             start + "a list of names");
-    if (matchesWhole(name, "set|secrets|options"))
+    case Kind::StringMap:
         return require(
             value.isObject() &&
                 std::ranges::all_of(value.toObject().toVariantMap().values(), isText),
             start + "a map of strings");
-    return require(value.isString(), start + "a string");
+    default:
+        return require(value.isString(), start + "a string");
+    }
 }
 
 } // namespace
+
+constinit const Method<NamespaceRequest> kList{"list", Operation::Read, Operation::Any, list};
+constinit const Method<ShowRequest> kShow{"show", Operation::Read, Operation::Deployed, show};
+constinit const Method<NamedRequest> kHistory{
+    "history", Operation::Read, Operation::Deployed, history};
+constinit const Method<NamedRequest> kTimeline{
+    "timeline", Operation::Read, Operation::Deployed, timeline};
+constinit const Method<LogsRequest> kLogs{"logs", Operation::Read, Operation::Deployed, lastLines};
+constinit const Method<RevertRequest> kRevert{
+    "revert", Operation::Change, Operation::Deployed, revert};
+constinit const Method<RunRequest> kRestart{
+    "restart", Operation::Change, Operation::Deployed, restart};
+constinit const Method<RunRequest> kStop{"stop", Operation::Change, Operation::Deployed, stop};
+constinit const Method<RunRequest> kStart{"start", Operation::Change, Operation::Deployed, start};
+constinit const Method<ScaleRequest> kScale{"scale", Operation::Change, Operation::Deployed, scale};
+constinit const Method<NamedRequest> kCheck{
+    "check", Operation::Change, Operation::Deployed, checkImages};
+constinit const Method<WatchRequest> kWatch{
+    "watch", Operation::Change, Operation::Deployed, watchImages};
+constinit const Method<EnvRequest> kEnv{
+    "env", Operation::Change, Operation::Deployed, setVariables};
+constinit const Method<DomainRequest> kDomain{
+    "domain", Operation::Change, Operation::Deployed, setDomain};
+constinit const Method<ConnectRequest> kConnect{
+    "connect", Operation::Change, Operation::Deployed, connectClient};
+constinit const Method<ResetRequest> kReset{
+    "reset", Operation::Change, Operation::Deployed, resetSettings};
+constinit const Method<UpdateRequest> kUpdate{
+    "update", Operation::Change, Operation::Deployed, update};
+constinit const Method<RollbackRequest> kRollback{
+    "rollback", Operation::Change, Operation::Deployed, rollBack};
+constinit const Method<NamedRequest> kBackup{
+    "backup", Operation::Change, Operation::Deployed, backUp};
+constinit const Method<NamedRequest> kBackups{
+    "backups", Operation::Read, Operation::Deployed, backups};
+constinit const Method<RestoreRequest> kRestore{
+    "restore", Operation::Change, Operation::Deployed, restore};
+constinit const Method<RemoveRequest> kRemove{
+    "remove", Operation::Change, Operation::Deployed, removeApplication};
+constinit const Method<NamespaceRequest> kDeleted{
+    "deleted", Operation::Read, Operation::Any, deleted};
+constinit const Method<ReplaceRequest> kUndelete{
+    "undelete", Operation::Change, Operation::Any, undelete};
+constinit const Method<FollowRequest> kFollow{"follow", Operation::Change, Operation::Any, follow};
+constinit const Method<ReplaceRequest> kDeployKey{
+    "deploykey", Operation::Change, Operation::Any, deployKey};
+constinit const Method<WebhookRequest> kWebhook{
+    "webhook", Operation::Change, Operation::Any, webhook};
+constinit const Method<AutoUpdateRequest> kAutoUpdate{
+    "autoupdate", Operation::Change, Operation::Any, autoUpdate};
+constinit const Method<ScheduleRequest> kSchedule{
+    "schedule", Operation::Change, Operation::Deployed, scheduleCommand};
+constinit const Method<TaskRequest> kUnschedule{
+    "unschedule", Operation::Change, Operation::Any, unscheduleTask};
+constinit const Method<NamedRequest> kTasks{"tasks", Operation::Read, Operation::Any, listTasks};
+constinit const Method<TaskRequest> kRuns{"runs", Operation::Read, Operation::Any, listRuns};
+constinit const Method<TriggerRequest> kTrigger{
+    "trigger", Operation::Change, Operation::Any, triggerTask};
+constinit const Method<NamedRequest> kUnfollow{
+    "unfollow", Operation::Change, Operation::Any, unfollow};
 
 Task<> findApplication(Target *target)
 {
@@ -78,7 +105,7 @@ Task<> findApplication(Target *target)
         return target->ns.isEmpty() ? key.section(u'/', 1) != target->name : key != target->key();
     });
     if (keys.isEmpty())
-        co_return fail(code::notFound, "Unknown application \"" + target->text("name") + u'"');
+        co_return fail(code::notFound, "Unknown application \"" + target->givenName() + u'"');
     QD_CO_TRY(require(keys.size() == 1, "Several applications have this name: " + keys.join(", ")));
     target->ns = keys.first().section(u'/', 0, 0);
     target->group = target->grouping.groups.value(keys.first());
@@ -93,9 +120,7 @@ QStringList Target::namespaces() const
 
 Result<Objects> Target::services() const
 {
-    QStringList wanted = kube::stringsAt(request, "services");
-    if (!text("service").isEmpty())
-        wanted += text("service");
+    QStringList wanted = selection.services;
     for (QString &each : wanted) // as Compose spells it
         each = each.toLower().replace(u'_', u'-');
     QStringList names;
@@ -134,44 +159,64 @@ Objects Target::objectsOf(QStringView kind) const
     return found;
 }
 
-std::span<const Operation> operations()
+std::span<const Operation *const> operations()
 {
-    return kOperations;
+    static const Operation *const all[] = {
+        &kList,     &kShow,       &kHistory,  &kTimeline, &kLogs,      &kRevert,  &kRestart,
+        &kStop,     &kStart,      &kScale,    &kCheck,    &kWatch,     &kEnv,     &kDomain,
+        &kConnect,  &kReset,      &kUpdate,   &kRollback, &kBackup,    &kBackups, &kRestore,
+        &kRemove,   &kDeleted,    &kUndelete, &kFollow,   &kDeployKey, &kWebhook, &kAutoUpdate,
+        &kSchedule, &kUnschedule, &kTasks,    &kRuns,     &kTrigger,   &kUnfollow};
+    return all;
 }
 
-Task<QJsonObject> call(Context context, QString operation, QJsonObject request)
+Response
+Operation::invoke(Context context, Selection selection, std::function<Response(Target *)> run) const
 {
-    const auto *const found = std::ranges::find_if(
-        kOperations, [&](const Operation &each) { return operation == each.name; });
-    QD_CO_TRY(require(found != std::end(kOperations), "Unknown operation \"" + operation + u'"'));
-    QD_CO_TRY(require(
-        kube::toCompactJson(request).size() <= kMaxRequestBytes, "The request exceeds 256 KiB"));
-    const QStringList fields = QString(found->fields).split(u' ');
-    for (const QString &field : request.keys()) {
-        QD_CO_TRY(require(
-            fields.contains(field),
-            "Unknown field \"" + field + "\". Available: " + fields.join(", ")));
-        QD_CO_TRY(checkField(field, request.value(field)));
-    }
     Target target{
-        context, kubeclient::Client(kubeclient::sessionTransport(context.session)), request};
+        context, kubeclient::Client(kubeclient::sessionTransport(context.session)), selection};
     target.readsStale =
-        (operation == u"show" || operation == u"timeline") &&
+        (this == &kShow || this == &kTimeline) &&
         session::stalenessOf(target.session).cause == session::Staleness::Cause::NoQuorum;
-    const QString name = target.text("name");
-    target.name = name.section(u'/', -1);
-    target.ns = name.contains(u'/') ? name.section(u'/', 0, -2) : target.text("namespace");
-    QD_CO_TRY(require(!fields.contains("name") || !target.name.isEmpty(), "Name an application"));
+    const QString given = selection.name.value_or(QString());
+    target.name = given.section(u'/', -1);
+    target.ns = given.contains(u'/') ? given.section(u'/', 0, -2) : selection.ns;
+    QD_CO_TRY(require(!selection.name || !target.name.isEmpty(), "Name an application"));
     QD_CO_TRY(require(
-        kube::isDnsLabel(target.ns) || (target.ns.isEmpty() && name == target.name),
+        kube::isDnsLabel(target.ns) || (target.ns.isEmpty() && given == target.name),
         "Invalid namespace \"" + target.ns + u'"'));
-    if (found->needsApplication)
+    if (subject == Deployed)
         QD_CO_TRY(co_await findApplication(&target));
-    auto reply = co_await found->run(&target);
+
+    auto reply = co_await run(&target);
     target.warnings.removeDuplicates();
     if (reply)
         reply->insert("warnings", QJsonArray::fromStringList(target.warnings));
     co_return reply;
+}
+
+Response callByName(Context context, QString method, QJsonObject request)
+{
+    const auto found = std::ranges::find_if(
+        operations(), [&](const Operation *each) { return method == each->name; });
+    QD_CO_TRY(require(found != operations().end(), "Unknown operation \"" + method + u'"'));
+    QD_CO_TRY(require(
+        kube::toCompactJson(request).size() <= kMaxRequestBytes, "The request exceeds 256 KiB"));
+
+    const api::Schema schema = (*found)->schema();
+    QStringList fields;
+    for (const api::Schema &each : schema.children) // no member can have the name of a keyword
+        fields += each.field == u"ns" ? "namespace" : each.field;
+    QJsonObject members;
+    for (const QString &field : request.keys()) {
+        QD_CO_TRY(require(
+            fields.contains(field),
+            "Unknown field \"" + field + "\". Available: " + fields.join(", ")));
+        const api::Schema &declared = schema.children.at(fields.indexOf(field));
+        QD_CO_TRY(checkField(field, declared, request.value(field)));
+        members.insert(declared.field, request.value(field));
+    }
+    co_return co_await (*found)->callWithJson(context, **found, members);
 }
 
 } // namespace qd::applications

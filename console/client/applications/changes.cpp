@@ -63,10 +63,9 @@ Task<Draft> withStoredFiles(const Target *target, Draft draft)
 }
 
 /// The application that the request names as `client`, with the labels of its pods.
-Task<definition::Connection> findClient(const Target *target)
+Task<definition::Connection> findClient(const Target *target, QString name)
 {
-    const QString name = target->text("client");
-    Target other{*target, target->client, {{"name", name}}};
+    Target other{*target, target->client, {name}};
     other.name = name.section(u'/', -1);
     other.ns = name.contains(u'/') ? name.section(u'/', 0, -2) : QString();
     QD_CO_TRY(require(isDnsLabel(other.ns) || name == other.name, "Invalid namespace in " + name));
@@ -106,14 +105,14 @@ Response deployRevision(Target *target, Draft draft, deploy::Options options)
 
 } // namespace
 
-Response setVariables(Target *target)
+Response setVariables(Target *target, EnvRequest request)
 {
     auto draft = co_await editable(target);
     QD_CO_TRY(draft);
     QD_CO_TRY_ASSIGN(service, target->onlyService());
-    const StringMap hidden = stringMapAt(target->request, "secrets");
-    const StringMap plain = stringMapAt(target->request, "set");
-    const QStringList unset = stringsAt(target->request, "unset");
+    const StringMap hidden = request.secrets;
+    const StringMap plain = request.set;
+    const QStringList unset = request.unset;
     const QStringList names = hidden.keys() + plain.keys() + unset;
     QD_CO_TRY(require(!names.isEmpty(), "Name a variable to set or unset"));
     for (const QString &name : names) {
@@ -129,14 +128,12 @@ Response setVariables(Target *target)
     co_return co_await deployRevision(target, *draft, options);
 }
 
-Response setDomain(Target *target)
+Response setDomain(Target *target, DomainRequest request)
 {
     auto draft = co_await editable(target);
     QD_CO_TRY(draft);
-    const definition::Domain domain{
-        target->text("host").toLower(), target->text("service"),
-        stringMapAt(target->request, "options")};
-    if (boolAt(target->request, "remove"))
+    const definition::Domain domain{request.host.toLower(), request.service, request.options};
+    if (request.remove)
         QD_CO_TRY(definition::removeDomain(draft->definition, domain.host));
     else
         definition::setDomain(draft->definition, domain);
@@ -145,7 +142,7 @@ Response setDomain(Target *target)
     co_return co_await deployRevision(target, *draft, options);
 }
 
-Response connectClient(Target *target)
+Response connectClient(Target *target, ConnectRequest request)
 {
     const QString source = target->group.source;
     QD_CO_TRY(require(
@@ -154,9 +151,9 @@ Response connectClient(Target *target)
     auto draft = co_await editable(target);
     QD_CO_TRY(draft);
     QD_CO_TRY_ASSIGN(services, target->services());
-    auto added = co_await findClient(target);
+    auto added = co_await findClient(target, request.client);
     QD_CO_TRY(added);
-    if (!target->text("service").isEmpty() && source == u"compose")
+    if (!request.service.isEmpty() && source == u"compose")
         added->service = networkOwnerOf(services->first());
     QList<definition::Connection> &connections = draft->definition.settings.connections;
     const auto old = std::ranges::find(connections, added->id(), &definition::Connection::id);
@@ -166,11 +163,11 @@ Response connectClient(Target *target)
     co_return co_await deployRevision(target, *draft, options);
 }
 
-Response resetSettings(Target *target)
+Response resetSettings(Target *target, ResetRequest request)
 {
     auto draft = co_await editable(target);
     QD_CO_TRY(draft);
-    const QStringList ids = stringsAt(target->request, "settings");
+    const QStringList ids = request.settings;
     QD_CO_TRY(require(!ids.isEmpty(), "Name a setting to remove"));
     for (const QString &id : ids)
         QD_CO_TRY(definition::removeSetting(draft->definition.settings, id));
@@ -196,13 +193,13 @@ Task<> recordReplicas(Target *target, QString service, qint64 replicas)
     co_return {};
 }
 
-Response update(Target *target)
+Response update(Target *target, UpdateRequest request)
 {
     auto draft = co_await editable(target);
     QD_CO_TRY(draft);
     QD_CO_TRY_ASSIGN(services, target->services());
-    deploy::Options options{.pullsNewest = true, .backsUp = boolAt(target->request, "backup")};
-    options.restoresData = boolAt(target->request, "restore");
+    deploy::Options options{.pullsNewest = true, .backsUp = request.backup};
+    options.restoresData = request.restore;
     std::ranges::transform(*services, std::back_inserter(options.pullsOnly), deploy::nameOf);
     // A rollback leaves a finished Job missing. It returns with this update, and so with its
     // images.
@@ -211,7 +208,7 @@ Response update(Target *target)
             options.pullsOnly += deploy::nameOf(each);
     }
     draft->note = kUpdateNote;
-    if (const QString image = target->text("image"); !image.isEmpty()) {
+    if (const QString image = request.image; !image.isEmpty()) {
         QD_CO_TRY_ASSIGN(service, target->onlyService());
         const definition::Override change{
             serviceNameOf(*service), definition::field::kImage, image};
@@ -220,7 +217,7 @@ Response update(Target *target)
     }
     QD_CO_TRY_ASSIGN(reply, co_await deployRevision(target, *draft, options));
     if (target->group.hasNewerImage) // the tag may have moved only for another architecture
-        target->orWarn(co_await checkImages(target));
+        target->orWarn(co_await checkImages(target, NamedRequest()));
     co_return reply;
 }
 

@@ -124,7 +124,7 @@ Task<QList<Backup>> readBackups(const Target *target)
     co_return found;
 }
 
-Response backups(Target *target)
+Response backups(Target *target, NamedRequest)
 {
     QD_CO_TRY_ASSIGN(found, co_await readBackups(target));
     QJsonArray items;
@@ -133,7 +133,7 @@ Response backups(Target *target)
     co_return QJsonObject{{"items", items}};
 }
 
-Response backUp(Target *target)
+Response backUp(Target *target, NamedRequest)
 {
     const api::AppVolumes request{target->ns, boundClaimsOf(*target)};
     const QStringList unsaved = unsavedDataWarnings(*target);
@@ -152,9 +152,9 @@ Response backUp(Target *target)
         {"id", backup->id}, {"message", QObject::tr("Created the backup %1").arg(backup->id)}};
 }
 
-Response removeApplication(Target *target)
+Response removeApplication(Target *target, RemoveRequest request)
 {
-    const QString data = target->request.value("data").toString("keep");
+    const QString data = request.data;
     QD_CO_TRY(require(
         matchesWhole(data, "keep|volumes|all"), "Invalid data; expected keep, volumes or all"));
     const deploy::Application app{
@@ -183,7 +183,7 @@ Response removeApplication(Target *target)
             : QObject::tr("Removed %1, and kept %2").arg(target->key(), kept.join(", ")));
 }
 
-Response deleted(Target *target)
+Response deleted(Target *target, NamespaceRequest)
 {
     QD_CO_TRY_ASSIGN(entries, co_await readDeleted(target));
     QJsonArray items;
@@ -196,13 +196,13 @@ Response deleted(Target *target)
     co_return QJsonObject{{"items", items}};
 }
 
-Response undelete(Target *target)
+Response undelete(Target *target, ReplaceRequest request)
 {
     QD_CO_TRY_ASSIGN(all, co_await readDeleted(target));
     QList<TrashEntry> matches = entriesNamed(*all, target->name);
     if (matches.isEmpty())
         co_return fail(
-            code::notFound, "The trash has no application \"" + target->text("name") + u'"');
+            code::notFound, "The trash has no application \"" + target->givenName() + u'"');
     QStringList names;
     std::ranges::transform(matches, std::back_inserter(names), &TrashEntry::name);
     names.removeDuplicates();
@@ -210,15 +210,13 @@ Response undelete(Target *target)
         require(names.size() == 1, "Several applications had this name: " + names.join(", ")));
     std::ranges::stable_sort(matches, {}, std::bind_front(isLeftover, std::cref(*target)));
     const TrashEntry entry = matches.first();
-    const api::AppUndelete request{
-        entry.name.section(u'/', 0, 0), entry.id, boolAt(target->request, "replace")};
+    const api::AppUndelete wish{entry.name.section(u'/', 0, 0), entry.id, request.replace};
     QD_CO_TRY(require(
         !isLeftover(*target, entry) || entry.id == target->name || request.replace,
         entry.name +
             " is deployed, and the trash has none of its volumes. To restore its deleted " +
             "objects, run qdctl app undelete " + entry.id));
-    QD_CO_TRY_ASSIGN(
-        restored, co_await target->call(api::kAppUndelete, request, Target::kTransferMs));
+    QD_CO_TRY_ASSIGN(restored, co_await target->call(api::kAppUndelete, wish, Target::kTransferMs));
     target->warnings += restored->notes;
     co_return messageOf(QObject::tr("Restored %1").arg(restored->name));
 }

@@ -100,7 +100,7 @@ QJsonObject serviceRow(const Target &target, const QJsonObject &workload, const 
         {"pods", rows}};
 }
 
-Task<QJsonArray> variableRows(Target *target, Objects workloads)
+Task<QJsonArray> variableRows(Target *target, Objects workloads, bool reveals)
 {
     QJsonArray rows;
     for (const QJsonObject &workload : std::as_const(workloads)) {
@@ -112,7 +112,7 @@ Task<QJsonArray> variableRows(Target *target, Objects workloads)
             sources += target->orWarn(co_await reading);
         }
         for (QJsonObject row : variablesOf(workload, sources)) {
-            if (boolAt(row, "secret") && !boolAt(target->request, "reveal"))
+            if (boolAt(row, "secret") && !reveals)
                 row["value"] = "";
             rows += row;
         }
@@ -286,7 +286,7 @@ Task<QList<deploy::Revision>> readRevisions(const Target *target)
     return deploy::revisions(target->client, {target->ns, target->name, target->group.source});
 }
 
-Response list(Target *target)
+Response list(Target *target, NamespaceRequest)
 {
     QD_CO_TRY(co_await readGroups(target));
     QJsonArray items;
@@ -295,16 +295,16 @@ Response list(Target *target)
     co_return QJsonObject{{"items", items}};
 }
 
-Response history(Target *target)
+Response history(Target *target, NamedRequest)
 {
     QD_CO_TRY_ASSIGN(revisions, co_await readRevisions(target));
     co_return QJsonObject{{"items", historyRows(*revisions)}};
 }
 
-Response show(Target *target)
+Response show(Target *target, ShowRequest request)
 {
     QJsonObject shown = summaryOf(target->key(), target->group);
-    if (!target->text("service").isEmpty())
+    if (!request.service.isEmpty())
         QD_CO_TRY(target->services());
     const Objects workloads = target->services().value_or(Objects());
     const Objects pods = target->orWarn(co_await listKind(target, "Pod", QString()));
@@ -322,7 +322,8 @@ Response show(Target *target)
     shown.insert("watchesImages", isWatched);
     shown.insert("domains", domainRows(*target));
     shown.insert("reach", target->orWarn(co_await reachRows(target, workloads)));
-    shown.insert("variables", target->orWarn(co_await variableRows(target, workloads)));
+    shown.insert(
+        "variables", target->orWarn(co_await variableRows(target, workloads, request.reveal)));
     shown.insert("volumes", target->orWarn(co_await volumeRows(target)));
     const auto revisions = target->orWarn(co_await readRevisions(target));
     shown.insert("history", historyRows(revisions));

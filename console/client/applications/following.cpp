@@ -13,13 +13,14 @@ using namespace kube;
 
 namespace {
 
-/// Stores `fresh` if the Secret is missing, or the request replaces it. The follower's state owns
+/// Stores `fresh` if the Secret is missing, or `replaces` is set. The follower's state owns
 /// it, so it is in no revision, and goes with the application.
-Task<QJsonObject> ensureGitSecret(const Target *target, QString name, StringMap fresh)
+Task<QJsonObject>
+ensureGitSecret(const Target *target, QString name, StringMap fresh, bool replaces)
 {
     QD_CO_TRY_ASSIGN(state, co_await saveTaskState(target, kGitTask, StringMap()));
     const auto stored = co_await target->client.get(resourceOf(Kind::Secret), target->ns, name);
-    if (stored ? !boolAt(target->request, "replace") : !hasReason(stored.error(), "NotFound"))
+    if (stored ? !replaces : !hasReason(stored.error(), "NotFound"))
         co_return stored;
     const QJsonObject owner{
         {"apiVersion", "v1"},
@@ -37,11 +38,12 @@ Task<QJsonObject> ensureGitSecret(const Target *target, QString name, StringMap 
 }
 
 /// Gives the public key.
-Task<QString> ensureDeployKey(const Target *target)
+Task<QString> ensureDeployKey(const Target *target, bool replaces)
 {
     QD_CO_TRY_ASSIGN(pair, ssh::generateKeyPair(target->key()));
     const StringMap fresh{{"private", pair->privateKey}, {"public", pair->publicKey}};
-    QD_CO_TRY_ASSIGN(secret, co_await ensureGitSecret(target, deployKeyName(target->name), fresh));
+    QD_CO_TRY_ASSIGN(
+        secret, co_await ensureGitSecret(target, deployKeyName(target->name), fresh, replaces));
     co_return QString::fromUtf8(gitSecretValue(*secret, "public"));
 }
 
@@ -75,41 +77,40 @@ QString webhookOrigin(const Target &target)
 
 } // namespace
 
-Response follow(Target *target)
+Response follow(Target *target, FollowRequest request)
 {
     QD_CO_TRY(co_await locate(target));
-    api::AppRepository request{
+    api::AppRepository source{
         .ns = target->ns,
         .name = target->name,
-        .repository = target->text("repository"),
-        .ref = target->text("ref"),
-        .path = target->text("path"),
-        .schedule = target->text("schedule"),
-        .secret = target->text("secret"),
-        .fingerprint = target->text("fingerprint")};
-    QD_CO_TRY(automationOf(request));
+        .repository = request.repository,
+        .ref = request.ref,
+        .path = request.path,
+        .schedule = request.schedule,
+        .secret = request.secret,
+        .fingerprint = request.fingerprint};
+    QD_CO_TRY(automationOf(source));
     QD_CO_TRY(require(target->group.source != u"helm", "A Helm release cannot follow Git"));
-    if (sshServerOf(request.repository)) {
-        QD_CO_TRY(co_await ensureDeployKey(target));
+    if (sshServerOf(source.repository)) {
+        QD_CO_TRY(co_await ensureDeployKey(target, false));
         const api::AppName name{target->ns, target->name};
         QD_CO_TRY_ASSIGN(before, co_await target->call(api::kAppRepository, name));
-        if (request.fingerprint.isEmpty() && before->repository == request.repository)
-            request.fingerprint = before->fingerprint;
+        if (source.fingerprint.isEmpty() && before->repository == source.repository)
+            source.fingerprint = before->fingerprint;
     }
-    if (const StringMap values = stringMapAt(target->request, "secrets"); !values.isEmpty()) {
-        QD_CO_TRY(require(request.secret.isEmpty(), "Give either secret or secrets"));
-        request.secret = "quarterdeck." + target->name + ".git-values";
-        target->request["replace"] = true; // only now, so that the deploy key stays
-        QD_CO_TRY(co_await ensureGitSecret(target, request.secret, values));
+    if (const StringMap values = request.secrets; !values.isEmpty()) {
+        QD_CO_TRY(require(source.secret.isEmpty(), "Give either secret or secrets"));
+        source.secret = "quarterdeck." + target->name + ".git-values";
+        QD_CO_TRY(co_await ensureGitSecret(target, source.secret, values, true));
     }
     StringMap untried{{"attempts", "0"}};
     if (target->group.revision == 0) // as after `compose down`
         untried.insert("commit", QString());
     QD_CO_TRY(co_await saveTaskState(target, kGitTask, untried));
-    QD_CO_TRY(co_await target->call(api::kAppFollow, request));
+    QD_CO_TRY(co_await target->call(api::kAppFollow, source));
     QJsonObject reply =
-        messageOf(QObject::tr("%1 follows %2").arg(target->key(), request.repository));
-    if (!boolAt(target->request, "wait"))
+        messageOf(QObject::tr("%1 follows %2").arg(target->key(), source.repository));
+    if (!request.wait)
         co_return reply;
     const auto runs = target->orWarn(co_await readTask(target, kGitTask)).runs;
     if (runs.isEmpty()) { // as from an agent of version 0.3
@@ -124,7 +125,7 @@ Response follow(Target *target)
     co_return reply;
 }
 
-Response unfollow(Target *target)
+Response unfollow(Target *target, NamedRequest)
 {
     QD_CO_TRY(co_await locate(target));
     QD_CO_TRY(co_await removeWebhook(target));
@@ -133,17 +134,17 @@ Response unfollow(Target *target)
     co_return messageOf(QObject::tr("%1 no longer follows Git").arg(target->key()));
 }
 
-Response deployKey(Target *target)
+Response deployKey(Target *target, ReplaceRequest request)
 {
     QD_CO_TRY(co_await locate(target));
-    QD_CO_TRY_ASSIGN(key, co_await ensureDeployKey(target));
+    QD_CO_TRY_ASSIGN(key, co_await ensureDeployKey(target, request.replace));
     co_return QJsonObject{{"key", *key}};
 }
 
-Response webhook(Target *target)
+Response webhook(Target *target, WebhookRequest request)
 {
     QD_CO_TRY(co_await locate(target));
-    if (!boolAt(target->request, "enabled", true)) {
+    if (!request.enabled) {
         QD_CO_TRY(co_await removeWebhook(target));
         co_return messageOf(QObject::tr("The webhook is off"));
     }
@@ -158,7 +159,9 @@ Response webhook(Target *target)
     if (!origin.startsWith(u"https:"))
         target->warnings += "The domain has no HTTPS, so GitLab would send the secret unencrypted";
     const StringMap fresh{{"secret", randomHex(32)}};
-    QD_CO_TRY_ASSIGN(secret, co_await ensureGitSecret(target, webhookName(target->name), fresh));
+    QD_CO_TRY_ASSIGN(
+        secret,
+        co_await ensureGitSecret(target, webhookName(target->name), fresh, request.replace));
     co_return QJsonObject{
         {"url", QString(origin + webhookPathOf(*secret))},
         {"secret", QString::fromUtf8(gitSecretValue(*secret, "secret"))}};

@@ -89,7 +89,7 @@ Task<int> revisionAwaitingData(const Target *target, QList<deploy::Revision> all
 Response revertElsewhere(
     Target *target, deploy::Revision revision, deploy::Revision newest, deploy::DataPoint data)
 {
-    QD_CO_TRY(co_await stop(target));
+    QD_CO_TRY(co_await stop(target, RunRequest()));
     const deploy::Point point{.data = data};
     QD_CO_TRY(co_await goTo(target, point));
     // Otherwise `group` still has the earlier replicas, with which the rollback starts it.
@@ -101,13 +101,13 @@ Response revertElsewhere(
             QStringLiteral("It has the data of revision %1, but not that version")
                 .arg(revision.number)));
     QD_CO_TRY(co_await findApplication(target));
-    QD_CO_TRY(co_await start(target));
+    QD_CO_TRY(co_await start(target, RunRequest()));
     co_return reply;
 }
 
 } // namespace
 
-Response rollBack(Target *target)
+Response rollBack(Target *target, RollbackRequest request)
 {
     QD_CO_TRY_ASSIGN(all, co_await readRevisions(target));
     int current = all->value(0).number;
@@ -115,8 +115,8 @@ Response rollBack(Target *target)
         if (each.number == current && undoneTo(each) > 0)
             current = undoneTo(each);
     }
-    int named = target->request.value("revision").toInt(-1);
-    if (named < 0 && boolAt(target->request, "restore")) {
+    int named = request.revision.value_or(-1);
+    if (named < 0 && request.restore) {
         QD_CO_TRY_ASSIGN(returned, co_await revisionAwaitingData(target, *all, current));
         named = *returned;
     }
@@ -130,7 +130,7 @@ Response rollBack(Target *target)
         target->key() + (named < 0 ? " has no earlier revision" : " has no such revision")));
 
     deploy::Point point{chosen->id(), true};
-    if (boolAt(target->request, "restore")) {
+    if (request.restore) {
         point.data = {deploy::data::kBackup, all->value(chosen - all->begin() - 1).backup};
         QD_CO_TRY(require(
             !point.data.id.isEmpty(), "No backup was taken when that revision was replaced"));
@@ -141,10 +141,10 @@ Response rollBack(Target *target)
     co_return replyOf(*target, *deployment);
 }
 
-Response restore(Target *target)
+Response restore(Target *target, RestoreRequest request)
 {
     QD_CO_TRY_ASSIGN(found, co_await readBackups(target));
-    const QString id = target->text("id");
+    const QString id = request.id;
     const auto backup = std::ranges::find_if(*found, [&id](const Backup &each) {
         return id.isEmpty() ? each.state != u"damaged" : each.id == id;
     });
@@ -174,7 +174,7 @@ Response restore(Target *target)
         {"undo", ended->undo}};
 }
 
-Response timeline(Target *target)
+Response timeline(Target *target, NamedRequest)
 {
     QD_CO_TRY_ASSIGN(facts, co_await readFacts(target));
     QJsonArray items;
@@ -186,25 +186,24 @@ Response timeline(Target *target)
     co_return QJsonObject{{"items", items}};
 }
 
-Response revert(Target *target)
+Response revert(Target *target, RevertRequest request)
 {
     QD_CO_TRY_ASSIGN(facts, co_await readFacts(target));
     const QList<TimelinePoint> points = buildTimeline(*facts);
-    const auto point = std::ranges::find(points, target->text("point"), &TimelinePoint::id);
+    const auto point = std::ranges::find(points, request.point, &TimelinePoint::id);
     if (point == points.end())
         co_return fail(
             code::notFound,
-            (QStringList("The timeline has no point \"" + target->text("point") + u'"') +
-             target->warnings)
+            (QStringList("The timeline has no point \"" + request.point + u'"') + target->warnings)
                 .join(". "));
-    const QString what = target->request.value("what").toString("version");
+    const QString what = request.what;
     QStringList offered;
     std::ranges::transform(point->ways, std::back_inserter(offered), &WayBack::what);
     QD_CO_TRY(require(
         offered.contains(what), "This point has no \"" + what + "\" to go back to. Available: " +
                                     (offered.isEmpty() ? "nothing" : offered.join(", "))));
     const WayBack way = point->ways[offered.indexOf(what)];
-    if (kube::boolAt(target->request, "plan"))
+    if (request.plan)
         co_return api::toMap(way).toJsonObject();
     const TimelinePoint source = *std::ranges::find(points, way.point, &TimelinePoint::id);
     if (source.kind == u"displaced" && target->session.welcome().value("role") != "admin")

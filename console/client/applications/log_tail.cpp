@@ -43,10 +43,10 @@ Task<LogTail> readLogTail(session::Client *client, api::PodLogQuery query)
     co_return tail;
 }
 
-Response lastLines(Target *target)
+Response lastLines(Target *target, LogsRequest request)
 {
     QD_CO_TRY_ASSIGN(services, target->services());
-    api::PodLogQuery query{.ns = target->ns, .limit = target->request.value("tail").toInt(100)};
+    api::PodLogQuery query{.ns = target->ns, .limit = request.tail};
     QD_CO_TRY(require(query.limit <= api::kMaxLogPageLines, "Invalid tail; the maximum is 5000"));
     std::ranges::transform(*services, std::back_inserter(query.workloads), serviceNameOf);
     QD_CO_TRY_ASSIGN(tail, co_await readLogTail(&target->session, query));

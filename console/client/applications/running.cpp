@@ -21,7 +21,7 @@ Response setRunning(Target *target, QString action, QString done, QString idle)
 {
     QD_CO_TRY_ASSIGN(services, target->services());
     deploy::Command command = commandFor(*target, action, *services);
-    command.rerunsEnded = !arrayAt(target->request, "services").isEmpty();
+    command.rerunsEnded = !target->selection.services.isEmpty();
     QD_CO_TRY_ASSIGN(ended, co_await carryOut(target, command));
     target->warnings += ended->notes;
     co_return messageOf(ended->id.isEmpty() ? idle : done.arg(target->key()));
@@ -29,30 +29,30 @@ Response setRunning(Target *target, QString action, QString done, QString idle)
 
 } // namespace
 
-Response stop(Target *target)
+Response stop(Target *target, RunRequest)
 {
     return setRunning(
         target, deploy::action::kStop, QObject::tr("Stopped %1"),
         QObject::tr("Nothing is running"));
 }
 
-Response start(Target *target)
+Response start(Target *target, RunRequest)
 {
     return setRunning(
         target, deploy::action::kStart, QObject::tr("Started %1"),
         QObject::tr("Nothing is stopped"));
 }
 
-Response restart(Target *target)
+Response restart(Target *target, RunRequest)
 {
     return setRunning(target, deploy::action::kRestart, QObject::tr("Restarted %1"), {});
 }
 
-Response scale(Target *target)
+Response scale(Target *target, ScaleRequest request)
 {
     QD_CO_TRY_ASSIGN(service, target->onlyService());
     const QString name = serviceNameOf(*service);
-    const qint64 replicas = integerAt(target->request, "replicas", -1);
+    const qint64 replicas = request.replicas.value_or(-1);
     QD_CO_TRY(require(replicas >= 0, "Enter the number of replicas"));
     QD_CO_TRY(require(
         valueAt(*service, "spec.replicas").isDouble(),
@@ -69,7 +69,7 @@ Response scale(Target *target)
     co_return messageOf(QObject::tr("Scaled %1 to %2").arg(name).arg(replicas));
 }
 
-Response checkImages(Target *target)
+Response checkImages(Target *target, NamedRequest)
 {
     QD_CO_TRY_ASSIGN(services, target->services());
     QJsonArray items;
@@ -87,15 +87,15 @@ Response checkImages(Target *target)
     co_return QJsonObject{{"items", items}};
 }
 
-Response watchImages(Target *target)
+Response watchImages(Target *target, WatchRequest request)
 {
     QD_CO_TRY_ASSIGN(services, target->services());
-    const bool isOn = boolAt(target->request, "enabled", true);
+    const bool isOn = request.enabled;
     QJsonObject patch;
     setEntry(
         patch, "metadata.annotations", kWatchAnnotation, isOn ? QJsonValue("true") : QJsonValue());
     if (isOn) // fails if the server cannot check
-        QD_CO_TRY(co_await checkImages(target));
+        QD_CO_TRY(co_await checkImages(target, NamedRequest()));
     else
         setEntry(patch, "metadata.annotations", kImagesAnnotation, QJsonValue());
     for (const QJsonObject &each : *services)

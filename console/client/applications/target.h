@@ -21,7 +21,7 @@ struct Target : Context {
     static constexpr int kTransferMs = 3'600'000;
 
     kubeclient::Client client;
-    QJsonObject request;
+    Selection selection;
     QString ns = {};
     QString name = {};
     Grouping grouping = {};
@@ -31,9 +31,9 @@ struct Target : Context {
     bool readsStale = false;
 
     QString key() const { return ns + u'/' + name; }
-    QString text(const char *field) const { return kube::stringAt(request, field); }
-    bool waits() const { return kube::boolAt(request, "wait", true); }
-    int timeoutSeconds() const { return request["timeout"].toInt(600); }
+    QString givenName() const { return selection.name.value_or(QString()); }
+    bool waits() const { return selection.waits; }
+    int timeoutSeconds() const { return selection.timeoutSeconds; }
     /// `ns`, or else those of the user. An empty one stands for all.
     QStringList namespaces() const;
     /// The workloads that the request names, or all.
@@ -60,8 +60,6 @@ struct Target : Context {
         return result.value_or(T());
     }
 };
-
-using Response = Task<QJsonObject>;
 
 inline QJsonObject messageOf(const QString &text)
 {
@@ -100,40 +98,40 @@ QJsonObject replyOf(const Target &target, const deploy::Deployment &deployment);
 Task<> awaitHealthy(const Target *target, Objects workloads);
 
 // describe.cpp
-Response list(Target *target);
-Response show(Target *target);
-Response history(Target *target);
+Response list(Target *target, NamespaceRequest request);
+Response show(Target *target, ShowRequest request);
+Response history(Target *target, NamedRequest request);
 // reach.cpp
 Task<QJsonArray> reachRows(const Target *target, Objects workloads);
 /// The service whose network the workload uses, which is usually itself.
 QString networkOwnerOf(const QJsonObject &workload);
 // running.cpp
-Response restart(Target *target);
-Response stop(Target *target);
-Response start(Target *target);
-Response scale(Target *target);
-Response checkImages(Target *target);
-Response watchImages(Target *target);
+Response restart(Target *target, RunRequest request);
+Response stop(Target *target, RunRequest request);
+Response start(Target *target, RunRequest request);
+Response scale(Target *target, ScaleRequest request);
+Response checkImages(Target *target, NamedRequest request);
+Response watchImages(Target *target, WatchRequest request);
 // changes.cpp
-Response setVariables(Target *target);
-Response setDomain(Target *target);
-Response connectClient(Target *target);
-Response resetSettings(Target *target);
+Response setVariables(Target *target, EnvRequest request);
+Response setDomain(Target *target, DomainRequest request);
+Response connectClient(Target *target, ConnectRequest request);
+Response resetSettings(Target *target, ResetRequest request);
 /// So that later deployments keep them.
 Task<> recordReplicas(Target *target, QString service, qint64 replicas);
-Response update(Target *target);
+Response update(Target *target, UpdateRequest request);
 // going_back.cpp
-Response rollBack(Target *target);
-Response restore(Target *target);
-Response timeline(Target *target);
-Response revert(Target *target);
+Response rollBack(Target *target, RollbackRequest request);
+Response restore(Target *target, RestoreRequest request);
+Response timeline(Target *target, NamedRequest request);
+Response revert(Target *target, RevertRequest request);
 // log_tail.cpp
-Response lastLines(Target *target);
+Response lastLines(Target *target, LogsRequest request);
 // data.cpp
-Response backUp(Target *target);
-Response backups(Target *target);
-Response removeApplication(Target *target);
-Response deleted(Target *target);
-Response undelete(Target *target);
+Response backUp(Target *target, NamedRequest request);
+Response backups(Target *target, NamedRequest request);
+Response removeApplication(Target *target, RemoveRequest request);
+Response deleted(Target *target, NamespaceRequest request);
+Response undelete(Target *target, ReplaceRequest request);
 
 } // namespace qd::applications

@@ -14,7 +14,6 @@ using namespace kube;
 namespace {
 
 constexpr std::chrono::milliseconds kRunPollInterval{500};
-constexpr int kDefaultWindowMinutes = 60;
 /// For the pulls, the backup, the deployment and its rollback.
 constexpr int kUpdateTimeoutSeconds = 6 * 3'600;
 
@@ -121,9 +120,9 @@ Task<AutomationRun> awaitRun(const Target *target, QString task, qint64 number)
         "Timed out: " + cause + "; see qdctl app runs " + target->key() + u' ' + task);
 }
 
-Response autoUpdate(Target *target)
+Response autoUpdate(Target *target, AutoUpdateRequest request)
 {
-    if (!boolAt(target->request, "enabled", true))
+    if (!request.enabled)
         co_return co_await removeTask(target, kUpdateTask);
     QD_CO_TRY(co_await findApplication(target));
     QD_CO_TRY(require(
@@ -133,13 +132,13 @@ Response autoUpdate(Target *target)
         .ns = target->ns,
         .name = target->name,
         .task = kUpdateTask,
-        .schedule = target->request.value("schedule").toString("04:00"),
+        .schedule = request.schedule,
         .timeoutSeconds = kUpdateTimeoutSeconds,
-        .windowMinutes = target->request.value("window").toInt(kDefaultWindowMinutes),
-        .backup = boolAt(target->request, "backup", true),
-        .restore = boolAt(target->request, "restore")};
+        .windowMinutes = request.window,
+        .backup = request.backup,
+        .restore = request.restore};
     QD_CO_TRY_ASSIGN(services, target->services());
-    if (!arrayAt(target->request, "services").isEmpty())
+    if (!target->selection.services.isEmpty())
         std::ranges::transform(*services, std::back_inserter(task.services), serviceNameOf);
     if (task.backup && !target->objectsOf(u"PersistentVolumeClaim").isEmpty()) {
         QD_CO_TRY_ASSIGN(status, co_await target->call(api::kBackupGetStatus));
@@ -147,7 +146,7 @@ Response autoUpdate(Target *target)
             !status->target.isEmpty(),
             "The cluster has no backup target; set one, or update without a backup (--no-backup)"));
     }
-    const QJsonObject checked = target->orWarn(co_await checkImages(target));
+    const QJsonObject checked = target->orWarn(co_await checkImages(target, NamedRequest()));
     for (const QJsonObject &image : objectsAt(checked, "items")) {
         if (!stringAt(image, "error").isEmpty())
             target->warnings += stringAt(image, "image") + ": " + stringAt(image, "error");
@@ -156,7 +155,7 @@ Response autoUpdate(Target *target)
     co_return co_await installTask(target, task, state);
 }
 
-Response scheduleCommand(Target *target)
+Response scheduleCommand(Target *target, ScheduleRequest request)
 {
     QD_CO_TRY_ASSIGN(service, target->onlyService());
     QD_CO_TRY(require(
@@ -165,21 +164,20 @@ Response scheduleCommand(Target *target)
     const api::AppTask task{
         .ns = target->ns,
         .name = target->name,
-        .task = target->text("task"),
-        .schedule = target->text("schedule"),
+        .task = request.task,
+        .schedule = request.schedule,
         .services = {serviceNameOf(*service)},
-        .command = stringsAt(target->request, "command"),
-        .timeoutSeconds = target->request.value("timeout").toInt()};
+        .command = request.command,
+        .timeoutSeconds = request.timeout};
     co_return co_await installTask(target, task, StringMap());
 }
 
-Response unscheduleTask(Target *target)
+Response unscheduleTask(Target *target, TaskRequest request)
 {
-    return target->text("task") == kGitTask ? unfollow(target)
-                                            : removeTask(target, target->text("task"));
+    return request.task == kGitTask ? unfollow(target, {}) : removeTask(target, request.task);
 }
 
-Response listTasks(Target *target)
+Response listTasks(Target *target, NamedRequest)
 {
     if (target->ns.isEmpty())
         QD_CO_TRY(co_await locate(target));
@@ -198,23 +196,23 @@ Response listTasks(Target *target)
     co_return QJsonObject{{"items", items}};
 }
 
-Response listRuns(Target *target)
+Response listRuns(Target *target, TaskRequest request)
 {
     if (target->ns.isEmpty())
         QD_CO_TRY(co_await locate(target));
-    QD_CO_TRY_ASSIGN(status, co_await readTask(target, target->text("task")));
+    QD_CO_TRY_ASSIGN(status, co_await readTask(target, request.task));
     QJsonArray items;
     for (const AutomationRun &run : status->runs)
         items.prepend(rowOfRun(run));
     co_return QJsonObject{{"items", items}};
 }
 
-Response triggerTask(Target *target)
+Response triggerTask(Target *target, TriggerRequest request)
 {
     QD_CO_TRY(co_await locate(target));
-    const api::AppTaskName request{target->ns, target->name, target->text("task")};
+    const api::AppTaskName name{target->ns, target->name, request.task};
     QD_CO_TRY(co_await readTask(target, request.task));
-    QD_CO_TRY_ASSIGN(queued, co_await target->call(api::kAppTrigger, request));
+    QD_CO_TRY_ASSIGN(queued, co_await target->call(api::kAppTrigger, name));
     if (!target->waits())
         co_return messageOf(QObject::tr("Started the task %1").arg(request.task));
     QD_CO_TRY_ASSIGN(run, co_await awaitRun(target, request.task, queued->number));

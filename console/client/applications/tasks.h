@@ -17,16 +17,16 @@ Task<api::AppTaskStatus> readTask(const Target *target, QString task);
 Task<AutomationRun> awaitRun(const Target *target, QString task, qint64 number);
 
 // tasks.cpp
-Response autoUpdate(Target *target);
-Response scheduleCommand(Target *target);
-Response unscheduleTask(Target *target);
-Response listTasks(Target *target);
-Response listRuns(Target *target);
-Response triggerTask(Target *target);
+Response autoUpdate(Target *target, AutoUpdateRequest request);
+Response scheduleCommand(Target *target, ScheduleRequest request);
+Response unscheduleTask(Target *target, TaskRequest request);
+Response listTasks(Target *target, NamedRequest request);
+Response listRuns(Target *target, TaskRequest request);
+Response triggerTask(Target *target, TriggerRequest request);
 // following.cpp
-Response follow(Target *target);
-Response unfollow(Target *target);
-Response deployKey(Target *target);
-Response webhook(Target *target);
+Response follow(Target *target, FollowRequest request);
+Response unfollow(Target *target, NamedRequest request);
+Response deployKey(Target *target, ReplaceRequest request);
+Response webhook(Target *target, WebhookRequest request);
 
 } // namespace qd::applications

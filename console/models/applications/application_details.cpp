@@ -30,7 +30,7 @@ Task<QJsonObject> operate(session::Client *client, QString operation, QJsonObjec
     const applications::Context context{*client, {}, guard ? &guard->inner() : nullptr};
     auto running = recorded(
         client, applicationCall(operation, request),
-        applications::call(context, operation, request));
+        applications::callByName(context, operation, request));
     co_return co_await running;
 }
 

@@ -44,7 +44,7 @@ private:
     std::unique_ptr<QObject> m_scope; ///< of one follow(); null without a client
 };
 
-/// Runs the operations of applications::call() for QML.
+/// Runs the operations of applications::callByName() for QML.
 class ApplicationRequests : public qd::models::FeatureModel {
     Q_OBJECT
     QML_ELEMENT

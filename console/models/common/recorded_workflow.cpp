@@ -74,8 +74,8 @@ ScriptCall sourceCall(const deploy::Application &app)
 
 ScriptCall applicationCall(const QString &operation, const QJsonObject &request)
 {
-    for (const applications::Operation &each : applications::operations()) {
-        if (each.isChange && operation == each.name)
+    for (const applications::Operation *each : applications::operations()) {
+        if (each->isChange() && operation == each->name)
             return {"apps." + operation, request, request["name"].toString().section(u'/', 0, 0)};
     }
     return {};

@@ -661,8 +661,8 @@ QString ScriptBridge::workflow(const QString &name, const QString &params)
 QStringList ScriptBridge::applicationOperations()
 {
     QStringList names;
-    for (const applications::Operation &operation : applications::operations())
-        names.append(QLatin1String(operation.name));
+    for (const applications::Operation *operation : applications::operations())
+        names.append(QLatin1String(operation->name));
     return names;
 }
 

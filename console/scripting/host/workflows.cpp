@@ -288,9 +288,9 @@ Task<QJsonObject> examine(doctor::Scope scope, QString bundle, session::Client &
 
 bool isChangingWorkflow(const QString &name, const QJsonObject &request)
 {
-    for (const applications::Operation &operation : applications::operations()) {
-        if (name == QStringLiteral("apps.") + operation.name)
-            return operation.isChange && !request["plan"].toBool();
+    for (const applications::Operation *operation : applications::operations()) {
+        if (name == QStringLiteral("apps.") + operation->name)
+            return operation->isChange() && !request["plan"].toBool();
     }
     // The doctor starts pods, and even a plan stores the host keys that it accepts.
     return name == u"doctor" || !request["plan"].toBool() || request["acceptNewHostKeys"].toBool();
@@ -308,8 +308,9 @@ Result<Workflow> prepareWorkflow(
     if (name == u"apps.deploy")
         return Workflow(std::bind_front(deployObjects, request));
     if (name.startsWith(u"apps."))
-        return Workflow(
-            [=](session::Client &client) { return applications::call({client}, verb, request); });
+        return Workflow([=](session::Client &client) {
+            return applications::callByName({client}, verb, request);
+        });
     if (name.startsWith(u"provision."))
         return prepareProvisioning(verb, request, system, options);
     QD_TRY(require(name == u"doctor", "Unknown call " + name));

@@ -162,7 +162,7 @@ Task<> runApp(Invocation *run, QString columns)
             run->out().note(visible(object + ": " + status.text));
         };
     const QString operation = listsVariables ? "show" : verb;
-    auto reply = co_await applications::call(context, operation, *request);
+    auto reply = co_await applications::callByName(context, operation, *request);
     QD_CO_TRY(reply);
     printWarnings(run->out(), kube::stringsAt(*reply, "warnings"));
     if (listsVariables)
@@ -190,7 +190,7 @@ Task<> revertApp(Invocation *run, QString verb)
     QD_CO_TRY(request);
     request->insert("plan", true);
     const applications::Context context{run->client()};
-    auto reply = co_await applications::call(context, verb, *request);
+    auto reply = co_await applications::callByName(context, verb, *request);
     QD_CO_TRY(reply);
     QStringList lines = kube::stringsAt(*reply, "effects") << kube::stringAt(*reply, "warning");
     lines.removeAll(QString());
@@ -200,7 +200,7 @@ Task<> revertApp(Invocation *run, QString verb)
             co_return fail(code::cancelled, "Cancelled");
         request->remove("plan");
         request->insert("point", reply->value("point"));
-        reply = co_await applications::call(context, verb, *request);
+        reply = co_await applications::callByName(context, verb, *request);
         QD_CO_TRY(reply);
         lines = QStringList(kube::stringAt(*reply, "message"));
     }
@@ -216,9 +216,8 @@ Task<> revertApp(Invocation *run, QString verb)
 Task<> reachAppPods(Invocation *run, QString verb)
 {
     const Values &values = run->values();
-    auto showing = applications::call(
-        {run->client()}, "show",
-        {{"name", values.text("APP")}, {"service", values.text("service")}});
+    auto showing =
+        applications::kShow({run->client()}, {values.text("APP"), values.text("service")});
     QD_CO_TRY_ASSIGN(app, co_await showing);
     const QString ns = kube::stringAt(*app, "namespace");
     LoggedServices services;

@@ -19,28 +19,28 @@ deploy::Progress notedProgress(Invocation *run)
     };
 }
 
-Task<QJsonObject> callForApp(Invocation *run, const QString &operation, QJsonObject request = {})
+applications::Context contextOf(Invocation *run)
 {
-    request["name"] = run->values().text("APP");
-    return applications::call({run->client(), notedProgress(run)}, operation, request);
+    return {run->client(), notedProgress(run)};
 }
 
 Task<QJsonObject> changeDomain(Invocation *run)
 {
     const Values &values = run->values();
-    QJsonObject request{{"host", values.text("HOST")}, {"service", values.text("service")}};
-    request["remove"] = run->applet().words.last() == u"remove";
     QD_CO_TRY_ASSIGN(options, routes::declarationOf(values.all("option")));
-    for (const auto &[name, value] : options->asKeyValueRange())
-        kube::setEntry(request, "options", name, value);
-    auto changing = callForApp(run, "domain", request);
+    auto changing = applications::kDomain(
+        contextOf(run), {.name = values.text("APP"),
+                         .host = values.text("HOST"),
+                         .service = values.text("service"),
+                         .options = *options,
+                         .remove = run->applet().words.last() == u"remove"});
     co_return co_await changing;
 }
 
 Task<QJsonObject> resetApp(Invocation *run)
 {
-    return callForApp(
-        run, "reset", {{"settings", QJsonArray::fromStringList(run->values().all("SETTING"))}});
+    return applications::kReset(
+        contextOf(run), {run->values().text("APP"), run->values().all("SETTING")});
 }
 
 QJsonObject replyWith(const QString &message, const QStringList &warnings)
@@ -50,7 +50,7 @@ QJsonObject replyWith(const QString &message, const QStringList &warnings)
 
 Task<QJsonObject> exportApp(Invocation *run)
 {
-    auto showing = callForApp(run, "show");
+    auto showing = applications::kShow(contextOf(run), {run->values().text("APP")});
     QD_CO_TRY_ASSIGN(app, co_await showing);
     const kubeclient::Client client(kubeclient::sessionTransport(run->client()));
     QD_CO_TRY_ASSIGN(

@@ -82,7 +82,7 @@ Applet taskApplet(
     arguments.prepend({"APP", "NAMESPACE/NAME, or a name that only one application has"});
     options += singleOption("kubeconfig", "FILE", "connect with this file, such as an invitation");
     const auto start = [operation, columns](Invocation &run) {
-        applications::call({run.client()}, operation, taskRequest(run))
+        applications::callByName({run.client()}, operation, taskRequest(run))
             .spawn(&run, [&run, columns](const Result<QJsonObject> &reply) {
                 if (!reply)
                     return run.fail(reply.error());

@@ -476,7 +476,7 @@ Task<> composeUp(Invocation *run, compose::Project project)
     if (!recreates) {
         QD_CO_TRY_ASSIGN(stopped, co_await up.selectMissing());
         if (starts && !stopped->isEmpty() && !up.has("dry-run"))
-            QD_CO_TRY(co_await controlServices(run, project, "start", *stopped));
+            QD_CO_TRY(co_await controlServices(run, project, applications::kStart, *stopped));
     }
     up.selectOrphans();
     auto planned = co_await up.plan(up.services);

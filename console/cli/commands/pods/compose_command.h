@@ -2,6 +2,7 @@
 #pragma once
 
 #include "console/cli/commands/pods/compose_changes.h"
+#include "console/client/applications/applications.h"
 
 /// What the Compose commands share.
 namespace qd::cli {
@@ -41,10 +42,10 @@ printComposeLogs(Invocation *run, compose::Project project, QStringList names, V
 
 /// Runs `work`, and sets the grace period of the pods that it stops to the option --timeout.
 Task<> withStopTimeout(Invocation *run, compose::Project project, Task<> work);
-/// `verb` is start, stop or restart. No names mean all.
+/// Starts, stops or restarts them. No names mean all.
 Task<> controlServices(
-    Invocation *run, const compose::Project &project, const QString &verb,
-    const QStringList &names);
+    Invocation *run, const compose::Project &project,
+    const applications::Method<applications::RunRequest> &method, const QStringList &names);
 /// `rm`, and `down` with services.
 Task<> composeRemove(Invocation *run, compose::Project project);
 

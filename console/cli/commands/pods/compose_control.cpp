@@ -16,15 +16,18 @@
 namespace qd::cli {
 namespace {
 
-Task<> changeServices(Invocation *run, compose::Project project, QString verb, QJsonObject request)
+template <class Request>
+Task<> changeServices(
+    Invocation *run, compose::Project project, const applications::Method<Request> *method,
+    Request request)
 {
-    request["name"] = project.ns + u'/' + project.name;
-    request["timeout"] = qMin<qint64>(run->values().number("wait-timeout", 600), INT_MAX);
+    request.name = project.ns + u'/' + project.name;
+    request.timeout = int(qMin<qint64>(run->values().number("wait-timeout", 600), INT_MAX));
     const applications::Context context{
         run->client(), [run](const QString &object, const deploy::Status &status) {
             run->out().note(visible(object + ": " + status.text));
         }};
-    QD_CO_TRY_ASSIGN(reply, co_await applications::call(context, verb, request));
+    QD_CO_TRY_ASSIGN(reply, co_await (*method)(context, request));
     printWarnings(run->out(), kube::stringsAt(*reply, "warnings"));
     run->out().line(visible(kube::stringAt(*reply, "message")));
     co_return {};
@@ -62,8 +65,9 @@ Task<> composeSetRunning(Invocation *run, compose::Project project)
         matchesWhole(run->values().text("signal"), "(?i)|9|(SIG)?KILL"),
         "Only SIGKILL is supported. For a reload, use compose exec SERVICE kill -HUP 1"));
     QD_CO_TRY(co_await confirmComposeOrigin(run, project));
-    const QString verb = run->applet().words.last() == u"start" ? "start" : "stop";
-    co_return co_await controlServices(run, project, verb, namedServices(*run));
+    const auto &method =
+        run->applet().words.last() == u"start" ? applications::kStart : applications::kStop;
+    co_return co_await controlServices(run, project, method, namedServices(*run));
 }
 
 /// Restarts the services that ask for it with `depends_on.restart`, and then theirs.
@@ -81,7 +85,7 @@ Task<> restartDependants(Invocation *run, compose::Project project, QStringList 
         }
         if (next.isEmpty())
             co_return {};
-        QD_CO_TRY(co_await controlServices(run, project, "restart", next));
+        QD_CO_TRY(co_await controlServices(run, project, applications::kRestart, next));
         restarted += next;
     }
 }
@@ -99,7 +103,7 @@ Task<> composeRestart(Invocation *run, compose::Project project)
                 names += name;
         }
     }
-    QD_CO_TRY(co_await controlServices(run, project, "restart", names));
+    QD_CO_TRY(co_await controlServices(run, project, applications::kRestart, names));
     if (run->values().has("SERVICE") && !run->values().has("no-deps"))
         QD_CO_TRY(co_await restartDependants(run, project, names));
     co_return {};
@@ -110,8 +114,8 @@ Task<> composeScale(Invocation *run, compose::Project project)
     QD_CO_TRY_ASSIGN(replicas, parseComposeScale(run->values().all("REPLICAS")));
     QD_CO_TRY(co_await confirmComposeOrigin(run, project));
     for (const auto &[service, count] : replicas->asKeyValueRange()) {
-        const QJsonObject request{{"service", service}, {"replicas", count}};
-        QD_CO_TRY(co_await changeServices(run, project, "scale", request));
+        const applications::ScaleRequest request{.service = service, .replicas = count};
+        QD_CO_TRY(co_await changeServices(run, project, &applications::kScale, request));
     }
     co_return {};
 }
@@ -119,10 +123,11 @@ Task<> composeScale(Invocation *run, compose::Project project)
 } // namespace
 
 Task<> controlServices(
-    Invocation *run, const compose::Project &project, const QString &verb, const QStringList &names)
+    Invocation *run, const compose::Project &project,
+    const applications::Method<applications::RunRequest> &method, const QStringList &names)
 {
-    const QJsonObject request{{"services", QJsonArray::fromStringList(names)}};
-    return withStopTimeout(run, project, changeServices(run, project, verb, request));
+    const applications::RunRequest request{.services = names};
+    return withStopTimeout(run, project, changeServices(run, project, &method, request));
 }
 
 Result<QMap<QString, int>> parseComposeScale(const QStringList &words)
@@ -187,7 +192,7 @@ Task<> composeRemove(Invocation *run, compose::Project project)
             deleted += workload;
     }
     if (!stopped.isEmpty())
-        QD_CO_TRY(co_await controlServices(run, project, "stop", stopped));
+        QD_CO_TRY(co_await controlServices(run, project, applications::kStop, stopped));
     const kubeclient::Client client(kubeclient::sessionTransport(run->client()));
     QD_CO_TRY(co_await project::removeAndWait(client, deleted));
     for (const QJsonObject &object : std::as_const(deleted))

@@ -106,8 +106,7 @@ Task<> composeVolumes(Invocation *run, compose::Project project)
 
 Task<> composeList(Invocation *run, compose::Project)
 {
-    auto listing = applications::call(
-        {run->client()}, "list", {{"namespace", run->values().text("namespace")}});
+    auto listing = applications::kList({run->client()}, {run->values().text("namespace")});
     QD_CO_TRY_ASSIGN(reply, co_await listing);
     printWarnings(run->out(), kube::stringsAt(*reply, "warnings"));
     QList<QStringList> rows;
