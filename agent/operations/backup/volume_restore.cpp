@@ -11,7 +11,6 @@
 #include "agent/operations/core/confined_caller.h"
 #include "agent/operations/volumes/assignment.h"
 #include "agent/operations/volumes/replacements.h"
-#include "shared/formats/kube/upload_mark.h"
 
 namespace qd::backup {
 namespace {
@@ -36,21 +35,6 @@ Result<void> requireLost(const Job &job, const kube::Object &volume)
                             ", is up. To go back to the backup's data all the same, use --replace");
 }
 
-/// The restored data may lack the latest upload of a Compose project.
-Task<> forgetUpload(Job job, QString volumeName)
-{
-    const auto volume = job.objects().find({kube::kinds::kVolume, {}, volumeName});
-    const auto claim = volume ? job.objects().find(kube::kinds::claimKeyOf(*volume)) : nullptr;
-    if (!claim || kube::annotationOf(claim->json, kube::kUploadedMark).isEmpty())
-        co_return {};
-    const kube::Mutation unmark = [](QJsonObject &json) {
-        kube::setEntry(json, "metadata.annotations", kube::kUploadedMark, QString());
-        return Result<void>();
-    };
-    QD_CO_TRY(co_await job.context.kubernetes.api.mutate(claim->key, claim->uid, unmark));
-    co_return {};
-}
-
 kube::kinds::VolumeCopy newCopyOn(const kube::Object &node)
 {
     return {node.key.name, kube::scheduling::machineIdOf(node.json), volumes::newCopyId()};
@@ -62,7 +46,7 @@ download(Job job, OpenTarget *open, SavedVolume saved, QString name, kube::kinds
     QD_CO_TRY_ASSIGN(own, co_await open->repository.ofVolume(saved.name));
     const api::VolumeBackupStep step{own->location(), name, copy.id, {}, saved.data};
     QD_CO_TRY(co_await job.steps.fetchOn(copy.machineId, step));
-    co_return co_await forgetUpload(job, name);
+    co_return co_await volumes::forgetUpload(job.context.kubernetes, name);
 }
 
 /// The new data of some existing volumes.

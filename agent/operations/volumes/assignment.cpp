@@ -6,6 +6,7 @@
 #include "shared/base/invalid.h"
 #include "shared/base/string_utils.h"
 #include "shared/formats/kube/labels.h"
+#include "shared/formats/kube/upload_mark.h"
 #include "shared/os/files.h"
 
 #include <QFileInfo>
@@ -177,6 +178,20 @@ Mutation placeMutation(PlaceEdit edit)
     };
 }
 
+Task<> forgetUpload(Context context, QString volumeName)
+{
+    const ObjectPtr volume = context.state().find({kinds::kVolume, {}, volumeName});
+    const ObjectPtr claim = volume ? context.state().find(kinds::claimKeyOf(*volume)) : nullptr;
+    if (!claim || annotationOf(claim->json, kUploadedMark).isEmpty())
+        co_return {};
+    const Mutation unmark = [](QJsonObject &json) {
+        setEntry(json, "metadata.annotations", kUploadedMark, QString());
+        return Result<void>();
+    };
+    QD_CO_TRY(co_await context.api.mutate(claim->key, claim->uid, unmark));
+    co_return {};
+}
+
 Task<> reassign(Context context, ObjectPtr volume, kinds::VolumeCopy target)
 {
     const kinds::VolumeCopy previous = kinds::VolumePlace::of(volume->json).current;
@@ -192,6 +207,7 @@ Task<> reassign(Context context, ObjectPtr volume, kinds::VolumeCopy target)
         markStalePods(context.state(), *volume, target, json);
         return change(json);
     };
+    QD_CO_TRY(co_await forgetUpload(context, volume->key.name));
     QD_CO_TRY(co_await context.api.mutate(volume->key, volume->uid, switchOnce));
     co_return co_await deleteStalePods(context, volume->key);
 }

@@ -64,6 +64,10 @@ kube::Mutation placeMutation(PlaceEdit edit);
 /// target. The switch records that this is due, so it also happens after an error or a crash.
 Task<> reassign(kube::Context context, kube::ObjectPtr volume, kube::kinds::VolumeCopy target);
 
+/// Call it before a volume gets data with another history, which may lack the latest upload of a
+/// Compose project. The next `compose up` then compares the files.
+Task<> forgetUpload(kube::Context context, QString volumeName);
+
 /// Deletes a pod regardless of disruption budgets: at once if its node is lost, else gracefully.
 Task<> stopPod(kube::Context context, kube::ObjectPtr pod);
 /// Records in `json`, the next version of `volume`, which pods must not outlast its switch.

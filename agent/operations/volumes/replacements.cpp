@@ -164,6 +164,7 @@ Task<> Replacements::perform(QString id, quint64 index, ReplacementPlan plan)
             setEntry(json, "metadata.annotations", kReplacedAnnotation, id);
             return each.applyTo(json);
         };
+        QD_CO_TRY(co_await forgetUpload(context, each.volume->key.name));
         QD_CO_TRY(co_await context.api.mutate(each.volume->key, each.volume->uid, change));
     }
     for (const ReplacedVolume &part : std::as_const(plan.orphans))

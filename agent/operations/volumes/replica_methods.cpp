@@ -150,6 +150,7 @@ private:
         const Sides sides = Sides::of(**volume, m_arbiter.reports().all());
         QD_CO_TRY(
             acceptLoss(state(), sides, write.place, !isMember(write.place.current.machineId)));
+        QD_CO_TRY(co_await forgetUpload(m_context.kubernetes, (*volume)->key.name));
         const Mutation mutation = [write](QJsonObject &json) { return write.applyTo(json); };
         QD_CO_TRY(
             co_await m_context.kubernetes.api.mutate((*volume)->key, (*volume)->uid, mutation));

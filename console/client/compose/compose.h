@@ -63,6 +63,8 @@ struct Options {
     /// From deploy::composeHost(). Without it, nothing is shared, and volumes have no drivers.
     std::shared_ptr<const Host> host = {};
     bool isolates = false; ///< the cluster has the default "network-isolation"
+    /// It is a copy of another project with the same files, so it neither borrows nor lends data.
+    bool isCopy = false;
 };
 
 /// For text that was pasted: sets the directory and files of `options`, and returns files that have

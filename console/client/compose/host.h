@@ -6,6 +6,8 @@
 namespace qd::compose {
 
 inline const QString kGpuResource = QStringLiteral("nvidia.com/gpu");
+/// "true" on the claims of a project with Options::isCopy.
+inline constexpr const char *kOfCopy = "quarterdeck/of-copy";
 
 /// A claim that exists. shared/formats/kube/compose_sharing.h explains holders and links.
 struct StoredClaim {
@@ -20,6 +22,7 @@ struct StoredClaim {
     QString origin = {};      ///< the directory of its project, if known
     QString inPlaceNode = {}; ///< see composepod::kInPlace
     bool hasFullHostnames = false;
+    bool isOfCopy = false; ///< see Options::isCopy
 
     QString id() const { return ns + u'/' + name; }
 };

@@ -19,6 +19,29 @@ const StoredClaim *ownClaim(const Context &context, const QString &name)
     return context.options.host->find(context.project.ns + u'/' + name);
 }
 
+/// The claims remember it too, because they outlast the project's definition.
+bool isCopy(const Context &context)
+{
+    return context.options.isCopy ||
+           std::ranges::any_of(context.options.host->claims, [&](const StoredClaim &claim) {
+               return claim.isOfCopy && claim.ns == context.project.ns &&
+                      claim.project == context.project.name;
+           });
+}
+
+/// The claims among which the project looks for a holder.
+QList<const StoredClaim *> sharedClaims(const Context &context)
+{
+    QList<const StoredClaim *> claims;
+    if (isCopy(context))
+        return claims;
+    for (const StoredClaim &claim : context.options.host->claims) {
+        if (!claim.isOfCopy)
+            claims += &claim;
+    }
+    return claims;
+}
+
 void addLink(Workload &w, const QString &name, const QString &holder)
 {
     Q_ASSERT(!ownClaim(w.context, name) || !ownClaim(w.context, name)->holder.isEmpty());
@@ -42,13 +65,13 @@ void warnOfCopy(Context &context, const Value &at, const QString &what, const St
 const StoredClaim *holderOfVolume(const Context &context, const QString &name)
 {
     const QString normalized = objectName(name);
-    for (const StoredClaim &claim : context.options.host->claims) {
-        const bool matches = claim.volumeName.isEmpty()
-                                 ? name.contains(u'_') && !claim.project.isEmpty() &&
-                                       objectName(claim.project + u'_' + claim.name) == normalized
-                                 : claim.volumeName == name;
-        if (matches && claim.holder.isEmpty() && &claim != ownClaim(context, normalized))
-            return &claim;
+    for (const StoredClaim *claim : sharedClaims(context)) {
+        const bool matches = claim->volumeName.isEmpty()
+                                 ? name.contains(u'_') && !claim->project.isEmpty() &&
+                                       objectName(claim->project + u'_' + claim->name) == normalized
+                                 : claim->volumeName == name;
+        if (matches && claim->holder.isEmpty() && claim != ownClaim(context, normalized))
+            return claim;
     }
     return nullptr;
 }
@@ -69,12 +92,12 @@ bool overlaps(const QString &first, const QString &second)
 QList<HeldDirectory> directoriesNear(const Context &context, const QString &source)
 {
     QList<HeldDirectory> found;
-    for (const StoredClaim &claim : context.options.host->claims) {
-        if (claim.ns == context.project.ns || claim.name != kProjectClaim || !claim.directories)
+    for (const StoredClaim *claim : sharedClaims(context)) {
+        if (claim->ns == context.project.ns || claim->name != kProjectClaim || !claim->directories)
             continue;
-        for (const auto &[path, local] : claim.directories->asKeyValueRange()) {
+        for (const auto &[path, local] : claim->directories->asKeyValueRange()) {
             if (!local.isEmpty() && overlaps(local, source))
-                found += HeldDirectory{&claim, path, local};
+                found += HeldDirectory{claim, path, local};
         }
     }
     std::ranges::stable_sort(
@@ -90,12 +113,13 @@ bool mayHold(const Context &context, const QString &path)
                    std::ranges::any_of(own->directories->keys(), std::bind_front(overlaps, path)));
 }
 
-/// Whether the project in `ns` has borrowed this path, or a part of it, from this project.
+/// Whether the project in `ns`, or without it any, has borrowed this path or a part of it from this
+/// project.
 bool lends(const Context &context, const QString &ns, const QString &path)
 {
     return std::ranges::any_of(context.options.host->claims, [&](const StoredClaim &link) {
-        return link.ns == ns && link.holder == context.project.ns + u'/' + kProjectClaim &&
-               link.directories &&
+        return (ns.isEmpty() || link.ns == ns) &&
+               link.holder == context.project.ns + u'/' + kProjectClaim && link.directories &&
                std::ranges::any_of(*link.directories, std::bind_front(overlaps, path));
     });
 }
@@ -146,8 +170,9 @@ Variables heldDirectories(const Context &context, const Survey &survey)
 {
     const StoredClaim *own = ownClaim(context, kProjectClaim);
     Variables paths = own ? own->directories.value_or(Variables()) : Variables();
+    const bool offersSources = context.options.host->hasLocalPaths && !isCopy(context);
     for (const auto &[path, source] : survey.directories.asKeyValueRange())
-        paths[path] = context.options.host->hasLocalPaths ? source : paths.value(path);
+        paths[path] = offersSources ? source : paths.value(path);
     return paths;
 }
 
@@ -181,6 +206,10 @@ bool borrowVolume(Workload &w, const Value &source, const QString &claim)
     }
     if (holder)
         warnOfCopy(context, defined, "The volume " + name, *holder);
+    else if (isExternal && !own && isCopy(context))
+        context.reject(
+            defined, "A copy does not share the external volume " + name +
+                         ". Remove \"external\", or import it with --share");
     else if (isExternal && !own)
         context.refuse(
             defined, "The external volume " + name +
@@ -218,11 +247,18 @@ std::map<QString, BorrowedDirectory> borrowDirectories(Workload &w, const Value 
     return parts;
 }
 
+bool isLent(const Context &context, const QString &path)
+{
+    const StoredClaim *own = context.options.host ? ownClaim(context, kProjectClaim) : nullptr;
+    return own && own->directories && own->directories->contains(path) && lends(context, {}, path);
+}
+
 void warnOfUnshared(Workload &w, const Value &source, bool isWritten)
 {
     Context &context = w.context;
     const auto &host = context.options.host;
-    if (!host || !host->hasLocalPaths || context.files.info(source.text()).isFile)
+    if (!host || !host->hasLocalPaths || isCopy(context) ||
+        context.files.info(source.text()).isFile)
         return;
     const QString shown = os::relativePath(context.directory, source.text());
     const bool isInPlace = !w.survey.inPlaceNode.isEmpty();
@@ -339,7 +375,9 @@ void annotateClaims(Context &context, const Survey &survey, const Value &model)
             set(sharing::kDirectories, jsonText(kube::toJsonObject(directories[claim])));
         if (claim == kProjectClaim && !survey.inPlaceNode.isEmpty())
             set(kube::composepod::kInPlace, survey.inPlaceNode);
-        if (names.contains(claim))
+        if (isCopy(context))
+            set(kOfCopy, "true");
+        else if (names.contains(claim))
             set(sharing::kVolumeName, names[claim]);
         if (claim == kProjectClaim && !survey.beside.isEmpty())
             set(sharing::kBeside, survey.beside);

@@ -20,6 +20,9 @@ struct BorrowedDirectory {
 /// The empty path is the whole directory. It adds their links.
 std::map<QString, BorrowedDirectory> borrowDirectories(Workload &workload, const Value &source);
 
+/// Whether another project mounts this directory of the project's claim, or a part of it.
+bool isLent(const Context &context, const QString &path);
+
 /// Warns if another project mounts this directory, and no claim can give both the same files.
 void warnOfUnshared(Workload &workload, const Value &source, bool isWritten);
 /// The node whose disk has the project's directories; empty if the cluster has copies.

@@ -190,7 +190,10 @@ bool addTransfer(Workload &w, const Value &source, bool isWritten)
     SmallTree tree{w.context, source};
     const bool isSmall = tree.read();
     const bool isEmpty = isSmall && tree.files == 0;
-    if (isSmall && !isEmpty && !isWritten && w.survey.secretBytes + tree.bytes <= kMaxSecretBytes) {
+    // A Secret would be a private copy, which other projects neither see nor write.
+    const bool needsClaim = isWritten || isLent(w.context, projectPath(w.context, source));
+    if (isSmall && !isEmpty && !needsClaim &&
+        w.survey.secretBytes + tree.bytes <= kMaxSecretBytes) {
         w.survey.secretBytes += tree.bytes;
         return false;
     }

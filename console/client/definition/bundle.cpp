@@ -7,6 +7,7 @@
 #include "console/client/definition/stored_files.h"
 #include "shared/base/invalid.h"
 #include "shared/base/string_utils.h"
+#include "shared/formats/kube/compose_pod.h"
 #include "shared/formats/kube/yaml.h"
 #include "shared/os/paths.h"
 #include "shared/os/replace_file.h"
@@ -29,7 +30,8 @@ struct BundleIndex {
     bool isPasted = false;
     std::optional<Form> form;
     Settings settings;
-    QD_FIELDS(version, ns, name, kind, files, envFiles, profiles, isPasted, form, settings)
+    bool isCopy = false; ///< see compose::Options::isCopy
+    QD_FIELDS(version, ns, name, kind, files, envFiles, profiles, isPasted, form, settings, isCopy)
 };
 
 /// Returns warnings.
@@ -84,6 +86,8 @@ composeBundle(kubeclient::Client client, BundleIndex index, QString directory, Q
         input.source = {.origin = origin::kText, .text = QString::fromUtf8(text)};
     auto draft = co_await open(client, input);
     QD_CO_TRY(draft);
+    // An application that is replaced stays what it is, as when staging's files go to production.
+    input.options.isCopy = index.isCopy && draft->last.number == 0;
     draft->definition.settings = index.settings;
     for (Variable &each : draft->definition.settings.variables) {
         each.setBy = setter::kConsole; // no shell will give it again
@@ -91,6 +95,65 @@ composeBundle(kubeclient::Client client, BundleIndex index, QString directory, Q
             each.value = QFileInfo(QDir(directory).filePath(index.files.value(0))).path();
     }
     co_return co_await withCompose(client, *draft, input);
+}
+
+Task<Draft> draftOf(kubeclient::Client client, BundleIndex index, QDir base)
+{
+    const QString path = base.filePath(index.files.value(0));
+    const bool isForm = index.kind == u"form";
+    QD_CO_TRY_ASSIGN(text, isForm ? QByteArray() : readTextFile(path, kube::kMaxManifestBytes));
+    if (index.kind == u"compose")
+        co_return co_await composeBundle(client, index, base.path(), *text);
+    const Form form = index.form.value_or(Form());
+    QD_CO_TRY_ASSIGN(
+        objects, isForm ? convertForm(index.name, form) : deploy::parseManifests(*text));
+    auto draft = co_await open(client, index.ns, index.name);
+    QD_CO_TRY(draft);
+    draft->definition.source = {.kind = index.kind, .form = form};
+    draft->definition.objects = *objects;
+    draft->definition.settings = index.settings;
+    co_return draft;
+}
+
+/// The paths on nodes and NFS servers that the objects write.
+QStringList writtenPathsOf(const Objects &objects)
+{
+    QStringList paths;
+    for (const QJsonObject &object : objects) {
+        const QJsonObject pod = deploy::podOf(object);
+        QStringList written;
+        for (const QJsonObject &container : deploy::containersOf(pod)) {
+            for (const QJsonObject &mount : kube::objectsAt(container, "volumeMounts")) {
+                if (!kube::boolAt(mount, "readOnly"))
+                    written += kube::stringAt(mount, "name");
+            }
+        }
+        for (const QJsonObject &volume : kube::objectsAt(pod, "spec.volumes")) {
+            const QString path =
+                kube::stringAt(volume, volume.contains(u"nfs") ? "nfs.path" : "hostPath.path");
+            if (!path.isEmpty() && written.contains(kube::stringAt(volume, "name")) &&
+                (volume.contains(u"nfs") || !kube::composepod::isSystemPath(path)))
+                paths += path;
+        }
+    }
+    return paths;
+}
+
+/// Unlike a claim, such a path is the same in every namespace.
+Task<> refuseCommonPaths(kubeclient::Client client, Draft copy, QString originalNs)
+{
+    QStringList paths =
+        writtenPathsOf(copy.project ? copy.project->objects : copy.definition.objects);
+    if (paths.isEmpty())
+        co_return {};
+    const auto original = co_await open(client, originalNs, copy.definition.name);
+    if (original) { // otherwise it may write any of them
+        const QStringList used = writtenPathsOf(original->stored.objects);
+        paths.removeIf([&used](const QString &path) { return !used.contains(path); });
+    }
+    co_return require(
+        paths.isEmpty(), "The copy would write to " + paths.value(0) + ", as the original in " +
+                             originalNs + " does. Change that path in the files, or pass --share");
 }
 
 } // namespace
@@ -109,6 +172,7 @@ Result<QStringList> writeBundle(const Definition &definition, const QString &dir
     BundleIndex index{.ns = definition.ns, .kind = source.kind, .settings = definition.settings};
     index.name = source.compose.name.isEmpty() ? definition.name : source.compose.name;
     index.profiles = source.compose.profiles;
+    index.isCopy = source.compose.isCopy;
     Result<QStringList> warnings;
     if (source.kind == u"form") {
         index.form = source.form;
@@ -132,7 +196,7 @@ Result<QStringList> writeBundle(const Definition &definition, const QString &dir
     return warnings;
 }
 
-Task<Draft> readBundle(kubeclient::Client client, QString directory, QString ns)
+Task<Draft> readBundle(kubeclient::Client client, QString directory, QString ns, bool shares)
 {
     const QDir base(QFileInfo(directory).absoluteFilePath());
     QD_CO_TRY_ASSIGN(json, readTextFile(base.filePath(kIndexFile), kMaxConfigFileBytes));
@@ -142,21 +206,14 @@ Task<Draft> readBundle(kubeclient::Client client, QString directory, QString ns)
     QD_CO_TRY(require(
         index->version == 1 && matchesWhole(index->kind, "form|compose|manifests"),
         kIndexFile + QStringLiteral(" has an unknown version or kind")));
+
+    const QString exportedFrom = index->ns;
     index->ns = ns.isEmpty() ? index->ns : ns;
-    const QString path = base.filePath(index->files.value(0));
-    const bool isForm = index->kind == u"form";
-    QD_CO_TRY_ASSIGN(text, isForm ? QByteArray() : readTextFile(path, kube::kMaxManifestBytes));
-    if (index->kind == u"compose")
-        co_return co_await composeBundle(client, *index, base.path(), *text);
-    const Form form = index->form.value_or(Form());
-    QD_CO_TRY_ASSIGN(
-        objects, isForm ? convertForm(index->name, form) : deploy::parseManifests(*text));
-    auto draft = co_await open(client, index->ns, index->name);
-    QD_CO_TRY(draft);
-    draft->definition.source = {.kind = index->kind, .form = form};
-    draft->definition.objects = *objects;
-    draft->definition.settings = index->settings;
-    co_return draft;
+    index->isCopy = !shares && (index->isCopy || index->ns != exportedFrom);
+    QD_CO_TRY_ASSIGN(draft, co_await draftOf(client, *index, base));
+    if (index->isCopy && draft->last.number == 0)
+        QD_CO_TRY(co_await refuseCommonPaths(client, *draft, exportedFrom));
+    co_return *draft;
 }
 
 } // namespace qd::definition

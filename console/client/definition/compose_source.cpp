@@ -180,9 +180,11 @@ Result<void> convertCompose(Draft &draft, const ComposeInput &input)
     // ${COMPOSE_PROJECT_NAME} stays my_app, though most callers know the application as my-app.
     if (!before.compose.name.isEmpty() && options.name == compose::objectName(before.compose.name))
         options.name = before.compose.name;
+    options.isCopy |= before.compose.isCopy;
     Source source = input.source;
     source.kind = "compose";
     source.compose = locate(input, options, options.environment);
+    source.compose.isCopy = options.isCopy;
     compose::Options located = options;
     located.files = source.compose.paths;
     located.name = source.compose.name;
@@ -226,6 +228,7 @@ Result<void> convertCompose(Draft &draft, const ComposeInput &input)
     if (isCheckout)
         keepWhatGitLacks(*project, draft.stored.objects);
     QD_TRY(checkMountsStay(*project, draft.stored));
+    QD_TRY(checkRenamedMounts(*project, draft, options, files));
     deploy::setOrigin(
         project->objects, isCheckout ? deploy::originOf(draft.stored.objects) : project->directory);
     draft.definition.source = source;

@@ -67,9 +67,10 @@ struct ComposeProject {
     StringMap envValues;      ///< of the env files alone
     StringMap expandedValues; ///< those of them that other variables have changed
     QStringList services;     ///< also those that are not deployed
+    bool isCopy = false;      ///< see compose::Options::isCopy
     QD_FIELDS(
         name, directory, paths, envFiles, profiles, transfers, files, envValues, expandedValues,
-        services)
+        services, isCopy)
 };
 
 namespace origin {

@@ -4,6 +4,7 @@
 #include "console/client/compose/host.h"
 #include "console/client/definition/kept_record.h"
 #include "console/client/definition/record.h"
+#include "console/client/definition/relocation.h"
 #include "console/client/definition/settings.h"
 #include "console/client/definition/workloads.h"
 #include "console/client/deploy/compose_host.h"
@@ -198,6 +199,7 @@ Task<Draft> withCompose(Client client, Draft draft, ComposeInput input)
     }
     QD_CO_TRY(convertCompose(draft, input));
     QD_CO_TRY_ASSIGN(doubts, co_await deploy::checkOrigin(client, *draft.project));
+    QD_CO_TRY(co_await checkRenamedProject(client, draft, input.options.host));
     draft.doubts = *doubts;
     co_return draft;
 }
@@ -267,6 +269,9 @@ Task<Proposal> propose(Client client, Draft draft)
     });
     proposal.project = draft.project.value_or(compose::Project());
     proposal.project.uploads.removeIf([&](const auto &each) { return isUnselected(each.service); });
+    QD_CO_TRY_ASSIGN(files, co_await project::planFiles(proposal.project, &proposal.plan));
+    for (const project::FileChange &each : *files)
+        proposal.summary += SummaryLine{QObject::tr("Files"), each.text, each.isLoss};
     proposal.last = draft.last;
     co_return proposal;
 }

@@ -43,7 +43,8 @@ compose::StoredClaim storedClaimOf(const QJsonObject &claim, const kube::StringM
         .node = nodesByVolume.value(stringAt(claim, "spec.volumeName")),
         .origin = originOf(QList<QJsonObject>(1, claim)),
         .inPlaceNode = kube::annotationOf(claim, kube::composepod::kInPlace),
-        .hasFullHostnames = kube::annotationOf(claim, kube::composepod::kFullHostnames) == u"true"};
+        .hasFullHostnames = kube::annotationOf(claim, kube::composepod::kFullHostnames) == u"true",
+        .isOfCopy = kube::annotationOf(claim, compose::kOfCopy) == u"true"};
     if (const QString paths = kube::annotationOf(claim, sharing::kDirectories); !paths.isEmpty())
         stored.directories = kube::stringMapAt({{"paths", sharing::objectIn(paths)}}, "paths");
     return stored;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/client/project/one_off.h"
 
+#include "console/client/compose/loader.h"
 #include "console/client/project/selection.h"
 #include "shared/base/invalid.h"
 #include "shared/formats/kube/compose_options.h"
@@ -123,7 +124,44 @@ void labelNetworks(QJsonObject &pod, const QList<QJsonObject> &own)
     }
 }
 
+/// As under Docker, a command gets new anonymous volumes. They are claims, because only those
+/// receive the image's files. Returns them.
+QList<QJsonObject>
+replaceAnonymousClaims(QJsonObject &pod, const OneOff &request, const QString &ns)
+{
+    QList<QJsonObject> claims;
+    QJsonArray volumes;
+    for (QJsonObject volume : kube::objectsAt(pod, "spec.volumes")) {
+        constexpr const char *path = "persistentVolumeClaim.claimName";
+        if (const QString own = request.ownClaims.value(kube::stringAt(volume, path));
+            !own.isEmpty()) {
+            kube::setAt(volume, path, own);
+            QJsonObject claim{{"apiVersion", "v1"}, {"kind", "PersistentVolumeClaim"}};
+            claim["metadata"] = QJsonObject{{"name", own}, {"namespace", ns}};
+            kube::setAt(claim, "spec.accessModes", QJsonArray() << "ReadWriteOnce");
+            kube::setAt(claim, "spec.resources.requests.storage", "1Gi");
+            claims += claim;
+        }
+        volumes += volume;
+    }
+    if (!claims.isEmpty())
+        kube::setAt(pod, "spec.volumes", volumes);
+    return claims;
+}
+
 } // namespace
+
+QStringList anonymousClaimsOf(const compose::Project &project, const QString &key)
+{
+    QStringList claims;
+    for (const QJsonObject &mount :
+         kube::objectsAt(project.model["services"][key].toObject(), "volumes")) {
+        if (mount["type"] == "volume" && kube::stringAt(mount, "source").isEmpty())
+            claims +=
+                compose::objectName(compose::objectName(key) + kube::stringAt(mount, "target"));
+    }
+    return claims;
+}
 
 Result<QList<QJsonObject>> oneOffObjects(const QList<QJsonObject> &objects, const OneOff &request)
 {
@@ -170,7 +208,9 @@ Result<QList<QJsonObject>> oneOffObjects(const QList<QJsonObject> &objects, cons
         kube::setEntry(pod, "metadata.annotations", "quarterdeck/user", request.user);
     if (request.isAttached)
         kube::setEntry(pod, "metadata.annotations", kube::kHoldsOutput, "true");
-    return QList<QJsonObject>() << named("Pod", request.name, pod) << secrets;
+    const auto claims =
+        replaceAnonymousClaims(pod, request, kube::stringAt(*workload, "metadata.namespace"));
+    return QList<QJsonObject>() << named("Pod", request.name, pod) << secrets << claims;
 }
 
 Task<QJsonObject>
@@ -194,12 +234,13 @@ createOneOff(kubeclient::Client client, QList<QJsonObject> objects, OneOff reque
     const QJsonObject owner{
         {"apiVersion", "v1"},
         {"kind", "Pod"},
+        {"controller", true},
         {"name", request.name},
         {"uid", kube::stringAt(created->object, "metadata.uid")}};
-    const QList<QJsonObject> secrets = planned->mid(1);
-    for (QJsonObject secret : secrets) {
-        kube::setAt(secret, "metadata.ownerReferences", QJsonArray() << owner);
-        auto adding = client.create(secret);
+    const QList<QJsonObject> dependents = planned->mid(1);
+    for (QJsonObject dependent : dependents) {
+        kube::setAt(dependent, "metadata.ownerReferences", QJsonArray() << owner);
+        auto adding = client.create(dependent);
         if (const auto added = co_await adding; !added) {
             QD_CO_TRY(co_await removeAndWait(client, QList<QJsonObject>(1, created->object)));
             co_return fail(added.error());

@@ -19,14 +19,19 @@ struct OneOff {
     bool hasServicePorts = false;
     bool isAttached = true;
     bool hasTerminal = false;
+    /// For each of the service's anonymous claims, the name of the empty one that takes its place.
+    /// With the prefix "NAME-", the cluster treats it as an ephemeral volume.
+    QMap<QString, QString> ownClaims = {};
 };
 
-/// The pod, followed by its Secrets. `objects` are the project's. Pure.
+/// The claims of the anonymous volumes of the service with this key in the file. Pure.
+QStringList anonymousClaimsOf(const compose::Project &project, const QString &key);
+/// The pod, followed by its Secrets and claims. `objects` are the project's. Pure.
 ///
 /// The service is not affected: no Service or controller selects the pod, and it has its own copies
 /// of the Secrets, whose values may be newer than the deployed ones.
 Result<QList<QJsonObject>> oneOffObjects(const QList<QJsonObject> &objects, const OneOff &request);
-/// Creates those objects, on the node where the service runs. The Secrets go with the pod.
+/// Creates those objects, on the node where the service runs. The others go with the pod.
 Task<QJsonObject>
 createOneOff(kubeclient::Client client, QList<QJsonObject> objects, OneOff request);
 /// Until the pod's container has started; it may also have ended.

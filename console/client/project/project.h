@@ -25,6 +25,16 @@ struct BuildOptions {
 Task<compose::Project>
 build(session::Client *session, compose::Project project, BuildOptions options, Progress progress);
 
+/// A line of a plan, such as "deletes ./media/a.jpg".
+struct FileChange {
+    QString text;
+    bool isLoss = false;
+};
+
+/// After planning: what upload() may change. If anything, the plan's claim becomes an update. It
+/// reads the local files, and nothing in the cluster.
+Task<QList<FileChange>> planFiles(compose::Project project, deploy::Plan *plan);
+
 /// Before applying: uploads the project's files, after creating the plan's namespace and claim.
 /// Returns the plan that remains, with only the upload's warnings. After code::unsupported, the
 /// cluster cannot receive files: convert the project without Options::transfers, and plan again.

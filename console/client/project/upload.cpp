@@ -2,7 +2,9 @@
 #include "console/client/deploy/deployment.h"
 #include "console/client/deploy/revisions.h"
 #include "console/client/project/file_tool.h"
+#include "console/client/project/replaced_files.h"
 #include "console/client/project/upload_history.h"
+#include "console/client/project/upload_manifest.h"
 #include "shared/async/file_worker.h"
 #include "shared/base/string_utils.h"
 #include "shared/formats/kube/json.h"
@@ -31,6 +33,24 @@ struct Scan {
     QString digest;
     QStringList warnings;
 };
+
+/// What a stored claim says about its files.
+struct ClaimState {
+    QString mark;                     ///< empty: they must be compared
+    std::optional<Manifest> manifest; ///< none: they are unknown
+};
+
+ClaimState stateOf(const QJsonObject &claim)
+{
+    if (claim.isEmpty())
+        return {{}, Manifest()};
+    const QString mark = kube::annotationOf(claim, kUploadedMark);
+    const auto manifest = Manifest::decode(kube::annotationOf(claim, kManifestAnnotation));
+    // A claim that was created from a saved one may have older data, or none.
+    if (manifest && manifest->claimUid != stringAt(claim, "metadata.uid"))
+        return {};
+    return {mark, manifest && !mark.isEmpty() && manifest->mark == mark ? manifest : std::nullopt};
+}
 
 Result<void> scanSource(
     Scan &found, const compose::Upload &source, const QString &directory,
@@ -109,40 +129,43 @@ scanProject(const compose::Project &project, const QString &uploaded, const Canc
     return found;
 }
 
-Task<> synchronize(Scan *local, QList<ServiceFiles> services, Progress progress, FileTool tool)
+Task<> synchronize(
+    Scan *local, std::optional<Manifest> *manifest, QList<ServiceFiles> services, Progress progress,
+    FileTool tool)
 {
     QD_CO_TRY_ASSIGN(stored, co_await readClaimFile(tool, kLedgerPath, kMaxLedgerBytes));
     auto ledger = *stored ? decodeLedger(**stored) : Ledger();
     QD_CO_TRY(ledger);
     for (ServiceFiles &each : services)
         QD_CO_TRY(co_await loadHistory(tool, &each));
-    RemoteFiles remote;
-    tree::Decoder listing{[&](const tree::Entry &entry) {
-        const auto tracks = [&entry](const ServiceFiles &each) {
-            return each.tracked.contains(entry.path);
+    const auto isWanted = [&](const std::string &path) {
+        const auto tracks = [&path](const ServiceFiles &each) {
+            return each.tracked.contains(path);
         };
-        if (local->files.contains(entry.path) || ledger->contains(entry.path) ||
-            std::ranges::any_of(services, tracks))
-            remote[entry.path] = entry;
-        return tree::Failure();
-    }};
-    auto reading = tool.receive("list", "/claim", std::bind_front(&tree::Decoder::feed, &listing));
-    QD_CO_TRY(co_await reading);
-    if (!listing.hasEnded)
-        co_return fail(code::io, "The list of the cluster's files is incomplete");
+        return local->files.contains(path) || ledger->contains(path) || isReplacedPath(path) ||
+               std::ranges::any_of(services, tracks);
+    };
+    QD_CO_TRY_ASSIGN(remote, co_await listClaim(tool, isWanted));
+    QD_CO_TRY(co_await expireReplaced(tool, &*remote));
+
     for (const ServiceFiles &each : std::as_const(services))
-        noteRollbacks(*ledger, each.history, remote);
-    const UploadPlan plan = planUpload(local->files, remote, *ledger);
+        noteRollbacks(*ledger, each.history, *remote);
+    const UploadPlan plan = planUpload(local->files, *remote, *ledger);
     for (const ServiceFiles &each : std::as_const(services))
         QD_CO_TRY(co_await recordUpload(
-            tool, each, configurationEntries(each, plan, local->files), &remote));
+            tool, each, configurationEntries(each, plan, local->files), &*remote));
     if (!plan.entries.empty()) {
+        QD_CO_TRY_ASSIGN(note, co_await keepReplaced(tool, &plan.entries, &*remote));
+        if (!note->isEmpty())
+            local->warnings += *note;
         QD_CO_TRY(co_await writeClaimFile(tool, kLedgerPath, encodeLedger(plan.before)));
         QD_CO_TRY(co_await tool.send(kWriteClaim, plan.entries, progress));
     }
+
     local->warnings += plan.warnings;
     if (plan.hasConflicts)
         local->digest.clear();
+    *manifest = Manifest::of(plan.after, *remote, local->files);
     co_return co_await writeClaimFile(tool, kLedgerPath, encodeLedger(plan.after));
 }
 
@@ -186,13 +209,20 @@ Task<QJsonObject> placementOf(kubeclient::Client client, deploy::Application app
 }
 
 Task<kubeclient::Written>
-markClaim(const kubeclient::Client &client, const QString &ns, const QString &digest)
+markClaim(const kubeclient::Client &client, const QJsonObject &claim, ClaimState state)
 {
     QJsonObject patch;
-    kube::setEntry(patch, "metadata.annotations", kUploadedMark, digest);
+    kube::setEntry(patch, "metadata.annotations", kUploadedMark, state.mark);
+    if (state.manifest) {
+        state.manifest->claimUid = stringAt(claim, "metadata.uid");
+        state.manifest->mark = state.mark;
+    }
+    kube::setEntry(
+        patch, "metadata.annotations", kManifestAnnotation,
+        state.manifest ? state.manifest->encode() : QString());
     return client.patch(
-        deploy::claimResource(), ns, compose::kProjectClaim, kube::PatchType::Merge,
-        kube::toCompactJson(patch));
+        deploy::claimResource(), stringAt(claim, "metadata.namespace"), compose::kProjectClaim,
+        kube::PatchType::Merge, kube::toCompactJson(patch));
 }
 
 /// Running services see an upload at once, so the pulls and the backup come first.
@@ -219,6 +249,26 @@ bool isProjectClaim(const deploy::Change &change)
 
 } // namespace
 
+Task<QList<FileChange>> planFiles(compose::Project project, deploy::Plan *plan)
+{
+    const auto claim = std::ranges::find_if(plan->changes, isProjectClaim);
+    if (project.uploads.isEmpty() || claim == plan->changes.end())
+        co_return QList<FileChange>();
+    const auto describe = [project, stored = stateOf(claim->before)](
+                              const CancelFlag &isCancelled) -> Result<QList<FileChange>> {
+        const auto local = scanProject(project, stored.mark, isCancelled);
+        if (!local) // upload() fails, but a plan for pulling must not
+            return QList<FileChange>(1, {"cannot be uploaded: " + local.error().text()});
+        return local->digest == stored.mark ? QList<FileChange>()
+                                            : describeUpload(local->files, stored.manifest);
+    };
+    auto describing = onWorker<QList<FileChange>>(describe);
+    QD_CO_TRY_ASSIGN(changes, co_await describing);
+    if (!changes->isEmpty() && claim->action == deploy::Change::Unchanged)
+        claim->action = deploy::Change::Update;
+    co_return *changes;
+}
+
 Task<deploy::Plan> upload(
     kubeclient::Client client, compose::Project project, deploy::Plan plan, Progress progress,
     deploy::Options *options)
@@ -228,12 +278,12 @@ Task<deploy::Plan> upload(
     if (project.uploads.isEmpty() || claim == plan.changes.end())
         co_return plan;
     const QString ns = plan.application.ns;
-    const QString uploaded = kube::annotationOf(claim->before, kUploadedMark);
-    auto scanning = onWorker<Scan>(std::bind_front(scanProject, project, uploaded));
+    ClaimState state = stateOf(claim->before);
+    auto scanning = onWorker<Scan>(std::bind_front(scanProject, project, state.mark));
     auto local = co_await scanning;
     if (!local)
         co_return fail(local.error().during("Cannot upload the project's files"));
-    if (local->digest == uploaded)
+    if (local->digest == state.mark)
         co_return plan;
     QD_CO_TRY(co_await prepareUpload(client, plan, options));
     claim = std::ranges::find_if(plan.changes, isProjectClaim); // the list may have been shared
@@ -245,23 +295,24 @@ Task<deploy::Plan> upload(
         change = {deploy::Change::Unchanged, change.object, stored->object, stored->object};
     }
     if (!local->files.empty()) {
-        QD_CO_TRY(co_await markClaim(client, ns, QString()));
+        QD_CO_TRY(co_await markClaim(client, claim->before, {}));
         QD_CO_TRY(co_await removeToolPods(client, ns));
         QD_CO_TRY_ASSIGN(spec, co_await placementOf(client, plan.application));
         if (progress)
             progress("Comparing files", 0, 0);
-        const QJsonArray mounts = QJsonArray()
-                                  << QJsonObject{{"name", "0"}, {"mountPath", "/claim"}};
         auto sending = withToolPod(
-            client, ns, *spec, mounts,
-            std::bind_front(synchronize, &*local, servicesWithHistory(project, plan), progress));
+            client, ns, *spec, claimMounts(),
+            std::bind_front(
+                synchronize, &*local, &state.manifest, servicesWithHistory(project, plan),
+                progress));
         const auto sent = co_await sending;
         if (!sent && sent.error().code == code::conflict)
             co_return fail(code::conflict, sent.error().text() + ' ' + kOneNode);
         if (!sent)
             co_return fail(sent.error().during("Cannot upload the project's files"));
     }
-    QD_CO_TRY_ASSIGN(marked, co_await markClaim(client, ns, local->digest));
+    state.mark = local->digest;
+    QD_CO_TRY_ASSIGN(marked, co_await markClaim(client, claim->before, state));
     claim->before = claim->after = marked->object;
     plan.warnings = local->warnings;
     co_return plan;

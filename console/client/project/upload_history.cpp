@@ -55,6 +55,26 @@ Task<FileState> remoteState(FileTool tool, History *history, tree::Entry there)
 
 } // namespace
 
+QJsonArray claimMounts()
+{
+    return QJsonArray() << QJsonObject{{"name", "0"}, {"mountPath", "/claim"}};
+}
+
+Task<RemoteFiles> listClaim(FileTool tool, std::function<bool(const std::string &path)> isWanted)
+{
+    RemoteFiles remote;
+    tree::Decoder listing{[&](const tree::Entry &entry) {
+        if (isWanted(entry.path))
+            remote[entry.path] = entry;
+        return tree::Failure();
+    }};
+    auto reading = tool.receive("list", "/claim", std::bind_front(&tree::Decoder::feed, &listing));
+    QD_CO_TRY(co_await reading);
+    if (!listing.hasEnded)
+        co_return fail(code::io, "The list of the cluster's files is incomplete");
+    co_return remote;
+}
+
 Task<std::optional<QByteArray>> readClaimFile(FileTool tool, QString path, qsizetype maxBytes)
 {
     QByteArray bytes;

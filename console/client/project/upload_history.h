@@ -12,6 +12,9 @@ namespace qd::project {
 
 inline const QStringList kWriteClaim{"/claim", ".", "upload"};
 
+/// The mounts of a tool's pod whose volume "0" is the claim.
+QJsonArray claimMounts();
+Task<RemoteFiles> listClaim(FileTool tool, std::function<bool(const std::string &path)> isWanted);
 /// None if there is no such file.
 Task<std::optional<QByteArray>> readClaimFile(FileTool tool, QString path, qsizetype maxBytes);
 Task<> writeClaimFile(FileTool tool, QString path, QByteArray bytes);

@@ -68,22 +68,30 @@ void planSending(UploadPlan &plan, tree::Entry entry, const tree::Header &remote
     plan.entries.push_back(entry);
 }
 
+/// Null if the path is in none of the scanned sources.
+const LocalFile *nearestParent(const LocalFiles &local, std::string path)
+{
+    while (path.find('/') != std::string::npos && !local.contains(path))
+        path.erase(path.rfind('/'));
+    const auto found = local.find(path);
+    return found == local.end() ? nullptr : &found->second;
+}
+
 /// A file that was deleted locally may now be the only copy, unless no service can write there.
 void planDeletions(UploadPlan &plan, const LocalFiles &local, const RemoteFiles &remote)
 {
     QStringList kept;
     for (const auto &[path, last] : plan.before) {
-        const tree::Header there = lookUp(remote, path);
-        if (local.contains(path) || there.type == Type::Directory || there.type == Type::End ||
-            there.stamp != last.stamp)
+        if (local.contains(path))
             continue;
-        std::string parent = path;
-        while (parent.find('/') != std::string::npos && !local.contains(parent))
-            parent.erase(parent.rfind('/'));
-        if (!lookUp(local, parent).isWritable) {
-            plan.entries.push_back({{Type::Removal, {}, {0, 0}, there.stamp}, path});
-            plan.after.erase(path);
-        } else if (local.contains(parent)) {
+        const tree::Header there = lookUp(remote, path);
+        const bool isUploaded =
+            there.type != Type::Directory && there.type != Type::End && there.stamp == last.stamp;
+        if (isDeletable(local, path)) {
+            plan.after.erase(path); // whatever stays there is the application's
+            if (isUploaded)
+                plan.entries.push_back({{Type::Removal, {}, {0, 0}, there.stamp}, path});
+        } else if (isUploaded && nearestParent(local, path)) {
             kept += shownPath(path);
         }
     }
@@ -104,6 +112,12 @@ QString shownPath(const std::string &path)
 {
     const QString shown = "./" + QString::fromStdString(path).section(u'/', 2);
     return QString(shown).replace("./_parent/", "../").replace("/_parent/", "/../");
+}
+
+bool isDeletable(const LocalFiles &local, const std::string &path)
+{
+    const LocalFile *parent = nearestParent(local, path);
+    return parent && !parent->isWritable;
 }
 
 UploadPlan planUpload(const LocalFiles &local, const RemoteFiles &remote, Ledger ledger)
@@ -153,21 +167,14 @@ UploadPlan planUpload(const LocalFiles &local, const RemoteFiles &remote, Ledger
 qint64 roomFor(const std::vector<tree::Entry> &entries)
 {
     constexpr qint64 blockBytes = 4096;
-    const auto allocated = [](qint64 size) {
-        return (std::max<qint64>(size, 0) + blockBytes - 1) / blockBytes * blockBytes;
-    };
-    qint64 used = 0;
-    qint64 peak = 0;
+    qint64 blocks = 0;
     for (const tree::Entry &entry : entries) {
         if (entry.type == Type::Directory)
-            used += blockBytes;
+            ++blocks;
         else if (entry.hasContent())
-            used += allocated(entry.stamp.size);
-        peak = std::max(peak, used);
-        if (entry.type == Type::File)
-            used -= allocated(entry.replaces.size);
+            blocks += (entry.stamp.size + blockBytes - 1) / blockBytes;
     }
-    return peak;
+    return blocks * blockBytes;
 }
 
 QByteArray encodeLedger(const Ledger &ledger)

@@ -42,11 +42,12 @@ struct UploadPlan {
 };
 
 UploadPlan planUpload(const LocalFiles &local, const RemoteFiles &remote, Ledger ledger);
-/// The most disk space that the receiver needs at any time. It keeps a replaced file until the new
-/// one is complete.
+/// The disk space that the receiver needs. A replaced file frees none, because it is kept.
 qint64 roomFor(const std::vector<tree::Entry> &entries);
 /// As in the Compose file.
 QString shownPath(const std::string &path);
+/// Whether a path that is missing here was in a directory that the project only reads.
+bool isDeletable(const LocalFiles &local, const std::string &path);
 
 QByteArray encodeLedger(const Ledger &ledger);
 Result<Ledger> decodeLedger(const QByteArray &bytes);

@@ -191,6 +191,9 @@ Failure Unpacker::begin(const Entry &entry)
     case Type::NewAccess:
         return check(
             setAccess(FileDescriptor(openat(parent, name, kOpenFlags))), "change", m_entry.path);
+    case Type::HardLink:
+        return check(
+            linkat(m_base.get(), entry.path.c_str(), parent, name, 0) == 0, "link", m_entry.path);
     default:
         m_skipped += entry.type == Type::Special;
         m_target.clear();

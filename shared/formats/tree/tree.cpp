@@ -22,7 +22,7 @@ bool isValid(const Entry &entry)
 {
     const std::string path = entry.path + '/';
     const auto has = [&path](auto part) { return path.find(part) != std::string::npos; };
-    return entry.type > Type::End && entry.type <= Type::NewAccess && entry.stamp.size >= 0 &&
+    return entry.type > Type::End && entry.type <= Type::HardLink && entry.stamp.size >= 0 &&
            (entry.type != Type::Link || entry.stamp.size <= kMaxPathBytes) &&
            path.starts_with("./") && !has("/../") && !has("/./") && !has("//") && !has('\0');
 }

@@ -39,7 +39,18 @@ struct Access {
     bool operator==(const Access &) const = default;
 };
 
-enum class Type : int64_t { End = 0x7164'0100, File, Directory, Link, Special, Removal, NewAccess };
+enum class Type : int64_t {
+    End = 0x7164'0100,
+    File,
+    Directory,
+    Link,
+    Special,
+    Removal,
+    NewAccess,
+    /// Links the file that has this path below the destination into the tree's root. An older
+    /// receiver rejects it.
+    HardLink,
+};
 
 struct Header {
     Type type = Type::End;

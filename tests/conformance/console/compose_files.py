@@ -75,7 +75,7 @@ class Files(ComposeCase):
         self.write({"data/cut-first": "newer", "data/huge": "huge"})
         self.compose("up")
         self.assertEqual(self.shell("cat /data/*"), "newerhugelast")
-        self.assertEqual(sorted(os.listdir(first.parents[2])), ["project", "uploads"])
+        self.assertEqual(sorted(os.listdir(first.parents[2])), ["project", "replaced", "uploads"])
         wait_for(lambda: len(self.api.list("Pod", "cut")) == 1, 60, "the pods for transfers are gone")
 
     @needs_older_release

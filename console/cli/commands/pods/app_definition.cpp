@@ -66,8 +66,8 @@ Task<QJsonObject> importApp(Invocation *run)
 {
     const Values &values = run->values();
     const kubeclient::Client client(kubeclient::sessionTransport(run->client()));
-    auto draft =
-        co_await definition::readBundle(client, values.text("DIRECTORY"), values.text("namespace"));
+    auto draft = co_await definition::readBundle(
+        client, values.text("DIRECTORY"), values.text("namespace"), values.has("share"));
     if (draft && draft->project)
         draft = co_await definition::withBuiltImages(run->client(), *draft);
     QD_CO_TRY(draft);
@@ -149,7 +149,10 @@ QList<Applet> appDefinitionApplets()
              .arguments = {Argument{"DIRECTORY", "from qdctl app export"}},
              .options =
                  {singleOption("namespace", "NAME", "another namespace than it had", u'n'),
-                  {"replace", {}, "replace an application of the same name"}},
+                  {"replace", {}, "replace an application of the same name"},
+                  {"share",
+                   {},
+                   "in another namespace, share named volumes and paths as the files say"}},
              .examples = {"qdctl app import shop-files"}})};
 }
 

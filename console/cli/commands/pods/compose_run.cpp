@@ -71,6 +71,9 @@ Task<> composeRun(Invocation *run, compose::Project project)
     const QJsonValue entrypoint = prepared->model["services"][values.text("SERVICE")]["entrypoint"];
     if (entrypoint.isArray() && entrypoint[0].toString().isEmpty() && !request->command.isEmpty())
         request->entrypoint = request->entrypoint.value_or(QStringList());
+    // Random, because an earlier command with the same --name may still be losing its claims.
+    for (const QString &claim : project::anonymousClaimsOf(*prepared, values.text("SERVICE")))
+        request->ownClaims[claim] = request->name + u'-' + randomHex(4);
     const kubeclient::Client client(kubeclient::sessionTransport(run->client()));
     QD_CO_TRY_ASSIGN(objects, co_await withRunMounts(client, *prepared, request->service, mounts));
     QD_CO_TRY_ASSIGN(pod, co_await project::createOneOff(client, *objects, *request));

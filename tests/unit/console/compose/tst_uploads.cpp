@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/client/project/upload_plan.h"
+#include "console/client/project/upload_manifest.h"
 #include "shared/os/files.h"
 #include "tests/support/compose_files.h"
 #include "tests/support/proof.h"
@@ -31,17 +31,54 @@ QString unpack(const QString &directory, const std::string &stream)
     return {};
 }
 
+/// A read-only source ./media with these files, which all have the same stamp.
+project::LocalFiles mediaWith(const QStringList &names)
+{
+    const std::string root = "./project/media";
+    project::LocalFiles local;
+    for (const QString &name : names) {
+        std::string path = root + '/' + name.toStdString();
+        for (Type type = Type::File; path != "./project"; type = Type::Directory) {
+            local[path] = {{{type, {0644}, {1, 1}}, path}, root, false};
+            path.erase(path.rfind('/'));
+        }
+    }
+    return local;
+}
+
+QString encodedManifestOf(const project::LocalFiles &local)
+{
+    return project::Manifest::of(project::planUpload(local, {}, {}).after, {}, local).encode();
+}
+
+QString planAfter(const project::LocalFiles &uploaded, const project::LocalFiles &local)
+{
+    QStringList lines;
+    for (const project::FileChange &each :
+         project::describeUpload(local, project::Manifest::decode(encodedManifestOf(uploaded))))
+        lines += each.text + (each.isLoss ? "!" : "");
+    return lines.join(u"; ");
+}
+
+QStringList numbered(const QString &prefix, int count)
+{
+    QStringList names;
+    for (int number = 0; number < count; ++number)
+        names += prefix + QString::number(number);
+    return names;
+}
+
 } // namespace
 
 class TestUploads : public QObject {
     Q_OBJECT
 private Q_SLOTS:
-    void aReplacedFileNeedsRoomOnlyWhileItIsSent()
+    void aReplacedFileFreesNoRoom()
     {
         const tree::Entry added{{Type::File, {}, {5000}, {}}};
         const tree::Entry replaced{{Type::File, {}, {40'960}, {40'960}}};
         QCOMPARE(project::roomFor({added, added}), 4 * 4096);
-        QCOMPARE(project::roomFor({added, replaced, replaced, replaced}), 12 * 4096);
+        QCOMPARE(project::roomFor({added, replaced, replaced, replaced}), 32 * 4096);
     }
 
     void onlySmallReadOnlyFilesBecomeSecrets()
@@ -138,6 +175,51 @@ private Q_SLOTS:
         const auto changedThere = plan(5'000'000, 7'000'123, copied.after);
         QVERIFY(!changedThere.hasConflicts && changedThere.entries.empty());
         QCOMPARE(plan(6'000'000, 5'000'123, copied.after).entries.size(), 1U);
+    }
+
+    void aPlanNamesTheFiles()
+    {
+        const auto uploaded = mediaWith({"a", "b", "old/c"});
+        QCOMPARE(planAfter(uploaded, uploaded), "");
+        auto local = mediaWith({"a", "b", "new/d"});
+        local["./project/media/b"].stamp.size = 2;
+        QCOMPARE(
+            planAfter(uploaded, local),
+            "uploads ./media/new/d; replaces ./media/b; deletes ./media/old/c!");
+        for (auto &each : local)
+            each.second.isWritable = true;
+        QCOMPARE(planAfter(uploaded, local), "uploads ./media/new/d; replaces ./media/b");
+        QCOMPARE(planAfter(uploaded, {}), ""); // as for another service, or a missing disk
+        QCOMPARE(
+            planAfter(
+                mediaWith(
+                    numbered("old/", 30) << "a"
+                                         << "b"),
+                mediaWith({"a"})),
+            "deletes ./media/b, ./media/old (30 files)!");
+    }
+
+    void aLargeDirectoryDoesNotHideTheOthers()
+    {
+        const auto uploaded = mediaWith(
+            numbered("big/", 20'000) << "small/a"
+                                     << "small/b");
+        QVERIFY(encodedManifestOf(uploaded).size() < 1000);
+        QCOMPARE(planAfter(uploaded, uploaded), "");
+        QCOMPARE(
+            planAfter(uploaded, mediaWith(numbered("big/", 19'999) << "small/a")),
+            "may upload, replace or delete files in ./media/big/, which had 20000 and has 19999 "
+            "here!; deletes ./media/small/b!");
+        QCOMPARE(planAfter(uploaded, mediaWith({"small/a", "small/b"})), "deletes ./media/big/!");
+    }
+
+    void aDamagedManifestIsUnknown()
+    {
+        const auto local = mediaWith({"a"});
+        for (const QString &text :
+             {QString(), QString("////////"), encodedManifestOf(local).left(20)})
+            QVERIFY(!project::Manifest::decode(text));
+        QCOMPARE(project::describeUpload(local, {}).size(), 2);
     }
 
     void theLedgerKeepsItsFormat()
