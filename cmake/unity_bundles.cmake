@@ -21,6 +21,6 @@ qd_bundle(agent/operations volumes volumes/engine addresses autonomy core encryp
 qd_bundle(agent/operations ingress alerts applications automations certificates deployments monitoring outside sso)
 qd_bundle(agent/update server client download omaha reboot settings)
 qd_bundle(console/client session api capture files kube logs users)
-qd_bundle(console/client deploy applications compose definition project)
+qd_bundle(console/client app_orders app_methods app_sources app_transfers compose)
 qd_bundle(console/client provision doctor ssh)
 qd_bundle(shared protocol/deployment protocol/health protocol/tracing protocol/uploads formats/journal formats/routes)

@@ -1,6 +1,6 @@
 qd_library(qd_models
     LINKS qd_demo qd_base qd_model qd_codec qd_api qd_capture qd_trace_format qd_session qd_console_api qd_kube_client qd_logs Qt6::Core $<TARGET_NAME_IF_EXISTS:Qt6::DBus> Qt6::Network Qt6::Qml qd_unitfile
-          qd_applications qd_compose qd_container_files qd_definition qd_deploy qd_doctor qd_project qd_provision qd_users)
+          qd_app_methods qd_compose qd_container_files qd_app_sources qd_app_orders qd_doctor qd_app_transfers qd_provision qd_users)
 target_link_libraries(qd_models PRIVATE ${SIMDJSON_LIBRARY})
 set(examples ${CMAKE_SOURCE_DIR}/resources/scripts/examples)
 file(GLOB scripts CONFIGURE_DEPENDS ${examples}/*.js)

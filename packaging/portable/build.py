@@ -75,7 +75,8 @@ def finish_console(root: Path, programs: list[Path], out: Path, version: str) ->
     nodes.mkdir()
     for file in (out / "quarterdeck.gpg", *out.glob(f"quarterdeck-node_{version}_*")):
         shutil.copy(file, nodes)
-    for architecture in ("amd64", "arm64"):
+    # A trial has only the archive of this machine.
+    for architecture in () if os.environ.get("QD_TRIAL") else ("amd64", "arm64"):
         if not any(nodes.glob(f"*_{architecture}.tar.gz")):
             print(f"The console's archive cannot install {architecture} nodes: {out} has no such archive of version "
                   f"{version}. Run ./qd package --arch {architecture} first.", file=sys.stderr)

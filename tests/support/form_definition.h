@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "console/client/definition/fields.h"
+#include "console/client/app_sources/fields.h"
 #include "shared/protocol/application/form.h"
 #include "shared/protocol/application/record.h"
 #include "shared/protocol/application/settings.h"

@@ -2,7 +2,7 @@
 // One run of the task that follows Git.
 #include "console/cli/automation/checkout.h"
 #include "console/cli/automation/task_run.h"
-#include "console/client/applications/git.h"
+#include "console/client/app_methods/git.h"
 #include "shared/base/git_url.h"
 #include "shared/base/invalid.h"
 #include "shared/base/string_utils.h"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/cli/automation/task_run.h"
 
-#include "console/client/applications/applications.h"
+#include "console/client/app_methods/applications.h"
 #include "console/client/kube/http_transport.h"
 #include "console/client/kube/open_context.h"
 #include "console/client/session/calls.h"

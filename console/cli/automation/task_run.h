@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "console/client/applications/applications.h"
+#include "console/client/app_methods/applications.h"
 #include "console/client/kube/client.h"
 #include "console/client/session/client.h"
 #include "shared/protocol/api/app_task.h"

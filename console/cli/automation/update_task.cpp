@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // One run of the task that follows the tags of an application's images.
 #include "console/cli/automation/task_run.h"
-#include "console/client/applications/tried_images.h"
-#include "console/client/deploy/deployment.h"
+#include "console/client/app_methods/tried_images.h"
+#include "console/client/app_orders/deployment.h"
 #include "shared/base/invalid.h"
 #include "shared/formats/kube/json.h"
 #include "shared/formats/unitfile/calendar.h"

@@ -2,8 +2,8 @@
 #include "console/client/adoption/adoption.h"
 
 #include "console/client/adoption/images.h"
+#include "console/client/app_orders/compose_host.h"
 #include "console/client/compose/loader.h"
-#include "console/client/deploy/compose_host.h"
 #include "console/client/session/calls.h"
 #include "shared/formats/kube/status.h"
 #include "shared/os/files.h"

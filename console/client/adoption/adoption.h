@@ -4,7 +4,7 @@
 #include "console/client/adoption/claims.h"
 #include "console/client/adoption/comparison.h"
 #include "console/client/adoption/record.h"
-#include "console/client/definition/pipeline.h"
+#include "console/client/app_sources/pipeline.h"
 #include "shared/os/file_descriptor.h"
 
 namespace qd::adoption {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/client/adoption/claims.h"
 
-#include "console/client/project/file_tool.h"
-#include "console/client/project/upload_plan.h"
+#include "console/client/app_transfers/file_tool.h"
+#include "console/client/app_transfers/upload_plan.h"
 #include "shared/async/file_worker.h"
 #include "shared/base/string_utils.h"
 #include "shared/base/visible.h"

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "console/client/adoption/data_plan.h"
-#include "console/client/project/project.h"
+#include "console/client/app_transfers/project.h"
 
 namespace qd::adoption {
 

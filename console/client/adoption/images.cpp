@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/client/adoption/images.h"
 
+#include "console/client/app_transfers/image_import.h"
 #include "console/client/compose/loader.h"
-#include "console/client/project/image_import.h"
 #include "console/client/session/calls.h"
 #include "shared/os/system.h"
 #include "shared/protocol/api/methods/images.h"

@@ -2,8 +2,8 @@
 #pragma once
 
 #include "console/client/adoption/docker.h"
-#include "console/client/definition/draft.h"
-#include "console/client/project/project.h"
+#include "console/client/app_sources/draft.h"
+#include "console/client/app_transfers/project.h"
 
 namespace qd::adoption {
 

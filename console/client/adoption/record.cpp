@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/client/adoption/record.h"
 
-#include "console/client/project/unfinished_adoption.h"
+#include "console/client/app_transfers/unfinished_adoption.h"
 #include "shared/base/string_utils.h"
 #include "shared/protocol/application/record.h"
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/models/applications/application_details.h"
 
-#include "console/client/applications/applications.h"
-#include "console/client/deploy/deployment.h"
+#include "console/client/app_methods/applications.h"
+#include "console/client/app_orders/deployment.h"
 #include "console/models/common/guarded_client.h"
 #include "console/models/common/recorded_workflow.h"
 

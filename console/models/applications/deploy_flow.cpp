@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/models/applications/deploy_flow.h"
 
-#include "console/client/definition/fields.h"
-#include "console/client/definition/plain_variables.h"
-#include "console/client/deploy/sources.h"
+#include "console/client/app_orders/sources.h"
+#include "console/client/app_sources/fields.h"
+#include "console/client/app_sources/plain_variables.h"
+#include "console/client/app_transfers/project.h"
 #include "console/client/kube/discovery.h"
-#include "console/client/project/project.h"
 #include "console/models/common/background_work.h"
 #include "console/models/common/guarded_client.h"
 #include "console/models/common/manifest_text.h"

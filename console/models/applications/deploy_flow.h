@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "console/client/definition/pipeline.h"
+#include "console/client/app_sources/pipeline.h"
 #include "console/models/applications/applications_model.h"
 
 namespace qd::models {

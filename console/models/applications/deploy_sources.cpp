@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/models/applications/deploy_sources.h"
 
+#include "console/client/app_orders/catalogue.h"
+#include "console/client/app_orders/sources.h"
+#include "console/client/app_sources/fields.h"
+#include "console/client/app_sources/templates.h"
 #include "console/client/compose/loader.h"
-#include "console/client/definition/fields.h"
-#include "console/client/definition/templates.h"
-#include "console/client/deploy/catalogue.h"
-#include "console/client/deploy/sources.h"
 #include "shared/base/string_utils.h"
 #include "shared/formats/kube/yaml.h"
 #include "shared/formats/routes/options.h"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "console/client/applications/grouping.h"
+#include "console/client/app_methods/grouping.h"
 #include "console/models/common/object_summary.h"
 
 namespace qd::models {

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/models/common/recorded_workflow.h"
 
-#include "console/client/applications/applications.h"
+#include "console/client/app_methods/applications.h"
+#include "console/client/app_sources/fields.h"
 #include "console/client/compose/compose.h"
-#include "console/client/definition/fields.h"
 #include "shared/protocol/application/form.h"
 #include "shared/protocol/application/record.h"
 

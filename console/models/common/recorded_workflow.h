@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
-#include "console/client/deploy/deployment.h"
+#include "console/client/app_orders/deployment.h"
 #include "console/client/provision/plan.h"
 #include "console/models/common/guarded_client.h"
 #include "console/models/common/recorded_script.h"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/models/pods/pod_logs.h"
 
-#include "console/client/applications/log_tail.h"
+#include "console/client/app_methods/log_tail.h"
 #include "shared/net/rpc/unknown_method.h"
 
 namespace qd::models {

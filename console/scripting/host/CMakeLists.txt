@@ -6,6 +6,6 @@ else()
     pkg_check_modules(ENGINE REQUIRED quickjs)
 endif()
 qd_library(qd_script_host LINKS qd_scripting qd_http qd_session qd_console_api qd_kube_client qd_logs
-    qd_applications qd_definition qd_deploy qd_doctor qd_project qd_provision ${ENGINE_LINK_LIBRARIES})
+    qd_app_methods qd_app_sources qd_app_orders qd_doctor qd_app_transfers qd_provision ${ENGINE_LINK_LIBRARIES})
 target_include_directories(qd_script_host SYSTEM PRIVATE ${ENGINE_INCLUDE_DIRS})
 qt_add_resources(qd_script_host scripting PREFIX /quarterdeck FILES ${scripts})

@@ -11,7 +11,7 @@
 #include "console/client/api/unit_edit.h"
 #include "console/client/api/unit_web.h"
 #include "console/client/api/workload_streams.h"
-#include "console/client/applications/applications.h"
+#include "console/client/app_methods/applications.h"
 #include "console/client/logs/log_lines.h"
 #include "console/client/session/calls.h"
 #include "console/client/session/error_text.h"

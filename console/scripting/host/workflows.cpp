@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/scripting/host/workflows.h"
 
-#include "console/client/applications/applications.h"
-#include "console/client/definition/fields.h"
-#include "console/client/definition/pipeline.h"
+#include "console/client/app_methods/applications.h"
+#include "console/client/app_sources/fields.h"
+#include "console/client/app_sources/pipeline.h"
+#include "console/client/app_transfers/project.h"
 #include "console/client/doctor/bundle.h"
 #include "console/client/doctor/examine.h"
-#include "console/client/project/project.h"
 #include "console/client/provision/run.h"
 #include "console/client/session/user_profiles.h"
 #include "console/scripting/host/script_engine.h"

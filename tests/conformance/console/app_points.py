@@ -13,8 +13,9 @@ from kube_case import IMAGE
 from qdtest import main, needs_older_release, program, proves, wait_for
 
 # It notes a second writer in the volume, however briefly that has run, and takes a second to stop.
-DATABASE = ("exec 9>/data/lock; flock -n 9 || echo overlap >>/data/log; echo \"$$KEY\" >>/data/log; "
-            "trap 'sleep 1; exit 0' TERM; sleep 9000 9>&- & wait")
+DATABASE = ("me=$$(cat /proc/sys/kernel/random/uuid); echo $$me >/data/owner; echo $$KEY >>/data/log; "
+            "trap 'sleep 1; grep -qx $$me /data/owner || echo overlap >>/data/log; exit 0' TERM; "
+            "sleep 9000 & wait")
 SITE = "trap 'exit 0' TERM; echo hello >/tmp/index.html; httpd -p 8080 -h /tmp; sleep 9000 & wait"
 PASSWORD = "--option", "password=maria:sesame"
 
@@ -49,8 +50,8 @@ class PointsCase(DefinitionCase, IngressCase):
         self.app("domain", "add", name, f"{name}.test", "-s", "web:8080", *PASSWORD)
 
     def login_of(self, name: str) -> list[bool]:
-        return ["quarterdeck/auth-secret" in each["metadata"]["annotations"]
-                for each in self.api.list("Ingress", name)]
+        routes = json.loads(self.kubectl("-n", name, "get", "ingress", "-o", "json").stdout)["items"]
+        return ["quarterdeck/auth-secret" in each["metadata"]["annotations"] for each in routes]
 
     def said(self, reply: dict) -> str:
         return " ".join([reply.get("message", ""), *reply["warnings"]])

@@ -2,9 +2,9 @@
 // Deploys with the client library, as the console does. Its argument is a JSON object with
 // kubeconfig, ns, name, options, and an application or the number of a revision. It prints the
 // plan, waits for a line of input, and prints each state of the deployment, all as lines of JSON.
-#include "console/client/deploy/deploy.h"
-#include "console/client/deploy/deployment.h"
-#include "console/client/deploy/sources.h"
+#include "console/client/app_orders/deploy.h"
+#include "console/client/app_orders/deployment.h"
+#include "console/client/app_orders/sources.h"
 #include "console/client/kube/kubeconfig.h"
 #include "console/client/kube/open_context.h"
 

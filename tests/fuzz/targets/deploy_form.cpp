@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/client/deploy/catalogue.h"
-#include "console/client/deploy/deploy.h"
+#include "console/client/app_orders/catalogue.h"
+#include "console/client/app_orders/deploy.h"
 #include "shared/formats/kube/json.h"
 #include "shared/protocol/deployment/steps.h"
 #include "tests/fuzz/target.h"

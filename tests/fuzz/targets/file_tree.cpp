@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/client/project/upload_history.h"
+#include "console/client/app_transfers/upload_history.h"
 #include "tests/fuzz/target.h"
 
 #include <QDir>

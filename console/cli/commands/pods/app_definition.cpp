@@ -2,9 +2,9 @@
 // The commands of `qdctl app` that edit, export and import an application's definition.
 #include "console/cli/commands/pods/compose_changes.h"
 #include "console/cli/core/workload_output.h"
-#include "console/client/applications/applications.h"
-#include "console/client/definition/bundle.h"
-#include "console/client/definition/pipeline.h"
+#include "console/client/app_methods/applications.h"
+#include "console/client/app_sources/bundle.h"
+#include "console/client/app_sources/pipeline.h"
 #include "shared/base/invalid.h"
 #include "shared/formats/routes/options.h"
 

@@ -3,7 +3,7 @@
 #include "console/cli/core/confirm.h"
 #include "console/cli/core/invocation.h"
 #include "console/cli/core/workload_output.h"
-#include "console/client/applications/applications.h"
+#include "console/client/app_methods/applications.h"
 #include "shared/formats/kube/json.h"
 
 namespace qd::cli {

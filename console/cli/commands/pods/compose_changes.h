@@ -2,7 +2,7 @@
 #pragma once
 
 #include "console/cli/core/invocation.h"
-#include "console/client/project/project.h"
+#include "console/client/app_transfers/project.h"
 
 /// The Compose commands that change a project.
 namespace qd::cli {

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "console/cli/commands/pods/compose_changes.h"
-#include "console/client/applications/applications.h"
+#include "console/client/app_methods/applications.h"
 
 /// What the Compose commands share.
 namespace qd::cli {

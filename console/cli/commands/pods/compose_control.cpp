@@ -2,9 +2,9 @@
 // The Compose commands that act on services as they are deployed, whatever the files now say.
 #include "console/cli/commands/pods/compose_command.h"
 #include "console/cli/core/workload_output.h"
-#include "console/client/applications/applications.h"
+#include "console/client/app_methods/applications.h"
+#include "console/client/app_transfers/one_off.h"
 #include "console/client/compose/loader.h"
-#include "console/client/project/one_off.h"
 #include "shared/base/invalid.h"
 #include "shared/formats/kube/compose_restarts.h"
 #include "shared/formats/kube/pod.h"

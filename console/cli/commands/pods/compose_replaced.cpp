@@ -2,7 +2,7 @@
 #include "console/cli/commands/pods/compose_command.h"
 #include "console/cli/core/table.h"
 #include "console/cli/core/workload_output.h"
-#include "console/client/project/replaced_files.h"
+#include "console/client/app_transfers/replaced_files.h"
 #include "shared/base/invalid.h"
 #include "shared/base/string_utils.h"
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/client/applications/timeline.h"
+#include "console/client/app_methods/timeline.h"
 
 #include <QTest>
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/client/deploy/sources.h"
+#include "console/client/app_orders/sources.h"
 #include "console/models/applications/links.h"
 #include "shared/os/text_file.h"
 #include "shared/protocol/application/workloads.h"

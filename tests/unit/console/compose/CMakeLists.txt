@@ -1,3 +1,3 @@
 qd_test(tst_compose AREA cli SOURCES tst_compose.cpp LINKS qd_compose)
-qd_test(tst_uploads AREA cli SOURCES tst_uploads.cpp LINKS qd_project)
-qd_test(tst_compose_host AREA cli SOURCES tst_compose_host.cpp LINKS qd_compose qd_deploy)
+qd_test(tst_uploads AREA cli SOURCES tst_uploads.cpp LINKS qd_app_transfers)
+qd_test(tst_compose_host AREA cli SOURCES tst_compose_host.cpp LINKS qd_compose qd_app_orders)

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/client/app_orders/catalogue.h"
 #include "console/client/compose/host.h"
-#include "console/client/deploy/catalogue.h"
 #include "shared/formats/kube/json.h"
 #include "tests/support/compose_files.h"
 #include "tests/support/proof.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/client/project/upload_manifest.h"
+#include "console/client/app_transfers/upload_manifest.h"
 #include "shared/os/files.h"
 #include "tests/support/compose_files.h"
 #include "tests/support/proof.h"

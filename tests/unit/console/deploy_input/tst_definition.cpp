@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/client/app_sources/bundle.h"
+#include "console/client/app_sources/plain_variables.h"
+#include "console/client/app_sources/relocation.h"
 #include "console/client/compose/merged_file.h"
-#include "console/client/definition/bundle.h"
-#include "console/client/definition/plain_variables.h"
-#include "console/client/definition/relocation.h"
 #include "shared/os/replace_file.h"
 #include "shared/os/text_file.h"
 #include "shared/protocol/application/domains.h"

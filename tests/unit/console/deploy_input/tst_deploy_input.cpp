@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/client/definition/templates.h"
-#include "console/client/deploy/catalogue.h"
-#include "console/client/deploy/deploy.h"
+#include "console/client/app_orders/catalogue.h"
+#include "console/client/app_orders/deploy.h"
+#include "console/client/app_sources/templates.h"
 #include "shared/protocol/application/logins.h"
 #include "tests/support/form_definition.h"
 

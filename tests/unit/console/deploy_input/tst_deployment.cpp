@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-#include "console/client/deploy/client_target.h"
-#include "console/client/deploy/deploy.h"
+#include "console/client/app_orders/client_target.h"
+#include "console/client/app_orders/deploy.h"
 #include "shared/protocol/deployment/steps.h"
 
 #include <QRandomGenerator>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/cli/automation/checkout.h"
 #include "console/cli/automation/task_run.h"
-#include "console/client/applications/tried_images.h"
+#include "console/client/app_methods/tried_images.h"
 #include "shared/base/git_url.h"
 #include "tests/support/proof.h"
 

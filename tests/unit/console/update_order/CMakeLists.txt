@@ -1,1 +1,1 @@
-qd_test(tst_update_order AREA pods console SOURCES tst_update_order.cpp LINKS qd_deploy)
+qd_test(tst_update_order AREA pods console SOURCES tst_update_order.cpp LINKS qd_app_orders)

@@ -1,1 +1,0 @@
-qd_library(qd_project LINKS qd_compose qd_console_api qd_container_files qd_deploy qd_kube qd_kube_client qd_tree qd_uploads Qt6::Core)
