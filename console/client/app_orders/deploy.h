@@ -6,7 +6,7 @@
 
 #include <QDeadlineTimer>
 
-/// Deploys a list of objects as one application. docs/reference/applications.md has the rules.
+/// Deploys a list of objects as one application. docs/reference/deploying.md has the rules.
 namespace qd::deploy {
 
 /// Called when the status of an object changes. `object` is its nameOf().

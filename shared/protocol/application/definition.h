@@ -4,7 +4,7 @@
 #include "shared/formats/kube/json.h"
 #include "shared/protocol/api/wire.h"
 
-/// The one record of an application. docs/reference/definition.md has the rules.
+/// The one record of an application. docs/reference/applications.md has the rules.
 namespace qd::definition {
 
 using Objects = QList<QJsonObject>;

@@ -3,7 +3,7 @@
 
 #include "shared/protocol/api/wire.h"
 
-/// One run of a plan. docs/reference/safe-changes.md has the rules.
+/// One run of a plan. docs/reference/deploying.md has the rules.
 namespace qd::deploy {
 
 /// On the port of the Kubernetes API. NAMESPACE and NAME follow.
