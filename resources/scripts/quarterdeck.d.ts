@@ -594,7 +594,8 @@ interface Apps {
     history(request: {name: string}): {items: {revision: number, time: string, note: string, images: any}[]};
     /** Newest first. */
     timeline(request: {name: string}): {items: {id: string, time: string, title: string, detail: string,
-        kind: "deployment" | "crash" | "backup" | "drill" | "displaced", revision: number, ways: AppWayBack[]}[]};
+        kind: "deployment" | "crash" | "backup" | "drill" | "displaced" | "removal", revision: number,
+        revisionId: string, ways: AppWayBack[]}[]};
     /** Goes back to a point of the timeline; by default only to its version. `plan` only returns the effects. */
     revert(request: {name: string, point: string, what?: AppWayBack["what"], plan?: boolean,
         timeout?: number}): AppReply & Partial<AppWayBack>;
@@ -1549,6 +1550,20 @@ interface AlertSilence {
     readonly creator: string;
 }
 
+interface ApplicationRecord {
+    readonly key: string;
+    readonly source: string;
+    readonly revision: number;
+    readonly commit: string;
+    readonly repository: string;
+    readonly domains: string[];
+    readonly restricted: string[];
+    readonly tasks: string[];
+    readonly order: string;
+    readonly phase: string;
+    readonly error: string;
+}
+
 interface AuditRecord {
     readonly id: string;
     readonly time: Time;
@@ -2478,6 +2493,8 @@ interface Collections {
     alertReceivers: {row: AlertReceiver, parameters: {}};
     /** The silences that are in effect. Role: viewer. */
     alertSilences: {row: AlertSilence, parameters: {}};
+    /** The applications' records, with their tasks and running orders. Role: viewer. */
+    applications: {row: ApplicationRecord, parameters: {}};
     /** The scripts that run in the cluster. Role: viewer. */
     automations: {row: Automation, parameters: {}};
     /** The queued, current and recent runs of automations. Role: viewer. */

@@ -205,4 +205,20 @@ void PodWorker::followSharedNetwork()
         run->requestStop(int(integerAt(pod, "spec.terminationGracePeriodSeconds", 10)));
 }
 
+/// A new claim is bound just after its pod has been placed, which is not worth a warning.
+Task<ClaimedVolumes> PodWorker::awaitClaims()
+{
+    constexpr std::chrono::milliseconds pause{50};
+    constexpr int maxAttempts = 40;
+    while (hasStoppingPredecessor() && !m_machine.isEnding())
+        co_await sleepFor(4 * pause);
+    for (int attempt = 1;; ++attempt) {
+        const auto claims = resolveClaims(
+            m_node.context.state(), m_machine.pod(), m_services.layout.stateDirectory);
+        if (claims || claims.error().code != code::notFound || attempt == maxAttempts)
+            co_return claims;
+        co_await sleepFor(pause);
+    }
+}
+
 } // namespace qd::kube::kubelet

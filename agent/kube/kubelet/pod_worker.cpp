@@ -325,26 +325,10 @@ Task<> PodWorker::perform(Action action)
     co_return co_await pauses.probe(m_machine.pod(), attempt);
 }
 
-/// A new claim is bound just after its pod has been placed, which is not worth a warning.
-Task<ClaimedVolumes> PodWorker::awaitClaims()
-{
-    constexpr std::chrono::milliseconds pause{50};
-    constexpr int maxAttempts = 40;
-    for (int attempt = 1;; ++attempt) {
-        const auto claims = resolveClaims(
-            m_node.context.state(), m_machine.pod(), m_services.layout.stateDirectory);
-        if (claims || claims.error().code != code::notFound || attempt == maxAttempts)
-            co_return claims;
-        co_await sleepFor(pause);
-    }
-}
-
 Task<> PodWorker::createSandbox()
 {
     if (waitsForDiskSpace())
         co_return fail("DiskPressure", "The node is low on disk space");
-    while (hasStoppingPredecessor() && !m_machine.isEnding())
-        co_await sleepFor(std::chrono::milliseconds(200));
     const auto claims = co_await awaitClaims();
     if (!claims)
         co_return failWithReason("FailedMount", claims.error());

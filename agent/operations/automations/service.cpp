@@ -417,7 +417,7 @@ Task<> Service::removeOrphan(QString name)
         QD_CO_TRY_ASSIGN(payload, co_await m_catalog.payload(name, record->revision));
         RemovedTask removed{record->definition, record->creator, record->paused, record->stateUid};
         removed.definition.script = payload->script;
-        QD_CO_TRY(co_await m_removed.put(key, removed, {}, trash::kRetentionSeconds));
+        QD_CO_TRY(co_await m_removed.put(key, removed, std::nullopt, trash::kRetentionSeconds));
     }
     const rpc::Caller cluster{{}, security::Role::Admin};
     co_return co_await remove(cluster, name);

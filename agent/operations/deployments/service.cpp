@@ -9,6 +9,7 @@
 #include "agent/kube/server/engine/forwarding.h"
 #include "agent/operations/deployments/agent_target.h"
 #include "agent/operations/deployments/node_service.h"
+#include "agent/operations/deployments/record_rows.h"
 #include "shared/async/async.h"
 #include "shared/base/invalid.h"
 #include "shared/base/string_utils.h"
@@ -238,6 +239,16 @@ private:
         });
     }
 
+    QList<Deployment> running() const
+    {
+        QList<Deployment> found;
+        for (const Record &record : m_records.all()) {
+            if (record.run.deployment.isRunning())
+                found += record.run.deployment;
+        }
+        return found;
+    }
+
     QString uidOf(const QString &ns) const
     {
         const auto home = m_context.kubernetes.state().find({kube::Kind::Namespace, {}, ns});
@@ -384,6 +395,9 @@ private:
         auto order = co_await deploy::completeOrder(&target, given);
         QD_CO_TRY(order);
         order->version = *version;
+        // As in planPoint(): that would run today's version and secrets on the restored data.
+        if (!order->options.restoreFrom.isEmpty() && !order->options.restoresData)
+            order->options.rollsBack = false;
         QD_CO_TRY(co_await accept(from, *order, order->plan.warnings));
         co_return {};
     }
@@ -583,6 +597,7 @@ private:
     Authors m_authors;
     SavedData m_saved{m_context};
     operations::Records<Record> m_records{m_context.agent.store, kRecordRoot, kFormat};
+    RecordRows m_rows{m_context, m_records, std::bind_front(&VoterService::running, this)};
     QObject m_tasks;
     operations::Controller m_controller{
         m_context.runtime,

@@ -295,7 +295,8 @@ Task<deploy::Plan> upload(
         change = {deploy::Change::Unchanged, change.object, stored->object, stored->object};
     }
     if (!local->files.empty()) {
-        QD_CO_TRY(co_await markClaim(client, claim->before, {}));
+        auto unmarking = markClaim(client, claim->before, {});
+        QD_CO_TRY(co_await unmarking);
         QD_CO_TRY(co_await removeToolPods(client, ns));
         QD_CO_TRY_ASSIGN(spec, co_await placementOf(client, plan.application));
         if (progress)

@@ -48,6 +48,10 @@ ApplicationDetails::ApplicationDetails(QObject *parent)
 void ApplicationDetails::follow(session::Client *client)
 {
     m_scope = client ? std::make_unique<QObject>() : nullptr;
+    m_records.follow(client, api::kApplications, [this] {
+        if (std::exchange(m_record, m_records.rows.value(m_key)) != m_records.rows.value(m_key))
+            invalidate();
+    });
     m_isReading = m_revealed = false;
     m_info = {};
     m_error.clear();

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "console/models/common/collection_mirror.h"
 #include "console/models/common/visible_model.h"
+#include "shared/protocol/api/methods/applications.h"
 
 #include <QJSValue>
 #include <QJsonObject>
@@ -40,6 +42,8 @@ private:
     QJsonObject m_info;
     bool m_revealed = false;
     bool m_isReading = false;
+    CollectionMirror<ApplicationRecord> m_records;
+    ApplicationRecord m_record; ///< when it changes, the details are read again at once
     QTimer m_poll;
     std::unique_ptr<QObject> m_scope; ///< of one follow(); null without a client
 };

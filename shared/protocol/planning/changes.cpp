@@ -207,7 +207,7 @@ void keepRestartStamp(QJsonObject &object, const QJsonObject &stored)
 /// A confined user cannot read kube-system, and gets the choice with the namespace's deployments.
 Task<bool> hasDefault(Target *cluster, Application app, kube::SwitchName name, const char *field)
 {
-    const auto system = co_await cluster->find(referenceTo("Namespace", {}, "kube-system"));
+    const auto system = co_await cluster->find(referenceTo("Namespace", QString(), "kube-system"));
     if (system)
         co_return kube::isAdopted(*system, name);
     if (!QList{403, 405}.contains(kube::httpCodeOf(system.error())))

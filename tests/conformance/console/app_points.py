@@ -17,6 +17,7 @@ DATABASE = ("me=$$(cat /proc/sys/kernel/random/uuid); echo $$me >/data/owner; ec
             "trap 'sleep 1; grep -qx $$me /data/owner || echo overlap >>/data/log; exit 0' TERM; "
             "sleep 9000 & wait")
 SITE = "trap 'exit 0' TERM; echo hello >/tmp/index.html; httpd -p 8080 -h /tmp; sleep 9000 & wait"
+FIRST_ROWS = "const all = cluster.on('applications', it => { print(JSON.stringify(it.rows)); all.stop() })"
 PASSWORD = "--option", "password=maria:sesame"
 
 
@@ -164,13 +165,16 @@ class Record(PointsCase):
         self.assertEqual(len(commit), 40)
         self.restrict("follow")
         self.app("env", "follow", "-s", "web", "MODE=fast")
-        self.cluster.ctl("app", "schedule", "follow", "mode", "yearly", "-s", "web", "--", "printenv", "MODE")
+        self.cluster.ctl("app", "schedule", "follow", "mode", "yearly", "-s", "web", "--", "env")
         self.assertEqual(self.app("show", "follow")["git"]["commit"], commit)
 
         self.assertIn("front takes over the settings, domains and tasks of web", self.deploy("follow", web="front"))
         self.assertEqual((self.login_of("follow"), tasks()), ([True], {"git": [], "mode": ["front"]}))
         self.assertIn("fast", self.app("trigger", "follow", "mode")["output"])
         self.assertEqual(self.app("show", "follow")["git"]["commit"], "")
+        row = next(each for each in json.loads(self.cluster.ctl("run", "-e", FIRST_ROWS).stdout) if each["key"] == "follow/follow")
+        self.assertEqual([row[field] for field in ("revision", "commit", "repository", "restricted", "tasks")],
+                         [4, "", repository, ["follow.test"], ["git", "mode"]])
         self.assertIn("does not run: revision 4 runs instead", self.app("trigger", "follow", "git")["output"])
         self.app("rollback", "follow")
         self.assertEqual((self.app("show", "follow")["git"]["commit"], tasks()["mode"]), (commit, ["web"]))

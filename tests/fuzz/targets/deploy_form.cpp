@@ -14,7 +14,7 @@ Finding runOrder(const deploy::Order &order, qsizetype failing)
 {
     auto run = deploy::Execution::begin(order, "id", 1);
     for (qsizetype count = 0; run.deployment.isRunning(); ++count) {
-        if (count > 20 + 8 * order.plan.changes.size())
+        if (count > 20 + 8 * order.plan.changes.size() + order.script.size())
             return {"the deployment does not end", {}};
         deploy::conclude(
             order, run, count == failing ? fail(deploy::kUnhealthy, {}) : Result<bool>(true), 1);
@@ -73,10 +73,14 @@ QByteArrayList deployFormSeeds()
     definition::Draft draft{{"shop", "web", {"compose"}}};
     draft.definition.objects = test::formApplication({{"image", "a"}, {"ports", "80"}})->objects;
     draft.definition.settings.overrides += definition::Override{"web", "env", "1", "A"};
+    draft.definition.restrictions += definition::Restrictions{"b.test", {{"password", "a:b"}}};
     draft.definition.settings.domains += definition::Domain{"a.test", {}, {{"timeout", "1"}}};
     QByteArrayList seeds{
         R"({"baseRevision":1,"application":{"objects":[{}]},"options":{"restoreFrom":"b"},)"
         R"("changes":[{"action":1,"object":{"spec":{"template":{"spec":{}}}}},{"action":4}]})",
+        R"({"version":2,"base":0,"action":"stop","data":{"kind":"backup","claims":["a"]},)"
+        R"("script":[{"kind":16,"change":{"action":1}},)"
+        R"({"kind":18,"change":{"action":0},"awaited":[{"action":4}],"optional":true}]})",
         R"({"version":1,"input":{"image":"a","ports":"80:81,53/udp","domain":"a.test",)"
         R"("variables":"A=1\nB=2","secrets":"C=3","volume":"/d","service":"web:81"}})",
         R"({"version":1,"input":{"image":"a","ports":"80","domains":[{"domain":"b.test"}],)"

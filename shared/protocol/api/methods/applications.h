@@ -2,6 +2,7 @@
 #pragma once
 
 #include "shared/protocol/api/methods/trash.h"
+#include "shared/protocol/model/application_record.h"
 #include "shared/protocol/model/automation.h"
 #include "shared/protocol/model/backup.h"
 
@@ -82,6 +83,8 @@ struct AppUndelete {
     QD_FIELDS(ns, name, replace)
 };
 
+inline constexpr Collection<ApplicationRecord> kApplications{
+    "applications", "key", "The applications' records, with their tasks and running orders."};
 inline constexpr Method<AppVolumes, Backup> kAppBackup{
     "app.backup", Access::Operator, "Back up only these claims."};
 inline constexpr Method<AppVolumes, Backup> kAppRestore{

@@ -63,6 +63,41 @@ private Q_SLOTS:
             claimNamed("a/data")};
     }
 
+    /// As release 0.4 has recorded them: all within a minute, and without the time of creation.
+    void anApplicationReturnsAsItsLastRevision()
+    {
+        m_contents = {};
+        QHash<QString, ObjectPtr> saved;
+        const auto add = [&](Kind kind, QJsonObject json, qint64 deletedMs) {
+            setEntry(json, "metadata.annotations", deploy::kSourceAnnotation, "compose");
+            const Key key = keyOf(kind, json);
+            saved[key.name] = makeObject(kind, json, 0);
+            m_contents.objects[key.name] = {
+                {.path = key.name,
+                 .uid = key.name,
+                 .deletedMs = deletedMs,
+                 .application = "a/shop"},
+                key};
+        };
+        const auto service = [](const char *name) {
+            return deploy::referenceTo("Deployment", "a", name);
+        };
+        add(Kind::Deployment, service("db"), 1'000'000); // by the last update
+        add(Kind::Deployment, service("web"), 900'000);  // in an early wave of the removal
+        add(Kind::Deployment, service("postgres"), 1'010'000);
+        QJsonObject revision = deploy::encodeRevision(
+            {"a", "shop", "compose", {service("web"), service("postgres")}}, 2);
+        setAt(revision, "metadata.creationTimestamp", formatTime(800'000));
+        add(Kind::Secret, revision, 1'010'000);
+
+        const Restore requested{.objects = {"db", "postgres", "quarterdeck.shop.v2"}};
+        const auto selected =
+            followRecords(m_cluster->state, m_contents, requested, [&](const QString &uid) {
+                return saved[uid];
+            });
+        QCOMPARE(planned(selected.value()).objects.join(u' '), "postgres quarterdeck.shop.v2 web");
+    }
+
     void anUndoNeedsAllOfItsVolumesAndTakesNoOthers()
     {
         m_contents.items["unrelated"] = deletedData();
@@ -140,4 +175,6 @@ private Q_SLOTS:
 };
 
 QD_TEST_MAIN(TestTrashRules)
+#include "agent/operations/trash/engine/applications.h"
+#include "shared/protocol/deployment/target.h"
 #include "tst_trash_rules.moc"
