@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/containers/native/blocking.h"
 #include "agent/kube/core/settings.h"
+#include "agent/kube/kinds/storage.h"
 #include "agent/kube/kubelet/device_files.h"
 #include "agent/kube/kubelet/engine/compose_plan.h"
 #include "agent/kube/kubelet/pod_worker.h"
@@ -173,9 +174,15 @@ Result<nativeruntime::SandboxAccess> PodWorker::networkAccess() const
 /// end of its grace period.
 bool PodWorker::hasStoppingPredecessor() const
 {
-    const QString service = composepod::serviceOf(m_machine.pod());
-    if (service.isEmpty())
+    const QJsonObject &own = m_machine.pod();
+    const auto isOfForm = [this](const Key &key) {
+        const ObjectPtr claim = objects().find(key);
+        return claim && annotationOf(claim->json, deploy::kSourceAnnotation) == u"form";
+    };
+    const QString service = composepod::serviceOf(own);
+    if (service.isEmpty() && std::ranges::none_of(kinds::claimsOf(own), isOfForm))
         return false;
+
     const auto isRunning = [](const nativeruntime::Instance *run) {
         return run->status().pid != 0;
     };
@@ -183,7 +190,7 @@ bool PodWorker::hasStoppingPredecessor() const
         objects().inNamespace(Kind::Pod, m_key.ns), [&](const ObjectPtr &pod) {
             return pod->deleting && pod->uid != m_uid &&
                    composepod::serviceOf(pod->json) == service &&
-                   deploy::sharesWrittenData(pod->json, m_machine.pod()) &&
+                   deploy::sharesWrittenData(pod->json, own) &&
                    std::ranges::any_of(m_node.runtime.podContainers(pod->uid), isRunning);
         });
 }

@@ -6,6 +6,7 @@
 #include "agent/kube/kubelet/engine/pod_inputs.h"
 #include "agent/kube/scheduling/engine/fit.h"
 #include "agent/kube/server/handlers.h"
+#include "agent/operations/volumes/engine/replacement_plan.h"
 #include "agent/operations/volumes/engine/target_choice.h"
 #include "shared/async/run_all.h"
 #include "shared/formats/kube/image_pins.h"
@@ -276,9 +277,22 @@ Task<> AgentTarget::checkData(deploy::DataPoint data)
 
 Task<deploy::DataCopy> AgentTarget::restore(deploy::DataPoint data, QString id)
 {
-    if (data.kind == deploy::data::kBackup)
-        co_return co_await copyData(data.claims, data.id);
     const deploy::Application &app = m_setup.plan.application;
+    if (data.kind == deploy::data::kBackup) {
+        const auto replacementOf = [&](const QString &name) {
+            const ObjectPtr claim = state().find({kinds::kClaim, app.ns, name});
+            const ObjectPtr volume = claim ? kinds::boundVolumeOf(state(), *claim) : nullptr;
+            return volume ? annotationOf(volume->json, volumes::kReplacedAnnotation) : QString();
+        };
+        QStringList earlier;
+        std::ranges::transform(data.claims, std::back_inserter(earlier), replacementOf);
+        auto copy = co_await copyData(data.claims, data.id);
+        for (const QString &claim : std::as_const(data.claims)) {
+            if (copy && !earlier.contains(replacementOf(claim)))
+                copy->restoreId = replacementOf(claim);
+        }
+        co_return copy;
+    }
     QD_CO_TRY(co_await m_setup.confirm());
     QD_CO_TRY_ASSIGN(user, co_await authorizeData());
     auto restored = co_await m_setup.saved.restore(scopeOf(*user, app.ns, app.name), data, id);

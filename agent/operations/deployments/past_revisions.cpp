@@ -14,6 +14,7 @@ using deploy::Revision;
 const QString kPastRoot = operations::kSecretRoot + QStringLiteral("/deployments/revisions");
 constexpr api::RecordFormat kPastFormat{"a past revision", 1, 4 << 20};
 constexpr qsizetype kMaxListedRevisions = 100;
+constexpr qsizetype kMaxListedBytes = 24 << 20;
 
 struct StoredRevision {
     QString secret; ///< in JSON
@@ -114,17 +115,19 @@ QList<QJsonObject> PastRevisions::of(const QString &ns, const QString &name) con
     });
     std::ranges::sort(deleted, std::greater(), &trash::Deleted::deletedMs);
 
-    QStringList names;
+    QStringList names = m_kept.all().keys();
+    names.removeIf([&key](const QString &each) { return !each.startsWith(key + u'/'); });
     for (const trash::Deleted &each : deleted.mid(0, kMaxListedRevisions))
         names += key + u'/' + each.uid;
-    for (const QString &kept : m_kept.all().keys()) {
-        if (kept.startsWith(key + u'/') && !names.contains(kept))
-            names += kept;
-    }
+    names.removeDuplicates();
+
     QList<QJsonObject> secrets;
-    for (const QString &each : std::as_const(names)) {
-        if (const auto secret = load(each)) // otherwise it has just expired
+    qsizetype bytes = 0;
+    for (qsizetype i = 0; i < names.size() && bytes < kMaxListedBytes; ++i) {
+        if (const auto secret = load(names[i])) { // otherwise it has just expired
+            bytes += kube::stringAt(*secret, "data.release").size();
             secrets += *secret;
+        }
     }
     return secrets;
 }

@@ -21,7 +21,7 @@ public:
         const operations::Context &context, const trash::Catalog &trash,
         const backup::Catalog &backups);
 
-    /// Their Secrets, the most recently deleted first.
+    /// Their Secrets, up to a limit: those that data needs, and then the most recently deleted.
     QList<QJsonObject> of(const QString &ns, const QString &name) const;
 
 private:

@@ -2,6 +2,7 @@
 #include "agent/operations/deployments/saved_data.h"
 
 #include "agent/cluster/control/peers.h"
+#include "agent/kube/core/application_records.h"
 #include "agent/kube/kinds/volume_place.h"
 #include "agent/operations/core/confined_caller.h"
 #include "agent/operations/trash/engine/applications.h"
@@ -41,8 +42,9 @@ QList<trash::Entry> SavedData::removedParts(const Scope &scope) const
     const QString key = scope.ns + u'/' + scope.name;
     const trash::WorkloadNamer namer = [](const trash::Deleted &each) { return each.path; };
     QList<trash::Entry> parts;
-    for (const trash::Entry &entry : trash::entriesOf(state(), m_trash.contents())) {
-        if (trash::lastRevisionOf(entry.objects, key) &&
+    const trash::Contents contents = m_trash.contents();
+    for (const trash::Entry &entry : trash::entriesOf(state(), contents)) {
+        if (trash::lastRevisionOf(state(), contents, entry.objects, key) &&
             (scope.isAdmin || !operations::predatesNamespace(state(), scope.ns, entry.deletedMs)))
             parts += trash::applicationsOf(entry, namer);
     }
@@ -54,12 +56,37 @@ QList<deploy::RemovedData> SavedData::removals(const Scope &scope) const
 {
     QList<deploy::RemovedData> found;
     for (const trash::Entry &part : removedParts(scope)) {
-        const auto last = trash::lastRevisionOf(part.objects, part.name);
+        const auto last =
+            trash::lastRevisionOf(state(), m_trash.contents(), part.objects, part.name);
         found.append({part.id, last ? last->uid : QString(), part.deletedMs, {}});
         for (const trash::NodeItem &each : part.items)
             found.last().claims += trash::claimNamed(each.item.name).name;
     }
     return found;
+}
+
+std::optional<deploy::Point>
+SavedData::pointOf(const Scope &scope, const api::UndeleteOrder &request) const
+{
+    if (request.displaced.isEmpty()) {
+        for (const deploy::RemovedData &each : removals(scope)) {
+            if (each.revision == request.revision)
+                return deploy::Point{
+                    each.revision, true, {deploy::data::kRemoval, each.id, each.claims}};
+        }
+        return std::nullopt;
+    }
+    QList<QJsonObject> secrets = revisions(scope);
+    for (const kube::ObjectPtr &live : kube::revisionSecretsOf(state(), scope.ns, scope.name))
+        secrets.prepend(live->json);
+    for (const QJsonObject &secret : std::as_const(secrets)) {
+        if (!kube::annotationOf(secret, deploy::kReplacedPrefix + request.displaced).isEmpty())
+            return deploy::Point{
+                kube::stringAt(secret, "metadata.uid"),
+                false,
+                {deploy::data::kDisplaced, request.displaced, request.claims}};
+    }
+    return std::nullopt;
 }
 
 QStringList SavedData::fencedVolumes(const Scope &scope, const QString &restoreId) const

@@ -2,6 +2,8 @@
 #pragma once
 
 #include "agent/operations/deployments/past_revisions.h"
+#include "shared/protocol/api/methods/node_deployments.h"
+#include "shared/protocol/planning/command.h"
 #include "shared/protocol/planning/history.h"
 
 namespace qd::deployments {
@@ -21,6 +23,9 @@ public:
 
     QList<QJsonObject> revisions(const Scope &scope) const;
     QList<deploy::RemovedData> removals(const Scope &scope) const;
+    /// Of a removal's last revision, or of displaced data. None if no revision is known for it.
+    std::optional<deploy::Point>
+    pointOf(const Scope &scope, const api::UndeleteOrder &request) const;
     /// As deploy::Target::checkData().
     Task<> check(Scope scope, deploy::DataPoint data);
     /// Of any data but a backup. It stores a restore of the trash, and waits for that.

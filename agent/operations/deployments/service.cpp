@@ -41,7 +41,7 @@ constexpr int kMaxWaitMs = 1'000;
 /// For a client that has lost its connection to read the outcome of a command.
 constexpr qint64 kCommandKeptSeconds = 300;
 /// How long a request waits for an earlier command, and how long that may then still wait for
-/// health.
+/// its pods.
 constexpr std::chrono::seconds kMaxTurnWait{5};
 constexpr qint64 kYieldMs = 10'000;
 constexpr std::chrono::minutes kMaxUndeleteWait{5};
@@ -74,6 +74,17 @@ QString recordNameOf(const QString &key, const QString &commandId)
 bool holdsUp(const Deployment &earlier, bool isCommand)
 {
     return earlier.action.isEmpty() ? isCommand && earlier.isSwitchingData() : earlier.isRunning();
+}
+
+/// Two voters can accept two commands at the same moment. The leader still runs one after the
+/// other.
+bool isQueued(const Deployment &order, const QList<Deployment> &running)
+{
+    const bool isCommand = !order.action.isEmpty() || !order.options.restoreFrom.isEmpty();
+    return std::ranges::any_of(running, [&](const Deployment &other) {
+        return other.ns == order.ns && other.name == order.name && holdsUp(other, isCommand) &&
+               std::tie(other.startedMs, other.id) < std::tie(order.startedMs, order.id);
+    });
 }
 
 /// A Status has only a few reasons, but a client's exit status follows from the error's own code.
@@ -125,8 +136,11 @@ public:
         const Applicant from{call->route.ns, call->route.name, call->user};
         QD_CO_TRY(co_await m_records.sync());
         const bool reads = call->method == http::Method::Get;
-        QD_CO_TRY(permit(from, reads ? "list" : "create", reads ? "pods" : "secrets"));
-        if (!reads && (!kube::isDnsLabel(from.ns) || !kube::isDnsSubdomain(from.name)))
+        const auto permitted = permit(from, reads ? "list" : "create", reads ? "pods" : "secrets");
+        if (!permitted && call->method == http::Method::Put) // the command itself may need less
+            co_return fail(code::unsupported, permitted.error().text());
+        QD_CO_TRY(permitted);
+        if (!reads && !deploy::isApplicationName(from.ns, from.name))
             co_return fail(kube::badRequestError("Invalid name of an application"));
 
         const QByteArray *const id = call->query.find("id");
@@ -372,7 +386,7 @@ private:
             const Deployment &earlier = each->run.deployment;
             if (!lasts(earlier))
                 continue;
-            if (earlier.phase == deploy::phase::kVerifying && each->run.yieldsAtMs == 0) {
+            if (!earlier.isSwitchingData() && each->run.yieldsAtMs == 0) {
                 auto marking = editRunning(each.key(), [this](deploy::Execution &run) {
                     run.yieldsAtMs = m_context.kubernetes.nowMs() + kYieldMs;
                 });
@@ -395,9 +409,7 @@ private:
         auto order = co_await deploy::completeOrder(&target, given);
         QD_CO_TRY(order);
         order->version = *version;
-        // As in planPoint(): that would run today's version and secrets on the restored data.
-        if (!order->options.restoreFrom.isEmpty() && !order->options.restoresData)
-            order->options.rollsBack = false;
+
         QD_CO_TRY(co_await accept(from, *order, order->plan.warnings));
         co_return {};
     }
@@ -482,16 +494,11 @@ private:
         QD_CO_TRY_ASSIGN(author, m_authors.ofCaller(request.caller, request.role));
         QD_CO_TRY_ASSIGN(user, co_await m_authors.verify(*author));
         const Applicant from{request.ns, request.name, *user, *author};
-        const auto removals = m_saved.removals(scopeOf(*user, from.ns, from.name));
-        const auto removal =
-            std::ranges::find(removals, request.revision, &deploy::RemovedData::revision);
-        if (removal == removals.end())
-            co_return fail(code::notFound, from.key() + " is no longer in the trash");
+        const auto point = m_saved.pointOf(scopeOf(*user, from.ns, from.name), request);
+        if (!point)
+            co_return fail(code::unsupported, "No revision belongs to it");
 
-        const deploy::Command command{
-            .action = deploy::action::kGoTo,
-            .point = {
-                removal->revision, true, {deploy::data::kRemoval, removal->id, removal->claims}}};
+        const deploy::Command command{.action = deploy::action::kGoTo, .point = *point};
         QD_CO_TRY_ASSIGN(accepted, co_await beginCommand(from, command));
         QD_CO_TRY(co_await m_records.sync());
         const QDeadlineTimer deadline(kMaxUndeleteWait);
@@ -523,11 +530,12 @@ private:
     /// An abort, a replacement or a waiting command changes the action's key, which cancels it.
     void decide(operations::Step &step)
     {
+        const QList<Deployment> all = running();
         for (const auto &[key, record] : m_records.all().asKeyValueRange()) {
             const QString suffix = !record.run.abortedBy.isEmpty() ? ", aborted"
                                    : record.run.yieldsAtMs > 0     ? ", yielding"
                                                                    : "";
-            if (record.run.deployment.isRunning())
+            if (record.run.deployment.isRunning() && !isQueued(record.run.deployment, all))
                 step.sustain(key + u' ' + record.run.deployment.id + suffix, work(key, record));
         }
     }

@@ -17,6 +17,7 @@
 #include "shared/net/rpc/serve.h"
 #include "shared/protocol/api/methods/displaced_data.h"
 #include "shared/protocol/api/methods/node_deployments.h"
+#include "shared/protocol/deployment/plan.h"
 #include "shared/protocol/health/problems.h"
 
 namespace qd::trash {
@@ -427,25 +428,45 @@ private:
         co_return co_await restoreEntry(caller, *entry, request);
     }
 
-    /// An application that is deployed again does not take objects from the trash. It goes to the
-    /// point of its removal, so that its record, objects and data stay in step.
+    /// Fails with code::unsupported if the application's record needs no change.
+    Task<api::TrashRestored>
+    sendBack(const rpc::Caller &caller, const QString &application, api::UndeleteOrder order) const
+    {
+        order.ns = application.section(u'/', 0, 0);
+        order.name = application.section(u'/', 1);
+        order.caller = caller.text();
+        order.role = security::roleName(caller.role);
+        const control::NodeLookup nodes(m_context.agent);
+        return control::callPeer(
+            nodes, nodes.self(), api::kNodeDeploymentUndelete, order, control::kNoDeadline);
+    }
+
+    /// An application that is deployed takes neither objects nor data from the trash alone. It goes
+    /// to that point of its history, so that its record, objects and data stay in step.
     Task<api::TrashRestored>
     restoreEntry(rpc::Caller caller, Entry entry, api::TrashRestore request)
     {
+        if (request.replace && !request.partial && !entry.undoes.isEmpty()) {
+            api::UndeleteOrder order{.displaced = entry.undoes};
+            for (const NodeItem &each : std::as_const(entry.items))
+                order.claims += claimNamed(each.item.name).name;
+            const ObjectPtr claim = state().find(claimNamed(entry.items.first().item.name));
+            const auto returned =
+                co_await sendBack(caller, claim ? deploy::ownerOf(claim->json) : QString(), order);
+            if (returned || returned.error().code != code::unsupported)
+                co_return returned;
+        }
+
         api::TrashRestored outcome{entry.name};
-        const control::NodeLookup nodes(m_context.agent);
         const WorkloadNamer namer = std::bind_front(&VoterService::listedNameOf, this);
         const QList<Entry> parts = request.replace ? applicationsOf(entry, namer) : QList<Entry>();
         for (const Entry &part : parts) {
-            const auto revision = lastRevisionOf(part.objects, part.name);
+            const auto revision =
+                lastRevisionOf(state(), m_catalog.contents(), part.objects, part.name);
             if (!revision)
                 continue;
-            const api::UndeleteOrder order{
-                revision->key.ns, part.name.section(u'/', 1), revision->uid, caller.text(),
-                security::roleName(caller.role)};
-            auto returning = control::callPeer(
-                nodes, nodes.self(), api::kNodeDeploymentUndelete, order, control::kNoDeadline);
-            const auto returned = co_await returning;
+            const api::UndeleteOrder order{.revision = revision->uid};
+            const auto returned = co_await sendBack(caller, part.name, order);
             if (!returned && returned.error().code == code::unsupported)
                 continue;
             QD_CO_TRY(returned);

@@ -51,6 +51,20 @@ Task<deploy::Deployment> goTo(Target *target, deploy::Point point)
     return carryOut(target, command);
 }
 
+/// Helm's revisions have their Secrets, but only Helm can bring those back.
+void warnOfOtherSecrets(
+    Target *target, const QList<deploy::Revision> &history, const QString &writerId)
+{
+    const Objects earlier = deploy::historyFrom(history, writerId).value(0).application.objects;
+    for (const deploy::Change &change :
+         deploy::compare(earlier, history.value(0).application.objects)) {
+        if (target->group.source == u"helm" && change.action == deploy::Change::Update &&
+            stringAt(change.object, "kind") == u"Secret")
+            target->warnings += deploy::nameOf(change.object) +
+                                " stays, but differs from when the data was written";
+    }
+}
+
 /// For Helm and kubectl, which keep their own histories.
 Response rollBackElsewhere(Target *target, deploy::Revision revision, deploy::Revision newest)
 {
@@ -163,6 +177,7 @@ Response restore(Target *target, RestoreRequest request)
     QD_CO_TRY_ASSIGN(past, co_await readPast(target));
     const deploy::Revision writer =
         deploy::revisionAt(*history + past->revisions, backup->created.toMSecsSinceEpoch());
+    warnOfOtherSecrets(target, *history, writer.id());
     const deploy::Point point{
         hasRecord(*target) ? writer.id() : QString(),
         false,
@@ -212,6 +227,10 @@ Response revert(Target *target, RevertRequest request)
     deploy::Point chosen{hasRecord(*target) ? source.revisionId : QString(), what != u"data"};
     if (what != u"version")
         chosen.data = {source.kind, source.id, source.volumes};
+    if (what == u"both" && source.kind == u"backup" && hasRecord(*target))
+        chosen.data.claims.clear(); // those that the revision uses
+    if (what == u"data")
+        warnOfOtherSecrets(target, facts->revisions, source.revisionId);
     if (hasRecord(*target) || what == u"data") {
         QD_CO_TRY_ASSIGN(ended, co_await goTo(target, chosen));
         if (chosen.takesVersion)

@@ -243,7 +243,8 @@ struct Comparison {
     Objects objects;
     QStringList changes; ///< from the newest revision to this one
     QStringList opened;  ///< the routes that would lose a restriction
-    QStringList withVersion, withoutData, withDataAlone;
+    QStringList withVersion, withoutData;
+    std::function<QStringList(const QStringList &claims)> withDataAlone;
 };
 
 Comparison compareWith(const TimelineFacts &facts, const QString &id)
@@ -263,8 +264,11 @@ Comparison compareWith(const TimelineFacts &facts, const QString &id)
             found.withVersion = version->notes;
             found.withoutData = definition::secretWarnings(*today, *version);
         }
-        if (const auto data = definition::toData(*point, *today))
-            found.withDataAlone = data->notes;
+        found.withDataAlone = [point, today](const QStringList &claims) {
+            return definition::toData(*point, *today, claims)
+                .value_or(definition::Destination())
+                .notes;
+        };
     }
     found.objects = next.objects;
     found.changes = differences(present, next);
@@ -311,7 +315,8 @@ QList<WayBack> waysTo(
         way.effects +=
             QObject::tr("The present version stays, although revision %1 wrote this data")
                 .arg(point.revision);
-    way.effects += revision.withDataAlone;
+    if (revision.withDataAlone && differs)
+        way.effects += revision.withDataAlone(data->volumes);
     return ways << way;
 }
 

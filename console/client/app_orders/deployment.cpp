@@ -56,12 +56,15 @@ Task<Records> askCluster(Client client, kubeclient::Request request)
 }
 
 /// Waits for the application's earlier commands.
-Task<Records> submit(Client client, kubeclient::Request request, int timeoutSeconds)
+Task<Records>
+submit(Client client, kubeclient::Request request, int timeoutSeconds, Progress progress)
 {
     for (const QDeadlineTimer deadline(timeoutSeconds * 1000LL);;) {
         auto accepted = co_await askCluster(client, request); // the server holds it for a while
         if (accepted || !kube::hasReason(accepted.error(), kBusyReason) || deadline.hasExpired())
             co_return accepted;
+        if (const Progress report = std::exchange(progress, {}))
+            report("Waiting", {Status::Waiting, accepted.error().text()});
     }
 }
 
@@ -77,7 +80,8 @@ Task<Deployment> runOrder(Client client, ClientTarget *here, Order order, Observ
 {
     const Application &app = order.plan.application;
     const auto request = requestOf("POST", app.ns, app.name, order.encode());
-    const auto started = co_await submit(client, request, order.options.timeoutSeconds);
+    const auto started =
+        co_await submit(client, request, order.options.timeoutSeconds, observer.progress);
     if (started && !started->items.isEmpty())
         co_return co_await followDeployment(client, started->items.first(), observer);
     if (!started && started.error().code != code::unsupported)
@@ -138,7 +142,8 @@ runCommand(ClientTarget *here, Application application, Command command, Observe
     const Client client = here->client();
     const auto request =
         requestOf("PUT", application.ns, application.name, api::toMap(command).toJsonObject());
-    const auto started = co_await submit(client, request, command.timeoutSeconds);
+    const auto started =
+        co_await submit(client, request, command.timeoutSeconds, observer.progress);
     if (!started && started.error().code != code::unsupported)
         co_return fail(started.error());
     if (started) {

@@ -18,6 +18,7 @@
 #include "shared/protocol/application/restrictions.h"
 #include "shared/protocol/application/settings.h"
 #include "shared/protocol/application/workloads.h"
+#include "shared/protocol/planning/planner.h"
 
 namespace qd::definition {
 
@@ -102,28 +103,6 @@ void giveFormHostname(Draft &draft)
     if (definition.source.kind == u"form" && !arrayAt(pod, "spec.volumes").isEmpty() &&
         std::ranges::none_of(draft.stored.objects, isUnchanged))
         setAt(definition.objects[index], "spec.template.spec.hostname", definition.name);
-}
-
-/// Applying a manifest starts a stopped Deployment, but not a Job. So Jobs start with the source or
-/// with the other services, and stay stopped through a change of settings, even if it replaces
-/// them.
-void planStoppedJobs(deploy::Plan &plan, bool isSettingsChange)
-{
-    using applications::isStopped;
-    const bool starts =
-        !isSettingsChange || std::ranges::any_of(plan.changes, [](const Change &each) {
-            return each.action == Change::Update && isStopped(each.before) &&
-                   !isStopped(each.after);
-        });
-    for (Change &change : plan.changes) {
-        if (change.action >= Change::Delete || stringAt(change.object, "kind") != u"Job" ||
-            !isStopped(change.before))
-            continue;
-        if (starts)
-            change.action = Change::Replace;
-        else if (change.action == Change::Replace)
-            change.after = change.object = applications::asStopped(change.object);
-    }
 }
 
 /// Names the settings that make the application differ from the source that is being deployed.
@@ -261,7 +240,7 @@ Task<Proposal> propose(Client client, Draft draft)
     QD_CO_TRY(plan);
     if (plan->baseRevision != draft.last.number)
         co_return fail(code::conflict, app.name + " was deployed meanwhile; try again");
-    planStoppedJobs(*plan, bool(draft.adjust));
+    deploy::planStoppedJobs(*plan, bool(draft.adjust));
     if (!draft.kept.isEmpty() &&
         draft.services.isEmpty()) // the revision, which comes first, takes over
         plan->changes.append({Change::Delete, draft.kept, draft.kept});

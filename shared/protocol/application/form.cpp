@@ -10,6 +10,7 @@
 
 #include <QProcess>
 #include <QRegularExpression>
+#include <QSet>
 
 namespace qd::definition {
 namespace {
@@ -251,6 +252,25 @@ Result<void> fillIn(Form &form, const Override &change)
         if (change.value && change.isSecret == (text == &form.secrets))
             lines += start + value;
         *text = lines.join(u'\n');
+    }
+    return {};
+}
+
+Result<void> fillInSecrets(Form &form, const QList<Override> &secrets)
+{
+    QSet<QString> names;
+    QStringList added;
+    for (const Override &each : secrets) {
+        QD_TRY(require(!each.value->contains(u'\n'), each.name + " must be one line"));
+        names += each.name;
+        added += each.name + u'=' + *each.value;
+    }
+    for (QString *text : {&form.variables, &form.secrets}) {
+        QStringList lines = text->split(u'\n', Qt::SkipEmptyParts);
+        lines.removeIf([&names](const QString &line) {
+            return names.contains(line.section(u'=', 0, 0).trimmed());
+        });
+        *text = (text == &form.secrets ? lines + added : lines).join(u'\n');
     }
     return {};
 }

@@ -17,6 +17,8 @@ void restoreVolume(Form &form, const QString &application, const QJsonObject &cl
 Result<QStringList> reuseSecrets(Form &form, const QJsonObject &secret);
 /// Writes an override into the form, which has a field for it.
 Result<void> fillIn(Form &form, const Override &change);
+/// The same for many secret variables.
+Result<void> fillInSecrets(Form &form, const QList<Override> &secrets);
 /// An object with this content as its spec, or for a Secret as its data.
 QJsonObject objectOf(const QString &kind, const QString &name, const QJsonObject &content);
 

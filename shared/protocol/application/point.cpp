@@ -8,6 +8,7 @@
 #include "shared/protocol/application/restrictions.h"
 #include "shared/protocol/application/settings.h"
 #include "shared/protocol/application/workloads.h"
+#include "shared/protocol/deployment/claims.h"
 
 #include <QRegularExpression>
 
@@ -53,6 +54,40 @@ QList<Override> earlierValues(const Version &writer, const Version &next)
     return values;
 }
 
+/// The services that write some data, but none of these claims.
+QSet<QString> servicesWhoseDataStays(const Objects &objects, const QStringList &claims)
+{
+    QSet<QString> names;
+    for (const QJsonObject &workload : objects) {
+        const bool writes = !deploy::writtenDataOf(workload).isEmpty() ||
+                            !arrayAt(workload, "spec.volumeClaimTemplates").isEmpty();
+        if (writes && std::ranges::none_of(claims, std::bind_front(deploy::usesClaim, workload)))
+            names += serviceNameOf(workload);
+    }
+    return names;
+}
+
+/// Data that stays keeps its secrets. So does a client that has the same value for them.
+void keepSecretsOfOtherData(
+    QList<Override> &values, const Version &today, const QStringList &claims)
+{
+    const QSet<QString> staying = servicesWhoseDataStays(today.objects, claims);
+    const QSet<QString> stateful = servicesWhoseDataStays(today.objects, {});
+    QSet<QString> theirs;
+    for (const Override &each : std::as_const(values)) {
+        if (each.isSecret && staying.contains(each.service))
+            theirs += *each.value;
+    }
+    for (const Override &each : std::as_const(values)) { // unless the returning data had it too
+        if (stateful.contains(each.service) && !staying.contains(each.service))
+            theirs.remove(*each.value);
+    }
+    for (Override &each : values) {
+        if (staying.contains(each.service) || theirs.contains(*each.value))
+            each.isSecret = false;
+    }
+}
+
 QStringList idsOf(const QList<Override> &values, bool areSecret)
 {
     QStringList ids;
@@ -88,6 +123,13 @@ Result<Version> versionIn(const QList<deploy::Revision> &history)
 {
     QD_TRY_ASSIGN(definition, definitionIn(history));
     return Version{*definition, history.first().application.objects};
+}
+
+qint64 definedReplicasOf(const Version &version, const QJsonObject &workload)
+{
+    return std::max(
+        integerAt(twinIn(version.objects, workload), "spec.replicas"),
+        integerAt(twinIn(version.definition.objects, workload), "spec.replicas"));
 }
 
 Result<Objects> rerender(const Version &version, const Definition &changed)
@@ -144,15 +186,15 @@ Result<Destination> toVersion(const Version &point, const Version &today)
     return next;
 }
 
-Result<Destination> toData(const Version &writer, const Version &today)
+Result<Destination> toData(const Version &writer, const Version &today, const QStringList &claims)
 {
     Destination next{today};
     next.notes = mergeRestrictions(next.definition, writer.definition, today.definition);
-    const QList<Override> values = earlierValues(writer, today);
-    for (const Override &each : values) {
-        if (each.isSecret)
-            QD_TRY(setValue(next.definition, each));
-    }
+    QList<Override> values = earlierValues(writer, today);
+    keepSecretsOfOtherData(values, today, claims);
+    QList<Override> secrets;
+    std::ranges::copy_if(values, std::back_inserter(secrets), &Override::isSecret);
+    QD_TRY(setSecrets(next.definition, secrets));
     QD_TRY_ASSIGN(objects, rerender(today, next.definition));
     next.objects = *objects;
 
@@ -164,12 +206,16 @@ Result<Destination> toData(const Version &writer, const Version &today)
     return next;
 }
 
-QStringList secretWarnings(const Version &writer, const Version &next)
+QStringList secretWarnings(const Version &writer, const Version &next, const QStringList &claims)
 {
-    const QStringList ids = idsOf(earlierValues(writer, next), true);
+    QList<Override> values = earlierValues(writer, next);
+    const QSet<QString> staying = servicesWhoseDataStays(next.objects, claims);
+    values.removeIf(
+        [&](const Override &each) { return !claims.isEmpty() && !staying.contains(each.service); });
+    const QStringList ids = idsOf(values, true);
     if (ids.isEmpty())
         return {};
-    return {"The data stays, and has last run with other values of " + ids.join(", ")};
+    return {"The data that stays has last run with other values of " + ids.join(", ")};
 }
 
 } // namespace qd::definition

@@ -24,15 +24,19 @@ struct Version {
 /// Of the first revision; see definitionIn().
 Result<Version> versionIn(const QList<deploy::Revision> &history);
 
+/// What the version gives the workload, even if it was recorded while that was stopped.
+qint64 definedReplicasOf(const Version &version, const QJsonObject &workload);
+
 struct Destination : Version {
     QStringList notes = {}; ///< what does not simply follow from the command
 };
 
 Result<Destination> toVersion(const Version &point, const Version &today);
-/// `writer` has written the data that returns.
-Result<Destination> toData(const Version &writer, const Version &today);
-/// A sentence if `next` would run the data of `writer` with other secrets.
-QStringList secretWarnings(const Version &writer, const Version &next);
+/// `writer` has written the data that returns to these claims.
+Result<Destination> toData(const Version &writer, const Version &today, const QStringList &claims);
+/// A sentence if `next` would run data of `writer` with other secrets. `claims` get other data.
+QStringList
+secretWarnings(const Version &writer, const Version &next, const QStringList &claims = {});
 
 /// The objects of `version`, with only the differences that `changed` makes. So a newer way of
 /// rendering restarts nothing.

@@ -236,6 +236,24 @@ Result<void> setValue(Definition &definition, Override change)
     return {};
 }
 
+Result<void> setSecrets(Definition &definition, const QList<Override> &secrets)
+{
+    if (definition.source.kind == u"form" && !secrets.isEmpty()) {
+        QD_TRY(fillInSecrets(definition.source.form, secrets));
+        QD_TRY_ASSIGN(objects, convertForm(definition.name, definition.source.form));
+        definition.objects = *objects;
+        return {};
+    }
+    const QHash<QString, Override> given = overridesById({.overrides = secrets});
+    QList<Override> &overrides = definition.settings.overrides;
+    overrides.removeIf([&given](const Override &each) { return given.contains(each.id()); });
+    ValueIndex source{definition.objects};
+    std::ranges::copy_if(secrets, std::back_inserter(overrides), [&source](const Override &each) {
+        return each.value != source.valueOf(each);
+    });
+    return {};
+}
+
 QHash<QString, Override> overridesById(const Settings &settings)
 {
     QHash<QString, Override> found;

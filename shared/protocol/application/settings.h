@@ -11,6 +11,8 @@ std::optional<QString> valueIn(const Objects &objects, const Override &change);
 /// Sets one value of a service. A value that the source has anyway leaves no setting.
 Result<void> setValue(Definition &definition, Override change);
 
+/// The same for many secret variables, in time that is linear in their number.
+Result<void> setSecrets(Definition &definition, const QList<Override> &secrets);
 QHash<QString, Override> overridesById(const Settings &settings);
 
 /// One setting, without secrets.

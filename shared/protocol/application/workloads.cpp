@@ -122,6 +122,11 @@ qint64 stoppedReplicasOf(const QJsonObject &workload)
     return annotationOf(workload, kStopped).toLongLong();
 }
 
+void setStoppedReplicas(QJsonObject &workload, qint64 replicas)
+{
+    setEntry(workload, "metadata.annotations", kStopped, QString::number(replicas));
+}
+
 bool isStopped(const QJsonObject &workload)
 {
     return !annotationOf(workload, kStopped).isEmpty() &&

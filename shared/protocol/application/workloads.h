@@ -20,6 +20,7 @@ void setImage(QJsonObject &workload, const QString &image);
 
 /// What it had before it was stopped; 0 if it was not.
 qint64 stoppedReplicasOf(const QJsonObject &workload);
+void setStoppedReplicas(QJsonObject &workload, qint64 replicas);
 bool isStopped(const QJsonObject &workload);
 /// The merge patch that stops or starts it; empty if there is nothing to do.
 QJsonObject runningPatch(const QJsonObject &workload, bool runs);

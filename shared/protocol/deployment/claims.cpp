@@ -85,8 +85,14 @@ Result<void> checkStoppable(const QJsonObject &workload)
 Task<> findClaims(Target *target, Order order, Execution *run)
 {
     const bool goesBack = !order.options.restoreFrom.isEmpty();
-    if ((!goesBack && !order.options.backsUp) || !order.data.kind.isEmpty())
+    if (!goesBack && !order.options.backsUp)
         co_return {};
+    // The restore of named claims waits for their pods itself, or fences a node that is down.
+    if (!order.data.kind.isEmpty()) {
+        QD_CO_TRY_ASSIGN(
+            pods, co_await target->list(referenceTo("Pod", run->deployment.ns), QString()));
+        co_return checkRestorable(order, order.data.claims, *pods);
+    }
     Deployment &record = run->deployment;
     auto listing = target->list(referenceTo("PersistentVolumeClaim", record.ns), {});
     QD_CO_TRY_ASSIGN(claims, co_await listing);

@@ -87,6 +87,12 @@ Result<void> checkNames(const Order &order)
 
 } // namespace
 
+bool isApplicationName(const QString &ns, const QString &name)
+{
+    return kube::isDnsLabel(ns) && !name.isEmpty() &&
+           (kube::isDnsSubdomain(name) || kube::isLabelValue(name));
+}
+
 QJsonObject Order::encode(int asVersion) const
 {
     Q_ASSERT(asVersion > 1 || (script.isEmpty() && data.kind.isEmpty()));
@@ -119,7 +125,7 @@ QJsonObject Order::encode(int asVersion) const
 
 Result<Order> Order::decode(const QJsonObject &json, const QString &ns, const QString &name)
 {
-    QD_TRY(require(kube::isDnsLabel(ns) && kube::isDnsSubdomain(name), "Invalid name"));
+    QD_TRY(require(isApplicationName(ns, name), "Invalid name"));
     if (kube::arrayAt(json, "changes").size() + kube::arrayAt(json, "expired").size() >
         2 * kMaxObjects)
         return fail(code::limit, "The plan has too many changes");

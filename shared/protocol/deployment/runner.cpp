@@ -151,14 +151,14 @@ struct Attempt {
     }
 
     /// Replaced data may stay fenced for longer than any event, so its revision has to name it.
-    Task<> markWriter(QString restoreId) const
+    Task<> markWriter(QString restoreId, qint64 timeMs) const
     {
         QD_CO_TRY_ASSIGN(writer, co_await findRevision(order.plan.baseRevision));
         const QString key = kReplacedPrefix + restoreId;
         if (writer->isEmpty() || !kube::annotationOf(*writer, key).isEmpty())
             co_return {};
         QJsonObject patch = referenceTo(*writer);
-        kube::setEntry(patch, "metadata.annotations", key, QString::number(target.nowMs()));
+        kube::setEntry(patch, "metadata.annotations", key, QString::number(timeMs));
         QD_CO_TRY(co_await target.write(Target::Merge, patch));
         co_return {};
     }
@@ -172,10 +172,14 @@ struct Attempt {
         }
         const QString id = record.id.left(kRestoreIdLength);
         if (source.kind != data::kBackup)
-            QD_CO_TRY(co_await markWriter(id));
+            QD_CO_TRY(co_await markWriter(id, beganMs));
         QD_CO_TRY_ASSIGN(copy, co_await target.restore(source, id));
         record.notes += copy->warnings;
         record.undo = copy->undo;
+        // A backup's restore has its ID only now. Failing here would repeat it, and events name it
+        // too.
+        if (!copy->restoreId.isEmpty() && !run.isRollingBack())
+            ignore(co_await markWriter(copy->restoreId, beganMs));
         if (order.data.kind.isEmpty())
             record.notes +=
                 "Restored the backup " + source.id + "; the displaced data goes to the trash";
@@ -436,15 +440,6 @@ struct Attempt {
         return await(awaited, settleMs);
     }
 
-    Task<bool> settle(QList<Change> awaited)
-    {
-        const bool starts = std::ranges::any_of(awaited, restartsPods);
-        QD_CO_TRY_ASSIGN(isDone, co_await await(awaited, starts ? kBriefSettleMs : 0));
-        if (!*isDone && starts && run.yieldsAtMs > 0 && target.nowMs() >= run.yieldsAtMs)
-            co_return fail(kInterrupted, "It was not healthy yet when another command arrived");
-        co_return isDone;
-    }
-
     Task<bool> start(const Step &step)
     {
         switch (step.kind) {
@@ -487,7 +482,8 @@ struct Attempt {
         case Step::Drain:
             return drain(step.awaited);
         case Step::Settle:
-            return settle(step.awaited);
+            return await(
+                step.awaited, std::ranges::any_of(step.awaited, restartsPods) ? kBriefSettleMs : 0);
         case Step::Verify:
             break;
         }
@@ -509,6 +505,10 @@ struct Attempt {
         if (!run.abortedBy.isEmpty() && !run.isRollingBack() && !mustFinish)
             co_return fail("deploy.aborted", "Aborted by " + run.abortedBy);
         const auto outcome = co_await start(step);
+        if (outcome && !*outcome && step.isOptional && run.yieldsAtMs > 0 &&
+            target.nowMs() >= run.yieldsAtMs)
+            co_return fail(
+                kInterrupted, "It was still waiting for its pods when another command arrived");
         if (outcome || step.change.object.isEmpty())
             co_return outcome;
         report(step.change.object, {Status::Failed, outcome.error().text()});

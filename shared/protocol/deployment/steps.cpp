@@ -104,16 +104,21 @@ QList<Step> forwardSteps(const Order &order, const Execution &run)
         steps.append(Step{Step::BackUp});
     if (order.options.onlyPrepares)
         return steps;
-    if (writes || run.deployment.isInCluster || !order.data.kind.isEmpty())
+    const bool hasObjects = !order.plan.application.objects.isEmpty();
+    if (hasObjects && (writes || run.deployment.isInCluster || !order.data.kind.isEmpty()))
         steps.append(Step{Step::Check});
     auto change = changes.begin();
     for (; change != changes.end() && stringAt(change->object, "kind") == u"Namespace"; ++change)
         addWrites(steps, *change);
     // The revision precedes its objects, so that the next plan knows those of an interrupted run.
-    const bool records = order.previous.objects != order.plan.application.objects ||
-                         run.images != run.oldImages || (order.options.backsUp && writes);
+    const bool records =
+        hasObjects && (order.previous.objects != order.plan.application.objects ||
+                       run.images != run.oldImages || (order.options.backsUp && writes));
     if (records)
         steps.append(Step{Step::Record});
+    else if (
+        order.version > 1 && hasObjects && order.previous.input != order.plan.application.input)
+        steps += amendmentOf(order.previous, order.plan.application.input, order.plan.baseRevision);
     if (!order.options.restoreFrom.isEmpty())
         steps << Step{Step::Stop} << Step{Step::Restore};
 
@@ -244,7 +249,11 @@ QString handleFailure(const Order &order, Execution &run, const Error &error)
                              return !podOf(change.before).isEmpty();
                          });
     const bool hasOnlyStopped = kind == Step::Stop || kind == Step::Restore;
-    if ((!order.options.rollsBack && run.abortedBy.isEmpty() && !hasOnlyStopped) ||
+    // Not even an abort may put the earlier version and secrets on the data that was switched to.
+    const bool hasSwitched =
+        !order.options.restoreFrom.isEmpty() && !order.options.restoresData &&
+        std::ranges::count(steps.first(run.next), Step::Restore, &Step::kind) > 0;
+    if ((!order.options.rollsBack && run.abortedBy.isEmpty() && !hasOnlyStopped) || hasSwitched ||
         error.code == kInterrupted)
         return phase::kFailed;
     if (!hasChanged || !existed) {
@@ -307,6 +316,12 @@ Execution Execution::begin(const Order &order, const QString &id, qint64 nowMs)
                                });
     run.deadlineMs = nowMs + order.options.timeoutSeconds * 1000LL;
     return run;
+}
+
+Step amendmentOf(Application recorded, const QJsonObject &input, int revision)
+{
+    recorded.input = input;
+    return {Step::Patch, {Change::Update, encodeRevision(recorded, revision)}};
 }
 
 bool isWrite(const Change &change)

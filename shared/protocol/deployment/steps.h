@@ -63,6 +63,9 @@ struct Order {
     static Result<Order> decode(const QJsonObject &json, const QString &ns, const QString &name);
 };
 
+/// An application from kubectl is named after a workload, or a label.
+bool isApplicationName(const QString &ns, const QString &name);
+
 /// The state of one wait for objects. Times are 0 while their condition does not hold.
 struct Wait {
     qint64 readySinceMs = 0;
@@ -87,7 +90,7 @@ struct Execution {
     QStringList pinned; ///< the workloads whose templates get `images`
     QStringList oldPods;
     QStringList claims;
-    qint64 yieldsAtMs = 0; ///< another command waits, so from then on it does not wait for health
+    qint64 yieldsAtMs = 0; ///< another command waits, so from then on optional waits fail
     QD_FIELDS(
         deployment, next, failedAt, abortedBy, isIncomplete, deadlineMs, wait, pulled, oldImages,
         images, pinned, oldPods, claims, yieldsAtMs)
@@ -102,6 +105,8 @@ QList<Change> changesOf(const Order &order, const Execution &run);
 QList<Step> stepsOf(const Order &order, const Execution &run);
 /// What has to be ready before the object is applied.
 QList<Change> prerequisitesOf(const QJsonObject &object, const QList<Change> &changes);
+/// A definition that changes no object needs no new revision. This stores it in the last one.
+Step amendmentOf(Application recorded, const QJsonObject &input, int revision);
 bool isWrite(const Change &change);
 bool isScalable(const QJsonObject &object);
 bool restartsPods(const Change &change);

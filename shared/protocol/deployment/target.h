@@ -35,7 +35,8 @@ struct ImagePins {
 struct DataCopy {
     QString backup;
     QStringList warnings;
-    QString undo = {}; ///< how to get back the data that a restore has replaced
+    QString undo = {};      ///< how to get back the data that a restore has replaced
+    QString restoreId = {}; ///< names that data, if the target has chosen the ID
 };
 
 /// The cluster, with the rights of a deployment's author. It must outlive its tasks.

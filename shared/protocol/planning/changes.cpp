@@ -11,6 +11,7 @@
 #include "shared/formats/kube/quantity.h"
 #include "shared/formats/kube/status.h"
 #include "shared/protocol/application/record.h"
+#include "shared/protocol/application/workloads.h"
 #include "shared/protocol/planning/history.h"
 #include "shared/protocol/planning/startable.h"
 #include "shared/protocol/planning/update_order.h"
@@ -389,6 +390,25 @@ Task<> readLastRun(Survey *survey, Application app, Revision last)
 Task<bool> hasIsolation(Target *cluster, Application application)
 {
     return hasDefault(cluster, std::move(application), "network-isolation", "isolation");
+}
+
+void planStoppedJobs(Plan &plan, bool isSettingsChange)
+{
+    using applications::isStopped;
+    const bool starts =
+        !isSettingsChange || std::ranges::any_of(plan.changes, [](const Change &each) {
+            return each.action == Change::Update && isStopped(each.before) &&
+                   !isStopped(each.after);
+        });
+    for (Change &change : plan.changes) {
+        if (change.action >= Change::Delete || stringAt(change.object, "kind") != u"Job" ||
+            !isStopped(change.before))
+            continue;
+        if (starts)
+            change.action = Change::Replace;
+        else if (change.action == Change::Replace)
+            change.after = change.object = applications::asStopped(change.object);
+    }
 }
 
 Task<Plan> planChanges(Target *cluster, Application application, ChangeFilter isSkipped)

@@ -2,6 +2,7 @@
 #include "shared/protocol/planning/command.h"
 
 #include "shared/base/invalid.h"
+#include "shared/protocol/application/workloads.h"
 #include "shared/protocol/planning/history.h"
 
 namespace qd::deploy {
@@ -30,6 +31,31 @@ Task<QList<QJsonObject>> findAll(Target *cluster, QList<ObjectName> names)
             found += *stored;
     }
     co_return found;
+}
+
+/// A service may have got a volume while it was stopped. Returns warnings.
+Task<QStringList>
+limitWriters(Target *cluster, Application application, QList<QJsonObject> *workloads)
+{
+    QStringList warnings;
+    for (QJsonObject &each : *workloads) {
+        const qint64 replicas = applications::stoppedReplicasOf(each);
+        if (replicas <= 1 ||
+            !matchesWhole(kube::annotationOf(each, kSourceAnnotation), "compose|form"))
+            continue;
+        QD_CO_TRY_ASSIGN(present, co_await readPresent(cluster, application));
+        const qint64 allowed = std::max(definedReplicasOf(present->version, each), 1LL);
+        const QString limit = applications::singleWriterOf(each, present->version.objects);
+        if (limit.isEmpty() || replicas <= allowed)
+            continue;
+        applications::setStoppedReplicas(each, allowed);
+        warnings += QStringLiteral("%1 starts with %2 of its %3 replicas. %4")
+                        .arg(applications::serviceNameOf(each))
+                        .arg(allowed)
+                        .arg(replicas)
+                        .arg(limit);
+    }
+    co_return warnings;
 }
 
 Result<QList<Step>> stepsBeforeDeleting(const Application &application, const Command &command)
@@ -82,7 +108,8 @@ Command removalOf(const Plan &plan)
 Task<Order> planCommand(Target *cluster, Application application, Command command)
 {
     QD_CO_TRY(checkLimits(command));
-    QD_CO_TRY_ASSIGN(objects, co_await findAll(cluster, command.objects));
+    auto objects = co_await findAll(cluster, command.objects);
+    QD_CO_TRY(objects);
     Order order{
         .plan = {{application.ns, application.name}},
         .options = {.rollsBack = false, .timeoutSeconds = command.timeoutSeconds},
@@ -91,6 +118,10 @@ Task<Order> planCommand(Target *cluster, Application application, Command comman
     if (command.action == action::kGoTo)
         co_return co_await planPoint(cluster, order, command, *objects);
 
+    if (command.action == action::kStart || command.action == action::kRestart) {
+        QD_CO_TRY_ASSIGN(warnings, co_await limitWriters(cluster, application, &*objects));
+        order.plan.warnings = *warnings;
+    }
     Result<QList<Step>> steps = invalid("Unknown command \"" + command.action.left(40) + u'"');
     if (command.action == action::kStop) {
         steps = stepsToStop(*objects, command);

@@ -105,9 +105,7 @@ Task<Plan> planAgain(Target *cluster, Plan given, Objects objects)
     co_return plan;
 }
 
-} // namespace
-
-Task<Order> completeOrder(Target *cluster, Order order)
+Task<Order> withLastingParts(Target *cluster, Order order)
 {
     const Application app = order.plan.application;
     const bool goesBack = app.note.startsWith(kGoBackNote);
@@ -143,6 +141,18 @@ Task<Order> completeOrder(Target *cluster, Order order)
     }
     order.plan.warnings = notes + storeIn(order.plan.application, definition);
     co_return order;
+}
+
+} // namespace
+
+Task<Order> completeOrder(Target *cluster, Order order)
+{
+    auto completed = co_await withLastingParts(cluster, order);
+    // A client without definitions that changes no object must not replace the stored one.
+    if (completed && !hasDefinition(order.plan.application) &&
+        completed->plan.application.objects == order.previous.objects)
+        completed->plan.application.input = order.previous.input;
+    co_return completed;
 }
 
 } // namespace qd::deploy

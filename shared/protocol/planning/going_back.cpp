@@ -73,6 +73,7 @@ planObjects(Target *cluster, Application app, Destination next, Present present,
     if (plan->baseRevision != present.history.value(0).number)
         co_return fail(code::conflict, app.name + " was deployed meanwhile; try again");
     QD_CO_TRY(co_await requireOwnNamespace(cluster, *plan, kRightsKinds));
+    planStoppedJobs(*plan, true);
 
     if (!present.kept.isEmpty()) // the revision, which comes first, takes over
         plan->changes.append({Change::Delete, present.kept, present.kept});
@@ -82,12 +83,24 @@ planObjects(Target *cluster, Application app, Destination next, Present present,
     co_return plan;
 }
 
+/// The data brings the restrictions of its hosts, also of those that are not served now.
+QList<Step>
+stepsToAmend(const Revision &last, const Version &today, const definition::Definition &next)
+{
+    if (next.restrictions == today.definition.restrictions)
+        return {};
+    Application amended = last.application;
+    definition::storeIn(amended, next);
+    return {amendmentOf(last.application, amended.input, last.number)};
+}
+
 /// The restore itself stops the pods that use the volumes, and starts them again.
 Order switchingOnlyData(Order order, const Command &command, const Objects &workloads)
 {
     order.data = command.point.data;
     order.options.restoreFrom = order.data.id;
-    order.script << Step{Step::Check} << Step{Step::Restore} << stepsToAwait(workloads, command);
+    order.script.prepend(Step{Step::Check});
+    order.script << Step{Step::Restore} << stepsToAwait(workloads, command);
     return order;
 }
 
@@ -116,10 +129,12 @@ Task<Order> planPoint(Target *cluster, Order order, Command command, QList<QJson
         require(!history->isEmpty(), "That revision of " + app.name + " is no longer stored"));
     QD_CO_TRY_ASSIGN(earlier, definition::versionIn(*history));
     const Version &today = present->version;
-    auto next = point.takesVersion ? toVersion(*earlier, today) : toData(*earlier, today);
+    auto next = point.takesVersion ? toVersion(*earlier, today)
+                                   : toData(*earlier, today, point.data.claims);
     QD_CO_TRY(next);
     if (!point.takesVersion && next->objects == today.objects) {
         order.plan.warnings += next->notes;
+        order.script += stepsToAmend(present->history.first(), today, next->definition);
         co_return switchingOnlyData(order, command, workloads);
     }
 
@@ -130,8 +145,9 @@ Task<Order> planPoint(Target *cluster, Order order, Command command, QList<QJson
     app.note = point.takesVersion && isOwn
                    ? kGoBackNote + QString::number(revision.number)
                    : kRestoreNote + (hasData ? point.data.id : revision.time.toString(Qt::ISODate));
-    if (!hasData)
-        next->notes += secretWarnings(today, *next);
+    const bool restoresAll = point.data.kind == data::kBackup && point.data.claims.isEmpty();
+    if (point.takesVersion && !restoresAll)
+        next->notes += secretWarnings(today, *next, point.data.claims);
     QD_CO_TRY_ASSIGN(plan, co_await planObjects(cluster, app, *next, *present, point.takesVersion));
 
     // Rolling back after the switch would run today's version and secrets on the point's data.
@@ -141,7 +157,7 @@ Task<Order> planPoint(Target *cluster, Order order, Command command, QList<QJson
         .timeoutSeconds = command.timeoutSeconds};
     auto whole = co_await orderFor(cluster, *plan, options);
     // Without claims, the order finds those of the backup that the revision uses.
-    if (whole && (point.data.kind != data::kBackup || !point.data.claims.isEmpty()))
+    if (whole && !restoresAll)
         whole->data = point.data;
     co_return whole;
 }

@@ -23,6 +23,10 @@ using ChangeFilter = std::function<bool(const Change &)>;
 Task<Plan> planChanges(Target *cluster, Application application, ChangeFilter isSkipped = {});
 /// Adds the deletion of what only earlier revisions have deployed.
 Task<> planPruning(Target *cluster, Plan *plan, QList<Revision> history);
+/// Applying a manifest starts a stopped Deployment, but not a Job. So Jobs start with the source or
+/// with the other services, and stay stopped through a change of settings, even if it replaces
+/// them.
+void planStoppedJobs(Plan &plan, bool isSettingsChange);
 /// Of the application's objects and revisions; no changes if it has none. `application.objects`
 /// names further stored objects to delete.
 Task<Plan> planDeletion(Target *cluster, Application application, Removal removal);

@@ -9,7 +9,7 @@ from typing import Any
 import sample_images
 from definition import DefinitionCase, released_builds
 from ingress_case import IngressCase
-from kube_case import IMAGE
+from kube_case import IMAGE, container, workload
 from qdtest import main, needs_older_release, program, proves, wait_for
 
 # It notes a second writer in the volume, however briefly that has run, and takes a second to stop.
@@ -242,6 +242,116 @@ class Record(PointsCase):
             self.app("import", directory, "--replace")
         self.assertEqual(self.inside("many", "env | grep -c '^V[0-9]'", "web"), "4900")
         self.assertLess(time.monotonic() - began, 170, "one import took longer than this when it was quadratic")
+
+
+class Combinations(PointsCase):
+    def services(self, name: str, *volumes: str, **services: dict) -> None:
+        self.file(f"{name}/compose.yaml", json.dumps(
+            {"name": name, "services": services, "volumes": {each: {} for each in volumes}}))
+        self.compose(name, "up")
+
+    @proves()
+    def test_the_printed_undo_of_a_restore_brings_its_secrets_too(self) -> None:
+        self.deploy("undo")
+        backup = self.app("backup", "undo")["id"]
+        self.deploy("undo", key="second")
+        undo = self.app("restore", "undo", backup)["undo"].split("qdctl ")[1].split()
+        self.cluster.ctl(*undo, timeout=300)
+        wait_for(lambda: self.starts("undo") == ["first", "second", "second"], 60, "it runs with its own key")
+        self.assertEqual(self.settings("undo"), [])
+
+    @proves()
+    def test_data_that_stays_keeps_its_secrets_or_names_them(self) -> None:
+        def database(key: str, volume: str) -> dict:
+            return service(DATABASE, environment={"KEY": f"{volume}-{key}"}, volumes=[f"{volume}:/data"])
+        self.services("part", "a", a=database("first", "a"), b=service(SITE, environment={"KEY": "b-first"}))
+        backup = self.app("backup", "part")["id"]
+        self.services("part", "a", "b", a=database("second", "a"), b=database("second", "b"))
+        self.assertRegex(self.said(self.app("restore", "part", backup)), "written with: a.env.KEY.*stay.*: b.env.KEY")
+        self.assertEqual((set(self.starts("part", "a")), set(self.starts("part", "b"))), ({"a-first"}, {"b-second"}))
+
+        self.deploy("kept")
+        self.compose("kept", "down")
+        self.deploy("kept", key="second")
+        self.assertIn("other values of db.env.KEY", self.said(self.app("undelete", "kept", "--replace")))
+
+    @proves()
+    def test_an_abort_after_the_switch_leaves_the_data_its_secrets(self) -> None:
+        def deploy(key: str) -> None:
+            self.services("abort", "a", db=service(
+                f"(sleep 5; touch /tmp/ok) & {DATABASE}", environment={"KEY": key}, volumes=["a:/data"],
+                healthcheck={"test": ["CMD", "ls", "/tmp/ok"], "interval": "1s", "retries": 60}))
+        deploy("first")
+        backup = self.app("backup", "abort")["id"]
+        deploy("second")
+        self.app("restore", "abort", backup, "--no-wait")
+        path = "/quarterdeck-deployments/v1/abort/abort"
+        self.api.call("PATCH", path, {})
+        wait_for(lambda: self.api.call("GET", path)["items"][0]["phase"] == "Failed", 60, "it has ended")
+        self.assertEqual(set(self.starts("abort")), {"first"})
+
+    @proves()
+    def test_restored_data_brings_the_restriction_of_a_host_that_returns_later(self) -> None:
+        declared = {"x-quarterdeck-domains": [{"host": "later.test", "port": 8080}]}
+        self.deploy("later", **declared)
+        self.restrict("later")
+        backup = self.app("backup", "later")["id"]
+        self.compose("later", "down", "-v", "--directories")
+        self.deploy("later")
+        self.app("restore", "later", backup)
+        self.deploy("later", **declared)
+        self.assertEqual(self.login_of("later"), [True])
+
+    @proves()
+    def test_a_restore_stops_no_workload_that_would_lose_its_volumes(self) -> None:
+        claim = {"metadata": {"name": "data"},
+                 "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}}
+        main_container = container(env=[{"name": "KEY", "value": "first"}],
+                                   volumeMounts=[{"name": "data", "mountPath": "/data"}])
+        members = workload("StatefulSet", "set", main_container, volumeClaimTemplates=[claim], serviceName="set",
+                           persistentVolumeClaimRetentionPolicy={"whenScaled": "Delete"})
+        self.app("follow", "set/set", self.commit("set", "set.yaml", members), "--schedule", "yearly", "--wait")
+        backup = self.app("backup", "set")["id"]
+        self.app("env", "set", "KEY=second")
+        before = self.pods("set")
+        self.refused("would delete its volumes", "restore", "set", backup)
+        self.assertEqual(self.pods("set"), before)
+
+    @proves()
+    def test_a_pruned_revision_is_no_removal(self) -> None:
+        for number in range(11):
+            extra = {"extra": service(f"{SITE} # extra")} if number < 10 else {}
+            self.services("pruned", web=service(SITE, environment={"NUMBER": str(number)}), **extra)
+        entry = next(each for each in self.cluster.items("trash", "list") if each["name"] == "pruned/pruned")
+        self.cluster.ctl("trash", "restore", entry["id"], "--replace")
+        self.assertEqual((self.inside("pruned", "echo $NUMBER", "web"), len(self.pods("pruned"))), ("10", 2))
+
+    @proves()
+    def test_a_service_that_got_a_volume_while_stopped_starts_one_writer(self) -> None:
+        self.services("wake", "data", web=service(DATABASE, volumes=["data:/data"]))
+        self.services("wake", "data", web=service(SITE))
+        for words in (("scale", "wake", 3), ("stop", "wake"), ("rollback", "wake", 1)):
+            self.app(*words)
+        self.assertIn("starts with 1 of its 3 replicas", self.said(self.app("start", "wake")))
+        self.assertEqual(len(self.pods("wake")["web"]), 1)
+
+    @proves()
+    def test_a_slow_stop_yields_to_the_next_command(self) -> None:
+        self.services("slow", web=service("trap '' TERM; sleep 9000", stop_grace_period="1h"))
+        with subprocess.Popen([program("qdctl"), "--config", self.config_directory(), "app", "stop", "slow"],
+                              stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True) as stopping:
+            self.wait_pods("", 1, lambda pod: "deletionTimestamp" in pod["metadata"], "slow")
+            self.app("remove", "slow", "--no-wait")
+            self.assertIn("another command arrived", stopping.communicate(timeout=60)[1])
+        self.kubectl("-n", "slow", "delete", "pods", "--all", "--grace-period=1")
+
+    @proves()
+    def test_an_application_may_be_named_by_any_label(self) -> None:
+        labelled = workload("Deployment", "labelled")
+        labelled["metadata"]["labels"] = {"app": "My_App"}
+        self.api.apply(labelled)
+        for verb in ("stop", "start", "restart", "remove"):
+            self.assertEqual(self.app(verb, "My_App")["warnings"], [])
 
 
 class EarlierClients(PointsCase):

@@ -309,7 +309,7 @@ class Deployments(DeploymentCase):
         backup = self.outcome("RolledBack")["backup"]
         self.assertEqual(self.shell("cat /data/schema; echo later >/data/schema"), "old\n")
         wait_for(lambda: f"{self.ns}/data" in self.cluster.ctl("trash", "list").stdout, 60, "the displaced data")
-        self.deploy({"revision": 1}, "RolledBack", restoreFrom="19990101-000000", rollsBack=False)
+        self.deploy({"revision": 1}, "Refused", restoreFrom="19990101-000000", rollsBack=False)
         self.assertEqual(self.shell("cat /data/schema"), "later\n")
         self.deploy({"revision": 1}, restoreFrom=backup)
         self.assertEqual(self.shell("cat /data/schema"), "old\n")

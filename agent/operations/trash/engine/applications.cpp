@@ -62,12 +62,13 @@ struct Selection {
 };
 
 /// None if the application has no readable record, as a Helm release.
-Result<std::optional<Selection>> selectionFor(Selection selection, const QList<Deleted> &records)
+Result<std::optional<Selection>>
+selectionFor(Selection selection, const Contents &contents, const QList<Deleted> &records)
 {
     const QString &key = selection.application;
     const auto live =
         kube::revisionSecretsOf(selection.state, key.section(u'/', 0, 0), key.section(u'/', 1));
-    const auto deleted = lastRevisionOf(records, key);
+    const auto deleted = lastRevisionOf(selection.state, contents, records, key);
     kube::ObjectPtr governing = live.value(0);
     selection.isDeployed = bool(governing);
     if (deleted) {
@@ -75,10 +76,7 @@ Result<std::optional<Selection>> selectionFor(Selection selection, const QList<D
         const auto timeOf = [](const kube::ObjectPtr &secret) {
             return deploy::revisionIn(secret->json, {}, {}).time;
         };
-        // A pruned revision has a lower number than all that are left.
-        selection.isReinstalled =
-            governing && timeOf(live.last()) > timeOf(*saved) &&
-            revisionNumberOf(*deleted) >= live.last()->labels.value("version").toInt();
+        selection.isReinstalled = governing && timeOf(live.last()) > timeOf(*saved);
         if (!governing || timeOf(*saved) > timeOf(governing)) { // or an earlier attempt has begun
             governing = *saved;
             selection.isDeployed = false;
@@ -102,13 +100,32 @@ int revisionNumberOf(const Deleted &record)
                : 0;
 }
 
-std::optional<Deleted> lastRevisionOf(const QList<Deleted> &records, const QString &application)
+std::optional<Deleted> lastRevisionOf(
+    const kube::State &state, const Contents &contents, const QList<Deleted> &records,
+    const QString &application)
 {
     std::optional<Deleted> last;
     for (const Deleted &record : records) {
         if (record.application == application &&
             revisionNumberOf(record) > (last ? revisionNumberOf(*last) : 0))
             last = record;
+    }
+    if (!last)
+        return last;
+
+    // It was pruned if a higher one existed when it was deleted.
+    const int number = revisionNumberOf(*last);
+    for (const kube::ObjectPtr &live :
+         kube::revisionSecretsOf(state, last->key.ns, application.section(u'/', 1))) {
+        const auto revision = deploy::revisionIn(live->json, live->labels.value("version"), {});
+        if (revision.number > number && revision.time.toMSecsSinceEpoch() <= last->deletedMs)
+            return std::nullopt;
+    }
+    for (const Deleted &other : contents.objects) {
+        if (other.application == application && revisionNumberOf(other) > number &&
+            other.createdMs > 0 && other.createdMs <= last->deletedMs &&
+            other.deletedMs > last->deletedMs)
+            return std::nullopt;
     }
     return last;
 }
@@ -122,7 +139,7 @@ Result<Restore> followRecords(
     byApplication.remove(QString());
 
     for (const auto &[application, records] : byApplication.asKeyValueRange()) {
-        QD_TRY_ASSIGN(found, selectionFor({state, load, application}, records));
+        QD_TRY_ASSIGN(found, selectionFor({state, load, application}, contents, records));
         if (!*found)
             continue;
         const Selection &selection = **found;

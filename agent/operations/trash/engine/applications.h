@@ -15,8 +15,11 @@ QList<Entry> applicationsOf(const Entry &entry, const WorkloadNamer &nameOf);
 
 /// 0 unless it is the Secret of a revision.
 int revisionNumberOf(const Deleted &record);
-/// The one with the highest number among those of this application; none if it has none.
-std::optional<Deleted> lastRevisionOf(const QList<Deleted> &records, const QString &application);
+/// The revision that ran until the application was removed. None if the records have only revisions
+/// that a deployment has pruned.
+std::optional<Deleted> lastRevisionOf(
+    const kube::State &state, const Contents &contents, const QList<Deleted> &records,
+    const QString &application);
 
 using ObjectLoader = std::function<Result<kube::ObjectPtr>(const QString &uid)>;
 /// The times of deletions only suggest what belongs together. For an application, its record

@@ -46,15 +46,17 @@ struct LogTail {
 struct UndeleteOrder {
     QString ns;
     QString name;
-    QString revision; ///< the UID of the removed application's last one
+    QString revision;  ///< the UID of the removed application's last one
+    QString displaced; ///< instead: the ID of the restore that has displaced `claims`
+    QStringList claims;
     QString caller;
     QString role;
-    QD_FIELDS(ns, name, revision, caller, role)
+    QD_FIELDS(ns, name, revision, displaced, claims, caller, role)
 };
 
 inline constexpr Method<UndeleteOrder, TrashRestored> kNodeDeploymentUndelete{
     "nodedeployment.undelete", Access::Node,
-    "Take an application that is deployed again back to its removal."};
+    "Take a deployed application back to its removal, or to displaced data."};
 inline constexpr Method<Name, Items<QString>> kNodeDeploymentPrune{
     "nodedeployment.prune", Access::Node, "As volume.prune, for a deployment."};
 inline constexpr Method<PinRequest, PinReply> kNodeDeploymentPull{

@@ -180,7 +180,7 @@ private Q_SLOTS:
         History shop;
         shop.up(false, "old");
         shop.up(false, "new", "site");
-        const Destination next = toData(shop.at(1), shop.at(0)).value();
+        const Destination next = toData(shop.at(1), shop.at(0), {"data"}).value();
         QCOMPARE(valueIn(next.objects, {"site", field::kEnv, {}, "DB_KEY"}), "old");
         QCOMPARE(valueIn(next.objects, {"site", field::kEnv, {}, "TITLE"}), "new");
         QCOMPARE(next.notes.size(), 2);
@@ -188,6 +188,24 @@ private Q_SLOTS:
             next.notes[0].endsWith("site.env.DB_KEY") && next.notes[1].endsWith("site.env.TITLE"));
         QVERIFY(secretWarnings(shop.at(1), next).isEmpty());
         QCOMPARE(secretWarnings(shop.at(1), shop.at(0)).size(), 1);
+        QCOMPARE(toData(shop.at(1), shop.at(0), {"other"})->objects, shop.at(0).objects);
+    }
+
+    void manySecretsReturnInLinearTime()
+    {
+        const auto versionWith = [](const char *value) {
+            QJsonObject secret = parsed("kind: Secret, metadata: {name: web-env}");
+            QJsonObject data;
+            for (int i = 0; i < 4000; ++i)
+                data["KEY" + QString::number(i)] = value;
+            secret["data"] = data;
+            const Objects objects{secret, workload("web", "data")};
+            return Version{{"shop", "shop", {"compose"}, objects}, objects};
+        };
+        const QDeadlineTimer quadratic(std::chrono::minutes(1));
+        const auto next = toData(versionWith("YQ=="), versionWith("Yg=="), {"data"});
+        QCOMPARE(next->definition.settings.overrides.size(), 4000);
+        QVERIFY(!quadratic.hasExpired());
     }
 
     void onlyAnUnambiguousPairIsARename()
