@@ -7,6 +7,7 @@
 #include "agent/operations/trash/engine/applications.h"
 #include "agent/operations/trash/engine/restore_plan.h"
 #include "shared/async/async.h"
+#include "shared/formats/kube/application.h"
 #include "shared/protocol/api/app_task.h"
 #include "shared/protocol/api/methods/node_deployments.h"
 #include "shared/protocol/deployment/steps.h"

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "agent/kube/core/api.h"
+#include "agent/kube/core/state.h"
 
 namespace qd::kube::registry {
 
