@@ -390,6 +390,7 @@ Task<api::AppRepository> Service::followed(api::AppName application)
 void Service::followApplications(operations::Step &step)
 {
     const kube::State &state = m_context.kubernetes.state();
+    QSet<QString> busy; // a task has one action at a time
     for (const auto &[name, record] : m_catalog.records.all().asKeyValueRange()) {
         const kube::ObjectPtr taskState = taskStateOf(state, record.definition);
         if (isOrphaned(state, record))
@@ -399,10 +400,16 @@ void Service::followApplications(operations::Step &step)
                 stored.stateUid = uid;
                 return Result<void>();
             }));
+        else
+            continue;
+        busy += name;
     }
     for (const auto &[key, task] : m_removed.all().asKeyValueRange()) {
-        if (continues(taskStateOf(state, task.definition), task.stateUid))
-            step.act(task.definition.name, bringBack(key, task));
+        const QString &name = task.definition.name;
+        if (!busy.contains(name) && continues(taskStateOf(state, task.definition), task.stateUid)) {
+            step.act(name, bringBack(key, task));
+            busy += name;
+        }
     }
 }
 
