@@ -3,7 +3,6 @@
 
 #include "agent/kube/kinds/storage.h"
 #include "agent/operations/saved_objects/engine/manifests.h"
-#include "agent/operations/trash/engine/applications.h"
 #include "agent/operations/trash/engine/restore_plan.h"
 
 #include <QSet>
@@ -56,13 +55,13 @@ struct Group {
     QList<Deleted> records;
     QSet<QString> paths;
     qint64 earliestMs = 0;
-    qint64 revisedMs = 0; ///< when its newest revision was recorded
+    qint64 createdMs = 0; ///< when the newest of an application's objects was created
 
     bool accepts(const Deleted &record) const
     {
-        // What was deleted before that revision existed belongs to an earlier removal.
+        // What was deleted before that existed belongs to an earlier removal.
         return earliestMs - record.deletedMs <= kMaxGapMs && !paths.contains(record.path) &&
-               (record.application.isEmpty() || record.deletedMs >= revisedMs);
+               (record.application.isEmpty() || record.deletedMs >= createdMs);
     }
 };
 
@@ -89,8 +88,8 @@ std::deque<Group> groupsOf(QList<Deleted> records)
         group->records.prepend(record);
         group->paths.insert(record.path);
         group->earliestMs = record.deletedMs;
-        if (revisionNumberOf(record) > 0 && record.namespaceUid.isEmpty())
-            group->revisedMs = std::max(group->revisedMs, record.createdMs);
+        if (!record.application.isEmpty() && record.namespaceUid.isEmpty())
+            group->createdMs = std::max(group->createdMs, record.createdMs);
         if (record.key.kind == Kind::Namespace)
             namespaces.insert(record.key.name, group);
     }
