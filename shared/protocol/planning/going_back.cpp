@@ -130,7 +130,8 @@ Task<Order> planPoint(Target *cluster, Order order, Command command, QList<QJson
     app.note = point.takesVersion && isOwn
                    ? kGoBackNote + QString::number(revision.number)
                    : kRestoreNote + (hasData ? point.data.id : revision.time.toString(Qt::ISODate));
-    if (!hasData)
+    // A removal may have kept the volumes, or its data may have returned already.
+    if (!hasData || (point.data.kind == data::kRemoval && point.data.claims.isEmpty()))
         next->notes += secretWarnings(today, *next);
     QD_CO_TRY_ASSIGN(plan, co_await planObjects(cluster, app, *next, *present, point.takesVersion));
 
