@@ -13,6 +13,7 @@
 #include "shared/formats/kube/labels.h"
 #include "shared/protocol/api/methods/certificates.h"
 #include "shared/protocol/api/methods/ingress.h"
+#include "shared/protocol/application/point.h"
 #include "shared/protocol/application/record.h"
 #include "shared/protocol/application/restrictions.h"
 #include "shared/protocol/application/settings.h"
@@ -265,6 +266,8 @@ Task<Proposal> propose(Client client, Draft draft)
         plan->changes.append({Change::Delete, draft.kept, draft.kept});
     plan->warnings += draft.warnings + rendered->warnings + storeIn(plan->application, definition);
     plan->warnings += lostRestrictions(plan->changes);
+    plan->warnings += renamedSecretWarnings(
+        {draft.stored, draft.last.application.objects}, {definition, app.objects});
     plan->warnings.removeDuplicates();
 
     Proposal proposal{*plan, summarize(plan->changes) + keptSettings(draft), definition.routes};

@@ -172,4 +172,10 @@ QStringList secretWarnings(const Version &writer, const Version &next)
     return {"The data stays, and has last run with other values of " + ids.join(", ")};
 }
 
+QStringList renamedSecretWarnings(const Version &writer, const Version &next)
+{
+    return renamedServices(writer.objects, next.objects).isEmpty() ? QStringList()
+                                                                   : secretWarnings(writer, next);
+}
+
 } // namespace qd::definition

@@ -33,6 +33,9 @@ Result<Destination> toVersion(const Version &point, const Version &today);
 Result<Destination> toData(const Version &writer, const Version &today);
 /// A sentence if `next` would run the data of `writer` with other secrets.
 QStringList secretWarnings(const Version &writer, const Version &next);
+/// The same, but only across a rename. A plan shows a renamed service as a new one, and so does not
+/// compare its variables.
+QStringList renamedSecretWarnings(const Version &writer, const Version &next);
 
 /// The objects of `version`, with only the differences that `changed` makes. So a newer way of
 /// rendering restarts nothing.

@@ -2,10 +2,12 @@
 // What each earlier client drops, and an order of its own therefore gets back:
 //
 //     0.3   all settings, and the domains that the Compose files declare
-//     0.4   the restrictions of a domain that returns, or that a rollback predates
+//     0.4   the restrictions of a domain that returns, or that a rollback predates; and
+//           the former names of services
 #include "shared/formats/routes/options.h"
 #include "shared/protocol/application/input_fields.h"
 #include "shared/protocol/application/record.h"
+#include "shared/protocol/application/renames.h"
 #include "shared/protocol/application/restrictions.h"
 #include "shared/protocol/application/settings.h"
 #include "shared/protocol/application/workloads.h"
@@ -123,13 +125,16 @@ Task<Order> completeOrder(Target *cluster, Order order)
     const bool dropsSettings =
         !goesBack && !hasDefinition(app) &&
         (!rowsOf(today.settings).isEmpty() || !today.source.domains.isEmpty());
-    if (!dropsSettings && restrictionsOf(today).isEmpty())
+    // Tasks find a renamed service through the record.
+    const StringMap renames = renamesAfter(today.renames, today.objects, app.objects);
+    if (!dropsSettings && restrictionsOf(today).isEmpty() && renames.isEmpty())
         co_return order;
 
     const Revision recorded{.application = app};
     QD_CO_TRY_ASSIGN(given, versionIn(QList<Revision>(1, recorded)));
     Definition definition = given->definition;
     definition.restrictions = goesBack ? definition.restrictions : today.restrictions;
+    definition.renames = renames;
     if (dropsSettings)
         addUnnamedSettings(definition, today, app.input);
     QStringList notes = goesBack        ? mergeRestrictions(definition, given->definition, today)
@@ -141,6 +146,7 @@ Task<Order> completeOrder(Target *cluster, Order order)
         order.plan = *plan;
         notes += "The cluster has kept settings that this client does not know; see qdctl app show";
     }
+    notes += renamedSecretWarnings(present->version, {definition, *objects});
     order.plan.warnings = notes + storeIn(order.plan.application, definition);
     co_return order;
 }

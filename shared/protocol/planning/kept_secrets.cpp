@@ -4,6 +4,22 @@
 #include "shared/protocol/planning/planner.h"
 
 namespace qd::deploy {
+namespace {
+
+/// Whether it is a new Secret with a key of `old`, as when their service has been renamed.
+bool succeeds(const QJsonObject &object, const QJsonObject &old, const QList<QJsonObject> &kept)
+{
+    const auto isOldKey = [data = kube::objectAt(old, "data")](const QString &key) {
+        return data.contains(key);
+    };
+    return kube::stringAt(object, "kind") == u"Secret" &&
+           std::ranges::count(kept, nameOf(object), nameOf) == 0 &&
+           std::ranges::any_of(
+               kube::objectAt(object, "data").keys() + kube::objectAt(object, "stringData").keys(),
+               isOldKey);
+}
+
+} // namespace
 
 Task<QList<QJsonObject>> keptSecrets(Target *cluster, Application application)
 {
@@ -18,7 +34,10 @@ replacedSecretWarnings(const QList<QJsonObject> &kept, const QList<QJsonObject> 
 {
     QStringList warnings;
     for (const QJsonObject &secret : kept) {
-        const auto next = std::ranges::find(objects, nameOf(secret), nameOf);
+        auto next = std::ranges::find(objects, nameOf(secret), nameOf);
+        if (next == objects.end())
+            next = std::ranges::find_if(
+                objects, [&](const QJsonObject &each) { return succeeds(each, secret, kept); });
         if (next == objects.end())
             continue;
         const kube::StringMap data = kube::stringMapAt(*next, "data");
