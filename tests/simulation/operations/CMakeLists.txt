@@ -4,7 +4,7 @@ add_library(qd_operations_simulator OBJECT ${sources})
 set_target_properties(qd_operations_simulator PROPERTIES AUTOMOC OFF)
 target_link_libraries(qd_operations_simulator PUBLIC
     qd_addresses qd_alerts qd_automations qd_backup qd_deployments qd_encryption qd_ingress qd_trash qd_volumes
-    qd_fleet_methods qd_kube_controllers qd_kube_nodes qd_kube_registry qd_kube_scheduling)
+    qd_applications qd_fleet_methods qd_kube_controllers qd_kube_nodes qd_kube_registry qd_kube_scheduling)
 qd_fast_build(qd_operations_simulator)
 
 add_executable(qd-simulate-operations)
@@ -14,6 +14,7 @@ target_link_libraries(qd-simulate-operations PRIVATE qd_operations_simulator)
 set(options LABEL simulation AREA operations CPU_BOUND)
 qd_add_test(NAME operations_simulation COMMAND qd-simulate-operations --sweep --sample 1 --seeds 8 ${options})
 qd_add_test(NAME operations_simulation_sequences COMMAND qd-simulate-operations --workflows sequences --seeds 10 ${options})
+qd_add_test(NAME operations_simulation_applications COMMAND qd-simulate-operations --workflows applications --seeds 20 ${options})
 if(QD_SANITIZE) # all cases would take about an hour
     set(sample --sample 20)
 endif()
@@ -21,11 +22,16 @@ qd_add_test(NAME operations_simulation_crashes COMMAND qd-simulate-operations --
 qd_add_test(NAME operations_simulation_drill COMMAND qd-simulate-operations --workflows drill --sweep ${sample} --seeds 100
     TIMEOUT 600 FULL ${options})
 set(seeds $<IF:$<CONFIG:Release>,2500,100>)
+if(CMAKE_BUILD_TYPE STREQUAL "Release") # fewer seeds do not reach every pair
+    set(pairs --all-pairs)
+endif()
 foreach(first 0 2500 5000 7500)
     qd_add_test(NAME operations_simulation_seeds_${first} COMMAND qd-simulate-operations --first ${first} --seeds ${seeds}
         --failures 5 TIMEOUT 600 FULL ${options})
     qd_add_test(NAME operations_simulation_sequences_${first} COMMAND qd-simulate-operations --workflows sequences
         --first ${first} --seeds ${seeds} --failures 5 TIMEOUT 1800 FULL ${options})
+    qd_add_test(NAME operations_simulation_applications_${first} COMMAND qd-simulate-operations --workflows applications
+        --first ${first} --seeds ${seeds} --failures 5 ${pairs} TIMEOUT 3600 FULL ${options})
 endforeach()
 
 # The mutated sources come first, and the linker ignores the originals. An optimizer would have inlined those.

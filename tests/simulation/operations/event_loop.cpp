@@ -2,6 +2,7 @@
 #include "tests/simulation/operations/event_loop.h"
 
 #include "shared/base/random.h"
+#include "tests/simulation/operations/command_log.h"
 #include "tests/simulation/operations/world.h"
 
 #include <QAbstractEventDispatcher>
@@ -171,6 +172,7 @@ void violated(const QString &what)
 {
     g_isTracing = true;
     trace("violated: " + what);
+    logViolation(what);
     _exit(1);
 }
 

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "tests/simulation/operations/command_log.h"
 #include "tests/simulation/operations/disk.h"
 #include "tests/simulation/operations/world.h"
 
@@ -33,23 +34,31 @@ struct Totals {
 };
 Totals *g_totals = nullptr;
 int g_maxFailures = 1;
+bool g_hasFaults = true;
 
-/// Crashed agents are never destroyed, so each run needs a process.
-void inChild(const QString &arguments, const std::function<void()> &body)
+/// Crashed agents are never destroyed, so each run needs a process. Returns its wait status.
+int runInChild(const std::function<void()> &body)
 {
-    if (g_totals->failures >= g_maxFailures)
-        return;
     const pid_t child = fork();
     if (child == 0) {
         body();
         _exit(0);
     }
-    if (int status = 0; child < 0 || waitpid(child, &status, 0) != child || status != 0) {
+    int status = 0;
+    return child < 0 || waitpid(child, &status, 0) != child ? W_EXITCODE(1, 0) : status;
+}
+
+/// Counts and prints a failure, and then returns false.
+bool inChild(const QString &arguments, const std::function<void()> &body)
+{
+    const int status = g_totals->failures < g_maxFailures ? runInChild(body) : 0;
+    if (status != 0) {
         ++g_totals->failures;
         printf(
             "FAILED (%s): ./qd simulate operations %s --trace\n",
             WIFSIGNALED(status) ? strsignal(WTERMSIG(status)) : "see above", qPrintable(arguments));
     }
+    return status == 0;
 }
 
 void runTasks(Task<> (Workflow::*task)(), int maxDelayMs)
@@ -215,6 +224,9 @@ void runSeed(const Files &files, int seed)
 {
     constexpr int faultyMs = 20'000;
     reseed(seed);
+    clearCommands();
+    if (!g_hasFaults)
+        return runOnce(files, 0);
     const qint64 endMs = world().calmAtMs = nowMs() + faultyMs;
     for (int count = between(0, 4); count > 0; --count)
         after(between(0, faultyMs), outside(), [] { injectAny(between(0, kNodes - 1)); });
@@ -226,20 +238,70 @@ void runSeed(const Files &files, int seed)
     runOnce(files, 6'000);
 }
 
+/// Prints a shorter sequence of the seed's commands that fails alike, without faults if possible.
+void shrink(const Files &files, int seed, const QString &arguments)
+{
+    const Totals totals = *g_totals;
+    const QStringList logged = loggedCommands();
+    const QString violation = loggedViolation();
+    for (const bool hasFaults : {false, true}) {
+        const QStringList commands = shrinkCommands(logged, [&](const QStringList &fewer) {
+            const int status = runInChild([&] {
+                close(STDOUT_FILENO);
+                g_givenCommands = fewer;
+                g_hasFaults = hasFaults;
+                runSeed(files, seed);
+            });
+            return status != 0 && loggedViolation() == violation;
+        });
+        if (commands.isEmpty())
+            continue;
+        printf(
+            "SHRUNK: ./qd simulate operations %s --commands %s%s --trace\n", qPrintable(arguments),
+            qPrintable(commands.join(u',')), hasFaults ? "" : " --no-faults");
+        break;
+    }
+    *g_totals = totals;
+}
+
 void runSeeds(const QString &directory, const QStringList &chosen, int first, int count)
 {
-    const QString arguments =
+    const QString base =
         "--first %1 --seeds 1" + (chosen.isEmpty() ? "" : " --workflows " + chosen.join(u','));
+    const QString arguments =
+        base + (g_givenCommands ? " --commands " + g_givenCommands->join(u',') : QString()) +
+        (g_hasFaults ? "" : " --no-faults");
     for (int begin = first, end = 0; begin < first + count; begin = end) {
         end = std::min(first + count, (begin / kSeedsPerCluster + 1) * kSeedsPerCluster);
         inChild(arguments.arg(begin), [&] {
             reseed(~quint64(begin / kSeedsPerCluster));
             const Files files =
                 prepareCluster(directory, chosen.isEmpty() ? chooseWorkflows() : chosen);
-            for (int seed = begin; seed < end; ++seed)
-                inChild(arguments.arg(seed), [&] { runSeed(files, seed); });
+            for (int seed = begin; seed < end; ++seed) {
+                if (!inChild(arguments.arg(seed), [&] { runSeed(files, seed); }) &&
+                    !g_givenCommands)
+                    shrink(files, seed, base.arg(seed));
+            }
         });
     }
+}
+
+void addOptions(QCommandLineParser &options)
+{
+    options.addHelpOption();
+    options.addOptions(
+        {{"workflows", "Only these, with commas: " + workflowTypes().keys().join(u", "), "NAMES"},
+         {"sweep", "Run each workflow alone, with a fault after each of its writes and effects."},
+         {"sample", "Only this many cases of each sweep.", "N", "0"},
+         {"case", "Only this case; 0 has no fault.", "N", "-1"},
+         {"seeds", "Run several workflows together under random faults, this many times.", "N",
+          "0"},
+         {"first", "The first seed.", "SEED", "0"},
+         {"failures", "Stop after this many.", "N", "1"},
+         {"commands", "For the workflow applications: these, in place of random ones.", "LIST"},
+         {"no-faults", "Run the seeds without random faults."},
+         {"all-pairs", "Fail unless every ordered pair of commands was carried out."},
+         {"trace", "Print every command, fault, write, effect and log line."}});
 }
 
 } // namespace
@@ -252,17 +314,7 @@ int main(int argc, char **argv)
     qputenv("LC_ALL", "C.UTF-8");
     const QCoreApplication application(argc, argv);
     QCommandLineParser options;
-    options.addHelpOption();
-    options.addOptions(
-        {{"workflows", "Only these, with commas: " + workflowTypes().keys().join(u", "), "NAMES"},
-         {"sweep", "Run each workflow alone, with a fault after each of its writes and effects."},
-         {"sample", "Only this many cases of each sweep.", "N", "0"},
-         {"case", "Only this case; 0 has no fault.", "N", "-1"},
-         {"seeds", "Run several workflows together under random faults, this many times.", "N",
-          "0"},
-         {"first", "The first seed.", "SEED", "0"},
-         {"failures", "Stop after this many.", "N", "1"},
-         {"trace", "Print every command, fault, write, effect and log line."}});
+    addOptions(options);
     options.process(application);
     const auto number = [&options](const char *name) {
         bool isNumber = false;
@@ -278,6 +330,9 @@ int main(int argc, char **argv)
             chosen, [](const QString &name) { return workflowTypes().contains(name); }))
         options.showHelp(2);
     g_isTracing = options.isSet("trace");
+    g_hasFaults = !options.isSet("no-faults");
+    if (options.isSet("commands"))
+        g_givenCommands = options.value("commands").split(u',', Qt::SkipEmptyParts);
     g_maxFailures = std::max(number("failures"), 1);
     setvbuf(stdout, nullptr, _IOLBF, 0);
     qInstallMessageHandler([](QtMsgType type, const QMessageLogContext &, const QString &text) {
@@ -290,6 +345,7 @@ int main(int argc, char **argv)
     const QTemporaryDir directory("/dev/shm/qd-simulate-XXXXXX");
     if (g_totals == MAP_FAILED || !directory.isValid())
         violated("cannot use shared memory");
+    openCommandLog();
     const QString root = directory.filePath("world");
 
     for (const QString &name : workflowTypes().keys()) {
@@ -303,5 +359,6 @@ int main(int argc, char **argv)
     printf(
         "%d runs, %d failed, %d ended with a wish that health reports; %lld simulated seconds\n",
         g_totals->runs, g_totals->failures, g_totals->excused, g_totals->simulatedMs / 1000);
-    return g_totals->failures == 0 ? 0 : 1;
+    const bool isCovered = reportPairs() || !options.isSet("all-pairs");
+    return g_totals->failures == 0 && isCovered ? 0 : 1;
 }

@@ -185,6 +185,8 @@ QList<HealthProblem> World::problems() const
 void World::record(ClusterEvent event)
 {
     trace(event.kind + ": " + event.message);
+    event.id = QString::number(events.size() + 1);
+    event.time = QDateTime::currentDateTimeUtc();
     if (currentProcess().isAlive)
         events.append(event);
 }

@@ -10,8 +10,9 @@ void qd::opsim::useAccess(Agent &agent)
         return;
     auto network =
         std::make_unique<peer::Network>(security::Credentials(), 1, 1, peer::Network::Receivers());
-    auto service = std::make_unique<access::Service>(
-        access::LocalCa::Setup(), access::Service::Cluster{agent.store, *network, agent.clock});
+    access::Service::Cluster cluster{agent.store, *network, agent.clock};
+    cluster.roster = [] { return access::Roster(); };
+    auto service = std::make_unique<access::Service>(access::LocalCa::Setup(), cluster);
     if (const auto loaded = service->reloadCertificate(); !loaded)
         violated(loaded.error().text());
     agent.context->access = service.get();
@@ -25,6 +26,7 @@ qd::Result<void> qd::access::LocalCa::load()
     QD_TRY(authority);
     m_authority = authority;
     m_registry.setCredentials(m_credentials);
+    m_registry.start();
     return {};
 }
 

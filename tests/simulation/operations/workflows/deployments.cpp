@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "tests/simulation/operations/workflows/deployments.h"
 
-#include "agent/operations/deployments/service.h"
 #include "shared/protocol/deployment/runner.h"
 #include "tests/simulation/operations/agent.h"
 #include "tests/simulation/operations/network.h"
@@ -135,7 +134,7 @@ bool hasRevision(int number)
     return world().log.truth.getLocal({key}).has_value();
 }
 
-void serveDeployments(Agent &agent)
+deployments::Handler serveDeployments(Agent &agent)
 {
     deployments::Handler handler;
     agent.features.add(deployments::start(*agent.context, nullptr, &handler));
@@ -143,13 +142,16 @@ void serveDeployments(Agent &agent)
         serveDeployment(handler, call->params().toJsonObject())
             .spawn(&agent, std::bind_front(&rpc::Call::reply, call));
     });
+    return handler;
 }
 
 } // namespace qd::opsim
 
 qd::Result<qd::deployments::Author>
-qd::deployments::Authors::of(const kube::server::Call &, const QByteArray &) const
+qd::deployments::Authors::of(const kube::server::Call &call, const QByteArray &) const
 {
+    if (call.user.groups.contains(u"quarterdeck:admin"))
+        return ofCaller(call.user.auditName, security::roleName(security::Role::Admin));
     const QJsonObject account = opsim::inBlog(kube::Kind::ServiceAccount, "maria");
     return Author{{}, "blog", "maria", kube::stringAt(account, "metadata.uid"), LLONG_MAX};
 }

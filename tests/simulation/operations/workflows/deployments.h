@@ -2,6 +2,7 @@
 #pragma once
 
 #include "agent/kube/core/state.h"
+#include "agent/operations/deployments/service.h"
 
 /// Deployments of the application "blog", by its confined user.
 namespace qd::opsim {
@@ -23,6 +24,6 @@ QJsonObject inBlog(kube::Kind kind, const QString &name);
 bool hasRevision(int number);
 /// Adds the method "deploy". It starts the order in its request, if there is one, and replies with
 /// the last deployment.
-void serveDeployments(Agent &agent);
+deployments::Handler serveDeployments(Agent &agent);
 
 } // namespace qd::opsim
