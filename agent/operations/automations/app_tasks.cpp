@@ -9,6 +9,7 @@
 #include "shared/base/invalid.h"
 #include "shared/formats/kube/confined_users.h"
 #include "shared/formats/kube/labels.h"
+#include "shared/protocol/application/record.h"
 
 namespace qd::automations {
 namespace {
@@ -83,12 +84,17 @@ bool isOrphaned(const kube::State &state, const Record &record)
 
 api::AppTask withRenames(const kube::State &state, api::AppTask task)
 {
-    const kube::ObjectPtr last = kube::revisionSecretsOf(state, task.ns, task.name).value(0);
-    if (!last || task.services.isEmpty())
+    // A client of an earlier release drops the renames, which then follow from older revisions.
+    QList<deploy::Revision> history;
+    for (const kube::ObjectPtr &secret : kube::revisionSecretsOf(state, task.ns, task.name)) {
+        history += deploy::decodeRevision(secret->json).value_or(deploy::Revision());
+        if (definition::isCompleteRecord(history.last().application))
+            break;
+    }
+    if (history.isEmpty() || task.services.isEmpty())
         return task;
-    const auto revision = deploy::decodeRevision(last->json).value_or(deploy::Revision());
     const kube::StringMap renames =
-        kube::stringMapAt(revision.application.input, "definition.renames");
+        definition::definitionIn(history).value_or(definition::Definition()).renames;
     for (QString &service : task.services)
         service = renames.value(service, service);
     return task;
