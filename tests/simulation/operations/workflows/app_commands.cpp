@@ -232,6 +232,7 @@ Task<> schedule(User *user, QString role)
 Task<> unschedule(User *user, QString task)
 {
     user->tasks.remove(task);
+    user->removedTasks.remove(task);
     return change(user, "unschedule", {{"task", task}});
 }
 
@@ -303,6 +304,7 @@ Task<> rollBack(User *user, QString variant)
 void expectRemoval(User *user, bool deletesData)
 {
     user->hasRemoved = true;
+    user->hasDeletedBareClaims |= deletesData && !user->seen.isDeployed();
     user->removedTasks = user->seen.isDeployed() ? user->tasks : QSet<QString>();
     user->promise.replacesData = deletesData;
     user->promise.goal = [deletesData](const View &after) {

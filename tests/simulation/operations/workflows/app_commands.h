@@ -29,6 +29,8 @@ struct User {
     int edits = 0;
     bool hasRemoved = false;
     bool hasRenamedDb = false;
+    /// It has deleted volumes while nothing was deployed. The trash lists those as plain claims.
+    bool hasDeletedBareClaims = false;
     std::optional<definition::Definition> exported;
     QStringList exportedVersion;
     QMap<int, QStringList> versions; ///< View::version(), by revision

@@ -110,7 +110,7 @@ class Applications final : public Workflow {
 
         // The trash groups objects by time, so a step of the clock can split a removal. Its data is
         // then listed only in the trash.
-        if (m_user.seen.isDeployed() && !m_hasClockStepped) {
+        if (m_user.seen.isDeployed() && !m_hasClockStepped && !m_user.hasDeletedBareClaims) {
             QD_CO_TRY(co_await until([] { return world().isCalm(); }));
             QD_CO_TRY(co_await awaitRest());
             QD_CO_TRY_ASSIGN(timeline, co_await callApp(&m_user, "timeline"));
