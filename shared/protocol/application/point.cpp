@@ -218,4 +218,10 @@ QStringList secretWarnings(const Version &writer, const Version &next, const QSt
     return {"The data that stays has last run with other values of " + ids.join(", ")};
 }
 
+QStringList renamedSecretWarnings(const Version &writer, const Version &next)
+{
+    return renamedServices(writer.objects, next.objects).isEmpty() ? QStringList()
+                                                                   : secretWarnings(writer, next);
+}
+
 } // namespace qd::definition

@@ -37,6 +37,9 @@ Result<Destination> toData(const Version &writer, const Version &today, const QS
 /// A sentence if `next` would run data of `writer` with other secrets. `claims` get other data.
 QStringList
 secretWarnings(const Version &writer, const Version &next, const QStringList &claims = {});
+/// The same, but only across a rename. A plan shows a renamed service as a new one, and so does not
+/// compare its variables.
+QStringList renamedSecretWarnings(const Version &writer, const Version &next);
 
 /// The objects of `version`, with only the differences that `changed` makes. So a newer way of
 /// rendering restarts nothing.
