@@ -458,7 +458,12 @@ private:
         const QString name = recordNameOf(from.key(), order.action.isEmpty() ? QString() : id);
         const QString replacedId = m_records.all().value(name).run.deployment.id;
         const auto request = store::putRequest(kOrderRoot + id, packed, kKeptSeconds);
-        QD_CO_TRY(co_await operations::commit(m_context.agent.store, request));
+        const auto stored = co_await operations::commit(m_context.agent.store, request);
+        // A removal is how a full store gets room again.
+        if (!stored && order.action == deploy::action::kRemove &&
+            (stored.error().code == code::noSpace || stored.error().code == code::limit))
+            co_return fail(code::unsupported, stored.error().text());
+        QD_CO_TRY(stored);
 
         auto recording = m_records.edit(
             [&](Record &record) -> Result<void> {

@@ -42,7 +42,8 @@ struct Operation {
     Effect effect;
     Subject subject;
     api::Schema (*schema)();
-    Response (*callWithJson)(Context context, const Operation &method, const QJsonObject &request);
+    Response (*callWithJson)(
+        const Context &context, const Operation &method, const QJsonObject &request);
 
     bool isChange() const { return effect == Change; }
     Response
@@ -59,7 +60,7 @@ struct Method : Operation {
     {
     }
 
-    Response operator()(Context context, Request request) const
+    Response operator()(const Context &context, const Request &request) const
     {
         return invoke(context, Selection::of(request), [run = handler, request](Target *target) {
             return run(target, request);
@@ -69,7 +70,8 @@ struct Method : Operation {
     Handler handler;
 
 private:
-    static Response decodeAndCall(Context context, const Operation &method, const QJsonObject &json)
+    static Response
+    decodeAndCall(const Context &context, const Operation &method, const QJsonObject &json)
     {
         // callByName() has checked the fields against the schema.
         const auto request = api::fromCbor<Request>(QCborMap::fromJsonObject(json));

@@ -29,6 +29,7 @@ Response setRunning(Target *target, QString action, QString done, QString idle)
 
 } // namespace
 
+// NOLINTBEGIN(performance-unnecessary-value-param): every handler owns its request
 Response stop(Target *target, RunRequest)
 {
     return setRunning(
@@ -47,6 +48,7 @@ Response restart(Target *target, RunRequest)
 {
     return setRunning(target, deploy::action::kRestart, QObject::tr("Restarted %1"), {});
 }
+// NOLINTEND(performance-unnecessary-value-param)
 
 Response scale(Target *target, ScaleRequest request)
 {

@@ -172,6 +172,7 @@ Response scheduleCommand(Target *target, ScheduleRequest request)
     co_return co_await installTask(target, task, StringMap());
 }
 
+// NOLINTNEXTLINE(performance-unnecessary-value-param): every handler owns its request
 Response unscheduleTask(Target *target, TaskRequest request)
 {
     return request.task == kGitTask ? unfollow(target, {}) : removeTask(target, request.task);

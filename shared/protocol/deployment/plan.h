@@ -88,5 +88,8 @@ inline constexpr const char *kBackupAnnotation = "app.quarterdeck/backup";
 inline constexpr const char *kRecordedAnnotation = "app.quarterdeck/recorded";
 /// Likewise, followed by the ID of a restore: when that replaced the data that this revision had.
 inline constexpr const char *kReplacedPrefix = "app.quarterdeck/replaced.";
+/// On the newest revision, once a removal has begun. The trash then keeps what is deleted together,
+/// however long that takes and whatever the clocks do.
+inline constexpr const char *kRemovingAnnotation = "app.quarterdeck/removing";
 
 } // namespace qd::deploy

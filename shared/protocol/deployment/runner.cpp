@@ -261,9 +261,11 @@ struct Attempt {
         co_return true;
     }
 
-    Task<bool> patch(QJsonObject object) const
+    Task<bool> patch(QJsonObject object, bool isOptional = false) const
     {
-        QD_CO_TRY(co_await target.write(Target::Merge, object));
+        const auto written = co_await target.write(Target::Merge, object);
+        if (!isOptional)
+            QD_CO_TRY(written);
         co_return true;
     }
 
@@ -478,7 +480,7 @@ struct Attempt {
         case Step::Revert:
             return revert(step.change);
         case Step::Patch:
-            return patch(step.change.object);
+            return patch(step.change.object, step.isOptional);
         case Step::Drain:
             return drain(step.awaited);
         case Step::Settle:

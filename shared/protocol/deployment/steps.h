@@ -38,7 +38,7 @@ struct Step {
     Kind kind;
     Change change = {};
     QList<Change> awaited = {}; ///< by Drain and Settle
-    bool isOptional = false;    ///< if this wait fails, the later changes are still made
+    bool isOptional = false;    ///< if it fails, the later changes are still made
 };
 
 /// What the author has approved. It never changes, and it contains Secrets.

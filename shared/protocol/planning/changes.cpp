@@ -240,9 +240,9 @@ Task<UpdateFacts> readUpdateFacts(Target *cluster, Application app)
     co_return facts;
 }
 
-Task<Change> planObject(Survey *cluster, Plan &plan, QJsonObject object)
+Task<Change> planObject(Survey *cluster, Plan *plan, QJsonObject object)
 {
-    const Application &app = plan.application;
+    const Application &app = plan->application;
     const QString kind = stringAt(object, "kind");
     const bool wasApplied = cluster->applied.value(identityOf(object)) == object;
     QD_CO_TRY_ASSIGN(stored, co_await cluster->lookUp(object, app.name));
@@ -252,27 +252,27 @@ Task<Change> planObject(Survey *cluster, Plan &plan, QJsonObject object)
     Change change{exists ? Change::Update : Change::Create, object, *stored, object};
     if (const QString owner = ownerOf(*stored); exists && kind != u"Namespace") {
         if (owner.isEmpty())
-            plan.warnings += nameOf(object) + " already exists, and becomes part of " + app.name;
+            plan->warnings += nameOf(object) + " already exists, and becomes part of " + app.name;
         else if (kube::annotationOf(*stored, kOwnerAnnotation) != ownerOf(object))
             co_return fail(code::conflict, "It belongs to the application or release " + owner);
     }
-    for (const Change &other : std::as_const(plan.changes)) {
+    for (const Change &other : std::as_const(plan->changes)) {
         if (isWrite(other) && stringAt(other.object, "spec.names.kind") == kind) {
-            plan.warnings += nameOf(object) + " is not validated, because its kind " +
-                             (other.action == Change::Create ? "is new" : "changes");
+            plan->warnings += nameOf(object) + " is not validated, because its kind " +
+                              (other.action == Change::Create ? "is new" : "changes");
             co_return change;
         }
     }
     if (wasApplied && covers(*stored, object) && statusOf(*stored).state != Status::Failed)
         co_return Change{Change::Unchanged, object, *stored, *stored};
     const QString ns = kube::valueAt(object, "metadata.namespace").toString(app.ns);
-    if (!exists && creates(plan, u"Namespace", "metadata.name", ns)) {
+    if (!exists && creates(*plan, u"Namespace", "metadata.name", ns)) {
         kube::setAt(object, "metadata.namespace", "default"); // a dry run needs an existing one
         const auto trial = co_await cluster->target.write(Target::Create, object, true);
         if (trial)
             co_return change;
         if (hasReason(trial.error(), "Forbidden") || hasReason(trial.error(), "NotFound"))
-            plan.warnings += nameOf(object) + " is not validated, because its namespace is new";
+            plan->warnings += nameOf(object) + " is not validated, because its namespace is new";
         else if (!hasReason(trial.error(), "AlreadyExists"))
             co_return fail(trial.error());
         co_return change;
@@ -284,7 +284,7 @@ Task<Change> planObject(Survey *cluster, Plan &plan, QJsonObject object)
         kube::setAt(object, size, kube::valueAt(change.before, size));
         change.object = object;
         if (app.source != u"compose")
-            plan.warnings += nameOf(object) + " keeps its larger size, " + stringAt(object, size);
+            plan->warnings += nameOf(object) + " keeps its larger size, " + stringAt(object, size);
     }
     const auto trial = co_await cluster->target.write(Target::Apply, object, true);
     if (exists && (kind == u"Job" || kind == u"Pod") &&
@@ -308,7 +308,7 @@ Task<Change> planObject(Survey *cluster, Plan &plan, QJsonObject object)
 /// an admin has published is never moved.
 Task<Change> planWithPermittedPorts(Survey *cluster, Plan *plan, QJsonObject *object)
 {
-    auto change = co_await planObject(cluster, *plan, *object);
+    auto change = co_await planObject(cluster, plan, *object);
     const QString source = plan->application.source;
     if (change || (source != u"compose" && source != u"form") ||
         !change.error().text().contains("services/externalips"))
@@ -319,7 +319,7 @@ Task<Change> planWithPermittedPorts(Survey *cluster, Plan *plan, QJsonObject *ob
     kube::setAt(*object, "spec.type", "NodePort");
     plan->warnings += nameOf(*object) + " gets ports from 30000 to 32767 instead, because you may "
                                         "not publish other ports on the nodes";
-    co_return co_await planObject(cluster, *plan, *object);
+    co_return co_await planObject(cluster, plan, *object);
 }
 
 /// A new Compose service would start on the image volumes that another project's service of the

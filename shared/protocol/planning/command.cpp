@@ -58,9 +58,20 @@ limitWriters(Target *cluster, Application application, QList<QJsonObject> *workl
     co_return warnings;
 }
 
-Result<QList<Step>> stepsBeforeDeleting(const Application &application, const Command &command)
+Result<QList<Step>> stepsBeforeDeleting(
+    const Application &application, const Command &command, const QList<QJsonObject> &objects)
 {
     QList<Step> steps;
+    const auto revisionOf = [](const QJsonObject &object) {
+        const bool isRevision = stringAt(object, "type") == u"quarterdeck/revision";
+        return isRevision ? stringAt(object, "metadata.labels.version").toInt() : 0;
+    };
+    const auto newest = std::ranges::max_element(objects, {}, revisionOf);
+    if (newest != objects.end() && revisionOf(*newest) > 0) {
+        QJsonObject patch = referenceTo(*newest);
+        kube::setEntry(patch, "metadata.annotations", kRemovingAnnotation, "true");
+        steps.append({Step::Patch, {Change::Update, patch}, {}, true});
+    }
     if (!command.keptRecord.isEmpty()) {
         QD_TRY_ASSIGN(secret, kube::parseJsonObject(command.keptRecord.toUtf8()));
         QD_TRY(require(
@@ -132,7 +143,7 @@ Task<Order> planCommand(Target *cluster, Application application, Command comman
             claims, co_await cluster->listAll(referenceTo(kClaimKind, application.ns)));
         steps = stepsToRestart(*objects, *claims, command, cluster->nowMs(), order.plan.warnings);
     } else if (command.action == action::kRemove) {
-        steps = stepsBeforeDeleting(application, command);
+        steps = stepsBeforeDeleting(application, command, *objects);
         if (steps)
             *steps += stepsToDelete(*objects, command);
     }

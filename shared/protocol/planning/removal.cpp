@@ -26,9 +26,9 @@ void addRemoval(Plan &plan, const QJsonObject &stored, bool withVolumes)
 }
 
 /// Removes what earlier revisions have deployed, if it still belongs to the application.
-Task<> addEarlierObjects(Target *cluster, Plan &plan, QList<Revision> history, bool withVolumes)
+Task<> addEarlierObjects(Target *cluster, Plan *plan, QList<Revision> history, bool withVolumes)
 {
-    const Application &app = plan.application;
+    const Application &app = plan->application;
     QMap<QString, QJsonObject> candidates;
     for (auto revision = history.crbegin(); revision != history.crend(); ++revision) {
         for (const QJsonObject &object : revision->application.objects)
@@ -39,12 +39,12 @@ Task<> addEarlierObjects(Target *cluster, Plan &plan, QList<Revision> history, b
     for (const QJsonObject &object : std::as_const(candidates)) {
         const auto served = co_await cluster->collectionOf(object);
         if (!served && served.error().code == code::badInput) // its kind is no longer served
-            plan.warnings += nameOf(object) + ": " + served.error().text();
+            plan->warnings += nameOf(object) + ": " + served.error().text();
         const auto stored = co_await cluster->find(object);
         if (!stored)
             co_return fail(stored.error().during(nameOf(object)));
         if (ownerOf(*stored) == app.ns + u'/' + app.name)
-            addRemoval(plan, *stored, withVolumes);
+            addRemoval(*plan, *stored, withVolumes);
     }
     co_return {};
 }
@@ -131,7 +131,7 @@ void keepSecretsWithClaims(Plan &plan)
 
 Task<> planPruning(Target *cluster, Plan *plan, QList<Revision> history)
 {
-    QD_CO_TRY(co_await addEarlierObjects(cluster, *plan, history, false));
+    QD_CO_TRY(co_await addEarlierObjects(cluster, plan, history, false));
     keepClaims(*plan, {.externalClaims = externalClaimsOf(plan->application.objects)});
     co_return {};
 }
@@ -141,7 +141,7 @@ Task<Plan> planDeletion(Target *cluster, Application application, Removal remova
     QList<QJsonObject> further = std::exchange(application.objects, {});
     QD_CO_TRY_ASSIGN(history, co_await readRevisions(cluster, application));
     Plan result{application, {}};
-    QD_CO_TRY(co_await addEarlierObjects(cluster, result, *history, removal.deletesVolumes));
+    QD_CO_TRY(co_await addEarlierObjects(cluster, &result, *history, removal.deletesVolumes));
     QD_CO_TRY_ASSIGN(claims, co_await ownedObjects(cluster, application, kClaimKind));
     QD_CO_TRY_ASSIGN(secrets, co_await ownedObjects(cluster, application, "Secret"));
     QD_CO_TRY_ASSIGN(maps, co_await ownedObjects(cluster, application, "ConfigMap"));
@@ -149,9 +149,10 @@ Task<Plan> planDeletion(Target *cluster, Application application, Removal remova
         const auto policies = co_await ownedObjects(cluster, application, "NetworkPolicy");
         further += policies.value_or(QList<QJsonObject>()); // they may be forbidden
     }
-    further += *claims + *secrets + *maps;    // kept by an earlier removal, or in no revision
-    for (const Revision &revision : *history) // last, so that a failed removal can be repeated
-        further.append(revision.record);
+    further += *claims + *secrets + *maps; // kept by an earlier removal, or in no revision
+    // The newest revision goes last, so that a failed removal can be repeated.
+    for (auto revision = history->crbegin(); revision != history->crend(); ++revision)
+        further.append(revision->record);
     for (const QJsonObject &object : std::as_const(further))
         addRemoval(result, object, removal.deletesVolumes);
     removal.externalClaims += externalClaimsOf(history->value(0).application.objects);

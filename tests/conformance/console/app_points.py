@@ -172,7 +172,8 @@ class Record(PointsCase):
         self.assertEqual((self.login_of("follow"), tasks()), ([True], {"git": [], "mode": ["front"]}))
         self.assertIn("fast", self.app("trigger", "follow", "mode")["output"])
         self.assertEqual(self.app("show", "follow")["git"]["commit"], "")
-        row = next(each for each in json.loads(self.cluster.ctl("run", "-e", FIRST_ROWS).stdout) if each["key"] == "follow/follow")
+        rows = json.loads(self.cluster.ctl("run", "-e", FIRST_ROWS).stdout)
+        row = next(each for each in rows if each["key"] == "follow/follow")
         self.assertEqual([row[field] for field in ("revision", "commit", "repository", "restricted", "tasks")],
                          [4, "", repository, ["follow.test"], ["git", "mode"]])
         self.assertIn("does not run: revision 4 runs instead", self.app("trigger", "follow", "git")["output"])

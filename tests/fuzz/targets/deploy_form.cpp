@@ -75,6 +75,7 @@ QByteArrayList deployFormSeeds()
     draft.definition.settings.overrides += definition::Override{"web", "env", "1", "A"};
     draft.definition.restrictions += definition::Restrictions{"b.test", {{"password", "a:b"}}};
     draft.definition.settings.domains += definition::Domain{"a.test", {}, {{"timeout", "1"}}};
+    // NOLINTBEGIN(bugprone-suspicious-missing-comma): long seeds take several lines
     QByteArrayList seeds{
         R"({"baseRevision":1,"application":{"objects":[{}]},"options":{"restoreFrom":"b"},)"
         R"("changes":[{"action":1,"object":{"spec":{"template":{"spec":{}}}}},{"action":4}]})",
@@ -89,6 +90,7 @@ QByteArrayList deployFormSeeds()
         R"({"version":"3","templates":[{"type":1,"title":"A","image":"a","ports":["80/tcp"],)"
         R"("volumes":[{"container":"/d"}],"env":[{"name":"A","default":"1"},)"
         R"({"name":"B","select":[{"value":"x","default":true}]}]}]})"};
+    // NOLINTEND(bugprone-suspicious-missing-comma)
     return seeds << kube::toCompactJson(deploy::toJson(*test::applicationOf(draft)));
 }
 

@@ -190,6 +190,7 @@ QJsonObject manifestOf(const Object &saved, const QString &ns)
           "metadata.managedFields"})
         setAt(json, path, valueAt(saved.json, path));
     setEntry(json, "metadata.annotations", kOriginAnnotation, saved.uid);
+    setEntry(json, "metadata.annotations", deploy::kRemovingAnnotation, QJsonValue::Undefined);
     // A revision keeps its place in the history.
     const auto createdMs = parseTime(stringAt(saved.json, "metadata.creationTimestamp"));
     if (isApplicationRevision(saved) && createdMs &&

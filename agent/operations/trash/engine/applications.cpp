@@ -110,7 +110,7 @@ std::optional<Deleted> lastRevisionOf(
             revisionNumberOf(record) > (last ? revisionNumberOf(*last) : 0))
             last = record;
     }
-    if (!last)
+    if (!last || last->removal == last->uid)
         return last;
 
     // It was pruned if a higher one existed when it was deleted.

@@ -56,9 +56,12 @@ struct Group {
     QSet<QString> paths;
     qint64 earliestMs = 0;
     qint64 createdMs = 0; ///< when the newest of an application's objects was created
+    bool isRemoval = false;
 
     bool accepts(const Deleted &record) const
     {
+        if (isRemoval && !record.removal.isEmpty()) // another one
+            return false;
         // What was deleted before that existed belongs to an earlier removal.
         return earliestMs - record.deletedMs <= kMaxGapMs && !paths.contains(record.path) &&
                (record.application.isEmpty() || record.deletedMs >= createdMs);
@@ -71,6 +74,7 @@ std::deque<Group> groupsOf(QList<Deleted> records)
     std::deque<Group> groups;
     QHash<QString, Group *> open;       // by namespace UID, application or namespace
     QHash<QString, Group *> namespaces; // by name
+    QHash<QString, Group *> removals;
     for (const Deleted &record : std::as_const(records)) {
         // `kubectl delete -f` may reach a namespace after its contents.
         if (Group *const whole = namespaces.value(record.key.ns);
@@ -83,8 +87,15 @@ std::deque<Group> groupsOf(QList<Deleted> records)
             [!record.namespaceUid.isEmpty()  ? record.namespaceUid
              : !record.application.isEmpty() ? record.application
                                              : record.key.ns + u'/'];
-        if (!group || (record.namespaceUid.isEmpty() && !group->accepts(record)))
+        if (Group *const own = removals.value(record.removal);
+            own && !own->paths.contains(record.path))
+            group = own;
+        else if (!group || (record.namespaceUid.isEmpty() && !group->accepts(record)))
             group = &groups.emplace_back();
+        if (!record.removal.isEmpty() && !removals.contains(record.removal)) {
+            removals.insert(record.removal, group);
+            group->isRemoval = true;
+        }
         group->records.prepend(record);
         group->paths.insert(record.path);
         group->earliestMs = record.deletedMs;

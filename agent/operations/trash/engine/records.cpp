@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/operations/trash/engine/records.h"
 
+#include "agent/kube/core/application_records.h"
 #include "agent/kube/core/storage.h"
 #include "agent/kube/kinds/csi.h"
 #include "agent/kube/kinds/custom_resources.h"
@@ -74,6 +75,15 @@ QStringList needsOf(const Object &object)
     return paths.mid(0, kMaxNeeds);
 }
 
+QString removalOf(const State &state, const QString &application)
+{
+    const ObjectPtr last =
+        revisionSecretsOf(state, application.section(u'/', 0, 0), application.section(u'/', 1))
+            .value(0);
+    return last && !annotationOf(last->json, deploy::kRemovingAnnotation).isEmpty() ? last->uid
+                                                                                    : QString();
+}
+
 } // namespace
 
 std::optional<store::WriteRequest>
@@ -98,6 +108,8 @@ recordDeletion(const State &state, const Object &current, const QJsonObject &nex
         record.namespaceUid = ns->uid;
     else if (kind == Kind::Pod && record.application.isEmpty())
         return std::nullopt;
+    else if (!record.application.isEmpty())
+        record.removal = removalOf(state, record.application);
     if (const ObjectPtr volume =
             kind == kinds::kClaim ? kinds::boundVolumeOf(state, current) : nullptr) {
         record.volume = volume->key.name;

@@ -30,9 +30,10 @@ struct Deletion {
     bool isReclaimed = false;  ///< that volume's directory goes to its node's trash
     bool isUsed = false;       ///< a pod has run with it; otherwise it may have no directory
     qint64 createdMs = 0;      ///< 0: an earlier release has deleted it
+    QString removal = {};      ///< the UID of the last revision, if a removal has deleted this
     QD_FIELDS(
         path, uid, deletedMs, application, namespaceUid, owners, needs, volume, isReclaimed, isUsed,
-        createdMs)
+        createdMs, removal)
 };
 
 struct Deleted : Deletion {

@@ -83,7 +83,8 @@ QString edit(User *user, const QString &variant)
 Task<Draft> withText(User *user, Draft draft, QString text)
 {
     const definition::ComposeInput input{
-        .options = {.name = "blog"}, .source = {.origin = definition::origin::kText, .text = text}};
+        .options = {.name = "blog"},
+        .source = {.origin = definition::origin::kText, .text = std::move(text)}};
     return definition::withCompose(clientOf(user), std::move(draft), input);
 }
 
@@ -383,6 +384,21 @@ Task<> setRunning(User *user, const QString &operation)
     return change(user, operation);
 }
 
+Task<> stop(User *user, QString)
+{
+    co_return co_await setRunning(user, "stop");
+}
+
+Task<> start(User *user, QString)
+{
+    co_return co_await setRunning(user, "start");
+}
+
+Task<> restart(User *user, QString)
+{
+    co_return co_await setRunning(user, "restart");
+}
+
 // The variants
 
 QStringList when(bool condition, const QStringList &variants = {QString()})
@@ -495,10 +511,9 @@ const QList<CommandKind> &commandKinds()
          removeApp},
         {"undelete", 5, removalsOf, undelete},
         {"empty-trash", 2, [](U) { return when(true); }, emptyTrash},
-        {"stop", 2, ifDeployed, [](User *user, QString) { return setRunning(user, "stop"); }},
-        {"start", 2, ifDeployed, [](User *user, QString) { return setRunning(user, "start"); }},
-        {"restart", 2, ifDeployed,
-         [](User *user, QString) { return setRunning(user, "restart"); }}};
+        {"stop", 2, ifDeployed, stop},
+        {"start", 2, ifDeployed, start},
+        {"restart", 2, ifDeployed, restart}};
     return all;
 }
 

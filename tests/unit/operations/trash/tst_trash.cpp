@@ -70,6 +70,26 @@ private Q_SLOTS:
                            "objects a/early 1");
     }
 
+    void aRemovalIsOneEntryWhateverTheClockDoes()
+    {
+        Bin bin;
+        const QString owned = "'metadata': {'annotations': {'app.quarterdeck/owner': 'a/shop'}}";
+        const auto beginRemoval = [&bin](const QString &uid) {
+            QJsonObject revision = deploy::encodeRevision({"a", "shop"}, 1);
+            setAt(revision, "metadata.uid", uid);
+            setEntry(revision, "metadata.annotations", deploy::kRemovingAnnotation, "true");
+            bin.state.put(makeObject(Kind::Secret, revision, 0));
+        };
+        bin.add(Kind::Secret, "a/early", 0, owned);
+        beginRemoval("first");
+        bin.add(Kind::Deployment, "a/web", 5000, owned);
+        bin.add(Kind::Deployment, "a/db", 9000, owned);
+        bin.add(Kind::Secret, "a/db", 1000, owned);
+        beginRemoval("second");
+        bin.add(Kind::Deployment, "a/other", 5001, owned);
+        QCOMPARE(bin.summary(), "application a/shop 1, application a/shop 3, objects a/early 1");
+    }
+
     void eachApplicationOfAnEntryHasItsOwnObjectsAndTheCommonOnes()
     {
         Bin bin;
@@ -396,4 +416,5 @@ private Q_SLOTS:
 };
 
 QD_TEST_MAIN(TestTrash)
+#include "shared/protocol/deployment/plan.h"
 #include "tst_trash.moc"
