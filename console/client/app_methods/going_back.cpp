@@ -236,12 +236,11 @@ Response revert(Target *target, RevertRequest request)
         if (chosen.takesVersion)
             co_return replyOf(*target, *ended);
         target->warnings += ended->notes;
-        const QString from = source.kind == u"backup"
-                                 ? QObject::tr(" from the backup %1").arg(source.id)
-                                 : QString();
-        co_return QJsonObject{
-            {"message", QString(QObject::tr("Restored %1").arg(target->key()) + from)},
-            {"undo", ended->undo}};
+        const QString message =
+            source.kind == u"backup"
+                ? QObject::tr("Restored %1 from the backup %2").arg(target->key(), source.id)
+                : QObject::tr("Restored %1").arg(target->key());
+        co_return QJsonObject{{"message", message}, {"undo", ended->undo}};
     }
     const deploy::Revision revision =
         *std::ranges::find(facts->revisions, source.revisionId, &deploy::Revision::id);

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // What each earlier client drops, and an order of its own therefore gets back:
 //
-//     0.3   all settings, and the domains that the Compose files declare
+//     0.3   all settings, the isolation, and the domains that the Compose files declare
 //     0.4   the restrictions of a domain that returns, or that a rollback predates; and
 //           the former names of services
+#include "shared/formats/kube/isolation.h"
 #include "shared/formats/routes/options.h"
 #include "shared/protocol/application/input_fields.h"
 #include "shared/protocol/application/record.h"
@@ -75,6 +76,16 @@ void addUnnamedSettings(Definition &given, Definition present, const QJsonObject
     settings.variables = present.settings.variables + settings.variables;
 }
 
+Objects droppedIsolation(const Application &given, const Version &today)
+{
+    Objects policies;
+    if (!hasDefinition(given) && given.source != u"manifests" &&
+        std::ranges::none_of(given.objects, kube::isolation::isMarked))
+        std::ranges::copy_if(
+            today.objects, std::back_inserter(policies), kube::isolation::isMarked);
+    return policies;
+}
+
 /// Where the client's plan still fits, it stays: it may restart or leave out some services.
 Task<Plan> planAgain(Target *cluster, Plan given, Objects objects)
 {
@@ -125,12 +136,20 @@ Task<Order> withLastingParts(Target *cluster, Order order)
         (!rowsOf(today.settings).isEmpty() || !today.source.domains.isEmpty());
     // Tasks find a renamed service through the record.
     const StringMap renames = renamesAfter(today.renames, today.objects, app.objects);
-    if (!dropsSettings && restrictionsOf(today).isEmpty() && renames.isEmpty())
+    const Objects policies = goesBack ? Objects() : droppedIsolation(app, present->version);
+    if (!dropsSettings && restrictionsOf(today).isEmpty() && renames.isEmpty() &&
+        policies.isEmpty())
         co_return order;
 
     const Revision recorded{.application = app};
     QD_CO_TRY_ASSIGN(given, versionIn(QList<Revision>(1, recorded)));
     Definition definition = given->definition;
+    // The client has carried a restricted domain along in the record, but not in the objects.
+    Version sent = *given;
+    sent.definition.settings.domains.removeIf([&](const Domain &each) {
+        const QString route = "Ingress/" + definition.routes.value(each.host);
+        return dropsSettings && std::ranges::count(app.objects, route, nameOf) == 0;
+    });
     definition.restrictions = goesBack ? definition.restrictions : today.restrictions;
     definition.renames = renames;
     if (dropsSettings)
@@ -138,7 +157,9 @@ Task<Order> withLastingParts(Target *cluster, Order order)
     QStringList notes = goesBack        ? mergeRestrictions(definition, given->definition, today)
                         : dropsSettings ? settleSettings(definition, today, false)
                                         : keepRestrictions(definition, today);
-    QD_CO_TRY_ASSIGN(objects, rerender(*given, definition));
+    auto objects = rerender(sent, definition);
+    QD_CO_TRY(objects);
+    *objects = policies + *objects;
     if (*objects != app.objects) {
         QD_CO_TRY_ASSIGN(plan, co_await planAgain(cluster, order.plan, *objects));
         order.plan = *plan;

@@ -369,6 +369,7 @@ class EarlierClients(PointsCase):
         before = self.pods("old")
         self.deploy("old", qdctl=previous, **declared)
         self.assertEqual((self.login_of("old"), self.pods("old")), ([True], before))
+        self.assertIsNotNone(self.api.get("NetworkPolicy", "old.isolation", "old"))
 
         self.deploy("old", qdctl=previous, key="second")
         self.deploy("old", qdctl=previous, key="second", **declared)
