@@ -70,6 +70,15 @@ private Q_SLOTS:
                            "objects a/early 1");
     }
 
+    void anUnmarkedRemovalStaysApartFromALaterInstallation()
+    {
+        Bin bin;
+        const QString owned = "'metadata': {'annotations': {'app.quarterdeck/owner': 'a/shop'}}";
+        bin.add(Kind::Deployment, "a/db", 100, owned);
+        bin.contents.objects[bin.add(Kind::Deployment, "a/web", 120, owned)].createdMs = 110'000;
+        QCOMPARE(bin.summary(), "application a/shop 1, application a/shop 1");
+    }
+
     void aRemovalIsOneEntryWhateverTheClockDoes()
     {
         Bin bin;
