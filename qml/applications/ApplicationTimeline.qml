@@ -22,7 +22,8 @@ GridLayout {
     function toneOf(point: var): int {
         if (point.isFailure)
             return point.kind === "crash" ? Tone.Bad : Tone.Warn;
-        return {"deployment": Tone.Busy, "displaced": Tone.Neutral}[point.kind] ?? Tone.Good;
+        const tones = {"deployment": Tone.Busy, "displaced": Tone.Neutral, "removal": Tone.Neutral};
+        return tones[point.kind] ?? Tone.Good;
     }
     function choose(index: int): void {
         timeline.chosenId = (timeline.points[index] ?? timeline.point).id;

@@ -8,6 +8,7 @@
 #include "agent/operations/trash/engine/restore_plan.h"
 #include "agent/operations/volumes/assignment.h"
 #include "shared/base/random.h"
+#include "shared/protocol/deployment/plan.h"
 #include "tests/unit/kube/scheduling/scheduled_cluster.h"
 
 using namespace qd;
@@ -425,5 +426,4 @@ private Q_SLOTS:
 };
 
 QD_TEST_MAIN(TestTrash)
-#include "shared/protocol/deployment/plan.h"
 #include "tst_trash.moc"
