@@ -47,7 +47,8 @@ private:
             m_queue->wake({.mayFit = true});
             m_soon.schedule();
         }
-        if (kind != Kind::Pod && kind != Kind::Node && kind != Kind::Namespace)
+        const bool mayFreePod = kind == Kind::ReplicaSet && m_queue && !m_queue->isEmpty();
+        if (kind != Kind::Pod && kind != Kind::Node && kind != Kind::Namespace && !mayFreePod)
             return;
         m_ledger.apply(change);
         if (m_queue)

@@ -83,7 +83,11 @@ Result<void> Decision::applyTo(QJsonObject &current, qint64 nowMs) const
 
 void PodQueue::apply(const Change &change)
 {
-    if (change.object().key == switchesKey())
+    const Object &changed = change.object();
+    const bool mayEndSurplus =
+        m_overfullSets.remove(changed.uid) ||
+        (change.before && m_overfullSets.remove(change.before->controllerUid));
+    if (mayEndSurplus || changed.key == switchesKey())
         wake({.mayFit = true});
     if (change.kind() != Kind::Pod)
         return;
@@ -264,6 +268,11 @@ std::optional<Decision> PodQueue::next(fleet::Policy policy)
             continue;
         }
         const ObjectPtr pod = podClass->pods.begin()->second;
+        if (!podClass->needs.footprint.claims.isEmpty() && isSurplusReplica(m_state, *pod)) {
+            m_overfullSets += pod->controllerUid;
+            park(podClass, QStringLiteral("Its ReplicaSet has more pods than replicas"));
+            continue;
+        }
         ++m_attempts;
         podClass->needs.volumes =
             VolumeNeeds::of(m_state, podClass->needs.footprint.claims, m_ledger.claimUsers());

@@ -88,6 +88,7 @@ private:
     QHash<QByteArray, ClassPtr> m_withoutVictims; ///< likewise; their last search found no node
     /// A ranking outlives its class, which ends whenever the scheduler has caught up.
     QHash<QByteArray, Ranking> m_rankings;
+    QSet<QString> m_overfullSets; ///< the UIDs of the controllers of parked surplus replicas
     bool m_isPreempting = false;
     quint64 m_arrivals = 0;
     quint64 m_attempts = 0;

@@ -7,6 +7,7 @@
 #include "agent/kube/kinds/volume_place.h"
 #include "agent/kube/scheduling/engine/csi_needs.h"
 #include "shared/formats/kube/compose_sharing.h"
+#include "shared/formats/kube/pod.h"
 
 namespace qd::kube::scheduling {
 namespace {
@@ -101,6 +102,28 @@ bool VolumeNeeds::allows(const NodeTraits &node) const
         return std::ranges::any_of(
             choice, [&](const NodeConstraints &each) { return each.selects(node); });
     });
+}
+
+bool isSurplusReplica(const State &state, const Object &pod)
+{
+    const auto isSet = [&pod](const QJsonObject &owner) {
+        return stringAt(owner, "uid") == pod.controllerUid &&
+               stringAt(owner, "apiVersion") == u"apps/v1" &&
+               stringAt(owner, "kind") == u"ReplicaSet";
+    };
+    if (std::ranges::none_of(objectsAt(pod.json, "metadata.ownerReferences"), isSet))
+        return false;
+    const ObjectPtr set = controllerOf(state, pod);
+    if (!set)
+        return true;
+
+    const qint64 replicas = integerAt(set->json, "spec.replicas", 1);
+    const std::vector<ObjectPtr> pods = state.dependentsOf(set->uid);
+    const auto isActive = [&set](const ObjectPtr &each) {
+        return each->key.kind == Kind::Pod && each->controllerUid == set->uid && !each->deleting &&
+               !isPodTerminal(each->json);
+    };
+    return std::ssize(pods) > replicas && std::ranges::count_if(pods, isActive) > replicas;
 }
 
 NodeConstraints reachOf(const Object &volume)

@@ -19,6 +19,12 @@ struct VolumeNeeds {
     bool allows(const NodeTraits &node) const;
 };
 
+/// Whether the pod's ReplicaSet has more pods than replicas, or is gone. A former leader or a write
+/// that commits late can create such a pod. It must not get a claim before the controller has
+/// deleted the surplus, because it could be a second writer. Whoever sees the pod also sees all
+/// earlier writes, so this holds with two schedulers too.
+bool isSurplusReplica(const State &state, const Object &pod);
+
 /// The nodes that can mount a PersistentVolume.
 NodeConstraints reachOf(const Object &volume);
 

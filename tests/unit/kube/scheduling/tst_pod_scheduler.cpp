@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "agent/kube/kinds/storage.h"
 #include "tests/support/time_bound.h"
 #include "tests/unit/kube/scheduling/scheduled_cluster.h"
 
@@ -42,6 +43,56 @@ class TestPodScheduler : public QObject {
     Q_OBJECT
 
 private Q_SLOTS:
+    void aSurplusReplicaGetsNoClaim()
+    {
+        ScheduledCluster cluster;
+        cluster.addNode("a");
+        const Key set{Kind::ReplicaSet, "default", "db"};
+        cluster.put(
+            set.kind, looseJson("'metadata': {'namespace': 'default', 'name': 'db', 'uid': 'db'}, "
+                                "'spec': {'replicas': 1}"));
+        cluster.put(
+            kinds::kClaim, looseJson("'metadata': {'namespace': 'default', 'name': 'data', "
+                                     "'uid': 'data'}, 'spec': {'volumeName': 'pv'}, "
+                                     "'status': {'phase': 'Bound'}"));
+        cluster.put(
+            kinds::kVolume,
+            looseJson("'metadata': {'name': 'pv'}, 'spec': {'claimRef': {'namespace': 'default', "
+                      "'name': 'data', 'uid': 'data'}}"));
+        const auto addReplica = [&cluster](const QString &name, bool hasClaim = true) {
+            const QString volume = "{'persistentVolumeClaim': {'claimName': 'data'}}";
+            cluster.put(
+                Kind::Pod,
+                looseJson(QString("'metadata': {'namespace': 'default', 'name': '%1', 'uid': '%1', "
+                                  "'ownerReferences': [{'apiVersion': 'apps/v1', 'name': 'db', "
+                                  "'kind': 'ReplicaSet', 'uid': 'db', 'controller': true}]}, "
+                                  "'spec': {'volumes': [%2]}")
+                              .arg(name, hasClaim ? volume : QString())));
+        };
+        const QString surplus = "Its ReplicaSet has more pods than replicas";
+
+        // Two schedulers might choose differently, so neither pod goes first.
+        addReplica("one");
+        addReplica("two");
+        QCOMPARE(cluster.outcomeOf("one"), surplus);
+        QCOMPARE(cluster.outcomeOf("two"), surplus);
+        cluster.remove(cluster.podKey("two"));
+        QCOMPARE(cluster.outcomeOf("one"), "a");
+
+        addReplica("three");
+        QCOMPARE(cluster.outcomeOf("three"), surplus);
+        cluster.set(set, "spec.replicas", 2);
+        QCOMPARE(cluster.outcomeOf("three"), "a");
+
+        addReplica("stateless", false);
+        QCOMPARE(cluster.outcomeOf("stateless"), "a");
+
+        cluster.set(set, "spec.replicas", 9);
+        cluster.remove(set);
+        addReplica("orphan");
+        QCOMPARE(cluster.outcomeOf("orphan"), surplus);
+    }
+
     void aKeptRankingChoosesLikeANewOne()
     {
         using namespace kube::scheduling;
