@@ -13,6 +13,12 @@ inline bool isApplicationRevision(const Object &object)
            stringAt(object.json, "type") == u"quarterdeck/revision";
 }
 
+/// 0 for null.
+inline int revisionNumberOf(const ObjectPtr &secret)
+{
+    return secret ? secret->labels.value("version").toInt() : 0;
+}
+
 /// Their Secrets, newest first. Empty if the application is not deployed.
 inline QList<ObjectPtr>
 revisionSecretsOf(const State &state, const QString &ns, const QString &name)
@@ -22,9 +28,7 @@ revisionSecretsOf(const State &state, const QString &ns, const QString &name)
         if (secret->labels.value("name") == name && isApplicationRevision(*secret))
             found += secret;
     }
-    std::ranges::sort(found, std::greater(), [](const ObjectPtr &secret) {
-        return secret->labels.value("version").toInt();
-    });
+    std::ranges::sort(found, std::greater(), revisionNumberOf);
     return found;
 }
 

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/containers/native/blocking.h"
 #include "agent/kube/core/settings.h"
-#include "agent/kube/kinds/storage.h"
 #include "agent/kube/kubelet/device_files.h"
 #include "agent/kube/kubelet/engine/compose_plan.h"
 #include "agent/kube/kubelet/pod_worker.h"
@@ -9,7 +8,6 @@
 #include "shared/formats/kube/compose_options.h"
 #include "shared/os/files.h"
 #include "shared/os/socket_table.h"
-#include "shared/protocol/deployment/plan.h"
 
 #include <QFile>
 #include <linux/capability.h>
@@ -170,31 +168,6 @@ Result<nativeruntime::SandboxAccess> PodWorker::networkAccess() const
         code::notFound, "it uses the network of " + service + ", which does not run on this node");
 }
 
-/// A deleted or evicted pod is replaced at once, but may write to the service's volumes until the
-/// end of its grace period.
-bool PodWorker::hasStoppingPredecessor() const
-{
-    const QJsonObject &own = m_machine.pod();
-    const auto isOfForm = [this](const Key &key) {
-        const ObjectPtr claim = objects().find(key);
-        return claim && annotationOf(claim->json, deploy::kSourceAnnotation) == u"form";
-    };
-    const QString service = composepod::serviceOf(own);
-    if (service.isEmpty() && std::ranges::none_of(kinds::claimsOf(own), isOfForm))
-        return false;
-
-    const auto isRunning = [](const nativeruntime::Instance *run) {
-        return run->status().pid != 0;
-    };
-    return std::ranges::any_of(
-        objects().inNamespace(Kind::Pod, m_key.ns), [&](const ObjectPtr &pod) {
-            return pod->deleting && pod->uid != m_uid &&
-                   composepod::serviceOf(pod->json) == service &&
-                   deploy::sharesWrittenData(pod->json, own) &&
-                   std::ranges::any_of(m_node.runtime.podContainers(pod->uid), isRunning);
-        });
-}
-
 /// Restarts a container whose network has ended with the pod that owned it.
 void PodWorker::followSharedNetwork()
 {
@@ -217,7 +190,12 @@ Task<ClaimedVolumes> PodWorker::awaitClaims()
 {
     constexpr std::chrono::milliseconds pause{50};
     constexpr int maxAttempts = 40;
-    while (hasStoppingPredecessor() && !m_machine.isEnding())
+    const std::function<bool(const QString &)> isRunning = [this](const QString &uid) {
+        return std::ranges::any_of(m_node.runtime.podContainers(uid), [](const auto *run) {
+            return run->status().pid != 0;
+        });
+    };
+    while (hasStoppingPredecessor(objects(), m_machine.pod(), isRunning) && !m_machine.isEnding())
         co_await sleepFor(4 * pause);
     for (int attempt = 1;; ++attempt) {
         const auto claims = resolveClaims(

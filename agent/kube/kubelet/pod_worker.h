@@ -84,7 +84,6 @@ private:
     void advance();
     std::optional<Observation> observe();
     void maintainVolumes();
-    bool hasStoppingPredecessor() const;
     void startOnce(TaskHandle &handle, Task<> task);
     Result<void> admit();
     Result<void> checkConfinement(const QJsonObject &container) const;

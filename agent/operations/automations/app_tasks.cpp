@@ -84,6 +84,8 @@ bool isOrphaned(const kube::State &state, const Record &record)
 
 api::AppTask withRenames(const kube::State &state, api::AppTask task)
 {
+    if (task.services.isEmpty())
+        return task;
     // A client of an earlier release drops the renames, which then follow from older revisions.
     QList<deploy::Revision> history;
     for (const kube::ObjectPtr &secret : kube::revisionSecretsOf(state, task.ns, task.name)) {
@@ -91,7 +93,7 @@ api::AppTask withRenames(const kube::State &state, api::AppTask task)
         if (definition::isCompleteRecord(history.last().application))
             break;
     }
-    if (history.isEmpty() || task.services.isEmpty())
+    if (history.isEmpty())
         return task;
     const kube::StringMap renames =
         definition::definitionIn(history).value_or(definition::Definition()).renames;

@@ -58,13 +58,10 @@ RecordRows::RecordRows(
 void RecordRows::refresh(operations::Step &)
 {
     QMap<QString, kube::ObjectPtr> newest;
-    const auto numberOf = [](const kube::ObjectPtr &secret) {
-        return secret ? secret->labels.value("version").toInt() : 0;
-    };
     for (const auto &[key, secret] : m_state.all(kube::Kind::Secret)) {
         const QString application = key.ns + u'/' + secret->labels.value("name");
         if (kube::isApplicationRevision(*secret) &&
-            numberOf(secret) > numberOf(newest.value(application)))
+            kube::revisionNumberOf(secret) > kube::revisionNumberOf(newest.value(application)))
             newest.insert(application, secret);
     }
 

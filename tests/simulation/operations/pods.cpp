@@ -3,11 +3,10 @@
 
 #include "agent/host/trash/item_files.h"
 #include "agent/kube/kubelet/engine/claimed_volume.h"
+#include "agent/kube/kubelet/engine/compose_plan.h"
 #include "agent/operations/volumes/assignment.h"
 #include "shared/async/retry.h"
-#include "shared/formats/kube/compose_pod.h"
 #include "shared/formats/kube/pod.h"
-#include "shared/protocol/deployment/plan.h"
 #include "tests/simulation/operations/agent.h"
 #include "tests/simulation/operations/disk.h"
 
@@ -97,23 +96,14 @@ private:
         co_return {};
     }
 
-    /// As PodWorker::hasStoppingPredecessor().
-    bool hasStoppingPredecessor(const kube::Object &pod) const
-    {
-        const QString service = kube::composepod::serviceOf(pod.json);
-        return !service.isEmpty() &&
-               std::ranges::any_of(
-                   m_agent.cache.state().podsOnNode(m_agent.base.nodeName),
-                   [&](const kube::ObjectPtr &other) {
-                       return other->deleting && containers().contains(other->uid) &&
-                              kube::composepod::serviceOf(other->json) == service &&
-                              deploy::sharesWrittenData(other->json, pod.json);
-                   });
-    }
-
     Task<> start(kube::ObjectPtr pod)
     {
-        if (!containers().contains(pod->uid) && hasStoppingPredecessor(*pod))
+        const auto isRunningHere = [this](const QString &uid) {
+            return containers().contains(uid) &&
+                   containers()[uid].kernel->node == m_agent.process.node;
+        };
+        if (!containers().contains(pod->uid) &&
+            kube::kubelet::hasStoppingPredecessor(m_agent.cache.state(), pod->json, isRunningHere))
             co_return fail(code::conflict, "Its predecessor is still stopping");
         if (!containers().contains(pod->uid))
             QD_CO_TRY(co_await mount(pod));

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/kubelet/engine/compose_plan.h"
 
+#include "agent/kube/kinds/storage.h"
 #include "shared/formats/kube/compose_options.h"
+#include "shared/protocol/deployment/plan.h"
 
 namespace qd::kube::kubelet {
 
@@ -51,6 +53,27 @@ bool hasOwnInit(const QJsonObject &pod)
     return boolAt(pod, "spec.shareProcessNamespace") && !composepod::serviceOf(pod).isEmpty() &&
            arrayAt(pod, "spec.containers").size() == 1 &&
            arrayAt(pod, "spec.initContainers").isEmpty();
+}
+
+bool hasStoppingPredecessor(
+    const State &state, const QJsonObject &pod,
+    const std::function<bool(const QString &)> &isRunning)
+{
+    const auto isOfForm = [&state](const Key &key) {
+        const ObjectPtr claim = state.find(key);
+        return claim && annotationOf(claim->json, deploy::kSourceAnnotation) == u"form";
+    };
+    const QString service = composepod::serviceOf(pod);
+    if (service.isEmpty() && std::ranges::none_of(kinds::claimsOf(pod), isOfForm))
+        return false;
+
+    const auto isPredecessor = [&](const ObjectPtr &other) {
+        return other->deleting && other->uid != stringAt(pod, "metadata.uid") &&
+               composepod::serviceOf(other->json) == service &&
+               deploy::sharesWrittenData(other->json, pod) && isRunning(other->uid);
+    };
+    return std::ranges::any_of(
+        state.inNamespace(Kind::Pod, stringAt(pod, "metadata.namespace")), isPredecessor);
 }
 
 QList<DeviceRequest> takeDevices(ContainerPlan &plan)

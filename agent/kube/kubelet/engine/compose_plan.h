@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "agent/kube/core/state.h"
 #include "agent/kube/kubelet/engine/device_edits.h"
 #include "agent/kube/kubelet/engine/launch_plan.h"
 
@@ -18,6 +19,12 @@ QStringList planUlimits(
 /// Whether the pod is a service with `init: true`, which the converter expresses as a shared PID
 /// namespace. Its PID 1 must have the service's user and output, so it gets no container "POD".
 bool hasOwnInit(const QJsonObject &pod);
+
+/// A deleted or evicted pod is replaced at once, but may write to the service's volumes until the
+/// end of its grace period. `isRunning` tells by UID whether a pod has a process on this node.
+bool hasStoppingPredecessor(
+    const State &state, const QJsonObject &pod,
+    const std::function<bool(const QString &)> &isRunning);
 
 /// Removes the mounts that stand for devices.
 QList<DeviceRequest> takeDevices(ContainerPlan &plan);

@@ -108,9 +108,7 @@ class Applications final : public Workflow {
                 done += kindOf(command);
         }
 
-        // The trash groups objects by time, so a step of the clock can split a removal. Its data is
-        // then listed only in the trash.
-        if (m_user.seen.isDeployed() && !m_hasClockStepped && !m_user.hasDeletedBareClaims) {
+        if (m_user.seen.isDeployed() && !m_user.hasDeletedBareClaims) {
             QD_CO_TRY(co_await until([] { return world().isCalm(); }));
             QD_CO_TRY(co_await awaitRest());
             QD_CO_TRY_ASSIGN(timeline, co_await callApp(&m_user, "timeline"));
@@ -248,10 +246,8 @@ class Applications final : public Workflow {
     void check() override
     {
         m_user.model.checkAlways();
-        for (const Machine &machine : world().machines) {
-            m_hasClockStepped |= machine.kernel->clockErrorMs != 0;
+        for (const Machine &machine : world().machines)
             m_hasCopyFault |= machine.isDiskFull || machine.breaksCopies;
-        }
     }
 
     QString unfinished() override { return pendingDataWork(); }
@@ -269,7 +265,6 @@ class Applications final : public Workflow {
 
     User m_user;
     QSet<QString> m_knownOrders;
-    bool m_hasClockStepped = false;
     bool m_hasCopyFault = false; ///< a restore may fail
 };
 
