@@ -18,6 +18,7 @@
 #include "shared/net/rpc/serve.h"
 #include "shared/protocol/health/problems.h"
 #include "shared/protocol/planning/command.h"
+#include "shared/protocol/planning/earlier_clients.h"
 #include "shared/protocol/planning/planner.h"
 
 namespace qd::deployments {

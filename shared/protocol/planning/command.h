@@ -66,9 +66,4 @@ QList<Step> stepsToAwait(const QList<QJsonObject> &workloads, const Command &com
 /// For action::kGoTo. `order` is an empty Script, and `workloads` are those of the command.
 Task<Order> planPoint(Target *cluster, Order order, Command command, QList<QJsonObject> workloads);
 
-/// A client of an earlier release knows only a part of the record, and its plan would drop the
-/// rest. This adds the settings and restrictions that it has not named. Other orders stay as they
-/// are.
-Task<Order> completeOrder(Target *cluster, Order order);
-
 } // namespace qd::deploy

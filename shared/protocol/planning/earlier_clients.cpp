@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // What each earlier client drops, and an order of its own therefore gets back:
 //
+//     0.2   as 0.3; it sends no order, so its revision is refused if it would drop anything
 //     0.3   all settings, the isolation, and the domains that the Compose files declare
 //     0.4   the restrictions of a domain that returns, or that a rollback predates; and
 //           the former names of services
+#include "shared/protocol/planning/earlier_clients.h"
+
 #include "shared/formats/kube/isolation.h"
 #include "shared/formats/routes/options.h"
 #include "shared/protocol/application/input_fields.h"
@@ -12,7 +15,6 @@
 #include "shared/protocol/application/restrictions.h"
 #include "shared/protocol/application/settings.h"
 #include "shared/protocol/application/workloads.h"
-#include "shared/protocol/planning/command.h"
 #include "shared/protocol/planning/history.h"
 #include "shared/protocol/planning/planner.h"
 
@@ -118,31 +120,35 @@ Task<Plan> planAgain(Target *cluster, Plan given, Objects objects)
     co_return plan;
 }
 
-Task<Order> withLastingParts(Target *cluster, Order order)
+bool mayLackParts(const Application &app)
 {
-    const Application app = order.plan.application;
-    const bool goesBack = app.note.startsWith(kGoBackNote);
     // `app env` and `app update` of 0.3 edit the objects that ran, which have the settings.
     const bool isEdit = !hasDefinition(app) && matchesWhole(app.note, "Variables of .*|Update");
-    if (order.options.onlyPrepares || isEdit || (isCompleteRecord(app) && !goesBack))
-        co_return order;
-    const auto present = co_await readPresent(cluster, app);
-    if (!present && present.error().code == code::badInput) // a deployment replaces a damaged one
-        co_return order;
-    QD_CO_TRY(present);
-    const Definition &today = present->version.definition;
+    return !isEdit && (!isCompleteRecord(app) || app.note.startsWith(kGoBackNote));
+}
+
+struct Completed {
+    Version version;
+    QStringList notes;
+};
+
+/// None if the present version has nothing that the client could drop.
+Result<std::optional<Completed>> withPartsOf(const Version &present, const Application &app)
+{
+    const bool goesBack = app.note.startsWith(kGoBackNote);
+    const Definition &today = present.definition;
     const bool dropsSettings =
         !goesBack && !hasDefinition(app) &&
         (!rowsOf(today.settings).isEmpty() || !today.source.domains.isEmpty());
     // Tasks find a renamed service through the record.
     const StringMap renames = renamesAfter(today.renames, today.objects, app.objects);
-    const Objects policies = goesBack ? Objects() : droppedIsolation(app, present->version);
+    const Objects policies = goesBack ? Objects() : droppedIsolation(app, present);
     if (!dropsSettings && restrictionsOf(today).isEmpty() && renames.isEmpty() &&
         policies.isEmpty())
-        co_return order;
+        return std::nullopt;
 
     const Revision recorded{.application = app};
-    QD_CO_TRY_ASSIGN(given, versionIn(QList<Revision>(1, recorded)));
+    QD_TRY_ASSIGN(given, versionIn(QList<Revision>(1, recorded)));
     Definition definition = given->definition;
     // The client has carried a restricted domain along in the record, but not in the objects.
     Version sent = *given;
@@ -154,19 +160,35 @@ Task<Order> withLastingParts(Target *cluster, Order order)
     definition.renames = renames;
     if (dropsSettings)
         addUnnamedSettings(definition, today, app.input);
-    QStringList notes = goesBack        ? mergeRestrictions(definition, given->definition, today)
-                        : dropsSettings ? settleSettings(definition, today, false)
-                                        : keepRestrictions(definition, today);
-    auto objects = rerender(sent, definition);
-    QD_CO_TRY(objects);
-    *objects = policies + *objects;
-    if (*objects != app.objects) {
-        QD_CO_TRY_ASSIGN(plan, co_await planAgain(cluster, order.plan, *objects));
+    const QStringList notes = goesBack ? mergeRestrictions(definition, given->definition, today)
+                              : dropsSettings ? settleSettings(definition, today, false)
+                                              : keepRestrictions(definition, today);
+    QD_TRY_ASSIGN(objects, rerender(sent, definition));
+    return Completed{{definition, policies + *objects}, notes};
+}
+
+Task<Order> withLastingParts(Target *cluster, Order order)
+{
+    const Application app = order.plan.application;
+    if (order.options.onlyPrepares || !mayLackParts(app))
+        co_return order;
+    const auto present = co_await readPresent(cluster, app);
+    if (!present && present.error().code == code::badInput) // a deployment replaces a damaged one
+        co_return order;
+    QD_CO_TRY(present);
+    QD_CO_TRY_ASSIGN(completed, withPartsOf(present->version, app));
+    if (!*completed)
+        co_return order;
+
+    const Version version = (*completed)->version;
+    QStringList notes = (*completed)->notes;
+    if (version.objects != app.objects) {
+        QD_CO_TRY_ASSIGN(plan, co_await planAgain(cluster, order.plan, version.objects));
         order.plan = *plan;
         notes += "The cluster has kept settings that this client does not know; see qdctl app show";
     }
-    notes += renamedSecretWarnings(present->version, {definition, *objects});
-    order.plan.warnings = notes + storeIn(order.plan.application, definition);
+    notes += renamedSecretWarnings(present->version, version);
+    order.plan.warnings = notes + storeIn(order.plan.application, version.definition);
     co_return order;
 }
 
@@ -180,6 +202,21 @@ Task<Order> completeOrder(Target *cluster, Order order)
         completed->plan.application.objects == order.previous.objects)
         completed->plan.application.input = order.previous.input;
     co_return completed;
+}
+
+Result<void> checkDropsNothing(const Application &given, const QList<Revision> &history)
+{
+    // What only such clients have deployed has no settings that they do not know.
+    if (!mayLackParts(given) ||
+        std::ranges::none_of(history, hasDefinition, &Revision::application))
+        return {};
+    QD_TRY_ASSIGN(present, versionIn(history));
+    QD_TRY_ASSIGN(completed, withPartsOf(*present, given));
+    if (!*completed || (*completed)->version.objects == given.objects)
+        return {};
+    return fail(
+        code::conflict, given.name + " has settings, restrictions or an isolation that this "
+                                     "client would drop. Nothing has changed; upgrade the client");
 }
 
 } // namespace qd::deploy

@@ -391,5 +391,32 @@ class FirstDeployingClients(EarlierClients):
     release = "baea79e2"
 
 
+class ApplyingClients(PointsCase):
+    @needs_older_release
+    @proves()
+    def test_they_deploy_until_they_would_drop_something(self) -> None:
+        self.kubectl("annotate", "namespace", "kube-system", "quarterdeck/network-isolation-")  # as after an upgrade
+        previous = released_builds.require("d7ef3b7e") / "bin/qdctl"
+        self.deploy("old", qdctl=previous)
+        self.deploy("old", qdctl=previous, key="second")
+        self.deploy("old", key="third")
+        self.deploy("old", qdctl=previous, key="fourth")
+        self.assertEqual(self.inside("old", "echo $KEY"), "fourth")
+
+        def expect_refusal() -> None:
+            before = self.state("old")
+            self.project("old", key="fifth")
+            self.assertIn("this client would drop", self.compose("old", "up", qdctl=previous, status=1))
+            self.assertEqual(self.state("old"), before)
+
+        self.app("env", "old", "-s", "db", "MODE=fast")
+        expect_refusal()
+        self.app("env", "old", "-s", "db", "--unset", "MODE")
+        self.restrict("old")
+        expect_refusal()
+        self.compose("old", "down")
+        expect_refusal()
+
+
 if __name__ == "__main__":
     main()

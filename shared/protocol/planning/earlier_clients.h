@@ -1,0 +1,16 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "shared/protocol/planning/command.h"
+
+/// A client of an earlier release knows only a part of the record, and would drop the rest.
+namespace qd::deploy {
+
+/// Adds the settings and restrictions that the client has not named. Other orders stay as they are.
+Task<Order> completeOrder(Target *cluster, Order order);
+
+/// For a client that applies the objects itself, and records its revision before them. `history`
+/// is newest first.
+Result<void> checkDropsNothing(const Application &given, const QList<Revision> &history);
+
+} // namespace qd::deploy
