@@ -190,7 +190,7 @@ QList<SummaryLine> summarize(const QList<Change> &changes)
         before += change.before;
         if (change.action != Change::Delete)
             after += change.object;
-        if (change.action == Change::Update)
+        if (change.action < Change::Unchanged) // a host may move to a new Ingress
             updated += change.object;
     }
     QList<SummaryLine> lines;
