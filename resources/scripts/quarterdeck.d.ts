@@ -2666,9 +2666,9 @@ interface Api {
     };
     readonly app: {
         /** Back up only these claims. Role: operator. */
-        backup(request?: {ns?: string, claims?: string[], id?: string, confined?: boolean}, node?: string): Backup;
+        backup(request?: {ns?: string, claims?: string[], id?: string, confined?: boolean, restore?: string}, node?: string): Backup;
         /** Replace the data of these claims with that of a backup. Role: operator. */
-        restore(request?: {ns?: string, claims?: string[], id?: string, confined?: boolean}, node?: string): Backup;
+        restore(request?: {ns?: string, claims?: string[], id?: string, confined?: boolean, restore?: string}, node?: string): Backup;
         /** List the deleted applications of one namespace, or all. Role: operator. */
         deleted(request?: {ns?: string, name?: string}, node?: string): {items: TrashEntry[]};
         /** Restore a deleted application, by its ID in the trash. Role: operator. */
@@ -2686,7 +2686,7 @@ interface Api {
         /** Run a task of an application now. Role: operator. */
         trigger(request?: {ns?: string, name?: string, task?: string}, node?: string): AutomationRun;
         /** List these claims' fenced copies, and those in the trash. Role: operator. */
-        displaced(request?: {ns?: string, claims?: string[], id?: string, confined?: boolean}, node?: string): {items: {id: string, claim: string, node: string, state: string, deletedMs: number, expiresMs: number}[]};
+        displaced(request?: {ns?: string, claims?: string[], id?: string, confined?: boolean, restore?: string}, node?: string): {items: {id: string, claim: string, node: string, state: string, deletedMs: number, expiresMs: number}[]};
     };
     readonly automation: {
         /** Get an automation's settings and script. Role: operator. */

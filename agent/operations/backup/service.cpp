@@ -171,7 +171,9 @@ Service::Service(const operations::Context &context)
         });
     for (const auto &method : {api::kAppRestore, api::kNodeAppRestore})
         rpc::serve(methods, method, [this](const auto &call) {
-            exclusively("restore", restoreClaims(m_job, call->ns, call->claims, call->id))
+            const bool isOfOrder = call.caller().identity.kind == security::Identity::Kind::Node;
+            const QString name = isOfOrder ? call->restore.value_or(QString()) : QString();
+            exclusively("restore", restoreClaims(m_job, call->ns, call->claims, call->id, name))
                 .spawn(&m_tasks, call);
         });
     rpc::serve(methods, api::kBackupDelete, [this](const auto &call) {

@@ -11,9 +11,12 @@
 #include "agent/operations/core/confined_caller.h"
 #include "agent/operations/volumes/assignment.h"
 #include "agent/operations/volumes/replacements.h"
+#include "shared/base/string_utils.h"
 
 namespace qd::backup {
 namespace {
+
+constexpr qint64 kSwitchPatienceMs = 3'600'000; ///< a large replicated volume is copied once more
 
 Result<kube::ObjectPtr> namedDestination(const Job &job, const QString &word)
 {
@@ -84,7 +87,6 @@ Task<> downloadAll(Job job, OpenTarget *open, NewData data)
 /// interrupted does not surprise its user later. From then on, the leader finishes it.
 Task<> replaceData(Job job, OpenTarget *open, NewData data)
 {
-    constexpr qint64 patienceMs = 3'600'000; // a large replicated volume is copied once more
     QD_CO_TRY_ASSIGN(lock, co_await store::quorumGet(job.context.agent.store, kLockKey));
     volumes::Replacement record{
         .subject = data.subject,
@@ -102,7 +104,21 @@ Task<> replaceData(Job job, OpenTarget *open, NewData data)
     if (!decided)
         co_return fail(decided.error().during(
             "Either all volumes are restored or none; qdctl events shows which"));
-    co_return co_await volumes::awaitReplacement(job.context, data.id, patienceMs);
+    co_return co_await volumes::awaitReplacement(job.context, data.id, kSwitchPatienceMs);
+}
+
+/// A second restore would displace the data of the first, which no revision has written. Only an
+/// attempt that was abandoned is followed by another, whose ID follows from that of the last.
+Task<> replaceDataOnce(Job job, OpenTarget *open, NewData *data)
+{
+    while (volumes::findReplacement(job.context, data->id)) {
+        const auto earlier =
+            co_await volumes::awaitReplacement(job.context, data->id, kSwitchPatienceMs);
+        if (earlier || earlier.error().code != code::badInput)
+            co_return earlier;
+        data->id = sha256Hex(data->id.toLatin1()).left(data->id.size());
+    }
+    co_return co_await replaceData(job, open, *data);
 }
 
 Task<> switchVolume(
@@ -246,7 +262,7 @@ Task<Backup> restoreVolume(Job job, api::BackupRestore request)
     co_return co_await restoreTo(job, &*open, *volume, *node, request);
 }
 
-Task<Backup> restoreClaims(Job job, QString ns, QStringList claims, QString id)
+Task<Backup> restoreClaims(Job job, QString ns, QStringList claims, QString id, QString restoreId)
 {
     auto open = co_await openTarget(job);
     QD_CO_TRY(open);
@@ -268,10 +284,12 @@ Task<Backup> restoreClaims(Job job, QString ns, QStringList claims, QString id)
     };
     if (!std::ranges::all_of(claims, isExcluded))
         claims.removeIf(isExcluded);
-    const auto data = newDataFor(job, *manifest, ns, claims);
+    auto data = newDataFor(job, *manifest, ns, claims);
+    if (data && !restoreId.isEmpty())
+        data->id = restoreId;
     auto restored = data.map([](const NewData &) {});
     if (data)
-        restored = co_await replaceData(job, &*open, *data);
+        restored = co_await replaceDataOnce(job, &*open, &*data);
     auto done = finishRestore(
         job, *manifest, ns, u' ' + claims.join(", ") + " from " + manifest->id, restored);
     QD_CO_TRY(done);

@@ -23,6 +23,7 @@ Result<Backup> finishRestore(
 /// The claim may have been deleted.
 Task<Backup> restoreVolume(Job job, api::BackupRestore request);
 /// Replaces the data of existing claims. All of them change or none, with one outage.
-Task<Backup> restoreClaims(Job job, QString ns, QStringList claims, QString id);
+/// If a restore with the ID `restoreId` has succeeded or still runs, it only awaits that one.
+Task<Backup> restoreClaims(Job job, QString ns, QStringList claims, QString id, QString restoreId);
 
 } // namespace qd::backup

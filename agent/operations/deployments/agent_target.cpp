@@ -62,12 +62,17 @@ Error finalUnlessLost(Error error)
     return isLost ? error : deploy::withoutRetry(std::move(error));
 }
 
-deploy::DataCopy describeCopy(const api::AppVolumes &request, const Backup &backup)
+deploy::DataCopy
+describeCopy(const State &state, const api::AppVolumes &request, const Backup &backup)
 {
     deploy::DataCopy copy{backup.id, {}, request.id.isEmpty() ? QString() : backup.message};
     for (const QString &claim : request.claims) {
+        const ObjectPtr found = state.find({kinds::kClaim, request.ns, claim});
+        const ObjectPtr volume = found ? kinds::boundVolumeOf(state, *found) : nullptr;
         if (!backup.volumes.contains(request.ns + u'/' + claim))
             copy.warnings += "Backups exclude the volume " + claim;
+        else if (volume && request.restore)
+            copy.restoreId = annotationOf(volume->json, volumes::kReplacedAnnotation);
     }
     if (backup.state == u"inconsistent")
         copy.warnings += "The backup " + backup.id + " may be inconsistent";
@@ -265,7 +270,7 @@ Task<server::User> AgentTarget::authorizeData()
 
 Task<deploy::DataCopy> AgentTarget::backUp(QStringList claims)
 {
-    return copyData(std::move(claims), {});
+    return copyData(std::move(claims), {}, {});
 }
 
 Task<> AgentTarget::checkData(deploy::DataPoint data)
@@ -278,21 +283,8 @@ Task<> AgentTarget::checkData(deploy::DataPoint data)
 Task<deploy::DataCopy> AgentTarget::restore(deploy::DataPoint data, QString id)
 {
     const deploy::Application &app = m_setup.plan.application;
-    if (data.kind == deploy::data::kBackup) {
-        const auto replacementOf = [&](const QString &name) {
-            const ObjectPtr claim = state().find({kinds::kClaim, app.ns, name});
-            const ObjectPtr volume = claim ? kinds::boundVolumeOf(state(), *claim) : nullptr;
-            return volume ? annotationOf(volume->json, volumes::kReplacedAnnotation) : QString();
-        };
-        QStringList earlier;
-        std::ranges::transform(data.claims, std::back_inserter(earlier), replacementOf);
-        auto copy = co_await copyData(data.claims, data.id);
-        for (const QString &claim : std::as_const(data.claims)) {
-            if (copy && !earlier.contains(replacementOf(claim)))
-                copy->restoreId = replacementOf(claim);
-        }
-        co_return copy;
-    }
+    if (data.kind == deploy::data::kBackup)
+        co_return co_await copyData(data.claims, data.id, id);
     QD_CO_TRY(co_await m_setup.confirm());
     QD_CO_TRY_ASSIGN(user, co_await authorizeData());
     auto restored = co_await m_setup.saved.restore(scopeOf(*user, app.ns, app.name), data, id);
@@ -300,9 +292,11 @@ Task<deploy::DataCopy> AgentTarget::restore(deploy::DataPoint data, QString id)
     co_return restored;
 }
 
-Task<deploy::DataCopy> AgentTarget::copyData(QStringList claims, QString backup)
+Task<deploy::DataCopy> AgentTarget::copyData(QStringList claims, QString backup, QString restoreId)
 {
     api::AppVolumes request{m_setup.plan.application.ns, claims, backup};
+    if (!restoreId.isEmpty())
+        request.restore = restoreId;
     QD_CO_TRY(co_await m_setup.confirm());
     QD_CO_TRY_ASSIGN(user, co_await authorizeData());
     if (user->name.startsWith(rbac::kAccountPrefix))
@@ -316,7 +310,7 @@ Task<deploy::DataCopy> AgentTarget::copyData(QStringList claims, QString backup)
         *user, backup.isEmpty() ? "app.backup" : "app.restore", {request.ns},
         copied ? 200 : httpCodeOf(copied.error()));
     if (copied)
-        co_return describeCopy(request, *copied);
+        co_return describeCopy(state(), request, *copied);
     const bool isBusy = copied.error().text().contains(u"Another operation is in progress");
     co_return fail(
         isBusy ? Error(copied.error()).as(code::unreachable) : finalUnlessLost(copied.error()));

@@ -50,7 +50,7 @@ private:
     /// Whoever may create pods and Secrets in the namespace can read and replace its data anyway.
     Task<kube::server::User> authorizeData();
     /// Takes a backup, or with `backup`, restores that one.
-    Task<deploy::DataCopy> copyData(QStringList claims, QString backup);
+    Task<deploy::DataCopy> copyData(QStringList claims, QString backup, QString restoreId);
     void audit(
         const kube::server::User &user, const QString &action, QStringList target,
         int status) const;

@@ -153,7 +153,8 @@ struct Attempt {
     /// Replaced data may stay fenced for longer than any event, so its revision has to name it.
     Task<> markWriter(QString restoreId, qint64 timeMs) const
     {
-        QD_CO_TRY_ASSIGN(writer, co_await findRevision(order.plan.baseRevision));
+        const int number = run.isRollingBack() ? record.revision : order.plan.baseRevision;
+        QD_CO_TRY_ASSIGN(writer, co_await findRevision(number));
         const QString key = kReplacedPrefix + restoreId;
         if (writer->isEmpty() || !kube::annotationOf(*writer, key).isEmpty())
             co_return {};
@@ -170,16 +171,15 @@ struct Attempt {
             record.notes += kNoVolumes;
             co_return true;
         }
-        const QString id = record.id.left(kRestoreIdLength);
-        if (source.kind != data::kBackup)
+        const QString id = run.isRollingBack() ? record.id.right(kRestoreIdLength)
+                                               : record.id.left(kRestoreIdLength);
+        if (source.kind != data::kBackup || record.isInCluster)
             QD_CO_TRY(co_await markWriter(id, beganMs));
         QD_CO_TRY_ASSIGN(copy, co_await target.restore(source, id));
         record.notes += copy->warnings;
         record.undo = copy->undo;
-        // A backup's restore has its ID only now. Failing here would repeat it, and events name it
-        // too.
-        if (!copy->restoreId.isEmpty() && !run.isRollingBack())
-            ignore(co_await markWriter(copy->restoreId, beganMs));
+        if (!copy->restoreId.isEmpty() && copy->restoreId != id) // an attempt was abandoned
+            QD_CO_TRY(co_await markWriter(copy->restoreId, beganMs));
         if (order.data.kind.isEmpty())
             record.notes +=
                 "Restored the backup " + source.id + "; the displaced data goes to the trash";

@@ -69,7 +69,7 @@ public:
     virtual Task<DataCopy> backUp(QStringList claims);
     /// Fails if the data is gone, or the author may not restore it. Changes nothing.
     virtual Task<> checkData(DataPoint data);
-    /// A repetition with the same `id` continues the first attempt, unless the data is a backup.
+    /// A repetition with the same `id` continues the first attempt.
     virtual Task<DataCopy> restore(DataPoint data, QString id);
     virtual Task<> runHelm(bool rollsBack);
 

@@ -20,7 +20,9 @@ struct AppVolumes {
     QStringList claims;
     QString id = {};                   ///< of the backup to restore
     std::optional<bool> confined = {}; ///< a backup counts as a confined user's, whoever calls
-    QD_FIELDS(ns, claims, id, confined)
+    /// Only from an agent: names the restore, so that a repeated request does not restore again.
+    std::optional<QString> restore = {};
+    QD_FIELDS(ns, claims, id, confined, restore)
 };
 
 /// The tag of a container's image. The digests are those of manifests.
