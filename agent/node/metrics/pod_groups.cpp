@@ -3,6 +3,7 @@
 
 #include "agent/kube/core/pod_restarts.h"
 #include "shared/formats/kube/pod.h"
+#include "shared/formats/kube/pod_fault.h"
 
 namespace qd::metrics {
 namespace {
@@ -58,35 +59,17 @@ JudgedPod judgePod(const kube::Object &pod, qint64 nowMs)
         .restarts = summary.restarts,
         .cpuRequestMillicores = requests.cpuMillicores,
         .memoryRequestBytes = requests.memoryBytes};
-    const QString phase = kube::stringAt(json, "status.phase");
-    bool isFailing = phase == u"Failed";
-    QString message = kube::stringAt(json, "status.message");
-    for (const char *path : {"status.initContainerStatuses", "status.containerStatuses"}) {
-        for (const QJsonObject &container : kube::objectsAt(json, path)) {
-            const QString waiting = kube::stringAt(container, "state.waiting.reason");
-            const qint64 current = kube::integerAt(container, "state.terminated.exitCode");
-            if (current == 0 && !waiting.contains(u"Err") && !waiting.contains(u"BackOff") &&
-                !waiting.startsWith(u"Invalid"))
-                continue;
-            isFailing = true;
-            state.exitCode = qint32(
-                current != 0 ? current
-                             : kube::integerAt(container, "lastState.terminated.exitCode", -1));
-            if (waiting != u"CrashLoopBackOff" && message.isEmpty())
-                message = kube::stringAt(container, "state.waiting.message");
-        }
-    }
-    const QJsonObject scheduled = kube::findCondition(json, QStringLiteral("PodScheduled"));
-    if (phase == u"Succeeded") {
+    const kube::PodFault fault = kube::faultOf(json);
+    if (kube::stringAt(json, "status.phase") == u"Succeeded") {
         state.health = Health::Completed;
     } else if (pod.deleting) {
         state.health = Health::Starting;
-    } else if (isFailing) {
-        state.health = Health::Failing;
-        state.message = message.left(kMaxPodMessageLength);
-    } else if (kube::stringAt(scheduled, "reason") == u"Unschedulable") {
-        state.health = Health::Unschedulable;
-        state.message = kube::stringAt(scheduled, "message").left(kMaxPodMessageLength);
+    } else if (fault.isCurrent) {
+        state.health = fault.isFailing() ? Health::Failing : Health::Unschedulable;
+        if (const auto end = fault.container.lastEnd())
+            state.exitCode = qint32(end->exitCode);
+        if (fault.kind != kube::PodFault::Crash && fault.kind != kube::PodFault::Memory)
+            state.message = fault.message.left(kMaxPodMessageLength);
     } else if (kube::isPodReady(json)) {
         state.health = Health::Ready;
     }

@@ -2,6 +2,7 @@
 #include "console/models/pods/pod_diagnosis.h"
 
 #include "shared/formats/kube/pod.h"
+#include "shared/formats/kube/pod_fault.h"
 
 namespace qd::models {
 namespace {
@@ -12,68 +13,49 @@ QString joinSentences(QStringList sentences)
     return sentences.join(u'\n');
 }
 
-QString terminationText(const QJsonObject &terminated, qint64 restarts)
+QString terminationText(const kube::ContainerView &container)
 {
-    const qint64 code = kube::integerAt(terminated, "exitCode");
-    QString text = kube::stringAt(terminated, "reason") == QLatin1String("OOMKilled")
-                       ? PodDiagnosis::tr("Out of memory (OOMKilled), exit code %1.").arg(code)
-                       : PodDiagnosis::tr("Exit code %1.").arg(code);
-    if (restarts == 1)
+    const auto end = container.lastEnd();
+    if (!end)
+        return container.waitingMessage;
+    QString text =
+        end->reason == QLatin1String("OOMKilled")
+            ? PodDiagnosis::tr("Out of memory (OOMKilled), exit code %1.").arg(end->exitCode)
+            : PodDiagnosis::tr("Exit code %1.").arg(end->exitCode);
+    if (container.restarts == 1)
         text += u' ' + PodDiagnosis::tr("Restarted once.");
-    else if (restarts > 1)
-        text += u' ' + PodDiagnosis::tr("Restarted %1 times.").arg(restarts);
-    return joinSentences({text, kube::stringAt(terminated, "message").trimmed()});
+    else if (container.restarts > 1)
+        text += u' ' + PodDiagnosis::tr("Restarted %1 times.").arg(container.restarts);
+    return joinSentences({text, end->message.trimmed()});
 }
 
-PodDiagnosis diagnoseContainer(const QJsonObject &status, const QString &lastWarning)
+PodDiagnosis describeFault(const kube::PodFault &fault)
 {
-    const QString name = kube::stringAt(status, "name");
-    const QString reason = kube::stringAt(status, "state.waiting.reason");
-    const QString message = kube::stringAt(status, "state.waiting.message");
-    const qint64 restarts = kube::integerAt(status, "restartCount");
-    const QJsonObject ended = kube::objectAt(status, "state.terminated");
-    const QJsonObject endedBefore = kube::objectAt(status, "lastState.terminated");
-    if (reason == QLatin1String("CrashLoopBackOff"))
+    using kube::PodFault;
+    const kube::ContainerView &container = fault.container;
+    const QString &name = container.name;
+    if (fault.kind == PodFault::Unschedulable)
+        return {PodDiagnosis::tr("The pod cannot be scheduled"), fault.message};
+    if (fault.kind == PodFault::Stopped)
         return {
-            PodDiagnosis::tr("Container %1 keeps exiting").arg(name),
-            endedBefore.isEmpty() ? message : terminationText(endedBefore, restarts), Tone::Bad,
-            name, true};
-    if (kube::integerAt(ended, "exitCode") != 0)
+            PodDiagnosis::tr("The pod stopped: %1")
+                .arg(fault.reason.isEmpty() ? QStringLiteral("Failed") : fault.reason),
+            fault.message, Tone::Bad};
+    if (fault.kind == PodFault::Image)
         return {
-            PodDiagnosis::tr("Container %1 failed").arg(name), terminationText(ended, restarts),
-            Tone::Bad, name};
-    if (reason.contains(QLatin1String("Image")))
-        return {
-            PodDiagnosis::tr("Cannot get the image %1").arg(kube::stringAt(status, "image")),
-            message, Tone::Bad};
-    if (!reason.isEmpty() && reason != QLatin1String("ContainerCreating") &&
-        reason != QLatin1String("PodInitializing"))
-        return {
-            PodDiagnosis::tr("Container %1 cannot start: %2").arg(name, reason), message,
+            PodDiagnosis::tr("Cannot get the image %1").arg(container.image), fault.message,
             Tone::Bad};
-    if (kube::valueAt(status, "state.running").isObject() && !kube::boolAt(status, "ready"))
+    if (fault.kind == PodFault::CannotStart)
         return {
-            PodDiagnosis::tr("Container %1 is running but not ready").arg(name),
-            joinSentences(
-                {lastWarning,
-                 endedBefore.isEmpty() ? QString() : terminationText(endedBefore, restarts)}),
-            Tone::Warn, name};
-    return {};
-}
-
-/// A ready pod may be between two crashes, so the last one stays visible.
-PodDiagnosis earlierFailure(const QJsonObject &pod)
-{
-    for (const QJsonObject &status : kube::objectsAt(pod, "status.containerStatuses")) {
-        const QJsonObject ended = kube::objectAt(status, "lastState.terminated");
-        const QString name = kube::stringAt(status, "name");
-        if (kube::integerAt(ended, "exitCode") != 0)
-            return {
-                PodDiagnosis::tr("Container %1 was restarted after a failure").arg(name),
-                terminationText(ended, kube::integerAt(status, "restartCount")), Tone::Neutral,
-                name, true};
-    }
-    return {};
+            PodDiagnosis::tr("Container %1 cannot start: %2").arg(name, fault.reason),
+            fault.message, Tone::Bad};
+    if (!fault.isCurrent)
+        return {
+            PodDiagnosis::tr("Container %1 was restarted after a failure").arg(name),
+            terminationText(container), Tone::Neutral, name, true};
+    const QString title = container.isBackingOff() ? PodDiagnosis::tr("Container %1 keeps exiting")
+                                                   : PodDiagnosis::tr("Container %1 failed");
+    return {title.arg(name), terminationText(container), Tone::Bad, name, container.isBackingOff()};
 }
 
 } // namespace
@@ -84,33 +66,28 @@ PodDiagnosis PodDiagnosis::of(const QJsonObject &pod, const QList<QJsonObject> &
     if (phase == QLatin1String("Succeeded") ||
         !kube::stringAt(pod, "metadata.deletionTimestamp").isEmpty())
         return {};
-    if (kube::isPodReady(pod))
-        return earlierFailure(pod);
+    // A ready pod may be between two crashes, so the last one stays visible.
+    const kube::PodFault fault = kube::faultOf(pod);
+    if (fault.isCurrent || kube::isPodReady(pod))
+        return fault.kind == kube::PodFault::None ? PodDiagnosis() : describeFault(fault);
+
     const auto warning = std::ranges::find(events, QLatin1String("Warning"), [](const auto &event) {
         return kube::stringAt(event, "type");
     });
     const QString lastWarning = warning == events.end() ? "" : kube::stringAt(*warning, "message");
-    if (const QString reason = kube::stringAt(pod, "status.reason"); !reason.isEmpty())
-        return {
-            tr("The pod stopped: %1").arg(reason), kube::stringAt(pod, "status.message"),
-            Tone::Bad};
     if (kube::stringAt(pod, "spec.nodeName").isEmpty()) {
         const QString why = kube::stringAt(kube::findCondition(pod, "PodScheduled"), "message");
         return why.isEmpty()
                    ? PodDiagnosis{tr("Waiting for the scheduler"), lastWarning, Tone::Busy}
                    : PodDiagnosis{tr("The pod cannot be scheduled"), why};
     }
-    PodDiagnosis first;
-    for (const QJsonObject &status : kube::objectsAt(pod, "status.initContainerStatuses") +
-                                         kube::objectsAt(pod, "status.containerStatuses")) {
-        PodDiagnosis found = diagnoseContainer(status, lastWarning);
-        if (found.tone == Tone::Bad)
-            return found;
-        if (first.title.isEmpty())
-            first = found;
+    for (const kube::ContainerView &container : kube::containerViewsOf(pod)) {
+        if (container.isRunning && !container.isReady)
+            return {
+                tr("Container %1 is running but not ready").arg(container.name),
+                joinSentences({lastWarning, terminationText(container)}), Tone::Warn,
+                container.name};
     }
-    if (!first.title.isEmpty())
-        return first;
     if (phase == QLatin1String("Pending"))
         return {
             tr("The pod is starting"), lastWarning,

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "shared/formats/kube/json.h"
+#include "shared/formats/kube/pod_fault.h"
 
 #include <QMap>
 
@@ -36,9 +37,9 @@ struct Plan {
     Application application;
     QList<Change> changes; ///< in the order of execution
     QStringList warnings = {};
-    int baseRevision = 0;           ///< the newest one at the time of planning
-    QString replaces = {};          ///< a sentence, if the application exists already
-    QStringList portConflicts = {}; ///< those of the warnings that name a taken port
+    int baseRevision = 0;            ///< the newest one at the time of planning
+    QString replaces = {};           ///< a sentence, if the application exists already
+    QStringList portConflicts = {};  ///< those of the warnings that name a taken port
 };
 
 struct Status {
@@ -68,8 +69,8 @@ QList<QJsonObject> containerStatusesOf(const QJsonObject &pod);
 QStringList writtenDataOf(const QJsonObject &object);
 /// Whether both write some of the same data.
 bool sharesWrittenData(const QJsonObject &one, const QJsonObject &other);
-/// Why a container has ended. `end` is one of its terminated states.
-QString exitText(const QJsonObject &pod, const QString &container, const QJsonObject &end);
+/// Why the container's last run has ended.
+QString exitText(const kube::ContainerView &container);
 /// Like statusOf(), with the cause from the workload's pods.
 Status statusWithPods(const QJsonObject &object, const QList<QJsonObject> &pods);
 

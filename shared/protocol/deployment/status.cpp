@@ -3,6 +3,7 @@
 #include "shared/formats/kube/handover.h"
 #include "shared/formats/kube/load_balancer.h"
 #include "shared/formats/kube/pod.h"
+#include "shared/formats/kube/pod_fault.h"
 #include "shared/protocol/deployment/plan.h"
 
 namespace qd::deploy {
@@ -21,19 +22,19 @@ Status podStatus(const QJsonObject &pod)
     const QString phase = stringAt(pod, "status.phase");
     if (kube::isPodReady(pod) || phase == u"Succeeded")
         return {Status::Done, "Ready"};
-    const auto bad = phase == u"Failed" ? Status::Failed : Status::Failing;
-    for (const QJsonObject &container : containerStatusesOf(pod)) {
-        const QString reason = stringAt(container, "state.waiting.reason");
-        const QJsonObject end = kube::objectAt(
-            container, reason == u"CrashLoopBackOff" ? "lastState.terminated" : "state.terminated");
-        if (integerAt(end, "exitCode") != 0)
-            return {bad, exitText(pod, stringAt(container, "name"), end)};
-        if (!reason.isEmpty() && reason != u"ContainerCreating" && reason != u"PodInitializing")
-            return {bad, reason + ": " + stringAt(container, "state.waiting.message")};
+
+    const kube::PodFault fault = kube::faultOf(pod);
+    if (!fault.isCurrent) {
+        const QString gated = conditionText(pod, "PodScheduled");
+        return gated.isEmpty() ? Status{Status::Waiting, "Starting"}
+                               : Status{Status::Failing, gated};
     }
-    const QString why = stringAt(pod, "status.message") + conditionText(pod, "PodScheduled");
-    return why.isEmpty() && bad != Status::Failed ? Status{Status::Waiting, "Starting"}
-                                                  : Status{bad, why};
+    const auto bad = phase == u"Failed" ? Status::Failed : Status::Failing;
+    if (fault.container.name.isEmpty())
+        return {bad, fault.message};
+    if (fault.kind == kube::PodFault::Crash || fault.kind == kube::PodFault::Memory)
+        return {bad, exitText(fault.container)};
+    return {bad, fault.reason + ": " + fault.message};
 }
 
 Status workloadStatus(const QJsonObject &object, const QString &kind)
@@ -104,21 +105,17 @@ Status statusOf(const QJsonObject &object)
     return {Status::Done, "Applied"};
 }
 
-QString exitText(const QJsonObject &pod, const QString &container, const QJsonObject &end)
+QString exitText(const kube::ContainerView &container)
 {
-    const QString reason = stringAt(end, "reason");
-    if (reason != u"OOMKilled")
-        return container +
-               QStringLiteral(" exited with code %1: ").arg(integerAt(end, "exitCode")) + reason;
-    for (const QJsonObject &each : containersOf(pod)) {
-        const QString limit = stringAt(each, "resources.limits.memory");
-        if (stringAt(each, "name") != container || limit.isEmpty())
-            continue;
-        const qint64 bytes = limit.toLongLong(); // Compose's limits have no unit
-        return container + " ran out of memory; its limit is " +
-               (bytes > 0 ? formatSize(bytes) : limit);
-    }
-    return container + " was killed because its node ran out of memory; it has no limit";
+    const kube::Termination end = container.lastEnd().value_or(kube::Termination());
+    if (end.reason != u"OOMKilled")
+        return container.name + QStringLiteral(" exited with code %1: ").arg(end.exitCode) +
+               end.reason;
+    if (container.memoryLimit.isEmpty())
+        return container.name + " was killed because its node ran out of memory; it has no limit";
+    const qint64 bytes = container.memoryLimit.toLongLong(); // Compose's limits have no unit
+    return container.name + " ran out of memory; its limit is " +
+           (bytes > 0 ? formatSize(bytes) : container.memoryLimit);
 }
 
 Status statusWithPods(const QJsonObject &object, const QList<QJsonObject> &pods)

@@ -31,19 +31,15 @@ Observation observe(const QJsonObject &stored, const QList<QJsonObject> &pods)
         if (stringAt(pod, "status.phase") == u"Succeeded" ||
             !stringAt(pod, "metadata.deletionTimestamp").isEmpty())
             continue;
-        for (const QJsonObject &container : containerStatusesOf(pod)) {
-            const bool hasEnded = kube::integerAt(container, "state.terminated.exitCode") != 0;
+        const QList<QJsonObject> statuses = containerStatusesOf(pod);
+        const QList<kube::ContainerView> containers = kube::containerViewsOf(pod);
+        for (qsizetype i = 0; i < containers.size(); ++i) {
+            const kube::ContainerView &container = containers[i];
             const bool isDown =
-                hasEnded || stringAt(container, "state.waiting.reason") == u"CrashLoopBackOff";
-            const int crashes = container[u"restartCount"].toInt() + int(isDown);
-            if (crashes <= seen.crashes &&
-                (!seen.pod.isEmpty() || kube::boolAt(container, "ready")))
-                continue;
-            const QJsonObject end =
-                kube::objectAt(container, hasEnded ? "state.terminated" : "lastState.terminated");
-            seen = {seen.name, seen.status,
-                    crashes,   exitText(pod, stringAt(container, "name"), end),
-                    pod,       container};
+                (container.ended && container.ended->exitCode != 0) || container.isBackingOff();
+            const int crashes = int(container.restarts) + int(isDown);
+            if (crashes > seen.crashes || (seen.pod.isEmpty() && !container.isReady))
+                seen = {seen.name, seen.status, crashes, exitText(container), pod, statuses[i]};
         }
     }
     return seen;

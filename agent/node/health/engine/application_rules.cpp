@@ -4,6 +4,7 @@
 #include "agent/kube/kinds/workloads.h"
 #include "agent/store/raft/check.h"
 #include "shared/formats/kube/labels.h"
+#include "shared/formats/kube/pod_fault.h"
 
 #include <QRegularExpression>
 
@@ -57,23 +58,11 @@ namespace {
 /// Empty unless the kernel has killed a container that is not ready again.
 QString memoryCause(const QJsonObject &pod)
 {
-    const auto containers =
-        objectsAt(pod, "spec.initContainers") + objectsAt(pod, "spec.containers");
-    for (const QJsonObject &status : objectsAt(pod, "status.initContainerStatuses") +
-                                         objectsAt(pod, "status.containerStatuses")) {
-        const QString current = stringAt(status, "state.terminated.reason");
-        if (boolAt(status, "ready") ||
-            (current.isEmpty() ? stringAt(status, "lastState.terminated.reason") : current) !=
-                u"OOMKilled")
-            continue;
-        for (const QJsonObject &container : containers) {
-            const QString limit = stringAt(container, "resources.limits.memory");
-            if (stringAt(container, "name") == stringAt(status, "name"))
-                return limit.isEmpty() ? QString("Out of memory")
-                                       : "Out of memory at its limit of " + limit;
-        }
-    }
-    return {};
+    const PodFault fault = faultOf(pod);
+    const QString &limit = fault.container.memoryLimit;
+    if (fault.kind != PodFault::Memory || fault.container.isReady)
+        return {};
+    return limit.isEmpty() ? QString("Out of memory") : "Out of memory at its limit of " + limit;
 }
 
 class ApplicationProblems {

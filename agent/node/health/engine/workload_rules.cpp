@@ -7,6 +7,7 @@
 #include "agent/kube/kinds/workloads.h"
 #include "shared/formats/kube/labels.h"
 #include "shared/formats/kube/pod.h"
+#include "shared/formats/kube/pod_fault.h"
 
 #include <QSet>
 
@@ -63,15 +64,8 @@ Replicas replicasOf(const Object &workload)
 /// Whether the pod has met an error, as opposed to merely being slow to start.
 bool hasFailedToStart(const QJsonObject &pod)
 {
-    const QJsonObject scheduled = findCondition(pod, QStringLiteral("PodScheduled"));
-    if (stringAt(scheduled, "reason") == u"Unschedulable")
-        return !stringAt(scheduled, "message").contains(u"is moving to another node");
-    const auto statuses =
-        objectsAt(pod, "status.initContainerStatuses") + objectsAt(pod, "status.containerStatuses");
-    return std::ranges::any_of(statuses, [](const QJsonObject &container) {
-        const QString reason = stringAt(container, "state.waiting.reason");
-        return !reason.isEmpty() && reason != u"ContainerCreating" && reason != u"PodInitializing";
-    });
+    const PodFault fault = faultOf(pod);
+    return fault.isCurrent && !fault.message.contains(u"is moving to another node");
 }
 
 class WorkloadChecks {
