@@ -167,6 +167,13 @@ void Service::setAutonomy(bool isDefault, const QList<SavedUnit> &units)
     m_engine.setAutonomyDefault(isDefault);
 }
 
+void Service::announceRestart()
+{
+    const auto delay = std::make_shared<bool>();
+    m_stopDelay = delay;
+    Q_EMIT restarting(delay);
+}
+
 void Service::release()
 {
     if (m_losses)

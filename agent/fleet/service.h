@@ -46,6 +46,8 @@ public:
     /// Where consensus tells who answers, a machine is missed within seconds; unless presences are
     /// so short that they tell it as well.
     void setHeard(LossWatch::Heard heard);
+    /// Before release(), if another run of the agent follows at once. It too may cause mustStay().
+    void announceRestart();
     /// The agent ends, the machine does not: another engine may lead at once, the units run on.
     /// It should not end while mustStay(), but for a limit of time.
     void release();
@@ -101,6 +103,8 @@ Q_SIGNALS:
     void tasksChanged();
     /// release() has been called. mustStay() is true while a receiver keeps a copy of `delay`.
     void stopping(const std::shared_ptr<void> &delay);
+    /// Likewise for announceRestart().
+    void restarting(const std::shared_ptr<void> &delay);
     /// leave() has been called.
     void leaving();
     /// Any change of state(). While there is a quorum, lease renewals cause one every few seconds.

@@ -57,6 +57,7 @@ AgentRun::AgentRun(Config config)
 
 AgentRun::~AgentRun()
 {
+    m_restarting.cancel();
     m_waiting.cancel(); // before the node's store fails its requests
 }
 
@@ -227,8 +228,16 @@ void AgentRun::beProxy(const QList<NamedPlace> &cluster)
     Q_EMIT ended(started.error());
 }
 
+void AgentRun::stopForRestart()
+{
+    if (!m_node)
+        return stop();
+    m_restarting = m_node->prepareRestart().spawn(this, [this](const Result<void> &) { stop(); });
+}
+
 void AgentRun::stop()
 {
+    m_restarting.cancel();
     if (!m_node)
         return Q_EMIT ended(std::nullopt);
     m_node->stop([this] { Q_EMIT ended(std::nullopt); });

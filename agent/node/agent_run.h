@@ -21,6 +21,8 @@ public:
     void start();
     /// In order: a leader hands over first.
     void stop();
+    /// The same, but what the next run takes over stays: floating addresses, and queries for DNS.
+    void stopForRestart();
 
 Q_SIGNALS:
     /// It is what it shall be.
@@ -48,6 +50,7 @@ private:
     std::unique_ptr<ProxyNode> m_proxy;
     WaitReport m_waitReport;
     TaskHandle m_waiting;
+    TaskHandle m_restarting;
 };
 
 } // namespace qd::node

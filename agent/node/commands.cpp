@@ -2,6 +2,7 @@
 #include "agent/node/commands.h"
 
 #include "agent/cluster/config/outside_addresses.h"
+#include "agent/cluster/control/kept_sockets.h"
 #include "agent/cluster/membership/founding.h"
 #include "agent/cluster/membership/recovery.h"
 #include "agent/fleet/leases/boot_clock.h"
@@ -45,6 +46,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstdio>
+#include <sys/stat.h>
 #include <systemd/sd-daemon.h>
 #include <unistd.h>
 #include <vector>
@@ -120,11 +122,22 @@ int statusOfEnd(const std::optional<Error> &why)
     return why->code == code::denied ? kRemoved : failure;
 }
 
-/// Until it is told to stop; `again`: it was told to start anew. The exit status.
-int runAgent(const Config &config, bool &again)
+using Restart = StopSignals::Restart;
+
+/// An earlier release would neither take the kept sockets nor know of the kept addresses.
+bool isDowngradeInstalled()
+{
+    const QFileInfo installed(installedProgramDirectory() + "/quarterdeckd");
+    struct stat running = {};
+    return stat("/proc/self/exe", &running) == 0 &&
+           installed.lastModified().toSecsSinceEpoch() < running.st_mtime;
+}
+
+/// Until it is told to stop or to restart. Returns the exit status.
+int runAgent(const Config &config, Restart &restart)
 {
     bool isStopping = false;
-    StopSignals signalsOfStop;
+    StopSignals signalsOfStop(true);
     AgentRun agent(config);
     QObject::connect(&agent, &AgentRun::ready, &agent, [] {
         letGoOfStartPages();
@@ -136,19 +149,21 @@ int runAgent(const Config &config, bool &again)
         QCoreApplication::exit(statusOfEnd(why));
     });
     QObject::connect(&agent, &AgentRun::removed, &agent, [] { QCoreApplication::exit(kRemoved); });
-    QObject::connect(&signalsOfStop, &StopSignals::asked, &agent, [&agent, &again, &isStopping] {
-        again = false;
-        isStopping = true;
-        sd_notify(0, "STOPPING=1");
-        qCInfo(lcNode) << "stopping";
-        agent.stop();
-    });
-    QObject::connect(&agent, &AgentRun::restartAsked, &agent, [&agent, &again, &isStopping] {
-        if (isStopping) // who stops the process waits for its end
+    const auto stop = [&agent, &restart, &isStopping](Restart how) {
+        // Whoever stops the process waits for its end.
+        if (how == Restart::InPlace && (isStopping || restart == how))
             return;
-        again = true;
-        agent.stop();
-    });
+        restart = how;
+        isStopping = how != Restart::InPlace;
+        if (isStopping) {
+            sd_notify(0, "STOPPING=1");
+            qCInfo(lcNode) << "stopping";
+        }
+        how == Restart::No || isDowngradeInstalled() ? agent.stop() : agent.stopForRestart();
+    };
+    QObject::connect(&signalsOfStop, &StopSignals::asked, &agent, stop);
+    QObject::connect(
+        &agent, &AgentRun::restartAsked, &agent, std::bind_front(stop, Restart::InPlace));
     QMetaObject::invokeMethod(&agent, &AgentRun::start, Qt::QueuedConnection);
     return QCoreApplication::exec();
 }
@@ -172,6 +187,7 @@ int replaceProcess(const QString &program, const QStringList &command)
 int runWith(const Config &config)
 {
     reportCrashes();
+    control::keptsockets::inherit();
     // QtDBus may ask for an answer over a connection that the bus has just ended, for which libdbus
     // would end this process.
     qputenv("DBUS_FATAL_WARNINGS", "0");
@@ -192,17 +208,25 @@ int runWith(const Config &config)
     // The file may be replaced meanwhile.
     const QString program = installedProgramDirectory() + u'/' +
                             QFileInfo(QCoreApplication::applicationFilePath()).fileName();
-    bool again = false;
+    Restart restart = Restart::No;
     // A node that was removed earlier may share its run directory with a successor by now.
     const auto leftovers = isRemovedNode(config.paths) ? Leftovers::Pods : Leftovers::PodsAndUnits;
-    const int status = runAgent(config, again);
+    const int status = runAgent(config, restart);
     if (isRemovedNode(config.paths)) {
         if (const auto stopped = stopLeftovers(config, leftovers); !stopped)
             qCWarning(lcNode).noquote()
                 << "cannot stop the workloads of this removed node:" << stopped.error().text();
     }
-    return again && status == kDone ? replaceProcess(program, QCoreApplication::arguments())
-                                    : status;
+    if (restart == Restart::No || status != kDone)
+        return status;
+    const bool isInPlace = restart == Restart::InPlace;
+    if (isDowngradeInstalled())
+        return isInPlace ? replaceProcess(program, QCoreApplication::arguments()) : status;
+    if (const auto left = isInPlace ? control::keptsockets::leaveForExec()
+                                    : control::keptsockets::leaveWithManager();
+        !left)
+        qCWarning(lcNode).noquote() << left.error().text();
+    return isInPlace ? replaceProcess(program, QCoreApplication::arguments()) : status;
 }
 
 int exitStatusOf(const Result<void> &result)

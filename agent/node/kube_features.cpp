@@ -306,7 +306,7 @@ control::Feature startKubernetes(
         all->autoscaler = kube::controllers::startAutoscaler(
             context, *all->leadership, *all->streams, metricsReaderOf(context, core));
     all->proxy = kube::proxy::start(context, agent, all->view, addressBeforeMesh(config));
-    all->dns = kube::dns::start(context, agent, all->view);
+    all->dns = kube::dns::start(context, agent, all->view, core.fleet);
     metrics.followPods(context);
     trimHeapAfterBursts(all->cache, all->heapTrim);
     all->pages.emplace(context, agent, runtime, *all->kubelet);

@@ -10,6 +10,8 @@
 #include "shared/net/security/pki_folder.h"
 #include "shared/protocol/api/methods/recovery.h"
 
+#include <QDeadlineTimer>
+
 namespace qd::node {
 namespace {
 
@@ -52,6 +54,16 @@ void Node::createServices(
     rpc::serve(m_services->control().methods(), api::kAgentReconnect, [this](const auto &call) {
         call.reply(reconnect::saveHints(m_config.paths, call->addresses));
     });
+}
+
+Task<> Node::prepareRestart()
+{
+    if (m_services)
+        m_services->fleet().announceRestart();
+    const QDeadlineTimer deadline(1'500);
+    while (m_services && m_services->fleet().mustStay() && !deadline.hasExpired())
+        co_await sleepFor(std::chrono::milliseconds(10));
+    co_return {};
 }
 
 void Node::destroyServices()

@@ -5,6 +5,7 @@
 #include "agent/cluster/membership/state_lock.h"
 #include "agent/network/overlay/driver/kernel_monitor.h"
 #include "agent/node/services.h"
+#include "shared/async/task.h"
 #include "shared/base/single_shot_timer.h"
 
 namespace qd::node {
@@ -20,6 +21,8 @@ public:
     virtual Result<void> start() = 0;
     /// Hands over leadership, if it has any. Calls `done` once.
     virtual void stop(std::function<void()> done) = 0;
+    /// Before stop(), if the agent starts again at once. It takes at most 1.5 s.
+    Task<> prepareRestart();
 
     const NodeIdentity &identity() const { return m_identity; }
     /// Once the node is ready.

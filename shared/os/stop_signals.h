@@ -13,11 +13,16 @@ namespace qd {
 class StopSignals final : public QObject {
     Q_OBJECT
 public:
-    StopSignals();
+    /// A service manager signals its restart with SIGINT if the unit has RestartKillSignal=SIGINT.
+    /// That signal stops every earlier release in order too.
+    enum class Restart { No, ByManager, InPlace };
+
+    /// With `restarts`, it also takes SIGUSR2, which means Restart::InPlace.
+    explicit StopSignals(bool restarts = false);
     ~StopSignals() override;
 
 Q_SIGNALS:
-    void asked();
+    void asked(qd::StopSignals::Restart restart);
 
 private:
     void read();

@@ -2,12 +2,14 @@
 #include "agent/kube/dns/cluster_dns.h"
 
 #include "agent/cluster/control/event_sink.h"
+#include "agent/fleet/service.h"
 #include "agent/kube/core/pod_firewall.h"
 #include "agent/kube/dns/engine/shared_networks.h"
 #include "agent/kube/dns/server.h"
 #include "agent/kube/proxy/engine/rules.h"
 #include "agent/network/overlay/node_status.h"
 #include "agent/store/client/key_mirror.h"
+#include "shared/async/timeout.h"
 #include "shared/base/log.h"
 #include "shared/formats/kube/compose_pod.h"
 #include "shared/formats/kube/drill.h"
@@ -16,6 +18,8 @@ namespace qd::kube::dns {
 namespace {
 
 constexpr int kListenRetryMs = 2000;
+constexpr std::chrono::seconds kCatchUpTime{2};
+constexpr std::chrono::milliseconds kCatchUpPoll{20};
 
 /// Feeds the zone from the cache and the store, and serves it once the cluster is active.
 class ClusterDns : public QObject {
@@ -38,6 +42,12 @@ public:
         activate();
     }
 
+    void pause(const std::shared_ptr<void> &delay)
+    {
+        if (m_server)
+            m_server->pause(delay);
+    }
+
 private:
     void activate()
     {
@@ -54,8 +64,27 @@ private:
             m_context.clock, services);
         QTimer::singleShot(0, this, [this] {
             followSkyDns();
-            listen();
+            if (!Server::hasKeptSockets())
+                return listen();
+            withTimeout(catchUp(), kCatchUpTime).spawn(this, [this](const auto &) { listen(); });
         });
+    }
+
+    /// A query that waits in a kept socket is better than one that is answered from old objects, or
+    /// for an unknown pod.
+    Task<> catchUp()
+    {
+        const auto isUnknown = [this](const ObjectPtr &pod) {
+            const auto address = network::parseIpv4(stringAt(pod->json, "status.podIP"));
+            return address && stringAt(pod->json, "status.phase") == u"Running" &&
+                   !boolAt(pod->json, "spec.hostNetwork") &&
+                   m_context.firewall->podAt(*address).second.isEmpty();
+        };
+        while (!m_view.isSubstituted() && !co_await m_context.cache.sync())
+            co_await sleepFor(kCatchUpPoll);
+        while (std::ranges::any_of(m_view.state().podsOnNode(m_context.nodeName), isUnknown))
+            co_await sleepFor(kCatchUpPoll);
+        co_return {};
     }
 
     /// A pod's status may get its address only after its first query.
@@ -145,12 +174,15 @@ private:
 
 } // namespace
 
-control::Feature
-start(const Context &context, const control::FeatureContext &agent, const NodeView &view)
+control::Feature start(
+    const Context &context, const control::FeatureContext &agent, const NodeView &view,
+    const fleet::Service &fleet)
 {
     if (!agent.workloads.unavailable.isEmpty())
         return nullptr;
-    return std::make_unique<ClusterDns>(context, agent, view);
+    auto dns = std::make_unique<ClusterDns>(context, agent, view);
+    QObject::connect(&fleet, &fleet::Service::restarting, dns.get(), &ClusterDns::pause);
+    return dns;
 }
 
 } // namespace qd::kube::dns

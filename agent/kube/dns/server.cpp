@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/dns/server.h"
 
+#include "agent/cluster/control/kept_sockets.h"
 #include "agent/network/overlay/driver/socket_address.h"
 #include "shared/os/text_file.h"
 
@@ -27,6 +28,10 @@ constexpr int kClientRangesRetryMs = 50;
 /// A flood of queries must not hold up the event loop.
 constexpr int kDatagramBatch = 64;
 constexpr qint64 kMaxUnsentBytes = 256 << 10;
+/// For the queries that arrive during a restart: about 5,000.
+constexpr int kReceiveBufferBytes = 2 << 20;
+constexpr char kUdpName[] = "dns-udp";
+constexpr char kTcpName[] = "dns-tcp";
 
 /// The node's own addresses and the subnets of its container bridges. A response to one of these
 /// never leaves the node, so a forged source address gains nothing.
@@ -127,11 +132,36 @@ Server::Server(Responder responder, const Clock &clock, const network::Subnet &s
 
 Result<void> Server::listen(quint16 port)
 {
-    if (!m_tcp.isListening() && !m_tcp.listen(QHostAddress::AnyIPv4, port))
-        return fail(code::io, m_tcp.errorString());
-    if (!m_udp.bind(QHostAddress::AnyIPv4, port, QAbstractSocket::DontShareAddress))
+    namespace kept = control::keptsockets;
+    if (!m_tcp.isListening()) {
+        FileDescriptor socket = kept::find(kTcpName);
+        if (socket.isValid() ? !m_tcp.setSocketDescriptor(socket.release())
+                             : !m_tcp.listen(QHostAddress::AnyIPv4, port))
+            return fail(code::io, m_tcp.errorString());
+        kept::keep(kTcpName, int(m_tcp.socketDescriptor()));
+    }
+    FileDescriptor socket = kept::find(kUdpName);
+    if (socket.isValid()
+            ? !m_udp.setSocketDescriptor(socket.release(), QAbstractSocket::BoundState)
+            : !m_udp.bind(QHostAddress::AnyIPv4, port, QAbstractSocket::DontShareAddress))
         return fail(code::io, m_udp.errorString());
+    const int udp = int(m_udp.socketDescriptor());
+    kept::keep(kUdpName, udp);
+    // Without the privilege, the default size remains.
+    setsockopt(udp, SOL_SOCKET, SO_RCVBUFFORCE, &kReceiveBufferBytes, sizeof kReceiveBufferBytes);
     return {};
+}
+
+bool Server::hasKeptSockets()
+{
+    return control::keptsockets::find(kUdpName).isValid();
+}
+
+void Server::pause(const std::shared_ptr<void> &delay)
+{
+    m_isPaused = true;
+    m_tcp.pauseAccepting();
+    m_delay = m_forwardsInFlight > 0 ? delay : nullptr;
 }
 
 bool Server::isLocalClient(const QHostAddress &address)
@@ -152,7 +182,7 @@ bool Server::isLocalClient(const QHostAddress &address)
 void Server::readDatagrams()
 {
     // Reading at least once makes Qt signal the remaining datagrams.
-    for (int i = 0; i < kDatagramBatch; ++i) {
+    for (int i = 0; i < kDatagramBatch && !m_isPaused; ++i) {
         const QNetworkDatagram datagram = m_udp.receiveDatagram(kMaxQueryBytes + 1);
         if (!datagram.isValid())
             return;
@@ -211,7 +241,8 @@ void Server::handle(
         return;
     ++m_forwardsInFlight;
     forward(action.forward, isTcp).spawn(this, [this, request, send](const auto &upstream) {
-        --m_forwardsInFlight;
+        if (--m_forwardsInFlight == 0)
+            m_delay.reset();
         const Action last = m_responder(request, upstream.value_or(QByteArray()));
         if (!last.response.isEmpty())
             send(last.response);

@@ -24,7 +24,11 @@ public:
     /// `clock` must outlive it.
     Server(Responder responder, const Clock &clock, const network::Subnet &services);
 
+    /// Takes over the sockets that an earlier run of the agent has left, or opens new ones.
     Result<void> listen(quint16 port);
+    static bool hasKeptSockets();
+    /// Leaves new queries to the next run. It keeps `delay` until it has answered the others.
+    void pause(const std::shared_ptr<void> &delay);
 
 private:
     using Send = std::function<void(const QByteArray &response)>;
@@ -45,6 +49,8 @@ private:
     QUdpSocket m_udp;
     QTcpServer m_tcp;
     int m_forwardsInFlight = 0;
+    bool m_isPaused = false;
+    std::shared_ptr<void> m_delay;
     std::vector<network::Subnet> m_clientRanges;
     QDeadlineTimer m_clientRangesExpiry;
     Upstreams m_upstreams;

@@ -17,7 +17,8 @@ Result<void> checkServedByWorker(const QString &name)
     static const QSet<QString> local{
         "cluster.quorum", "containerUsage", "image.collect", "image.delete", "image.fetch",
         "image.pull",     "image.readBlob", "image.sync",    "localUsage",   "metrics.history",
-        "network.test",   "node.shell",     "quorum",        "raft.local",   "unit.status"};
+        "network.test",   "node.shell",     "quorum",        "raft.local",   "unit.status",
+        "address.keep",   "rebootProgress"};
     static const QSet<QString> merged{"nodes", "nodeUpdates", "nodeUsage"};
     // Collections such as nodeImages, and groups such as nodeunit, concern one node.
     const QString group = name.section(u'.', 0, 0);

@@ -2,10 +2,14 @@
 #include "agent/operations/addresses/addresses.h"
 
 #include "agent/cluster/control/node_lookup.h"
+#include "agent/cluster/control/peers.h"
 #include "agent/fleet/service.h"
 #include "agent/operations/addresses/allocator.h"
 #include "agent/operations/addresses/holder.h"
+#include "shared/base/log.h"
+#include "shared/base/string_utils.h"
 #include "shared/net/rpc/serve.h"
+#include "shared/protocol/api/stored_record.h"
 #include "shared/protocol/health/problems.h"
 
 #include <QDeadlineTimer>
@@ -23,6 +27,9 @@ constexpr qint64 kSuccessorSilenceMs = 1'500;
 constexpr qint64 kRefreshMs = 1'000;
 constexpr qsizetype kMaxObstacleLength = 200;
 constexpr qsizetype kMaxShownObstacles = 3;
+constexpr qsizetype kMaxReservationsOfNode = 8;
+constexpr QLatin1String kReservationsKey("/_qd/operations/voters/address-reservations");
+constexpr api::RecordFormat kReservationFormat{"a reservation of addresses", 1, 16 << 10};
 
 AddressPool poolRow(const Table &table, const Pool &pool)
 {
@@ -49,6 +56,9 @@ private:
     Task<> catchUp();
     Result<api::AddressLeaseReply>
     vote(const QString &node, bool isWorker, const api::AddressLease &request);
+    void serveRestarts();
+    Task<> reserve(QString node, api::AddressReservation request);
+    Task<> prepareRestart();
     bool hasSuccessor(const Allocation &allocation) const;
     Task<FloatingAddress> setApi(QString request);
     QList<AddressPool> poolRows() const;
@@ -62,6 +72,8 @@ private:
     control::NodeLookup m_nodes;
     operations::Records<Table> m_stored;
     Table m_table; ///< the last one that was readable
+    operations::Records<api::AddressReservation> m_reservations{
+        m_context.agent.store, kReservationsKey, kReservationFormat};
     Arbiter m_arbiter;
     bool m_isCurrent = false; ///< the table and the membership have caught up since the start
     QMap<QString, Report> m_reports;     ///< by node
@@ -74,7 +86,7 @@ private:
         m_context.runtime,
         {.name = "address votes",
          .scope = operations::Scope::EveryNode,
-         .records = {&m_stored},
+         .records = {&m_stored, &m_reservations},
          .backoff = {250ms, 250ms},
          .needsQuorum = false,
          .reportsFailures = false,
@@ -89,7 +101,8 @@ Addresses::Addresses(const operations::Context &context)
     , m_allocator(m_context, m_stored)
     , m_holder(
           m_context, m_table,
-          std::bind_front(&Addresses::vote, this, context.agent.machineId, context.agent.isWorker))
+          std::bind_front(&Addresses::vote, this, context.agent.machineId, context.agent.isWorker),
+          std::bind_front(&Addresses::reserve, this, context.agent.machineId))
 {
     connect(&m_stored, &operations::RecordMirror::changed, this, [this] {
         m_table = m_stored.get().value_or(m_table);
@@ -131,11 +144,75 @@ Addresses::Addresses(const operations::Context &context)
         call.reply(
             vote(caller.nodeId, caller.kind == security::Identity::Kind::Worker, call.request()));
     });
+    serveRestarts();
+}
+
+void Addresses::serveRestarts()
+{
+    connect(&m_reservations, &operations::RecordMirror::changed, this, [this] {
+        m_arbiter.setReservations(m_reservations.all().values(), nowMs());
+    });
+    rpc::serve(m_context.agent.methods, api::kAddressReserve, [this](const auto &call) {
+        if (!call.caller().origin.isEmpty())
+            return call.reply(fail(code::denied, "A reservation cannot be routed"));
+        reserve(call.caller().identity.nodeId, call.request()).spawn(this, call);
+    });
+    rpc::serve(m_context.agent.methods, api::kAddressKeep, [this](const auto &call) {
+        if (call.caller().identity.kind != security::Identity::Kind::Node)
+            return call.reply(fail(code::denied, "Only a voter may request this"));
+        m_holder.keep().spawn(this, call);
+    });
+    connect(&m_context.fleet, &fleet::Service::restarting, this, [this](const auto &delay) {
+        prepareRestart().spawn(this, [delay](const Result<void> &kept) {
+            if (!kept)
+                qCWarning(lcNode).noquote()
+                    << "floating addresses may not outlast the restart:" << kept.error().text();
+        });
+    });
+}
+
+Task<> Addresses::reserve(QString node, api::AddressReservation request)
+{
+    const auto isHeld = [&](const QString &address) {
+        return m_arbiter.renewerOf(address, nowMs()) == node;
+    };
+    if (!matchesWhole(request.id, "[0-9a-f]{16}") || request.addresses.size() > kMaxAddresses ||
+        m_reservations.all().value(request.id, {.node = node}).node != node)
+        co_return fail(code::badInput, "Invalid reservation");
+    if (!std::ranges::all_of(request.addresses, isHeld))
+        co_return fail(code::conflict, "The node does not hold these addresses");
+    if (std::ranges::count(m_reservations.all(), node, &api::AddressReservation::node) >=
+        kMaxReservationsOfNode)
+        co_return fail(code::limit, "The node has too many reservations");
+    request.node = node;
+    QD_CO_TRY(co_await m_reservations.put(request.id, request));
+    co_return co_await m_reservations.sync();
+}
+
+/// With one or two voters, no holder has a quorum while one of them restarts.
+Task<> Addresses::prepareRestart()
+{
+    QSet<QString> holders{m_nodes.self()};
+    if (!m_context.agent.isWorker && control::votingPeersOf(m_nodes).size() < 2) {
+        for (const Allocation &each : std::as_const(m_table.allocations))
+            holders += m_arbiter.renewerOf(each.address, nowMs());
+        holders.remove(QString());
+    }
+    const std::function<Task<>()> here = std::bind_front(&Holder::keepForSuccessor, &m_holder);
+    const api::NoParameters none;
+    auto keeping = control::callEach(
+        m_nodes, holders.values(), api::kAddressKeep, none, int(kKeepWindowMs), here);
+    QD_CO_TRY_ASSIGN(replies, co_await keeping);
+    for (const auto &[node, reply] : *replies)
+        QD_CO_TRY(reply);
+    co_return {};
 }
 
 Task<> Addresses::catchUp()
 {
     QD_CO_TRY(co_await m_stored.sync());
+    QD_CO_TRY(co_await m_reservations.sync());
+    m_arbiter.setReservations(m_reservations.all().values(), nowMs());
     m_isCurrent = true;
     co_return {};
 }
@@ -250,6 +327,10 @@ void Addresses::decide(operations::Step &step)
         return;
     if (!m_isCurrent && !m_table.allocations.isEmpty())
         step.act({}, catchUp());
+    for (const QString &id : m_reservations.all().keys()) {
+        if (m_context.runtime.isLeader() && m_arbiter.hasEnded(id, nowMs()))
+            step.act(id, m_reservations.remove(id));
+    }
     m_reports.removeIf(
         [this](QMap<QString, Report>::iterator it) { return nowMs() > it->receivedMs + kVoteMs; });
     const QList<FloatingAddress> rows = addressRows();
@@ -260,7 +341,7 @@ void Addresses::decide(operations::Step &step)
     }
     m_addressRows.assign(rows);
     m_poolRows.assign(poolRows());
-    if (!rows.isEmpty())
+    if (!rows.isEmpty() || !m_reservations.all().isEmpty())
         step.repeatIn(kRefreshMs);
 }
 

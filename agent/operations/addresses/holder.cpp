@@ -3,6 +3,7 @@
 
 #include "agent/cluster/control/event_sink.h"
 #include "agent/cluster/control/node_links.h"
+#include "agent/cluster/control/peers.h"
 #include "agent/fleet/service.h"
 #include "agent/kube/nodes/mesh_members.h"
 #include "agent/network/overlay/node_status.h"
@@ -19,6 +20,9 @@ namespace {
 
 constexpr std::chrono::seconds kPortTimeout{2};
 constexpr qint64 kCheckIntervalMs = 1'000;
+/// Then a kept address gets short renewals again, before its long lifetime ends.
+constexpr qint64 kKeepMs = 9'000;
+constexpr std::chrono::milliseconds kKeepPoll{10};
 
 } // namespace
 
@@ -43,15 +47,20 @@ bool isVacating(const operations::Context &context, const QString &machineId)
     return task.kind == FleetTask::Kind::Drain && task.cordonsNode();
 }
 
-Holder::Holder(const operations::Context &context, const Table &table, LocalVote voteHere)
+Holder::Holder(
+    const operations::Context &context, const Table &table, LocalVote voteHere,
+    LocalReserve reserveHere)
     : m_context(context)
     , m_table(table)
     , m_voteHere(std::move(voteHere))
+    , m_reserveHere(std::move(reserveHere))
     , m_interfaces(context.agent.clock)
 {
     m_requestTimer.setTimerType(Qt::PreciseTimer);
     m_worker.setMaxThreadCount(1);
     connect(&context.fleet, &fleet::Service::stopping, this, [this](const auto &delay) {
+        if (m_isKeptForSuccessor)
+            return;
         m_isStopping = true;
         m_stopDelay = m_held.isEmpty() ? nullptr : delay;
         m_kernel.wake();
@@ -61,8 +70,57 @@ Holder::Holder(const operations::Context &context, const Table &table, LocalVote
 Holder::~Holder()
 {
     m_worker.waitForDone();
-    if (m_isActive)
+    if (m_isActive && !m_isKeptForSuccessor)
         ignore(m_interfaces.sync({})); // otherwise they expire
+}
+
+/// Every voter must confirm: one of an earlier release, or one that is cut off from the store,
+/// would otherwise vote for another node.
+Task<> Holder::keep()
+{
+    if (m_held.isEmpty())
+        co_return {};
+    const qint64 requestedMs = nowMs();
+    const api::AddressReservation request{
+        QString::number(SystemRandom().next(), 16).rightJustified(16, u'0'), m_held.values()};
+    m_keeping = {request.addresses, requestedMs};
+    m_claimant.noteReservation(request.id);
+
+    const control::NodeLookup nodes(m_context.agent);
+    QStringList voters = control::votingPeersOf(nodes);
+    if (!m_context.agent.isWorker)
+        voters += nodes.self();
+    const std::function<Task<>()> here = std::bind_front(m_reserveHere, request);
+    auto reserving = withTimeout(
+        control::callEach(nodes, voters, api::kAddressReserve, request, int(kKeepWindowMs), here),
+        std::chrono::milliseconds(kKeepWindowMs));
+    const auto replies = co_await reserving;
+    Result<void> reserved = replies.map([](const auto &) {});
+    for (const auto &[voter, reply] : replies.value_or(KeyedResults<QString, void>())) {
+        if (!reply)
+            reserved = fail(reply.error().during(nodes.nameOf(voter)));
+    }
+
+    const auto isCurrent = [&] { return m_keeping && m_keeping->requestedMs == requestedMs; };
+    if (reserved && isCurrent())
+        m_keeping->isReserved = true;
+    m_kernel.wake();
+    while (reserved && isCurrent() && !m_keeping->isInKernel &&
+           nowMs() < requestedMs + kKeepWindowMs)
+        co_await sleepFor(kKeepPoll);
+    if (isCurrent() && m_keeping->isInKernel)
+        co_return {};
+    if (isCurrent())
+        m_keeping->addresses.clear(); // sync() ends it
+    co_return reserved ? fail(code::deadline, "The addresses were not renewed in time") : reserved;
+}
+
+Task<> Holder::keepForSuccessor()
+{
+    const bool hasAddresses = !m_held.isEmpty();
+    QD_CO_TRY(co_await keep());
+    m_isKeptForSuccessor = hasAddresses;
+    co_return {};
 }
 
 QList<Allocation> Holder::candidacies() const
@@ -152,6 +210,11 @@ Task<> Holder::probePorts()
 Task<> Holder::sync()
 {
     m_isActive = true;
+    if (m_keeping &&
+        (m_keeping->addresses.isEmpty() || nowMs() >= m_keeping->requestedMs + kKeepMs))
+        m_keeping.reset();
+    const Keeping keeping = m_keeping && m_keeping->isReserved ? *m_keeping : Keeping();
+    bool keepsAll = keeping.isReserved;
     Obstacles obstacles;
     Interfaces::Placements placements;
     const QList<Allocation> own = candidacies();
@@ -162,6 +225,11 @@ Task<> Holder::sync()
             placements.insert(
                 each.address, {m_table.pools.value(each.pool).settings.device,
                                m_claimant.renewableUntilMs(each.address)});
+    }
+    for (const QString &address : keeping.addresses) {
+        if (placements.contains(address))
+            placements[address].keepableUntilMs = keeping.requestedMs + kKeepWindowMs;
+        keepsAll = keepsAll && nowMs() < placements.value(address).renewableUntilMs;
     }
     auto syncing = inWorker(m_worker, &Interfaces::sync, &m_interfaces, placements);
     const auto found = co_await syncing;
@@ -175,6 +243,13 @@ Task<> Holder::sync()
             obstacles.insert(address, found ? found->value(address) : found.error().text());
     }
     m_obstacles = obstacles;
+    if (m_keeping && m_keeping->requestedMs == keeping.requestedMs) {
+        m_keeping->isInKernel |= keepsAll && m_interfaces.hasKept();
+        if (std::ranges::any_of(
+                keeping.addresses, [&](const auto &each) { return !wanted.contains(each); }))
+            m_keeping->addresses.clear(); // so that another node can take that one
+    }
+    m_claimant.setKeeps(m_keeping || m_interfaces.hasKept());
     m_claimant.setWanted(wanted);
     reportHeld();
     m_isActive = !own.isEmpty();

@@ -20,15 +20,31 @@ class Holder : public QObject {
 public:
     using LocalVote = std::function<Result<api::AddressLeaseReply>(const api::AddressLease &)>;
 
+    using LocalReserve = std::function<Task<>(const api::AddressReservation &)>;
+
     /// `context` and `table` must outlive it.
-    Holder(const operations::Context &context, const Table &table, LocalVote voteHere);
-    /// Removes its addresses.
+    Holder(
+        const operations::Context &context, const Table &table, LocalVote voteHere,
+        LocalReserve reserveHere);
+    /// Removes its addresses, unless they are kept for the next run of the agent.
     ~Holder() override;
 
     void noteTableChange();
     const QSet<QString> &held() const { return m_held; }
+    /// Lets its addresses last for some seconds without votes. If it fails, they need them as
+    /// before.
+    Task<> keep();
+    /// The same, and they then outlast this agent.
+    Task<> keepForSuccessor();
 
 private:
+    struct Keeping {
+        QStringList addresses;
+        qint64 requestedMs = 0;
+        bool isReserved = false;
+        bool isInKernel = false;
+    };
+
     QList<Allocation> candidacies() const;
     QString obstacleTo(const Allocation &allocation) const;
     operations::Controller::Spec specFor(const QString &name, Task<> (Holder::*action)());
@@ -45,6 +61,7 @@ private:
     const operations::Context &m_context;
     const Table &m_table;
     LocalVote m_voteHere;
+    LocalReserve m_reserveHere;
     Claimant m_claimant{SystemRandom().next()};
     Obstacles m_obstacles;
     QSet<int> m_openPorts;
@@ -52,6 +69,8 @@ private:
     QSet<QString> m_held;
     bool m_isActive = false;
     bool m_isStopping = false;
+    std::optional<Keeping> m_keeping;
+    bool m_isKeptForSuccessor = false;
     std::shared_ptr<void> m_stopDelay;
     SingleShotTimer m_requestTimer{[this] { requestVotes(); }};
     Interfaces m_interfaces; ///< used only on the worker thread

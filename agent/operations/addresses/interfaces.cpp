@@ -82,6 +82,7 @@ Result<void> checkCarrier(const FileDescriptor &socket, const Address &address)
 
 QD_EFFECT Result<Obstacles> Interfaces::sync(const Placements &placements)
 {
+    m_hasKept = true;
     if (placements.isEmpty()) {
         m_packets = {};
     } else if (!m_packets.isValid()) {
@@ -104,6 +105,10 @@ QD_EFFECT Result<Obstacles> Interfaces::sync(const Placements &placements)
         else if (!obstacles.contains(it.key()))
             usable.insert(it.key(), *address);
     }
+    const bool hasInherited = std::ranges::any_of(*present, [this](const Address &each) {
+        return each.label == network::kFloatingLabel &&
+               std::ranges::count(m_placed, each, &Placed::address) == 0;
+    });
     for (const QString &text : m_placed.keys()) {
         const Address address = m_placed.value(text).address;
         if (present->contains(address)) {
@@ -114,25 +119,35 @@ QD_EFFECT Result<Obstacles> Interfaces::sync(const Placements &placements)
         m_placed.remove(text);
     }
     for (auto it = usable.cbegin(); it != usable.cend(); ++it) {
-        const qint64 untilMs = placements.value(it.key()).renewableUntilMs;
-        if (m_clock.monotonicMs() >= untilMs)
+        const Placement placement = placements.value(it.key());
+        if (m_clock.monotonicMs() >= placement.renewableUntilMs)
             continue;
         if (!m_placed.contains(it.key()))
             m_placed.insert(it.key(), {*it, nowMs, nowMs});
-        if (const auto renewed = renew(**netlink, m_placed[it.key()], untilMs); !renewed) {
+        if (const auto renewed = renew(**netlink, m_placed[it.key()], placement); !renewed) {
             m_failures.insert(it.key(), renewed.error().text()); // the next call removes it
             m_retryMs = nowMs + kFailurePauseMs;
         }
     }
+    m_hasKept = hasInherited || std::ranges::any_of(m_placed, &Placed::isKept);
     return obstacles;
 }
 
-Result<void> Interfaces::renew(network::Netlink &netlink, Placed &placed, qint64 untilMs)
+Result<void>
+Interfaces::renew(network::Netlink &netlink, Placed &placed, const Placement &placement)
 {
-    if (const auto added = netlink.addExpiring(placed.address, kKernelLifetimeSeconds); !added)
+    const bool keeps = m_clock.monotonicMs() < placement.keepableUntilMs.value_or(0);
+    if (placed.isKept && placement.keepableUntilMs && !keeps)
+        return {};
+    placed.isKept |= keeps;
+    const quint32 seconds = keeps ? kKeptLifetimeSeconds : kKernelLifetimeSeconds;
+    if (const auto added = netlink.addExpiring(placed.address, seconds); !added)
         return fail(added.error().during("cannot add the address"));
+    placed.isKept = keeps;
+
+    // If the call was delayed, the address could outlast the votes or the reservation.
     const qint64 nowMs = m_clock.monotonicMs();
-    if (nowMs > untilMs) // the call was delayed, so the address could outlast the votes
+    if (nowMs > placement.renewableUntilMs || (keeps && nowMs > *placement.keepableUntilMs))
         return netlink.remove(placed.address);
     if (nowMs < placed.announceMs)
         return {};

@@ -18,6 +18,8 @@ public:
     struct Placement {
         QString device; ///< empty: the interface whose network contains the address
         qint64 renewableUntilMs = 0;
+        /// Until then, a renewal gives it the long lifetime. While it is set, none shortens that.
+        std::optional<qint64> keepableUntilMs = {};
     };
     using Placements = QMap<QString, Placement>; ///< by address
 
@@ -29,14 +31,18 @@ public:
     /// Renews the addresses whose lease allows it. After a success, the kernel has none that is
     /// unlisted or has an obstacle.
     Result<Obstacles> sync(const Placements &placements);
+    /// Whether the last sync() may have left an address with the long lifetime. It does not remove
+    /// those of an earlier run, which stay until they are renewed or expire.
+    bool hasKept() const { return m_hasKept; }
 
 private:
     struct Placed {
         network::Address address;
         qint64 sinceMs = 0;
         qint64 announceMs = 0;
+        bool isKept = false;
     };
-    Result<void> renew(network::Netlink &netlink, Placed &placed, qint64 untilMs);
+    Result<void> renew(network::Netlink &netlink, Placed &placed, const Placement &placement);
 
     const Clock &m_clock;
     FileDescriptor m_packets; ///< kept open, because closing a packet socket is slow
@@ -44,6 +50,7 @@ private:
     /// A node that has failed to add an address leaves it to the others for a while.
     Obstacles m_failures;
     qint64 m_retryMs = 0;
+    bool m_hasKept = true;
 };
 
 } // namespace qd::addresses

@@ -17,6 +17,7 @@ from qdtest import main, program, proves, time_bound, wait_for
 
 API = "192.168.231.100"
 SHARED = "/_qd/operations/shared"
+RESERVATIONS = "/_qd/operations/voters/address-reservations"
 
 
 class AddressCase(KubeCase):
@@ -93,6 +94,19 @@ class AddressCase(KubeCase):
         self.cluster.ctl("store", "rm", f"{SHARED}/address-claims/sample")
         wait_for(lambda: self.cluster.ctl("store", "get", f"{SHARED}/address-grants/sample", check=False).returncode,
                  20, "the grant is deleted")
+
+    def assert_stays_while_restarting(self, number, address):
+        holders = [self.holder(address)]
+        starts = self.cluster.agent_log(number).count(" running at ")
+        os.kill(self.cluster.agent_pid(number), signal.SIGUSR2)
+
+        def has_ended():
+            self.assertEqual(self.holders(address), holders)
+            if self.cluster.agent_log(number).count(" running at ") == starts:
+                return False
+            listed = self.cluster.ctl("store", "ls", RESERVATIONS, check=False)
+            return listed.returncode == 0 and not listed.stdout.strip()
+        wait_for(has_ended, 60, "the agent runs again, and the reservation has ended")
 
     def await_problem(self, rule):
         wait_for(lambda: rule in self.cluster.ctl("cluster", "health", "--json", check=False).stdout, 30, rule)
@@ -245,6 +259,17 @@ class Addresses(AddressCase):
         self.measure_handover("stop", old, lambda: os.kill(agent, signal.SIGTERM))
         self.await_voters()
 
+    @proves()
+    def test_5_a_restarting_agent_keeps_the_address(self):
+        self.await_voters()
+        holder = self.holder(API)
+        self.assert_stays_while_restarting(holder, API)
+        self.await_voters()
+        agent = self.cluster.agent_pid(holder)
+        self.assert_moves("a hang after a restart", holder, lambda: os.kill(agent, signal.SIGSTOP))
+        os.kill(agent, signal.SIGCONT)
+        self.await_voters()
+
     @proves("OPS5")
     def test_6_the_address_survives_the_death_of_a_node(self):
         for is_leader in (False, True):
@@ -269,6 +294,18 @@ class Addresses(AddressCase):
         wait_for(lambda: not any(self.holders(f"192.168.231.{last}") for last in range(100, 104)), 20, "none is held")
         wait_for(lambda: API not in self.nodes[1].sh("ss -ltn"), 20, "the listeners are closed")
         self.assertEqual(self.cluster.items("address", "list"), [])
+
+
+class OneVoter(AddressCase):
+    @proves()
+    def test_a_workers_address_stays_while_either_agent_restarts(self):
+        self.cluster.ctl("address", "pool", "set", "lan", API)
+        claim = {"version": 1, "request": "lan", "nodes": [self.cluster.nodes()["node-2"]["id"]]}
+        self.cluster.ctl("store", "set", f"{SHARED}/address-claims/sample", json.dumps(claim))
+        self.assertEqual(self.holder(API), self.worker)
+        for number in (1, self.worker):
+            wait_for(lambda: self.row("sample").get("state") == "Up", 20, "the voter knows the holder")
+            self.assert_stays_while_restarting(number, API)
 
 
 class OnExternalEtcd(AddressCase):

@@ -35,12 +35,21 @@ api::AddressLeaseReply Arbiter::vote(
     });
     noteBidder(node, request, allowed, nowMs);
     api::AddressLeaseReply reply{voters, {}, kBidIntervalMs};
+    for (auto &[id, reservation] : m_reservations) {
+        if (reservation.stored.node != node || nowMs >= reservation.untilMs)
+            continue;
+        if (request.ended.contains(id))
+            reservation.untilMs = nowMs;
+        else
+            reply.reservations.append(id);
+    }
     for (qsizetype i = 0; i < claimed.size(); ++i) {
         const QString &address = claimed.at(i);
         if (!allowed.contains(address))
             continue;
         const bool isHeld = i < request.held.size();
-        if (!isHeld && yields(node, address, nowMs))
+        if (!isHeld &&
+            (yields(node, address, nowMs) || !reserverOf(address, nowMs, node).isEmpty()))
             continue;
         const auto cast = m_votes.find(address);
         if (cast != m_votes.end() && !isOwn(cast->second)) {
@@ -82,15 +91,48 @@ bool Arbiter::yields(const QString &node, const QString &address, qint64 nowMs) 
     const auto isSuccessor = [&](const auto &each) {
         return nowMs >= each.second.yieldsUntilMs && each.second.wanted.contains(address);
     };
-    return nowMs < m_bidders.at(node).yieldsUntilMs && std::ranges::any_of(m_bidders, isSuccessor);
+    return nowMs < m_bidders.at(node).yieldsUntilMs && reserverOf(address, nowMs) != node &&
+           std::ranges::any_of(m_bidders, isSuccessor);
 }
 
-QString Arbiter::holderOf(const QString &address, qint64 nowMs) const
+QString Arbiter::renewerOf(const QString &address, qint64 nowMs) const
 {
     const auto cast = m_votes.find(address);
     const bool isFresh = cast != m_votes.end() && cast->second.isHeld &&
                          nowMs < cast->second.castMs + kKernelLifetimeSeconds * 1000;
     return isFresh ? cast->second.node : QString();
+}
+
+QString Arbiter::holderOf(const QString &address, qint64 nowMs) const
+{
+    const QString renewer = renewerOf(address, nowMs);
+    return renewer.isEmpty() ? reserverOf(address, nowMs) : renewer;
+}
+
+void Arbiter::setReservations(const QList<api::AddressReservation> &stored, qint64 nowMs)
+{
+    const auto before = std::exchange(m_reservations, {});
+    for (const api::AddressReservation &each : stored) {
+        const auto known = before.find(each.id);
+        m_reservations[each.id] =
+            known == before.end() ? Reservation{each, nowMs + kReservationMs} : known->second;
+    }
+}
+
+bool Arbiter::hasEnded(const QString &reservation, qint64 nowMs) const
+{
+    const auto found = m_reservations.find(reservation);
+    return found != m_reservations.end() && nowMs >= found->second.untilMs;
+}
+
+QString Arbiter::reserverOf(const QString &address, qint64 nowMs, const QString &except) const
+{
+    for (const auto &[id, each] : m_reservations) {
+        if (nowMs < each.untilMs && each.stored.node != except &&
+            each.stored.addresses.contains(address))
+            return each.stored.node;
+    }
+    return {};
 }
 
 Claimant::Claimant(quint64 seed)
@@ -108,6 +150,12 @@ void Claimant::setWanted(const QSet<QString> &addresses)
         m_claims.try_emplace(address, Claim{kLongAgo, m_sequence});
 }
 
+void Claimant::noteReservation(const QString &id)
+{
+    m_keeps = true;
+    m_lastReservation = id;
+}
+
 qint64 Claimant::nextRequestMs() const
 {
     qint64 next = m_hasSpareVotes ? std::min(m_bid.endMs, m_nextBidMs) : m_nextBidMs;
@@ -121,6 +169,11 @@ qint64 Claimant::nextRequestMs() const
 api::AddressLease Claimant::takeRequest(qint64 nowMs)
 {
     api::AddressLease request{m_session, ++m_sequence, {}, {}, {}};
+    if (!m_lastReservation.isEmpty())
+        m_reservations += m_lastReservation;
+    if (!m_keeps)
+        request.ended = m_reservations.values();
+    m_reservations.clear();
     m_lastRequestMs = nowMs;
     std::erase_if(m_rounds, [nowMs](const auto &each) {
         return nowMs >= each.second.sentMs + kRenewalWindowMs;
@@ -154,6 +207,7 @@ bool Claimant::noteReply(
         return false;
     Round &round = found->second;
     round.replies.insert(voter, reply);
+    m_reservations += QSet(reply.reservations.begin(), reply.reservations.end());
     if (sequence == m_bid.sequence)
         shortenBid(round, reply, nowMs);
     noteRefusals(round, reply);

@@ -33,18 +33,31 @@ struct AddressLease {
     QStringList held;
     QStringList wanted;
     QMap<QString, QString> obstacles; ///< by address: why this node cannot hold it
-    QD_FIELDS(session, sequence, held, wanted, obstacles)
+    QStringList ended = {};           ///< IDs of its reservations that its kernel no longer needs
+    QD_FIELDS(session, sequence, held, wanted, obstacles, ended)
 };
 
 struct AddressLeaseReply {
     QStringList voters; ///< machine IDs, sorted
     QStringList granted;
-    qint64 retryMs = 0; ///< when a refused address may be free
-    QD_FIELDS(voters, granted, retryMs)
+    qint64 retryMs = 0;            ///< when a refused address may be free
+    QStringList reservations = {}; ///< IDs of those of the caller
+    QD_FIELDS(voters, granted, retryMs, reservations)
+};
+
+struct AddressReservation {
+    QString id; ///< random; 16 hexadecimal digits
+    QStringList addresses;
+    QString node = {}; ///< only in the store; the caller's certificate decides
+    QD_FIELDS(id, addresses, node)
 };
 
 inline constexpr Method<AddressLease, AddressLeaseReply> kAddressLease{
     "address.lease", Access::Agent, "Get one voter's votes for holding floating addresses."};
+inline constexpr Method<AddressReservation, void> kAddressReserve{
+    "address.reserve", Access::Agent, "Keep other nodes from the caller's addresses for 15 s."};
+inline constexpr Method<NoParameters, void> kAddressKeep{
+    "address.keep", Access::Agent, "Keep this node's addresses while the calling voter restarts."};
 inline constexpr Method<AddressPoolSet, AddressPool> kAddressSetPool{
     "address.setPool", Access::Admin, "Create or replace a pool of floating addresses."};
 inline constexpr Method<AddressPoolRemove, void> kAddressRemovePool{

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/operations/addresses/addresses.h"
 #include "agent/operations/addresses/allocator.h"
+#include "agent/operations/addresses/engine/lease.h"
 #include "agent/operations/addresses/interfaces.h"
 #include "tests/simulation/operations/agent.h"
 #include "tests/simulation/operations/network.h"
@@ -106,10 +107,17 @@ qd::Result<qd::addresses::Obstacles> qd::addresses::Interfaces::sync(const Place
         }
     }
     for (const auto &[address, placement] : placements.asKeyValueRange()) {
-        if (m_clock.monotonicMs() < placement.renewableUntilMs) {
-            m_placed.insert(address, {});
-            opsim::setLifetime(address, opsim::kAddressLifeMs);
-        }
+        const bool keeps = m_clock.monotonicMs() < placement.keepableUntilMs.value_or(0);
+        if (m_clock.monotonicMs() >= placement.renewableUntilMs ||
+            (m_placed.value(address).isKept && placement.keepableUntilMs && !keeps))
+            continue;
+        m_placed[address].isKept = keeps;
+        opsim::setLifetime(address, keeps ? kMaxKeptLingerMs : opsim::kAddressLifeMs);
     }
+    m_hasKept = std::ranges::any_of(opsim::g_addressExpiryMs, [this](const auto &each) {
+        const auto &[kernel, address] = each.first;
+        return kernel == opsim::currentMachine().kernel && each.second > opsim::nowMs() &&
+               m_placed.value(address, {.isKept = true}).isKept;
+    });
     return Obstacles();
 }

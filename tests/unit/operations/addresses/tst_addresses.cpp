@@ -29,6 +29,8 @@ public:
     int overlaps = 0;
     int moves = 0;
     int holder = -1;
+    int keeps = 0;
+    bool storesReservations = true;
     qint64 now = 0;
 
     void run(qint64 durationMs)
@@ -52,10 +54,37 @@ public:
         run(20);
         restart(node);
     }
+    /// The holder's agent restarts on request, if every voter confirms its reservation.
+    void keepAndRestart(qint64 downMs)
+    {
+        Machine &machine = m_nodes[holder];
+        m_stored.append({QString::number(m_random.next()), {kAddress}, QString::number(holder)});
+        bool isConfirmed =
+            now >= machine.thawsMs && now < machine.claimant.renewableUntilMs(kAddress);
+        for (const QString &name : std::as_const(m_voters)) {
+            Machine &voter = m_nodes[name.toInt()];
+            if (now >= machine.cutUntilMs[name.toInt()] && now >= voter.thawsMs)
+                voter.arbiter.setReservations(m_stored, now);
+            else
+                isConfirmed = false;
+        }
+        if (!isConfirmed)
+            return;
+        ++keeps;
+        machine.presentUntilMs = machine.keptUntilMs = now + kReservationMs;
+        restart(holder);
+        freeze(holder, downMs);
+    }
+    bool isPresent() const { return holder >= 0 && now < m_nodes[holder].presentUntilMs; }
     void injectFault()
     {
         const int node = holder >= 0 && below(2) == 0 ? holder : int(below(kNodes));
-        switch (below(6)) {
+        const Arbiter &leader = m_nodes[m_voters.first().toInt()].arbiter;
+        m_stored.removeIf([&](const auto &each) { return leader.hasEnded(each.id, now); });
+        switch (below(7)) {
+        case 6:
+            return holder < 0 ? void()
+                              : keepAndRestart(below(4) == 0 ? below(20'000) : below(3000));
         case 0:
             return restart(node);
         case 1:
@@ -74,7 +103,7 @@ public:
             return m_nodes[node].claimant.setWanted({kAddress});
         default: // as in Raft, the voters change one at a time
             if (const QString name = QString::number(node); !m_voters.contains(name)) {
-                m_nodes[node].arbiter = {};
+                resetArbiter(node);
                 m_voters.append(name);
                 m_voters.sort();
             } else if (m_voters.size() > 1) {
@@ -91,16 +120,23 @@ private:
         int placedIn = 0; ///< the run that has added the address
         qint64 thawsMs = 0;
         qint64 presentUntilMs = 0;
+        qint64 keptUntilMs = 0;
         std::array<qint64, kNodes> cutUntilMs{};
     };
     static inline const QString kAddress = "10.0.0.100";
 
     qint64 below(qint64 bound) { return qint64(m_random.below(bound)); }
+    void resetArbiter(int node)
+    {
+        m_nodes[node].arbiter = {};
+        if (storesReservations)
+            m_nodes[node].arbiter.setReservations(m_stored, now);
+    }
     void restart(int node)
     {
         Machine &machine = m_nodes[node];
         ++machine.run;
-        machine.arbiter = {};
+        resetArbiter(node);
         machine.claimant = Claimant(m_random.next());
         machine.claimant.setWanted({kAddress});
     }
@@ -113,6 +149,7 @@ private:
     }
     void request(int node)
     {
+        m_nodes[node].claimant.setKeeps(now < m_nodes[node].keptUntilMs);
         const api::AddressLease lease = m_nodes[node].claimant.takeRequest(now);
         for (const QString &name : std::as_const(m_voters)) {
             send(node, name.toInt(), [=, this, run = m_nodes[node].run] {
@@ -133,6 +170,7 @@ private:
         Machine &machine = m_nodes[node];
         machine.presentUntilMs = machine.claimant.renewableUntilMs(kAddress) + m_lingerMs;
         machine.placedIn = machine.run;
+        machine.keptUntilMs = 0;
         moves += int(std::exchange(holder, node) != node);
     }
 
@@ -140,14 +178,16 @@ private:
     qint64 m_lingerMs;
     qint64 m_maxDelayMs = 10;
     QStringList m_voters{"0", "1", "2"};
+    QList<api::AddressReservation> m_stored;
     std::array<Machine, kNodes> m_nodes;
     std::multimap<qint64, std::function<void()>> m_messages;
 };
 
 /// The numbers of overlaps and of moves.
-std::pair<int, int> simulateFaults(quint64 seed, qint64 lingerMs)
+std::pair<int, int> simulateFaults(quint64 seed, qint64 lingerMs, bool storesReservations = true)
 {
     LeaseSimulation simulation(seed, lingerMs);
+    simulation.storesReservations = storesReservations;
     SeededRandom random(~seed);
     for (int fault = 0; fault < 40; ++fault) {
         simulation.run(qint64(random.below(2000)));
@@ -242,6 +282,56 @@ private Q_SLOTS:
         for (quint64 seed = 1; seed <= 30; ++seed)
             overlaps += simulateFaults(seed, kMaxKernelLingerMs + 300).first;
         QVERIFY(overlaps > 0);
+    }
+
+    void simulationDetectsAForgottenReservation()
+    {
+        int overlaps = 0;
+        for (quint64 seed = 1; seed <= 200 && overlaps == 0; ++seed)
+            overlaps += simulateFaults(seed, kMaxKernelLingerMs, false).first;
+        QVERIFY(overlaps > 0);
+    }
+
+    void staysThroughARequestedRestart()
+    {
+        for (quint64 seed = 1; seed <= 50; ++seed) {
+            LeaseSimulation simulation(seed, kMaxKernelLingerMs);
+            simulation.run(5000 + qint64(seed));
+            simulation.keepAndRestart(150 * qint64(seed));
+            for (qint64 ms = 0; ms < 150 * qint64(seed) + 4000; ms += 100) {
+                simulation.run(100);
+                QVERIFY(simulation.isPresent());
+            }
+            QCOMPARE(std::pair(simulation.keeps, simulation.moves), std::pair(1, 1));
+
+            simulation.freeze(simulation.holder, 60'000); // now it dies
+            simulation.run(3000);
+            QCOMPARE(simulation.moves, 2);
+        }
+    }
+
+    void anAgentThatDoesNotReturnLosesItAfter15Seconds()
+    {
+        LeaseSimulation simulation(1, kMaxKernelLingerMs);
+        simulation.run(5000);
+        simulation.keepAndRestart(60'000);
+        simulation.run(14'990);
+        QCOMPARE(simulation.moves, 1);
+        simulation.run(700);
+        QCOMPARE(std::pair(simulation.moves, simulation.overlaps), std::pair(2, 0));
+    }
+
+    void aReleaseEndsAReservationThatHasFailed()
+    {
+        Claimant claimant(1);
+        claimant.noteReservation("id");
+        Arbiter arbiter;
+        arbiter.setReservations({{"id", {"ip"}, "a"}}, 0);
+        arbiter.vote("a", claimant.takeRequest(0), {"ip"}, {"v"}, 0);
+        QCOMPARE(arbiter.holderOf("ip", 0), "a");
+        claimant.setKeeps(false);
+        arbiter.vote("a", claimant.takeRequest(1), {"ip"}, {"v"}, 1);
+        QVERIFY(arbiter.hasEnded("id", 1));
     }
 
     void movesWithinThreeSeconds()
