@@ -6,6 +6,7 @@
 #include "console/client/session/route.h"
 #include "console/client/session/user_profiles.h"
 #include "console/client/users/sign_in.h"
+#include "shared/protocol/api/catalog.h"
 
 namespace qd::cli {
 namespace {
@@ -33,6 +34,7 @@ Result<std::shared_ptr<session::Client>> startClient(
     setup.credentials = *credentials;
     setup.tunnel = route.tunnel();
     setup.clientName = QStringLiteral("qdctl");
+    setup.isRead = api::isDeclaredRead;
     auto client = std::make_shared<session::RemoteClient>(setup);
     QObject::connect(
         client.get(), &session::RemoteClient::addressesLearnt, client.get(),

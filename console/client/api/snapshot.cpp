@@ -21,12 +21,14 @@ public:
         connect(m_live.get(), &Subscription::failed, this, [this](const Error &error) {
             finish(fail(error));
         });
-        connect(&client, &Client::stateChanged, this, [this, collection](Client::State state) {
-            if (state != Client::State::Connected)
-                finish(fail(
-                    code::unreachable,
-                    QStringLiteral("The connection was lost while reading %1.").arg(collection)));
-        });
+        connect(
+            &client, &Client::stateChanged, this, [this, &client, collection](Client::State state) {
+                if (state != Client::State::Connected && !client.failsOver())
+                    finish(fail(
+                        code::unreachable,
+                        QStringLiteral("The connection was lost while reading %1.")
+                            .arg(collection)));
+            });
         QTimer::singleShot(deadlineMs, this, [this, collection, deadlineMs] {
             finish(fail(
                 code::deadline, QStringLiteral("Timed out reading %1 after %2 ms.")
@@ -57,7 +59,7 @@ private:
 QFuture<Result<Snapshot>>
 snapshot(Client &client, const QString &collection, const QCborMap &params, int deadlineMs)
 {
-    if (client.state() == Client::State::Connected)
+    if (client.state() == Client::State::Connected || client.failsOver())
         return (new Reading(client, collection, params, deadlineMs))->future();
     QPromise<Result<Snapshot>> promise;
     promise.start();

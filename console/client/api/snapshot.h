@@ -14,7 +14,7 @@ struct Snapshot {
 
 /// The rows of a live collection as they are now. However many there are: unlike the answer of a
 /// call they need not fit into one frame. Errors: the collection's, code::unreachable when the
-/// connection is lost meanwhile, code::deadline.
+/// connection is lost meanwhile and the client does not fail over, code::deadline.
 QFuture<Result<Snapshot>> snapshot(
     Client &client, const QString &collection, const QCborMap &params = {},
     int deadlineMs = 30'000);

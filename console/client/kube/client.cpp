@@ -35,7 +35,7 @@ QString objectPath(const kube::Resource &type, const QString &ns, const QString 
            pathSegment(name);
 }
 
-Task<QByteArray> fetchBody(TransportPointer transport, Request request, QStringList *warnings)
+Task<QByteArray> fetchOnce(TransportPointer transport, Request request, QStringList *warnings)
 {
     QD_CO_TRY(checkPath(request.path));
     QByteArrayList pieces;
@@ -60,6 +60,18 @@ Task<QByteArray> fetchBody(TransportPointer transport, Request request, QStringL
     for (const QByteArray &piece : std::as_const(pieces))
         body += piece;
     co_return body;
+}
+
+/// By the second attempt, the session has noticed the loss of its node, and waits for another.
+Task<QByteArray> fetchBody(TransportPointer transport, Request request, QStringList *warnings)
+{
+    constexpr std::chrono::milliseconds kRepeatPause{250};
+    const auto body = co_await fetchOnce(transport, request, warnings);
+    if (body || request.method != "GET" || !transport->repeatsReads ||
+        (body.error().code != code::unreachable && body.error().code != code::unknownOutcome))
+        co_return body;
+    co_await sleepFor(kRepeatPause);
+    co_return co_await fetchOnce(transport, request, warnings);
 }
 
 Task<Written> roundTrip(TransportPointer transport, Request request)

@@ -57,8 +57,10 @@ std::shared_ptr<Transport> sessionTransport(session::Client &session)
     QObject::connect(
         &session, &session::Client::stateChanged, recent.get(),
         [stale = recent.get()] { stale->expiry.setRemainingTime(0); });
-    return httpTransport(
+    auto transport = httpTransport(
         [session = QPointer(&session), recent] { return sessionEndpoint(session, recent); });
+    transport->repeatsReads = session.failsOver();
+    return transport;
 }
 
 } // namespace qd::kubeclient

@@ -66,6 +66,9 @@ class Transport {
 public:
     virtual ~Transport() = default;
     virtual std::unique_ptr<Stream> open(const Request &request) = 0;
+
+    /// Whether a read that got no response is sent again, because another node may serve it.
+    bool repeatsReads = false;
 };
 
 /// Implemented by a session::Client that has no network behind it, such as the demo's.

@@ -72,6 +72,8 @@ public:
     virtual State state() const = 0;
     /// What the agent said in its hello: cluster id and name, node id and name, the caller's role.
     virtual QCborMap welcome() const = 0;
+    /// Whether reads outlast the loss of a connection, on this node or another.
+    virtual bool failsOver() const { return false; }
     /// The answer of a control method (docs/protocol.md). The future always finishes; cancelling it
     /// cancels the call. Typed wrappers: console/client/api/cluster_api.h.
     virtual QFuture<Result<QCborMap>>

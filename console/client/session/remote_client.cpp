@@ -6,16 +6,22 @@
 #include "console/client/session/refusal.h"
 #include "console/client/session/remote_stream.h"
 #include "console/client/session/remote_subscription.h"
+#include "shared/async/async.h"
 #include "shared/base/log.h"
 #include "shared/formats/codec/codec.h"
 #include "shared/net/security/access_id.h"
 #include "shared/net/security/trust.h"
 #include "shared/protocol/model/node.h"
 
+#include <QDeadlineTimer>
 #include <QFutureWatcher>
+#include <QScopeGuard>
 
 namespace qd::session {
 namespace {
+
+constexpr int kFailoverMs = 10'000;
+constexpr std::chrono::milliseconds kFailoverPoll{20};
 
 QCborMap routed(const CallOptions &options)
 {
@@ -245,6 +251,49 @@ void RemoteClient::start(RemoteSubscription &subscription)
 
 QFuture<Result<QCborMap>>
 RemoteClient::call(const QString &method, const QCborMap &params, const CallOptions &options)
+{
+    if (!failsOver() || (m_connection && !m_setup.isRead(method)))
+        return callOnce(method, params, options);
+    const auto promise = std::make_shared<QPromise<Result<QCborMap>>>();
+    promise->start();
+    auto *const watcher = new QFutureWatcher<Result<QCborMap>>(this);
+    connect(watcher, &QFutureWatcherBase::canceled, watcher, &QObject::deleteLater);
+    connect(watcher, &QFutureWatcherBase::finished, watcher, &QObject::deleteLater);
+    watcher->setFuture(promise->future());
+    callOnAnyNode(method, params, options).spawn(watcher, [promise](const Result<QCborMap> &reply) {
+        promise->addResult(reply);
+        promise->finish();
+    });
+    return promise->future();
+}
+
+Task<QCborMap> RemoteClient::callOnAnyNode(QString method, QCborMap params, CallOptions options)
+{
+    std::optional<QDeadlineTimer> deadline; // from the first loss
+    for (;;) {
+        if (!m_connection && !deadline)
+            deadline.emplace(kFailoverMs);
+        while (!m_connection && !deadline->hasExpired())
+            co_await sleepFor(kFailoverPoll);
+        const std::weak_ptr<rpc::Connection> used = m_connection;
+        auto future = callOnce(method, params, options);
+        const auto cancellation = qScopeGuard([&future] {
+            if (!future.isFinished())
+                future.cancel();
+        });
+        auto calling = fromFuture(future);
+        const auto reply = co_await calling;
+        const bool isLost = !reply && reply.error().code == code::unknownOutcome &&
+                            (used.expired() || !used.lock()->isOpen());
+        if (!isLost || !m_setup.isRead(method) || (deadline && deadline->hasExpired()))
+            co_return reply;
+        deadline = deadline.value_or(QDeadlineTimer(kFailoverMs));
+        co_await sleepFor(kFailoverPoll);
+    }
+}
+
+QFuture<Result<QCborMap>>
+RemoteClient::callOnce(const QString &method, const QCborMap &params, const CallOptions &options)
 {
     if (!m_connection)
         return finishedCall(fail(code::unreachable, QStringLiteral("Not connected to a cluster.")));

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "console/client/session/client.h"
+#include "shared/async/task.h"
 #include "shared/base/single_shot_timer.h"
 #include "shared/net/rpc/dial.h"
 #include "shared/net/security/tls.h"
@@ -29,6 +30,9 @@ public:
         int longestPauseMs = 5'000;
         rpc::Limits limits;
         rpc::Tunnel tunnel; ///< for every node; empty: connect directly
+        /// If it is set, a call waits up to 10 s for the next connection, and a method for
+        /// which it is true is sent again if its response was lost.
+        std::function<bool(const QString &method)> isRead = {};
     };
     explicit RemoteClient(Setup setup, QObject *parent = nullptr);
     ~RemoteClient() override;
@@ -49,6 +53,7 @@ public:
 
     State state() const override { return m_state; }
     QCborMap welcome() const override { return m_welcome; }
+    bool failsOver() const override { return m_setup.isRead && !m_welcome.isEmpty(); }
     QFuture<Result<QCborMap>>
     call(const QString &method, const QCborMap &params, const CallOptions &options = {}) override;
     std::unique_ptr<Subscription>
@@ -62,6 +67,9 @@ Q_SIGNALS:
 
 private:
     friend class RemoteSubscription;
+    QFuture<Result<QCborMap>>
+    callOnce(const QString &method, const QCborMap &params, const CallOptions &options);
+    Task<QCborMap> callOnAnyNode(QString method, QCborMap params, CallOptions options);
     void setState(State state);
     void tryNext();
     void connected(const QString &address, const rpc::Dialled &dialled);

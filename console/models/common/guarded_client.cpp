@@ -15,19 +15,6 @@ namespace {
 using kubeclient::Stream;
 using session::ByteStream;
 
-bool isDeclaredRead(const QString &method)
-{
-    static const QSet<QString> reads = [] {
-        QSet<QString> names;
-        for (const api::MethodInfo &info : api::catalog().methods) {
-            if (!info.hasEffect())
-                names.insert(info.name);
-        }
-        return names;
-    }();
-    return reads.contains(method);
-}
-
 Error readOnlyError()
 {
     return fail(
@@ -162,7 +149,7 @@ void GuardedClient::setReadOnly(bool readOnly)
 QFuture<Result<QCborMap>> GuardedClient::call(
     const QString &method, const QCborMap &params, const session::CallOptions &options)
 {
-    if (isDeclaredRead(method))
+    if (api::isDeclaredRead(method))
         return m_inner->call(method, params, options);
     if (m_readOnly)
         return session::finishedCall(fail(readOnlyError()));
@@ -196,7 +183,7 @@ GuardedClient::subscribe(const QString &collection, const QCborMap &params)
 std::unique_ptr<ByteStream> GuardedClient::open(
     const QString &method, const QCborMap &params, const session::CallOptions &options)
 {
-    if (isDeclaredRead(method))
+    if (api::isDeclaredRead(method))
         return m_inner->open(method, params, options);
     if (m_readOnly)
         return session::refusedStream(readOnlyError());

@@ -3,6 +3,8 @@
 
 #include "shared/protocol/api/method.h"
 
+#include <QSet>
+
 namespace qd::api {
 
 struct MethodInfo {
@@ -72,5 +74,19 @@ private:
 
 /// Everything that is declared in methods/.
 Catalog catalog();
+
+/// False for a method that is not declared.
+inline bool isDeclaredRead(const QString &method)
+{
+    static const QSet<QString> reads = [] {
+        QSet<QString> names;
+        for (const MethodInfo &info : catalog().methods) {
+            if (!info.hasEffect())
+                names.insert(info.name);
+        }
+        return names;
+    }();
+    return reads.contains(method);
+}
 
 } // namespace qd::api
