@@ -8,6 +8,7 @@
 #include "shared/protocol/api/methods/images.h"
 #include "shared/protocol/application/workloads.h"
 
+#include <QRegularExpression>
 #include <QTemporaryDir>
 
 namespace qd::adoption {
@@ -87,8 +88,12 @@ Task<definition::Draft> withImages(
         const QStringList known = importer.digests.keys(each.imageId);
         if (known.contains(declared) || known.contains(declared + ":latest"))
             continue;
-        // Its own name would hide the registry's image from the whole cluster.
-        const QString name = "quarterdeck.invalid/adopted:" + id;
+        // Its own tag would hide the registry's image from the whole cluster. But a pin selects
+        // only an image of the same repository.
+        const QString repository =
+            declared.section(u'@', 0, 0).remove(QRegularExpression(":[^/]*$"));
+        const QString name = each.manifest.isEmpty() ? QString("quarterdeck.invalid/adopted:" + id)
+                                                     : repository + ":quarterdeck-adopted-" + id;
         QD_CO_TRY(co_await importer.provide(each, name));
         // With a pin, the service keeps its image's name, so `pull` and updates follow the tag.
         if (each.manifest.isEmpty())

@@ -77,7 +77,10 @@ class Adopt(BothSidesCase):
         others = {name: {**SERVER, "image": web["image"]} for name in ("a", "b")}
         self.start("tags", {**SIMPLE, "services": {"web": web, **others}})
         registry.push(sample_images.image("db:latest", {"/version": "2"}))
-        for command, version in (("compose adopt", "1"), ("compose restart", "1"), ("app env tags -s web A=b", "1"),
+        requests = registry.log().count("GET /v2/")
+        self.sh("qdctl compose adopt")
+        self.assertEqual(registry.log().count("GET /v2/"), requests)
+        for command, version in (("compose ps", "1"), ("compose restart", "1"), ("app env tags -s web A=b", "1"),
                                  *[("compose down; qdctl compose up", "1")] * 2,
                                  ("compose pull a; qdctl compose pull b; qdctl compose down; qdctl compose up;"
                                   "for s in a b; do qdctl compose exec $s grep 2 /version; done", "1"),
