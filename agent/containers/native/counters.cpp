@@ -58,11 +58,13 @@ Result<containers::Counters> readCounters(int pid, bool hasOwnNetwork, const Ker
         counters.cpuUs = file("cpuacct", "cpuacct.usage").toLongLong() / 1000;
         counters.memoryBytes = file("memory", "memory.usage_in_bytes").toLongLong() -
                                keyedNumber(file("memory", "memory.stat"), "total_inactive_file");
+        counters.oomKills = keyedNumber(file("memory", "memory.oom_control"), "oom_kill");
         counters.processes = file("pids", "pids.current").toLongLong();
     } else {
         counters.cpuUs = keyedNumber(file("", "cpu.stat"), "usage_usec");
         counters.memoryBytes = file("", "memory.current").toLongLong() -
                                keyedNumber(file("", "memory.stat"), "inactive_file");
+        counters.oomKills = keyedNumber(file("", "memory.events"), "oom_kill");
         counters.processes = file("", "pids.current").toLongLong();
     }
     counters.memoryBytes = std::max<qint64>(counters.memoryBytes, 0);

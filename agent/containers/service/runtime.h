@@ -42,6 +42,7 @@ struct Counters {
     qint64 receivedBytes = 0;
     qint64 sentBytes = 0;
     qint64 processes = 0;
+    qint64 oomKills = 0; ///< processes that the kernel has killed for lack of memory
 };
 
 /// A container runtime on this node. `id` is a full ID from containers(). Requests have been

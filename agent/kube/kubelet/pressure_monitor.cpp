@@ -52,6 +52,8 @@ Task<> PressureMonitor::watch(PressureSignal *signal)
     for (QDeadlineTimer pause(0);;) {
         co_await sleepFor(kPressureInterval);
         sample(*signal);
+        if (signal->resource() == Pressure::Memory)
+            ignore(co_await reportKills()); // it never fails
         if (!signal->isShort() || !pause.hasExpired())
             continue;
         const auto evicted = co_await evictOne(signal);
@@ -83,6 +85,34 @@ Task<> PressureMonitor::report()
     if (QJsonObject wanted = node->json; edit(wanted) && wanted == node->json)
         co_return {};
     QD_CO_TRY(co_await context.api.mutate(node->key, node->uid, edit));
+    co_return {};
+}
+
+/// A container whose main process survives has no status that shows the kill.
+Task<> PressureMonitor::reportKills()
+{
+    const qint64 nodeKills = numberAfter(readOrEmpty("/proc/vmstat", 32 << 10), "oom_kill ");
+    if (std::exchange(m_nodeKills, nodeKills) == nodeKills)
+        co_return {};
+    QList<std::tuple<Key, QString, QString>> running;
+    for (const auto &[uid, worker] : m_workers) {
+        for (const nativeruntime::Instance *instance : m_node.runtime.podContainers(uid)) {
+            if (const auto &run = instance->record(); run.pod)
+                running.append({worker->key(), run.id, run.pod->container});
+        }
+    }
+    const QHash<QString, qint64> before = std::exchange(m_kills, {});
+    for (const auto &[key, id, name] : std::as_const(running)) {
+        const auto counters = co_await m_node.runtime.counters(id);
+        const ObjectPtr pod = m_node.context.state().find(key);
+        if (!counters || !pod)
+            continue;
+        m_kills.insert(id, counters->oomKills);
+        if (counters->oomKills > before.value(id))
+            m_node.context.events.record(
+                *pod, "kubelet", EventType::Warning, "OOMKilled",
+                "The kernel killed a process of the container " + name + ", which keeps running");
+    }
     co_return {};
 }
 

@@ -17,6 +17,7 @@ private:
     Task<> watch(PressureSignal *signal);
     void sample(PressureSignal &signal);
     Task<> report();
+    Task<> reportKills();
     Task<bool> evictOne(PressureSignal *signal);
     Task<qint64> memoryOf(QString uid);
     Task<qint64> diskSpaceOf(QString uid);
@@ -25,6 +26,8 @@ private:
     const nativeruntime::Layout &m_layout;
     const PodWorkers &m_workers;
     std::array<PressureSignal, 2> m_signals;
+    qint64 m_nodeKills = 0;
+    QHash<QString, qint64> m_kills; ///< by container ID
     TaskHandle m_reporting;
     QObject m_tasks; ///< last, so that the tasks are cancelled first
 };

@@ -514,10 +514,14 @@ void PodMachine::completeProbe(Slot &slot, const Action &action, const Result<vo
     if (probe.isExtra)
         return;
     const bool isUnknown = outcome.error().code == code::unknownOutcome;
-    note(
-        true, "Unhealthy",
-        title + (isUnknown ? " probe errored: " : " probe failed: ") + outcome.error().text(),
-        slot.name());
+    const bool isImplied =
+        action.type == ActionType::StartupProbe && !slot.spec.contains(u"startupProbe");
+    const QString finding =
+        isImplied
+            ? QStringLiteral("Nothing accepts connections at port %1, to which the domain leads: ")
+                  .arg(integerAt(action.handler, "tcpSocket.port"))
+            : title + (isUnknown ? " probe errored: " : " probe failed: ");
+    note(true, "Unhealthy", finding + outcome.error().text(), slot.name());
     if (isUnknown)
         return;
     probe.streak = std::min<qint64>(probe.streak, 0) - 1;
