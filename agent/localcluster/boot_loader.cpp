@@ -11,6 +11,7 @@
 #include <QCoreApplication>
 #include <QCryptographicHash>
 #include <QDir>
+#include <QFile>
 #include <sys/mount.h>
 
 namespace qd::host {
@@ -163,6 +164,13 @@ bool BootLoader::hasTrialFailed(int exits)
         qPrintable(m_record.version),
         exits < kMaxTrialExits ? "it was not marked successful in time"
                                : "the agent or the unit engine keeps exiting");
+
+    constexpr qint64 kTailBytes = 1'000;
+    QFile log(m_spec.logDir() + "/agent.log");
+    QFile cause(m_spec.stateDir() + "/update/trial_failure");
+    if (log.open(QIODevice::ReadOnly) && log.seek(std::max(0LL, log.size() - kTailBytes)) &&
+        cause.open(QIODevice::WriteOnly))
+        cause.write(log.readAll().trimmed().split('\n').constLast());
     return true;
 }
 

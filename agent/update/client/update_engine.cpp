@@ -115,6 +115,13 @@ void UpdateEngine::apply(const Result<QList<Slot>> &all)
         return;
     }
     m_status.disk = *disk;
+    // The watchdog leaves the last words of an agent that could not store a cause itself.
+    if (QFile left(m_setup.stateDirectory + "/update/trial_failure");
+        left.open(QIODevice::ReadOnly)) {
+        if (QString &cause = m_status.record.target.healthError; cause.isEmpty())
+            cause = QString::fromUtf8(left.read(kMaxReasonLength)).simplified();
+        left.remove();
+    }
     if (const auto event = reconcile(m_status.record, *disk, m_status.version))
         m_setup.announce(*event);
     if (disk->isTrial() && !m_trial.isRunning()) {
