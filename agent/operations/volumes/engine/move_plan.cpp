@@ -275,7 +275,9 @@ private:
         QStringList names;
         QStringList failedNodes;
         for (const ObjectPtr &volume : group) {
-            const TransferLog::Failure failure = m_input.log.failures.value(volume->key.name);
+            TransferLog::Failure failure = m_input.log.failures.value(volume->key.name);
+            if (failure.sourceId != kinds::VolumePlace::of(volume->json).current.id)
+                failure = {}; // a restore has replaced what was being copied
             if (m_input.nowMs < failure.retryAtMs &&
                 (requested.isEmpty() || failure.nodes.contains(requested)))
                 return note(group, failure.message, true);
@@ -314,10 +316,12 @@ private:
     {
         for (const QString &name : move.group) {
             QD_INVARIANT(isLast == move.isHeld, "only a held volume is copied for the last time");
-            if (!isConversion(move, group) &&
-                kinds::isReplicated(*m_state.find({kinds::kVolume, {}, name})))
+            const ObjectPtr volume = m_state.find({kinds::kVolume, {}, name});
+            if (!isConversion(move, group) && kinds::isReplicated(*volume))
                 continue;
-            const Transfer transfer{name, machineOf(sourceOf(group)), move.target, isLast};
+            const Transfer transfer{
+                name, machineOf(sourceOf(group)), move.target, isLast,
+                kinds::VolumePlace::of(volume->json).current.id};
             if (!m_input.log.done.contains(transfer.key())) {
                 m_plan.transfers.append(transfer);
                 return true;
@@ -464,6 +468,7 @@ void TransferLog::record(const Transfer &transfer, const Result<void> &outcome, 
     }
     Failure &failure = failures[transfer.volume];
     failure.copyId = transfer.target.id;
+    failure.sourceId = transfer.sourceId;
     failure.nodes.removeAll(transfer.target.node);
     failure.nodes.append(transfer.target.node);
     failure.message = "the copy to " + transfer.target.node + " failed: " + outcome.error().text();

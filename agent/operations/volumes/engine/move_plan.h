@@ -21,6 +21,7 @@ struct Transfer {
     QString source; ///< machine ID
     kube::kinds::VolumeCopy target;
     bool isLast = false;
+    QString sourceId = {}; ///< of the copy that is read
 
     QString key() const { return volume + u'/' + target.id + (isLast ? "/last" : "/first"); }
 };
@@ -29,6 +30,7 @@ struct Transfer {
 struct TransferLog {
     struct Failure {
         QString copyId;
+        QString sourceId;
         QStringList nodes; ///< the targets that have failed; the latest is last
         QString message;
         qint64 delayMs = 0;
