@@ -96,6 +96,11 @@ Response deployRevision(Target *target, Draft draft, deploy::Options options)
         draft.last.number == target->group.revision,
         target->name + " was deployed meanwhile; try again"));
     QD_CO_TRY_ASSIGN(proposal, co_await definition::propose(target->client, draft));
+    for (const definition::Domain &domain : std::as_const(draft.definition.settings.domains)) {
+        const QString taken = proposal->plan.takenHosts.value(domain.host);
+        if (!taken.isEmpty() && !draft.stored.settings.domains.contains(domain))
+            co_return fail(code::conflict, taken + "; remove it there first");
+    }
     if (draft.definition.settings.domains != draft.stored.settings.domains)
         target->warnings +=
             target->orWarn(co_await definition::domainWarnings(target->session, *proposal));

@@ -20,6 +20,7 @@
 #include "shared/protocol/application/settings.h"
 #include "shared/protocol/application/workloads.h"
 #include "shared/protocol/planning/planner.h"
+#include "shared/protocol/planning/startable.h"
 
 namespace qd::definition {
 
@@ -123,6 +124,25 @@ QList<SummaryLine> keptSettings(const Draft &draft)
     if (ids.isEmpty())
         return {};
     return {{QObject::tr("Settings that stay"), ids.join(", ")}};
+}
+
+/// The file still asks for the host, so its site must not vanish behind a warning.
+Result<void> checkRoutesRemain(const Draft &draft, const QList<Change> &changes)
+{
+    const StringMap unserved = draft.project ? draft.project->unservedHosts : StringMap();
+    QSet<QString> before, after;
+    for (const Change &change : changes) {
+        before += deploy::hostsOf(change.before);
+        if (change.action != Change::Delete)
+            after += deploy::hostsOf(change.object);
+    }
+    for (const auto &[host, why] : unserved.asKeyValueRange()) {
+        if (before.contains(host) && !after.contains(host))
+            return fail(
+                code::badInput, host + " would no longer be served. " + why +
+                                    ". To take it down, remove the router's labels");
+    }
+    return {};
 }
 
 bool canIsolate(const Draft &draft)
@@ -241,6 +261,7 @@ Task<Proposal> propose(Client client, Draft draft)
     QD_CO_TRY(plan);
     if (plan->baseRevision != draft.last.number)
         co_return fail(code::conflict, app.name + " was deployed meanwhile; try again");
+    QD_CO_TRY(checkRoutesRemain(draft, plan->changes));
     deploy::planStoppedJobs(*plan, bool(draft.adjust));
     if (!draft.kept.isEmpty() &&
         draft.services.isEmpty()) // the revision, which comes first, takes over

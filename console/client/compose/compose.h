@@ -120,7 +120,8 @@ struct Project {
     QString ns = {};
     QList<Upload> uploads = {};
     QList<Build> builds = {};
-    QStringList files = {}; ///< the Compose files
+    QStringList files = {};                    ///< the Compose files
+    QMap<QString, QString> unservedHosts = {}; ///< of Traefik's routers, with the reason
 };
 
 /// An error's message starts with "FILE:LINE: ", and its details have "file" and "line".

@@ -29,6 +29,7 @@ struct Router {
     bool isExact = false;
     bool hasTls = false;
     bool onlyRedirects = false;
+    bool compresses = false;
     QString backend = {};
     QString scheme = {};
     int port = 0;
@@ -131,6 +132,7 @@ Result<void> readMiddlewares(Router &router, const Sections &middlewares)
                                      "project's service as NAME.NAMESPACE"));
         pending = namesIn(settings.take("chain.middlewares")) + pending;
         settings.remove("redirectscheme.permanent");
+        router.compresses |= !settings.keys().filter("compress").isEmpty();
         if (settings == Variables{{"redirectscheme.scheme", "https"}})
             router.onlyRedirects = !router.hasTls;
         else if (const auto added = routes::addMiddleware(router.options, settings); !added)
@@ -234,7 +236,8 @@ void convertRoutes(Context &context, Survey &survey, const Value &model)
         const auto refuse = [&router](const QString &why) {
             router.obstacle = router.obstacle.isEmpty() ? why : router.obstacle;
         };
-        for (const QString &host : std::exchange(router.hosts, {})) {
+        const QStringList named = std::exchange(router.hosts, {});
+        for (const QString &host : named) {
             if (const QString other = refused.value(host, refused.value("*")); !other.isEmpty())
                 refuse("it could receive the requests of the router " + other);
             else if (!served.contains(host + path) && router.onlyRedirects)
@@ -244,10 +247,13 @@ void convertRoutes(Context &context, Survey &survey, const Value &model)
             else if (!router.onlyRedirects && served[host + path] != target)
                 refuse("another router has the same rule");
         }
-        if (!router.obstacle.isEmpty())
-            context.warn(
-                router.labels.at,
-                "No route for the router " + router.name + ": " + router.obstacle);
+        if (!router.obstacle.isEmpty()) {
+            const QString why = "No route for the router " + router.name + ": " + router.obstacle;
+            context.warn(router.labels.at, why);
+            for (const QString &host : named)
+                context.project.unservedHosts.insert(
+                    host, context.project.unservedHosts.value(host, why));
+        }
         if (!router.obstacle.isEmpty() || router.hosts.isEmpty() || context.error)
             continue;
         for (const QString &host : std::as_const(router.hosts))
@@ -255,6 +261,8 @@ void convertRoutes(Context &context, Survey &survey, const Value &model)
         Workload owner{context,          survey,         model,
                        router.labels.at, router.backend, objectName(router.backend)};
         addRoute(owner, router);
+        if (router.compresses)
+            context.warn(router.labels.at, "The ingress does not compress responses");
         context.warn(
             router.labels.at, router.hosts.join(u", ") +
                                   " uses Quarterdeck's ingress (see qdctl ingress status); "

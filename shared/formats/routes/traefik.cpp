@@ -71,10 +71,10 @@ Result<void> addMiddleware(Declaration &declaration, Settings settings)
         {"ratelimit.average", "rate-limit"},
         {"stripprefix.prefixes", "strip-prefix"},
         {"buffering.maxrequestbodybytes", "body-limit"}};
-    // The ingress always does what these ask for, or they only tune Traefik.
+    // The ingress always does what these ask for, or they only tune Traefik or its compression.
     constexpr const char *kImplied =
         R"(forwardauth\.(trustforwardheader|addauthcookiestoresponse|maxresponsebodysize)|)"
-        R"(headers\.forcestsheader|buffering\.mem\w+|stripprefix\.forceslash)";
+        R"(compress(\..+)?|headers\.forcestsheader|buffering\.mem\w+|stripprefix\.forceslash)";
     const bool keepsPassword =
         settings.contains("basicauth.users") && !takeFlag(settings, "basicauth.removeheader");
     takeHeaders(declaration, settings);

@@ -460,7 +460,9 @@ Task<Plan> planChanges(Target *cluster, Application application, ChangeFilter is
     QD_CO_TRY(co_await checkPodsAreAdmitted(cluster, result));
     QD_CO_TRY_ASSIGN(conflicts, co_await checkPortsAreFree(cluster, result));
     result.portConflicts = *conflicts;
-    result.warnings += *conflicts;
+    QD_CO_TRY_ASSIGN(taken, co_await findTakenHosts(cluster, result));
+    result.takenHosts = *taken;
+    result.warnings += *conflicts + taken->values();
     co_return result;
 }
 

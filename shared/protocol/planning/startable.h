@@ -4,6 +4,8 @@
 #include "shared/protocol/deployment/steps.h"
 #include "shared/protocol/deployment/target.h"
 
+#include <QSet>
+
 /// What cannot start must stop nothing. The server accepts a workload whose pods it will refuse,
 /// and a Service whose port is taken, so the plan looks for both.
 ///
@@ -22,5 +24,11 @@ Task<> checkPodsAreAdmitted(Target *cluster, Plan plan);
 /// Of the ports that the plan newly takes on the nodes. Without the default "published-ports", the
 /// conflicts of a plan that interrupts nothing are returned as warnings.
 Task<QStringList> checkPortsAreFree(Target *cluster, Plan plan);
+
+/// Of an Ingress; empty for any other object.
+QSet<QString> hostsOf(const QJsonObject &object);
+/// The hosts that the plan adds, and that the ingress already serves for another owner. Each has a
+/// sentence that names that owner.
+Task<kube::StringMap> findTakenHosts(Target *cluster, Plan plan);
 
 } // namespace qd::deploy
