@@ -649,6 +649,11 @@ void FleetAgent::fence()
         stopAll(); // else when it is known what there is
 }
 
+QSet<QString> FleetAgent::stoppedWhileLost() const
+{
+    return m_lost ? QSet(m_found.keyBegin(), m_found.keyEnd()) - m_autonomous : QSet<QString>();
+}
+
 void FleetAgent::stopAll()
 {
     for (auto it = m_found.begin(); it != m_found.end(); ++it) {

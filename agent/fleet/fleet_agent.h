@@ -43,6 +43,8 @@ public:
     void setHoldAll(bool hold);
     /// The machine counts as lost: stops what runs, starts nothing (the split-brain rule).
     void fence();
+    /// The units that fence() has stopped; empty once the machine is present again.
+    QSet<QString> stoppedWhileLost() const;
     /// As fence(), but what runs keeps running.
     void suspend();
     /// The machine is there again, as of this index of the store.

@@ -43,7 +43,8 @@ Rectangle {
             ruled: false
             font.pixelSize: Theme.heading
             font.weight: Font.DemiBold
-            tone: ["healthy", "progressing", "degraded", "failing"].indexOf(card.service.health) + 1
+            tone: ({"Running": Tone.Good, "Deploying": Tone.Busy, "Maintenance": Tone.Busy,
+                    "Degraded": Tone.Warn, "Down": Tone.Bad})[card.service.state] ?? Tone.Neutral
             title: card.service.name ?? ""
             notes: [card.service.image, !card.isExplained && card.service.status]
 

@@ -192,6 +192,12 @@ Item {
         nameOf: key => actions.nodes.nameOfNode(key)
         onConfirmedMany: keys => controller.demote(keys[0])
     }
+    SitesAtRisk {
+        id: sites
+
+        session: actions.session
+        nodeIds: removeDialog.visible ? removeDialog.keys : []
+    }
     VolumesAtRisk {
         id: atRisk
 
@@ -204,7 +210,7 @@ Item {
 
         title: qsTr("Remove this worker?")
         manyTitle: qsTr("Remove these workers?")
-        text: atRisk.warning
+        text: sites.warning + atRisk.warning
               + qsTr("Pods without a controller and emptyDir data on the node are lost.") + " "
               + qsTr("A removed worker stops its workloads, and its certificate is revoked.")
         actText: qsTr("Remove")
@@ -215,6 +221,7 @@ Item {
     RebootDialog {
         id: rebootDialog
 
+        session: actions.session
         nameOf: key => actions.nodes.nameOfNode(key)
         onConfirmedMany: keys => keys.forEach(key => controller.reboot(key))
     }

@@ -59,6 +59,12 @@ DetailPane {
                 visible: !details.isProxy
                 actions: details.actions
             }
+            StateNote {
+                width: parent.width
+                session: details.session
+                kind: "node"
+                object: details.isProxy ? "" : details.nodeId
+            }
             UsageCharts {
                 width: parent.width
                 visible: !details.isProxy && details.nodeId !== ""

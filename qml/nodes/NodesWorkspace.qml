@@ -13,7 +13,7 @@ Workspace {
     property bool followsDrain: false
     // `from`: the table's width from which on there is room for the column.
     readonly property var allColumns: [
-        {"title": qsTr("State"), "column": NodesModel.State, "width": 140, "kind": "state"},
+        {"title": qsTr("State"), "column": NodesModel.State, "width": 190, "kind": "state"},
         {"title": qsTr("Name"), "column": NodesModel.Name, "width": 0, "kind": "text"},
         {
             "title": qsTr("Address"),

@@ -12,7 +12,7 @@ QtObject {
             "forwarding": qsTr("forwarding"), "native": qsTr("in the journal"), "up": qsTr("up"),
             "ready": qsTr("ready"), "serving": qsTr("serving"), "valid": qsTr("valid"),
             "done": qsTr("done"), "passed": qsTr("passed"), "succeeded": qsTr("succeeded"),
-            "running": qsTr("running"), "partial": qsTr("partial")
+            "running": qsTr("running"), "partial": qsTr("complete, for one application")
         },
         [Tone.Busy]: {
             "copying": qsTr("copying"), "encrypting": qsTr("encrypting"), "saving": qsTr("saving"),

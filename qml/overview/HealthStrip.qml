@@ -41,6 +41,8 @@ Row {
             return [Tone.Bad, qsTr("Degraded"), counts];
         if (warnings > 0)
             return [Tone.Warn, qsTr("Warning"), counts];
+        if (strip.summary.planned)
+            return [Tone.Busy, qsTr("Maintenance"), strip.summary.planned];
         if (strip.loading)
             return [Tone.Busy, qsTr("Checking…"), ""];
         if (strip.summary.unchecked !== "" || strip.summary.unknown > 0)

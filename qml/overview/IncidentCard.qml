@@ -14,14 +14,16 @@ Rectangle {
     property bool isFlat: false
     readonly property var choices: card.isFlat ? [] : card.row.choices ?? []
     readonly property bool showsChoices: card.expanded && card.choices.length > 0
-    readonly property string since: {
-        const start = new Date(card.row.since || 0);
-        const isToday = start.toDateString() === new Date().toDateString();
-        return card.row.since ? Qt.formatDateTime(start, isToday ? "HH:mm" : "MM-dd HH:mm") : "";
-    }
+    readonly property string since: card.timeText(card.row.since || 0)
+    readonly property string until: card.timeText(card.row.until || 0)
 
     signal expansionWanted
 
+    function timeText(time: var): string {
+        const date = new Date(time);
+        const isToday = date.toDateString() === new Date().toDateString();
+        return time ? Qt.formatDateTime(date, isToday ? "HH:mm" : "MM-dd HH:mm") : "";
+    }
     function open(): void {
         if (card.row.kind)
             card.fixes.session.showObject(card.row.kind, card.row.key, card.row.node);
@@ -88,6 +90,7 @@ Rectangle {
             visible: text !== ""
             wrapMode: Text.Wrap
             text: [card.since && qsTr("Since %1").arg(card.since),
+                   card.until && qsTr("Planned until %1").arg(card.until),
                    card.row.affects && qsTr("Affects %1").arg(card.row.affects),
                    card.row.aside, card.row.remedy].filter(text => text).join(" · ")
             Accessible.ignored: true

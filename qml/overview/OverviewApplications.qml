@@ -3,29 +3,25 @@ import QtQuick
 import Quarterdeck
 import Quarterdeck.Models
 
-// The applications by name, those with an incident first.
+// The applications by name, those that are down or degraded first.
 FindingList {
     id: panel
 
-    // OverviewModel.summary and OverviewModel.problems
+    // OverviewModel.summary
     required property var summary
-    required property var incidents
     // The model reads every workload, which the Overview must not do in a large cluster.
     readonly property bool isSmall: panel.summary.pods !== undefined
         && panel.summary.pods.reduce((sum, count) => sum + count, panel.session.units.total) <= 500
     property var records: []
 
     function rowOf(record: var): var {
-        const incident = panel.incidents.find(
-            one => Array.from(one.applications ?? []).includes(record.key));
-        const isAtRisk = incident !== undefined && (record.tone ?? 0) < Tone.Warn;
-        const isStale = panel.session.staleness.stale;
+        // Without a quorum, the node still says what it knows.
+        const isStale = panel.session.staleness.stale && !panel.session.staleness.noQuorum;
         return {
-            "tone": isStale ? Tone.Neutral : isAtRisk ? Tone.Warn : record.tone ?? Tone.Neutral,
+            "tone": isStale ? Tone.Neutral : record.tone ?? Tone.Neutral,
             "title": Array.of("", "default", record.name).includes(record.ns ?? "")
                      ? record.name : record.key,
-            "aside": isStale ? qsTr("%1 (last known)").arg(record.state)
-                             : isAtRisk ? qsTr("Affected") : record.state,
+            "aside": isStale ? qsTr("%1 (last known)").arg(record.state) : record.state,
             "kind": "application", "key": record.key, "node": ""
         };
     }

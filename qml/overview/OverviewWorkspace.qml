@@ -181,7 +181,6 @@ Workspace {
                 view.visible: !problems.isFlat
                 session: workspace.session
                 summary: workspace.summary
-                incidents: workspace.problems
             }
             FindingList {
                 id: operations

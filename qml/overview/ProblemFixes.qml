@@ -19,7 +19,7 @@ RequestDialog {
         [qsTr("Uncordon"), "node.cordoned node.drained", fixes.uncordon],
         [qsTr("Enable network"), "overlay.missing overlay.off", fixes.enableNetwork],
         [qsTr("Diagnose"), "node.silent overlay.unreachable overlay.link service.rules dns.down "
-         + "overlay.mtu check.node check.failed controller.failing", "doctor"],
+         + "overlay.mtu check.node check.failed controller.failing work.overdue", "doctor"],
         [qsTr("Open network"), "overlay.down overlay.warning overlay.firewall overlay.unencrypted "
          + "mesh.node mesh.link", "overlayNode"],
         [qsTr("Open settings"), "site.checkpoint", "autonomy"],
@@ -40,7 +40,8 @@ RequestDialog {
         [qsTr("Review task"), "rollout.halted rollout.timedOut rollout.blocked rollout.rolledBack "
          + "rollout.canary", "task"],
         [qsTr("Review update"), "update.halted", "updateGroup"],
-        [qsTr("Review update"), "update.failed update.rolledBack", "nodeUpdate"],
+        [qsTr("Review update"), "update.failed update.rolledBack reboot.blocked reboot.due "
+         + "node.version", "nodeUpdate"],
         [qsTr("Troubleshoot"), "unit.crashLoop unit.failed", "unit"],
         [qsTr("Troubleshoot"), "unit.local", "nodeUnit"],
         [qsTr("Troubleshoot"), "unit.unscheduled", "placement"],

@@ -281,6 +281,12 @@ Panel {
         onConfirmed: name => panel.session.promote(panel.askedId, name)
         onClosed: rows.forceActiveFocus()
     }
+    SitesAtRisk {
+        id: sites
+
+        session: panel.session
+        nodeIds: removeDialog.visible ? [panel.askedId] : []
+    }
     VolumesAtRisk {
         id: atRisk
 
@@ -294,7 +300,7 @@ Panel {
         readonly property var after: panel.raft.without(panel.askedId)
 
         title: qsTr("Remove this node from the cluster?")
-        text: atRisk.warning
+        text: sites.warning + atRisk.warning
               + qsTr("Pods without a controller and emptyDir data on the node are lost.") + " "
               + removeDialog.after.text + " "
               + qsTr("The node's agent stops its units and exits. It can rejoin only with an empty "

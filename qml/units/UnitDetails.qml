@@ -114,6 +114,12 @@ DetailPane {
                 tone: Tone.Warn
                 onClicked: details.prompts.rollOut(details.title)
             }
+            StateNote {
+                width: parent.width
+                session: details.session
+                kind: "unit"
+                object: details.visible ? details.title : ""
+            }
             FieldGrid {
                 width: parent.width
                 fields: [

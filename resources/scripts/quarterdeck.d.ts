@@ -572,6 +572,12 @@ interface AppSummary {
     name: string;
     source: string;
     health: "idle" | "stopped" | "healthy" | "progressing" | "degraded" | "failing";
+    /** The word that every view shows; `health` is the form of earlier releases. */
+    state: "Stopped" | "Running" | "Deploying" | "Maintenance" | "Unknown" | "Degraded" | "Down";
+    stateCause: string;
+    /** The start of the state, and the deadline of planned work. Each may be empty. */
+    since: string;
+    until: string;
     cause: string;
     summary: string;
     urls: string[];
@@ -1562,6 +1568,8 @@ interface ApplicationRecord {
     readonly order: string;
     readonly phase: string;
     readonly error: string;
+    readonly started: Time;
+    readonly timeoutSeconds: number;
 }
 
 interface AuditRecord {
@@ -1828,6 +1836,9 @@ interface Incident {
     readonly problems: string[];
     readonly choices: IncidentChoice[];
     readonly phrases: string[];
+    readonly state: string;
+    readonly until: Time;
+    readonly sites: string[];
 }
 
 interface IncidentChoice {
@@ -1876,6 +1887,7 @@ interface IngressSettings {
     readonly addresses: string[];
     readonly httpPort: number;
     readonly httpsPort: number;
+    readonly publicNodes: string[];
 }
 
 interface JournalBoot {
@@ -2104,6 +2116,19 @@ interface NodeUsage {
     readonly workloads: WorkloadUsage[];
 }
 
+interface ObjectState {
+    readonly id: string;
+    readonly kind: string;
+    readonly object: string;
+    readonly name: string;
+    readonly state: ("Degraded" | "Deploying" | "Down" | "Maintenance" | "Running" | "Stopped" | "Unknown");
+    readonly cause: string;
+    readonly since: Time;
+    readonly until: Time;
+    readonly application: string;
+    readonly sites: string[];
+}
+
 interface OverlayNode {
     readonly state: ("Failed" | "Off" | "Ready" | "Waiting");
     readonly message: string;
@@ -2129,6 +2154,23 @@ interface Placement {
     readonly able: number;
     readonly refused: number;
     readonly machines: MachineVerdict[];
+}
+
+interface PlannedWork {
+    readonly id: string;
+    readonly kind: ("Backup" | "Deployment" | "Drain" | "Move" | "Reboot" | "Restore" | "Start" | "Upgrade");
+    readonly subject: string;
+    readonly reason: string;
+    readonly since: Time;
+    readonly until: Time;
+    readonly node: string;
+    readonly stopsAgent: boolean;
+    readonly hasEnded: boolean;
+    readonly nodes: string[];
+    readonly applications: string[];
+    readonly volumes: string[];
+    readonly units: string[];
+    readonly returned: Time;
 }
 
 interface PodGroup {
@@ -2215,6 +2257,14 @@ interface RaftStatus {
     readonly etcdMembers: EtcdMember[];
 }
 
+interface RebootProgress {
+    readonly id: string;
+    readonly due: string;
+    readonly obstacle: string;
+    readonly deadline: Time;
+    readonly last: RebootTicket;
+}
+
 interface RebootQueue {
     readonly key: string;
     readonly group: string;
@@ -2240,6 +2290,8 @@ interface RebootTicket {
     readonly phase: string;
     readonly reason: string;
     readonly since: Time;
+    readonly begun: Time;
+    readonly restartsAgent: boolean;
 }
 
 interface Release {
@@ -2531,6 +2583,10 @@ interface Collections {
     audit: {row: AuditRecord, parameters: {}};
     /** Cordons, drains, rollouts and rebalances. Role: viewer. */
     fleetTasks: {row: FleetTask, parameters: {}};
+    /** The state of each application, service, unit and node, with its cause. Role: viewer. */
+    states: {row: ObjectState, parameters: {}};
+    /** The states of the nodes alone. Role: viewer. */
+    nodeStates: {row: ObjectState, parameters: {}};
     /** The cluster's problems. It is empty only if every check ran and passed. Role: viewer. */
     health: {row: HealthProblem, parameters: {}};
     /** The cluster's problems by cause, with the choices that each leaves. Role: viewer. */
@@ -2587,6 +2643,8 @@ interface Collections {
     quorum: {row: QuorumStatus, parameters: {}};
     /** The reboot locks with their holders and queues. Role: viewer. */
     rebootQueues: {row: RebootQueue, parameters: {}};
+    /** One row: what the reboot of the connected node waits for. Role: viewer. */
+    rebootProgress: {row: RebootProgress, parameters: {}};
     /** The published releases. Role: viewer. */
     releases: {row: Release, parameters: {}};
     /** The update channels. Role: viewer. */
@@ -2787,6 +2845,10 @@ interface Api {
     readonly cluster: {
         /** Create a token for joining or pairing. Role: admin. */
         token(request?: {kind?: string, role?: string, ttl?: number, name?: string, reusable?: boolean}, node?: string): {token: string, expires: Time};
+        /** Get the state of applications, services, units and nodes. Role: viewer. */
+        states(request?: {kind?: string, application?: string, object?: string}, node?: string): {items: ObjectState[]};
+        /** List the running operations, with what they take down. Role: viewer. */
+        work(request?: {}, node?: string): {items: PlannedWork[]};
         /** Get the cluster's problems, with causes and remedies. Role: viewer. */
         health(request?: {}, node?: string): {status: string, problems: HealthProblem[], time: Time, advice: HealthProblem[], incidents: Incident[]};
         /** Get whether the node is in contact with a quorum. Role: viewer. */
@@ -2971,6 +3033,8 @@ interface Api {
         uncordon(request?: {nodeId?: string}, node?: string): FleetTask;
         /** Cordon a node and move its units. Role: operator. */
         drain(request?: {nodeId?: string, deadline?: number, atOnce?: number, force?: boolean}, node?: string): FleetTask;
+        /** List the sites that are interrupted if the node goes away. Role: viewer. */
+        sites(request?: {nodeId?: string}, node?: string): {items: {site: string, application: string, cause: string, isEntrance: boolean}[]};
         /** Open an interactive shell on a node or inside a unit. Role: admin. */
         shell(request: {unit?: string, user?: string, terminalType?: string, columns?: number, rows?: number}, onLine: (line: any) => void, node?: string): Stoppable;
         /** List how people reach each node, the connected one first. Role: viewer. */

@@ -44,7 +44,7 @@ private Q_SLOTS:
         const QSignalSpy shown(&desk.session(), &models::ConsoleSession::showObject);
         QVERIFY(desk.says("Cluster health: Degraded"));
         QVERIFY(desk.says("CrashLoopBackOff · Exit code 1 · Restarts: 7"));
-        QVERIFY(desk.says("shop/billing, Failing"));
+        QVERIFY(desk.says("shop/billing, Down"));
         desk.press(Qt::Key_E); // scrolls to the events and the charts
         QVERIFY(desk.says(" of 88 GiB"));
         models::FailingPods failingPods;

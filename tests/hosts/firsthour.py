@@ -101,7 +101,7 @@ class Templates(WindowCase):
             with self.subTest(expected):
                 self.assertIn(expected, self.desk.run(command))
         self.desk.drive({"healthy": [  # the README's picture
-            "exact", "click button Hide these steps", "await No problems found", "await wordpress, Healthy",
+            "exact", "click button Hide these steps", "await No problems found", "await wordpress, Running",
             "gone No data", "click #view.overview"]}, "--profile lab")
 
 

@@ -189,7 +189,7 @@ STAGES = {
         "go applications", "click button Deploy…", "click button Compose",
         *fill("deploy.file", f"{SOURCE}/tests/hosts/ledger-compose.yaml"), *fill("deploy.domain", DOMAIN),
         "click button Show plan", "await Review the plan", "picture plan", "click button Apply",
-        "await All steps are complete", "click button Close", "await Healthy, ledger", f"await https://{DOMAIN}"],
+        "await All steps are complete", "click button Close", "await Running, ledger", f"await https://{DOMAIN}"],
     "invite": ["go access", "click button Invite user", *fill("request.name", "vera"),
                *fill("request.address", "10.0.0.12"), "key Return",  # node-1 is gone by the time that she pairs
                "await dialog: Invitation", "picture invitation", "key Escape"],

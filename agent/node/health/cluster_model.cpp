@@ -3,23 +3,26 @@
 
 #include "agent/cluster/control/node_links.h"
 #include "agent/fleet/engine/documents.h"
+#include "agent/fleet/service.h"
 #include "agent/kube/core/cluster_switches.h"
 #include "agent/node/health/engine/advice.h"
 #include "agent/node/health/engine/application_rules.h"
+#include "agent/node/health/engine/lost_sites.h"
 #include "agent/node/health/engine/node_rules.h"
+#include "agent/node/health/engine/stalls.h"
 #include "agent/node/health/engine/workload_rules.h"
 #include "agent/store/raft/check.h"
 #include "shared/formats/kube/drill.h"
 #include "shared/protocol/api/methods/access.h"
 #include "shared/protocol/api/methods/backup.h"
 #include "shared/protocol/api/methods/cluster.h"
-#include "shared/protocol/api/methods/fleet.h"
+#include "shared/protocol/api/methods/ingress.h"
 #include "shared/protocol/api/methods/metrics.h"
 #include "shared/protocol/api/methods/quorum.h"
 #include "shared/protocol/api/methods/releases.h"
 #include "shared/protocol/api/methods/units.h"
-#include "shared/protocol/api/methods/volumes.h"
 #include "shared/protocol/health/alarms.h"
+#include "shared/protocol/health/maintenance.h"
 
 #include <QElapsedTimer>
 #include <QPointer>
@@ -51,20 +54,20 @@ bool isLeaderRemoved(const store::StoreClient &store, const QList<Node> &nodes)
 
 } // namespace
 
-ClusterModel::ClusterModel(const Setup &setup, Sources sources)
+ClusterModel::ClusterModel(const Setup &setup, Sources sources, Onsets &onsets)
     : m_setup(setup)
     , m_sources(std::move(sources))
+    , m_onsets(onsets)
+    , m_board(setup)
     , m_quorum(setup.agent.methods, api::kQuorum)
-    , m_nodes(setup.agent.methods, api::kNodes)
     , m_raft(setup.agent.methods, api::kRaft)
     , m_units(setup.agent.methods, api::kUnits, needsAttention)
     , m_pods(setup.agent.methods, api::kPodGroups)
-    , m_fleetTasks(setup.agent.methods, api::kFleetTasks)
     , m_updateGroups(setup.agent.methods, api::kUpdateGroups)
     , m_certificates(setup.agent.methods, api::kAccess)
-    , m_backups(setup.agent.methods, api::kBackupStatus)
     , m_savedBackups(setup.agent.methods, api::kBackups)
-    , m_volumes(setup.agent.methods, api::kVolumes)
+    , m_routes(setup.agent.methods, api::kIngressRoutes)
+    , m_ingress(setup.agent.methods, api::kIngressSettings)
     , m_problems{failedCheck("health", QStringLiteral("The checks have just started"))}
     , m_rows(std::make_shared<rpc::Collection<HealthProblem>>(&HealthProblem::id))
 {
@@ -89,15 +92,43 @@ void ClusterModel::startRound()
     });
 }
 
-Task<> ClusterModel::evaluate()
+void ClusterModel::includeAllUnits()
 {
-    const qsizetype earlierRequests = m_waiting.size();
+    if (!m_allUnits)
+        m_allUnits.emplace(m_setup.agent.methods, api::kUnits);
+}
+
+void ClusterModel::includeUnit(const QString &name)
+{
+    m_namedUnits.removeAll(name);
+    m_namedUnits = QStringList{name} + m_namedUnits.mid(0, kMaxProblemsPerRule);
+}
+
+QList<Unit> ClusterModel::judgedUnits(const ClusterFacts &facts) const
+{
+    if (m_allUnits)
+        return m_allUnits->rows().values();
+    QList<Unit> units = facts.units;
+    for (const QString &name : m_namedUnits) {
+        if (const auto unit = m_setup.fleet.unit(name);
+            unit && std::ranges::count(units, name, &Unit::name) == 0)
+            units += *unit;
+    }
+    return units;
+}
+
+/// Returns the checks that cannot run.
+Task<Problems> ClusterModel::refreshRows()
+{
     std::vector<Task<>> reads;
     const auto addReads = [&reads](auto &...rows) { (reads.push_back(rows.refresh()), ...); };
-    // The slow ones first, so that the state of the nodes is current.
+    // The slow ones first, so that the state of the nodes is current. The records of work follow
+    // what they explain, because an operation stores its record first.
+    if (m_allUnits)
+        addReads(*m_allUnits);
     addReads(
-        m_units, m_pods, m_fleetTasks, m_updateGroups, m_certificates, m_backups, m_savedBackups,
-        m_volumes, m_nodes, m_raft, m_quorum);
+        m_units, m_pods, m_updateGroups, m_certificates, m_savedBackups, m_routes, m_ingress,
+        m_board, m_raft, m_quorum);
     Problems problems;
     for (const Task<> &read : reads) {
         if (const auto refreshed = co_await read; !refreshed)
@@ -105,28 +136,53 @@ Task<> ClusterModel::evaluate()
     }
     if (!m_setup.kubernetes.cache.isReady())
         problems.append(failedCheck("workloads", "The Kubernetes objects have not been read yet"));
+    co_return problems;
+}
 
-    const ClusterFacts cluster = facts();
+Task<> ClusterModel::evaluate()
+{
+    const qsizetype earlierRequests = m_waiting.size();
+    Problems problems = *co_await refreshRows();
+
+    const kube::State &objects = m_setup.kubernetes.state();
+    WorkRecords records = m_board.records();
+    const ClusterFacts cluster = facts(records);
     api::NodeHealth checked = gather(cluster);
+    records.checked = checked.nodes;
+    const QList<PlannedWork> running = plannedWorkOf(records, objects, cluster.now);
+    m_planned = running + settlingWork(m_planned, running, cluster.now);
+    const Stalls stalls = stallsOf(cluster, checked);
+    m_stallAdvice = stalls.advice;
+
     if (isLeaderRemoved(m_setup.agent.store, cluster.nodes)) {
         checked.pending = true;
         problems.append(failedCheck("operations", "A removed node's lease has not expired yet"));
     }
     problems += clusterProblems(cluster) + nodeProblems(cluster, checked) +
-                workloadProblems(m_setup.kubernetes.state(), m_setup.kubernetes.nowMs());
+                workloadProblems(objects, m_setup.kubernetes.nowMs()) + stalls.problems +
+                overdueProblems(m_planned, cluster.now);
     // A drill reports on its copy itself, and only once it has given up.
-    problems.removeIf([](const HealthProblem &problem) {
+    problems.removeIf([&](const HealthProblem &problem) {
         const QStringList parts = problem.object.split(u'/') + problem.name.split(u'/');
-        return std::ranges::any_of(parts, kube::drill::isNamespace);
+        return std::ranges::any_of(parts, kube::drill::isNamespace) ||
+               isOfWithdrawnRelease(problem, cluster, checked);
     });
-    const GroupedProblems grouped = groupedByApplication(problems, m_setup.kubernetes.state());
-    if (kube::isSwitchedOn(m_setup.kubernetes.state(), "application-problems"))
+    const GroupedProblems grouped = groupedByApplication(problems, objects);
+    if (kube::isSwitchedOn(objects, "application-problems"))
         problems = grouped.problems;
     problems = ranked(problems);
-    IncidentFacts links = incidentFacts(problems, checked);
-    links.evidence =
-        evidenceFor(problems, grouped.workloads, m_setup.kubernetes.state(), links.now);
+
+    IncidentFacts links = incidentFacts(problems, records);
+    links.evidence = evidenceFor(problems, grouped.workloads, objects, links.now);
+    setOnsets(problems, links);
+    links.covered = coverageOf(problems, m_planned, links);
+    const States states = statesOf(
+        {objects, problems, grouped.workloads, links, m_planned, cluster.nodes,
+         judgedUnits(cluster), m_routes.rows().values(), m_ingress.rows().value("ingress"),
+         m_setup.agent.machineId, m_setup.fleet.agent().stoppedWhileLost()});
+    links.outages = states.outages;
     publish(problems, links);
+    publishStates(states.rows, links.now);
 
     for (qsizetype i = 0; i < earlierRequests; ++i) {
         if (checked.pending && !m_waiting.first().deadline.hasExpired())
@@ -136,26 +192,39 @@ Task<> ClusterModel::evaluate()
     co_return {};
 }
 
-Problems ClusterModel::advice() const
+QList<api::LostSite> ClusterModel::sitesLostWith(const QString &machineId) const
 {
-    if (m_backups.rows().isEmpty()) // the agent is starting
-        return {};
-    return adviceFor(facts(), m_setup.kubernetes.state(), m_backups.rows().first());
+    return lostSites(
+        machineId, m_setup.kubernetes.state(), m_routes.rows().values(),
+        m_ingress.rows().value("ingress"));
 }
 
-ClusterFacts ClusterModel::facts() const
+Problems ClusterModel::advice() const
+{
+    const WorkRecords records = m_board.records();
+    if (records.backups.id.isEmpty()) // the agent is starting
+        return {};
+    return adviceFor(facts(records), m_setup.kubernetes.state(), records.backups) +
+           ranked(m_stallAdvice);
+}
+
+ClusterFacts ClusterModel::facts(const WorkRecords &records) const
 {
     const QList<RaftStatus> raft = m_raft.rows().values();
     ClusterFacts facts{
         .now = QDateTime::fromMSecsSinceEpoch(m_setup.kubernetes.nowMs(), Qt::UTC),
         .quorum = m_quorum.rows().value(m_setup.agent.machineId),
-        .nodes = m_nodes.rows().values(),
+        .nodes = records.nodes,
         .alarms = alarmsOf(raft),
         .usesExternalEtcd = !m_raft.rows().value(m_setup.agent.machineId).etcdPrefix.isEmpty(),
         .pods = m_pods.rows().values(),
-        .tasks = m_fleetTasks.rows().values(),
+        .tasks = records.tasks,
         .updateGroups = m_updateGroups.rows().values(),
         .certificates = m_certificates.rows().values()};
+    facts.tasks.removeIf([this](const FleetTask &task) { // its template has been destroyed
+        return task.kind == FleetTask::Kind::Rollout && task.stage != FleetTask::Stage::Running &&
+               !m_setup.fleet.text(task.id);
+    });
     for (const QString &worker : m_sources.silentWorkers())
         facts.quorum.silentNodes.append({worker});
     for (const Unit &unit : m_units.rows()) {
@@ -206,40 +275,89 @@ void ClusterModel::ask(const QString &voter)
 }
 
 IncidentFacts
-ClusterModel::incidentFacts(const Problems &problems, const api::NodeHealth &checked) const
+ClusterModel::incidentFacts(const Problems &problems, const WorkRecords &records) const
 {
     IncidentFacts facts{
         .now = QDateTime::fromSecsSinceEpoch(m_setup.kubernetes.nowMs() / 1000, Qt::UTC),
-        .backupTarget = m_backups.rows().value("backup").target};
+        .backupTarget = records.backups.target};
     for (const Incident &incident : m_incidents) {
         for (const QString &problem : incident.problems)
             facts.previous.insert(problem, incident.id);
     }
-    for (const Node &node : m_nodes.rows()) {
+    for (const Node &node : records.nodes) {
         facts.nodeNames.insert(node.id, shownName(node.name, node.id));
         if (node.worker)
             facts.workers.append(node.id);
     }
-    for (const api::CheckedNode &node : checked.nodes) {
+    for (const api::CheckedNode &node : records.checked) {
         if (node.started.isValid())
             facts.starting.insert(node.node, node.started);
     }
     // Finding the users of volumes reads many pods.
     const QStringList kinds{"member", "node", "volume", "backup"};
-    if (std::ranges::any_of(problems, [&](const auto &each) { return kinds.contains(each.kind); }))
+    if (std::ranges::any_of(
+            problems, [&](const auto &each) { return kinds.contains(each.kind); }) ||
+        (!problems.isEmpty() && !m_planned.isEmpty()))
         facts.volumes = volumeFactsOf(
-            m_volumes.rows().values(), m_savedBackups.rows().values(), m_setup.kubernetes.state());
+            records.volumes, m_savedBackups.rows().values(), m_setup.kubernetes.state());
     return facts;
+}
+
+/// While the checks run, a problem keeps its start. After a pause it may have ended and begun
+/// again, so a start that the facts show comes first. That of a crash does not: it is only the last
+/// one.
+void ClusterModel::setOnsets(Problems &problems, const IncidentFacts &facts)
+{
+    QSet<QString> lasting;
+    for (const HealthProblem &problem : std::as_const(m_problems))
+        lasting += problem.id;
+    // A node's own problems are missing until it has reported.
+    const bool isComplete = std::ranges::none_of(
+        problems, [](const HealthProblem &each) { return each.severity == Severity::Unknown; });
+    const Onsets known =
+        isComplete || m_onsets.size() > 4 * kMaxProblems ? std::exchange(m_onsets, {}) : m_onsets;
+
+    for (HealthProblem &problem : problems) {
+        const Evidence evidence = facts.evidence.value(problem.id);
+        const bool recurs =
+            evidence.fault == Evidence::Fault::Crash || evidence.fault == Evidence::Fault::Memory;
+        const QDateTime shown = problem.since.isValid() ? problem.since : evidence.since;
+        const bool isNew = !lasting.contains(problem.id) &&
+                           ((shown.isValid() && !recurs) || problem.severity == Severity::Unknown);
+        problem.since = known.contains(problem.id) && !isNew ? known[problem.id]
+                        : shown.isValid()                    ? std::min(shown, facts.now)
+                                                             : facts.now;
+        m_onsets.insert(problem.id, problem.since);
+    }
+}
+
+/// A state keeps its start for as long as it lasts. Only a change that the model has seen has the
+/// present time.
+void ClusterModel::publishStates(QList<ObjectState> states, const QDateTime &now)
+{
+    QMap<QString, ObjectState> before = std::exchange(m_states, {});
+    for (ObjectState &row : states) {
+        const ObjectState old = before.take(row.id);
+        if (!old.id.isEmpty() && old.state == row.state)
+            row.since = old.since;
+        else if (
+            !old.id.isEmpty() && old.state != ObjectState::State::Unknown &&
+            (!row.since.isValid() || row.since < old.since ||
+             row.state <= ObjectState::State::Running))
+            row.since = now;
+        if (row != old)
+            m_stateRows->set(row);
+        m_states.insert(row.id, row);
+    }
+    for (const ObjectState &gone : std::as_const(before))
+        m_stateRows->remove(gone.id);
+    m_stateRows->flush();
+    states.removeIf([](const ObjectState &row) { return row.kind != u"node"; });
+    m_nodeRows->assign(states);
 }
 
 void ClusterModel::publish(Problems problems, const IncidentFacts &facts)
 {
-    QHash<QString, QDateTime> since;
-    for (const HealthProblem &problem : std::as_const(m_problems))
-        since.insert(problem.id, problem.since);
-    for (HealthProblem &problem : problems)
-        problem.since = since.value(
-            problem.id, problem.since.isValid() ? std::min(problem.since, facts.now) : facts.now);
     m_incidents = incidentsOf(problems, facts);
 
     QHash<QString, const Incident *> owners;
@@ -254,8 +372,10 @@ void ClusterModel::publish(Problems problems, const IncidentFacts &facts)
         const Incident *const owner = owners.value(problem.id);
         QD_INVARIANT(
             owner && int(owner->severity) >= int(problem.severity), "incidents hide no problem");
-        // Its rule would advise changing a workload that only waits for its node.
-        if (owner->id.startsWith(u"node/") && facts.evidence.contains(problem.id))
+        // Its rule would advise restoring or changing what only waits.
+        if (owner->isPlanned())
+            problem.remedy = "Wait: " + owner->summary;
+        else if (owner->id.startsWith(u"node/") && facts.evidence.contains(problem.id))
             problem.remedy = "It waits for its node: " + owner->summary;
     }
     m_problems = std::move(problems);

@@ -3,7 +3,9 @@
 
 #include "agent/cluster/control/local_rows.h"
 #include "agent/node/health/engine/evidence.h"
+#include "agent/node/health/engine/states.h"
 #include "agent/node/health/setup.h"
+#include "agent/node/health/work_board.h"
 #include "shared/base/single_shot_timer.h"
 #include "shared/protocol/api/methods/health.h"
 #include "shared/protocol/health/cluster_rules.h"
@@ -26,7 +28,10 @@ public:
     };
     using Done = std::function<void(ClusterModel &)>;
 
-    ClusterModel(const Setup &setup, Sources sources);
+    /// When each problem began, by ID. It outlives the model, which ends between two requests.
+    using Onsets = QHash<QString, QDateTime>;
+
+    ClusterModel(const Setup &setup, Sources sources, Onsets &onsets);
 
     /// Calls `done` after an evaluation that begins after this call.
     void whenEvaluated(Done done);
@@ -39,6 +44,14 @@ public:
     {
         return m_incidentRows;
     }
+    QList<api::LostSite> sitesLostWith(const QString &machineId) const;
+    /// From now on, states() also has the units that work, which may be many.
+    void includeAllUnits();
+    /// Likewise for one unit, until many others have been named.
+    void includeUnit(const QString &name);
+    const QMap<QString, ObjectState> &states() const { return m_states; }
+    const std::shared_ptr<rpc::Collection<ObjectState>> &stateRows() const { return m_stateRows; }
+    const std::shared_ptr<rpc::Collection<ObjectState>> &nodeRows() const { return m_nodeRows; }
 
 private:
     struct Voter {
@@ -53,31 +66,44 @@ private:
 
     void startRound();
     Task<> evaluate();
-    ClusterFacts facts() const;
+    Task<Problems> refreshRows();
+    ClusterFacts facts(const WorkRecords &records) const;
+    QList<Unit> judgedUnits(const ClusterFacts &facts) const;
     api::NodeHealth gather(const ClusterFacts &facts);
     void ask(const QString &voter);
-    IncidentFacts incidentFacts(const Problems &problems, const api::NodeHealth &checked) const;
+    IncidentFacts incidentFacts(const Problems &problems, const WorkRecords &records) const;
+    void setOnsets(Problems &problems, const IncidentFacts &facts);
+    void publishStates(QList<ObjectState> states, const QDateTime &now);
     void publish(Problems problems, const IncidentFacts &facts);
 
     const Setup &m_setup;
     Sources m_sources;
+    Onsets &m_onsets;
+    WorkBoard m_board;
     control::LocalRows<QuorumStatus> m_quorum;
-    control::LocalRows<Node> m_nodes;
     control::LocalRows<RaftStatus> m_raft;
     control::LocalRows<Unit> m_units;
     control::LocalRows<PodGroup> m_pods;
-    control::LocalRows<FleetTask> m_fleetTasks;
     control::LocalRows<UpdateGroup> m_updateGroups;
     control::LocalRows<AccessEntry> m_certificates;
-    control::LocalRows<BackupStatus> m_backups;
     control::LocalRows<Backup> m_savedBackups;
-    control::LocalRows<LocalVolume> m_volumes;
+    control::LocalRows<IngressRoute> m_routes;
+    control::LocalRows<IngressSettings> m_ingress;
+    std::optional<control::LocalRows<Unit>> m_allUnits;
     QHash<QString, Voter> m_voters;
+    QList<PlannedWork> m_planned;
+    Problems m_stallAdvice;
     Problems m_problems;
     std::shared_ptr<rpc::Collection<HealthProblem>> m_rows;
     Incidents m_incidents;
     std::shared_ptr<rpc::Collection<Incident>> m_incidentRows =
         std::make_shared<rpc::Collection<Incident>>(&Incident::id);
+    QMap<QString, ObjectState> m_states;
+    std::shared_ptr<rpc::Collection<ObjectState>> m_stateRows =
+        std::make_shared<rpc::Collection<ObjectState>>(&ObjectState::id);
+    std::shared_ptr<rpc::Collection<ObjectState>> m_nodeRows =
+        std::make_shared<rpc::Collection<ObjectState>>(&ObjectState::object);
+    QStringList m_namedUnits; ///< the latest first
     QList<Waiter> m_waiting;
     SingleShotTimer m_timer{[this] { startRound(); }};
     QObject m_tasks; ///< last, so that the task is cancelled first

@@ -12,6 +12,7 @@
 #include "shared/protocol/api/methods/mesh.h"
 #include "shared/protocol/api/methods/metrics.h"
 #include "shared/protocol/api/methods/network.h"
+#include "shared/protocol/api/methods/reboots.h"
 #include "shared/protocol/api/methods/updates.h"
 #include "shared/protocol/health/wording.h"
 
@@ -29,14 +30,18 @@ constexpr qsizetype kMaxProbedPods = 3;
 /// The cluster DNS address follows that of the API's Service by this much.
 constexpr network::Ipv4 kDnsAddressOffset = 9;
 
+QDateTime startOf(const Setup &setup)
+{
+    const qint64 uptimeMs = setup.agent.clock.monotonicMs() - setup.startedMs;
+    return QDateTime::fromMSecsSinceEpoch(setup.kubernetes.nowMs() - uptimeMs, Qt::UTC);
+}
+
 /// Invalid once the agent has had the time to start its network and its pods.
 QDateTime recentStart(const Setup &setup)
 {
     constexpr qint64 kStartupMs = 60'000;
     const qint64 uptimeMs = setup.agent.clock.monotonicMs() - setup.startedMs;
-    return uptimeMs < kStartupMs
-               ? QDateTime::fromMSecsSinceEpoch(setup.kubernetes.nowMs() - uptimeMs, Qt::UTC)
-               : QDateTime();
+    return uptimeMs < kStartupMs ? startOf(setup) : QDateTime();
 }
 
 /// What a firewall must let through.
@@ -78,8 +83,10 @@ NodeChecks::NodeChecks(const Setup &setup, std::function<void()> onComplete)
     : m_setup(setup)
     , m_onComplete(std::move(onComplete))
     , m_self(Subject::ofNode(setup.agent.machineId, setup.agent.nodeName))
+    , m_runningSince(startOf(setup))
     , m_usage(setup.agent.methods, api::kLocalUsage)
     , m_update(setup.agent.methods, api::kNodeUpdate)
+    , m_reboot(setup.agent.methods, api::kRebootProgress)
     , m_overlay(setup.agent.methods, api::kNodeOverlay)
     , m_leases(setup.agent.methods, api::kSubnetLeases)
     , m_meshLinks(setup.agent.methods, api::kNodeMeshLinks)
@@ -122,6 +129,12 @@ std::optional<api::NodeHealth> NodeChecks::report() const
     api::NodeHealth health{{m_network}, {}};
     health.nodes.first().node = m_self.node;
     health.nodes.first().started = recentStart(m_setup);
+    health.nodes.first().version = runningVersion();
+    health.nodes.first().runningSince = m_runningSince;
+    health.nodes.first().reboot = m_reboot.rows().value(m_self.node);
+    if (const NodeUpdate update = m_update.rows().value(m_self.node);
+        update.state == NodeUpdate::State::RolledBack && update.server.isEmpty())
+        health.nodes.first().rolledBackVersion = update.newVersion;
     for (const Check &check : m_checks) {
         if (!check.problems)
             return std::nullopt;
@@ -149,6 +162,7 @@ Task<Problems> NodeChecks::checkUsage()
 Task<Problems> NodeChecks::checkUpdate()
 {
     QD_CO_TRY(co_await m_update.refresh());
+    QD_CO_TRY(co_await m_reboot.refresh());
     co_return updateProblems(m_update.rows().value(m_self.node));
 }
 

@@ -46,8 +46,10 @@ private:
     const Setup &m_setup;
     std::function<void()> m_onComplete;
     Subject m_self;
+    QDateTime m_runningSince;
     control::LocalRows<NodeUsage> m_usage;
     control::LocalRows<NodeUpdate> m_update;
+    control::LocalRows<RebootProgress> m_reboot;
     control::LocalRows<OverlayNode> m_overlay;
     control::LocalRows<SubnetLease> m_leases;
     control::LocalRows<MeshLink> m_meshLinks;

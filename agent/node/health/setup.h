@@ -6,6 +6,10 @@
 #include "agent/kube/core/local_pods.h"
 #include "agent/operations/core/feature.h"
 
+namespace qd::fleet {
+class Service;
+}
+
 namespace qd::health {
 
 /// What the checks read. The objects outlive the feature.
@@ -14,6 +18,7 @@ struct Setup {
     kube::Context kubernetes;
     const kube::LocalPods *pods; ///< null if this node cannot run containers
     const operations::Features &operations;
+    fleet::Service &fleet;
     qint64 startedMs = agent.clock.monotonicMs();
 };
 

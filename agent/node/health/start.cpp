@@ -8,6 +8,7 @@
 #include "agent/node/health/worker_watch.h"
 #include "agent/node/workers/remote_store.h"
 #include "agent/store/etcd_api/service.h"
+#include "shared/base/string_utils.h"
 
 #include <QPointer>
 
@@ -55,9 +56,13 @@ public:
                 done(rpc::CollectionPtr(model.incidentRows()));
             });
         });
+        serveStates(methods);
+        for (const auto &method : {api::kClusterWork, api::kNodeWork})
+            rpc::serve(methods, method, [this](const auto &call) { listWork().spawn(this, call); });
         connect(&m_subscriberTimer, &QTimer::timeout, this, [this] {
             // The model holds one reference to each.
-            if (m_rows.use_count() > 1 || m_incidentRows.use_count() > 1)
+            if (m_rows.use_count() > 1 || m_incidentRows.use_count() > 1 ||
+                m_stateRows.use_count() > 1 || m_nodeRows.use_count() > 1)
                 model(kKeepMs);
             else
                 m_subscriberTimer.stop();
@@ -67,12 +72,66 @@ public:
     ~VoterHealth() override { m_etcd.setExtraMetrics({}); }
 
 private:
+    void serveStates(rpc::Methods &methods)
+    {
+        rpc::serve(methods, api::kClusterStates, [this](const auto &call) {
+            if (!call->kind.isEmpty() && !matchesWhole(call->kind, "application|service|unit|node"))
+                return call.reply(fail(
+                    code::badInput, "Invalid kind; expected application, service, unit or node"));
+            if (call->kind == u"unit" && !call->object.isEmpty())
+                model(kKeepMs).includeUnit(call->object);
+            else if (call->application.isEmpty() && (call->kind.isEmpty() || call->kind == u"unit"))
+                model(kKeepMs).includeAllUnits();
+            model(kKeepMs).whenEvaluated([call](const ClusterModel &model) {
+                api::Items<ObjectState> reply;
+                for (const ObjectState &row : model.states()) {
+                    if ((call->kind.isEmpty() || row.kind == call->kind) &&
+                        (call->object.isEmpty() || row.object == call->object) &&
+                        (call->application.isEmpty() || row.application == call->application))
+                        reply.items += row;
+                }
+                call.reply(reply);
+            });
+        });
+        rpc::serve(methods, api::kNodeSites, [this](const auto &call) {
+            model(kKeepMs).whenEvaluated([call](const ClusterModel &model) {
+                call.reply(api::Items<api::LostSite>{model.sitesLostWith(call->nodeId)});
+            });
+        });
+        rpc::serveEach(methods, api::kNodeStates, [this](const auto &, const auto &done) {
+            model(kKeepMs).whenEvaluated([this, done](const ClusterModel &model) {
+                m_nodeRows = model.nodeRows();
+                m_subscriberTimer.start(kKeepMs / 4);
+                done(rpc::CollectionPtr(model.nodeRows()));
+            });
+        });
+        rpc::serveEach(methods, api::kStates, [this](const auto &, const auto &done) {
+            model(kKeepMs).includeAllUnits();
+            model(kKeepMs).whenEvaluated([this, done](const ClusterModel &model) {
+                m_stateRows = model.stateRows();
+                m_subscriberTimer.start(kKeepMs / 4);
+                done(rpc::CollectionPtr(model.stateRows()));
+            });
+        });
+    }
+
+    /// An operation asks before it begins, so this starts no checks.
+    Task<api::Items<PlannedWork>> listWork()
+    {
+        WorkBoard board(m_setup);
+        QD_CO_TRY(co_await board.refresh());
+        const auto now = QDateTime::fromMSecsSinceEpoch(m_setup.kubernetes.nowMs(), Qt::UTC);
+        co_return api::Items<PlannedWork>{
+            plannedWorkOf(board.records(), m_setup.kubernetes.state(), now)};
+    }
+
     ClusterModel &model(int keepMs)
     {
         return m_model.use(
             keepMs, m_setup,
             ClusterModel::Sources{
-                [this] { return ownNodes(); }, [this] { return m_workers.silentWorkers(); }});
+                [this] { return ownNodes(); }, [this] { return m_workers.silentWorkers(); }},
+            m_onsets);
     }
 
     api::NodeHealth ownNodes()
@@ -92,7 +151,10 @@ private:
     etcd::Service &m_etcd;
     WorkerWatch m_workers;
     OnDemand<NodeChecks> m_checks;
+    ClusterModel::Onsets m_onsets;
     OnDemand<ClusterModel> m_model;
+    std::weak_ptr<rpc::LiveCollection> m_stateRows;
+    std::weak_ptr<rpc::LiveCollection> m_nodeRows;
     std::weak_ptr<rpc::LiveCollection> m_rows;
     std::weak_ptr<rpc::LiveCollection> m_incidentRows;
     QTimer m_subscriberTimer;

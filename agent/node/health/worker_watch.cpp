@@ -23,6 +23,13 @@ api::NodeHealth ownPart(const api::NodeHealth &claimed, const QString &worker)
     node.unreachable = node.unreachable.mid(0, kProbedNeighbours);
     for (QString &subnet : node.unreachable)
         subnet.truncate(kMaxSubnetLength);
+    RebootProgress &reboot = node.reboot;
+    reboot.id = reboot.last.node = worker;
+    reboot.last.nodeName = reboot.last.phase = {};
+    for (QString *text :
+         {&node.version, &node.rolledBackVersion, &reboot.due, &reboot.obstacle,
+          &reboot.last.reason})
+        text->truncate(kMaxTextLength);
     api::NodeHealth health{{node}, {}};
     for (const HealthProblem &problem : claimed.problems.mid(0, kMaxProblemsPerWorker))
         health.problems.append(reportedBy(problem, worker, {}));

@@ -16,8 +16,12 @@ constexpr qint64 kTextRefreshMs = 300'000;
 
 bool hasSameState(const Alert &a, const Alert &b)
 {
-    return a.id == b.id && a.severity == b.severity && a.stale == b.stale &&
-           a.incident == b.incident && (a.summary == b.summary || a.key == u"*");
+    const auto wordOf = [](const Alert &alert) {
+        return alert.details.section("\nState: ", 1).section(u'\n', 0, 0);
+    };
+    return a.id == b.id && wordOf(a) == wordOf(b) && a.severity == b.severity &&
+           a.stale == b.stale && a.incident == b.incident &&
+           (a.summary == b.summary || a.key == u"*");
 }
 
 } // namespace
@@ -95,6 +99,12 @@ Task<> Evaluator::followHealth()
     control::LocalRows<HealthProblem> rows(m_agent.methods, api::kHealth);
     control::LocalRows<Incident> incidents(m_agent.methods, api::kIncidents);
     HealthTracker tracker(m_records.health.value({}).alerts);
+    const std::function<bool(const Alert &)> isUnsent = [this](const Alert &alert) {
+        const auto knows = [&alert](const Delivery &each) {
+            return findAlert(each.notified, alert.id) || findAlert(each.unconfirmed, alert.id);
+        };
+        return m_dispatcher && std::ranges::none_of(m_dispatcher->deliveries(), knows);
+    };
     for (;;) {
         // The first read of each waits for an evaluation, and both must be of the same one.
         const bool isFirst = !rows.source();
@@ -110,7 +120,7 @@ Task<> Evaluator::followHealth()
         // Without incidents, each problem is sent by itself.
         m_health = tracker.update(
             problems, m_agent.clock.monotonicMs(),
-            grouped ? incidents.rows().values() : health::Incidents());
+            grouped ? incidents.rows().values() : health::Incidents(), isUnsent);
         m_controller.wake();
         co_await sleepFor(kEvaluationPause);
     }

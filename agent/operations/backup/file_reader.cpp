@@ -171,7 +171,12 @@ Task<api::BackupFileLine> respondWithFiles(
     if (!contents)
         co_return fail(contents.error().during("Cannot open " + target->target));
     if (request.name.isEmpty()) {
-        QD_CO_TRY_ASSIGN(manifest, chooseBackup(*contents, request.id));
+        // An application's backup is never the default of a restore, but it has files too.
+        const QList<Manifest> &all = contents->backups;
+        const bool hasOnlyPartial = request.id.isEmpty() && !all.isEmpty() &&
+                                    std::ranges::all_of(all, &Manifest::isPartial);
+        QD_CO_TRY_ASSIGN(
+            manifest, chooseBackup(*contents, hasOnlyPartial ? all.last().id : request.id));
         co_return co_await listVolumes(stream, *manifest);
     }
     QD_CO_TRY(co_await job.context.kubernetes.cache.sync());

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/operations/backup/service.h"
 
+#include "agent/cluster/control/peers.h"
 #include "agent/cluster/control/progress_stream.h"
 #include "agent/fleet/service.h"
+#include "agent/kube/kinds/volume_place.h"
 #include "agent/operations/backup/awaited_volumes.h"
 #include "agent/operations/backup/cluster_files.h"
 #include "agent/operations/backup/creation.h"
@@ -19,6 +21,8 @@
 #include "shared/os/text_file.h"
 #include "shared/protocol/api/backup_target.h"
 #include "shared/protocol/api/methods/applications.h"
+#include "shared/protocol/api/methods/health.h"
+#include "shared/protocol/health/planned_work.h"
 #include "shared/protocol/health/problems.h"
 
 #include <QFile>
@@ -30,6 +34,7 @@ constexpr qint64 kMinTickMs = 2'000;
 constexpr qint64 kMaxTickMs = 60'000; ///< also notices a change of the wall clock
 constexpr std::chrono::seconds kRestoreRetry{30};
 constexpr std::chrono::seconds kBackupRetry{2}; ///< of an attempt that could not be recorded
+constexpr int kWorkCallMs = 3'000;
 constexpr int kMaxResumptions = 20;
 constexpr qsizetype kMaxConfinedBackups = 10; ///< of one namespace, in the window
 constexpr qint64 kConfinedWindowMs = 3'600'000;
@@ -56,7 +61,9 @@ private:
     void stream(
         const rpc::CallPtr &call, const QString &activity, const char *done,
         const std::function<Task<Backup>(Job)> &make);
-    Task<Backup> exclusively(const QString &activity, Task<Backup> job);
+    using Report = std::function<void(const QString &)>;
+    Task<Backup> exclusively(const QString &activity, Task<Backup> job, const Report &report = {});
+    Task<Backup> afterOtherWork(QString activity, Task<Backup> job, Report report);
     Task<Backup> backUpApplication(api::AppVolumes request, bool isConfined);
     Task<BackupStatus> statusAfter(Task<> change);
     BackupStatus status() const;
@@ -221,15 +228,54 @@ void Service::stream(
         return api::BackupProgress{done + (" the backup " + backup.id) + remark, backup, *objects};
     };
     progress->run(fromCallback<api::BackupProgress>([&](const auto &finish) {
-        exclusively(activity, make(job)).spawn(&m_tasks, [=](const Result<Backup> &backup) {
-            finish(backup.map(lastLine));
-        });
+        exclusively(activity, make(job), job.report)
+            .spawn(&m_tasks, [=](const Result<Backup> &backup) { finish(backup.map(lastLine)); });
     }));
 }
 
-Task<Backup> Service::exclusively(const QString &activity, Task<Backup> job)
+Task<Backup> Service::exclusively(const QString &activity, Task<Backup> job, const Report &report)
 {
-    return m_catalog.exclusively(activity + " on " + m_context.agent.nodeName, std::move(job));
+    return m_catalog.exclusively(
+        activity + " on " + m_context.agent.nodeName,
+        afterOtherWork(activity, std::move(job), report));
+}
+
+/// The job has the lock by now, so a reboot that has yet to stop its agent waits for it.
+Task<Backup> Service::afterOtherWork(QString activity, Task<Backup> job, Report report)
+{
+    if (activity != u"backup" && activity != u"restore")
+        co_return co_await job;
+    const control::NodeLookup nodes(m_context.agent);
+    PlannedWork own{
+        .id = activity,
+        .kind = activity == u"backup" ? PlannedWork::Kind::Backup : PlannedWork::Kind::Restore,
+        .nodes = {nodes.self()}};
+    for (const auto &[key, volume] : m_context.kubernetes.state().all(kube::kinds::kVolume))
+        own.nodes += kube::kinds::VolumePlace::of(volume->json).current.machineId;
+
+    const Clock &clock = m_context.agent.clock;
+    const qint64 endMs = clock.monotonicMs() + 1000 * health::rulesOf(own.kind).waitSeconds;
+    const api::NoParameters all;
+    const auto endsThisAgent = [&](const PlannedWork &work) {
+        return work.node == nodes.self() && work.stopsAgent && !work.returned.isValid() &&
+               dateOf(nowMs()) < work.until;
+    };
+    QString shown;
+    while (clock.monotonicMs() < endMs) {
+        const auto running =
+            co_await control::callPeer(nodes, nodes.self(), api::kNodeWork, all, kWorkCallMs);
+        const QString obstacle =
+            running ? health::obstacleTo(own, running->items, dateOf(nowMs())) : QString();
+        if (obstacle.isEmpty())
+            break;
+        if (std::ranges::any_of(running->items, endsThisAgent))
+            co_return fail(
+                Error{code::unreachable, obstacle + "; nothing has begun"}.with("repeat", "later"));
+        if (std::exchange(shown, obstacle) != obstacle && report)
+            report(obstacle);
+        co_await sleepFor(std::chrono::seconds(1));
+    }
+    co_return co_await job;
 }
 
 /// Each attempt holds the lock that the cluster's own backups need, so failed ones count too.

@@ -91,6 +91,8 @@ void RecordRows::refresh(operations::Step &)
         ApplicationRecord &row = rowFor(order.ns, order.name);
         row.order = order.action.isEmpty() ? "deploy" : order.action;
         row.phase = order.phase;
+        row.started = QDateTime::fromMSecsSinceEpoch(order.startedMs, Qt::UTC);
+        row.timeoutSeconds = order.options.timeoutSeconds;
     }
     m_rows.assign(rows.values());
 }

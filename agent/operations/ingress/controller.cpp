@@ -7,6 +7,7 @@
 #include "agent/kube/kinds/definition.h"
 #include "agent/kube/kinds/ingress.h"
 #include "agent/network/overlay/engine/cluster_ranges.h"
+#include "agent/operations/core/keys.h"
 #include "agent/operations/ingress/engine/webhooks.h"
 #include "agent/operations/outside/service.h"
 #include "shared/formats/kube/status.h"
@@ -62,6 +63,12 @@ QString visitorsAddress(const api::NodeAddresses &node, const QString &nodeIp)
     return node.onMesh ? node.direct.value(0) : nodeIp;
 }
 
+bool isPublic(const QString &ip)
+{
+    const auto address = network::parseIpv4(ip);
+    return address ? network::isPublic(*address) : !ip.isEmpty();
+}
+
 /// Fails if the record has changed since this call. An empty value deletes it.
 store::WriteRequest
 replacement(const operations::RecordMirror &records, const QString &name, const QByteArray &value)
@@ -83,6 +90,7 @@ Controller::Controller(const operations::Context &context, certificates::Manager
     , m_tables(context.agent.store, nodeDirectory("*"))
     , m_claim(context.agent.store, kClaimKey)
     , m_grant(context.agent.store, kGrantKey)
+    , m_public(context.agent.store, operations::kVoterRoot + QStringLiteral("/ingress/public"))
 {
     m_settingsRows.set(m_settings);
     rpc::serve(context.agent.methods, api::kIngressSettings, m_settingsRows);
@@ -110,7 +118,7 @@ operations::Controller::Spec Controller::specFor(operations::Scope scope)
     return {
         .name = "ingress",
         .scope = scope,
-        .records = {&m_stored, &m_owners, &m_tables, &m_claim, &m_grant},
+        .records = {&m_stored, &m_owners, &m_tables, &m_claim, &m_grant, &m_public},
         .isRelevant =
             [this](const auto &change) { return isUsed() && kinds.contains(change.kind()); },
         .delayMs = kCompileDelayMs,
@@ -152,15 +160,14 @@ IngressSettings Controller::describe(const Settings &settings) const
             continue;
         row.nodes << member.nodeId;
         row.nodeNames << member.name;
+        const QString address = visitorsAddress(
+            outside::addressesOf(m_context.agent.store, member), ips.value(member.nodeId));
+        if (isPublic(address) && settings.address.isEmpty())
+            row.publicNodes << member.nodeId;
         if (m_context.fleet.state().machines().contains(member.nodeId))
-            row.addresses << visitorsAddress(
-                outside::addressesOf(m_context.agent.store, member), ips.value(member.nodeId));
+            row.addresses << address;
     }
     // Beside a public server, the addresses at home are of no use in DNS.
-    const auto isPublic = [](const QString &ip) {
-        const auto address = network::parseIpv4(ip);
-        return address ? network::isPublic(*address) : !ip.isEmpty();
-    };
     if (m_context.config.isOnMesh && std::ranges::any_of(row.addresses, isPublic))
         row.addresses.removeIf(std::not_fn(isPublic));
     row.addresses.removeDuplicates();
@@ -274,6 +281,12 @@ Task<> Controller::publish(QList<Source> sources)
     // Before the routes, so that the next leader cannot give a served host to another namespace.
     if (m_settings.enabled && m_plan.owners.namespaces != m_owners.get()->namespaces)
         writes.prepend(replacement(m_owners, {}, kFormat.encode(m_plan.owners)));
+    // It is remembered until an admin changes the settings, which accepts the present nodes.
+    const QByteArray settingsIndex = QByteArray::number(m_compiledIndex);
+    const bool wasPublic = m_public.all().value({}) == settingsIndex;
+    if (!wasPublic && (!m_settings.publicNodes.isEmpty() || m_public.indexOf() != 0))
+        writes << replacement(
+            m_public, {}, m_settings.publicNodes.isEmpty() ? QByteArray() : settingsIndex);
     const AddressClaim claim{m_settings.addressRequest, m_settings.nodes, m_settings.httpPort};
     const QByteArray encoded = claim.request.isEmpty() ? QByteArray() : kFormat.encode(claim);
     if (encoded != m_claim.all().value({}))
@@ -395,6 +408,13 @@ QList<HealthProblem> Controller::problems() const
     if (m_settings.enabled && m_settings.nodes.isEmpty())
         found << health::problemOf(
             "ingress.down", Severity::Error, all, "Its nodes have left the cluster");
+    else if (
+        m_settings.enabled && m_settings.publicNodes.isEmpty() &&
+        m_public.all().value({}) == QByteArray::number(m_compiledIndex))
+        found << health::problemOf(
+            "ingress.down", Severity::Error, all,
+            "None of its nodes has a public address any more. Add such a node, or run qdctl "
+            "ingress enable to serve only private networks");
     for (const IngressRoute &row : m_plan.rows) {
         if (row.state != IngressRoute::State::Active)
             found << health::problemOf(

@@ -54,6 +54,7 @@ private:
     operations::Records<QByteArray> m_tables;
     operations::Records<QByteArray> m_claim;
     operations::Records<QByteArray> m_grant;
+    operations::Records<QByteArray> m_public; ///< the index of settings that have had a public node
     operations::Controller m_leader{m_context.runtime, specFor(operations::Scope::LeaderWithPods)};
     operations::Controller m_follower{m_context.runtime, specFor(operations::Scope::EveryNode)};
 };

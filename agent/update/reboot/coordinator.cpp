@@ -29,6 +29,7 @@ RebootProcedure::RebootProcedure(
     fleet::Service &fleet, control::Membership &membership)
     : m_clock(context.clock)
     , m_store(context.store)
+    , m_links(context.links)
     , m_events(context.events)
     , m_settings(settings)
     , m_rebooter(rebooter)
@@ -50,6 +51,8 @@ RebootProcedure::RebootProcedure(
         setStatus(m_status.phase, m_status.reason);
         wake();
     };
+    m_progressRows.set(m_progress);
+    rpc::serve(context.methods, api::kRebootProgress, m_progressRows);
     connect(&settings, &SettingsSource::changed, this, applySettings);
     connect(&m_board, &LockBoard::changed, this, &RebootProcedure::followClaim);
     connect(&m_files, &RunFiles::rebootRequiredChanged, this, &RebootProcedure::wake);
@@ -221,6 +224,15 @@ void RebootProcedure::setStatus(Phase phase, const QString &reason)
     if (!reason.isEmpty())
         qCInfo(lcLocksmithd).noquote() << "Reboot:" << reason;
     Q_EMIT changed();
+}
+
+/// The deadline stays until the kind of obstacle changes, which its patience stands for.
+void RebootProcedure::noteObstacle(const QString &obstacle, qint64 patienceSeconds)
+{
+    if (std::exchange(m_patienceSeconds, patienceSeconds) != patienceSeconds)
+        m_progress.deadline = obstacle.isEmpty() ? QDateTime() : now().addSecs(patienceSeconds);
+    m_progress.obstacle = obstacle;
+    m_progressRows.set(m_progress);
 }
 
 void RebootProcedure::record(const char *kind, const QString &message, bool isWarning)

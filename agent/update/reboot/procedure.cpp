@@ -2,8 +2,11 @@
 #include "agent/update/reboot/procedure.h"
 
 #include "agent/cluster/control/interfaces.h"
+#include "agent/cluster/control/peers.h"
 #include "agent/fleet/service.h"
 #include "agent/update/lock/rebooter.h"
+#include "shared/protocol/api/methods/health.h"
+#include "shared/protocol/health/planned_work.h"
 #include "shared/protocol/model/pod_move.h"
 
 namespace qd::update {
@@ -21,6 +24,12 @@ constexpr qint64 kStoreOutageMs = 60'000;
 /// The last check outlasts an election.
 constexpr qint64 kLastCheckMs = 30'000;
 constexpr qint64 kShutdownMs = 900'000;
+/// After these, a wait is a health problem: for what needs an operator, and for one other node.
+constexpr qint64 kBlockedSeconds = 120;
+constexpr qint64 kWaitingSeconds = 3'600;
+constexpr int kWorkCallMs = 3'000;
+/// The error of an attempt that has given way to another operation.
+const QString kYielded = QStringLiteral("reboot.yielded");
 
 Result<void> checkBudgets(const QList<UnitMove> &moves, const QString &reason)
 {
@@ -65,9 +74,14 @@ Task<> RebootProcedure::step()
             co_return undone;
     }
     if (!isWanted()) {
-        m_outageSinceMs = m_queuedSinceMs = std::nullopt;
+        m_outageSinceMs = m_queuedSinceMs = m_yieldingSinceMs = std::nullopt;
         m_retryMs = 0;
         const bool isNeeded = !cause().isEmpty();
+        m_progress.due = isNeeded ? cause() + ". " + scheduleObstacle() : QString();
+        if (isNeeded && scheduleObstacle() == podObstacle())
+            noteObstacle(podObstacle(), kBlockedSeconds);
+        else
+            clearObstacle();
         if (isNeeded || m_staged.isEmpty())
             setStatus(
                 isNeeded ? Phase::Pending : Phase::None, isNeeded ? scheduleObstacle() : QString());
@@ -79,6 +93,8 @@ Task<> RebootProcedure::step()
         // Windows open on the minute.
         co_return co_await pause(kRebootIdleMs - m_clock.wallUs() / 1000 % kRebootIdleMs);
     }
+    m_progress.due.clear();
+    m_progressRows.set(m_progress);
     QD_CO_TRY_ASSIGN(isTurn, co_await awaitTurn());
     if (!*isTurn)
         co_return {};
@@ -87,6 +103,12 @@ Task<> RebootProcedure::step()
     forgetAttempt();
     if (failure.has_value() || !isWanted())
         co_return {};
+    if (failure.error().code == kYielded) { // awaitTurn() now waits for that operation
+        if (!m_isVerifying)
+            QD_CO_TRY(co_await standDown(true));
+        co_return {};
+    }
+    noteObstacle(failure.error().text(), kBlockedSeconds);
     m_retryMs = std::clamp(m_retryMs * 2, kRebootPollMs, kMaxRebootRetryMs);
     record("reboot.postponed", failure.error().text(), m_retryMs > kRebootPollMs);
     if (!m_isVerifying)
@@ -132,6 +154,10 @@ Task<> RebootProcedure::verify()
 {
     if (m_ticket->phase != Ticket::Phase::Verifying)
         ignore(co_await setPhase(Ticket::Phase::Verifying)); // only for display
+    // The ticket ends before the node's pods have started, so health needs this record of it.
+    m_progress.last = {
+        m_self, m_name, {}, m_ticket->cause, now(), m_ticket->begun, hasRestartTicket()};
+    clearObstacle();
     const auto healthy = co_await health();
     if (!m_isVerifying || !m_request.isEmpty())
         co_return {};
@@ -146,6 +172,7 @@ Task<> RebootProcedure::verify()
     const auto finished = co_await standDown(false);
     if (finished) {
         m_isVerifying = false;
+        m_yieldingSinceMs.reset();
         if (hasRebooted)
             record("reboot.finished", QStringLiteral("The node has rebooted and is healthy"));
     }
@@ -199,6 +226,7 @@ Task<bool> RebootProcedure::awaitTurn()
     // Only a requested reboot gets here with such pods. Its ticket preserves the request.
     if (const QString pods = podObstacle(); !pods.isEmpty()) {
         setStatus(Phase::Pending, pods);
+        noteObstacle(pods, kBlockedSeconds);
         ignore(co_await pause(2 * kRebootPollMs));
         co_return false;
     }
@@ -212,11 +240,51 @@ Task<bool> RebootProcedure::awaitTurn()
     const bool isQueued = admission.obstacle == Admission::Obstacle::Queue;
     m_queuedSinceMs = isQueued ? std::optional(m_queuedSinceMs.value_or(time)) : std::nullopt;
     if (admission.obstacle == Admission::Obstacle::None ||
-        (isQueued && time - *m_queuedSinceMs > kQueuePatienceMs))
-        co_return isWanted();
+        (isQueued && time - *m_queuedSinceMs > kQueuePatienceMs)) {
+        QD_CO_TRY_ASSIGN(otherWork, co_await findOtherWork(*facts));
+        if (otherWork->isEmpty())
+            co_return isWanted();
+        admission.reason = *otherWork;
+    }
     setStatus(Phase::Pending, admission.reason);
+    if (admission.reason != m_progress.obstacle) // the queue has moved
+        clearObstacle();
+    noteObstacle(admission.reason, kWaitingSeconds);
     ignore(co_await pause(isLocked ? kRebootIdleMs : 2 * kRebootPollMs));
     co_return false;
+}
+
+/// What this node waits for by the table of operations; empty if nothing, or if it has waited long
+/// enough. An older voter cannot tell, and nothing waited for operations with it.
+Task<QString> RebootProcedure::findOtherWork(RebootFacts facts)
+{
+    const PlannedWork own{
+        .kind = needsRestart() ? PlannedWork::Kind::Upgrade : PlannedWork::Kind::Reboot,
+        .nodes = {m_self}};
+    const qint64 time = m_clock.monotonicMs();
+    if (time - m_yieldingSinceMs.value_or(time) >= 1000 * health::rulesOf(own.kind).waitSeconds)
+        co_return QString();
+
+    const QStringList voters =
+        facts.voters.contains(m_self) ? QStringList{m_self} : facts.voters.values();
+    for (const QString &voter : voters) {
+        const auto reply = co_await control::callPeer(
+            &m_links, voter, api::kNodeWork.name, QCborMap(), kWorkCallMs);
+        auto running = reply.and_then(api::fromCbor<api::Items<PlannedWork>>);
+        if (!running)
+            continue;
+        // After the drain, a move is its own step, and a deployment no longer needs the node.
+        running->items.removeIf([this](const PlannedWork &work) {
+            return m_ticket && m_ticket->phase == Ticket::Phase::Rebooting &&
+                   (work.kind == PlannedWork::Kind::Move ||
+                    work.kind == PlannedWork::Kind::Deployment);
+        });
+        const QString obstacle = health::obstacleTo(own, running->items, now());
+        if (!obstacle.isEmpty())
+            m_yieldingSinceMs = m_yieldingSinceMs.value_or(time);
+        co_return obstacle;
+    }
+    co_return QString();
 }
 
 /// Reboots without the store if the strategy allows it, and no other node's quorum needs this one.
@@ -264,6 +332,12 @@ Task<> RebootProcedure::attempt()
     }
     QD_CO_TRY(co_await setPhase(Ticket::Phase::Rebooting));
     facts = co_await confirm(kLastCheckMs);
+    if (facts) { // a backup that begins from now on sees the ticket, and waits
+        QD_CO_TRY_ASSIGN(otherWork, co_await findOtherWork(*facts));
+        if (!otherWork->isEmpty())
+            co_return fail(kYielded, *otherWork);
+        clearObstacle();
+    }
     const QString successor = facts ? chooseSuccessor(*facts, m_self) : QString();
     if (m_store.isLeader() && !successor.isEmpty()) {
         setStatus(
@@ -425,6 +499,8 @@ Task<> RebootProcedure::setPhase(Ticket::Phase phase)
     Ticket ticket = *m_ticket;
     if (ticket.phase != phase || !ticket.since.isValid())
         ticket.since = now();
+    if (phase == Ticket::Phase::Waiting || ticket.phase == Ticket::Phase::Waiting)
+        ticket.begun = phase == Ticket::Phase::Waiting ? QDateTime() : now();
     ticket.phase = phase;
     if (phase != Ticket::Phase::Waiting)
         m_ticket = ticket; // a write that fails may still have happened

@@ -46,6 +46,8 @@ private:
     Task<> pause(qint64 ms);
     Task<> health();
     QDateTime now() const;
+    void noteObstacle(const QString &obstacle, qint64 patienceSeconds);
+    void clearObstacle() { noteObstacle({}, 0); }
 
     // procedure.cpp: the steps
     Task<> run();
@@ -54,6 +56,7 @@ private:
     Task<> verify();
     Task<bool> enqueue(RebootFacts facts);
     Task<bool> awaitTurn();
+    Task<QString> findOtherWork(RebootFacts facts);
     Task<> survive(Error outage);
     Task<> attempt();
     void forgetAttempt();
@@ -69,6 +72,7 @@ private:
 
     const Clock &m_clock;
     store::StoreClient &m_store;
+    control::NodeLinks &m_links;
     control::EventSink &m_events;
     SettingsSource &m_settings;
     Rebooter &m_rebooter;
@@ -96,6 +100,10 @@ private:
     std::optional<qint64> m_queuedSinceMs; ///< since when only the queue has been in the way
     qint64 m_retryMs = 0;
     RebootStatus m_status;
+    RebootProgress m_progress{m_self};
+    rpc::Collection<RebootProgress> m_progressRows{&RebootProgress::id};
+    qint64 m_patienceSeconds = 0;            ///< with the obstacle in m_progress
+    std::optional<qint64> m_yieldingSinceMs; ///< to other operations
 
     SingleShotTimer m_alarm;
     bool m_isWoken = false;

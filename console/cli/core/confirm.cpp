@@ -30,4 +30,12 @@ bool confirmLosses(Invocation &run, const QStringList &losses, const QString &qu
     return losses.isEmpty() || confirmAtPrompt(run, question);
 }
 
+void withSiteWarnings(
+    Invocation &run, const Node &node, session::Departure departure,
+    std::function<void(const QStringList &)> next)
+{
+    session::siteWarnings(run.client(), node, departure)
+        .spawn(&run, [next](const Result<QStringList> &found) { next(*found); });
+}
+
 } // namespace qd::cli

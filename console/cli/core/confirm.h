@@ -2,6 +2,7 @@
 #pragma once
 
 #include "console/cli/core/invocation.h"
+#include "console/client/api/lost_sites.h"
 
 namespace qd::cli {
 
@@ -14,5 +15,10 @@ bool confirmAtPrompt(Invocation &run, const QString &question);
 
 /// Prints the `losses` to stderr, except with --json, and then asks likewise if there are any.
 bool confirmLosses(Invocation &run, const QStringList &losses, const QString &question);
+
+/// Passes the warnings about the sites that go down with the node to `next`.
+void withSiteWarnings(
+    Invocation &run, const Node &node, session::Departure departure,
+    std::function<void(const QStringList &)> next);
 
 } // namespace qd::cli

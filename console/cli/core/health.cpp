@@ -56,4 +56,11 @@ QStringList ailments(const QList<Node> &nodes, const QList<RaftStatus> &raft, in
     return out;
 }
 
+Cell stateCell(const QString &word)
+{
+    static const QMap<QString, Tone> tones{
+        {"Running", Tone::Good}, {"Degraded", Tone::Warning}, {"Down", Tone::Bad}};
+    return {word, tones.value(word)};
+}
+
 } // namespace qd::cli

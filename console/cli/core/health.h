@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include "console/cli/core/table.h"
 #include "shared/protocol/model/node.h"
 #include "shared/protocol/model/raft_status.h"
 
@@ -10,5 +11,7 @@ namespace qd::cli {
 /// (0: all that the cluster has), each ready, each a voter that can be reached, all with the same
 /// leader, none with an alarm.
 QStringList ailments(const QList<Node> &nodes, const QList<RaftStatus> &raft, int wanted);
+/// A word of ObjectState, in its colour.
+Cell stateCell(const QString &word);
 
 } // namespace qd::cli

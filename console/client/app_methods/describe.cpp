@@ -8,6 +8,7 @@
 #include "shared/formats/kube/status.h"
 #include "shared/protocol/api/methods/certificates.h"
 #include "shared/protocol/api/methods/cluster.h"
+#include "shared/protocol/api/methods/health.h"
 #include "shared/protocol/api/methods/ingress.h"
 #include "shared/protocol/api/methods/kube.h"
 #include "shared/protocol/api/methods/volumes.h"
@@ -28,10 +29,35 @@ QString healthName(Health health, bool isStopped)
     return isStopped && health == Idle ? "stopped" : names[health];
 }
 
-QJsonObject summaryOf(const QString &key, Group group)
+using States = QHash<QString, ObjectState>; ///< by ID
+
+/// Empty if the server has none, or if the user may not read them.
+Task<States> readStates(Target *target, api::StateQuery query)
+{
+    constexpr int kStatesMs = 8'000; // the agent waits up to 5 s for the checks of its nodes
+    const auto reply = co_await target->call(api::kClusterStates, query, kStatesMs);
+    States states;
+    if (!reply && reply.error().code == code::denied)
+        co_return states;
+    for (const ObjectState &row : target->orWarn(reply).items)
+        states.insert(row.id, row);
+    co_return states;
+}
+
+QJsonObject withState(QJsonObject row, const ObjectState &state)
+{
+    const auto timeOf = [](const QDateTime &time) { return time.toUTC().toString(Qt::ISODate); };
+    row.insert(u"state", state.word());
+    row.insert(u"stateCause", state.cause);
+    row.insert(u"since", timeOf(state.since));
+    row.insert(u"until", timeOf(state.until));
+    return row;
+}
+
+QJsonObject summaryOf(const QString &key, Group group, const States &states)
 {
     group.urls.removeDuplicates();
-    return {
+    const QJsonObject summary{
         {"key", key},
         {"namespace", key.section(u'/', 0, 0)},
         {"name", key.section(u'/', 1)},
@@ -41,6 +67,7 @@ QJsonObject summaryOf(const QString &key, Group group)
         {"summary", group.summary.isEmpty() ? deploy::imagesOf(group.objects) : group.summary},
         {"hasNewerImage", group.hasNewerImage},
         {"urls", QJsonArray::fromStringList(group.urls)}};
+    return withState(summary, group.stateWith(states.value("application/" + key)));
 }
 
 Task<Objects> listKind(const Target *target, QString kind, QString selector)
@@ -60,7 +87,8 @@ Task<Objects> listKind(const Target *target, QString kind, QString selector)
     co_return all;
 }
 
-QJsonObject serviceRow(const Target &target, const QJsonObject &workload, const Objects &pods)
+QJsonObject serviceRow(
+    const Target &target, const QJsonObject &workload, const Objects &pods, const States &states)
 {
     const auto selector = podSelectorOf(workload);
     const QString name = serviceNameOf(workload);
@@ -83,7 +111,7 @@ QJsonObject serviceRow(const Target &target, const QJsonObject &workload, const 
     }
     const auto status =
         target.grouping.diagnoses.value(deploy::identityOf(workload), deploy::statusOf(workload));
-    return {
+    const QJsonObject row{
         {"name", name},
         {"namespace", target.ns},
         {"kind", workload["kind"]},
@@ -98,6 +126,9 @@ QJsonObject serviceRow(const Target &target, const QJsonObject &workload, const 
         {"scaleLimit", singleWriterOf(workload, target.objectsOf(u"PersistentVolumeClaim"))},
         {"newerImage", newerImageOf(workload)},
         {"pods", rows}};
+    const QString id =
+        "service/" + stringAt(workload, "metadata.namespace") + u'/' + deploy::nameOf(workload);
+    return withState(row, states.value(id, {.state = stateFor(healthOf(workload, status))}));
 }
 
 Task<QJsonArray> variableRows(Target *target, Objects workloads, bool reveals)
@@ -290,8 +321,12 @@ Response list(Target *target, NamespaceRequest)
 {
     QD_CO_TRY(co_await readGroups(target));
     QJsonArray items;
+    if (target->grouping.groups.isEmpty())
+        co_return QJsonObject{{"items", items}};
+    const api::StateQuery query{"application", {}};
+    QD_CO_TRY_ASSIGN(states, co_await readStates(target, query));
     for (const auto &[key, group] : target->grouping.groups.asKeyValueRange())
-        items += summaryOf(key, group);
+        items += summaryOf(key, group, *states);
     co_return QJsonObject{{"items", items}};
 }
 
@@ -303,7 +338,9 @@ Response history(Target *target, NamedRequest)
 
 Response show(Target *target, ShowRequest request)
 {
-    QJsonObject shown = summaryOf(target->key(), target->group);
+    const api::StateQuery query{{}, target->key()};
+    QD_CO_TRY_ASSIGN(states, co_await readStates(target, query));
+    QJsonObject shown = summaryOf(target->key(), target->group, *states);
     if (!request.service.isEmpty())
         QD_CO_TRY(target->services());
     const Objects workloads = target->services().value_or(Objects());
@@ -311,7 +348,7 @@ Response show(Target *target, ShowRequest request)
     QJsonArray services;
     bool isWatched = false;
     for (const QJsonObject &workload : workloads) {
-        services += serviceRow(*target, workload, pods);
+        services += serviceRow(*target, workload, pods, *states);
         isWatched |= annotationOf(workload, kWatchAnnotation) == u"true";
         for (const QJsonObject &image : checkedImagesOf(workload)) {
             if (const QString error = stringAt(image, "error"); !error.isEmpty())

@@ -51,6 +51,23 @@ Health healthOf(const QJsonObject &object, const deploy::Status &status)
     return isRolling ? Progressing : readyOf(object) > 0 ? Degraded : Failing;
 }
 
+ObjectState::State stateFor(Health health)
+{
+    using State = ObjectState::State;
+    return std::array{
+        State::Stopped, State::Running, State::Deploying, State::Degraded, State::Down}
+        .at(health);
+}
+
+ObjectState Group::stateWith(ObjectState known) const
+{
+    if (known.id.isEmpty())
+        return {.state = stateFor(tone), .cause = cause};
+    if (known.state <= ObjectState::State::Running && !recordFault.isEmpty())
+        return {.state = ObjectState::State::Degraded, .cause = recordFault};
+    return known;
+}
+
 QString ingressUrl(const IngressSettings &ingress, const QString &host, bool isTls)
 {
     const int port = isTls ? ingress.httpsPort : ingress.httpPort;
@@ -63,6 +80,8 @@ void Group::addPart(const QString &name, const QString &path, Health state, cons
     if (parts.size() < kMaxParts || state > tone)
         parts[name] =
             QVariantMap{{"name", name}, {"note", note}, {"tone", int(state)}, {"path", path}};
+    if (path.isEmpty() && state >= Degraded) // a part without an object
+        recordFault = name + ": " + note;
     if (state > std::max(tone, Healthy))
         cause = name + ": " + note;
     tone = std::max(tone, state);

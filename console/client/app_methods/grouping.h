@@ -5,6 +5,7 @@
 #include "console/client/session/node_addresses.h"
 #include "shared/formats/kube/json.h"
 #include "shared/protocol/model/ingress.h"
+#include "shared/protocol/model/object_state.h"
 #include "shared/protocol/model/tls_certificate.h"
 
 namespace qd::applications {
@@ -13,6 +14,8 @@ namespace qd::applications {
 enum Health { Idle, Healthy, Progressing, Degraded, Failing };
 
 Health healthOf(const QJsonObject &object, const deploy::Status &status);
+/// What stands in for the agent's state with an older agent, or with another Kubernetes.
+ObjectState::State stateFor(Health health);
 QString ingressUrl(const IngressSettings &ingress, const QString &host, bool isTls);
 
 struct Group {
@@ -29,7 +32,10 @@ struct Group {
     int revision = 0;
     bool isStopped = false;
     bool hasNewerImage = false;
+    QString recordFault; ///< what its last revision shows, such as a missing object
 
+    /// `known` is the agent's row, which may be empty. The agent does not read the revisions.
+    ObjectState stateWith(ObjectState known) const;
     /// The worst part decides the health. `path` is the key for showObject().
     void addPart(const QString &name, const QString &path, Health state, const QString &note);
 };

@@ -29,7 +29,8 @@ constexpr const char *kRecordedCollections[] = {
     "updateChannels", "updateGroups",    "updateInstances",
     "rebootQueues",   "versionHistory",  "nodeUsage",
     "podGroups",      "health",          "ingressSettings",
-    "ingressRoutes",  "tlsCertificates", "incidents"};
+    "ingressRoutes",  "tlsCertificates", "incidents",
+    "states",         "nodeStates"};
 constexpr const char *kRecordedKinds[] = {
     "Namespace",
     "Pod",

@@ -22,7 +22,7 @@ Finding notRun(Check check, const QString &node, const Error &error)
         return {
             check, Status::Unknown, node, "Not checked: the agent is too old",
             "Upgrade the agent, and the one that qdctl is connected to."};
-    if (error.code == code::denied)
+    if (error.code == code::denied && error.detail.contains("needed")) // not a certificate's fault
         return {
             check, Status::Unknown, node, "Not checked: this needs the operator role",
             "Use a profile with the operator or admin role."};

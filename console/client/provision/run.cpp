@@ -2,6 +2,7 @@
 #include "console/client/provision/run.h"
 
 #include "console/client/api/enable_mesh.h"
+#include "console/client/api/lost_sites.h"
 #include "console/client/api/rolling_restart.h"
 #include "console/client/provision/scripts.h"
 #include "console/client/session/node_addresses.h"
@@ -492,6 +493,11 @@ Task<> Run::review(Machine &machine)
             co_return fail(found.error().during("Mount the backups at " + target));
     }
     machine.warnings = *warnings + networkWarnings(m_plan, machine);
+    const bool leaves = m_request.action == Action::Reset && !m_plan.deletesCluster();
+    if (leaves && machine.node && m_client) {
+        QD_CO_TRY_ASSIGN(sites, co_await session::siteWarnings(*m_client, *machine.node));
+        machine.warnings += *sites;
+    }
     if (getsPackages && !machine.facts->isTestedDebian())
         machine.warnings << "The packages are tested only on Debian 12 and 13";
     if (m_request.minimal && isArchive(*files))

@@ -3,11 +3,13 @@
 
 #include "console/client/kube/open_context.h"
 #include "console/models/applications/links.h"
+#include "console/models/common/words.h"
 #include "shared/base/string_utils.h"
 #include "shared/formats/kube/labels.h"
 #include "shared/formats/kube/quantity.h"
 #include "shared/formats/kube/status.h"
 #include "shared/protocol/api/methods/certificates.h"
+#include "shared/protocol/api/methods/health.h"
 #include "shared/protocol/api/methods/ingress.h"
 #include "shared/protocol/api/methods/kube.h"
 #include "shared/protocol/api/methods/metrics.h"
@@ -62,6 +64,7 @@ void ApplicationsModel::follow(session::Client *client)
     m_usage.clear();
     m_nodeUsage.follow(client, api::kNodeUsage, invalidator());
     m_pods.follow(client, api::kPodGroups, invalidator());
+    m_states.follow(client, api::kStates, invalidator());
     m_ingress.follow(client, api::kIngressSettings, invalidator());
     m_routes.follow(client, api::kIngressRoutes, invalidator());
     m_certificates.follow(client, api::kTlsCertificates, invalidator());
@@ -224,6 +227,20 @@ void ApplicationsModel::regroup()
     }
 }
 
+ObjectState ApplicationsModel::stateOfGroup(const QString &key, const ApplicationGroup &group) const
+{
+    const bool isUnits = group.source == u"units";
+    if ((!m_failures.isEmpty() && !isUnits) || !m_states.isSettled)
+        return {};
+    ObjectState known = m_states.rows.value("application/" + key);
+    for (const QString &unit : isUnits ? group.parts.keys() : QStringList()) {
+        const ObjectState own = m_states.rows.value("unit/" + unit);
+        if (!own.id.isEmpty() && (known.id.isEmpty() || own.state > known.state))
+            known = own;
+    }
+    return group.stateWith(known);
+}
+
 void ApplicationsModel::refresh()
 {
     if (!m_pods.rows.isEmpty())
@@ -248,23 +265,21 @@ void ApplicationsModel::refresh()
     QStringList removed = m_groups.keys();
     regroup();
     removed.removeIf([this](const QString &key) { return m_groups.contains(key); });
-    const QStringList states{
-        tr("Idle"), tr("Healthy"), tr("Progressing"), tr("Degraded"), tr("Failing")};
     const kube::StringMap sources{
         {"form", tr("Form")}, {"compose", "Compose"}, {"helm", "Helm"}, {"units", tr("Units")}};
     const auto usage = usageWithUnits();
     QList<QCborMap> rows;
     for (const auto &[key, group] : m_groups.asKeyValueRange()) {
-        const bool isKnown = m_failures.isEmpty() || group.source == u"units";
         group.urls.removeDuplicates();
         if (group.summary.isEmpty())
             group.summary = deploy::imagesOf(group.objects);
         const QString source = sources.value(group.source, tr("Manifests"));
         ApplicationRow row{key, source, key.section(u'/', 0, 0), key.section(u'/', 1)};
-        row.state = isKnown ? states[group.tone] : tr("Unknown");
-        row.tone = isKnown ? Tone::Value(group.tone) : Tone::Neutral;
-        if (isKnown && group.isStopped && row.tone == Tone::Neutral)
-            row.state = tr("Stopped");
+        const ObjectState state = stateOfGroup(key, group);
+        row.state = nameOf(state.state);
+        row.tone = toneOf(state.state);
+        if (state.until.isValid() || group.cause.isEmpty())
+            group.cause = state.state > ObjectState::State::Running ? state.cause : QString();
         for (const WorkloadUsage &used : usage.value(key)) {
             row.cpu = std::max(row.cpu, 0LL) + used.cpuMillicores;
             row.memory = std::max(row.memory, 0LL) + used.memoryBytes;

@@ -57,6 +57,7 @@ private:
     void refresh() override;
     void regroup();
     QHash<QString, QList<WorkloadUsage>> usageWithUnits() const;
+    ObjectState stateOfGroup(const QString &key, const ApplicationGroup &group) const;
     void describeCurrent();
     Task<> diagnose(kubeclient::Client client);
     Task<> measure(kubeclient::Client client, kubeclient::Query query);
@@ -65,6 +66,7 @@ private:
     QPointer<session::Subscription> m_rows; ///< owned by the table; the scope of one follow()
     std::vector<std::unique_ptr<kubeclient::Informer>> m_informers;
     CollectionMirror<PodGroup> m_pods;
+    CollectionMirror<ObjectState> m_states;
     CollectionMirror<IngressSettings> m_ingress;
     CollectionMirror<IngressRoute> m_routes;
     CollectionMirror<TlsCertificate> m_certificates;

@@ -28,7 +28,9 @@ Column<NodeRow> usageColumn()
 std::vector<Column<NodeRow>> nodeColumns()
 {
     return {
-        {[](const NodeRow &n) { return stateOf(n); }},
+        {[](const NodeRow &n) {
+            return n.word ? QString(nameOf(*n.word) + " · " + stateOf(n)) : stateOf(n);
+        }},
         {[](const NodeRow &n) { return nameOfRow(n); }},
         {[](const NodeRow &n) { return n.address; }},
         {[](const NodeRow &n) { return n.worker ? NodesModel::tr("worker") : nameOf(n.role); }},
@@ -105,6 +107,7 @@ void NodesModel::attach(std::unique_ptr<session::Subscription> source)
     m_subscription = source.get();
     m_usage.clear();
     m_pods.reset();
+    m_states.clear();
     LiveTable::attach(std::move(source));
 }
 
@@ -127,7 +130,7 @@ void NodesModel::setUsage(const QMap<QString, NodeUsage> &byMachineId, const Pod
     QList<QCborMap> changed;
     forEach([this, &changed](const NodeRow &row) {
         if (row.usage != m_usage.value(row.id, NodeRow().usage) ||
-            row.podCount != podCountOf(row.id))
+            row.podCount != podCountOf(row.id) || row.word != wordOf(row.id))
             changed.append(codec::toCbor<Node>(row));
     });
     if (m_subscription && !changed.isEmpty())
@@ -141,7 +144,9 @@ LiveTable::Put NodesModel::put(const QCborMap &row, int sortColumn)
         const NodeRow *const node = find(keyOf(done.slot));
         node->usage = m_usage.value(node->id, node->usage);
         node->podCount = podCountOf(node->id);
-        done.sortFieldChanged = !done.added && (done.sortFieldChanged || sortColumn >= Cpu);
+        node->word = wordOf(node->id);
+        done.sortFieldChanged =
+            !done.added && (done.sortFieldChanged || sortColumn >= Cpu || sortColumn == State);
     }
     return done;
 }
@@ -196,6 +201,8 @@ QString NodesModel::addressOf(const QString &machine) const
 
 Tone::Value NodesModel::toneOfRow(const NodeRow &row) const
 {
+    if (row.word && row.word != ObjectState::State::Running)
+        return toneOf(*row.word);
     if (row.state != Node::State::Ready || row.cordon == Node::Cordon::None)
         return toneOf(row.state);
     return row.cordon == Node::Cordon::Draining ? Tone::Busy : Tone::Neutral;

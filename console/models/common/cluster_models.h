@@ -3,6 +3,7 @@
 
 #include "console/models/common/live_table_model.h"
 #include "shared/protocol/model/node.h"
+#include "shared/protocol/model/object_state.h"
 #include "shared/protocol/model/raft_status.h"
 #include "shared/protocol/model/unit.h"
 #include "shared/protocol/model/usage.h"
@@ -23,6 +24,7 @@ struct NodeRow : Node {
     }
     mutable Percentages usage{-1, -1, -1};
     mutable int podCount = -1;
+    mutable std::optional<ObjectState::State> word; ///< unless the agent is too old to have one
 };
 
 /// Collection `nodes`, with the columns below.
@@ -57,6 +59,8 @@ public:
     using PodCounts = std::optional<QHash<QString, int>>;
     /// Fills the usage columns. A stale sample leaves them empty.
     void setUsage(const QMap<QString, NodeUsage> &byMachineId, const PodCounts &pods = {});
+    /// The rows show them from the next setUsage() on.
+    void setStates(const QMap<QString, ObjectState> &byMachineId) { m_states = byMachineId; }
     /// The machine ID of the node with this ID or name; empty if there is none.
     Q_INVOKABLE QString idOf(const QString &node) const;
     /// Its host name, or the begin of its id; empty when there is no such machine.
@@ -71,8 +75,13 @@ protected:
 
 private:
     int podCountOf(const QString &id) const { return m_pods ? m_pods->value(id) : -1; }
+    std::optional<ObjectState::State> wordOf(const QString &id) const
+    {
+        return m_states.contains(id) ? std::optional(m_states[id].state) : std::nullopt;
+    }
 
     PodCounts m_pods;
+    QMap<QString, ObjectState> m_states;
     QPointer<session::Subscription> m_subscription;
     QHash<QString, NodeRow::Percentages> m_usage;
 };

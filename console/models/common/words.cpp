@@ -69,6 +69,23 @@ QString nameOf(Node::State state)
     return QCoreApplication::translate("Nodes", "joining");
 }
 
+QString nameOf(ObjectState::State state)
+{
+    constexpr std::array names{
+        QT_TRANSLATE_NOOP("States", "Stopped"),   QT_TRANSLATE_NOOP("States", "Running"),
+        QT_TRANSLATE_NOOP("States", "Deploying"), QT_TRANSLATE_NOOP("States", "Maintenance"),
+        QT_TRANSLATE_NOOP("States", "Unknown"),   QT_TRANSLATE_NOOP("States", "Degraded"),
+        QT_TRANSLATE_NOOP("States", "Down")};
+    return QCoreApplication::translate("States", names.at(size_t(state)));
+}
+
+Tone::Value toneOf(ObjectState::State state)
+{
+    return std::array{Tone::Neutral, Tone::Good, Tone::Busy, Tone::Busy,
+                      Tone::Neutral, Tone::Warn, Tone::Bad}
+        .at(size_t(state));
+}
+
 QString stateOf(const Node &node)
 {
     switch (node.cordon) {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "shared/protocol/model/node.h"
+#include "shared/protocol/model/object_state.h"
 #include "shared/protocol/model/unit.h"
 
 #include <QObject>
@@ -30,6 +31,8 @@ QString lastKnownIf(bool stale, const QString &state);
 QString nameOf(Node::State state);
 /// "ready", "ready, draining"
 QString stateOf(const Node &node);
+QString nameOf(ObjectState::State state);
+Tone::Value toneOf(ObjectState::State state);
 QString nameOf(Node::Role role);
 /// The untranslated name, for code that compares it.
 QString identifierOf(Node::Role role);

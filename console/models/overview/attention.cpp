@@ -62,7 +62,7 @@ QList<Finding> Attention::findings(const ClusterState &state, const health::Inci
         const Incident incident = health::translatedIncident(original);
         const std::array tones{Tone::Neutral, Tone::Warn, Tone::Bad};
         findings.append(
-            {.tone = tones.at(size_t(incident.severity)),
+            {.tone = incident.isPlanned() ? Tone::Busy : tones.at(size_t(incident.severity)),
              .title = incident.summary,
              // The directory of a fenced copy is on the page of the volumes.
              .detail = incident.rule == u"volume.fenced" ? QString() : incident.cause,

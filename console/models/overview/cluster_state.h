@@ -8,6 +8,7 @@
 #include "shared/protocol/model/fleet_task.h"
 #include "shared/protocol/model/health_problem.h"
 #include "shared/protocol/model/node_update.h"
+#include "shared/protocol/model/object_state.h"
 #include "shared/protocol/model/release.h"
 #include "shared/protocol/model/usage.h"
 
@@ -32,6 +33,7 @@ struct ClusterState {
     QMap<QString, UpdateGroup> updateGroups;
     QMap<QString, NodeUpdate> nodeUpdates;
     QMap<QString, AccessEntry> certificates;
+    QMap<QString, ObjectState> nodeStates; ///< by machine ID
     /// Empty if the agent or the capture has no health model.
     std::optional<QList<HealthProblem>> reported;
 };
@@ -53,7 +55,7 @@ inline bool isReporting(const Node &node, const session::Staleness &staleness)
 
 inline Tone::Value unlessStale(Tone::Value tone, bool isStale)
 {
-    return isStale && tone == Tone::Good ? Tone::Neutral : tone;
+    return isStale && (tone == Tone::Good || tone == Tone::Busy) ? Tone::Neutral : tone;
 }
 
 inline Tone::Value toneOf(PodState::Health health)

@@ -36,7 +36,7 @@ void HealthSummary::refresh()
     m_count = m_errors + m_warnings;
     m_countByKind = m_countByApplication = m_summaryByApplication = {};
     for (const Incident &incident : std::as_const(m_ranked)) {
-        if (incident.severity == Incident::Severity::Unknown)
+        if (incident.severity == Incident::Severity::Unknown || incident.isPlanned())
             continue;
         // A row for unlisted problems has no kind of its own.
         const health::Rule *const rule = health::findRule(incident.rule.toStdString());

@@ -46,6 +46,11 @@ public:
             m_tile.state = tr("not responding");
             m_tile.tone = Tone::Bad;
         }
+        if (const ObjectState own = state.nodeStates.value(node.id);
+            own.state > ObjectState::State::Running && own.state != ObjectState::State::Unknown) {
+            m_tile.state = nameOf(own.state) + " · " + m_tile.state;
+            m_tile.tone = toneOf(own.state);
+        }
         m_tile.capacity = byMemory ? usage.memoryCapacityBytes : usage.cpuCapacityMillicores;
         m_tile.count = std::accumulate(m_unlisted.begin(), m_unlisted.end(), 0);
         if (!usage.stale && !m_isStale)

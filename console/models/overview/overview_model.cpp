@@ -10,6 +10,7 @@
 #include "shared/protocol/api/methods/metrics.h"
 #include "shared/protocol/api/methods/releases.h"
 #include "shared/protocol/api/methods/updates.h"
+#include "shared/protocol/health/wording.h"
 
 namespace qd::models {
 
@@ -27,6 +28,7 @@ void OverviewModel::follow(session::Client *client)
     const auto changed = invalidator();
     m_usage.follow(client, api::kNodeUsage, changed);
     m_pods.follow(client, api::kPodGroups, changed);
+    m_nodeStates.follow(client, api::kNodeStates, invalidator());
     m_tasks.follow(client, api::kFleetTasks, changed);
     m_updateGroups.follow(client, api::kUpdateGroups, changed);
     const auto followForLocalChecks = [this, changed](session::Client *source) {
@@ -62,7 +64,8 @@ ClusterState OverviewModel::collect() const
         .tasks = m_tasks.rows,
         .updateGroups = m_updateGroups.rows,
         .nodeUpdates = m_nodeUpdates.rows,
-        .certificates = m_certificates.rows};
+        .certificates = m_certificates.rows,
+        .nodeStates = m_nodeStates.rows};
     if (m_health.problems.error.isEmpty())
         state.reported = m_health.problems.rows.values();
     noteSilentWorkers(state);
@@ -132,7 +135,10 @@ OverviewModel::summarize(const ClusterState &state, const QList<Incident> &incid
     }
     unchecked.removeAll(QString());
     unchecked.removeDuplicates();
+    const auto planned = std::ranges::find_if(incidents, &Incident::isPlanned);
     return {
+        {"planned",
+         planned == incidents.end() ? QString() : health::translatedIncident(*planned).summary},
         {"units", QVariantList(units.begin(), units.end())},
         {"pods", QVariantList(pods.begin(), pods.end())},
         {"errors", health::countOf(incidents, Incident::Severity::Error)},

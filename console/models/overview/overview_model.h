@@ -59,6 +59,7 @@ private:
     CollectionMirror<NodeUsage> m_usage;
     CollectionMirror<PodGroup> m_pods;
     CollectionMirror<FleetTask> m_tasks;
+    CollectionMirror<ObjectState> m_nodeStates;
     CollectionMirror<UpdateGroup> m_updateGroups;
     bool m_checksLocally = false; ///< only then are the next two subscribed
     CollectionMirror<NodeUpdate> m_nodeUpdates;

@@ -6,6 +6,7 @@
 #include "console/models/overview/cluster_state.h"
 #include "shared/async/task.h"
 #include "shared/protocol/api/methods/events.h"
+#include "shared/protocol/api/methods/health.h"
 #include "shared/protocol/api/methods/metrics.h"
 #include "shared/protocol/api/methods/reboots.h"
 #include "shared/protocol/api/methods/volumes.h"
@@ -141,6 +142,7 @@ void NodesController::demote(const QString &nodeId)
 
 void NodesController::follow(session::Client *client)
 {
+    m_states.follow(client, api::kNodeStates, invalidator());
     m_throttleMs = 500;
     m_usage.follow(client, api::kNodeUsage, invalidator());
     m_groups.follow(client, api::kPodGroups, invalidator());
@@ -154,6 +156,7 @@ void NodesController::refresh()
     for (const PodGroup &group : std::as_const(m_groups.rows))
         pods[group.node] += podCount(group);
     const bool isKnown = m_groups.isSettled && m_groups.error.isEmpty();
+    session()->nodes()->setStates(m_states.rows);
     session()->nodes()->setUsage(m_usage.rows, isKnown ? std::optional(pods) : std::nullopt);
 }
 

@@ -4,6 +4,7 @@
 #include "console/models/common/collection_mirror.h"
 #include "console/models/common/visible_model.h"
 #include "shared/protocol/model/cluster_event.h"
+#include "shared/protocol/model/object_state.h"
 #include "shared/protocol/model/usage.h"
 #include "shared/protocol/model/volume.h"
 
@@ -60,6 +61,7 @@ private:
     void follow(session::Client *client) override;
     void refresh() override;
 
+    CollectionMirror<ObjectState> m_states;
     CollectionMirror<NodeUsage> m_usage;
     CollectionMirror<PodGroup> m_groups;
 };

@@ -210,19 +210,30 @@ private:
         return QStringLiteral("Rebalance");
     }
 
+    /// A budget is also used up while the replacement of an evicted pod starts, so it gets time.
+    bool isHeldByBudget(const FleetTask &task, const UnitMove &move) const
+    {
+        constexpr qint64 kPatienceSeconds = 150;
+        return move.state == UnitMove::State::Waiting &&
+               move.reason.startsWith(kSpentBudgetReason) &&
+               task.since.secsTo(m_facts.now) >= kPatienceSeconds;
+    }
+
     void checkTask(const FleetTask &task)
     {
         using Stage = FleetTask::Stage;
         if (task.kind == FleetTask::Kind::Cordon || task.stage == Stage::Cancelled ||
             task.uncordoned)
             return;
-        const auto stuck = std::ranges::find_if(task.moves, [](const UnitMove &move) {
-            return move.state == UnitMove::State::Blocked || move.state == UnitMove::State::Failed;
+        const auto stuck = std::ranges::find_if(task.moves, [&](const UnitMove &move) {
+            return move.state == UnitMove::State::Blocked ||
+                   move.state == UnitMove::State::Failed || isHeldByBudget(task, move);
         });
         const bool isStuck = stuck != task.moves.end();
         const QString reason = task.reason == kRequestedDrainReason ? QString() : task.reason;
-        const QString cause =
-            reason.isEmpty() && isStuck ? joinFacts({stuck->unit, stuck->reason}) : reason;
+        const QString move = isStuck ? joinFacts({stuck->unit, stuck->reason}) : QString();
+        const bool isDraining = task.kind == FleetTask::Kind::Drain && task.stage == Stage::Running;
+        const QString cause = reason.isEmpty() || (isDraining && isStuck) ? move : reason;
         if (task.goesBack && task.stage != Stage::Running)
             add("rollout.rolledBack", Severity::Warning, {task.id, task.id}, cause);
         else if (task.stage == Stage::Stopped)

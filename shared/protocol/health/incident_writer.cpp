@@ -2,6 +2,7 @@
 #include "shared/protocol/health/incident_writer.h"
 
 #include "shared/base/string_utils.h"
+#include "shared/protocol/health/planned_work.h"
 #include "shared/protocol/health/wording.h"
 
 #include <QMap>
@@ -41,7 +42,12 @@ public:
             m_incident.severity =
                 std::max(m_incident.severity, Incident::Severity(problem.severity));
             affect(affectedApplication(problem, m_facts));
+            m_incident.sites += m_facts.outages.value(problem.id);
         }
+        m_incident.sites.sort();
+        m_incident.sites.removeDuplicates();
+        m_incident.sites = m_incident.sites.mid(0, kMaxApplications);
+        m_incident.state = stateOfFailure();
         if (m_first.object != u"*")
             describe();
         if (m_incident.choices.isEmpty())
@@ -87,9 +93,49 @@ private:
         return hours < 72 ? tr("%1 hours").arg(hours) : tr("%1 days").arg((hours + 23) / 24);
     }
 
+    QString stateOfFailure() const
+    {
+        const bool isDown = std::ranges::any_of(m_group.problems, [this](const auto &each) {
+            return m_facts.outages.contains(each.id) || isNodeDown(each) ||
+                   hasRule(each, {"cluster.quorum", "unit.failed", "unit.crashLoop"});
+        });
+        if (isDown)
+            return QStringLiteral("Down");
+        return m_incident.severity == Incident::Severity::Unknown ? "Unknown" : "Degraded";
+    }
+
+    /// Before its deadline, nothing is offered that could lose data.
+    void describeWork()
+    {
+        const PlannedWork work = m_facts.covered.value(m_first.id);
+        m_incident.state = work.kind == PlannedWork::Kind::Deployment ? "Deploying" : "Maintenance";
+        m_incident.summary = headlineOf(work).arg(shortName(work.subject));
+        m_incident.cause = work.reason;
+        m_incident.until = work.until;
+        if (work.since.isValid())
+            m_incident.since = work.since;
+        offer({"wait", tr("Wait"), tr("It ends by itself. Nothing is lost.")});
+    }
+
+    QString headlineOf(const PlannedWork &work)
+    {
+        using enum PlannedWork::Kind;
+        if (work.kind == Start || (work.hasEnded && work.kind != Drain))
+            return tr("%1 is starting");
+        if (work.kind == Reboot)
+            return work.stopsAgent ? tr("%1 is rebooting") : tr("%1 is being drained for a reboot");
+        return work.kind == Upgrade      ? tr("%1 is being upgraded")
+               : work.kind == Drain      ? tr("%1 is being drained")
+               : work.kind == Deployment ? tr("%1 is being deployed")
+               : work.kind == Restore    ? tr("%1 is being restored")
+                                         : tr("%1 is being moved");
+    }
+
     void describe()
     {
         switch (m_group.cause) {
+        case Cause::Planned:
+            return describeWork();
         case Cause::NoQuorum:
             return describeQuorum();
         case Cause::NodeDown:
@@ -450,6 +496,13 @@ bool hasRule(const HealthProblem &problem, std::initializer_list<RuleId> rules)
 bool isNodeDown(const HealthProblem &problem)
 {
     return hasRule(problem, {"node.lost", "node.silent"});
+}
+
+bool mentions(const QString &text, const QString &name)
+{
+    return !name.isEmpty() && text.contains(name) &&
+           text.contains(QRegularExpression(
+               R"((?<![\w-]))" + QRegularExpression::escape(name) + R"((?![\w-]))"));
 }
 
 QString affectedApplication(const HealthProblem &problem, const IncidentFacts &facts)

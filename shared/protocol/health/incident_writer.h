@@ -5,7 +5,7 @@
 
 namespace qd::health {
 
-enum class Cause { NoQuorum, NodeDown, NodeStarting, FullDisk, Application, Other };
+enum class Cause { NoQuorum, NodeDown, NodeStarting, FullDisk, Application, Planned, Other };
 
 struct ProblemGroup {
     QString id;
@@ -15,6 +15,8 @@ struct ProblemGroup {
 
 bool hasRule(const HealthProblem &problem, std::initializer_list<RuleId> rules);
 bool isNodeDown(const HealthProblem &problem);
+/// Whether the text has the name as a whole word.
+bool mentions(const QString &text, const QString &name);
 /// Empty if it is not known to affect one.
 QString affectedApplication(const HealthProblem &problem, const IncidentFacts &facts);
 /// The earliest time at which it is known to have existed.

@@ -23,13 +23,6 @@ qsizetype positionOf(const QString &rule)
     return found ? found - std::begin(kRules) : std::ssize(kRules);
 }
 
-bool mentions(const QString &text, const QString &name)
-{
-    return !name.isEmpty() && text.contains(name) &&
-           text.contains(QRegularExpression(
-               R"((?<![\w-]))" + QRegularExpression::escape(name) + R"((?![\w-]))"));
-}
-
 class IncidentGrouping {
 public:
     explicit IncidentGrouping(const IncidentFacts &facts)
@@ -43,8 +36,10 @@ public:
         const Evidence evidence = m_facts.evidence.value(problem.id);
         if (problem.object == u"*")
             return join(problem.id, Cause::Other, problem);
+        if (const auto work = m_facts.covered.constFind(problem.id); work != m_facts.covered.cend())
+            return join("work/" + work->id, Cause::Planned, problem);
         for (ProblemGroup &group : m_groups) {
-            if (explains(group, problem, evidence))
+            if (group.cause != Cause::Planned && explains(group, problem, evidence))
                 return group.problems.append(problem);
         }
         const auto [id, cause] = ownGroup(problem, evidence);
@@ -139,6 +134,8 @@ private:
               !predates(problem, first))))
             return true;
         if (group.cause == Cause::NoQuorum || group.cause == Cause::NodeDown) {
+            if (hasRule(problem, {"work.overdue"}) && problem.node == first.node)
+                return true;
             // The pods that replace those of the node have no link to it.
             if (!evidence.service.isEmpty() && evidence.fault <= Fault::Unschedulable &&
                 m_facts.previous.value(problem.id) == group.id)
@@ -236,13 +233,16 @@ Incidents incidentsOf(const Problems &problems, const IncidentFacts &facts)
 
 Incidents rankedIncidents(Incidents incidents)
 {
-    std::multimap<std::tuple<int, qsizetype, bool, QString, QString>, Incident *> ordered;
-    for (Incident &each : incidents)
+    using Urgency = std::tuple<bool, bool, qsizetype, int>;
+    std::multimap<std::tuple<Urgency, qsizetype, bool, QString, QString>, Incident *> ordered;
+    for (Incident &each : incidents) {
+        const Urgency urgency{
+            each.isPlanned(), each.rule != u"cluster.quorum", -each.sites.size(),
+            -int(each.severity)};
         ordered.emplace(
-            std::tuple(
-                -int(each.severity), positionOf(each.rule), each.object == u"*", each.summary,
-                each.id),
+            std::tuple(urgency, positionOf(each.rule), each.object == u"*", each.summary, each.id),
             &each);
+    }
     Incidents all;
     all.reserve(incidents.size());
     for (const auto &entry : ordered)
@@ -254,7 +254,7 @@ int countOf(const Incidents &incidents, Incident::Severity severity)
 {
     int count = 0;
     for (const Incident &incident : incidents)
-        count += incident.severity == severity ? incident.count : 0;
+        count += incident.severity == severity && !incident.isPlanned() ? incident.count : 0;
     return count;
 }
 

@@ -3,6 +3,7 @@
 
 #include "shared/protocol/health/problems.h"
 #include "shared/protocol/model/incident.h"
+#include "shared/protocol/model/planned_work.h"
 
 #include <QHash>
 
@@ -29,6 +30,7 @@ struct Evidence {
     QDateTime since = {};
     bool followsUpdate = false; ///< the failing pods are those of a recent change
     QString manifest = {}; ///< "RESOURCE/NAMESPACE/NAME", if the application has no source to edit
+    bool cannotStart = false; ///< a container has met an error that is none of the faults
 };
 
 struct VolumeFacts {
@@ -53,12 +55,17 @@ struct IncidentFacts {
     QStringList workers = {};
     QList<VolumeFacts> volumes = {};
     QString backupTarget = {};
+    QHash<QString, PlannedWork> covered = {}; ///< by problem ID; see maintenance.h
+    /// The problems that leave an application, a service or a unit Down, with the lost sites.
+    QHash<QString, QStringList> outages = {};
 };
 
 /// Ranked.
 Incidents incidentsOf(const Problems &problems, const IncidentFacts &facts);
-/// Errors first, and otherwise in the order of the rules.
+/// A lost quorum first, then by what visitors lose, by severity, and in the order of the rules.
+/// Planned work comes last.
 Incidents rankedIncidents(Incidents incidents);
+/// Without planned work.
 int countOf(const Incidents &incidents, Incident::Severity severity);
 
 } // namespace qd::health

@@ -98,6 +98,10 @@ QStringList detailLines(const Incident &incident)
     QStringList lines;
     if (!incident.cause.isEmpty())
         lines += "Cause: " + incident.cause.simplified();
+    if (!incident.state.isEmpty())
+        lines += "State: " + incident.state;
+    if (!incident.sites.isEmpty())
+        lines += "Not served: " + shortList(incident.sites);
     if (!incident.applications.isEmpty())
         lines += "Affects: " + shortList(incident.applications);
     if (!incident.remedy.isEmpty())

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #pragma once
 
+#include <QDateTime>
 #include <QObject>
 #include <QStringList>
 
@@ -21,6 +22,8 @@ struct ApplicationRecord {
     Q_PROPERTY(QString order MEMBER order)
     Q_PROPERTY(QString phase MEMBER phase)
     Q_PROPERTY(QString error MEMBER error)
+    Q_PROPERTY(QDateTime started MEMBER started)
+    Q_PROPERTY(int timeoutSeconds MEMBER timeoutSeconds)
 
 public:
     QString key;    ///< "NAMESPACE/NAME"
@@ -35,6 +38,8 @@ public:
     QString order; ///< what the cluster is carrying out: "deploy", or a command such as "stop"
     QString phase; ///< of that order
     QString error; ///< why the revision cannot be read
+    QDateTime started = {}; ///< of the order
+    int timeoutSeconds = 0; ///< that the order has to become healthy
 
     bool operator==(const ApplicationRecord &) const = default;
 };

@@ -48,6 +48,9 @@ struct Incident {
     Q_PROPERTY(QStringList problems MEMBER problems)
     Q_PROPERTY(QList<qd::IncidentChoice> choices MEMBER choices)
     Q_PROPERTY(QStringList phrases MEMBER phrases)
+    Q_PROPERTY(QString state MEMBER state)
+    Q_PROPERTY(QDateTime until MEMBER until)
+    Q_PROPERTY(QStringList sites MEMBER sites)
 
 public:
     /// As in HealthProblem.
@@ -69,7 +72,12 @@ public:
     QStringList problems;              ///< their IDs; the first is closest to the cause
     QList<qd::IncidentChoice> choices; ///< the safest first
     QStringList phrases;               ///< the templates of its texts, for translation
+    QString state = {};                ///< as in ObjectState; empty from an older agent
+    QDateTime until = {};              ///< valid only for planned work, whose deadline it is
+    QStringList sites = {};            ///< the hosts and published ports that visitors have lost
 
+    /// It is no failure, and only lists what an operation has taken down.
+    bool isPlanned() const { return until.isValid(); }
     bool operator==(const Incident &) const = default;
 };
 

@@ -18,6 +18,7 @@ struct IngressSettings {
     Q_PROPERTY(QStringList addresses MEMBER addresses)
     Q_PROPERTY(qint32 httpPort MEMBER httpPort)
     Q_PROPERTY(qint32 httpsPort MEMBER httpsPort)
+    Q_PROPERTY(QStringList publicNodes MEMBER publicNodes)
 
 public:
     QString id = QStringLiteral("ingress");
@@ -29,7 +30,10 @@ public:
     QStringList addresses;  ///< the floating address, or else those of the ready nodes
     qint32 httpPort = 80;
     qint32 httpsPort = 443;
+    QStringList publicNodes = {}; ///< those of `nodes` that visitors reach at a public address
 
+    /// The nodes of which visitors need one.
+    QStringList entrances() const { return publicNodes.isEmpty() ? nodes : publicNodes; }
     bool operator==(const IngressSettings &) const = default;
 };
 

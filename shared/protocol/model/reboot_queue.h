@@ -15,13 +15,17 @@ struct RebootTicket {
     Q_PROPERTY(QString phase MEMBER phase)
     Q_PROPERTY(QString reason MEMBER reason)
     Q_PROPERTY(QDateTime since MEMBER since)
+    Q_PROPERTY(QDateTime begun MEMBER begun)
+    Q_PROPERTY(bool restartsAgent MEMBER restartsAgent)
 
 public:
     QString node;     ///< machine ID
     QString nodeName; ///< empty: not a member
     QString phase;    ///< such as "waiting", "draining", "rebooting" or "verifying"; empty: unknown
     QString reason;
-    QDateTime since; ///< invalid: unknown
+    QDateTime since;            ///< invalid: unknown
+    QDateTime begun = {};       ///< the end of its wait; invalid: unknown
+    bool restartsAgent = false; ///< a package update, without a reboot
 
     bool operator==(const RebootTicket &) const = default;
 };
@@ -47,6 +51,25 @@ public:
     QString warning;             ///< such as a maximum that would cost the quorum
 
     bool operator==(const RebootQueue &) const = default;
+};
+
+/// What only a node itself knows of its reboot. Collection `rebootProgress`, key `id`.
+struct RebootProgress {
+    Q_GADGET
+    Q_PROPERTY(QString id MEMBER id)
+    Q_PROPERTY(QString due MEMBER due)
+    Q_PROPERTY(QString obstacle MEMBER obstacle)
+    Q_PROPERTY(QDateTime deadline MEMBER deadline)
+    Q_PROPERTY(qd::RebootTicket last MEMBER last)
+
+public:
+    QString id;                 ///< machine ID
+    QString due = {};           ///< why it needs a reboot that waits for an operator or the window
+    QString obstacle = {};      ///< what keeps a reboot from going on; empty: nothing
+    QDateTime deadline = {};    ///< from which the obstacle is a problem
+    qd::RebootTicket last = {}; ///< the one that has restarted this agent; `since` is its end
+
+    bool operator==(const RebootProgress &) const = default;
 };
 
 } // namespace qd

@@ -56,7 +56,7 @@ class Running(AppCase):
     def test_a_project_is_shown_scaled_stopped_and_started(self) -> None:
         self.up("shop", web={**SERVER, "environment": {"KEY": "sesame"}}, db={**SERVER, "volumes": ["one:/data"]})
         shown = self.cluster.ctl("app", "show", "shop").stdout
-        self.assertRegex(shown, r"(?s)Health: +healthy.*web +KEY +\*{8}.*one +ready.*node-1")
+        self.assertRegex(shown, r"(?s)State: +Running.*web +KEY +\*{8}.*one +ready.*node-1")
         self.assertNotIn("sesame", shown + json.dumps(self.app("show", "shop")))
         self.assertEqual([each["value"] for each in self.app("env", "shop", "--reveal")["items"]], ["sesame"])
         self.refused("Choose one service: db, web", "scale", "shop", 2)

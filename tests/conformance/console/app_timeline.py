@@ -163,7 +163,7 @@ class Window(TimelineCase):
             self.assertEqual(self.state("blog"), "old saved saved / old")
         self.play("blog", "click #applications.remove", "await Review the plan", "click #submitButton",
                   "await All steps are complete", "click #cancelButton", "picture removed", "click button Undo",
-                  "await Restored blog/blog", "await Healthy, blog")
+                  "await Restored blog/blog", "await Running, blog")
         self.assertEqual(self.state("blog"), "old saved saved / old")
 
 

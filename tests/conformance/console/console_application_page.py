@@ -37,7 +37,7 @@ class Demo(PageCase):
     @proves()
     def test_the_list_the_page_and_the_palette(self) -> None:
         self.finish(self.console([
-            "await text: live", "go applications", "await Failing, billing", "await 360m, 1.5 GiB",
+            "await text: live", "go applications", "await Down, billing", "await 360m, 1.5 GiB",
             *page("shop/web"), "await Certificate valid until", "await of 2Gi", "await Backed up 1",
             "await CPU: 540m", "gone may be out of date",
             "click #applications.restore", "await Volumes: uploads", "gone 12 May", "key Escape", "gone Volumes:",
@@ -80,7 +80,7 @@ class Live(KubeCase, PageCase):
     @proves("APP15")
     def test_1_logs_shell_files_usage_and_the_palette(self) -> None:
         console = self.play(
-            "await Healthy, blog", "key 2", "await [front] front started", "await [store] store started",
+            "await Running, blog", "key 2", "await [front] front started", "await [store] store started",
             "picture logs", *shell("touch /made-$((6*7)); echo $WORD-$WORD", "one-one"),
             "click #application.tab.files", "await made-42", "click #application.tab.overview",
             "await One copy, on node-1", "gone Memory: No data", "await iB [", "picture overview",
@@ -93,7 +93,7 @@ class Live(KubeCase, PageCase):
                   "click #application.restart.front", "click button Restart", "await Restarted",
                   "click #applications.stop", "click button Stop", "await Stopped, blog", "picture stopped",
                   "click #applications.edit", "await Show plan", "key Escape",
-                  "click #applications.start", "await 2 of 2 ready", "await Healthy, blog")
+                  "click #applications.start", "await 2 of 2 ready", "await Running, blog")
         self.play("await Stop… [disabled]", "await Scale… [disabled]", "key 3", "await needs the operator role",
                   role="viewer")
 
@@ -113,7 +113,7 @@ class Live(KubeCase, PageCase):
         path = f"{self.cluster.dir}/blog.qdcapture"
         self.cluster.ctl("capture", path)
         self.finish(self.console(
-            ["go applications", "await Healthy, blog, blog, Compose", *page("blog/blog"), "await Scale… [disabled]",
+            ["go applications", "await Running, blog, blog, Compose", *page("blog/blog"), "await Scale… [disabled]",
              "gone may be out of date", "picture capture"], "--config", self.config_directory(), "--open", path))
 
     @proves()
@@ -129,7 +129,7 @@ class Live(KubeCase, PageCase):
             "metadata": {"name": "inner"}, "spec": {"rules": [{"host": "localhost", "http": {"paths": [route]}}]}})
         console = self.console([
             "click #start.kubeconfig", "await Open a kubeconfig", f"type {path}", "key Return", "await Context: ",
-            "click #submitButton", "await text: live", "go applications", "await Healthy, blog",
+            "click #submitButton", "await text: live", "go applications", "await Running, blog",
             "await http://localhost", "gone hidden", *page("blog/blog"), "await One copy",
             "gone Memory: No data", "picture confined",
             *page("lab/inner"), "key 2", "await sh started", *shell("echo $((6*7))x", "42x"),
@@ -157,7 +157,7 @@ class Live(KubeCase, PageCase):
                   "await PersistentVolumeClaim/data, Delete", "click button Remove", "await in the trash for 7 days",
                   "type blog", "key Return", "await All steps are complete", "click button Close",
                   "click #applications.undelete", "await kept until", "picture deleted", "click #submitButton",
-                  "await Healthy, blog")
+                  "await Running, blog")
         self.assertEqual(self.in_store("cat /data/word"), "saved\n")
         for words in (["down", "-v"], ["up"]):
             self.cluster.ctl("compose", "-f", f"{self.cluster.dir}/compose.yaml", *words, timeout=120)

@@ -45,7 +45,7 @@ class Demo(ApplicationsCase):
     @proves()
     def test_health_causes_revisions_and_links(self) -> None:
         self.drive([
-            "await Failing, billing", "await shop/billing is unhealthy", "picture list",
+            "await Down, billing", "await shop/billing is unhealthy", "picture list",
             "key Down", "key End", "await https://shop.example.org", "key Home",
             *deploy("Form", name="x", image="y", ports="http"), "click button Show plan",
             'await Invalid port "http"', "key Escape", *select("api"), "key End", "picture details",
@@ -63,7 +63,7 @@ class Demo(ApplicationsCase):
     @proves()
     def test_buttons_act_on_the_selected_row(self) -> None:
         self.drive([
-            "await Failing, billing", "key Down", "key Down", "key Space", "key Down", "picture cursor",
+            "await Down, billing", "key Down", "key Down", "key Space", "key Down", "picture cursor",
             "click button Remove…", "await Remove shop/api", "key Escape", "gone Remove shop/api",
             "key /", "key Return", "key Down", "key Space", "await 2 selected", "await Remove… [disabled]",
         ], "--demo", "--profile", "harbour")
@@ -79,7 +79,7 @@ class Unused(ApplicationsCase):
         self.assertNotIn("registry", cluster.ctl("store", "ls", "/").stdout)
         self.drive([*deploy("Form", name="idle", image=IMAGE, replicas=0), *PLAN, *APPLY], *options)
         self.assertIn("registry", cluster.ctl("store", "ls", "/").stdout)
-        self.drive(["await Idle, idle"], *options)
+        self.drive(["await Stopped, idle"], *options)
 
 
 class Live(IngressCase, ApplicationsCase):
@@ -104,13 +104,13 @@ class Live(IngressCase, ApplicationsCase):
         self.play(*deploy("Form", name="site", image=IMAGE, ports=8080, domain="site.test", secrets="KEY=sesame",
                           variables="WORD=one", command=f'sh -c "{script}"'), "picture form",
                   *PLAN, "await Enable on all voters", "gone sesame", "picture plan", *APPLY,
-                  "await Healthy, site", "await https://site.test", "picture site")
+                  "await Running, site", "await https://site.test", "picture site")
         self.serves("site.test", "one sesame")
         self.play(*select("site"), "click button Edit…", *fill(variables="WORD=two", volume="/data"), *PLAN, *APPLY)
         self.serves("site.test", "two sesame")
         self.play(*select("site"), *ROLL_BACK, *DONE)
         self.serves("site.test", "one sesame")
-        self.play(*select("site"), "await Healthy, site", "await Remove… [disabled]", role="viewer")
+        self.play(*select("site"), "await Running, site", "await Remove… [disabled]", role="viewer")
         self.play(*select("site"), *REMOVE, "picture remove", "click button Remove", *DONE)
         self.assertIsNone(self.api.get("Deployment", "site"))
         self.assertIsNotNone(self.api.get("PersistentVolumeClaim", "site"))
@@ -161,7 +161,7 @@ class Live(IngressCase, ApplicationsCase):
         self.play(*deploy("Compose", file=path), "click button Show plan", "await 80/TCP is already in use",
                   *fill(domain="blog.test", service="my_web"), "click button Show plan",
                   "await for the domain: my-web:22, my-web:8080", *fill(service="my_web:8080"),
-                  *PLAN, "click button Apply", "await Point the domain at", *DONE, "await Healthy, blog",
+                  *PLAN, "click button Apply", "await Point the domain at", *DONE, "await Running, blog",
                   *deploy("Form", name="late", image=IMAGE, ports=80, replicas=0, domain="blog.test"), *PLAN,
                   "click button Apply", "await namespace blog", "gone All steps are complete", "click button Close")
         self.serves("blog.test", "web-")
@@ -177,7 +177,7 @@ class Live(IngressCase, ApplicationsCase):
                   *fill(name="batch", file=second), *PLAN, "await Job/once, Replace", "await ConfigMap/old, Delete",
                   "click #deploy.rollsBack", "click button Apply", "await Job/once: main exited with code 7",
                   "await #deploy.back", "click button Roll back now", "await Select a revision", "click #submitButton",
-                  "await ConfigMap/old, Create", "click button Cancel", "await Failing, batch")
+                  "await ConfigMap/old, Create", "click button Cancel", "await Down, batch")
         self.assertIsNone(self.api.get("ConfigMap", "old"))
 
     @proves()
@@ -209,7 +209,7 @@ class Live(IngressCase, ApplicationsCase):
         self.file("chart/templates/hook.yaml", hook)
         consent = ["await Helm hook", "await It affects: ClusterRole/greeter", "type charts/hello", "key Return", *DONE]
         self.play(*deploy("Helm", name="hello", namespace="charts", chart=chart, values="word: one"), *PLAN, *APPLY,
-                  "await Healthy, hello", "await greeter 1.2.3", "click button Edit…",
+                  "await Running, hello", "await greeter 1.2.3", "click button Edit…",
                   *fill(values="word: two"), *PLAN, "await added: word: two", *APPLY)
         self.assertEqual(self.api.get("ConfigMap", "word", "charts")["data"], {"word": "two"})
         self.play(*select("hello"), *ROLL_BACK, *consent)
@@ -220,7 +220,7 @@ class Live(IngressCase, ApplicationsCase):
     @proves()
     def test_a_helm_update_finishes_with_the_window_closed(self) -> None:
         self.play(*deploy("Helm", name="late", namespace="closed", chart=self.chart(), values="word: one"), *PLAN,
-                  *APPLY, "await Healthy, late", "click button Edit…", *fill(values="word: two"), *PLAN,
+                  *APPLY, "await Running, late", "click button Edit…", *fill(values="word: two"), *PLAN,
                   "click button Apply")
         self.assertEqual(self.api.get("ConfigMap", "word", "closed")["data"], {"word": "two"})
         release = self.api.get("Secret", "sh.helm.release.v1.late.v2", "closed")
@@ -231,7 +231,7 @@ class Live(IngressCase, ApplicationsCase):
         self.play("key Ctrl+Shift+P", "await Section", "key O", "await Open a kubeconfig", f"type {self.kubeconfig()}",
                   "key Return", "await Context: test", "click button Connect", "gone Users and security",
                   "click button Applications", *deploy("Helm", name="guest", chart=self.chart()), *PLAN, *APPLY,
-                  "await Healthy, guest")
+                  "await Running, guest")
         self.assertIsNotNone(self.api.get("Deployment", "greeter"))
 
     @proves()
@@ -240,8 +240,8 @@ class Live(IngressCase, ApplicationsCase):
         self.api.create(service("plain"))
         self.wait_pods("app=plain", 1)
         self.api.patch("Deployment", "plain", {"spec": {"template": {"spec": {"nodeSelector": {"no": "node"}}}}})
-        self.play(*select("plain"), "await Failing, plain", "click button Revisions…", "await removed: nodeSelector",
-                  "click button Roll back", "await Healthy, plain", *REMOVE, "click button Remove", *DONE)
+        self.play(*select("plain"), "await Down, plain", "click button Revisions…", "await removed: nodeSelector",
+                  "click button Roll back", "await Running, plain", *REMOVE, "click button Remove", *DONE)
         self.assertIsNone(self.api.get("Service", "plain"))
 
 

@@ -33,7 +33,7 @@ class NoQuorum(ConsoleCase, KubeCase):
         console = self.start(
             "await text: live", "go defaults", "await row: ", "go applications", "await wiki", "picture before",
             "await No quorum", *tour,
-            "go applications", "click row Idle, wiki", "await #application.scale.wiki", "picture page")
+            "go applications", "click row Stopped, wiki", "await #application.scale.wiki", "picture page")
         console.await_text("before")
         self.cluster.crash(2)
         console.finish()
@@ -48,7 +48,7 @@ class NoQuorum(ConsoleCase, KubeCase):
         late = self.start("await No quorum", "go applications", "await wiki", "picture applications")
         late.finish()
         for each in (console, late):
-            self.assertRegex(each.text("applications"), r"row: Idle, shop, .*last known.*\n *row: Idle, wiki, ")
+            self.assertRegex(each.text("applications"), r"row: Stopped, shop, .*last known.*\n *row: Stopped, wiki, ")
 
 
 if __name__ == "__main__":

@@ -73,7 +73,7 @@ class Rollout(UpdateCase):
     def test_2_a_broken_release_stops_at_the_first_node(self):
         boots = [self.boot_id(number) for number in NODES]
         self.publish("7.0.1", broken=True)
-        self.assertIn("halted", self.await_rollout("7.0.1", status=1).stderr)
+        self.assertRegex(self.await_rollout("7.0.1", status=1).stderr, "halted.*broken on purpose")
         self.assertEqual(self.versions(), ["7.0.0"] * 3)
         rebooted = [number for number in NODES if self.boot_id(number) != boots[number - 1]]
         self.assertEqual(len(rebooted), 1)
@@ -83,6 +83,10 @@ class Rollout(UpdateCase):
         wait_for(lambda: "rolled back" in self.ctl("update", "status", f"node-{rebooted[0]}").stdout, 30, "the status")
         wait_for(lambda: "1 of 1 available" in self.ctl("update", "queue").stdout, 30, "the free lock")
         self.assertEqual(self.events("log.gap"), [])
+        wait_for(lambda: "update.rolledBack" in self.cluster.ctl("cluster", "health", "--json", check=False).stdout,
+                 30, "the warning")
+        self.ctl("release", "withdraw", "7.0.1")
+        self.ctl("cluster", "health", "--strict", "--wait", "30")
 
     @proves()
     def test_3_commands_reject_what_is_unclear(self):

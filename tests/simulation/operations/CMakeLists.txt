@@ -4,7 +4,7 @@ add_library(qd_operations_simulator OBJECT ${sources})
 set_target_properties(qd_operations_simulator PROPERTIES AUTOMOC OFF)
 target_link_libraries(qd_operations_simulator PUBLIC
     qd_addresses qd_alerts qd_automations qd_backup qd_deployments qd_encryption qd_ingress qd_trash qd_volumes
-    qd_app_methods qd_fleet_methods qd_kube_controllers qd_kube_nodes qd_kube_registry qd_kube_scheduling)
+    qd_app_methods qd_fleet_methods qd_health qd_kube_controllers qd_kube_nodes qd_kube_registry qd_kube_scheduling)
 qd_fast_build(qd_operations_simulator)
 
 add_executable(qd-simulate-operations)
@@ -15,6 +15,10 @@ set(options LABEL simulation AREA operations CPU_BOUND)
 qd_add_test(NAME operations_simulation COMMAND qd-simulate-operations --sweep --sample 1 --seeds 8 ${options})
 qd_add_test(NAME operations_simulation_sequences COMMAND qd-simulate-operations --workflows sequences --seeds 10 ${options})
 qd_add_test(NAME operations_simulation_applications COMMAND qd-simulate-operations --workflows applications --seeds 20 ${options})
+# 49 seeds have every ordered pair of operations.
+qd_add_test(NAME operations_simulation_planned COMMAND qd-simulate-operations --workflows planned --seeds 49 --no-faults ${options})
+qd_add_test(NAME operations_simulation_planned_faults COMMAND qd-simulate-operations --workflows planned --seeds 490
+    TIMEOUT 900 FULL ${options})
 if(QD_SANITIZE) # all cases would take about an hour
     set(sample --sample 20)
 endif()

@@ -224,6 +224,7 @@ void runSeed(const Files &files, int seed)
 {
     constexpr int faultyMs = 20'000;
     reseed(seed);
+    g_seed = seed;
     clearCommands();
     if (!g_hasFaults)
         return runOnce(files, 0);

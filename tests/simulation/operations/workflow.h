@@ -28,6 +28,9 @@ public:
     virtual QStringList leftovers() const { return {}; }
 };
 
+/// Of this run, for a workflow that enumerates its cases.
+inline int g_seed = 0;
+
 /// The group of a workflow that shares its cluster with no other, and runs only when it is named.
 inline const QString kOnlyByName = QStringLiteral("only by name");
 

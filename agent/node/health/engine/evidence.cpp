@@ -2,9 +2,11 @@
 #include "agent/node/health/engine/evidence.h"
 
 #include "agent/kube/core/pod_restarts.h"
+#include "agent/kube/kinds/ingress.h"
 #include "agent/kube/kinds/storage.h"
 #include "shared/base/string_utils.h"
 #include "shared/formats/kube/pod.h"
+#include "shared/formats/kube/pod_fault.h"
 #include "shared/formats/kube/quantity.h"
 
 #include <QSet>
@@ -42,28 +44,35 @@ void noteFault(Evidence &evidence, Fault fault, const QString &message, const QS
     evidence.detail = detail.left(kMaxTextLength);
 }
 
-void examineContainer(Evidence &evidence, const QJsonObject &spec, const QJsonObject &status)
+void noteFault(Evidence &evidence, const PodFault &fault)
 {
-    const QString waiting = stringAt(status, "state.waiting.reason");
-    const QJsonObject end = objectAt(
-        status, valueAt(status, "state.terminated").isObject() ? "state.terminated"
-                                                               : "lastState.terminated");
-    const QString ending = stringAt(end, "reason");
-    if (waiting.contains(u"Image")) {
-        noteFault(
-            evidence, Fault::Image, stringAt(status, "state.waiting.message"),
-            stringAt(spec, "image"));
-    } else if (ending == u"OOMKilled") {
-        const qint64 limit = unitsOf(valueAt(spec, "resources.limits.memory"));
-        noteFault(
-            evidence, Fault::Memory, "Out of memory", limit > 0 ? formatSize(limit) : QString());
-    } else if (ending == u"Error" || (waiting == u"CrashLoopBackOff" && ending != u"Unknown")) {
-        // "Unknown" is the end of a container whose node has restarted.
-        noteFault(
+    const ContainerView &container = fault.container;
+    switch (fault.kind) {
+    case PodFault::None:
+    case PodFault::CannotStart:
+        return;
+    case PodFault::Stopped:
+        if (fault.reason == u"Evicted" && fault.message.contains(u"ephemeral-storage"))
+            noteFault(evidence, Fault::DiskPressure, fault.message);
+        return;
+    case PodFault::Unschedulable:
+        return noteFault(
+            evidence,
+            fault.message.contains(u"disk-pressure") ? Fault::DiskPressure : Fault::Unschedulable,
+            fault.message);
+    case PodFault::Crash: {
+        const qint64 code = container.lastEnd().value_or(Termination()).exitCode;
+        return noteFault(
             evidence, Fault::Crash,
-            joinFacts(
-                {QStringLiteral("Exit code %1").arg(integerAt(end, "exitCode")),
-                 stringAt(end, "message")}));
+            joinFacts({QStringLiteral("Exit code %1").arg(code), fault.message}));
+    }
+    case PodFault::Memory: {
+        const qint64 limit = unitsOf(container.memoryLimit);
+        return noteFault(
+            evidence, Fault::Memory, "Out of memory", limit > 0 ? formatSize(limit) : QString());
+    }
+    case PodFault::Image:
+        return noteFault(evidence, Fault::Image, fault.message, container.image);
     }
 }
 
@@ -83,29 +92,10 @@ void examinePod(Evidence &evidence, const State &state, const QJsonObject &pod)
                         : stringAt(ready, "lastTransitionTime"));
     if (!evidence.since.isValid() || since < evidence.since)
         evidence.since = since;
-    // How the containers of such a pod have ended says nothing about the workload.
-    if (!stringAt(pod, "metadata.deletionTimestamp").isEmpty())
-        return;
-    const QString message = stringAt(pod, "status.message");
-    if (stringAt(pod, "status.reason") == u"Evicted")
-        return noteFault(
-            evidence, message.contains(u"ephemeral-storage") ? Fault::DiskPressure : Fault::None,
-            message);
 
-    const QJsonObject scheduled = findCondition(pod, "PodScheduled");
-    if (const QString why = stringAt(scheduled, "message");
-        stringAt(scheduled, "reason") == u"Unschedulable")
-        noteFault(
-            evidence, why.contains(u"disk-pressure") ? Fault::DiskPressure : Fault::Unschedulable,
-            why);
-    const auto specs = objectsAt(pod, "spec.initContainers") + objectsAt(pod, "spec.containers");
-    for (const QJsonObject &status : objectsAt(pod, "status.initContainerStatuses") +
-                                         objectsAt(pod, "status.containerStatuses")) {
-        for (const QJsonObject &spec : specs) {
-            if (spec["name"] == status["name"] && (!boolAt(status, "ready") || isPodReady(pod)))
-                examineContainer(evidence, spec, status);
-        }
-    }
+    const PodFault fault = faultOf(pod);
+    evidence.cannotStart |= fault.kind == PodFault::CannotStart;
+    noteFault(evidence, fault);
 }
 
 Evidence examineWorkload(const State &state, const ObjectPtr &workload, const QDateTime &now)
@@ -159,6 +149,16 @@ QString applicationOfCertificate(const State &state, const QString &secret)
     return {};
 }
 
+/// The application that has deployed the problem's Ingress or Service; empty if none has.
+QString ownerOfEntrance(const State &state, const HealthProblem &problem)
+{
+    const QStringList path = problem.object.section(u'#', 0, 0).split(u'/');
+    const Kind kind = problem.rule == u"ingress.route" ? kinds::kIngress : Kind::Service;
+    const ObjectPtr object = state.find({kind, path.value(1), path.value(2)});
+    return object ? annotationOf(object->json, "app.quarterdeck/owner").left(kMaxTextLength)
+                  : QString();
+}
+
 } // namespace
 
 QHash<QString, Evidence> evidenceFor(
@@ -174,6 +174,8 @@ QHash<QString, Evidence> evidenceFor(
             all.insert(problem.id, examined.value(workload->uid));
         } else if (problem.kind == u"tlsCertificate") {
             all.insert(problem.id, {applicationOfCertificate(state, problem.object)});
+        } else if (problem.rule == u"ingress.route" || problem.rule == u"service.endpoints") {
+            all.insert(problem.id, {ownerOfEntrance(state, problem)});
         }
     }
     return all;

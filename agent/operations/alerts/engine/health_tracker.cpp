@@ -3,6 +3,8 @@
 
 #include "shared/protocol/health/wording.h"
 
+#include <QSet>
+
 namespace qd::alerts {
 namespace {
 
@@ -30,24 +32,15 @@ bool isReportedByLeader(const HealthProblem &problem)
 /// Whether the evaluating voter finds the problem by itself, without another node's checks.
 bool isFoundInStore(const QString &rule)
 {
-    static const QStringList prefixes{
-        "alert.",
-        "certificate.",
-        "check.node",
-        "cluster.",
-        "node.cordoned",
-        "node.drained",
-        "node.lost",
-        "object.",
-        "pod.",
-        "rollout.",
-        "unit.failed",
-        "workload.",
-        "service.endpoints",
-        "unit.crashLoop",
-        "unit.unscheduled",
-        "update.halted",
-        "application.unhealthy"};
+    static const QStringList prefixes{"alert.",         "certificate.",
+                                      "check.node",     "cluster.",
+                                      "node.cordoned",  "node.drained",
+                                      "node.lost",      "object.",
+                                      "pod.",           "work.",
+                                      "rollout.",       "unit.failed",
+                                      "workload.",      "service.endpoints",
+                                      "unit.crashLoop", "unit.unscheduled",
+                                      "update.halted",  "application.unhealthy"};
     return startsWithAny(rule, prefixes);
 }
 
@@ -103,7 +96,8 @@ Alert alertOf(const HealthProblem &problem, const Incident &incident)
 }
 
 const Alerts &HealthTracker::update(
-    const health::Problems &problems, qint64 nowMs, const health::Incidents &incidents)
+    const health::Problems &problems, qint64 nowMs, const health::Incidents &incidents,
+    const std::function<bool(const Alert &)> &isUnsent)
 {
     QHash<QString, Incident> owners;
     for (const Incident &incident : incidents) {
@@ -111,12 +105,20 @@ const Alerts &HealthTracker::update(
             owners.insert(problem, incident);
     }
     QMap<QString, Alert> next;
+    QSet<QString> planned;
     const QMap<QString, qint64> apartSinceMs = std::exchange(m_apartSinceMs, {});
     for (const HealthProblem &problem : problems) {
         if (problem.rule == u"cluster.quorum") // see QuorumReporter
             continue;
         Alert alert = alertOf(problem, owners.value(problem.id));
-        if (const Alert *known = findAlert(m_alerts, alert.id)) {
+        const Alert *const known = findAlert(m_alerts, alert.id);
+        if (owners.value(problem.id).isPlanned()) {
+            planned += alert.id;
+            if (known && !(isUnsent && isUnsent(*known)))
+                next.insert(alert.id, *known);
+            continue;
+        }
+        if (known) {
             alert.since = known->since;
             const qint64 sinceMs = apartSinceMs.value(alert.id, nowMs);
             if (known->symptom && known->incident != alert.incident &&
@@ -130,14 +132,15 @@ const Alerts &HealthTracker::update(
     }
     const QMap<QString, qint64> absentSinceMs = std::exchange(m_absentSinceMs, {});
     for (Alert alert : std::as_const(m_alerts)) {
-        if (next.contains(alert.id) || next.size() >= kMaxAlerts)
+        if (next.contains(alert.id) || planned.contains(alert.id) || next.size() >= kMaxAlerts)
             continue;
         alert.symptom |= std::ranges::count(incidents, alert.incident, &Incident::id) > 0;
         if (std::ranges::any_of(problems, [&](const auto &each) { return hides(each, alert); })) {
             alert.stale = true;
         } else {
             const qint64 sinceMs = absentSinceMs.value(alert.id, nowMs);
-            const bool movesWithLeader = alert.node.isEmpty() && !isFoundInStore(alert.rule);
+            const bool movesWithLeader = alert.node.isEmpty() && !isFoundInStore(alert.rule) &&
+                                         !(isUnsent && isUnsent(alert));
             if (nowMs - sinceMs >= (movesWithLeader ? kHandoverClearMs : kClearMs))
                 continue;
             m_absentSinceMs.insert(alert.id, sinceMs);

@@ -13,6 +13,7 @@ Alert alertOf(const HealthProblem &problem, const Incident &incident);
 
 /// Turns successive health reports into alerts. An alert ends once its problem has been absent for
 /// a while. While the check that would find the problem does not run, the alert stays, as stale.
+/// Planned work raises no alert, and ends none.
 class HealthTracker {
 public:
     static constexpr qint64 kClearMs = 5'000;
@@ -28,9 +29,11 @@ public:
     {
     }
 
-    /// `nowMs` is monotonic. Returns the alerts, sorted by ID.
-    const Alerts &
-    update(const health::Problems &problems, qint64 nowMs, const health::Incidents &incidents = {});
+    /// `nowMs` is monotonic. `isUnsent` tells the alerts that no receiver knows; they need not
+    /// wait for a handover. Returns the alerts, sorted by ID.
+    const Alerts &update(
+        const health::Problems &problems, qint64 nowMs, const health::Incidents &incidents = {},
+        const std::function<bool(const Alert &)> &isUnsent = {});
 
 private:
     Alerts m_alerts;

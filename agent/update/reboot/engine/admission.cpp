@@ -85,6 +85,8 @@ RebootTicket ticketRow(const RebootFacts &facts, const QString &machine)
         row.phase = ticketPhaseName(ticket->phase);
         row.reason = ticket->cause;
         row.since = ticket->since;
+        row.begun = ticket->begun;
+        row.restartsAgent = ticket->bootId == kRestartBootId;
     }
     return row;
 }

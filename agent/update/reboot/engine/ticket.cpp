@@ -18,7 +18,7 @@ QString ticketPhaseName(Ticket::Phase phase)
 
 QByteArray encodeTicket(const Ticket &ticket)
 {
-    const QJsonObject object{
+    QJsonObject object{
         {"version", 1},
         {"phase", ticketPhaseName(ticket.phase)},
         {"order", qint64(ticket.order)},
@@ -28,6 +28,8 @@ QByteArray encodeTicket(const Ticket &ticket)
         {"requested", ticket.isRequested},
         {"bootId", ticket.bootId},
         {"since", ticket.since.toUTC().toString(Qt::ISODate)}};
+    if (ticket.begun.isValid())
+        object.insert(u"begun", ticket.begun.toUTC().toString(Qt::ISODate));
     return compactJson(object);
 }
 
@@ -48,7 +50,8 @@ std::optional<Ticket> decodeTicket(const QByteArray &json, quint64 index)
         object["cause"].toString(),
         object["requested"].toBool(),
         object["bootId"].toString(),
-        QDateTime::fromString(object["since"].toString(), Qt::ISODate)};
+        QDateTime::fromString(object["since"].toString(), Qt::ISODate),
+        QDateTime::fromString(object["begun"].toString(), Qt::ISODate)};
 }
 
 } // namespace qd::update

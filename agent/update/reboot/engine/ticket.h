@@ -25,6 +25,7 @@ struct Ticket {
     bool isRequested = false; ///< by an operator, not by the strategy
     QString bootId;           ///< of the boot in which it joined the queue
     QDateTime since;          ///< of the phase
+    QDateTime begun = {};     ///< when it left Waiting; invalid before that, and from 0.4
 
     bool operator==(const Ticket &) const = default;
 };

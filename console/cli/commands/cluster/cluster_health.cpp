@@ -145,12 +145,20 @@ private:
     {
         Output &out = m_run.out();
         const auto severity = size_t(incident.severity);
-        const QString label = std::array{"unknown", "warning", "error"}.at(severity);
-        const Tone tone = std::array{Tone::Faint, Tone::Warning, Tone::Bad}.at(severity);
+        const bool isPlanned = incident.isPlanned();
+        const QString label =
+            isPlanned ? "planned" : std::array{"unknown", "warning", "error"}.at(severity);
+        const Tone tone = isPlanned
+                              ? Tone::Faint
+                              : std::array{Tone::Faint, Tone::Warning, Tone::Bad}.at(severity);
         out.line(out.coloured(label.leftJustified(7), tone) + "  " + incident.summary.simplified());
         QStringList lines = health::detailLines(incident);
-        if (incident.since.isValid())
-            lines += "Since: " + incident.since.toLocalTime().toString(u"yyyy-MM-dd HH:mm:ss");
+        const auto addTime = [&lines](const char *heading, const QDateTime &time) {
+            if (time.isValid())
+                lines += heading + time.toLocalTime().toString(u"yyyy-MM-dd HH:mm:ss");
+        };
+        addTime("Since: ", incident.since);
+        addTime("Until: ", incident.until);
         for (const HealthProblem &problem : std::as_const(m_problems)) {
             if (!incident.problems.contains(problem.id))
                 continue;

@@ -3,7 +3,9 @@
 #include "console/cli/core/stale_output.h"
 #include "console/cli/core/table.h"
 #include "console/client/api/quorum_watch.h"
+#include "shared/protocol/api/methods/health.h"
 #include "shared/protocol/api/methods/versions.h"
+#include "shared/protocol/health/planned_work.h"
 
 #include <QMetaEnum>
 #include <algorithm>
@@ -96,6 +98,21 @@ void print(Invocation &run, QList<Node> nodes, const VersionsByNode &versions)
         noteOutdated(run, node, versions.value(node.id));
 }
 
+/// A node that is away on purpose is not shown as merely lost.
+void noteWork(Invocation &run, const QList<Node> &nodes)
+{
+    if (std::ranges::all_of(nodes, [](const Node &node) { return node.stateText() == u"Ready"; }))
+        return run.finish();
+    run.settle(run.call(api::kClusterWork, {}, {1'000, {}}), [&run](const auto &running) {
+        for (const PlannedWork &work : running ? running->items : QList<PlannedWork>()) {
+            if (!work.node.isEmpty() && QDateTime::currentDateTimeUtc() < work.until)
+                run.out().note(
+                    visible(work.subject + " is in Maintenance: " + health::titleOf(work)));
+        }
+        run.finish();
+    });
+}
+
 void list(Invocation &run)
 {
     run.then(run.api().nodes(), [&run](const session::Listing<Node> &nodes) {
@@ -104,11 +121,12 @@ void list(Invocation &run)
             VersionsByNode versions;
             for (const api::NodeVersions &each : all ? all->items : QList<api::NodeVersions>())
                 versions.insert(each.nodeId, each);
-            if (run.json())
+            if (run.json()) {
                 run.out().json(nodesJson(nodes, versions));
-            else
-                print(run, nodes.items, versions);
-            run.finish();
+                return run.finish();
+            }
+            print(run, nodes.items, versions);
+            noteWork(run, nodes.items);
         });
     });
 }

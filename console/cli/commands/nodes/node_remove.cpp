@@ -43,9 +43,14 @@ void remove(Invocation &run)
     const QString name = run.values().text(QStringLiteral("NODE"));
     withNode(run, name, [&run](const Node &node, const QList<Node> &) {
         run.settle(run.call(api::kVolumeList), [&run, node](const VolumeListing &volumes) {
-            if (!confirmLosses(run, lossesOfRemoval(node, volumes), "Remove the node?"))
-                return run.fail({code::cancelled, "Cancelled"});
-            removeConfirmedNode(run, node);
+            withSiteWarnings(
+                run, node, session::Departure::Whole,
+                [&run, node, volumes](const QStringList &sites) {
+                    if (!confirmLosses(
+                            run, sites + lossesOfRemoval(node, volumes), "Remove the node?"))
+                        return run.fail({code::cancelled, "Cancelled"});
+                    removeConfirmedNode(run, node);
+                });
         });
     });
 }
@@ -62,8 +67,8 @@ Applet nodeRemoveApplet()
         "The node's agent stops its units and pods and exits. To add the node again, run\n"
         "a new join command on it, which keeps its volumes and its images. The request is\n"
         "rejected if the remaining reachable members would not form a quorum. If the leader is\n"
-        "removed, another member takes over. If the node has volumes, they are listed first, and\n"
-        "at a shell prompt you are asked to confirm.";
+        "removed, another member takes over. Volumes and sites that depend on the node are\n"
+        "listed first, and at a shell prompt you are asked to confirm.";
     applet.options = {{"yes", {}, "do not ask for confirmation", QLatin1Char('y')}};
     applet.arguments = {{"NODE", "node name or ID, as shown by `qdctl node list`"}};
     applet.examples = QStringList{"qdctl node remove node-3"};

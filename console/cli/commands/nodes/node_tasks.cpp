@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/cli/core/confirm.h"
 #include "console/cli/core/named_node.h"
 #include "console/cli/core/task_progress.h"
+#include "console/cli/core/workload_output.h"
 #include "shared/protocol/api/methods/fleet.h"
 
 namespace qd::cli {
@@ -30,7 +32,7 @@ void drain(Invocation &run)
         return;
     const int atOnce = int(run.values().number(QStringLiteral("at-once"), 1));
     const QString name = run.values().text(QStringLiteral("NODE"));
-    withNode(run, name, [&run, seconds, atOnce](const Node &node, const QList<Node> &all) {
+    const auto begin = [&run, seconds, atOnce](const Node &node, const QList<Node> &all) {
         if (run.values().has(QStringLiteral("dry-run")))
             return showPlan(run, node.id, all);
         const api::Drain request{node.id, *seconds, atOnce, run.values().has("force")};
@@ -41,6 +43,15 @@ void drain(Invocation &run)
             run.succeed(
                 codec::toJson(task), QStringLiteral("%1 is being drained").arg(visible(node.name)));
         });
+    };
+    withNode(run, name, [&run, begin](const Node &node, const QList<Node> &all) {
+        withSiteWarnings(
+            run, node, session::Departure::Drain,
+            [&run, begin, node, all](const QStringList &sites) {
+                if (!run.json())
+                    printWarnings(run.out(), sites);
+                begin(node, all);
+            });
     });
 }
 

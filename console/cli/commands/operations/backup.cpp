@@ -6,6 +6,7 @@
 #include "console/cli/core/use_text.h"
 #include "shared/protocol/api/backup_target.h"
 #include "shared/protocol/api/methods/volumes.h"
+#include <QTimer>
 
 namespace qd::cli {
 namespace {
@@ -31,9 +32,25 @@ void finishBackupJob(Invocation &run, const QJsonObject &line)
 
 template <class Request>
 void followBackupJob(
-    Invocation &run, const api::Method<Request, api::JsonLines> &method, const Request &request)
+    Invocation &run, const api::Method<Request, api::JsonLines> &method, const Request &request,
+    int attempts = 0)
 {
-    cli::followBackupJob(run, session::openStream(run.client(), method, request));
+    // The node was about to restart, and has begun nothing. Another one, or its next run, will.
+    const auto repeat = [&run, &method, request, attempts](const Error &error) {
+        constexpr int kMaxAttempts = 100;
+        if (attempts == kMaxAttempts || !error.detail.contains("repeat"))
+            return false;
+        if (attempts == 0 && !run.json())
+            run.out().note(visible(error.message));
+        // A read ends once the session has a node.
+        QTimer::singleShot(3'000, &run, [=, &run, &method] {
+            run.then(run.call(api::kBackupGetStatus), [=, &run, &method](const auto &) {
+                followBackupJob(run, method, request, attempts + 1);
+            });
+        });
+        return true;
+    };
+    cli::followBackupJob(run, session::openStream(run.client(), method, request), repeat);
 }
 
 void printBackupStatus(Invocation &run, const BackupStatus &status)
@@ -69,7 +86,8 @@ void printBackups(Invocation &run, const api::Items<Backup> &backups)
     QStringList warnings;
     for (const Backup &backup : backups.items) {
         table.add(
-            {backup.id, ageText(backup.created), backup.state,
+            {backup.id, ageText(backup.created),
+             backup.state == u"partial" ? "complete (one application)" : backup.state,
              numberCell(bytesText(double(backup.sizeBytes))),
              numberCell(QString::number(backup.volumes.size())), ageText(backup.verified)});
         if (!backup.message.isEmpty())
@@ -241,14 +259,17 @@ Applet backupRestoreApplet()
 
 } // namespace
 
-void followBackupJob(Invocation &run, std::unique_ptr<session::ByteStream> stream)
+void followBackupJob(
+    Invocation &run, std::unique_ptr<session::ByteStream> stream,
+    std::function<bool(const Error &)> mended)
 {
-    followLines(run, std::move(stream), [&run](const QJsonObject &line) {
+    const auto onLine = [&run](const QJsonObject &line) {
         if (line.contains(u"backup"))
             finishBackupJob(run, line);
         else if (!run.json())
             run.out().note(visible(line[u"message"].toString()));
-    });
+    };
+    followLines(run, std::move(stream), onLine, std::move(mended));
     run.onInterrupt([&run] {
         run.out().note("The cluster continues; see `qdctl backup status`.");
         run.finish(exit_status::interrupted);

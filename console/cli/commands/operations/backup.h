@@ -7,6 +7,8 @@ namespace qd::cli {
 
 /// Prints the lines of api::BackupProgress. Succeeds only after the last one, so an interrupted job
 /// never looks done.
-void followBackupJob(Invocation &run, std::unique_ptr<session::ByteStream> stream);
+void followBackupJob(
+    Invocation &run, std::unique_ptr<session::ByteStream> stream,
+    std::function<bool(const Error &)> mended = {});
 
 } // namespace qd::cli

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "console/cli/commands/pods/service_logs.h"
 #include "console/cli/core/confirm.h"
+#include "console/cli/core/health.h"
 #include "console/cli/core/pod_streams.h"
 #include "console/cli/core/workload_output.h"
 #include "console/client/app_methods/applications.h"
@@ -17,12 +18,8 @@ Cell appCell(const QJsonObject &row, const QString &path)
     const QJsonValue value = kube::valueAt(row, path.toStdString());
     const QString text = value.isArray() ? value.toVariant().toStringList().join(", ")
                                          : value.toVariant().toString();
-    if (path == u"health")
-        return {
-            text,
-            QMap<QString, Tone>{
-                {"healthy", Tone::Good}, {"degraded", Tone::Warning}, {"failing", Tone::Bad}}
-                .value(text)};
+    if (path == u"state" && row.contains(u"stateCause"))
+        return stateCell(text);
     if (path.endsWith(u"bytes", Qt::CaseInsensitive))
         return value.toInteger() > 0 ? formatSize(value.toInteger()) : QString();
     if (value.isDouble() && matchesWhole(path, "created|deleted|.*expires"))
@@ -67,16 +64,16 @@ constexpr const char *kHistoryColumns = "revision time images state backup note"
 void printApp(Output &out, const QJsonObject &app)
 {
     for (const QString field :
-         {"Name=key", "Health=health", "Cause=cause", "Source=source", "URLs=urls",
-          "Deployment=deployment.message", "Follows=git.repository", "Commit=git.commit",
-          "Git error=git.error"}) {
+         {"Name=key", "State=state", "Cause=stateCause", "Until=until", "Source=source",
+          "URLs=urls", "Deployment=deployment.message", "Follows=git.repository",
+          "Commit=git.commit", "Git error=git.error"}) {
         if (const Cell cell = appCell(app, field.section(u'=', 1)); !cell.text.isEmpty())
             out.line(
                 QString(field.section(u'=', 0, 0) + u':').leftJustified(12) +
                 out.coloured(cell.text, cell.tone));
     }
     const std::pair<const char *, const char *> tables[] = {
-        {"services", "service=name kind health image newer=newerImage restarts=pods status"},
+        {"services", "service=name kind state image newer=newerImage restarts=pods status"},
         {"reach", "service network=state reached-by=from visitors=entrances"},
         {"variables", kVariableColumns},
         {"domains",
@@ -281,7 +278,7 @@ struct AppCommands {
         return {
             appApplet(
                 "list", "List the applications.", {}, {ns},
-                "namespace name health source urls cause"),
+                "namespace name state source urls cause=stateCause"),
             appApplet(
                 "show shop", "Show an application's health, services, domains and volumes.", {app},
                 {reveal}),

@@ -4,6 +4,7 @@
 #include "console/cli/core/workload_output.h"
 #include "console/client/kube/client.h"
 #include "shared/formats/kube/labels.h"
+#include "shared/protocol/api/methods/health.h"
 
 #include <climits>
 
@@ -47,19 +48,13 @@ void printPodLog(Invocation &run, const QString &pod)
         run.onInterrupt([&run] { run.finish(); });
 }
 
-void printWorkloadLog(Invocation &run)
+void printLogOf(Invocation &run, const QString &kind, const QString &name)
 {
     const Values &values = run.values();
-    const QString target = values.text("TARGET");
-    const qsizetype slash = target.indexOf(u'/');
-    const QString kind = slash < 0 ? "unit" : target.first(slash);
-    const QString name = target.mid(slash + 1);
-    if (name.isEmpty() || !QStringList{"unit", "pod", "container"}.contains(kind))
-        return run.wrongUsage(
-            QStringLiteral("Invalid target \"%1\"; expected UNIT, pod/NAME or container/NAME")
-                .arg(target));
-    const QStringList foreign =
-        kind == u"pod" ? QStringList{"node"} : QStringList{"namespace", "container", "previous"};
+    const QStringList foreign = kind == u"pod" ? QStringList{"node"}
+                                : kind == u"app"
+                                    ? QStringList{"node", "container", "previous"}
+                                    : QStringList{"namespace", "container", "previous"};
     for (const QString &option : foreign) {
         if (values.has(option))
             return run.wrongUsage(QStringLiteral("--%1 does not apply to a %2").arg(option, kind));
@@ -67,7 +62,9 @@ void printWorkloadLog(Invocation &run)
     if (kind == u"pod")
         return printPodLog(run, name);
     const bool isUnit = kind == u"unit";
-    QStringList words = isUnit ? QStringList{"journal"} : QStringList{"container", "logs"};
+    QStringList words = isUnit ? QStringList{"journal"} : QStringList{kind, "logs"};
+    if (values.has("namespace"))
+        words.append("--namespace=" + values.text("namespace"));
     if (values.has("follow"))
         words.append("--follow");
     if (values.has("lines"))
@@ -77,6 +74,36 @@ void printWorkloadLog(Invocation &run)
     delegateLogs(run, words + (isUnit ? QStringList{"--unit=" + name} : QStringList{"--", name}));
 }
 
+/// A name without a type is that of an application if there is one, and no fleet unit has it.
+void printWorkloadLog(Invocation &run)
+{
+    const QString target = run.values().text("TARGET");
+    const qsizetype slash = target.indexOf(u'/');
+    const QString kind = slash < 0 ? "unit" : target.first(slash);
+    const QString name = target.mid(slash + 1);
+    if (name.isEmpty() || !QStringList{"unit", "app", "pod", "container"}.contains(kind))
+        return run.wrongUsage(
+            QStringLiteral("Invalid target \"%1\"; expected UNIT, APP, pod/NAME or container/NAME")
+                .arg(target));
+    const auto isGiven = [&run](const char *option) { return run.values().has(option); };
+    if (slash >= 0 || !kube::isDnsLabel(name) ||
+        std::ranges::any_of(std::array{"node", "container", "previous"}, isGiven))
+        return printLogOf(run, kind, name);
+
+    run.settle(
+        run.call(api::kClusterStates, {}, {15'000, {}}),
+        [&run, name](const Result<api::Items<ObjectState>> &reply) {
+            const QList<ObjectState> rows = reply ? reply->items : QList<ObjectState>();
+            const auto has = [&rows](const char *type, const QString &wanted) {
+                return std::ranges::any_of(rows, [&](const ObjectState &row) {
+                    return row.kind == QLatin1String(type) && row.name == wanted;
+                });
+            };
+            const bool isApplication = has("application", name) && !has("unit", name + ".service");
+            printLogOf(run, isApplication ? "app" : "unit", name);
+        });
+}
+
 } // namespace
 
 QD_COMMAND(710)
@@ -84,18 +111,18 @@ Applet logsApplet()
 {
     return {
         .words = {"logs"},
-        .summary = "Print the log of a unit, pod or container.",
+        .summary = "Print the log of a unit, application, pod or container.",
         .details = "For more options on a unit's log, use `qdctl journal`.",
-        .arguments = {{"TARGET", "UNIT, pod/NAME or container/NAME"}},
+        .arguments = {{"TARGET", "UNIT, APP, app/NAME, pod/NAME or container/NAME"}},
         .options =
             {{"follow", {}, "keep printing new lines", u'f'},
              {"lines", "N", "start with the last N lines", u'n', {}, true},
              singleOption("node", "NAME", "unit or container: only on this node"),
-             singleOption("namespace", "NAME", "pod: its namespace (default: default)"),
+             singleOption("namespace", "NAME", "of an application, or of a pod (default: default)"),
              singleOption("container", "NAME", "pod: one of its containers", u'c'),
              {"previous", {}, "pod: the log from before the last restart", u'p'}},
         .examples =
-            {"qdctl logs -f hello.service", "qdctl logs pod/web-1 --previous",
+            {"qdctl logs -f hello.service", "qdctl logs shop", "qdctl logs pod/web-1 --previous",
              "qdctl logs container/db -n 20"},
         .exits = {"0 success, or --follow was interrupted by Ctrl+C"},
         .json = false,

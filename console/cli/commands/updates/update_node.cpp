@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
+#include "console/cli/core/confirm.h"
+#include "console/cli/core/named_node.h"
 #include "console/cli/core/update_output.h"
 #include "shared/async/task.h"
 #include "shared/protocol/api/methods/reboots.h"
@@ -151,6 +153,32 @@ Applet rebootVerbApplet(
         });
 }
 
+Applet rebootApplet()
+{
+    Applet applet = rebootVerbApplet("update reboot", api::kUpdateReboot, "reboot queued");
+    applet.options = {{"dry-run", {}, "only show which sites go down"}};
+    applet.run = [reboot = applet.run](Invocation &run) {
+        const bool isDry = run.values().has("dry-run");
+        if (run.json() && !isDry)
+            return reboot(run);
+        withNode(
+            run, run.values().text("NODE"), [&run, reboot, isDry](const Node &node, const auto &) {
+                withSiteWarnings(
+                    run, node, isDry ? session::Departure::Plan : session::Departure::Whole,
+                    [&run, reboot, isDry](const QStringList &sites) {
+                        if (!run.json())
+                            printWarnings(run.out(), sites);
+                        if (!isDry)
+                            return reboot(run);
+                        run.succeed(
+                            {{"warnings", QJsonArray::fromStringList(sites)}},
+                            sites.isEmpty() ? "No site goes down" : "Not rebooted");
+                    });
+            });
+    };
+    return applet;
+}
+
 void printRebootQueues(Invocation &run, const api::Listing<RebootQueue> &queues)
 {
     for (const RebootQueue &queue : queues.items) {
@@ -185,7 +213,7 @@ QList<Applet> updateApplets()
         updateConfigureApplet(),
         updateRollbackApplet(),
         updateResetApplet(),
-        rebootVerbApplet("update reboot", api::kUpdateReboot, "reboot queued"),
+        rebootApplet(),
         rebootVerbApplet("update cancel", api::kUpdateCancelReboot, "reboot cancelled"),
         makeApplet(
             "update queue", "Show which nodes hold the reboot lock, and which wait for it.", {}, {},

@@ -4,6 +4,9 @@
 #include "shared/protocol/api/method.h"
 #include "shared/protocol/model/health_problem.h"
 #include "shared/protocol/model/incident.h"
+#include "shared/protocol/model/object_state.h"
+#include "shared/protocol/model/planned_work.h"
+#include "shared/protocol/model/reboot_queue.h"
 
 namespace qd::api {
 
@@ -26,7 +29,13 @@ struct CheckedNode {
     QStringList unreachable;      ///< the subnets that did not respond to its probes
     QString probeError;
     QDateTime started = {}; ///< of its agent; invalid after the first minute
-    QD_FIELDS(node, needsPodNetwork, hasPodNetwork, subnet, unreachable, probeError, started)
+    QString version = {};   ///< of its agent; empty from 0.4 and earlier
+    QDateTime runningSince = {};
+    RebootProgress reboot = {};
+    QString rolledBackVersion = {}; ///< if the cluster's own server has offered it
+    QD_FIELDS(
+        node, needsPodNetwork, hasPodNetwork, subnet, unreachable, probeError, started, version,
+        runningSince, reboot, rolledBackVersion)
 };
 
 /// What the checks of one or more nodes have found.
@@ -47,6 +56,34 @@ struct HeartbeatReply {
     QD_FIELDS(wantsHealth)
 };
 
+struct StateQuery {
+    QString kind;        ///< empty: all
+    QString application; ///< "NAMESPACE/NAME": only it and its services
+    QString object = {}; ///< with `kind`: only this one
+    QD_FIELDS(kind, application, object)
+};
+
+struct LostSite {
+    QString site;        ///< a host, or a published port such as ":8080"
+    QString application; ///< "NAMESPACE/NAME"; empty for the route of a unit
+    QString cause;
+    bool isEntrance = false; ///< the cause is the node's ingress, which a drain leaves running
+    QD_FIELDS(site, application, cause, isEntrance)
+};
+
+inline constexpr Method<NodeId, Items<LostSite>> kNodeSites{
+    "node.sites", Access::Viewer, "List the sites that are interrupted if the node goes away."};
+inline constexpr Method<StateQuery, Items<ObjectState>> kClusterStates{
+    "cluster.states", Access::Viewer, "Get the state of applications, services, units and nodes."};
+inline constexpr Collection<ObjectState> kStates{
+    "states", "id", "The state of each application, service, unit and node, with its cause."};
+inline constexpr Collection<ObjectState> kNodeStates{
+    "nodeStates", "object", "The states of the nodes alone."};
+inline constexpr Method<NoParameters, Items<PlannedWork>> kClusterWork{
+    "cluster.work", Access::Viewer, "List the running operations, with what they take down."};
+inline constexpr Method<NoParameters, Items<PlannedWork>> kNodeWork{
+    "node.work", Access::Agent, "List the running operations, before another begins.",
+    Effect::Read};
 inline constexpr Method<NoParameters, HealthReport> kClusterHealth{
     "cluster.health", Access::Viewer, "Get the cluster's problems, with causes and remedies."};
 inline constexpr Method<NoParameters, NodeHealth> kHealthLocal{

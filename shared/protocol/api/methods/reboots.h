@@ -15,5 +15,7 @@ inline constexpr Method<NoParameters, Listing<RebootQueue>> kRebootLockQueues{
     "rebootlock.queues", Access::Viewer, "List the reboot locks with their holders and queues."};
 inline constexpr Collection<RebootQueue> kRebootQueues{
     "rebootQueues", "key", "The reboot locks with their holders and queues."};
+inline constexpr Collection<RebootProgress> kRebootProgress{
+    "rebootProgress", "id", "One row: what the reboot of the connected node waits for."};
 
 } // namespace qd::api

@@ -99,6 +99,8 @@ Task<> deployBlog(deploy::Options options, bool isHealthy = true, bool isReplica
     }
     QJsonObject web = kube::parseYamlDocuments(kBlogWorkload)->first();
     kube::setAt(web, "spec.template.spec.hostname", "v" + QString::number(plan.baseRevision));
+    if (g_hasOwnerAnnotation)
+        kube::setEntry(web, "metadata.annotations", deploy::kOwnerAnnotation, "blog/blog");
     if (!isHealthy)
         kube::setAt(web, "spec.template.spec.nodeSelector.disk", "none");
     const QJsonObject before = inBlog(kube::Kind::Deployment, "web");

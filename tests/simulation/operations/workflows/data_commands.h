@@ -9,6 +9,9 @@ namespace qd::opsim {
 
 inline const QString kBlogBackups = QStringLiteral("s3:https://storage.invalid/blog");
 
+/// Whether its workload names the application, as that of a real deployment does.
+inline bool g_hasOwnerAnnotation = false;
+
 struct DataCommand {
     const char *name;
     int weight;

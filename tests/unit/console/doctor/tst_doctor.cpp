@@ -156,6 +156,13 @@ private Q_SLOTS:
         QVERIFY(cluster.maxTargets > 100 && cluster.maxTargets <= api::kMaxProbeTargets);
     }
 
+    void aRefusedCertificateIsNoLackOfRights()
+    {
+        ModelCluster cluster(2);
+        cluster.health = fail(code::denied, "The certificate is not valid yet");
+        QVERIFY(firstFinding(cluster.examine(), Check::Health).contains("not valid yet"));
+    }
+
     void whatCouldNotRunIsUnknown()
     {
         const QString others = " ports=unknown clocks=unknown disks=unknown pod-network=unknown "

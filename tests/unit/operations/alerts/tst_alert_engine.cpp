@@ -203,6 +203,26 @@ private Q_SLOTS:
         QCOMPARE(keys(tracker.update({ofNode("node.lost", "n3")}, HealthTracker::kClearMs)), "n3");
     }
 
+    void plannedWorkRaisesNoAlertAndEndsNone()
+    {
+        const HealthProblem node = ofNode("node.lost", "a");
+        const health::Incidents planned{
+            {.id = "work", .problems = {node.id}, .until = QDateTime::fromSecsSinceEpoch(1)}};
+        HealthTracker tracker({});
+        QCOMPARE(keys(tracker.update({node}, 0, planned)), "");
+        QCOMPARE(keys(tracker.update({node}, 1)), "a");
+        QCOMPARE(keys(tracker.update({node}, 999'000, planned)), "a");
+    }
+
+    void anUnsentAlertDoesNotOutlastItsProblem()
+    {
+        const auto route = health::problemOf("ingress.route", Severity::Warning, {"r", "r"}, {});
+        const auto isUnsent = [](const Alert &) { return true; };
+        HealthTracker tracker({alertOf(route)});
+        tracker.update({}, 0, {}, isUnsent);
+        QCOMPARE(keys(tracker.update({}, HealthTracker::kClearMs, {}, isUnsent)), "");
+    }
+
     void anAlertKeepsItsIdentity()
     {
         QCOMPARE(alertOf(ofNode("node.silent", "n2")).id, alertOf(ofNode("node.lost", "n2")).id);

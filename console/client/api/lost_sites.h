@@ -1,0 +1,20 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+#pragma once
+
+#include "console/client/session/client.h"
+#include "shared/async/task.h"
+#include "shared/protocol/model/node.h"
+
+namespace qd::session {
+
+enum class Departure {
+    Drain, ///< its ingress stays
+    Whole,
+    Plan, ///< as Whole, but an agent that is too old to tell gets a warning too
+};
+
+/// Warnings that name the sites that go down with the node, or that say why they are unknown. It
+/// never fails.
+Task<QStringList> siteWarnings(Client &client, Node node, Departure departure = Departure::Whole);
+
+} // namespace qd::session
