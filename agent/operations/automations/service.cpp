@@ -6,10 +6,12 @@
 #include "agent/operations/automations/app_tasks.h"
 #include "agent/operations/automations/dispatcher.h"
 #include "agent/operations/core/confined_caller.h"
+#include "agent/operations/trash/engine/records.h"
 #include "shared/base/invalid.h"
 #include "shared/base/string_utils.h"
 #include "shared/net/rpc/serve.h"
 #include "shared/protocol/api/methods/automation_source.h"
+#include "shared/protocol/model/etcd_error.h"
 
 namespace qd::automations {
 namespace {
@@ -38,6 +40,14 @@ Task<Definition> storedDefinition(Catalog *catalog, rpc::Caller caller, QString 
     Definition definition = record->definition;
     definition.script = payload->script;
     co_return definition;
+}
+
+constexpr qint64 kRemovedTaskCheckMs = 3'600'000;
+
+/// A TTL would end with a step of the leader's clock, which the trash outlasts.
+bool hasLeftTrash(store::StoreClient &store, const RemovedTask &task)
+{
+    return isKeyNotFound(store.getLocal({trash::kObjectRoot + u'/' + task.stateUid}));
 }
 
 /// Serves the methods and rows.
@@ -70,6 +80,7 @@ private:
     void followApplications(operations::Step &step);
     Task<> removeOrphan(QString name);
     Task<> bringBack(QString key, RemovedTask task);
+    Task<> forget(QString key, RemovedTask task);
     Task<api::AutomationVerdict> renew(api::AutomationLease lease);
     qint64 nowMs() const { return m_context.kubernetes.nowMs(); }
 
@@ -409,8 +420,20 @@ void Service::followApplications(operations::Step &step)
         if (!busy.contains(name) && continues(taskStateOf(state, task.definition), task.stateUid)) {
             step.act(name, bringBack(key, task));
             busy += name;
+        } else if (!busy.contains(name) && hasLeftTrash(m_context.agent.store, task)) {
+            step.act(key, forget(key, task));
         }
+        step.repeatIn(kRemovedTaskCheckMs);
     }
+}
+
+/// A restore creates the task's state before it deletes the trash's record of it.
+Task<> Service::forget(QString key, RemovedTask task)
+{
+    QD_CO_TRY(co_await m_context.kubernetes.cache.sync());
+    if (continues(taskStateOf(m_context.kubernetes.state(), task.definition), task.stateUid))
+        co_return {};
+    co_return co_await m_removed.remove(key);
 }
 
 Task<> Service::removeOrphan(QString name)
@@ -424,7 +447,7 @@ Task<> Service::removeOrphan(QString name)
         QD_CO_TRY_ASSIGN(payload, co_await m_catalog.payload(name, record->revision));
         RemovedTask removed{record->definition, record->creator, record->paused, record->stateUid};
         removed.definition.script = payload->script;
-        QD_CO_TRY(co_await m_removed.put(key, removed, std::nullopt, trash::kRetentionSeconds));
+        QD_CO_TRY(co_await m_removed.put(key, removed));
     }
     const rpc::Caller cluster{{}, security::Role::Admin};
     co_return co_await remove(cluster, name);

@@ -8,6 +8,7 @@
 #include "agent/kube/server/handlers.h"
 #include "agent/operations/volumes/engine/replacement_plan.h"
 #include "agent/operations/volumes/engine/target_choice.h"
+#include "agent/operations/volumes/replacements.h"
 #include "shared/async/run_all.h"
 #include "shared/formats/kube/image_pins.h"
 #include "shared/formats/kube/status.h"
@@ -287,7 +288,11 @@ Task<deploy::DataCopy> AgentTarget::restore(deploy::DataPoint data, QString id)
         co_return co_await copyData(data.claims, data.id, id);
     QD_CO_TRY(co_await m_setup.confirm());
     QD_CO_TRY_ASSIGN(user, co_await authorizeData());
-    auto restored = co_await m_setup.saved.restore(scopeOf(*user, app.ns, app.name), data, id);
+    SavedData::Scope scope = scopeOf(*user, app.ns, app.name);
+    for (const QJsonObject &object : app.objects)
+        scope.workloads +=
+            deploy::podOf(object).isEmpty() ? QString() : stringAt(object, "metadata.name");
+    auto restored = co_await m_setup.saved.restore(scope, data, id);
     audit(*user, "trash.restore", {app.ns, data.id}, restored ? 200 : httpCodeOf(restored.error()));
     co_return restored;
 }
@@ -311,7 +316,9 @@ Task<deploy::DataCopy> AgentTarget::copyData(QStringList claims, QString backup,
         copied ? 200 : httpCodeOf(copied.error()));
     if (copied)
         co_return describeCopy(state(), request, *copied);
-    const bool isBusy = copied.error().text().contains(u"Another operation is in progress");
+    // A repetition awaits the restore that continues.
+    const bool isBusy = copied.error().text().contains(u"Another operation is in progress") ||
+                        copied.error().text().contains(volumes::kRestoreContinues);
     co_return fail(
         isBusy ? Error(copied.error()).as(code::unreachable) : finalUnlessLost(copied.error()));
 }

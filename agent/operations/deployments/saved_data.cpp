@@ -126,11 +126,17 @@ Result<trash::Restore> SavedData::restoreOf(const Scope &scope, const deploy::Da
     const auto part = std::ranges::find(parts, data.id, &trash::Entry::id);
     if (part == parts.end())
         return fail(gone);
-    // The other objects follow from the revision. Tasks return unless the application has new ones.
+    // The other objects follow from the revision. Tasks return unless the application has new ones,
+    // or lacks a service that they may name.
+    const bool hasSameServices =
+        std::ranges::all_of(part->objects, [&](const trash::Deleted &each) {
+            return each.key.kind != kube::Kind::Deployment ||
+                   scope.workloads.contains(each.key.name);
+        });
     const QStringList taskStates{
         applications::gitStateName(scope.name), applications::taskStateName({.name = scope.name})};
     for (const trash::Deleted &record : part->objects) {
-        const bool isTaskState = record.key.kind == kube::Kind::ConfigMap &&
+        const bool isTaskState = hasSameServices && record.key.kind == kube::Kind::ConfigMap &&
                                  taskStates.contains(record.key.name) && !state().find(record.key);
         if (record.key.ns == scope.ns && (record.key.kind == kube::kinds::kClaim || isTaskState))
             restore.objects += record.uid;
@@ -177,7 +183,10 @@ Task<deploy::DataCopy> SavedData::restore(Scope scope, deploy::DataPoint data, Q
             const api::Name request{volume};
             auto pruning = control::callPeer(
                 nodes, nodes.self(), api::kNodeDeploymentPrune, request, control::kNoDeadline);
-            QD_CO_TRY(co_await pruning);
+            const auto pruned = co_await pruning;
+            if (!pruned && pruned.error().detail.contains("awaits")) // the step is repeated
+                co_return fail(Error(pruned.error()).as(code::unreachable));
+            QD_CO_TRY(pruned);
         }
         QD_CO_TRY(co_await m_trash.items.sync());
         auto wanted = restoreOf(scope, data);

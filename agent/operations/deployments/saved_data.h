@@ -17,6 +17,7 @@ public:
         QString name;
         /// Others reach neither displaced data, nor an earlier namespace of this name.
         bool isAdmin = false;
+        QStringList workloads = {}; ///< the names of those that run afterwards
     };
 
     explicit SavedData(const operations::Context &context);

@@ -118,10 +118,14 @@ Task<api::Items<QString>> OldCopies::prune(QString name)
         if (old.fate != Fate::Fenced)
             continue;
         QD_CO_TRY_ASSIGN(isSpare, co_await hasCurrentCopy(*volume));
-        if (!*isSpare && !kinds::isReclaimable(**volume))
-            co_return fail(
+        if (!*isSpare && !kinds::isReclaimable(**volume)) {
+            Error kept{
                 code::conflict, "The fenced copies are kept: the current one on " +
-                                    place.current.node + " is missing or unavailable");
+                                    place.current.node + " is missing or unavailable"};
+            if (!reachableNode(m_context.kubernetes.state(), place.current.node))
+                kept.detail.insert("awaits", place.current.node);
+            co_return fail(kept);
+        }
         QD_CO_TRY(co_await discard(*volume, old));
         deleted.items.append(fencedLocation((*volume)->key.name, old.copy));
         m_context.agent.events.record(

@@ -87,7 +87,7 @@ Task<> awaitReplacement(operations::Context context, QString id, qint64 timeoutM
         if (record->message.isEmpty())
             workingMs = clock.monotonicMs();
         else if (clock.monotonicMs() - workingMs > kLeaderPatienceMs)
-            co_return fail(code::conflict, "The restore continues. It waits: " + record->message);
+            co_return fail(code::conflict, kRestoreContinues + ". It waits: " + record->message);
         co_await sleepFor(std::chrono::milliseconds(kReplacementPollMs));
     }
     co_return fail(code::deadline, "The volumes have yet to switch; that continues");

@@ -7,6 +7,9 @@
 /// A restore stores a Replacement, and the leader carries it out. All of this is for voters.
 namespace qd::volumes {
 
+/// In the error of a wait that has given up before the restore did.
+inline const QString kRestoreContinues = QStringLiteral("The restore continues");
+
 ReplacedVolume partFor(const kube::Object &volume, const kube::kinds::VolumeCopy &copy);
 /// From this voter's copy of the store. code::keyNotFound if there is none.
 Result<Replacement> findReplacement(const operations::Context &context, const QString &id);

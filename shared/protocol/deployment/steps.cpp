@@ -419,8 +419,9 @@ void conclude(const Order &order, Execution &run, const Result<bool> &outcome, q
         return;
     }
     if (!outcome && isTransient(outcome.error())) {
-        if (run.wait.erringSinceMs == 0)
-            run.wait.erringSinceMs = nowMs;
+        if (run.wait.erringSinceMs == 0 ||
+            std::abs(nowMs - run.wait.erringSinceMs) > 2 * kDataRetryMs)
+            run.wait.erringSinceMs = nowMs; // also after a step of the clock
         if (nowMs - run.wait.erringSinceMs < (isSlow ? kDataRetryMs : kRetryMs))
             return;
     }

@@ -15,6 +15,11 @@ set(options LABEL simulation AREA operations CPU_BOUND)
 qd_add_test(NAME operations_simulation COMMAND qd-simulate-operations --sweep --sample 1 --seeds 8 ${options})
 qd_add_test(NAME operations_simulation_sequences COMMAND qd-simulate-operations --workflows sequences --seeds 10 ${options})
 qd_add_test(NAME operations_simulation_applications COMMAND qd-simulate-operations --workflows applications --seeds 20 ${options})
+# Clock steps during a removal or a retry, restores that wait for a node, and tasks of renamed services.
+foreach(seed 20352 20877 20991 25156 27673)
+    qd_add_test(NAME operations_simulation_applications_seed_${seed} COMMAND qd-simulate-operations --workflows applications
+        --first ${seed} --seeds 1 ${options})
+endforeach()
 # 49 seeds have every ordered pair of operations.
 qd_add_test(NAME operations_simulation_planned COMMAND qd-simulate-operations --workflows planned --seeds 49 --no-faults ${options})
 qd_add_test(NAME operations_simulation_planned_faults COMMAND qd-simulate-operations --workflows planned --seeds 490

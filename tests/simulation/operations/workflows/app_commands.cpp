@@ -347,8 +347,10 @@ Task<> undelete(User *user, QString variant)
             const auto has = [&each](const char *name) {
                 return !each.objects.filter(name).isEmpty();
             };
-            return replaces ? each.directories.isEmpty() && !has("Secret/quarterdeck.blog.v")
-                            : has("Deployment/web");
+            // A rename may leave "web" beside an expired revision. By its ID, it would run again.
+            const bool isRemoval = has("Secret/quarterdeck.blog.v") &&
+                                   (has("Deployment/db") || !has("Deployment/web"));
+            return replaces ? each.directories.isEmpty() && !isRemoval : has("Deployment/web");
         });
         QD_CO_TRY(require(!entries.isEmpty(), "The trash has no such entry"));
         request["name"] = "blog/" + entries.first().id;

@@ -109,9 +109,13 @@ class Applications final : public Workflow {
         }
 
         if (m_user.seen.isDeployed() && !m_user.hasDeletedBareClaims) {
-            QD_CO_TRY(co_await until([] { return world().isCalm(); }));
-            QD_CO_TRY(co_await awaitRest());
-            QD_CO_TRY_ASSIGN(timeline, co_await callApp(&m_user, "timeline"));
+            Result<QJsonObject> timeline;
+            for (int faults = -1; std::exchange(faults, world().faults) != world().faults;) {
+                QD_CO_TRY(co_await until([] { return world().isCalm(); }));
+                QD_CO_TRY(co_await awaitRest());
+                timeline = co_await callApp(&m_user, "timeline");
+            }
+            QD_CO_TRY(timeline);
             m_user.model.checkKeptData(kube::objectsAt(*timeline, "items"));
         }
         QStringList kinds;
