@@ -120,7 +120,7 @@ class ReleasedApplications(ComposeCase, ConsoleCase):
                       "await button: https://shop.example.org"], "--demo", "--profile", "harbour", exact=False).finish()
 
     def test_stable_names_work_from_the_page(self) -> None:
-        self.console(["await text: live", "go applications", "await Failing, billing", "key /", "type name=api shop",
+        self.console(["await text: live", "go applications", "await Down, billing", "key /", "type name=api shop",
                       "key Return", "key Home", "await Service/api", "key Return", "await #application.page",
                       "click #applications.revisions", "await Select a revision", "key Escape",
                       "gone Select a revision", "click #applications.deploy", "await Show plan"],

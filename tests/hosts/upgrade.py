@@ -180,6 +180,8 @@ class Frombaea79e2(Fromd7ef3b7e):
 
     def test_3_the_cluster_moves_onto_the_mesh(self) -> None:
         on_each(self.cluster.nodes, lambda host: host.install("wireguard-go"))
+        eventually(lambda: self.assertTrue(all(pod["status"]["containerStatuses"][0]["ready"]
+                                               for pod in self.cluster.pods())), 30, "every pod is ready")
         before = [pod["status"]["containerStatuses"] for pod in self.cluster.pods()]
         with under_load(self.cluster) as load:
             self.cluster.first.run("qdctl mesh enable")

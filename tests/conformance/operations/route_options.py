@@ -395,10 +395,10 @@ class Options(RouteCase):
         self.cluster.ctl(*up)
         for option in ("timeout=1h", "password=ann:open sesame"):
             self.cluster.ctl("app", "domain", "add", "docs", "docs.test", "--service", "web:8080", "--option", option)
-        for words, left in ((("app", "env", "docs", "A=1"), [{"auth-secret"}]), (up, [])):
+        for words in (("app", "env", "docs", "A=1"), up):
             older(*words)
-            self.assertEqual(self.restrictions("docs"), left)
-            self.assertNotIn("no longer", self.cluster.ctl("app", "env", "docs", f"B={len(left)}").stderr)
+            self.assertEqual(self.restrictions("docs"), [{"auth-secret"}])
+            self.assertNotIn("no longer", self.cluster.ctl("app", "env", "docs", f"B={words[0]}").stderr)
             self.assertEqual(self.restrictions("docs"), [{"auth-secret"}])
         self.assertIn("docs.test/ is no longer restricted by a login",
                       self.cluster.ctl("app", "rollback", "docs", "2").stderr)

@@ -70,7 +70,8 @@ class StatesCase(IngressCase, BothSidesCase):
 class OneServer(StatesCase):
     @proves()
     def test_a_dead_site_has_one_state(self):
-        self.deploy("dead", {"volumes": ["data:/data"], "command": ["sh", "-c", f"[ ! -e /data/broken ] || exit 1; {SERVE}"]})
+        command = ["sh", "-c", f"[ ! -e /data/broken ] || exit 1; {SERVE}"]
+        self.deploy("dead", {"volumes": ["data:/data"], "command": command})
         self.await_state("application", "dead", "Running")
         self.assertIn("serving", self.cluster.ctl("logs", "dead").stdout)
         self.add_receiver()
@@ -120,7 +121,8 @@ class OneServer(StatesCase):
     @proves()
     def test_no_query_fails_while_the_agent_restarts(self):
         loop = ("trap exit TERM; until wget -qO- http://web; do sleep 0.1; done; "
-                "while :; do wget -qO- http://web >/dev/null && echo ok || echo failed; usleep 10000; done >/results 2>&1")
+                "while :; do wget -qO- http://web >/dev/null && echo ok || echo failed; usleep 10000; "
+                "done >/results 2>&1")
         self.deploy("names", client={"image": "web", "command": ["sh", "-c", loop]})
 
         def results():
@@ -156,15 +158,18 @@ class ThreeNodes(StatesCase):
         password = Path(self.cluster.dir, "password")
         password.write_text("correct horse battery")
         Path(self.cluster.dir, "backups").mkdir()
-        self.cluster.ctl("backup", "target", f"{self.cluster.dir}/backups", "--password-file", str(password), timeout=120)
+        self.cluster.ctl("backup", "target", f"{self.cluster.dir}/backups", "--password-file", str(password),
+                         timeout=120)
         self.kubectl("-n", "shop", "annotate", "pods", "--all",
                      "quarterdeck/backup-before=touch /data/began; until [ -e /data/go ]; do sleep 1; done")
         self.add_receiver()
         with ThreadPoolExecutor() as pool:
             backup = pool.submit(self.cluster.ctl, "backup", "create", "--json", timeout=300)
-            wait_for(lambda: backup.done() or self.project.run("exec", "-T", "db", "ls", "/data").stdout, 20, "the hook")
+            wait_for(lambda: backup.done() or self.project.run("exec", "-T", "db", "ls", "/data").stdout, 20,
+                     "the hook")
             self.assertIn(f"Visitors lose shop.test with {node}", self.cluster.ctl("update", "reboot", node).stderr)
-            wait_for(lambda: "Waiting for the backup" in self.cluster.ctl("update", "status", node).stdout, 60, "the wait")
+            wait_for(lambda: "Waiting for the backup" in self.cluster.ctl("update", "status", node).stdout, 60,
+                     "the wait")
             self.assertEqual(self.boot_id(number), boot)
             self.project.run("exec", "-T", "db", "touch", "/data/go")
             self.assertEqual(json.loads(backup.result().stdout)["state"], "complete")
@@ -192,7 +197,8 @@ class ThreeNodes(StatesCase):
     def test_2_a_script_outlasts_its_node(self):
         boot = self.boot_id(1)
         self.script("""
-            const queued = () => cluster.api.rebootlock.queues().items.flatMap(q => [...q.holders, ...q.waiting]).length;
+            const queued = () => cluster.api.rebootlock.queues().items
+                .flatMap(q => [...q.holders, ...q.waiting]).length;
             cluster.api.update.reboot({node: "node-1"});
             waitUntil(queued, 60, "it is queued");
             for (const end = Date.now() + 200000; queued() && Date.now() < end;)

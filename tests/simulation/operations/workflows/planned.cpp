@@ -7,6 +7,7 @@
 #include "shared/net/rpc/serve.h"
 #include "shared/protocol/api/methods/cluster.h"
 #include "shared/protocol/api/methods/fleet.h"
+#include "shared/protocol/api/methods/quorum.h"
 #include "shared/protocol/api/methods/reboots.h"
 #include "shared/protocol/api/methods/volumes.h"
 #include "shared/protocol/health/planned_work.h"

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/node/health/engine/evidence.h"
+#include "agent/node/health/engine/lost_sites.h"
 #include "agent/node/health/engine/running_work.h"
 #include "agent/node/health/engine/stalls.h"
 #include "agent/node/health/engine/states.h"
@@ -403,5 +404,4 @@ private Q_SLOTS:
 };
 
 QD_TEST_MAIN(TestStates)
-#include "agent/node/health/engine/lost_sites.h"
 #include "tst_states.moc"
