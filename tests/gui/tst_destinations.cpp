@@ -26,7 +26,7 @@ private Q_SLOTS:
         QVERIFY(desk.connected("applications"));
         QCOMPARE(sidebarOf(desk).size(), 7);
         const QList<std::array<const char *, 3>> paths{
-            {"group.cluster", "view.nodes", "row: ready, node-3"},
+            {"group.cluster", "view.nodes", "ready, node-3"},
             {"group.workloads", "view.units", "hello.service"},
             {"group.workloads", "tab.pods", "api-58b9c7d4f-d5rjc"},
             {"group.cluster", "view.updates", "stable"},

@@ -14,7 +14,7 @@ from guide import Section
 from host_cluster import INSTALL_GUIDE, eventually
 from ledger_case import ADDRESS, BACKUP_GUIDE, NAME, REPOSITORY, LedgerCase
 from qdtest import main
-from stock_host import GATEWAY, log
+from stock_host import GATEWAY, log, on_each
 from workstation import Workstation
 
 ROLLING_REBOOT = """
@@ -36,6 +36,7 @@ class Planned(LedgerCase):
     def install(cls) -> None:
         super().install()
         cluster, first = cls.cluster, cls.cluster.first
+        on_each(cluster.nodes, lambda host: host.install("haproxy", "restic"))
         cls.webhooks = cls.enterClassContext(Webhooks(8080, GATEWAY))
         cls.user = Workstation(cluster.site)
         token = first.output("quarterdeckd token --kind console --role admin 2>/dev/null")

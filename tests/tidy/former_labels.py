@@ -17,6 +17,7 @@ COMPOSED = {
     "SIG%1: %2": ["SIG"],
     "Theme: Dark": ["Theme", "Dark"],
     "Theme: Light": ["Theme", "Light"],
+    **{f"{state} · %1": [state, " · "] for state in ("Degraded", "Down", "Maintenance", "Running", "Unknown")},
 }
 
 

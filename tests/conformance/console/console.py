@@ -287,12 +287,12 @@ class OnThreeNodes(ConsoleCase):
         console = self.open([
             "await text: live",
             "key Ctrl+1",
-            "await row: ready, node-3",
+            "await row: Running · ready, node-3",
             "picture before",
             "await text: reconnecting",
             "picture lost",
             "await text: live",
-            "await row: lost",
+            "await row: Down · lost",
             "picture after"])
         before = console.await_text("before")
         node = int(re.search(r"text: on node-(\d)", before).group(1))
@@ -310,9 +310,9 @@ class OnThreeNodes(ConsoleCase):
         console.finish()
         self.assertIn("Connection lost. Showing the last known state.", lost)
         for number in (1, 2, 3):
-            self.assertIn(f"row: ready, node-{number}", lost)
+            self.assertIn(f"ready, node-{number}", lost)
         self.assertNotIn(f"text: on node-{node}", console.text("after"))
-        self.assertIn(f"row: lost, node-{node}", console.text("after"))
+        self.assertIn(f"row: Down · lost, node-{node}", console.text("after"))
 
 
 class Hosting(ConsoleCase):
@@ -320,7 +320,7 @@ class Hosting(ConsoleCase):
     def test_the_window_hosts_a_cluster_and_takes_it_with_it(self):
         place = LocalCluster(1, "127.0.0.76")
         self.addCleanup(place.stop)
-        console = self.console(["await text: live", "key Ctrl+1", "await row: ready, node-1", "picture hosted"],
+        console = self.console(["await text: live", "key Ctrl+1", "await ready, node-1", "picture hosted"],
                                "--local", "--nodes", "1", "--dir", place.dir, "--base", place.base)
         # Not when the picture is there: with that the window ends, and the node is on its way out.
         pid = wait_for(lambda: place.first_process(1), 60, "the node")

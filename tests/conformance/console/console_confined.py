@@ -139,7 +139,8 @@ class WithPods(KubeCase, ConsoleCase):
         self.console(
             ["await text: live", "go pods", "await Available", "await MiB", "click button Pods", "await Running",
              "await MiB", "picture usage", "go overview", "await No backups are scheduled", "picture map",
-             "go nodes", "click row ready, node-2", "click #nodeDrain", "await Volumes to move", "gone Units to move",
+             "go nodes", "click row Running · ready, node-2", "click #nodeDrain",
+             "await Volumes to move", "gone Units to move",
              "click #planBegin", "await Pods · Volumes", "await ready, drained", "await #nodeTable", "picture drained"],
             "--config", self.config_directory(), "--profile", "local").finish()
         self.assertEqual([event["message"] for event in self.cluster.items("events")

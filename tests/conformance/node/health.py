@@ -68,9 +68,21 @@ class Health(KubeCase):
         return by_rule
 
     def check_console_shows(self, problem):
-        script = Path(self.cluster.dir, "health.drive")
+        incident = self.incident_of(problem)
+        try:
+            self.show_in_console(problem, incident)
+        except subprocess.CalledProcessError:
+            # A node's first minute may have ended between the two readings.
+            if not incident["summary"].endswith(" is starting"):
+                raise
+            self.show_in_console(problem, self.incident_of(problem))
+
+    def incident_of(self, problem):
         incidents = json.loads(self.cluster.ctl("cluster", "health", "--json", check=False).stdout)["incidents"]
-        incident = next(each for each in incidents if problem["id"] in each["problems"])
+        return next(each for each in incidents if problem["id"] in each["problems"])
+
+    def show_in_console(self, problem, incident):
+        script = Path(self.cluster.dir, "health.drive")
         texts = [incident["summary"], incident["cause"].split(" · ")[0]]
         if problem["rule"] == "node.silent":
             texts.append("1 not ready")  # the Nodes tile
