@@ -256,8 +256,11 @@ Task<Backup> Service::afterOtherWork(QString activity, Task<Backup> job, Report 
     const Clock &clock = m_context.agent.clock;
     const qint64 endMs = clock.monotonicMs() + 1000 * health::rulesOf(own.kind).waitSeconds;
     const api::NoParameters all;
+    // An upgrade verifies from the moment it has installed, which is before the agent restarts.
     const auto endsThisAgent = [&](const PlannedWork &work) {
-        return work.node == nodes.self() && work.stopsAgent && !work.returned.isValid() &&
+        const bool isBack =
+            work.hasEnded || (work.kind != PlannedWork::Kind::Upgrade && work.returned.isValid());
+        return work.node == nodes.self() && work.stopsAgent && !isBack &&
                dateOf(nowMs()) < work.until;
     };
     QString shown;
