@@ -20,7 +20,7 @@ from workstation import Workstation
 ROLLING_REBOOT = """
 const isQueued = id => cluster.api.rebootlock.queues().items.some(
     queue => [...queue.holders, ...queue.waiting].some(ticket => ticket.node === id));
-for (const node of cluster.nodes()) {
+for (const node of cluster.nodes().sort((a, b) => a.name.localeCompare(b.name))) {
     cluster.api.update.reboot({node: node.name});
     waitUntil(() => isQueued(node.id), 60, `${node.name} is queued`);
     waitUntil(() => !isQueued(node.id) && cluster.node(node.name).state === "Ready", 400, `${node.name} is back`);
@@ -117,8 +117,11 @@ class Planned(LedgerCase):
 
     def test_3_a_rolling_reboot_fails_no_backup(self) -> None:
         (self.user.home / "reboot.js").write_text(ROLLING_REBOOT)
-        with self.continuous_writes(), self.repeating(self.back_up, 20):
-            self.user.run("qdctl run reboot.js")
+        with self.continuous_writes(), self.repeating(self.back_up, 20), ThreadPoolExecutor() as pool:
+            script = pool.submit(self.user.run, "qdctl run reboot.js")
+            for host in self.cluster.nodes:
+                host.await_reboot()
+            script.result()
         self.assert_no_alert()
         eventually(lambda: self.assertEqual({row["state"] for row in self.cluster.qdctl_items("backup list")},
                                             {"complete"}), 10, "every backup is complete")

@@ -327,8 +327,10 @@ void Systemd1Backend::startJob(const QString &method, const QString &unit, Done 
 
 void Systemd1Backend::enqueue(const QString &method, const QString &unit, Done done)
 {
+    // Otherwise the start of any unit, such as a proxy that has just stopped, cancels the reboot.
+    const QString mode = unit == u"reboot.target" ? "replace-irreversibly" : "replace";
     m_client.runJob(
-        method, {unit, QStringLiteral("replace")},
+        method, {unit, mode},
         guarded([this, unit, done = std::move(done)](const Result<quint32> &id) {
             if (id)
                 m_starts.insert(*id, unit);
