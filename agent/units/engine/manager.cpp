@@ -172,6 +172,14 @@ bool Manager::canReload(const QString &name) const
     return unit && unit->load == LoadState::Loaded && isReloadable(*unit);
 }
 
+/// The engine ends, and the machine reboots, only when no unit runs.
+static Error shuttingDown()
+{
+    return {
+        error::destructive,
+        QStringLiteral("Cannot start a unit: the unit engine is shutting down.")};
+}
+
 Result<JobId> Manager::enqueue(const JobRequest &request)
 {
     const auto found = loadedUnit(request.unit);
@@ -203,6 +211,8 @@ Result<void> Manager::refuse(const JobRequest &request, JobType type, const Unit
         type == JobType::Start || restarts ||
         (type == JobType::ReloadOrStart && collapseJob(type, unit.active) == JobType::Start);
     const bool stops = type == JobType::Stop || restarts;
+    if (starts && m_stopping)
+        return fail(shuttingDown());
     if ((starts && unit.settings.refuseManualStart) || (stops && unit.settings.refuseManualStop))
         return fail(
             error::onlyByDependency,
@@ -652,6 +662,8 @@ Result<Unit *> Manager::takeTransient(const TransientStart &start)
 
 Result<JobId> Manager::startTransient(const QList<TransientStart> &units, JobMode mode)
 {
+    if (m_stopping)
+        return fail(shuttingDown());
     // What the first one needs must be known before it is read.
     for (qsizetype i = units.size() - 1; i > 0; --i) {
         if (const auto taken = takeTransient(units[i]); !taken)

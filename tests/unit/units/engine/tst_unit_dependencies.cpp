@@ -416,6 +416,7 @@ void TestUnitDependencies::whatIsUpheldIsStartedAgain()
     w.start("a.service");
     w.manager.stopping();
     w.stop("b.service");
+    QCOMPARE(w.start("b.service"), "units.transaction_is_destructive");
     QCOMPARE(w.state("b.service"), "inactive/dead");
 }
 
