@@ -240,7 +240,7 @@ class Live(IngressCase, ApplicationsCase):
         self.api.create(service("plain"))
         self.wait_pods("app=plain", 1)
         self.api.patch("Deployment", "plain", {"spec": {"template": {"spec": {"nodeSelector": {"no": "node"}}}}})
-        self.play(*select("plain"), "await Down, plain", "click button Revisions…", "await removed: nodeSelector",
+        self.play(*select("plain"), "await Degraded, plain", "click button Revisions…", "await removed: nodeSelector",
                   "click button Roll back", "await Running, plain", *REMOVE, "click button Remove", *DONE)
         self.assertIsNone(self.api.get("Service", "plain"))
 

@@ -33,7 +33,7 @@ class NoQuorum(ConsoleCase, KubeCase):
         console = self.start(
             "await text: live", "go defaults", "await row: ", "go applications", "await wiki", "picture before",
             "await No quorum", *tour,
-            "go applications", "click row Stopped, wiki", "await #application.scale.wiki", "picture page")
+            "go applications", "click row Unknown, wiki", "await #application.scale.wiki", "picture page")
         console.await_text("before")
         self.cluster.crash(2)
         console.finish()
