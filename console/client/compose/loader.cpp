@@ -298,6 +298,33 @@ Value included(Context &context, const Value &entry, const QString &directory, i
     return model;
 }
 
+/// Adds the project of the `include` entry to those of the earlier entries. As in Docker, a
+/// definition that arrives twice must be the same both times.
+void addIncluded(Context &context, Value &earlier, const Value &project, const Value &entry)
+{
+    for (const char *section : {"services", "volumes", "networks", "secrets", "configs"}) {
+        const Value::Fields &known = earlier[section].fields;
+        for (const auto &[name, second] : project[section].fields) {
+            const auto found = known.find(name);
+            if (found == known.end())
+                continue;
+            const Value &first = found->second;
+            if (first.toJson() == second.toJson() &&
+                first["environment"].included == second["environment"].included)
+                continue;
+            const QString conflict =
+                section + (u'.' + name) + " is included twice, with different settings";
+            if (first.file == second.file)
+                context.reject(
+                    entry, conflict + ". Include its file once, or with the same env_file, "
+                                      "project_directory and overrides");
+            else // one file overrides another, which earlier releases have accepted
+                context.warn(entry, conflict + ". They are merged; Docker Compose 2.40 refuses it");
+        }
+    }
+    merge(earlier, project);
+}
+
 /// As in Docker, a service depends on the one whose network it uses.
 void addNetworkDependency(Value &service)
 {
@@ -406,8 +433,11 @@ Value mergeFiles(Context &context, const QStringList &paths, QString directory, 
             own.fields["services"].fields[name] = extended(context, written, service, directory, 0);
         const Value &includes = written["include"];
         context.expect(includes, includes.kind == Value::Kind::List, "a list of files");
+        Value projects;
         for (const Value &entry : includes.items)
-            merge(model, included(context, entry, directory, depth));
+            addIncluded(context, projects, included(context, entry, directory, depth), entry);
+        if (projects)
+            merge(model, projects);
         own.fields.erase("include");
         merge(model, own);
     }

@@ -174,6 +174,51 @@ private Q_SLOTS:
         QVERIFY(problemsOf(convertTree(tree)).startsWith("error compose.yaml:1: Cannot include"));
     }
 
+    /// Docker Compose 2.40 accepts and refuses the same cases.
+    void aFileThatIsIncludedTwiceMustGiveTheSameResult()
+    {
+        const auto including = [](const QByteArray &entries) {
+            return convertTree(
+                {{"compose.yaml", "include: [" + entries + "]"},
+                 {"lib/c.yml", "services: {c: {image: 'c${V-}', ports: ['80:80'], volumes: "
+                               "['./d:/d']}}\nvolumes: {v: {name: 'v${W-}'}}\n"
+                               "secrets: {s: {environment: S}}"},
+                 {"a.yml", "include: [lib/c.yml]"},
+                 {"b.yml", "include: [lib/c.yml]"},
+                 {"changed.yml", "include: [lib/c.yml]\nservices: {c: {user: u}}"},
+                 {"other.yml", "services: {c: {user: u}}"},
+                 {"v.env", "V=2"},
+                 {"w.env", "W=2"},
+                 {"s.env", "S=2"},
+                 {"unused.env", "Z=2"}});
+        };
+        const auto once = including("lib/c.yml");
+        QVERIFY2(once, qPrintable(problemsOf(once)));
+        for (const char *entries :
+             {"lib/c.yml, lib/c.yml", "a.yml, b.yml",
+              "a.yml, {path: lib/c.yml, env_file: unused.env}"}) {
+            QCOMPARE(problemsOf(including(entries)), problemsOf(once));
+            QCOMPARE(including(entries)->model, once->model);
+        }
+
+        const QMap<QByteArray, QString> conflicts{
+            {"{path: lib/c.yml, env_file: v.env}", "services.c"},
+            {"{path: lib/c.yml, env_file: w.env}", "volumes.v"},
+            {"{path: lib/c.yml, env_file: s.env}", "secrets.s"},
+            {"{path: lib/c.yml, project_directory: .}", "services.c"},
+            {"changed.yml", "services.c"}};
+        for (const auto &[entry, name] : conflicts.asKeyValueRange()) {
+            QCOMPARE(
+                problemsOf(including("a.yml, " + entry)).section(u',', 0, 0),
+                "error compose.yaml:1: " + name + " is included twice");
+        }
+
+        // Except for this one, in which no file is read twice.
+        const auto merged = including("lib/c.yml, other.yml");
+        QCOMPARE(modelAt(merged, "services.c.user"), "u");
+        QVERIFY(problemsOf(merged).contains("They are merged"));
+    }
+
     void convertsPastedTextAndListsItsVariables()
     {
         const QString text = serviceWith("env_file: .env\n    ports: ['${A:?a port}:${B:-80}']");
