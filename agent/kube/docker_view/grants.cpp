@@ -97,7 +97,7 @@ effectsOf(const State &state, const QString &key, const Grants &before, const Gr
     } else if (before[key].isTraefik && traefiksOf(after).isEmpty()) {
         effects += "The ingress serves Traefik's labels again, from each project's next qdctl "
                    "compose up, without any login of Traefik's own configuration";
-        addForHosts(RouteKind::Yields, "It serves these hosts at once: ");
+        addForHosts(RouteKind::Yields, "These hosts are offline until then: ");
     }
     return effects;
 }

@@ -81,6 +81,12 @@ replacement(const operations::RecordMirror &records, const QString &name, const 
         records.indexOf(name));
 }
 
+bool changesTraefik(const kube::Change &change)
+{
+    return (change.kind() == kube::Kind::Deployment || change.kind() == kube::Kind::Job) &&
+           kube::dockerview::isForTraefik(change.object().json);
+}
+
 /// The ingress has left these hosts to a Traefik, so nothing serves them.
 QList<HealthProblem> traefiksProblems(const kube::State &state)
 {
@@ -93,6 +99,29 @@ QList<HealthProblem> traefiksProblems(const kube::State &state)
         found << health::problemOf(
             "ingress.route", HealthProblem::Severity::Warning, {id, lost.host}, lost.cause);
         found.last().remedy = lost.remedy;
+    }
+    return found;
+}
+
+/// The hosts whose Traefik is gone, and whose application has not been deployed since.
+QList<HealthProblem> withheldProblems(const kube::State &state)
+{
+    namespace view = kube::dockerview;
+    QList<HealthProblem> found;
+    for (const auto &[key, ingress] : state.all(kIngress)) {
+        if (!view::isWithheld(ingress->json) || !view::traefikFor(state, ingress->json).isEmpty())
+            continue;
+        const QString cause = "It was left to a Traefik that no longer serves " +
+                              view::applicationOf(ingress->json) +
+                              ". The ingress would serve it without that Traefik's login";
+        for (const QJsonObject &rule : kube::objectsAt(ingress->json, "spec.rules")) {
+            const QString host = kube::stringAt(rule, "host");
+            const QString id = "ingress/" + key.ns + u'/' + key.name + u'#' + host;
+            found << health::problemOf(
+                "ingress.route", HealthProblem::Severity::Warning, {id, host}, cause);
+            found.last().remedy = "Bring Traefik back, or run qdctl compose up in the host's "
+                                  "project to let the ingress serve it";
+        }
     }
     return found;
 }
@@ -139,14 +168,43 @@ operations::Controller::Spec Controller::specFor(operations::Scope scope)
         .records = {&m_stored, &m_owners, &m_tables, &m_claim, &m_grant, &m_public},
         .isRelevant =
             [this](const auto &change) {
-                return isUsed() && (kinds.contains(change.kind()) ||
-                                    ((change.kind() == Deployment || change.kind() == Job) &&
-                                     kube::dockerview::isForTraefik(change.object().json)));
+                return isUsed() && (kinds.contains(change.kind()) || changesTraefik(change));
             },
         .delayMs = kCompileDelayMs,
         .needsQuorum = leads,
         .reportsFailures = false,
         .step = std::bind_front(&Controller::decide, this, leads)};
+}
+
+/// It also works while the ingress is disabled, because enabling that must not open these hosts.
+operations::Controller::Spec Controller::withholdingSpec()
+{
+    return {
+        .name = "ingress-withholding",
+        .scope = operations::Scope::LeaderWithPods,
+        .kinds = {kIngress, kube::Kind::Namespace},
+        .isRelevant = changesTraefik,
+        .step = [this](operations::Step &step) {
+            const kube::State &state = m_context.kubernetes.state();
+            for (const auto &[key, ingress] : state.all(kIngress)) {
+                if (kube::dockerview::needsWithholding(state, ingress->json))
+                    step.act(key.ns + u'/' + key.name, withhold(ingress));
+            }
+        }};
+}
+
+Task<> Controller::withhold(kube::ObjectPtr ingress)
+{
+    namespace view = kube::dockerview;
+    const kube::Mutation mark = [this](QJsonObject &json) {
+        if (view::needsWithholding(m_context.kubernetes.state(), json))
+            kube::setEntry(json, "metadata.labels", view::kRouteLabel, view::kWithheld);
+        return Result<void>();
+    };
+    const auto written = co_await m_context.kubernetes.api.mutate(ingress->key, ingress->uid, mark);
+    if (!written && !kube::hasReason(written.error(), "NotFound"))
+        co_return fail(written.error());
+    co_return {};
 }
 
 bool Controller::isUsed() const
@@ -443,7 +501,8 @@ QList<HealthProblem> Controller::problems() const
                 "ingress.route", Severity::Warning, {row.id, row.host + row.path},
                 row.source + ": " + row.message);
     }
-    return found + traefiksProblems(m_context.kubernetes.state());
+    const kube::State &state = m_context.kubernetes.state();
+    return found + traefiksProblems(state) + withheldProblems(state);
 }
 
 QList<operations::Sample> Controller::samples() const

@@ -32,6 +32,8 @@ private:
     bool isUsed() const;
     operations::Controller::Spec specFor(operations::Scope scope);
     void decide(bool leads, operations::Step &step);
+    operations::Controller::Spec withholdingSpec();
+    Task<> withhold(kube::ObjectPtr ingress);
     Task<> reconcile(bool leads);
     void recordEvents(const Plan &next, const QList<Source> &sources);
     QList<store::WriteRequest> tableWrites() const;
@@ -57,6 +59,7 @@ private:
     operations::Records<QByteArray> m_public; ///< the index of settings that have had a public node
     operations::Controller m_leader{m_context.runtime, specFor(operations::Scope::LeaderWithPods)};
     operations::Controller m_follower{m_context.runtime, specFor(operations::Scope::EveryNode)};
+    operations::Controller m_withholder{m_context.runtime, withholdingSpec()};
 };
 
 } // namespace qd::ingress

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // The operations that deploy a new revision.
 #include "console/client/app_methods/target.h"
-#include "console/client/app_methods/tried_images.h"
 #include "console/client/app_sources/pipeline.h"
 #include "shared/formats/kube/labels.h"
 #include "shared/protocol/application/domains.h"
@@ -214,7 +213,7 @@ Response update(Target *target, UpdateRequest request)
         if (!podTemplateOf(each).isEmpty() && twinIn(target->group.objects, each).isEmpty())
             options.pullsOnly += deploy::nameOf(each);
     }
-    draft->note = kUpdateNote;
+    draft->note = deploy::kUpdateNote;
     if (const QString image = request.image; !image.isEmpty()) {
         QD_CO_TRY_ASSIGN(service, target->onlyService());
         const definition::Override change{

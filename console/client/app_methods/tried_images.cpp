@@ -18,7 +18,7 @@ std::optional<QString> outcomeOfAttempt(const TriedImage &attempt, const TriedIm
         last.phase != deploy::phase::kRefused)
         return last.hasSucceeded() ? QString() : last.summary();
     // Its record has been replaced or dismissed, if it ever had one.
-    const auto fate = deploy::fateOf(past.history, attempt.base, kUpdateNote);
+    const auto fate = deploy::fateOf(past.history, attempt.base, deploy::kUpdateNote);
     if (fate == deploy::RevisionFate::Unrecorded)
         return std::nullopt;
     return QString(fate == deploy::RevisionFate::RolledBack ? "Rolled back" : "");

@@ -24,9 +24,6 @@ struct TriedImage {
     QD_FIELDS(service, digests, after, error, base)
 };
 
-/// The note of the revision that `app update` records.
-inline constexpr QLatin1String kUpdateNote("Update");
-
 struct TriedImages {
     struct Past {
         deploy::Deployment last; ///< it has ended, and may be someone else's

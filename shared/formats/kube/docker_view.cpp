@@ -82,6 +82,11 @@ RouteKind routeKindOf(const QJsonObject &ingress)
     return isFromLabels ? RouteKind::Earlier : RouteKind::Own;
 }
 
+bool isWithheld(const QJsonObject &ingress)
+{
+    return stringMapAt(ingress, "metadata.labels").value(kRouteLabel) == QLatin1String(kWithheld);
+}
+
 QJsonObject Description::toSecret() const
 {
     const QJsonObject fields{

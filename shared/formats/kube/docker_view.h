@@ -19,6 +19,12 @@ inline constexpr const char *kForTraefik = "quarterdeck/view-for-traefik";
 inline constexpr const char *kRouteLabel = "app.quarterdeck/from-labels";
 inline constexpr const char *kYields = "yields";
 inline constexpr const char *kAsked = "asked";
+/// The leader replaces kYields with this once a Traefik has the route. The ingress then does not
+/// serve it, even without that Traefik, until a deployment applies kYields again.
+inline constexpr const char *kWithheld = "withheld";
+/// On such an Ingress: the UIDs of the Traefik workloads that its deployment deletes after applying
+/// it. They do not make it kWithheld.
+inline constexpr const char *kReplaces = "app.quarterdeck/replaces-proxy";
 /// On the namespace kube-system: the Grants. There, no confined user can write them, and no
 /// rollback, import, restore or removal of an application changes them.
 inline constexpr const char *kGrants = "quarterdeck/docker-views";
@@ -54,6 +60,7 @@ enum class RouteKind {
     Earlier, ///< from labels that an earlier release has not stored whole, so Traefik gets none
 };
 RouteKind routeKindOf(const QJsonObject &ingress);
+bool isWithheld(const QJsonObject &ingress);
 
 /// What Docker knows of a Compose service beyond its pods. It is stored in a Secret, because labels
 /// may hold passwords, and outside the pods' template, so that adding it restarts nothing.

@@ -14,6 +14,8 @@ inline constexpr QLatin1String kRollbackNote("Automatic rollback to ");
 inline constexpr QLatin1String kGoBackNote("Rollback to ");
 /// Of a revision that only brings back what belongs to restored data. The data's ID follows.
 inline constexpr QLatin1String kRestoreNote("Restore of ");
+/// The note of the revision that `app update` records.
+inline constexpr QLatin1String kUpdateNote("Update");
 /// Of a revision whose deployment has upgraded a database's data.
 inline constexpr QLatin1String kUpgradeNote("Database upgrade");
 /// The code of a refusal to run a database with another major version.

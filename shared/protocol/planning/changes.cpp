@@ -250,6 +250,7 @@ Task<Change> planObject(Survey *cluster, Plan *plan, QJsonObject object)
     const bool exists = !stored->isEmpty();
     keepPins(object, *stored, cluster->pins);
     keepRestartStamp(object, *stored);
+    keepWithheld(object, *stored, app);
     Change change{exists ? Change::Update : Change::Create, object, *stored, object};
     if (const QString owner = ownerOf(*stored); exists && kind != u"Namespace") {
         if (owner.isEmpty())

@@ -69,7 +69,43 @@ Task<bool> describeOwnTraefik(Target *cluster, Plan *plan)
     co_return true;
 }
 
+/// For a plan after which no Traefik sees the application's labels.
+void returnRoutes(Plan &plan)
+{
+    QStringList replaced;
+    for (const Change &change : std::as_const(plan.changes)) {
+        if (change.action == Change::Delete && dockerview::isForTraefik(change.object))
+            replaced += kube::stringAt(change.object, "metadata.uid");
+    }
+    // An earlier revision may predate a Traefik, and no converter names the proxy for it.
+    const QString note = plan.application.note;
+    const bool goesBack = note.startsWith(kGoBackNote) || note.startsWith(kRestoreNote);
+
+    for (Change &change : plan.changes) {
+        if (change.action > Change::Update || dockerview::isWithheld(change.object) ||
+            dockerview::routeKindOf(change.object) != RouteKind::Yields)
+            continue;
+        if (!replaced.isEmpty())
+            kube::setEntry(
+                change.object, "metadata.annotations", dockerview::kReplaces, replaced.join(u','));
+        const bool returns = !replaced.isEmpty() || dockerview::isWithheld(change.before);
+        for (const QString &host : hostsOf(change.object)) {
+            if (returns)
+                plan.warnings += host + " returns to the ingress, without any login of the " +
+                                 "Traefik that has served it";
+            else if (goesBack && change.action == Change::Create)
+                plan.warnings += host + " is served by the ingress, and not by a Traefik";
+        }
+    }
+}
+
 } // namespace
+
+void keepWithheld(QJsonObject &object, const QJsonObject &stored, const Application &application)
+{
+    if (application.note == kUpdateNote && dockerview::isWithheld(stored))
+        kube::setEntry(object, "metadata.labels", dockerview::kRouteLabel, dockerview::kWithheld);
+}
 
 Task<> describeDockerAccess(Target *cluster, Plan *plan)
 {
@@ -105,8 +141,12 @@ Task<> describeDockerAccess(Target *cluster, Plan *plan)
 
     const QString traefik = dockerview::traefiksOf(grants);
     QD_CO_TRY_ASSIGN(hasOwnTraefik, co_await describeOwnTraefik(cluster, plan));
-    if (*hasOwnTraefik || traefik.isEmpty() || !isUnconfined)
+    if (*hasOwnTraefik)
         co_return {};
+    if (traefik.isEmpty() || !isUnconfined) {
+        returnRoutes(*plan);
+        co_return {};
+    }
     for (const auto &[host, kind] : routes.asKeyValueRange()) {
         if (kind == RouteKind::Yields)
             plan->warnings +=

@@ -6,8 +6,12 @@
 
 namespace qd::deploy {
 
+/// An update of images may run unattended, so it returns no host from a Traefik to the ingress.
+void keepWithheld(QJsonObject &object, const QJsonObject &stored, const Application &application);
+
 /// Adds warnings that say what each view of docker.sock will show and, beside a Traefik that sees
-/// the cluster, which proxy serves the routes of a revision from before that Traefik.
+/// the cluster, which proxy serves the routes of a revision from before that Traefik. Names the
+/// hosts that return from a Traefik to the ingress.
 Task<> describeDockerAccess(Target *cluster, Plan *plan);
 
 } // namespace qd::deploy

@@ -269,6 +269,7 @@ class Traefik(SocketCase, IngressCase):
         self.write({f"{name}/.env": "DOMAIN=test\n"})
         web = {"image": "site", "environment": {"TEXT": text}, "networks": ["proxy"], "x-quarterdeck-node": "node-2",
                "labels": {f"traefik.http.routers.{name}.rule": f"Host(`{name}.${{DOMAIN}}`)"}, "restart": "always"}
+        web["pull_policy"] = "never"
         if text == "for the ingress":
             web["expose"] = [8080]
         return self.up(name, {"proxy": {"external": True}}, *options, web=web)
@@ -282,6 +283,15 @@ class Traefik(SocketCase, IngressCase):
                 response = client.getresponse()
                 return response.status, response.read().decode()
         self.eventually(fetch, lambda got: got and got[0] == code and text in got[1], f"Traefik: {host} {code}", 60)
+
+    def expect_withheld(self, name: str) -> None:
+        """Health gives the reason, and the ingress has no route."""
+        reason = f"no longer serves {name}/{name}"
+        try:
+            self.eventually(lambda: self.cluster.ctl("cluster", "health", "--json", check=False).stdout,
+                            lambda got: reason in got, f"health reports {name}.test", 30)
+        finally:
+            self.assertEqual(self.fetch(f"{name}.test").code, 404)
 
     def start_traefik(self) -> str:
         traefik = {
@@ -361,7 +371,11 @@ class Traefik(SocketCase, IngressCase):
         self.responds(200, "team.test")
         self.through_traefik("shop.test", 401)
         self.through_traefik("team.test", 404)
-        self.assertIn("serves these hosts at once: shop.test", self.grant("edge", "--scope", "project"))
+        self.assertIn("offline until then: shop.test", self.grant("edge", "--scope", "project"))
+        self.expect_withheld("shop")
+        self.cluster.ctl("app", "update", "shop", timeout=180)  # as an automatic update does
+        self.expect_withheld("shop")
+        self.assertIn("shop.test returns to the ingress", self.site("shop", "for the ingress"))
         self.responds(200, "shop.test")
 
     @proves()
@@ -401,6 +415,40 @@ class Traefik(SocketCase, IngressCase):
         reported("stopped or removed")
         self.grant("edge", "--scope", "project")
         reported()
+        self.expect_withheld("shop")
+        self.cluster.ctl("app", "undelete", "edge", timeout=180)
+        self.through_traefik("edge.test", 401)
+        self.expect_withheld("shop")
+
+    @proves()
+    def test_7_a_host_returns_to_the_ingress_only_with_a_deployment(self) -> None:
+        def add_traefik() -> None:
+            self.compose("-f", "own/compose.yaml", "up", "-d", "traefik")
+            self.responds(404, "own.test")
+
+        serve = f"echo own >/tmp/index.html; httpd -p 8080 -h /tmp; {IDLE}"
+        web = {"image": "busybox", "command": ["sh", "-c", serve], "expose": [8080], "restart": "always",
+               "labels": {"traefik.http.routers.own.rule": "Host(`own.test`)"}, "stop_grace_period": "1s"}
+        self.cluster.ctl("ingress", "enable")
+        self.up("own", {}, web=web, traefik={**self.reader("own", 1), "profiles": ["proxy"]})
+        self.responds(200, "own.test")
+        add_traefik()
+        self.compose("-f", "own/compose.yaml", "stop", "traefik")
+        self.responds(404, "own.test")
+        self.kubectl("-n", "own", "delete", "deployment", "traefik")
+        self.expect_withheld("own")
+        self.restart_agent(1)
+        self.expect_withheld("own")
+        run = self.cluster.ctl("app", "rollback", "own", "1", timeout=180)
+        self.assertIn("own.test returns to the ingress", run.stdout + run.stderr)
+        self.responds(200, "own.test")
+
+        # One deployment is enough, although it removes Traefik only after it has applied the route.
+        add_traefik()
+        self.assertIn("own.test returns to the ingress", self.up("own", {}, web=web))
+        self.wait_gone("Deployment", "traefik", "own")
+        self.responds(200, "own.test")
+        self.assertNotIn("own.test", self.cluster.ctl("cluster", "health", "--json", check=False).stdout)
 
 
 if __name__ == "__main__":

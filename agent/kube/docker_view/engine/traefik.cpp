@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 #include "agent/kube/docker_view/engine/traefik.h"
 
+#include "agent/kube/core/cluster_switches.h"
 #include "agent/kube/kinds/ingress.h"
 #include "shared/base/string_utils.h"
 #include "shared/formats/kube/compose_sharing.h"
@@ -150,13 +151,39 @@ bool reaches(const State &state, const Object &proxy, const Object &workload)
     return isolation::admits(*server, *client) || !isIsolatedFrom(state, workload, proxy);
 }
 
+/// Also if it is stopped. `ignored` has UIDs of workloads.
+bool runsTraefik(const State &state, const QString &application, const QStringList &ignored = {})
+{
+    return std::ranges::any_of(workloadsOf(state, application), [&](const ObjectPtr &each) {
+        return isForTraefik(each->json) && !ignored.contains(each->uid);
+    });
+}
+
+QString findTraefik(const State &state, const QJsonObject &ingress, const QStringList &ignored)
+{
+    if (routeKindOf(ingress) != RouteKind::Yields)
+        return {};
+    if (runsTraefik(state, applicationOf(ingress), ignored))
+        return applicationOf(ingress);
+
+    const ObjectPtr system = state.find(switchesKey());
+    const auto home = state.find({Kind::Namespace, {}, stringAt(ingress, "metadata.namespace")});
+    if (!system || (home && !sharing::isUnconfined(home->labels)))
+        return {};
+    return traefiksOf(grantsOf(system->json));
+}
+
 } // namespace
 
-bool runsTraefik(const State &state, const QString &application)
+QString traefikFor(const State &state, const QJsonObject &ingress)
 {
-    return std::ranges::any_of(workloadsOf(state, application), [](const ObjectPtr &each) {
-        return isForTraefik(each->json);
-    });
+    return findTraefik(state, ingress, {});
+}
+
+bool needsWithholding(const State &state, const QJsonObject &ingress)
+{
+    const QStringList replaced = annotationOf(ingress, kReplaces).split(u',', Qt::SkipEmptyParts);
+    return !isWithheld(ingress) && !findTraefik(state, ingress, replaced).isEmpty();
 }
 
 QList<LostHost> lostHosts(const State &state, const Grants &grants)

@@ -7,8 +7,11 @@
 /// What a user's own Traefik serves in place of the ingress. Pure.
 namespace qd::kube::dockerview {
 
-/// Whether a workload of NAMESPACE/NAME isForTraefik(), also one that is stopped.
-bool runsTraefik(const State &state, const QString &application);
+/// The applications whose Traefik has the route of this Ingress, whether it runs or not; usually
+/// empty.
+QString traefikFor(const State &state, const QJsonObject &ingress);
+/// Whether the Ingress has yet to get the label kWithheld.
+bool needsWithholding(const State &state, const QJsonObject &ingress);
 
 /// A host in the labels of a service, which the ingress leaves to a Traefik that cannot serve it.
 struct LostHost {

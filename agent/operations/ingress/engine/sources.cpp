@@ -8,7 +8,6 @@
 #include "shared/base/invalid.h"
 #include "shared/base/string_utils.h"
 #include "shared/base/visible.h"
-#include "shared/formats/kube/compose_sharing.h"
 #include "shared/formats/kube/docker_view.h"
 #include "shared/formats/kube/labels.h"
 #include "shared/formats/unitfile/specifier.h"
@@ -303,26 +302,21 @@ Source withinLimits(Source source)
 }
 
 /// Leaves out the routes from labels that the user's own Traefik serves, because they would avoid a
-/// login on its entry point. It does not depend on whether that Traefik runs.
+/// login on its entry point. It does not depend on whether that Traefik runs, or still exists.
 QList<Source> withoutTraefiksRoutes(QList<Source> sources, const kube::State &state)
 {
     namespace view = kube::dockerview;
-    const kube::ObjectPtr system = state.find(kube::switchesKey());
-    const QString widened = system ? view::traefiksOf(view::grantsOf(system->json)) : QString();
-    QHash<QString, QString> traefiks; // by the name of a source that yields
+    QHash<QString, QString> reasons; // by the name of a source that yields
     for (const Source &source : std::as_const(sources)) {
-        if (view::routeKindOf(source.object->json) != view::RouteKind::Yields)
-            continue;
-        const QString application = view::applicationOf(source.object->json);
-        const kube::ObjectPtr home = state.find({kube::Kind::Namespace, {}, source.ns});
-        if (view::runsTraefik(state, application))
-            traefiks[source.name] = application;
-        else if (!widened.isEmpty() && (!home || kube::sharing::isUnconfined(home->labels)))
-            traefiks[source.name] = widened;
+        const QString traefik = view::traefikFor(state, source.object->json);
+        if (!traefik.isEmpty())
+            reasons[source.name] = "It is served by the Traefik of " + traefik;
+        else if (view::isWithheld(source.object->json))
+            reasons[source.name] = "It was left to a Traefik; deploy its application again";
     }
-    if (traefiks.isEmpty())
+    if (reasons.isEmpty())
         return sources;
-    const auto yields = [&](const Source &source) { return traefiks.contains(source.name); };
+    const auto yields = [&](const Source &source) { return reasons.contains(source.name); };
     QSet<std::pair<QString, QString>> remainingHosts;
     for (const Source &source : std::as_const(sources)) {
         for (const Route &route : yields(source) ? QList<Route>() : source.routes)
@@ -338,7 +332,7 @@ QList<Source> withoutTraefiksRoutes(QList<Source> sources, const kube::State &st
         if (yields(source) && std::ranges::none_of(source.routes, guardsHost))
             continue;
         if (yields(source))
-            source.error = "It is served by the Traefik of " + traefiks[source.name];
+            source.error = reasons[source.name];
         kept << source;
     }
     return kept;
