@@ -25,6 +25,7 @@ qd_hosts_test(lifecycle 1800)
 qd_hosts_test(setups 1800)
 if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64") # User-Mode Linux
     qd_hosts_test(upgrade_lived_in 2400 upgrade RELEASE baea79e2 CPU_BOUND ARGS LivedIn)
+    qd_hosts_test(upgrade_lived_in_18136fac 3000 upgrade RELEASE 18136fac CPU_BOUND ARGS LivedIn18136fac)
     qd_hosts_test(replicated 3000 CPU_BOUND ARGS LifeCycle)
     qd_hosts_test(replicated_workers 1200 CPU_BOUND ARGS Workers)
     qd_hosts_test(replicated_archive 1200 CPU_BOUND ARGS FromArchive)

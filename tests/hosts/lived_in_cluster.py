@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a user of release 0.3 has in a cluster: an application from each source, settings, a backup and the trash."""
+"""What a user of an earlier release has: an application from each source, settings, a backup and the trash."""
 import json
 import shlex
 import subprocess
@@ -37,8 +37,7 @@ SITES = {
     "plain": ("http://plain.test:8083", "manifests"),
     "chart": ("http://chart.test:8084", "from-values"),
 }
-LISTS = ("trash list", "automation list", "alert receiver list", "access users", "backup list", "certificate list",
-         *(f"app history {name}" for name in SITES))
+LISTS = ("trash list", "automation list", "alert receiver list", "access users", "backup list", "certificate list")
 MEASURED_FIELDS = ("lastSent", "bytes")
 KINDS = "namespaces,deployments,statefulsets,services,ingresses,persistentvolumeclaims,secrets,configmaps"
 CURL_RESET_STATUSES = (55, 56)  # while sending; while receiving
@@ -71,9 +70,12 @@ def manifests(name: str, word: str, port: int) -> list[dict[str, Any]]:
 
 class Resident(Workstation):
     """Has the release's qdctl until upgrade_client(). The nodes need PACKAGES, and a shared /mnt/backup."""
+    IMAGE_FILES = {"/bin/nginx": SERVER}
 
     def __init__(self, cluster: HostCluster, release: Path) -> None:
         super().__init__(cluster.site)
+        self.sites = dict(SITES)
+        self._lists = [*LISTS, *(f"app history {name}" for name in SITES)]
         self._cluster = cluster
         self._current_path = f"{TOOLS}:{self.environment['PATH']}"
         self.environment["PATH"] = f"{release}/bin:{self._current_path}"
@@ -120,7 +122,7 @@ class Resident(Workstation):
 
     def move_in(self) -> None:
         first = self._cluster.first
-        internet.push(self._cluster.site, sample_images.image(IMAGE, {"/bin/nginx": SERVER}, {"Cmd": ["nginx"]}), IMAGE)
+        internet.push(self._cluster.site, sample_images.image(IMAGE, self.IMAGE_FILES, {"Cmd": ["nginx"]}), IMAGE)
         token = first.output("quarterdeckd token --kind console --role admin 2>/dev/null")
         self.run(f"qdctl pair {token} --address {first.address} && mkdir .kube && qdctl kubeconfig >.kube/config")
         for command in ("ingress enable", "certificate issuer cluster",
@@ -168,7 +170,7 @@ class Resident(Workstation):
 
     def pages(self, host: Host) -> dict[str, str]:
         """Each application's page, through that node or at its floating address."""
-        urls = [url for url, _ in SITES.values()]
+        urls = [url for url, _ in self.sites.values()]
         command = ["curl", "-fsS", "--fail-early", "--max-time", "30", "--cacert", "ca.pem"]
         for port, address in self._floating_addresses.items():
             command += ["--connect-to", f":{port}:{address}:"]
@@ -182,7 +184,7 @@ class Resident(Workstation):
             if floating in before and neighbours().get(floating) not in (None, before[floating]):
                 raise AddressMoved(f"{floating} has moved: {failure}")
         assert result.returncode == 0, failure
-        return dict(zip(SITES, pages, strict=True))
+        return dict(zip(self.sites, pages, strict=True))
 
     def _objects(self, kinds: str) -> dict[str, Any]:
         items = json.loads(self.run(f"kubectl get {kinds} --all-namespaces --output json 2>/dev/null"))["items"]
@@ -200,7 +202,7 @@ class Resident(Workstation):
             found[name] = item.get("spec", item.get("data"))
             found |= {f"{name}: {part}: {key}": value
                       for part in ("labels", "annotations") for key, value in item["metadata"].get(part, {}).items()}
-        for command in LISTS:
+        for command in self._lists:
             rows = self.items(command)
             assert rows, f"qdctl {command} lists nothing"
             found |= {f"{command}: {number}: {key}": value

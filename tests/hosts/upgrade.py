@@ -10,6 +10,7 @@ import lived_in_cluster
 import packages
 from guide import Section
 from host_cluster import INSTALL_GUIDE, HostCase, HostCluster, eventually, fetch_page
+from lived_in_restricted import RestrictedResident
 from qdtest import main
 from replicated_case import ReplicatedCase
 from stock_host import Host, log, on_each
@@ -200,6 +201,9 @@ class From18136fac(Frombaea79e2):
 class LivedIn(ReplicatedCase):
     """Release 0.3, with lived_in_cluster.py and a replicated database. Each test continues the one before."""
     COMMIT = "baea79e2"
+    VERSION = "0.3.0"
+    NEW_DEFAULT = "network-isolation"
+    RESIDENT = lived_in_cluster.Resident
     maxDiff = None
 
     @classmethod
@@ -220,7 +224,7 @@ class LivedIn(ReplicatedCase):
     def install(cls) -> None:
         super().install()
         on_each(cls.cluster.nodes, lambda host: host.run("mount --mkdir -t hostfs -o / none /mnt/backup"))
-        cls.user = lived_in_cluster.Resident(cls.cluster, packages.released(cls.COMMIT).parent)
+        cls.user = cls.RESIDENT(cls.cluster, packages.released(cls.COMMIT).parent)
         cls.user.move_in()
         for host in cls.cluster.nodes:
             cls.pages = eventually(lambda: cls.user.pages(host), 120, f"the applications respond on {host.name}")
@@ -258,15 +262,15 @@ class LivedIn(ReplicatedCase):
         self.assertLessEqual(set(load.acknowledged_keys), set(self.user.run("qdctl store ls /load").split()))
 
     def test_1_the_upgrade_restarts_and_loses_nothing(self) -> None:
-        for name, (_, beginning) in lived_in_cluster.SITES.items():
+        for name, (_, beginning) in self.user.sites.items():
             self.assertRegex(self.pages[name], f"^{beginning}")
-        self.assertIn(" 0.3.0", self.user.run("qdctl node list"))
+        self.assertIn(f" {self.VERSION}", self.user.run("qdctl node list"))
         before = self.user.settings()
         with self.undisturbed(self.visit_during_restarts):
             self.cluster.follow(Section(INSTALL_GUIDE, "Upgrade").steps)
             self.cluster.await_members()
             self.user.upgrade_client()
-        self.assertNotIn(" 0.3.0", self.user.run("qdctl node list"))
+        self.assertNotIn(f" {self.VERSION}", self.user.run("qdctl node list"))
         for host in self.cluster.nodes:
             for service in ("quarterdeckd", "quarterdeck-unitd"):
                 self.assertTrue(runs_installed_program(host, service), f"{service} on {host.name}")
@@ -281,7 +285,7 @@ class LivedIn(ReplicatedCase):
     def test_3_the_new_defaults_restart_and_lose_nothing(self) -> None:
         before = self.user.settings()
         with self.undisturbed(self.visit):
-            self.assertIn("network-isolation", self.user.run("qdctl cluster defaults adopt --all"))
+            self.assertIn(self.NEW_DEFAULT, self.user.run("qdctl cluster defaults adopt --all"))
             self.cluster.await_healthy(60)
         self.assert_kept(before)
 
@@ -299,6 +303,42 @@ class LivedIn(ReplicatedCase):
         self.user.check_trash_restores()
         self.user.run("qdctl app exec blog -- rm /data/birth && qdctl app restore blog --yes")
         self.await_pages()
+        self.cluster.await_healthy(60)
+
+
+class LivedIn18136fac(LivedIn):
+    """Release 0.4, with lived_in_restricted.py. Every visit also checks the restrictions and the isolation."""
+    COMMIT = "18136fac"
+    VERSION = "0.4.0"
+    NEW_DEFAULT = "compose-settings"
+    RESIDENT = RestrictedResident
+
+    @classmethod
+    def install(cls) -> None:
+        super().install()
+        eventually(lambda: on_each(cls.cluster.nodes, cls.user.check_refusals), 60, "the restrictions apply")
+        cls.user.check_confinement()
+
+    def visit(self, host: Host) -> None:
+        self.user.check_refusals(host)
+        super().visit(host)
+
+    def assert_kept(self, settings: dict[str, object]) -> None:
+        super().assert_kept(settings)
+        self.user.check_confinement()
+
+    def test_6_a_rollback_keeps_the_restrictions(self) -> None:
+        with under_load(self.cluster, self.user.check_refusals, pause_seconds=1) as load:
+            self.user.roll_back_before_restrictions()
+            self.pages.update(vault="vault", office="office", connection="vault")  # without `app env`
+            self.await_pages()
+        self.assertEqual(load.failures, [])
+        self.assertEqual(self.user.run("kubectl -n office get deployment web -o jsonpath={.spec.replicas}"), "2")
+        self.user.check_confinement()
+
+    def test_7_the_old_tasks_run(self) -> None:
+        self.assertIn("vault", self.user.run("qdctl app trigger vault show").splitlines())
+        self.assertIn("Nothing to update", self.user.run("qdctl app trigger office update"))
         self.cluster.await_healthy(60)
 
 

@@ -24,6 +24,7 @@ LAST_RELEASE = list(released_builds.RELEASES)[-1]
 MEMBERS = [
     (GATE, r"hosts_(cluster|lifecycle|operations|applications|unattended|guest_firewalls|portable|firsthour|exposure"
            rf"|replicated|upgrade_{LAST_RELEASE})"),
+    ("upgrades", r"hosts_upgrade_lived_in.*"),
     ("replicated", r"hosts_replicated_(?!faults).*|hosts_patches_replicated"),
     ("faults", r"hosts_(replicated_faults|sites)|fuzz_.*_long|simulation_random_long|operations_\w+_mutants"),
     ("packages", r"hosts_(portable_.*|bundles|newer|tutorial.*)|packaging_install"
@@ -36,7 +37,7 @@ MEMBERS = [
 ]
 # The other parts use the dev build. Only the release build's simulator runs thousands of seeds.
 ON_RELEASE_BUILD = (GATE, "packages")
-FURTHER_NEEDS = {"kernel": r"hosts_(.*replicated.*|sites|upgrade_lived_in)", "arm64": r"hosts_arm64",
+FURTHER_NEEDS = {"kernel": r"hosts_(.*replicated.*|sites|upgrade_lived_in.*)", "arm64": r"hosts_arm64",
                  "image": r"conformance_(update_image|update_minimal|unstable_.*|backup_versions)"}
 # Together they start every program of a node, and reach the code that owns the most connections and tasks.
 SANITIZED = ("^conformance_(qdctl|members|tls|nemesis|etcd_v3|worker_life|units|fleet_scenarios|kube_pods|kube_streams"
