@@ -41,8 +41,8 @@ UiDialog {
         form.load({});
         git.attempted = flow.acmeEmail = "";
         dialog.isFormer = Preferences.value("drive/former", false);
-        rollsBack.checked = !dialog.isFormer;
         backsUp.checked = restores.checked = upgrades.checked = objects.checked = false;
+        rollsBack.checked = !dialog.isFormer;
         dialog.switchTo(mode, key, source);
     }
     function rollBackTo(key: string, source: string, revision: int): void {
@@ -435,6 +435,13 @@ UiDialog {
 
                 objectName: "deploy.rollsBack"
                 text: qsTr("Roll back if it does not become healthy")
+                // The new version may accept writes as soon as an upgrade has switched the data.
+                enabled: !(upgrades.checked && flow.offersUpgrade)
+
+                Binding on checked {
+                    when: !rollsBack.enabled
+                    value: false
+                }
             }
             UiCheck {
                 id: backsUp

@@ -8,6 +8,7 @@
 #include "agent/kube/server/handlers.h"
 #include "agent/operations/deployments/databases.h"
 #include "agent/operations/deployments/service.h"
+#include "agent/operations/deployments/upgrade_pod.h"
 #include "agent/operations/volumes/engine/replacement_plan.h"
 #include "agent/operations/volumes/engine/target_choice.h"
 #include "agent/operations/volumes/replacements.h"
@@ -15,6 +16,9 @@
 #include "shared/formats/kube/image_pins.h"
 #include "shared/formats/kube/status.h"
 #include "shared/protocol/api/methods/applications.h"
+#include "shared/protocol/deployment/claims.h"
+
+#include <QJsonDocument>
 
 namespace qd::deployments {
 
@@ -283,6 +287,25 @@ Task<> AgentTarget::checkData(deploy::DataPoint data)
     co_return co_await m_setup.saved.check(scopeOf(*user, app.ns, app.name), data);
 }
 
+Task<> AgentTarget::markDirectories(QString restoreId, QStringList directories)
+{
+    if (directories.isEmpty())
+        co_return {};
+    const deploy::Plan &plan = m_setup.plan;
+    const deploy::Application app{plan.application.ns, plan.application.name};
+    QD_CO_TRY_ASSIGN(writer, co_await find(deploy::encodeRevision(app, plan.baseRevision)));
+    if (writer->isEmpty()) // an application from kubectl has no revisions
+        co_return {};
+
+    const QJsonDocument list(QJsonArray::fromStringList(directories));
+    QJsonObject patch = deploy::referenceTo(*writer);
+    setEntry(
+        patch, "metadata.annotations", deploy::kDirectoriesPrefix + restoreId,
+        QString::fromUtf8(list.toJson(QJsonDocument::Compact)));
+    QD_CO_TRY(co_await write(Merge, patch));
+    co_return {};
+}
+
 Task<deploy::DataCopy> AgentTarget::restore(deploy::DataPoint data, QString id)
 {
     const deploy::Application &app = m_setup.plan.application;
@@ -294,6 +317,7 @@ Task<deploy::DataCopy> AgentTarget::restore(deploy::DataPoint data, QString id)
     for (const QJsonObject &object : app.objects)
         scope.workloads +=
             deploy::podOf(object).isEmpty() ? QString() : stringAt(object, "metadata.name");
+    QD_CO_TRY(co_await markDirectories(id, m_setup.saved.directoriesOf(scope, data.id)));
     auto restored = co_await m_setup.saved.restore(scope, data, id);
     audit(*user, "trash.restore", {app.ns, data.id}, restored ? 200 : httpCodeOf(restored.error()));
     co_return restored;
@@ -304,9 +328,12 @@ Task<deploy::DatabaseUpgrade> AgentTarget::checkDatabase(deploy::DatabaseNeed ne
     const deploy::Application &app = m_setup.plan.application;
     if (namespaceOf(need.change.object) != app.ns)
         co_return deploy::DatabaseUpgrade();
-    if (const auto user = co_await authorizeData(); !user)
+    const auto user = co_await authorizeData();
+    if (!user)
         co_return withoutSurvey(need, user.error());
-    co_return co_await surveyDatabase(m_setup.context, app, need);
+    const QStringList directories =
+        m_setup.saved.directoriesOf(scopeOf(*user, app.ns, app.name), need.options.restoreFrom);
+    co_return co_await surveyDatabase(m_setup.context, app, need, directories);
 }
 
 Task<>
@@ -315,6 +342,11 @@ AgentTarget::switchToUpgraded(deploy::DatabaseUpgrade upgrade, QString id, QStri
     const QString ns = m_setup.plan.application.ns;
     QD_CO_TRY(co_await m_setup.confirm());
     QD_CO_TRY_ASSIGN(user, co_await authorizeData());
+    QD_CO_TRY_ASSIGN(pod, parseJsonObject(upgrade.pod.toUtf8()));
+    const auto &objects = m_setup.plan.application.objects;
+    const QStringList directories =
+        deploy::upgradedDirectories(objects, upgrade.claim, dataPathsOf(*pod));
+    QD_CO_TRY(co_await markDirectories(id, directories));
     auto replacing =
         replaceWithUpgraded(m_setup.context, ns, upgrade, id, kOrderRoot + deploymentId);
     const auto replaced = co_await replacing;

@@ -52,6 +52,8 @@ private:
     Task<kube::server::User> authorize(const char *verb, const char *resource, const QString &ns);
     /// Whoever may create pods and Secrets in the namespace can read and replace its data anyway.
     Task<kube::server::User> authorizeData();
+    /// Records that the data which this restore displaces covers only these directories, if any.
+    Task<> markDirectories(QString restoreId, QStringList directories);
     /// Takes a backup, or with `backup`, restores that one.
     Task<deploy::DataCopy> copyData(QStringList claims, QString backup, QString restoreId);
     void audit(

@@ -2,6 +2,7 @@
 #include "agent/operations/deployments/databases.h"
 
 #include "agent/cluster/control/peers.h"
+#include "agent/kube/kinds/replication.h"
 #include "agent/kube/kinds/storage.h"
 #include "agent/kube/scheduling/engine/fit.h"
 #include "agent/operations/deployments/upgrade_pod.h"
@@ -53,6 +54,7 @@ struct DatabaseSurvey {
     operations::Context context;
     deploy::Application app;
     deploy::DatabaseNeed need;
+    QStringList restoredDirectories;
     QString machineId = {};
     QString ownClaim = {};
 
@@ -106,6 +108,13 @@ struct DatabaseSurvey {
         co_return side;
     }
 
+    bool isRestored(const api::DataDirectory &data) const
+    {
+        return need.restored.contains(data.claim) &&
+               (restoredDirectories.isEmpty() ||
+                std::ranges::any_of(restoredDirectories, std::bind_front(isPathWithin, data.path)));
+    }
+
     /// What the new server's own directory holds. If that is nothing, the data of another version
     /// nearby counts, because the server would start empty beside it, or not at all.
     Task<std::pair<api::DataDirectory, databases::Version>>
@@ -128,7 +137,7 @@ struct DatabaseSurvey {
             found, co_await call(api::kNodeDatabaseVersions, request, kSurveyDeadlineMs));
         for (qsizetype at = 0; at < request.items.size(); ++at) {
             const databases::Version version = found->items.value(at);
-            if (need.restored.contains(request.items[at].claim))
+            if (isRestored(request.items[at]))
                 break;
             if (!version.engine.isEmpty() && (at == 0 || version != to.server.version))
                 co_return std::pair(request.items[at], version);
@@ -161,6 +170,15 @@ struct DatabaseSurvey {
     Task<deploy::DatabaseUpgrade> planUpgrade(UpgradeSide from, UpgradeSide to) const
     {
         QD_CO_TRY_ASSIGN(volume, volumes::findVolume(state(), app.ns + u'/' + from.data.claim));
+        const QStringList paths{from.data.path, to.data.path};
+        if (kube::kinds::isReplicated(**volume) &&
+            !deploy::upgradedDirectories(app.objects, from.data.claim, paths).isEmpty())
+            co_return fail(
+                deploy::kOtherMajor, "Going back could not keep the other files of a replicated "
+                                     "volume. For the upgrade, "
+                                     "run qdctl volume replicate --undo " +
+                                         app.ns + u'/' + from.data.claim);
+
         const api::UpgradedVolume request{(*volume)->key.name};
         const auto room = co_await call(api::kNodeDatabaseRoom, request, kVolumeWorkDeadlineMs);
         if (!room)
@@ -231,10 +249,11 @@ struct DatabaseSurvey {
 
 } // namespace
 
-Task<deploy::DatabaseUpgrade>
-surveyDatabase(operations::Context context, deploy::Application app, deploy::DatabaseNeed need)
+Task<deploy::DatabaseUpgrade> surveyDatabase(
+    operations::Context context, deploy::Application app, deploy::DatabaseNeed need,
+    QStringList restoredDirectories)
 {
-    DatabaseSurvey survey{context, app, need};
+    DatabaseSurvey survey{context, app, need, restoredDirectories};
     const QString nodeName = survey.findNode();
     if (nodeName.isEmpty() || !context.images)
         co_return withoutVersion(need);

@@ -8,8 +8,10 @@
 /// authorized the author.
 namespace qd::deployments {
 
-Task<deploy::DatabaseUpgrade>
-surveyDatabase(operations::Context context, deploy::Application app, deploy::DatabaseNeed need);
+/// `restoredDirectories` is set if the deployment restores only those of its claims.
+Task<deploy::DatabaseUpgrade> surveyDatabase(
+    operations::Context context, deploy::Application app, deploy::DatabaseNeed need,
+    QStringList restoredDirectories);
 /// The outcome if the survey cannot read the image. Only what looks like a database gets the error.
 Result<deploy::DatabaseUpgrade> withoutSurvey(const deploy::DatabaseNeed &need, const Error &cause);
 /// `orderKey` exists in the store for as long as the deployment runs.

@@ -6,16 +6,21 @@
 #include "agent/containers/native/blocking.h"
 #include "agent/containers/native/root_directory.h"
 #include "agent/host/trash/item_files.h"
+#include "agent/kube/core/local_pods.h"
 #include "agent/kube/kinds/storage.h"
 #include "agent/operations/deployments/upgrade_pod.h"
 #include "agent/operations/volumes/assignment.h"
+#include "agent/operations/volumes/rsync.h"
 #include "shared/async/file_worker.h"
 #include "shared/base/invalid.h"
 #include "shared/net/rpc/serve.h"
 #include "shared/os/files.h"
+#include "shared/os/process.h"
 #include "shared/protocol/application/databases.h"
 
+#include <QDeadlineTimer>
 #include <QFileInfo>
+#include <QScopeGuard>
 #include <mutex>
 #include <unistd.h>
 
@@ -23,6 +28,8 @@ namespace qd::deployments {
 namespace {
 
 constexpr qsizetype kMaxDataDirectories = 500;
+constexpr std::chrono::minutes kMaxPodStopWait{2};
+constexpr std::chrono::milliseconds kPodStopPoll{100};
 
 Result<databases::Version> readVersion(const QString &volume, const QString &path)
 {
@@ -37,6 +44,13 @@ Result<databases::Version> readVersion(const QString &volume, const QString &pat
     });
 }
 
+Result<void> syncFileSystem(const QString &directory)
+{
+    if (syncfs(openFile(directory).get()) != 0)
+        return systemError(u"Cannot sync", directory);
+    return {};
+}
+
 /// It can be repeated. A crash between its two renames loses only the converted data.
 Result<void> installUpgraded(const QString &scratch, const volumes::CopyPaths &paths)
 {
@@ -44,8 +58,7 @@ Result<void> installUpgraded(const QString &scratch, const volumes::CopyPaths &p
     const std::scoped_lock lock(mutex);
     if (QFileInfo::exists(paths.installed))
         return syncPath(QFileInfo(paths.installed).path());
-    if (syncfs(openFile(scratch).get()) != 0)
-        return systemError(u"Cannot sync", scratch);
+    QD_TRY(syncFileSystem(scratch));
 
     QD_TRY(makeDirectory(QFileInfo(paths.staging).path()));
     if (!QFileInfo::exists(paths.staging))
@@ -63,6 +76,7 @@ NodeDatabases::NodeDatabases(const operations::Context &context)
     rpc::serveTask(methods, api::kNodeDatabaseVersions, this, &NodeDatabases::readVersions, this);
     rpc::serveTask(methods, api::kNodeDatabaseRoom, this, &NodeDatabases::checkRoom, this);
     rpc::serveTask(methods, api::kNodeDatabaseInstall, this, &NodeDatabases::install, this);
+    rpc::serveTask(methods, api::kNodeDatabaseMerge, this, &NodeDatabases::merge, this);
 }
 
 Result<QString> NodeDatabases::directoryOfVolume(const QString &name) const
@@ -124,6 +138,43 @@ Task<> NodeDatabases::install(api::UpgradedVolume request)
     const QString &state = m_context.agent.workloads.stateDirectory;
     QD_CO_TRY_ASSIGN(paths, volumes::CopyPaths::of(state, request.volume, request.copy));
     co_return co_await inWorker(fileWorkers(), installUpgraded, *scratch, *paths);
+}
+
+/// code::conflict if it should be repeated.
+Task<> NodeDatabases::merge(api::PartialCopy request)
+{
+    const QString node = m_context.kubernetes.nodeName;
+    QD_CO_TRY(require(request.directories.size() <= kMaxDataDirectories, "Too many directories"));
+    QD_CO_TRY(require(
+        !os::findProgram("rsync").isEmpty(), node + " has no rsync; run apt install rsync there"));
+    if (request.copy.isEmpty())
+        co_return {};
+
+    // An earlier leader's call must not still be writing to the copy when that is switched to.
+    if (m_merging->contains(request.volume))
+        co_return fail(code::conflict, node + " is still copying the files of " + request.volume);
+    m_merging->insert(request.volume);
+    const auto finish =
+        qScopeGuard([all = m_merging, name = request.volume] { all->remove(name); });
+
+    QD_CO_TRY(co_await m_context.kubernetes.cache.sync());
+    QD_CO_TRY_ASSIGN(volume, volumes::findVolume(m_context.kubernetes.state(), request.volume));
+    const auto place = kube::kinds::VolumePlace::of((*volume)->json);
+    QD_CO_TRY(require(place.current.node == node, request.volume + " is no longer on " + node));
+    if (place.holder.isEmpty() || place.current.id == request.copy)
+        co_return fail(code::conflict, "The restore has ended or advanced");
+
+    const QDeadlineTimer deadline(kMaxPodStopWait);
+    while (m_context.pods && m_context.pods->usesClaim(kube::kinds::claimKeyOf(**volume))) {
+        QD_CO_TRY(require(!deadline.hasExpired(), "A pod on " + node + " has not stopped"));
+        co_await sleepFor(kPodStopPoll);
+    }
+
+    const QString &state = m_context.agent.workloads.stateDirectory;
+    QD_CO_TRY_ASSIGN(paths, volumes::CopyPaths::of(state, request.volume, request.copy));
+    const QString present = volumes::directoryOf(state, **volume);
+    QD_CO_TRY(co_await volumes::mirrorDirectory(present, paths->data, request.directories));
+    co_return co_await inWorker(fileWorkers(), syncFileSystem, paths->data);
 }
 
 } // namespace qd::deployments

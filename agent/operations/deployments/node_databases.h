@@ -4,6 +4,8 @@
 #include "agent/operations/core/context.h"
 #include "shared/protocol/api/methods/node_databases.h"
 
+#include <QSet>
+
 namespace qd::deployments {
 
 /// Serves `nodedatabase.*`. A workload controls its volume, so no link in one leads outside it.
@@ -16,9 +18,12 @@ private:
     Task<api::DatabaseVersions> readVersions(api::DataDirectories request);
     Task<> checkRoom(api::UpgradedVolume request);
     Task<> install(api::UpgradedVolume request);
+    Task<> merge(api::PartialCopy request);
     Result<QString> directoryOfVolume(const QString &name) const;
 
     operations::Context m_context;
+    /// The volumes that merge() is working on. Its tasks can outlast these members.
+    std::shared_ptr<QSet<QString>> m_merging = std::make_shared<QSet<QString>>();
 };
 
 } // namespace qd::deployments

@@ -7,10 +7,15 @@
 #include "agent/operations/core/confined_caller.h"
 #include "agent/operations/trash/engine/applications.h"
 #include "agent/operations/trash/engine/restore_plan.h"
+#include "agent/operations/volumes/assignment.h"
+#include "agent/operations/volumes/old_copies.h"
 #include "shared/async/async.h"
+#include "shared/base/invalid.h"
 #include "shared/formats/kube/application.h"
 #include "shared/protocol/api/app_task.h"
+#include "shared/protocol/api/methods/node_databases.h"
 #include "shared/protocol/api/methods/node_deployments.h"
+#include "shared/protocol/deployment/claims.h"
 #include "shared/protocol/deployment/steps.h"
 
 namespace qd::deployments {
@@ -36,6 +41,19 @@ QList<QJsonObject> SavedData::revisions(const Scope &scope) const
                operations::predatesNamespace(state(), scope.ns, createdMs.value_or(0));
     });
     return secrets;
+}
+
+QList<QJsonObject> SavedData::allRevisions(const Scope &scope) const
+{
+    QList<QJsonObject> secrets = revisions(scope);
+    for (const kube::ObjectPtr &live : kube::revisionSecretsOf(state(), scope.ns, scope.name))
+        secrets.prepend(live->json);
+    return secrets;
+}
+
+QStringList SavedData::directoriesOf(const Scope &scope, const QString &id) const
+{
+    return id.isEmpty() ? QStringList() : deploy::directoriesOfPoint(allRevisions(scope), id);
 }
 
 QList<trash::Entry> SavedData::removedParts(const Scope &scope) const
@@ -77,10 +95,7 @@ SavedData::pointOf(const Scope &scope, const api::UndeleteOrder &request) const
         }
         return std::nullopt;
     }
-    QList<QJsonObject> secrets = revisions(scope);
-    for (const kube::ObjectPtr &live : kube::revisionSecretsOf(state(), scope.ns, scope.name))
-        secrets.prepend(live->json);
-    for (const QJsonObject &secret : std::as_const(secrets)) {
+    for (const QJsonObject &secret : allRevisions(scope)) {
         if (!kube::annotationOf(secret, deploy::kReplacedPrefix + request.displaced).isEmpty())
             return deploy::Point{
                 kube::stringAt(secret, "metadata.uid"),
@@ -119,6 +134,7 @@ Result<trash::Restore> SavedData::restoreOf(const Scope &scope, const deploy::Da
             return fail(gone);
         restore.items = entry->items;
         restore.undoes = entry->undoes;
+        restore.directories = directoriesOf(scope, data.id);
         return restore;
     }
 
@@ -144,6 +160,41 @@ Result<trash::Restore> SavedData::restoreOf(const Scope &scope, const deploy::Da
     return restore;
 }
 
+Task<> SavedData::checkPartial(Scope scope, deploy::DataPoint data)
+{
+    const QString claim = scope.ns + u'/' + data.claims.value(0);
+    QD_CO_TRY_ASSIGN(volume, volumes::findVolume(state(), claim));
+    const auto place = kube::kinds::VolumePlace::of((*volume)->json);
+    const auto fenced = std::ranges::find(place.old, data.id, &kube::kinds::OldCopy::replacement);
+    kube::kinds::VolumeCopy copy;
+    if (fenced != place.old.end()) {
+        copy = fenced->copy;
+    } else {
+        QD_CO_TRY_ASSIGN(restore, restoreOf(scope, data));
+        const trash::NodeItem source = restore->items.value(0);
+        copy = {
+            volumes::nodeNameOfMachine(state(), source.machineId), source.machineId,
+            source.item.id};
+    }
+
+    const QString start = "Cannot keep the other files of " + claim + ": ";
+    QD_CO_TRY(require(
+        !kube::kinds::isImageId(copy.id),
+        start +
+            "this point is an image of a replicated volume. To return to all of its files, run "
+            "qdctl trash restore " +
+            data.id + " --replace --partial"));
+    QD_CO_TRY(require(
+        copy.machineId == place.current.machineId,
+        start + "this point is on " + copy.node +
+            ". First move the volume there with qdctl volume move"));
+    const api::PartialCopy probe{(*volume)->key.name, {}, {}};
+    auto probing = control::callPeer(
+        control::NodeLookup(m_context.agent), copy.machineId, api::kNodeDatabaseMerge, probe,
+        control::kPeerDeadlineMs);
+    co_return co_await probing;
+}
+
 Task<> SavedData::check(Scope scope, deploy::DataPoint data)
 {
     QD_CO_TRY(co_await m_backups.sync());
@@ -159,6 +210,8 @@ Task<> SavedData::check(Scope scope, deploy::DataPoint data)
     }
     if (data.kind == deploy::data::kDisplaced && !scope.isAdmin)
         co_return fail(code::denied, "Only an admin can restore displaced data");
+    if (data.kind == deploy::data::kDisplaced && !directoriesOf(scope, data.id).isEmpty())
+        QD_CO_TRY(co_await checkPartial(scope, data));
     if (data.kind == deploy::data::kDisplaced && !fencedVolumes(scope, data.id).isEmpty())
         co_return {};
 

@@ -27,6 +27,8 @@ public:
     /// Of a removal's last revision, or of displaced data. None if no revision is known for it.
     std::optional<deploy::Point>
     pointOf(const Scope &scope, const api::UndeleteOrder &request) const;
+    /// What a point of displaced data covers. Empty for whole volumes.
+    QStringList directoriesOf(const Scope &scope, const QString &id) const;
     /// As deploy::Target::checkData().
     Task<> check(Scope scope, deploy::DataPoint data);
     /// Of any data but a backup. It stores a restore of the trash, and waits for that.
@@ -34,6 +36,10 @@ public:
 
 private:
     const kube::State &state() const { return m_context.kubernetes.state(); }
+    /// The live ones first.
+    QList<QJsonObject> allRevisions(const Scope &scope) const;
+    /// Fails unless the node of a point that covers only directories can keep the other files.
+    Task<> checkPartial(Scope scope, deploy::DataPoint data);
     QList<trash::Entry> removedParts(const Scope &scope) const;
     /// Those with a copy that this restore has fenced.
     QStringList fencedVolumes(const Scope &scope, const QString &restoreId) const;

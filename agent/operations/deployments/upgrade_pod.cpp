@@ -9,6 +9,9 @@
 namespace qd::deployments {
 namespace {
 
+/// Followed by the role of a container.
+constexpr QLatin1String kDataPathPrefix("quarterdeck/data-path.");
+
 /// `role` is "old" or "new".
 QJsonObject upgradeContainerOf(const QString &role, const char *script, const UpgradeSide &side)
 {
@@ -74,9 +77,18 @@ QJsonObject upgradePodOf(const QString &name, const UpgradeSide &from, const Upg
     const QJsonObject pins{{old.image.image, old.image.pin}, {to.image.image, to.image.pin}};
     const QJsonObject annotations{
         {kube::kImagePinsAnnotation, QString::fromUtf8(kube::toCompactJson(pins))},
-        {kube::kImageHoldAnnotation, "never"}};
+        {kube::kImageHoldAnnotation, "never"},
+        {kDataPathPrefix + QString("old"), from.data.path},
+        {kDataPathPrefix + QString("new"), to.data.path}};
     pod["metadata"] = QJsonObject{{"name", name}, {"annotations", annotations}};
     return pod;
+}
+
+QStringList dataPathsOf(const QJsonObject &pod)
+{
+    return {
+        kube::annotationOf(pod, kDataPathPrefix + QString("old")),
+        kube::annotationOf(pod, kDataPathPrefix + QString("new"))};
 }
 
 } // namespace qd::deployments

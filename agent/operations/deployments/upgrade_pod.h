@@ -19,5 +19,7 @@ struct UpgradeSide {
 
 /// The pod that converts a copy of the volume. It has no labels, ports or secrets. Pure.
 QJsonObject upgradePodOf(const QString &name, const UpgradeSide &from, const UpgradeSide &to);
+/// The paths in the volume of the old and the new data that such a pod converts.
+QStringList dataPathsOf(const QJsonObject &pod);
 
 } // namespace qd::deployments

@@ -219,7 +219,11 @@ struct RestoreRun {
                 QD_CO_TRY(co_await context.kubernetes.api.mutate(
                     (*volume)->key, (*volume)->uid, enlarge));
             const QString node = volumes::nodeNameOfMachine(state(), each.machineId);
-            record.parts.append(volumes::partFor(**volume, {node, each.machineId, item.id}));
+            auto part = volumes::partFor(**volume, {node, each.machineId, item.id});
+            part.directories = restore.directories;
+            if (!part.directories.isEmpty())
+                part.point = item.replacement;
+            record.parts.append(part);
         }
         QD_CO_TRY(co_await volumes::storeReplacement(context, replacementId(), record));
         co_return record;
@@ -235,10 +239,12 @@ struct RestoreRun {
             co_return invalid(
                 switched.error().message + ". The data is fenced, or back in the trash");
         QD_CO_TRY(switched);
+        const QString what =
+            restore.directories.isEmpty() ? "the data" : "only the database's data";
         for (const NodeItem &each : std::as_const(restore.items)) {
             if (restore.replacing.contains(each.item.id))
-                restore.notes +=
-                    each.item.name + " has the data from the trash; its previous data is fenced";
+                restore.notes += each.item.name + " has " + what +
+                                 " from the trash; its previous data is fenced";
         }
         co_return {};
     }

@@ -2,10 +2,12 @@
 #include "agent/operations/volumes/replacements.h"
 
 #include "agent/cluster/control/event_sink.h"
+#include "agent/cluster/control/peers.h"
 #include "agent/kube/kubelet/volume_reclaimer.h"
 #include "agent/operations/volumes/assignment.h"
 #include "agent/operations/volumes/old_copies.h"
 #include "shared/base/invalid.h"
+#include "shared/protocol/api/methods/node_databases.h"
 #include "shared/protocol/api/methods/volumes.h"
 
 namespace qd::volumes {
@@ -15,6 +17,7 @@ using namespace kube;
 namespace {
 
 constexpr qint64 kReplacementPollMs = 250;
+constexpr qint64 kMergeDeadlineMs = 86'400'000; ///< it reads both copies of a volume
 /// A leader of version 0.3 knows no replacements, so after this time their author stands in. It is
 /// longer than a change of leader takes.
 constexpr qint64 kLeaderPatienceMs = 15'000;
@@ -27,6 +30,30 @@ QString replacementKey(const QString &id)
 Task<> failWith(Error error)
 {
     co_return fail(error);
+}
+
+/// Gives each partial copy the other files of its volume, which is held and has no pods. Returns
+/// why that is impossible, or else an empty string. After an error, it is repeated.
+Task<QString> mergeCopies(operations::Context context, QList<ReplacedVolume> parts)
+{
+    for (const ReplacedVolume &part : std::as_const(parts)) {
+        if (part.directories.isEmpty())
+            continue;
+        const api::PartialCopy request{part.name, part.copyId, part.directories};
+        auto merging = control::callPeer(
+            control::NodeLookup(context.agent), part.machineId, api::kNodeDatabaseMerge, request,
+            control::kNoDeadline);
+        const auto merged = co_await merging;
+        if (merged)
+            continue;
+        const QList transient{code::conflict,       code::unreachable, code::nodeUnreachable,
+                              code::unknownOutcome, code::noLeader,    code::cancelled,
+                              code::deadline};
+        if (transient.contains(merged.error().code))
+            co_return fail(merged.error());
+        co_return "the other files of " + part.name + " cannot be kept: " + merged.error().text();
+    }
+    co_return QString();
 }
 
 } // namespace
@@ -117,7 +144,9 @@ void Replacements::decide(operations::Step &step)
         Watch &watch = m_watches[id] = watches.value(id, {step.monotonicMs, step.monotonicMs});
         const auto guard = m_context.agent.store.getLocal({record.guardKey});
         const bool isGuarded = guard && guard->node.value.startsWith(record.guardValue.toUtf8());
-        watch.standsIn |= !isLeader && record.author == m_context.agent.machineId &&
+        // A partial copy takes the leader long, and needs a hold that is obeyed.
+        watch.standsIn |= !isLeader && !record.isPartial() &&
+                          record.author == m_context.agent.machineId &&
                           step.monotonicMs - watch.currentMs > kLeaderPatienceMs;
         const ReplacementPlan plan = planReplacement(
             state, {id, record, isGuarded, step.monotonicMs - watch.busyMs, !watch.standsIn});
@@ -127,7 +156,10 @@ void Replacements::decide(operations::Step &step)
         if (!hasWork)
             watch.currentMs = step.monotonicMs;
         else if (isLeader || watch.standsIn)
-            step.act(record.subject + u' ' + id, carryOut(id, m_records.indexOf(id), plan));
+            step.act(
+                record.subject + u' ' + id, carryOut(id, m_records.indexOf(id), plan),
+                record.isPartial() && plan.checksCopies ? kMergeDeadlineMs
+                                                        : operations::Step::kDeadlineMs);
     }
     for (const auto &[id, error] : m_records.errors().asKeyValueRange()) {
         if (isLeader) // so that health reports it
@@ -177,7 +209,11 @@ Task<> Replacements::perform(QString id, quint64 index, ReplacementPlan plan)
     if (plan.checksCopies) {
         QD_CO_TRY_ASSIGN(missing, co_await findMissingCopy(next.parts));
         next.message = *missing;
-        if (!missing->isEmpty())
+        if (missing->isEmpty()) {
+            QD_CO_TRY_ASSIGN(obstacle, co_await mergeCopies(m_context, next.parts));
+            next.message = *obstacle;
+        }
+        if (!next.message.isEmpty())
             next.stage = Replacement::Abandoning;
     }
     QD_CO_TRY(

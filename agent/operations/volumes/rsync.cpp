@@ -7,6 +7,7 @@
 #include "shared/os/process.h"
 
 #include <QDir>
+#include <QRegularExpression>
 #include <QScopeGuard>
 #include <csignal>
 #include <fcntl.h>
@@ -49,7 +50,8 @@ Task<os::Output> runInGroup(os::Command command)
     command.childSetup = [setup = command.childSetup] {
         setpgid(0, 0);
         prctl(PR_SET_PDEATHSIG, SIGKILL);
-        setup();
+        if (setup)
+            setup();
     };
     const auto killGroup = qScopeGuard([&group] {
         if (group > 0)
@@ -78,6 +80,20 @@ Task<> removeHardLinks(QString directory)
     co_return {};
 }
 
+/// rsync treats a backslash as an escape only in a pattern that has a wildcard.
+QString literalPattern(QString path)
+{
+    static const QRegularExpression wildcard(R"([*?[])");
+    static const QRegularExpression special(R"(([*?[\\]))");
+    return path.contains(wildcard) ? path.replace(special, R"(\\1)") : path;
+}
+
+QStringList exactCopyCommand()
+{
+    return {"rsync",         "--archive", "--hard-links",      "--acls", "--xattrs", "--sparse",
+            "--numeric-ids", "--delete",  "--modify-window=-1"};
+}
+
 } // namespace
 
 QD_EFFECT Task<> sendDirectory(int socket, QString directory, QString runDirectory)
@@ -100,9 +116,7 @@ QD_EFFECT Task<> sendDirectory(int socket, QString directory, QString runDirecto
 
 QD_EFFECT Task<> receiveDirectory(int socket, QString directory, bool isLast, bool isImage)
 {
-    os::Command command{
-        {"rsync", "--archive", "--hard-links", "--acls", "--xattrs", "--sparse", "--numeric-ids",
-         "--delete", "--modify-window=-1", "--blocking-io", kRemoteShell}};
+    os::Command command{exactCopyCommand() << "--blocking-io" << kRemoteShell};
     if (isLast) {
         // Neither the size nor the time shows every change, such as one through a memory map.
         command.arguments << "--checksum";
@@ -123,6 +137,21 @@ QD_EFFECT Task<> receiveDirectory(int socket, QString directory, bool isLast, bo
     if (output->exitCode != 0 && (isLast || !hasSourceChanged))
         co_return exitFailure("rsync", *output);
     co_return command.check();
+}
+
+QD_EFFECT Task<> mirrorDirectory(QString source, QString target, QStringList kept)
+{
+    os::Command command{exactCopyCommand() << "--checksum"};
+    for (const QString &path : std::as_const(kept))
+        command.arguments << "--exclude=/" + literalPattern(path);
+    command.arguments << QDir(source).absolutePath() + u'/' << ".";
+    command.directory = target;
+    command.environment = rsyncEnvironment();
+    command.check = [target] { return control::checkFreeSpace(target, 0); };
+    QD_CO_TRY_ASSIGN(output, co_await runInGroup(command));
+    if (output->exitCode != 0)
+        co_return exitFailure("rsync", *output);
+    co_return {};
 }
 
 } // namespace qd::volumes

@@ -13,5 +13,8 @@ Task<> sendDirectory(int socket, QString directory, QString runDirectory);
 /// Makes the directory equal to the sender's. Unless `isLast`, that may change meanwhile. Stops
 /// before it takes the disk space that the store needs, which it cannot do in an image.
 Task<> receiveDirectory(int socket, QString directory, bool isLast, bool isImage);
+/// Makes `target` equal to `source` on this node, except for the relative paths `kept`. Nothing may
+/// write to either meanwhile. It can be repeated.
+Task<> mirrorDirectory(QString source, QString target, QStringList kept);
 
 } // namespace qd::volumes

@@ -80,6 +80,23 @@ LocalVolume rowOf(
     return row;
 }
 
+/// A timeline offers each copy that a restore has fenced, for as long as the claim exists. Pruning
+/// takes all fenced copies of a volume, so it is advised only if there is no such copy.
+HealthProblem fencedProblem(const State &state, const LocalVolume &row)
+{
+    HealthProblem problem = health::problemOf(
+        "volume.fenced", HealthProblem::Severity::Warning,
+        {row.name, row.name, {}, row.fenced.first().section(u':', 0, 0)}, row.fenced.join(u", "));
+    const auto isPoint = [](const kinds::OldCopy &old) {
+        return old.fate == kinds::OldCopy::Fate::Fenced && !old.replacement.isEmpty();
+    };
+    const ObjectPtr volume = state.find({kinds::kVolume, {}, row.name});
+    if (volume && state.find(kinds::claimKeyOf(*volume)) &&
+        std::ranges::any_of(kinds::VolumePlace::of(volume->json).old, isPoint))
+        problem.remedy = "Keep it while you may need its data; qdctl app timeline can return to it";
+    return problem;
+}
+
 /// Empty unless a directory has outgrown its capacity, or an image is nearly full.
 QString whyFull(const LocalVolume &row, bool hasImage, const VolumeUsage &usage)
 {
@@ -216,10 +233,7 @@ public:
             else if (row.state == RowState::Blocked)
                 found += health::problemOf("volume.move", Severity::Warning, subject, row.message);
             if (!row.fenced.isEmpty())
-                found += health::problemOf(
-                    "volume.fenced", Severity::Warning,
-                    {row.name, row.name, {}, row.fenced.first().section(u':', 0, 0)},
-                    row.fenced.join(u", "));
+                found += fencedProblem(m_kube.state(), row);
         }
         return found;
     }

@@ -210,12 +210,17 @@ WayBack wayToData(const TimelineFacts &facts, const TimelinePoint &data)
     const bool isDated = data.kind == u"backup" || data.revision > 0;
     if (isBeforeUpgrade(facts, data.id))
         way.effects += QObject::tr("The database goes back to the moment of its upgrade");
+    QList<QJsonObject> records;
+    for (const Revision &each : facts.revisions + facts.past.revisions)
+        records += each.record;
+    const QString volumes = data.volumes.join(", ");
+    const QString directories =
+        deploy::directoriesText(deploy::directoriesOfPoint(records, data.id));
     way.effects += loss.arg(
-        data.volumes.join(", "),
+        directories.isEmpty() ? volumes : directories,
         isDated ? momentText(data.timeMs) : QObject::tr("this copy was set aside"));
-    for (const QString &claim : data.kind == u"displaced" ? data.volumes : QStringList())
-        way.effects +=
-            deploy::wholeClaimWarning(facts.revisions.value(0).application.objects, claim);
+    if (!directories.isEmpty())
+        way.effects += QObject::tr("The other files in %1 stay as they are").arg(volumes);
     for (const QString &claim : facts.claims) {
         if (!data.volumes.contains(claim))
             way.effects += QObject::tr("The volume %1 stays as it is").arg(claim);

@@ -268,7 +268,9 @@ QStringList upgradeOffers(const QList<deploy::Change> &changes)
         const Server next = serverIn(change.object);
         if (judge(next, before) == Verdict::NeedsUpgrade)
             offers += QStringLiteral("%1 changes from %2 to %3. Its data needs an upgrade "
-                                     "(--upgrade), during which the application is down")
+                                     "(--upgrade), during which the application is down. "
+                                     "Once the upgrade has switched the data, there is no "
+                                     "automatic rollback")
                           .arg(
                               applications::serviceNameOf(change.object), before.text(),
                               next.version.major);

@@ -6,6 +6,8 @@
 #include "shared/formats/kube/labels.h"
 #include "shared/formats/kube/pod.h"
 
+#include <QJsonDocument>
+
 namespace qd::deploy {
 namespace {
 
@@ -59,10 +61,26 @@ QString shownPathOf(const QString &subPath)
 {
     QStringList parts = subPath.split(u'/');
     if (parts.first() != u"project")
-        return subPath.isEmpty() ? QStringLiteral("/") : subPath;
+        return subPath;
     parts.first() = ".";
     std::ranges::replace(parts, QStringLiteral("_parent"), QStringLiteral(".."));
     return parts.mid(int(parts.value(1) == u"..")).join(u'/');
+}
+
+int countMounts(const QList<QJsonObject> &objects, const QString &claim)
+{
+    int count = 0;
+    for (const QJsonObject &object : objects) {
+        const QJsonObject pod = podOf(object);
+        kube::StringMap claims;
+        for (const QJsonObject &each : kube::objectsAt(pod, "spec.volumes"))
+            claims[stringAt(each, "name")] = stringAt(each, "persistentVolumeClaim.claimName");
+        for (const QJsonObject &container : containersOf(pod)) {
+            for (const QJsonObject &mount : kube::objectsAt(container, "volumeMounts"))
+                count += int(claims.value(stringAt(mount, "name")) == claim);
+        }
+    }
+    return count;
 }
 
 } // namespace
@@ -82,26 +100,38 @@ bool usesClaim(const QJsonObject &workload, const QString &claim)
     return prefixes.contains(claim.left(ordinal)) && matchesWhole(claim.mid(ordinal), R"(\d+)");
 }
 
-QStringList wholeClaimWarning(const QList<QJsonObject> &objects, const QString &claim)
+QStringList
+upgradedDirectories(const QList<QJsonObject> &objects, const QString &claim, QStringList paths)
 {
-    QStringList paths;
-    for (const QJsonObject &object : objects) {
-        const QJsonObject pod = podOf(object);
-        kube::StringMap claims;
-        for (const QJsonObject &each : kube::objectsAt(pod, "spec.volumes"))
-            claims[stringAt(each, "name")] = stringAt(each, "persistentVolumeClaim.claimName");
-        for (const QJsonObject &container : containersOf(pod)) {
-            for (const QJsonObject &mount : kube::objectsAt(container, "volumeMounts")) {
-                if (claims.value(stringAt(mount, "name")) == claim)
-                    paths += shownPathOf(stringAt(mount, "subPath"));
-            }
-        }
-    }
-    paths.sort();
-    paths.removeDuplicates();
-    if (paths.size() < 2)
+    // A later service of a Compose project can add its own directory to the claim.
+    const bool isShared = claim == u"project-directories" || countMounts(objects, claim) > 1;
+    if (!isShared || paths.contains(QString()))
         return {};
-    return {kWholeClaimPrefix + claim + " to that moment, with each of these: " + paths.join(", ")};
+
+    paths.sort(); // a parent comes first
+    QStringList outermost;
+    for (const QString &path : std::as_const(paths)) {
+        if (std::ranges::none_of(outermost, std::bind_front(isPathWithin, path)))
+            outermost += path;
+    }
+    return outermost;
+}
+
+QStringList directoriesOfPoint(const QList<QJsonObject> &revisions, const QString &id)
+{
+    for (const QJsonObject &secret : revisions) {
+        const QString list = kube::annotationOf(secret, kDirectoriesPrefix + id);
+        if (!list.isEmpty())
+            return QJsonDocument::fromJson(list.toUtf8()).toVariant().toStringList();
+    }
+    return {};
+}
+
+QString directoriesText(const QStringList &directories)
+{
+    QStringList shown;
+    std::ranges::transform(directories, std::back_inserter(shown), shownPathOf);
+    return shown.join(", ");
 }
 
 Result<void> checkStoppable(const QJsonObject &workload)

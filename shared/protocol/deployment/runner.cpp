@@ -174,8 +174,7 @@ struct Attempt {
         const QString id = restoreIdOf(record.id);
         QD_CO_TRY(co_await markWriter(id, beganMs));
         QD_CO_TRY(co_await target.switchToUpgraded(run.upgrade, id, record.id));
-        record.notes << "Upgraded " + run.upgrade.subject << wayBackFromUpgrade(record)
-                     << wholeClaimWarning(order.plan.application.objects, run.upgrade.claim);
+        record.notes << "Upgraded " + run.upgrade.subject << wayBackFromUpgrade(record);
         co_return true;
     }
 

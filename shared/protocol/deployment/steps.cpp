@@ -4,7 +4,6 @@
 #include "shared/formats/kube/compose_restarts.h"
 #include "shared/formats/kube/image_pins.h"
 #include "shared/formats/kube/status.h"
-#include "shared/protocol/deployment/claims.h"
 #include "shared/protocol/deployment/target.h"
 
 #include <QDateTime>
@@ -279,13 +278,8 @@ QString wayBack(const Order &order, const Execution &run)
     const Deployment &record = run.deployment;
     const QString app = record.ns + u'/' + record.name;
     const int base = order.plan.baseRevision;
-    if (order.options.upgradesDatabase) {
-        const QStringList whole =
-            wholeClaimWarning(order.plan.application.objects, run.upgrade.claim);
-        return run.isRollingBack()
-                   ? QString()
-                   : ". " + (QStringList(wayBackFromUpgrade(record)) + whole).join(". ");
-    }
+    if (order.options.upgradesDatabase)
+        return run.isRollingBack() ? QString() : ". " + wayBackFromUpgrade(record);
     if (record.backup.isEmpty())
         return run.isIncomplete ? ". If it has damaged the data, see qdctl app backups " + app
                                 : QString();

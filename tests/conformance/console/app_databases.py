@@ -169,14 +169,103 @@ class Upgrades(DatabaseCase):
             self.assertRegex(self.compose("stay", "up", "--upgrade", status=1), f"Rolled back.*{cause}")
             self.assertEqual((self.major("stay"), self.ids("stay")), (15, {0}))
             self.sql("stay", repair)
-        whole = "returns all of project-directories to that moment, with each of these: ./db, ./photos"
-        printed = self.compose("stay", "up", "--upgrade")
-        self.assertIn(whole, printed)
-        back = re.findall(r"qdctl app (revert \S+ \w+ --what both)", printed)[0].split()
-        self.assertIn(whole, " ".join(self.app(*back, "--plan")["effects"]))
+        self.assertIn("there is no automatic rollback", self.compose("stay", "up", "--upgrade", "--rollback"))
         self.assertEqual((self.major("stay"), self.ids("stay")), (18, {0}))
-        self.assertIn(whole, self.run_in("stay", "app", "rollback", "stay", "--restore"))
-        self.assertEqual((self.major("stay"), self.ids("stay")), (15, {0}))
+
+
+class GoingBack(DatabaseCase):
+    WORKERS = 1
+
+    def create_with_photos(self, name: str, source: str) -> None:
+        Path(self.cluster.dir, name, source).mkdir(parents=True)
+        Path(self.cluster.dir, name, "photos").mkdir()
+        self.create(name, source=source)
+
+    def upgrade(self, name: str) -> list[str]:
+        """Returns the command that goes back."""
+        printed = self.compose(name, "up", "--upgrade")
+        return re.findall(r"qdctl app (revert \S+ \w+ --what both)", printed)[0].split()
+
+    def photos(self, name: str) -> list[str]:
+        return self.sh(name, "cd /files; grep . *").split()
+
+    def volume(self, name: str) -> dict:
+        return next(row for row in self.cluster.items("volume", "list")
+                    if row["claim"] == f"{name}/project-directories")
+
+    @proves()
+    def test_only_the_database_goes_back_and_forth(self) -> None:
+        self.create_with_photos("album", "./db[1]")
+        self.sh("album", "cd /files; echo 1 >edited; echo 1 >deleted")
+        self.project("album", 18, source="./db[1]")
+        back = self.upgrade("album")
+        self.sql("album", "INSERT INTO orders VALUES (1)")
+        self.sh("album", "cd /files; echo 2 >edited; echo 2 >new; rm deleted")
+        self.assertRegex(" ".join(self.app(*back, "--plan")["effects"]),
+                         r"written to \./db\[1\] since.*The other files in project-directories stay")
+
+        # A failure to keep the other files changes nothing, and the point remains.
+        node = int(self.volume("album")["nodeName"][-1])
+        self.cluster.in_node(node, "mount", "--bind", "/bin/false", "/usr/bin/rsync")
+        self.refused("other files of .* cannot be kept", *back)
+        self.cluster.in_node(node, "umount", "/usr/bin/rsync")
+        self.assertEqual((self.major("album"), self.ids("album")), (18, {0, 1}))
+        wait_for(lambda: self.volume("album")["fenced"], 30, "the unused copy is set aside")
+
+        self.app(*back)
+        self.assertEqual((self.major("album"), self.ids("album")), (15, {0}))
+        self.assertEqual(self.photos("album"), ["edited:2", "new:2"])
+        later = wait_for(lambda: [each for each in self.app("timeline", "album")["items"]
+                                  if each["kind"] == "displaced" and each["id"] != back[2] and each["ways"]],
+                         30, "the later writes are a point")
+
+        def health() -> str:
+            printed = self.qdctl("cluster", "health").stdout
+            return printed if "fenced copy of volume album" in printed else ""
+        advice = wait_for(health, 30, "health reports the copy")
+        self.assertIn("qdctl app timeline", advice)
+        self.assertNotIn("volume prune", advice)
+
+        self.sh("album", "echo 3 >/files/newer")
+        self.app("revert", "album", later[0]["id"], "--what", "both")
+        self.assertEqual((self.major("album"), self.ids("album")), (18, {0, 1}))
+        self.assertEqual(self.photos("album"), ["edited:2", "new:2", "newer:3"])
+
+    @proves()
+    def test_a_moved_volume_has_to_return_first(self) -> None:
+        self.create_with_photos("away", "./db")
+        self.project("away", 18, source="./db")
+        self.upgrade("away")
+        home = self.volume("away")["nodeName"]
+        self.cluster.ctl("volume", "move", "away/project-directories", timeout=200)
+        self.await_health("away", "healthy")
+        self.sh("away", "echo 1 >/files/one; echo 2 >/files/two")
+        before = self.pods("away")
+        self.refused(f"this point is on {home}", "rollback", "away", "--restore")
+        self.assertEqual(self.pods("away"), before)
+
+        self.cluster.ctl("volume", "move", "away/project-directories", "--to", home, timeout=200)
+        self.app("rollback", "away", "--restore")
+        self.assertEqual((self.major("away"), self.photos("away")), (15, ["one:1", "two:2"]))
+
+    @proves()
+    def test_no_older_image_returns_to_another_database_that_stays(self) -> None:
+        def write(first: int, second: int) -> None:
+            self.project("pair", first, source="./db")
+            file = Path(self.cluster.dir, "pair/compose.yaml")
+            project = json.loads(file.read_text())
+            project["services"]["other"] = {**project["services"]["db"], "image": f"postgres:{second}",
+                                            "volumes": [f"./other:{MOUNTS[second]}"]}
+            file.write_text(json.dumps(project))
+        for directory in ("db", "other", "photos"):
+            Path(self.cluster.dir, "pair", directory).mkdir(parents=True)
+        write(15, 15)
+        self.compose("pair", "up")
+        write(18, 15)
+        back = self.upgrade("pair")
+        write(18, 18)
+        self.upgrade("pair")
+        self.refused("other.*cannot open the data of PostgreSQL 18", *back)
 
 
 class Guards(DatabaseCase):
@@ -412,9 +501,13 @@ class Window(DatabaseCase, PageCase):
             "click #application.dump.db", *choose, "await Dumped db",
             "click #application.load.db", *choose, "await A backup is taken first", "picture load",
             "click #askButton", "await Loaded the dump",
-            "click #applications.edit", *PLAN, "click #deploy.upgrades", "picture plan", *APPLY,
+            "click #applications.edit", *PLAN, "await there is no automatic rollback",
+            "click #deploy.upgrades", "await Roll back if it does not become healthy [disabled]",
+            "picture plan", *APPLY,
         ], "--config", self.config_directory(), "--profile", "local")
         self.finish(console)
+        record = self.api.call("GET", "/quarterdeck-deployments/v1/shop/shop")["items"][0]
+        self.assertFalse(record["options"]["rollsBack"])
         self.assertEqual((self.major("shop"), self.ids("shop")), (18, {0}))
 
 

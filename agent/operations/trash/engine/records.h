@@ -77,10 +77,11 @@ struct Restore {
     QString replacement = {}; ///< the ID of the volumes::Replacement for `replacing`
     /// The restore whose displaced volumes it brings back together, in place of named items.
     QString undoes = {};
-    QStringList skipped = {}; ///< the UIDs of objects that their application's record lacks
+    QStringList skipped = {};     ///< the UIDs of objects that their application's record lacks
+    QStringList directories = {}; ///< if set, the other files of a replaced volume stay
     QD_FIELDS(
         name, replace, partial, namespaceUid, objects, items, emptyClaims, replacing, step,
-        hasBegun, message, restored, notes, replacement, undoes, skipped)
+        hasBegun, message, restored, notes, replacement, undoes, skipped, directories)
 
     bool isRunning() const { return step < Done; }
 };

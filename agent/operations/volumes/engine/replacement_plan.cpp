@@ -187,7 +187,8 @@ private:
             } else if (std::ranges::count(place.old, part.copy(), &kinds::OldCopy::copy) == 0) {
                 QD_INVARIANT(place.current != part.copy(), "an abandoned copy was never current");
                 place.old.append(
-                    {part.copy(), m_record.isUnique ? Fate::Outdated : Fate::Redundant});
+                    {part.copy(), m_record.isUnique ? Fate::Outdated : Fate::Redundant, part.point,
+                     int(!part.point.isEmpty())});
                 m_plan.writes.append({volume, place});
             }
         }

@@ -15,7 +15,10 @@ struct ReplacedVolume {
     QString machineId;
     QString copyId;
     QString item; ///< the copy's trash::Item, in case the volume is deleted first
-    QD_FIELDS(name, uid, node, machineId, copyId, item)
+    /// If set, only these come from the copy. It gets the volume's other files before the switch.
+    QStringList directories = {};
+    QString point = {}; ///< the restore that had displaced the copy; an unused copy keeps that ID
+    QD_FIELDS(name, uid, node, machineId, copyId, item, directories, point)
 
     kube::kinds::VolumeCopy copy() const { return {node, machineId, copyId}; }
 };
@@ -46,6 +49,11 @@ struct Replacement {
     QD_FIELDS(subject, author, parts, fences, isUnique, stage, guardKey, guardValue, message)
 
     bool isRunning() const { return stage != Done && stage != Failed; }
+    bool isPartial() const
+    {
+        return std::ranges::any_of(
+            parts, [](const ReplacedVolume &part) { return !part.directories.isEmpty(); });
+    }
     bool mayHold() const { return stage >= Stopping && stage <= Converting; }
 };
 

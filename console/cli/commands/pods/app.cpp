@@ -11,7 +11,6 @@
 #include "shared/base/string_utils.h"
 #include "shared/formats/kube/json.h"
 #include "shared/os/text_file.h"
-#include "shared/protocol/deployment/claims.h"
 
 #include <QTemporaryFile>
 
@@ -141,23 +140,6 @@ Result<QJsonObject> appRequest(const Invocation &run)
     return request;
 }
 
-/// A rollback across a database's upgrade returns more than the database. Without a timeline there
-/// is no such rollback, and the command itself reports that.
-Task<> warnOfWholeClaims(Invocation *run)
-{
-    const applications::Context context{run->client()};
-    const QJsonObject request{{"name", run->values().text("APP")}};
-    const auto timeline = co_await applications::callByName(context, "timeline", request);
-    QStringList effects;
-    for (const QJsonObject &point : kube::objectsAt(timeline.value_or(QJsonObject()), "items")) {
-        for (const QJsonObject &way : kube::objectsAt(point, "ways"))
-            effects += kube::stringsAt(way, "effects").filter(deploy::kWholeClaimPrefix);
-    }
-    effects.removeDuplicates();
-    printWarnings(run->out(), effects);
-    co_return {};
-}
-
 Task<> runApp(Invocation *run, QString columns)
 {
     const QString verb = run->applet().words.last();
@@ -169,8 +151,6 @@ Task<> runApp(Invocation *run, QString columns)
     const bool removes = verb == u"remove";
     const bool replaces = verb == u"restore" || request->contains("replace") ||
                           (verb == u"rollback" && request->contains("restore"));
-    if (verb == u"rollback" && replaces)
-        QD_CO_TRY(co_await warnOfWholeClaims(run));
     if ((removes || replaces) && !confirmAtPrompt(
                                      *run, (removes ? "Remove " : "Replace the data of ") +
                                                visible(run->values().text("APP")) + u'?'))
@@ -402,7 +382,9 @@ struct AppCommands {
                 {singleOption("image", "IMAGE", "give one service another image"),
                  {"backup", {}, "back up the volumes first"},
                  {"restore", {}, "as --backup, and a rollback restores that backup"},
-                 {"upgrade", {}, "convert PostgreSQL's data for a new major version"},
+                 {"upgrade",
+                  {},
+                  "convert PostgreSQL's data for a new major version; no rollback after that"},
                  noWait,
                  timeout})};
     }

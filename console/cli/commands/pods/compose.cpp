@@ -303,7 +303,9 @@ QList<Applet> composeApplets()
         {"scale", "SERVICE=N", "set a service's replicas; may be repeated"},
         {"rollback", {}, "return to the last revision if this one is not healthy"},
         {"backup", {}, "back up the project first"},
-        {"upgrade", {}, "convert PostgreSQL's data for a new major version"},
+        {"upgrade",
+         {},
+         "convert PostgreSQL's data for a new major version; no rollback after that"},
         {"restore", {}, "as --backup --rollback, and the rollback restores that backup"}};
     Applet config = composeApplet(
         "config", composeConfig, "Print a project's Kubernetes objects.",

@@ -55,6 +55,13 @@ struct UpgradedVolume {
     QD_FIELDS(volume, scratch, copy)
 };
 
+struct PartialCopy {
+    QString volume;
+    QString copy;            ///< not yet the current one; empty: only check that the node can do it
+    QStringList directories; ///< what the copy keeps of its own
+    QD_FIELDS(volume, copy, directories)
+};
+
 inline constexpr Method<PinnedImage, ImageTraits> kNodeDatabaseImage{
     "nodedatabase.image", Access::Node, "Describe an image of this node.", Effect::Read};
 inline constexpr Method<DataDirectories, DatabaseVersions> kNodeDatabaseVersions{
@@ -64,5 +71,7 @@ inline constexpr Method<UpgradedVolume, void> kNodeDatabaseRoom{
     "nodedatabase.room", Access::Node, "Check the disk space for upgrading a volume."};
 inline constexpr Method<UpgradedVolume, void> kNodeDatabaseInstall{
     "nodedatabase.install", Access::Node, "Make upgraded data a copy of its volume."};
+inline constexpr Method<PartialCopy, void> kNodeDatabaseMerge{
+    "nodedatabase.merge", Access::Node, "Give an earlier copy the volume's other files."};
 
 } // namespace qd::api
